@@ -26,7 +26,7 @@ function assertShrinksToMinimum(items: readonly number[], fails: Fails): void {
   for (const at of shortest.keys()) assert(!fails(shortest.toSpliced(at, 1)));
 }
 
-it("shrinking a failing input (delta debugging) keeps only the items that cause the failure, in order", () => {
+it("delta debugging keeps only the items that cause the failure, in order", () => {
   fc.assert(
     fc.property(fc.array(fc.boolean(), { maxLength: 60, size: "max" }), (isNeeded) => {
       const items = upTo(isNeeded.length);
@@ -37,13 +37,13 @@ it("shrinking a failing input (delta debugging) keeps only the items that cause 
   );
 });
 
-it("shrinking a failing input leaves no removable item, even if several subsets cause the failure", () => {
+it("delta debugging leaves no removable item, even if several subsets cause the failure", () => {
   const fails: Fails = (items) => items.reduce((sum, item) => sum + item, 0) >= 10;
   const lists = fc.array(fc.nat(9), { maxLength: 30 }).map((items) => [...items, 5, 5]);
   fc.assert(fc.property(lists, (items) => assertShrinksToMinimum(items, fails)), { seed: SEED });
 });
 
-it("shrinking a failing input leaves no removable item, even if some items depend on others", () => {
+it("delta debugging leaves no removable item, even if some items depend on others", () => {
   const dependencies = fc.array(fc.tuple(fc.nat(11), fc.nat(11)), { maxLength: 12 });
   fc.assert(
     fc.property(dependencies, fc.nat(11), (needs, culprit) => {
@@ -56,13 +56,13 @@ it("shrinking a failing input leaves no removable item, even if some items depen
   );
 });
 
-it("shrinking a failing input finds the 3 items that matter among 10,000 in fewer than 200 tries", () => {
+it("delta debugging finds the 3 items that matter among 10,000 in fewer than 200 tries", () => {
   const { shortest, tests } = shrink(upTo(10_000), hasAll([5, 5_000, 9_999]));
   assertEquals(shortest, [5, 5_000, 9_999]);
   assert(tests < 200, `${tests}`);
 });
 
-it("shrinking a failing input continues from a smaller failing input that the caller supplies", () => {
+it("delta debugging continues from a smaller failing input that the caller supplies", () => {
   const search = new DeltaDebugger(upTo(8));
   const tested = [];
   for (const candidate of search.candidates()) {
@@ -73,7 +73,7 @@ it("shrinking a failing input continues from a smaller failing input that the ca
   assertEquals(tested.slice(1).flat(), []);
 });
 
-it("shrinking a failing input does not report its result as minimal if it was stopped early", () => {
+it("delta debugging does not report its result as minimal if it was stopped early", () => {
   const search = new DeltaDebugger([1, 2]);
   search.candidates().next();
   assertEquals([search.shortest, search.isMinimal], [[1, 2], false]);

@@ -58,22 +58,22 @@ const REJECTED: readonly (readonly [why: string, line: string, says: string])[] 
     "4:22 Expected a quorum from 1 to 1",
   ],
   [
-    "a misspelt name of a storage segment",
+    "a misspelt name of a segment",
     "store seg=al lsn=1",
     '4:11 Expected a segment that a `group` line names; did you mean "a1"?',
   ],
   [
-    "a storage segment's name in the wrong letter case",
+    "a segment's name in the wrong letter case",
     "receive seg=B1 lsn=1",
     '4:13 Expected a segment that a `group` line names; did you mean "b1"?',
   ],
   [
-    "a record received from a storage segment that the trace never declares",
+    "a record received from a segment that the trace never declares",
     "gossip seg=a1 from=node-17 lsn=1",
     '4:20 Expected a segment that a `group` line names; none names "node-17"',
   ],
   [
-    "a recovery that lists an answer from a storage segment that the trace never declares",
+    "a recovery that lists an answer from a segment that the trace never declares",
     "recovery vepoch=2 responders=a1,bi vcl=1 vdl=1 from=1 to=2",
     '4:33 Expected a segment that a `group` line names; did you mean "b1"?',
   ],
@@ -83,7 +83,7 @@ const REJECTED: readonly (readonly [why: string, line: string, says: string])[] 
     '4:16 Expected a segment that a `group` line names; none names "z"',
   ],
   [
-    "an initial state for a storage segment that the trace never declares",
+    "an initial state for a segment that the trace never declares",
     "initial lsn=1 seg=al",
     '4:19 Expected a segment that a `group` line names; did you mean "a1"?',
   ],
@@ -101,7 +101,7 @@ const REJECTED: readonly (readonly [why: string, line: string, says: string])[] 
     `4:32 ${NEEDS_TERMS}`,
   ],
   [
-    "a write to a shard that the trace never declares",
+    "a write to a protection group that the trace never declares",
     "write lsn=1 pg=po prev=0",
     '4:16 Expected a group that a `group` line names; did you mean "p0"?',
   ],
@@ -111,7 +111,7 @@ const REJECTED: readonly (readonly [why: string, line: string, says: string])[] 
     '4:12 Expected an AZ that a `group` line names; did you mean "A"?',
   ],
   [
-    "an event of a storage segment in a volume for which the trace declares none",
+    "an event of a segment in a volume for which the trace declares none",
     "store seg=a1 lsn=1 volume=v2",
     "4:11 Expected a segment that a `group` line of volume v2 names; no `group` line is of volume v2",
   ],
@@ -123,7 +123,7 @@ for (const [why, line, says] of REJECTED) {
   });
 }
 
-Deno.test("the trace validator reports the line and column of an undeclared storage segment in JSON Lines", () => {
+Deno.test("the trace validator reports the line and column of an undeclared segment in JSON Lines", () => {
   const text = locate(lines(GROUP, "store seg=al lsn=1"))
     .map(({ event }) => `${printJson(event)}\n`).join("");
   assertEquals(
@@ -136,11 +136,11 @@ Deno.test("the trace validator accepts leader terms (as in Raft) on records if t
   follow(lines(GROUP, "write lsn=1 pg=p0 prev=0 term=2 pterm=1").replace("order", "order terms"));
 });
 
-Deno.test("the trace validator accepts events of a storage segment that is declared as a non-voting member", () => {
+Deno.test("the trace validator accepts events of a segment that is declared as a learner", () => {
   follow(lines(`${GROUP} learners=l1`, "store seg=l1 lsn=1"));
 });
 
-Deno.test("in a trace, a clone or restore inherits the storage segment names of its source, not the reverse", () => {
+Deno.test("in a trace, a clone or restore inherits the segment names of its source, not the reverse", () => {
   const body = [`${GROUP} volume=a`, "clone of=a as=b at=0", "restore of=b as=c at=0"];
   const own = "group pg=p9 members=z write=1/all read=1/all volume=c";
   const uses = ["write lsn=1 pg=p0 prev=0 volume=c", "store seg=a1 lsn=1 volume=c"];
@@ -160,12 +160,12 @@ Deno.test("the trace validator rejects a volume's initial state if it comes afte
   );
 });
 
-Deno.test("the trace validator accepts a storage segment that is declared later, or is no longer a member", () => {
+Deno.test("the trace validator accepts a segment that is declared later, or is no longer a member", () => {
   const next = "group pg=p0 members=a1@A,b1@B,d1@D write=2/all read=2/all";
   follow(lines(GROUP, "gossip seg=d1 from=c1 lsn=1", next, "store seg=c1 lsn=2", "az-down az=C"));
 });
 
-Deno.test("the trace validator keeps storage segment names separate for each volume, but shares AZ names", () => {
+Deno.test("the trace validator keeps segment names separate for each volume, but shares AZ names", () => {
   const body = [`${GROUP} volume=v1`, `${GROUP.replace("a1", "a9")} volume=v2`, "az-down az=A"];
   follow(lines(...body, "store seg=a1 lsn=1 volume=v1", "store seg=a9 lsn=1 volume=v2"));
   assertEquals(
@@ -191,7 +191,7 @@ Deno.test("the trace validator fails early, without reading to the end, once ove
   assertThrows(() => all.forEach((located) => validator.take(located)), TraceError, "t:4:11");
 });
 
-Deno.test("the trace validator rejects a page that is written to two different shards of a volume", () => {
+Deno.test("the trace validator rejects a page that is written to two different protection groups of a volume", () => {
   const other = GROUP.replace("p0", "p1").replaceAll(/([abc])1@/g, "$12@");
   const write = (lsn: number, pg: string, page: string, rest = "") =>
     `write lsn=${lsn} pg=${pg} prev=0 page=${page}${rest}`;
@@ -204,7 +204,7 @@ Deno.test("the trace validator rejects a page that is written to two different s
   follow(lines(write(1, "p0", "7", " volume=v1"), write(2, "p1", "7", " volume=v2")));
 });
 
-Deno.test("the trace validator accepts a write to an undeclared shard only if the trace shows the volume can grow", () => {
+Deno.test("the trace validator accepts a write to an undeclared protection group only if the trace shows the volume can grow", () => {
   const grows = (...body: readonly string[]) =>
     [HEADER[0], `${HEADER[1]},geometry-epoch`, GROUP, ...body, ""].join("\n");
   const write = "write lsn=1 pg=p1 prev=0";

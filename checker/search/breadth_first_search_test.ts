@@ -120,7 +120,7 @@ describe("the model checker reports the first violation of a property, wherever 
     assertEquals(checks, { one: 6, fine: 97, two: 6 });
   });
 
-  it("the model checker reports a violation only once, and still records a goal reached in the same step", () => {
+  it("the model checker reports a violation only once, and still records a witness reached in the same step", () => {
     const properties: Properties = {
       always: ["no end"],
       sometimes: ["end"],

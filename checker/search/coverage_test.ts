@@ -146,7 +146,7 @@ describe("state machine coverage over several actors counts only steps that happ
     assertEquals(charts(shared, other), [["door of left, right", 1], ["door of third", 0]]);
   });
 
-  it("state machine coverage is the same whether or not the model checker skips symmetric states", () => {
+  it("state machine coverage is the same with and without symmetry reduction", () => {
     const system = symmetricTwoPhaseCommit(3);
     assertEquals(explore(system).charts, explore(withoutSymmetry(system)).charts);
   });

@@ -78,8 +78,8 @@ function plainCounts(system: System, properties: Properties) {
   return { states: states.size, timesTaken, checks };
 }
 
-describe("caching which steps are possible in a state does not change the model checker's results", () => {
-  it("the model checker gives the same state counts with and without its cache of possible steps", () => {
+describe("the decision tree does not change the model checker's results", () => {
+  it("the model checker gives the same state counts with and without the decision tree", () => {
     let most = 0;
     fc.assert(
       fc.property(cases, (moves) => {
@@ -112,7 +112,7 @@ describe("caching which steps are possible in a state does not change the model 
     assertEquals(most, TOP ** 2);
   });
 
-  it("the model checker's cache of possible steps does not fail on a getter that throws only where unused", () => {
+  it("the decision tree does not fail on a getter that throws only where unused", () => {
     const isLow = (state: LocalState) => number(state) < LOW;
     const half = (state: LocalState) => {
       if (!isLow(state)) throw new Error("only low numbers have a half");
@@ -160,8 +160,8 @@ function treeOfThree(most?: number) {
   return { tree, follow, learned: () => learned };
 }
 
-describe("the model checker's cache of possible steps reuses results and stays within its size limit", () => {
-  it("the model checker's cache of possible steps stops recomputing a result after seeing its inputs twice", () => {
+describe("the decision tree reuses results and stays within its size limit", () => {
+  it("the decision tree stops recomputing a result after seeing its inputs twice", () => {
     const random = new Random(20261122);
     const { follow, learned } = treeOfThree();
     const values = Array.from({ length: 40 }, (_, n) => n < 20 ? n : random.next() >>> 12);
@@ -181,7 +181,7 @@ describe("the model checker's cache of possible steps reuses results and stays w
     assertEquals(learned(), before);
   });
 
-  it("the model checker's cache of possible steps stays within its size limit, and recomputes the rest", () => {
+  it("the decision tree stays within its size limit, and recomputes the rest", () => {
     const { tree, follow, learned } = treeOfThree(2);
     for (let round = 0; round < 3; round++) follow([5, 6, 7]);
     const before = learned();

@@ -23,8 +23,8 @@ import type { GlobalState, System } from "../system/system.ts";
 import { plainSteps, plainWalk, printState } from "../testing/plain_search.ts";
 import { machine, smallExamples, withoutSymmetry } from "../testing/systems.ts";
 
-describe("replaying a recorded sequence of model steps reproduces its states and reports each step accurately", () => {
-  it("replaying a sequence of model steps gives the same states and next steps as a naive implementation", () => {
+describe("replaying a recorded path reproduces its states and reports each step accurately", () => {
+  it("replaying a path gives the same states and next steps as a naive implementation", () => {
     const systems = fc.constantFrom(...smallExamples.map(withoutSymmetry));
     fc.assert(
       fc.property(systems, fc.array(fc.nat(1000), { maxLength: 30 }), (system, choices) => {
@@ -56,7 +56,7 @@ describe("replaying a recorded sequence of model steps reproduces its states and
     );
   });
 
-  it("replaying model steps gives the same states with and without a cache, whatever was replayed before", () => {
+  it("replaying a path gives the same states with and without a cache, whatever was replayed before", () => {
     for (const system of smallExamples) {
       const memoized = memoizedReplay(system);
       const seen = ({ transitions, outlook }: Replay) =>
@@ -74,7 +74,7 @@ describe("replaying a recorded sequence of model steps reproduces its states and
     }
   });
 
-  it("if a state machine rejects an event, the replay tool reports the state that it was in at that moment", () => {
+  it("if a state machine rejects an event, the replay reports the state that it was in at that moment", () => {
     const door = machine({ initial: "shut", states: { shut: { on: { open: "ajar" } }, ajar: {} } });
     const open = { to: "door", event: { type: "open" } };
     const moves = [{ name: "once", plan: () => [open] }, {
@@ -88,7 +88,7 @@ describe("replaying a recorded sequence of model steps reproduces its states and
     assertEquals(refusedAfter("once"), ["once: open to door, ajar", "twice: open to door, ajar"]);
   });
 
-  it("replaying a model run reports the sender, the receiver and the event of each step", () => {
+  it("replaying a path reports the sender, the receiver and the event of each step", () => {
     const path = ["rm1.prepare", "tm.prepared.rm.rm1", "tm.decideAbort", "rm2.abort"];
     const { transitions } = replay(twoPhaseCommit(2), path);
     assertEquals(transitions.map(({ from, deliveries }) => [from, ...deliveries]), [
@@ -99,7 +99,7 @@ describe("replaying a recorded sequence of model steps reproduces its states and
     ]);
   });
 
-  it("replaying a model run tells apart two messages that differ only in the data type of a field", () => {
+  it("replaying a path tells apart two messages that differ only in the data type of a field", () => {
     const says = (a: unknown) => {
       const params = { to: "ear", event: { type: "hear", a } };
       return machine({ id: "speaker", on: { speak: { actions: { type: "send", params } } } });
@@ -125,7 +125,7 @@ describe("replaying a recorded sequence of model steps reproduces its states and
   });
 });
 
-describe("replaying an impossible sequence of model steps stops with the reason why it cannot continue", () => {
+describe("replaying an impossible path stops with the reason why it cannot continue", () => {
   const door = machine({
     id: "door",
     initial: "shut",
@@ -160,14 +160,14 @@ describe("replaying an impossible sequence of model steps stops with the reason 
       [["burn", "open"], 'door does not take "open" in state "ashes"'],
     ] as const
   ) {
-    it(`replaying a model run stops at an impossible step, and gives its position and the reason: ${why}`, () => {
+    it(`replaying a path stops at an impossible step, and gives its position and the reason: ${why}`, () => {
       const { transitions, impossible } = replay(house, [...path, "open"]);
       assertEquals(transitions.length, path.length - 1);
       assertEquals(impossible, { step: path.length, name: path.at(-1)!, why });
     });
   }
 
-  it("replaying a model run throws an error if a state machine fails on entering its initial state", () => {
+  it("replaying a path throws an error if a state machine fails on entering its initial state", () => {
     const context = () => {
       throw new RangeError("out of cheese");
     };
@@ -283,14 +283,14 @@ describe("the model checker reports a counterexample only if running its steps a
   });
 });
 
-describe("a sequence of model steps is encoded as URL-safe text that decodes to the same steps", () => {
+describe("a path is encoded as URL-safe text that decodes to the same steps", () => {
   /** Well-formed Unicode strings, including characters that are special in shells and URLs. */
   const word = fc.string({ unit: "binary", maxLength: 12 });
   const special = [",", "/", "%", "#", "%2C", " ", 'ear.{"a":1}', "~", "'", "\n", "+"];
   const name = fc.oneof(word.filter((text) => text !== ""), fc.constantFrom(...special));
   const path = fc.array(name, { maxLength: 12 });
 
-  it("a sequence of model steps with arbitrary names survives encoding as URL-safe text and decoding", () => {
+  it("a path with arbitrary names survives encoding as URL-safe text and decoding", () => {
     const trail: fc.Arbitrary<Trail> = fc.record(
       { system: word, variant: word, path },
       { requiredKeys: ["system", "path"], noNullPrototype: true },
@@ -307,7 +307,7 @@ describe("a sequence of model steps is encoded as URL-safe text that decodes to 
     );
   });
 
-  it("the URL encoding of model steps keeps plain names readable, and decodes despite line breaks", () => {
+  it("the URL encoding of a path keeps plain names readable, and decodes despite line breaks", () => {
     assertEquals(
       encodeTrail({ system: "die hard", variant: "full", path: ["fill.big", 'ear.{"a":1}'] }),
       "die%20hard/full/fill.big,ear.%7B%22a%22%3A1%7D",
@@ -318,7 +318,7 @@ describe("a sequence of model steps is encoded as URL-safe text that decodes to 
     });
   });
 
-  it("the URL encoding of model steps gives clear errors for empty step names and malformed text", () => {
+  it("the URL encoding of a path gives clear errors for empty step names and malformed text", () => {
     const mustFollow = "has a % that two hexadecimal digits of UTF-8 must follow";
     const trail = "a trail is SYSTEM/PATH or SYSTEM/VARIANT/PATH";
     for (

@@ -125,7 +125,7 @@ function search(system: System, sleeps: boolean, most?: number) {
   };
 }
 
-describe("skipping redundant orders of independent steps saves the model checker work, and loses no state", () => {
+describe("sleep sets save the model checker work, and lose no state", () => {
   let fewer = 0;
   const compare = (system: System) => {
     const whole = search(system, false);
@@ -134,11 +134,11 @@ describe("skipping redundant orders of independent steps saves the model checker
     if (withSleepSets.looks < whole.looks) fewer++;
   };
 
-  it("skipping redundant step orders does not change which example states the model checker finds, or when", () => {
+  it("sleep sets do not change which witnesses the model checker finds, or when", () => {
     [...smallExamples, symmetricCounters(5, 2), followers(sample(4, 5))].forEach(compare);
   });
 
-  it("skipping redundant step orders does not change the states the model checker finds in random models", () => {
+  it("sleep sets do not change the states the model checker finds in random models", () => {
     const friends = friendsCases("nothing").map(friendsSystem);
     for (const systems of [randomSystems(4, 3, 8), friends]) {
       fc.assert(fc.property(systems, compare), { seed: 20261122, numRuns: sample(15, 100) });
@@ -146,14 +146,14 @@ describe("skipping redundant orders of independent steps saves the model checker
     assert(fewer > sample(10, 50), `only ${fewer} systems have fewer states looked up`);
   });
 
-  it("by skipping redundant step orders, the model checker looks up each state once if all steps commute", () => {
+  it("with sleep sets, the model checker looks up each state once if all steps commute", () => {
     for (const [count, top] of [[4, 3], [5, 4], [2, 40]] as const) {
       assertEquals(search(counters(count, top), true).looks, (top + 1) ** count - 1);
     }
     assertEquals(search(counters(4, 3), false).looks, 768);
   });
 
-  it("with less memory for skipping redundant step orders, the model checker works more for the same result", () => {
+  it("with less memory for sleep sets, the model checker works more for the same result", () => {
     const whole = search(counters(4, 3), false);
     const few = search(counters(4, 3), true, 40);
     assertEquals(few.found, whole.found);

@@ -182,11 +182,11 @@ function talks(symmetric: readonly string[], all: readonly string[]): fc.Arbitra
   });
 }
 
-describe("the model checker maps states that differ only in node names to one representative state", () => {
+describe("the model checker maps states that differ only in node names to one canonical state", () => {
   for (const [title, [symmetric, symmetry]] of Object.entries(groups)) {
     const all = [...new Set([...symmetric, ...symmetry.flatMap(Object.keys)])];
     const renamings = allRenamings(all, symmetry);
-    it(`states that differ only in node names map to one representative state, under ${title}`, () => {
+    it(`states that differ only in node names map to one canonical state, under ${title}`, () => {
       const talk = new Talk(talking(symmetric, symmetry));
       assertEquals(talk.order, renamings.length);
       fc.assert(

@@ -244,7 +244,7 @@ describe("the model checker refuses to treat actors as interchangeable only if t
     assertEquals(explore(visits("nobody")).symmetry, 6));
 });
 
-describe("skipping symmetric states never silently changes the model checker's verdict on random models", () => {
+describe("symmetry reduction never silently changes the model checker's verdict on random models", () => {
   /** Counts of each outcome, to confirm that the random cases cover all of them. */
   const times = { broken: 0, seen: 0, refused: 0, harmless: 0 };
 
@@ -265,7 +265,7 @@ describe("skipping symmetric states never silently changes the model checker's v
   }
 
   for (const partial of ["nothing", "a rule", "the property", "the witness"] as const) {
-    it(`skipping symmetric states keeps the model checker's verdicts or gives an error, if ${partial} singles out an actor`, () => {
+    it(`symmetry reduction keeps the model checker's verdicts or gives an error, if ${partial} singles out an actor`, () => {
       fc.assert(
         fc.property(friendsCases(partial), (one) => {
           try {
@@ -282,7 +282,7 @@ describe("skipping symmetric states never silently changes the model checker's v
     });
   }
 
-  it("the random models that test the skipping of symmetric states produce every kind of verdict and error", () => {
+  it("the random models that test symmetry reduction produce every kind of verdict and error", () => {
     for (const [what, count] of Object.entries(times)) assert(count > 25, `${what}: ${count}`);
   });
 });

@@ -90,8 +90,8 @@ describe("the model checker gives plain values the same lookup key only if equal
   }
 });
 
-describe("deduplicating (interning) a plain value yields one shared, deeply frozen instance", () => {
-  it("deduplicating (interning) makes equal nested values one instance, so that model states share memory", () => {
+describe("interning a plain value yields one shared, deeply frozen instance", () => {
+  it("interning makes equal nested values one instance, so that model states share memory", () => {
     const values = new ValueTable();
     const [first, second] = [0, 1].map((n) => ({ log: [{ lsn: 1 }], n }));
     values.of(first);
@@ -99,7 +99,7 @@ describe("deduplicating (interning) a plain value yields one shared, deeply froz
     assert(first!.log === second!.log);
   });
 
-  it("deduplicating (interning) a value freezes it at every depth, even if its top level is already frozen", () => {
+  it("interning a value freezes it at every depth, even if its top level is already frozen", () => {
     for (const value of [{ log: [{ lsn: 1 }] }, Object.freeze({ log: [{ lsn: 1 }] })]) {
       for (const keep of [deepFreeze, (value: object) => new ValueTable().of(value)]) {
         const copy = Object.isFrozen(value) ? Object.freeze(structuredClone(value)) : { ...value };
@@ -110,7 +110,7 @@ describe("deduplicating (interning) a plain value yields one shared, deeply froz
     }
   });
 
-  it("deduplicating (interning) rejects an object with a non-enumerable field, even if it looks like a known one", () => {
+  it("interning rejects an object with a non-enumerable field, even if it looks like a known one", () => {
     const values = new ValueTable();
     values.of({ a: 1 });
     const wrong = Object.defineProperty({ a: 1 }, "b", { value: 2 });

@@ -59,7 +59,7 @@ describe("the metadata service starts a backtrack only to a mark that it can rea
     assertEquals(targets(...rewinding, { type: "raiseEpoch" }, opened(3)), [1n, 2n, 3n]);
   });
 
-  it("the metadata service tells a later crash recovery about the last backtrack", () => {
+  it("the metadata service tells a later recovery about the last backtrack", () => {
     const [start] = answers(volume, [...MARKED, backtrack(1n)], { type: "raiseEpoch" });
     const rewind = { epoch: 2, target: 1n };
     assertEquals(start, { type: "start", epoch: 3, keepFrom: 1n, rewind });
@@ -99,7 +99,7 @@ describe("the metadata service starts a backtrack only to a mark that it can rea
   });
 });
 
-describe("crash recovery completes an interrupted rewind, and keeps what was written after a finished one", () => {
+describe("a recovery completes an interrupted backtrack, and keeps what was written after a finished one", () => {
   const machine = recovery({ groups: { "1": groupOf(layoutOf("threeCopies", 0)) }, lal: 2n });
   const recover = (log: Pick<RecoveryAnswer, "records" | "truncationEpoch" | "annulled">) => {
     const answer = { pg: "1", scl: 0n, collected: 0n, hidden: [], inBlocks: [], ...log };
@@ -114,12 +114,12 @@ describe("crash recovery completes an interrupted rewind, and keeps what was wri
     return [recovered.vdl, sentTruncations[0]!.ranges.at(-1)];
   };
 
-  it("crash recovery finishes an interrupted rewind, and discards all later LSNs the old writer could have used", () => {
+  it("a recovery finishes an interrupted backtrack, and annuls all later LSNs the old writer could have used", () => {
     const found = recover({ records: [record(1n), record(2n)], truncationEpoch: 1, annulled: [] });
     assertEquals(found, [1n, { from: 1n, to: 4n, hidden: true }]);
   });
 
-  it("crash recovery keeps records that were written after a completed rewind (backtrack)", () => {
+  it("a recovery keeps records that were written after a completed backtrack", () => {
     const annulled = [{ from: 1n, to: 4n }];
     const found = recover({ records: [record(1n), record(5n, 1n)], truncationEpoch: 2, annulled });
     assertEquals(found, [5n, { from: 5n, to: 7n }]);
@@ -153,7 +153,7 @@ describe("a recovery brings hidden records back for a forward backtrack, until t
     ]);
   });
 
-  it("a crash recovery directly after a backtrack leaves the undone records hidden", () => {
+  it("a recovery directly after a backtrack leaves the undone records hidden", () => {
     assertEquals(recover({}), [[1n], [UNDONE, { from: 1n, to: 6n, hidden: true }]]);
   });
 
@@ -163,7 +163,7 @@ describe("a recovery brings hidden records back for a forward backtrack, until t
   });
 });
 
-describe("a storage segment hides the records that a backtrack undoes", () => {
+describe("a segment hides the records that a backtrack undoes", () => {
   const stores = [1n, 2n].map((lsn) => ({ type: "store", record: record(lsn), epoch: 1 }));
   const truncate = (epoch: number, range: Annulment) => ({
     type: "truncate",
@@ -175,13 +175,13 @@ describe("a storage segment hides the records that a backtrack undoes", () => {
     return [scl, hidden];
   };
 
-  it("a storage segment returns a hidden record to its log when a truncation no longer annuls it", () => {
+  it("a segment returns a hidden record to its log when a truncation no longer annuls it", () => {
     const back = [...stores, truncate(2, UNDONE)];
     assertEquals(after(...back), [1n, [record(2n)]]);
     assertEquals(after(...back, truncate(3, { ...UNDONE, from: 2n })), [2n, []]);
   });
 
-  it("after a forward backtrack, a storage segment does not count the returning records as backed up", () => {
+  it("after a forward backtrack, a segment does not count the returning records as backed up", () => {
     const { scl, staged }: SegmentContext = play(
       segment,
       stores[0]!,
@@ -195,12 +195,12 @@ describe("a storage segment hides the records that a backtrack undoes", () => {
     assertEquals([scl, staged], [2n, 1n]);
   });
 
-  it("a storage segment drops a hidden record when a truncation annuls it for good", () => {
+  it("a segment drops a hidden record when a truncation annuls it for good", () => {
     const erases = truncate(3, { from: 1n, to: 4n });
     assertEquals(after(...stores, truncate(2, UNDONE), erases), [1n, []]);
   });
 
-  it("a storage segment fetches a hidden record from a peer, and keeps it out of its log", () => {
+  it("a segment fetches a hidden record from a peer, and keeps it out of its log", () => {
     const lacking = [stores[0]!, truncate(2, UNDONE)];
     const digest = { type: "digest", report: reportOf(play(segment, ...lacking).context) };
     const replies = answers(segment, [...stores, truncate(2, UNDONE)], digest) as SegmentEvent[];
@@ -208,7 +208,7 @@ describe("a storage segment hides the records that a backtrack undoes", () => {
   });
 });
 
-describe("the writer trims only log records that are durable and too old to rewind to", () => {
+describe("the writer trims only log records that are durable and too old for a backtrack", () => {
   const trimmedWith = (window: { readonly keepFrom?: Lsn }): WriterContext =>
     play(
       writer(configOf([])),
@@ -221,12 +221,12 @@ describe("the writer trims only log records that are durable and too old to rewi
       { type: "submit", mtr: commit("1", "T3") },
     ).context;
 
-  it("trimming the writer's log drops the records below the durable LSN, and keeps the next record linked", () => {
+  it("trimming the writer's log drops the records below VDL, and keeps the next record linked", () => {
     const { log, batch } = trimmedWith({});
     assertEquals([...log, ...batch].map(({ lsn, prev }) => [lsn, prev]), [[2n, 1n], [3n, 2n]]);
   });
 
-  it("trimming the writer's log keeps the records that a rewind (backtrack) may still need", () => {
+  it("trimming the writer's log keeps the records that a backtrack may still need", () => {
     assertEquals(trimmedWith({ keepFrom: 1n }).log.map(({ lsn }) => lsn), [1n, 2n]);
   });
 });

@@ -21,17 +21,17 @@ function inLine(
   return Object.keys(readers).filter((instance) => gone.can({ type: "choose", instance }));
 }
 
-describe("failover promotes a reachable read replica by priority and then size, or else recreates the writer", () => {
-  it("failover promotes the read replica with the best priority (lowest tier number), whatever its size", () => {
+describe("failover promotes a reachable replica by priority and then size, or else recreates the writer", () => {
+  it("failover promotes the replica with the best priority (lowest tier number), whatever its size", () => {
     assertEquals(inLine({ r1: shape(2, 64), r2: shape(1, 2), r3: shape(15, 2) }), ["r2"]);
   });
 
-  it("among read replicas of equal priority, failover may promote any of the largest", () => {
+  it("among replicas of equal priority, failover may promote any of the largest", () => {
     assertEquals(inLine({ r1: shape(1, 2), r2: shape(1, 4), r3: shape(2, 64) }), ["r2"]);
     assertEquals(inLine({ r1: shape(1, 4), r2: shape(1, 4), r3: shape(1, 2) }), ["r1", "r2"]);
   });
 
-  it("failover uses the read replicas' current priorities, not those they were created with", () => {
+  it("failover uses the replicas' current priorities, not those they were created with", () => {
     const readers = { r1: shape(1, 2), r2: shape(2, 2) };
     assertEquals(inLine(readers, { type: "retier", instance: "r2", tier: 0 }), ["r2"]);
   });
@@ -52,7 +52,7 @@ describe("failover promotes a reachable read replica by priority and then size, 
     assertEquals(other.can(recreate), false);
   });
 
-  it("failover tries a second read replica only after it abandons the promotion of the first", () => {
+  it("failover tries a second replica only after it abandons the promotion of the first", () => {
     const lost = [{ type: "create" }, { type: "lose", instance: "w" }] as const;
     const machine = clusterOf({ r1: shape(1, 2), r2: shape(1, 2) });
     const chosen = play(machine, ...lost, { type: "choose", instance: "r1" });
@@ -63,7 +63,7 @@ describe("failover promotes a reachable read replica by priority and then size, 
   });
 });
 
-describe("a cluster mirrors the writer's cache to at most one read replica, chosen by failover priority", () => {
+describe("a cluster mirrors the writer's cache to at most one replica, chosen by failover priority", () => {
   const follows = (instances: ClusterConfig["instances"], ...events: readonly FailoverEvent[]) => {
     const config = { instances, writer: "w" };
     return readerWithManagedCache(
@@ -74,7 +74,7 @@ describe("a cluster mirrors the writer's cache to at most one read replica, chos
   const first = shape(0, 2);
   const second = shape(1, 2);
 
-  it("the writer's cache is mirrored only to a sole read replica of the same size and the same top priority", () => {
+  it("the writer's cache is mirrored only to a sole replica of the same size and the same top priority", () => {
     assertEquals(follows({ w: first, r1: first, r2: second }), "r1");
     assertEquals(follows({ w: first, r1: first, r2: first }), undefined);
     assertEquals(follows({ w: second, r1: first }), undefined);
@@ -82,7 +82,7 @@ describe("a cluster mirrors the writer's cache to at most one read replica, chos
     assertEquals(follows({ w: first, r1: second }), undefined);
   });
 
-  it("the read replica that mirrors the writer's cache is chosen anew when priorities change or one is lost", () => {
+  it("the replica that mirrors the writer's cache is chosen anew when priorities change or one is lost", () => {
     const two = { w: first, r1: first, r2: second };
     const retier = (instance: string, tier: number) =>
       ({ type: "retier", instance, tier }) as const;
@@ -101,12 +101,12 @@ describe("a cluster's writer and endpoints change only through a completed failo
     { type: "promote", epoch: 2 },
   ] as const;
 
-  it("changing a read replica's failover priority does not cause a failover", () => {
+  it("changing a replica's failover priority does not cause a failover", () => {
     const changed = play(machine, { type: "create" }, { type: "retier", instance: "r1", tier: 9 });
     assertEquals([changed.value, changed.context.writer], ["available", "w"]);
   });
 
-  it("a failover ends only when the chosen read replica is promoted with a higher epoch number", () => {
+  it("a failover ends only when the chosen replica is promoted with a higher epoch", () => {
     const chosen = play(machine, ...failedOver.slice(0, 3));
     assertEquals([chosen.value, chosen.can({ type: "promote", epoch: 1 })], [
       "promoting",

@@ -29,12 +29,12 @@ const chainAndHeld = fc.uniqueArray(fc.integer({ min: 1, max: 60 }), { maxLength
 
 const has = (held: readonly Link[], lsn: Lsn) => held.some((record) => record.lsn === lsn);
 
-describe("a storage segment's gap-free LSN (SCL) is the last log record before its first missing one", () => {
+describe("a segment's SCL is the last log record before its first missing one", () => {
   it("a log counts as gap-free when each record links to the previous one, even if LSNs are not consecutive", () => {
     assertEquals(completeUpto(NO_LSN, odd), 107n);
   });
 
-  it("the gap-free point of a log (SCL) is the last record before the first missing record", () => {
+  it("the SCL of a log is the last record before the first missing record", () => {
     assertEquals(completeUpto(NO_LSN, [r101]), 101n);
     assertEquals(completeUpto(NO_LSN, [r101, r105, r107]), 101n);
     assertEquals(completeUpto(NO_LSN, [r103]), NO_LSN);
@@ -46,7 +46,7 @@ describe("a storage segment's gap-free LSN (SCL) is the last log record before i
     assertEquals(completeUpto(103n, [r101, r107]), 103n);
   });
 
-  it("an LSN range that recovery discarded is no gap in the log if the next record links back across it", () => {
+  it("an annulled range is no gap in the log if the next record links back across it", () => {
     const next: Link = { lsn: 10_000_102n, prev: 101n };
     assertEquals(completeUpto(NO_LSN, [r101, next]), 10_000_102n);
   });
@@ -56,7 +56,7 @@ describe("a storage segment's gap-free LSN (SCL) is the last log record before i
     assertEquals(completeUpto(7n, [{ lsn: 9n, prev: 7n }, { lsn: 7n, prev: 9n }]), 9n);
   });
 
-  it("the gap-free point of a log (SCL) is computed correctly from shuffled and duplicated records", () => {
+  it("the SCL of a log is computed correctly from shuffled and duplicated records", () => {
     fc.assert(
       fc.property(chainAndHeld, ({ chain, held }) => {
         const ends = chain.filter(({ lsn }) =>
@@ -123,8 +123,8 @@ function holdsFor(check: (log: Stored[]) => void): void {
   fc.assert(fc.property(anyLog, check), { seed: 2018, numRuns: runs(1000) });
 }
 
-describe("on random logs, the computed LSNs up to which a shard or a volume is durable match their definitions", () => {
-  it("a shard's complete LSN (PGCL) is the last record up to which all its records are on a write quorum", () => {
+describe("on random logs, the computed PGCL, VCL and VDL match their definitions", () => {
+  it("a protection group's PGCL is the last record up to which all its records are on a write quorum", () => {
     holdsFor((log) => {
       const records = of(log, "pg1");
       const complete = records.filter(({ lsn }) =>
@@ -134,13 +134,13 @@ describe("on random logs, the computed LSNs up to which a shard or a volume is d
     });
   });
 
-  it("judging durability by each copy's gap-free LSN never gives a higher LSN than counting copies per record", () => {
+  it("a PGCL from the SCLs is never higher than a PGCL from the segments that hold each record", () => {
     holdsFor((log) => {
       assertEquals(pgclByScl(sclsOf(of(log, "pg1"))) <= byRecord(log, "pg1"), true);
     });
   });
 
-  it("a volume's complete LSN (VCL) is the last record up to which all records are on a write quorum", () => {
+  it("VCL is the last record up to which all records are on a write quorum", () => {
     holdsFor((log) => {
       const complete = log.filter(({ lsn }) =>
         log.every((record) => record.lsn > lsn || record.on.length >= 4)
@@ -149,7 +149,7 @@ describe("on random logs, the computed LSNs up to which a shard or a volume is d
     });
   });
 
-  it("a volume's complete LSN (VCL) stops just before the first record that any shard has not made durable", () => {
+  it("VCL stops just before the first record that any protection group has not made durable", () => {
     holdsFor((log) => {
       const next = ["pg1", "pg2"]
         .map((pg) => of(log, pg).find(({ lsn }) => lsn > byRecord(log, pg)))
@@ -159,7 +159,7 @@ describe("on random logs, the computed LSNs up to which a shard or a volume is d
     });
   });
 
-  it("the durable LSN (VDL) is the end of the last atomic write batch in the gap-free, quorum-stored log", () => {
+  it("VDL is the highest CPL at or below VCL", () => {
     holdsFor((log) => {
       const vcl = vclOf(log, (pg) => byRecord(log, pg));
       const cpls = log.filter(({ lsn, cpl }) => cpl && lsn <= vcl).map(({ lsn }) => lsn);
@@ -167,7 +167,7 @@ describe("on random logs, the computed LSNs up to which a shard or a volume is d
     });
   });
 
-  it("dropping the log records up to the durable LSN does not change the computed complete and durable LSNs", () => {
+  it("dropping the log records up to VDL does not change the computed VCL and VDL", () => {
     holdsFor((log) => {
       const pgcl = (pg: PgId) => byRecord(log, pg);
       const vcl = vclOf(log, pgcl);
@@ -179,7 +179,7 @@ describe("on random logs, the computed LSNs up to which a shard or a volume is d
     });
   });
 
-  it("a shard's complete LSN (PGCL) is the same when computed from a checkpoint without the earlier records", () => {
+  it("a protection group's PGCL is the same when computed from a checkpoint without the earlier records", () => {
     holdsFor((log) => {
       const records = of(log, "pg1");
       const pgcl = byRecord(log, "pg1");
@@ -192,18 +192,18 @@ describe("on random logs, the computed LSNs up to which a shard or a volume is d
   });
 });
 
-describe("a volume's complete and durable LSNs never fall below the known durable LSN they are computed from", () => {
-  it("computing a volume's complete LSN (VCL) treats records at or below the given starting LSN as durable", () => {
+describe("VCL and VDL never fall below the known VDL that they are computed from", () => {
+  it("computing VCL treats records at or below the given starting LSN as durable", () => {
     const log = [{ lsn: 4n, pg: "pg1" }, { lsn: 5n, pg: "pg2" }];
     assertEquals(vclOf(log, (pg) => pg === "pg2" ? 5n : NO_LSN, 4n), 5n);
   });
 
-  it("the computed durable LSN (VDL) never falls below the starting LSN that was already known to be durable", () => {
+  it("the computed VDL never falls below the starting LSN that was already known to be durable", () => {
     assertEquals(vdlOf([{ lsn: 5n, cpl: true }], 9n, 7n), 7n);
   });
 });
 
-it("the complete and durable LSNs of an empty log are zero, or the starting LSN if one is given", () => {
+it("VCL and VDL of an empty log are zero, or the starting LSN if one is given", () => {
   assertEquals(pgclByRecord([], () => true), NO_LSN);
   assertEquals([vclOf([], () => 9n), vdlOf([], 9n)], [NO_LSN, NO_LSN]);
   assertEquals([vclOf([], () => 9n, 7n), vdlOf([], 9n, 7n)], [7n, 7n]);
@@ -252,28 +252,28 @@ const pgclInFigure = (pg: PgId) =>
 const byScl = (pg: PgId) =>
   pgclByScl(Object.fromEntries([..."ABCDEF"].map((copy) => [copy, scl(pg, copy)])));
 
-describe("counting quorums per record reproduces the complete LSNs published in the 2018 Aurora paper", () => {
-  it("each storage segment's computed gap-free LSN (SCL) matches the example in the 2018 Aurora paper", () => {
+describe("counting quorums per record reproduces the PGCLs and the VCL published in the 2018 Aurora paper", () => {
+  it("each segment's computed SCL matches the example in the 2018 Aurora paper", () => {
     const scls = (pg: PgId) => [..."ABCDEF"].map((copy) => scl(pg, copy));
     assertEquals(scls("pg1"), [101n, 105n, 107n, 103n, 103n, 101n]);
     assertEquals(scls("pg2"), [106n, 100n, 102n, 100n, 102n, 106n]);
   });
 
-  it("counting the copies of each log record gives the complete LSNs of the example in the 2018 Aurora paper", () => {
+  it("counting the segments that hold each record gives the PGCLs and the VCL of the example in the 2018 Aurora paper", () => {
     assertEquals([pgclInFigure("pg1"), pgclInFigure("pg2")], [103n, 104n]);
     assertEquals(vclOf(log, pgclInFigure), 104n);
   });
 
-  it("using only each copy's gap-free LSN gives a lower complete LSN than the 2018 Aurora paper's example", () => {
+  it("counting only SCLs gives a lower PGCL than the 2018 Aurora paper's example", () => {
     assertEquals([byScl("pg1"), byScl("pg2")], [103n, 102n]);
     assertEquals(vclOf(log, byScl), 103n);
   });
 
-  it("a volume's log can be complete to a higher LSN than the log of its least advanced shard", () => {
+  it("VCL can be above the lowest PGCL", () => {
     assertEquals([pgclInFigure("pg1"), vclOf(log, pgclInFigure)], [103n, 104n]);
   });
 
-  it("a volume's log can be complete only to a lower LSN than the log of its most advanced shard", () => {
+  it("VCL can be below the highest PGCL", () => {
     const pgcl: Record<PgId, Lsn> = { pg1: pgclInFigure("pg1"), pg2: 106n };
     assertEquals(vclOf(log, (pg) => pgcl[pg]!), 104n);
   });
@@ -286,24 +286,24 @@ describe("recovery from a read quorum loses no durable record only if it judges 
   const union = (copies: string) =>
     completeUpto(0n, [...copies].flatMap((copy) => held("pg2", copy)));
 
-  it("a recovery that takes the longest gap-free log of 3 copies can lose a record that 4 of 6 copies hold", () => {
+  it("a recovery that takes the highest SCL of 3 segments can lose a record that 4 of 6 segments hold", () => {
     const found = quorums.filter((copies) => highestScl(copies) < pgclInFigure("pg2"));
     assertEquals(found.sort(), ["BCD", "BCE", "BDE", "CDE"]);
     assertEquals(found.map(highestScl), [102n, 102n, 102n, 102n]);
   });
 
-  it("recovering the longest gap-free log of 3 copies is safe if the writer also counted only gap-free logs", () => {
+  it("recovering to the highest SCL of 3 segments is safe if the writer also counted only SCLs", () => {
     assertEquals(quorums.filter((copies) => highestScl(copies) < byScl("pg2")), []);
   });
 
-  it("recovering from the union of a read quorum's records keeps every record that 4 of 6 storage segments hold", () => {
+  it("recovering from the union of a read quorum's records keeps every record that 4 of 6 segments hold", () => {
     assertEquals(quorums.length, 20);
     assertEquals(quorums.filter((copies) => union(copies) < pgclInFigure("pg2")), []);
   });
 });
 
-describe("the durable LSN (VDL) advances only to the end of an atomic write batch with no earlier record missing", () => {
-  it("with a log stored up to LSN 1007 and atomic batches ending at 900, 1000 and 1100, the durable LSN is 1000", () => {
+describe("VDL advances only to the end of a mini-transaction with no earlier record missing", () => {
+  it("with VCL at 1007 and CPLs at 900, 1000 and 1100, VDL is 1000", () => {
     const records = Array.from({ length: 1100 }, (_, i): RedoRecord => ({
       lsn: BigInt(i + 1),
       pg: i % 2 ? "pg2" : "pg1",
@@ -317,7 +317,7 @@ describe("the durable LSN (VDL) advances only to the end of an atomic write batc
     assertEquals([vcl, vdlOf(records, vcl)], [1007n, 1000n]);
   });
 
-  it("the durable LSN waits for an earlier record on another shard, then advances over both records at once", () => {
+  it("VDL waits for an earlier record of another protection group, then advances over both records at once", () => {
     const records: RedoRecord[] = [
       { lsn: 1n, pg: "pg1", prev: 0n, cpl: true, commits: "t1" },
       { lsn: 2n, pg: "pg2", prev: 0n, cpl: true, commits: "t2" },
@@ -334,7 +334,7 @@ describe("the durable LSN (VDL) advances only to the end of an atomic write batc
     assertEquals(points({ 1: "ABCD", 2: "ABCD" }), [2n, 2n]);
   });
 
-  it("the durable LSN stays below an atomic write batch until all records of the batch are durable", () => {
+  it("VDL stays below a mini-transaction until all its records are durable", () => {
     const records: RedoRecord[] = [
       { lsn: 1n, pg: "pg1", prev: 0n, cpl: true },
       { lsn: 2n, pg: "pg1", prev: 1n, cpl: false },

@@ -31,40 +31,40 @@ const NOTHING: SegmentReport = {
 };
 const FIRST: SegmentReport = { ...NOTHING, lsns: [1n] };
 
-describe("a storage copy is caught up once it has all that a read quorum of the old members has reported", () => {
+describe("a segment is caught up once it has all that a read quorum of the old members has reported", () => {
   const requiring = (...reports: SegmentReport[]) => reports.reduce(withReport, NOTHING_REQUIRED);
 
-  it("a new storage copy needs every log record that any old member has reported", () => {
+  it("a new segment needs every log record that any old member has reported", () => {
     const required = requiring(FIRST, { ...NOTHING, lsns: [3n] });
     const has = (...lsns: bigint[]) => isCaughtUp({ ...NOTHING, lsns }, required);
     assertEquals([has(1n), has(3n), has(1n, 3n)], [false, false, true]);
   });
 
-  it("a new storage copy needs no log record that it knows to be discarded by a recovery", () => {
+  it("a new segment needs no log record that it knows to be annulled", () => {
     const annuls = (from: bigint) =>
       isCaughtUp({ ...NOTHING, annulled: [{ from, to: 2n }] }, requiring(FIRST));
     assertEquals([annuls(0n), annuls(1n)], [true, false]);
   });
 
-  it("a new storage copy needs the hidden records that a forward backtrack may bring back", () => {
+  it("a new segment needs the hidden records that a forward backtrack may bring back", () => {
     const annulled = [{ from: 0n, to: 2n, hidden: true }] as const;
     const hiding = (...hidden: bigint[]) => ({ ...NOTHING, annulled, hidden });
     const has = (report: SegmentReport) => isCaughtUp(report, requiring(hiding(1n)));
     assertEquals([has(hiding()), has(hiding(1n))], [false, true]);
   });
 
-  it("a new storage copy needs the data blocks if an old member has garbage-collected its log", () => {
+  it("a new segment needs the data blocks if an old member has garbage-collected its log", () => {
     const required = requiring(FIRST, { ...NOTHING, collected: 1n, lsns: [2n] });
     const has = (scl: bigint, ...lsns: bigint[]) => isCaughtUp({ ...NOTHING, scl, lsns }, required);
     assertEquals([has(0n, 2n), has(1n), has(1n, 2n)], [false, false, true]);
   });
 
-  it("a new storage copy is not taken to have a log record only because its log links past it", () => {
+  it("a new segment is not taken to have a log record only because its log links past it", () => {
     const required = requiring({ ...NOTHING, lsns: [1n, 2n] });
     assertEquals(isCaughtUp({ ...NOTHING, scl: 4n, lsns: [1n, 4n] }, required), false);
   });
 
-  it("a new storage copy needs the latest writer epoch and log truncation, even if no record is in a log", () => {
+  it("a new segment needs the latest volume epoch and truncation, even if no record is in a log", () => {
     const required = requiring({ ...NOTHING, collected: 1n, truncationEpoch: 2, epoch: 3 });
     const knows = (epoch: number, truncationEpoch: number) =>
       isCaughtUp({ ...NOTHING, scl: 1n, epoch, truncationEpoch }, required);
@@ -72,40 +72,46 @@ describe("a storage copy is caught up once it has all that a read quorum of the 
   });
 });
 
-describe("new members take over once the copies that are caught up make up for the copies that leave", () => {
+describe("new members take over once the segments that are caught up make up for the segments that leave", () => {
   const cases: readonly [string, SegmentSet, SegmentSet, enough: string, tooFew: string][] = [
-    ["replacing a copy needs only its newcomer to be caught up", SIX, REPLACED, "c3", "a1 a2 b1"],
     [
-      "replacing a copy needs no newcomer if four others are caught up",
+      "replacing a segment needs only its newcomer to be caught up",
+      SIX,
+      REPLACED,
+      "c3",
+      "a1 a2 b1",
+    ],
+    [
+      "replacing a segment needs no newcomer if four others are caught up",
       SIX,
       REPLACED,
       "a1 a2 b1 c1",
       "a1 a2 b1 c2",
     ],
     [
-      "repairing three copies needs all three newcomers to be caught up",
+      "repairing three segments needs all three newcomers to be caught up",
       SIX,
       REPAIRED,
       "b3 c3 c4",
       "a1 b3 c3",
     ],
     [
-      "giving up an AZ needs three of the four other copies to be caught up",
+      "giving up an AZ needs three of the four other segments to be caught up",
       SIX,
       FOUR,
       "a1 a2 b1",
       "a1 b1 c1 c2",
     ],
-    ["taking an AZ back needs one of its copies to be caught up", FOUR, SIX, "c1", "a1 a2 b1"],
+    ["taking an AZ back needs one of its segments to be caught up", FOUR, SIX, "c1", "a1 a2 b1"],
   ];
   for (const [says, old, next, enough, tooFew] of cases) {
-    it(`in a replica set of six, ${says}`, () => {
+    it(`in a protection group of six, ${says}`, () => {
       assert(isMadeUp(old, next, of(enough), placement));
       assert(!isMadeUp(old, next, of(tooFew), placement));
     });
   }
 
-  it("copies that keep only the log do not make up for a copy that also keeps the data blocks", () => {
+  it("tail segments do not make up for a full segment", () => {
     const withTails = placementFor({ p1: groupOf(layoutOf("fullAndTail", 1)) });
     const next = of("a1 a2 b1 b2 c2 c3");
     assert(!isMadeUp(SIX, next, of("a1 a2 b1 b2 c2"), withTails));
@@ -113,7 +119,7 @@ describe("new members take over once the copies that are caught up make up for t
   });
 });
 
-describe("each change of a replica set's members takes a new epoch, which a read quorum must enter", () => {
+describe("each change of a protection group's members takes a new epoch, which a read quorum must enter", () => {
   const machine = membership({ pg: "p1", members: Object.keys(SIX), placement });
   const propose = (seenEpoch: number, ...to: SegmentSet[]): MembershipEvent => ({
     type: "propose",
@@ -148,20 +154,20 @@ describe("each change of a replica set's members takes a new epoch, which a read
     assertEquals([reversed(1), reversed(2)], ["joint in epoch 2", "stable in epoch 3"]);
   });
 
-  it("replacing a storage copy completes only when the new copy has reported the old members' records", () => {
+  it("replacing a segment completes only when the new segment has reported the old members' records", () => {
     const ends = (report: SegmentReport) =>
       after(...joint, reports("c3", report), propose(2, REPLACED), ...enter(3, "a1 a2 b1"));
     assertEquals([ends(NOTHING), ends(FIRST)], ["joint in epoch 2", "stable in epoch 3"]);
   });
 
-  it("members that current writes need not reach cannot take over a replica set", () => {
+  it("members that current writes need not reach cannot take over a protection group", () => {
     assertEquals(
       after(...joint, ...caughtUp("a1 a2 b1 b2", 2), propose(2, FOUR)),
       "joint in epoch 2",
     );
   });
 
-  it("a new storage copy must catch up again after a second fault has changed the plan", () => {
+  it("a new segment must catch up again after a second fault has changed the plan", () => {
     const again = [...joint, reports("c3", FIRST), propose(2, SIX, REPLACED, REPAIRED)];
     assertEquals(
       after(...again, ...enter(3, "a1 a2 b1"), propose(3, REPLACED)),
@@ -177,7 +183,7 @@ describe("each change of a replica set's members takes a new epoch, which a read
   const canDiscard = (segment: string, ...events: readonly MembershipEvent[]) =>
     play(machine, ...events).can({ type: "discard", segment });
 
-  it("members take over a replica set only once a read quorum of them has entered the epoch", () => {
+  it("members take over a protection group only once a read quorum of them has entered the epoch", () => {
     assertEquals(after(...shrinking, ...enter(3, "b2 c1 c2")), "sealing in epoch 2");
     assertEquals(after(...shrinking, ...enter(3, "b1 b2 c1")), "stable in epoch 3");
   });
@@ -188,7 +194,7 @@ describe("each change of a replica set's members takes a new epoch, which a read
     assert(!play(machine, ...stuck).can(propose(2, REPLACED)));
   });
 
-  it("a storage copy can be deleted only if it is outside its replica set and no change is under way", () => {
+  it("a segment can be deleted only if it is outside its protection group and no change is under way", () => {
     const held = [...shrunk, ...caughtUp("a1 a2 b1", 3)];
     assertEquals([canDiscard("c1", ...held), canDiscard("a1", ...held)], [true, false]);
     assert(!canDiscard("c1", ...shrinking.slice(0, -1)));
@@ -212,7 +218,7 @@ describe("each change of a replica set's members takes a new epoch, which a read
     assertEquals([can("a1 a2 b1 b2 c2"), can("a1 b1 c3")], [false, true]);
   });
 
-  it("a storage copy that was told to delete itself returns only once it has entered the new epoch", () => {
+  it("a segment that was told to delete itself returns only once it has entered the new epoch", () => {
     const returning: MembershipEvent[] = [
       ...[...shrunk, ...caughtUp("a1 a2 b1", 3)],
       { type: "discard", segment: "c1" },
@@ -269,7 +275,7 @@ describe("a recovery that learns of a membership change continues safely with th
     return { state: value, context: context as RecoveryContext };
   };
 
-  it("a crash recovery that learns of new members also fences them against the old writer, in the same epoch", () => {
+  it("a recovery that learns of new members also fences them against the old writer, in the same epoch", () => {
     assertEquals(run(...asked("a1 c1")).state, "truncating");
     const again = run(...asked("a1 c1"), told);
     assertEquals([again.state, again.context.epoch], ["fencing", 2]);
@@ -291,7 +297,7 @@ describe("a recovery that learns of a membership change continues safely with th
     assertEquals(context.truncatedSegments, {});
   });
 
-  it("a crash recovery that restarts with new members does not revive log records that it already truncated", () => {
+  it("a recovery that restarts with new members does not revive log records that it already annulled", () => {
     const events = [...asked("a1 c1"), told, ...each("fenced", "a1 c1 c2")];
     const late = {
       type: "answer",

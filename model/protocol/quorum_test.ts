@@ -88,35 +88,35 @@ const table: [
 
 for (const [name, members, rule, plain, met] of table) {
   const subsets = subsetsOf(members.map(({ segment }) => segment).join(""));
-  it(`the quorum rule "${name}" is met by exactly ${met} of the ${subsets.length} subsets of the storage copies`, () => {
+  it(`the quorum rule "${name}" is met by exactly ${met} of the ${subsets.length} subsets of the segments`, () => {
     const found = subsets.filter((set) => meets(rule, set, members));
     assertEquals(found, subsets.filter(plain));
     assertEquals(found.length, met);
   });
 }
 
-describe("a quorum counts each current member once, and no other storage segment", () => {
-  it("a storage segment that responds twice counts once towards a quorum", () => {
+describe("a quorum counts each current member once, and no other segment", () => {
+  it("a segment that responds twice counts once towards a quorum", () => {
     assertEquals(meets(fourOfSix.write, "AAAA", six), false);
     assertEquals(meets(fourOfSix.write, "ABCC", six), false);
     assertEquals(meets(fourOfSix.write, "ABCCD", six), true);
   });
 
-  it("a storage segment listed twice as a member counts once towards a quorum", () => {
+  it("a segment listed twice as a member counts once towards a quorum", () => {
     assertEquals(meets(fourOfSix.write, "ABC", [...six, six[0]!]), false);
   });
 
-  it("a storage segment that is not a member does not count towards a quorum", () => {
+  it("a segment that is not a member does not count towards a quorum", () => {
     assertEquals(meets(fourOfSix.write, "ABCG", six), false);
     assertEquals(meets(fourOfSix.write, "ABCDG", six), true);
   });
 
-  it("a retired storage segment does not count towards a quorum, even if the rule names it", () => {
+  it("a retired segment does not count towards a quorum, even if the rule names it", () => {
     assertEquals(meets({ count: 3, of: [..."ABF"] }, "ABF", six), true);
     assertEquals(meets({ count: 3, of: [..."ABF"] }, "ABF", membersDrawn("AB CD E")), false);
   });
 
-  it("during a membership change, a read quorum does not count a new copy that the member list omits", () => {
+  it("during a membership change, a read quorum does not count a new segment that the member list omits", () => {
     assertEquals(meets(oneFault.read, "ABG", seven), true);
     assertEquals(meets(oneFault.read, "ABG", six), false);
     assertEquals(meets(oneFault.read, "ABC", six), true);
@@ -124,7 +124,7 @@ describe("a quorum counts each current member once, and no other storage segment
 });
 
 describe("quorum rules combine by AND and OR, and adding a node never breaks a quorum", () => {
-  it("a quorum stays a quorum when a storage segment is added", () => {
+  it("a quorum stays a quorum when a segment is added", () => {
     fc.assert(
       fc.property(
         fc.constantFrom(...table),
@@ -153,13 +153,13 @@ function apart(write: string[][], read: string[][]): string[] {
   return disjointPairs(write, read).map((pair) => pair.map((set) => set.join("")).join("/")).sort();
 }
 
-describe("write and read quorums always overlap only if their sizes add up to more than the number of copies", () => {
+describe("write and read quorums always overlap only if their sizes add up to more than the number of segments", () => {
   it("every 4-of-6 write quorum overlaps every 3-of-6 read quorum", () => {
     assertEquals([writes.length, reads.length], [15, 20]);
     assertEquals(apart(writes, reads), []);
   });
 
-  it("any two 4-of-6 write quorums share at least two storage segments", () => {
+  it("any two 4-of-6 write quorums share at least two segments", () => {
     const shared = writes.flatMap((one) =>
       writes.map((other) => one.filter((copy) => other.includes(copy)).length)
     );
@@ -181,33 +181,33 @@ describe("write and read quorums always overlap only if their sizes add up to mo
   });
 });
 
-describe("with three full and three log-only copies, every read quorum overlaps every write quorum", () => {
+describe("with three full and three tail segments, every read quorum overlaps every write quorum", () => {
   const mixed = membersDrawn("AB CD EF", "ACE");
   const write = minimalSets(fullAndTail.write, mixed);
   const read = minimalSets(fullAndTail.read, mixed);
 
-  it("with three full and three log-only copies, a write needs any four copies or all three full ones", () => {
+  it("with three full and three tail segments, a write needs any four segments or all three full ones", () => {
     assertEquals(write.length, 13);
     assertEquals(write.filter((set) => set.length === 4).length, 12);
     assertEquals(setsAsWords(write.filter((set) => set.length === 3)), ["ACE"]);
   });
 
-  it("with three full and three log-only copies, any three that include a full one form a read quorum", () => {
+  it("with three full and three tail segments, any three that include a full one form a read quorum", () => {
     assertEquals(setsAsWords(read), setsAsWords(reads).filter((set) => set !== "BDF"));
     assertEquals(read.length, 19);
   });
 
-  it("with three full and three log-only copies, each write quorum has a full copy and overlaps all read quorums", () => {
+  it("with three full and three tail segments, each write quorum has a full segment and overlaps all read quorums", () => {
     assertEquals(apart(write, read), []);
     assertEquals(write.every((set) => set.some((copy) => "ACE".includes(copy))), true);
   });
 
-  it("a read quorum of only the three log-only copies would miss a write to the three full copies", () => {
+  it("a read quorum of only the three tail segments would miss a write to the three full segments", () => {
     assertEquals(apart(write, reads), ["ACE/BDF"]);
   });
 });
 
-describe("while a storage segment is replaced, quorums overlap only if they cover the old and new membership", () => {
+describe("while a segment is replaced, quorums overlap only if they cover the old and new membership", () => {
   const sets = fReplaced.map(Object.keys);
   const { write, read } = oneFault;
   const jointWrites = minimalSets(write, seven);
@@ -215,7 +215,7 @@ describe("while a storage segment is replaced, quorums overlap only if they cove
   const parts = (count: number): QuorumRule[] => sets.map((of) => ({ count, of }));
   const sevenOf = (rule: QuorumRule) => minimalSets(rule, seven);
 
-  it("while one storage segment is being replaced, every write quorum overlaps every read quorum", () => {
+  it("while one segment is being replaced, every write quorum overlaps every read quorum", () => {
     assertEquals([jointWrites.length, jointReads.length], [15, 30]);
     assertEquals(apart(jointWrites, jointReads), []);
   });
@@ -224,7 +224,7 @@ describe("while a storage segment is replaced, quorums overlap only if they cove
     for (const rule of parts(3)) assertEquals(apart(jointWrites, sevenOf(rule)), []);
   });
 
-  it("a write quorum from before a storage segment's replacement can miss a read quorum of the new membership", () => {
+  it("a write quorum from before a segment's replacement can miss a read quorum of the new membership", () => {
     const missed = [
       "ABCF/DEG",
       "ABDF/CEG",
@@ -250,22 +250,22 @@ describe("while a storage segment is replaced, quorums overlap only if they cove
   });
 });
 
-describe("while two storage segments are being replaced, quorums still overlap and writes remain possible", () => {
+describe("while two segments are being replaced, quorums still overlap and writes remain possible", () => {
   const { write, read } = twoFaults;
   const jointWrites = minimalSets(write, eight);
 
-  it("while two of six copies are being replaced, the other four are the only write quorum of size four", () => {
+  it("while two of six segments are being replaced, the other four are the only write quorum of size four", () => {
     const sizes = jointWrites.map((set) => set.length).sort();
     assertEquals(sizes, [4, ...Array(8).fill(5), ...Array(6).fill(6)]);
     assertEquals(setsAsWords(jointWrites.filter((set) => set.length === 4)), ["ABCD"]);
   });
 
-  it("while two storage segments are being replaced, every write quorum overlaps every read quorum", () => {
+  it("while two segments are being replaced, every write quorum overlaps every read quorum", () => {
     assertEquals(apart(jointWrites, minimalSets(read, eight)), []);
   });
 });
 
-describe("after an AZ is removed, quorums of the four remaining copies overlap, but can miss quorums of all six", () => {
+describe("after an AZ is removed, quorums of the four remaining segments overlap, but can miss quorums of all six", () => {
   const four = membersDrawn("AB CD");
   const degradedWrites = minimalSets(threeOfFour.write, four);
   const degradedReads = minimalSets(threeOfFour.read, four);
@@ -301,7 +301,7 @@ describe("listing the minimal quorums of a rule yields exactly the quorums with 
     );
   });
 
-  it("a quorum rule that needs 0 of 6 copies is met by the empty set, and one that needs 7 of 6 by no set", () => {
+  it("a quorum rule that needs 0 of 6 segments is met by the empty set, and one that needs 7 of 6 by no set", () => {
     assertEquals(minimalSets({ count: 0, of: "all" }, sixSegments), [[]]);
     assertEquals(minimalSets({ count: 7, of: "all" }, sixSegments), []);
   });

@@ -31,7 +31,7 @@ describe("the writer's page cache serves the right page versions through evictio
     assertEquals(after(apply(1n), apply(2n), evict(1n)).cache, { x: [1n, 2n] });
   });
 
-  it("the writer's cache requests a missing page once, as of the durable LSN, and never requests a cached page", () => {
+  it("the writer's cache requests a missing page once, as of VDL, and never requests a cached page", () => {
     assertEquals(after(ask(1n)).request, null);
     const asked = after(evict(0n), ask(0n), ask(1n)).request;
     assertEquals(asked, { page: "x", at: 0n, needs: 0n, later: [], isAnswered: false });
@@ -53,17 +53,17 @@ describe("the writer's page cache serves the right page versions through evictio
     assertEquals(after(evict(0n), apply(1n)).cache, {});
   });
 
-  it("a snapshot read on the writer does not see changes made after the snapshot was opened", () => {
+  it("a read view on the writer does not see changes made after the view was opened", () => {
     const { view } = after(apply(1n), openView(1n), apply(2n), look(2n));
     assertEquals(view, { at: 1n, left: [], seen: { x: { at: 1n, block: [1n] } } });
   });
 
-  it("a snapshot read on the writer closes only after all of its pages are read", () => {
+  it("a read view on the writer closes only after all of its pages are read", () => {
     assertEquals(after(openView(0n), { type: "closeView" }).view?.left, ["x"]);
     assertEquals(after(openView(0n), look(0n), { type: "closeView" }).view, null);
   });
 
-  it("the oldest LSN that the writer says it may still read never passes a pending page fetch, and never falls", () => {
+  it("the writer's lowest read point never passes a pending page fetch, and never falls", () => {
     const announce = (vdl: bigint): ReaderEvent => ({ type: "announce", vdl });
     assertEquals(after(announce(2n)).lowest, 2n);
     assertEquals(after(evict(0n), ask(1n), announce(2n)).lowest, 1n);
@@ -71,7 +71,7 @@ describe("the writer's page cache serves the right page versions through evictio
     assertEquals(after(announce(2n), announce(1n)).lowest, 2n);
   });
 
-  it("after a crash, the writer's cache drops pages with changes that recovery discarded, and keeps the rest", () => {
+  it("after a crash, the writer's cache drops pages with changes that recovery annulled, and keeps the rest", () => {
     const crashed = [apply(1n), { type: "close" }] as const;
     assertEquals(after(...crashed, { type: "reopen", vdl: 1n }).cache, { x: [1n] });
     assertEquals(after(...crashed, { type: "reopen", vdl: 0n }).cache, {});

@@ -46,14 +46,14 @@ const points = (answers: Record<string, RecoveryAnswer>) => {
   return { vcl, vdl, records: records.map(({ lsn }) => lsn) };
 };
 
-describe("crash recovery keeps the gap-free log up to its last whole atomic write batch, and discards the rest", () => {
-  it("a recovery assembles a complete log from storage segments that each have gaps", () => {
+describe("a recovery keeps the log up to VDL, and annuls the rest", () => {
+  it("a recovery assembles a complete log from segments that each have gaps", () => {
     const records = chain([1n, 2n, 3n]);
     const answers = { b1: answering(records, [1n, 3n]), c1: answering(records, [2n]) };
     assertEquals(points(answers), { vcl: 3n, vdl: 3n, records: [1n, 2n, 3n] });
   });
 
-  it("crash recovery truncates the log at the end of the last whole atomic write batch, never inside one", () => {
+  it("a recovery truncates the log at the end of the last whole mini-transaction, never inside one", () => {
     const records = chain([1n, 2n, 3n], [1n, 3n]);
     const seen = answering(records, [1n, 2n]);
     assertEquals(points({ a1: seen, b1: seen }), { vcl: 2n, vdl: 1n, records: [1n] });
@@ -63,20 +63,20 @@ describe("crash recovery keeps the gap-free log up to its last whole atomic writ
     }]);
   });
 
-  it("a recovery keeps an unacknowledged record that only one storage segment has", () => {
+  it("a recovery keeps an unacknowledged record that only one segment has", () => {
     const records = chain([1n, 2n, 3n], [1n, 3n]);
     const answers = { a1: answering(records, [1n, 2n]), b1: answering(records, [3n]) };
     assertEquals(points(answers), { vcl: 3n, vdl: 3n, records: [1n, 2n, 3n] });
   });
 
-  it("crash recovery ends the log at a missing record, even if another shard has later records", () => {
+  it("a recovery ends the log at a missing record, even if another protection group has later records", () => {
     const [one] = chain([1n]);
     const [two] = chain([2n], [2n], "2");
     const answers = { a1: answering([one!], []), a2: answering([two!], [2n], "2") };
     assertEquals(points(answers), { vcl: 0n, vdl: 0n, records: [] });
   });
 
-  it("when storage segments disagree on which LSNs were truncated, recovery follows the latest truncation", () => {
+  it("when segments disagree on which LSNs were annulled, recovery follows the latest truncation", () => {
     const records = chain([1n, 2n]);
     const old = answering(records, [1n, 2n]);
     const told: RecoveryAnswer = {
@@ -91,7 +91,7 @@ describe("crash recovery keeps the gap-free log up to its last whole atomic writ
     ]);
   });
 
-  it("a second crash recovery reads past the LSN range the first discarded, and truncates at the new durable LSN", () => {
+  it("a second recovery reads past the range that the first annulled, and truncates at the new VDL", () => {
     const first = { from: 1n, to: 11n };
     const records = [...chain([1n]), { lsn: 12n, pg: "1", prev: 1n, cpl: true }];
     const answer = { ...answering(records, [1n, 12n]), truncationEpoch: 2, annulled: [first] };
@@ -120,7 +120,7 @@ describe("crash recovery keeps the gap-free log up to its last whole atomic writ
   });
 });
 
-describe("crash recovery finds a durable record from any read quorum, even if each copy has a gap before it", () => {
+describe("a recovery finds a durable record from any read quorum, even if each segment has a gap before it", () => {
   const records = chain([100n, 102n, 104n, 106n]);
   const held = {
     A: [100n, 102n, 104n, 106n],
@@ -141,11 +141,11 @@ describe("crash recovery finds a durable record from any read quorum, even if ea
     return { three: three.join(""), pgcl: recoveredPgcls(Object.values(answers))["1"]!, scl };
   });
 
-  it("a recovery finds the last durable record from every read quorum, even if storage segments have gaps", () => {
+  it("a recovery finds the last durable record from every read quorum, even if segments have gaps", () => {
     assertEquals([found.length, found.filter(({ pgcl }) => pgcl < 104n)], [20, []]);
   });
 
-  it("the longest gap-free log in a read quorum can end below the last durable LSN if the copies have gaps", () => {
+  it("the highest SCL in a read quorum can be below the last VDL if the segments have gaps", () => {
     const short = found.filter(({ scl }) => scl < 104n).map(({ three }) => three);
     assertEquals(short, ["BCD", "BCE", "BDE", "CDE"]);
   });
@@ -173,8 +173,8 @@ const answer = (collected: Lsn, records: readonly RedoRecord[], pg = "1") => ({
   inBlocks: [one, two].filter(({ lsn }) => pg === "1" && lsn <= collected),
 });
 
-describe("crash recovery of a garbage-collected log starts from each shard's highest garbage-collected LSN", () => {
-  it("a recovery starts from the highest garbage collection point that any storage segment reports", () => {
+describe("a recovery of a garbage-collected log starts from each protection group's highest garbage-collected LSN", () => {
+  it("a recovery starts from the highest garbage collection point that any segment reports", () => {
     const { vdl, records, collected, inBlocks } = recoverFrom({
       a1: answer(2n, []),
       b1: answer(0n, [one]),
@@ -187,7 +187,7 @@ describe("crash recovery of a garbage-collected log starts from each shard's hig
     });
   });
 
-  it("crash recovery rewrites to the storage segments only records above the highest garbage-collected LSN", () => {
+  it("a recovery rewrites to the segments only records above the highest garbage-collected LSN", () => {
     const three = record(3n, 2n);
     const answers = { a1: answer(2n, []), b1: answer(1n, [two, three]) };
     const { vdl, records } = recoverFrom(answers);
@@ -195,7 +195,7 @@ describe("crash recovery of a garbage-collected log starts from each shard's hig
     assertEquals(recordsHeldBySegment(answers, records), { a1: [], b1: [3n] });
   });
 
-  it("crash recovery tracks how far the log was garbage-collected separately for each shard", () => {
+  it("a recovery tracks how far the log was garbage-collected separately for each protection group", () => {
     const other = record(3n, 0n, { pg: "2" });
     const { vdl, records, collected } = recoverFrom({
       a1: answer(2n, []),
@@ -204,7 +204,7 @@ describe("crash recovery of a garbage-collected log starts from each shard's hig
     assertEquals([vdl, records, collected], [3n, [other], { "1": 2n, "2": 0n }]);
   });
 
-  it("crash recovery reads past several truncated LSN ranges that start at the same LSN", () => {
+  it("a recovery reads past several annulled ranges that start at the same LSN", () => {
     const ranges = [{ from: 1n, to: 3n }, { from: 1n, to: 5n }];
     const log = [one, record(6n, 1n)];
     assertEquals(recordsBeforeGap(log, ranges, 0n).map(({ lsn }) => lsn), [1n, 6n]);
@@ -216,23 +216,23 @@ const coalesce: SegmentEvent = { type: "coalesce" };
 const stage: SegmentEvent = { type: "stage" };
 const cut: SegmentEvent = { type: "truncate", epoch: 2, ranges: [{ from: 1n, to: 3n }] };
 
-describe("garbage collection after a recovery keeps no truncated record, and obeys only the new writer", () => {
+describe("garbage collection after a recovery keeps no annulled record, and obeys only the new writer", () => {
   const next = record(4n, 1n, { commits: "T4" });
   const life = [store(one), store(two), coalesce, coalesce, cut, store(next, 2), coalesce, stage];
   const collect = (epoch: number): SegmentEvent => ({ type: "collect", pgmrpl: 4n, epoch });
   const collected = play(segment, ...life, collect(2));
 
-  it("after garbage collection, a storage segment does not claim to hold LSNs that recovery discarded", () => {
+  it("after garbage collection, a segment does not claim to hold LSNs that recovery annulled", () => {
     const held = [1n, 2n, 3n, 4n].filter((lsn) => holds(collected.context, lsn));
     assertEquals([collected.context.collected, held], [4n, [1n, 4n]]);
   });
 
-  it("after garbage collection, a storage segment's data has the commits but no record that recovery discarded", () => {
+  it("after garbage collection, a segment's data has the commits but no record that recovery annulled", () => {
     const { inBlocks, applied, hotLog } = collected.context;
     assertEquals([inBlocks, applied, hotLog], [[one, next], [1n, 4n], []]);
   });
 
-  it("a storage segment garbage-collects only at the request of the writer of its own epoch", () => {
+  it("a segment garbage-collects only at the request of the writer of its own epoch", () => {
     assertEquals([1, 2, 3].filter((epoch) => play(segment, ...life).can(collect(epoch))), [2]);
     assertEquals(play(segment, store(one), coalesce, stage).can(collect(2)), false);
     const fenced = play(segment, store(one), coalesce, stage, { type: "fence", epoch: 2 });
@@ -272,7 +272,7 @@ describe("a new writer continues correctly from a log whose start was garbage-co
     }]);
   });
 
-  it("a new writer learns from a storage segment's gap-free LSN how much of the garbage-collected log it holds", () => {
+  it("a new writer learns from a segment's SCL how much of the garbage-collected log it holds", () => {
     const told = (lsn: Lsn, scl: Lsn) =>
       contextAfter({ type: "allocate" }, ...acks("1", lsn, scl, "a1")).acks["a1"];
     assertEquals([told(13n, 0n), told(13n, 1n), told(13n, 13n)], [[13n], [1n, 13n], [2n, 13n]]);
@@ -287,7 +287,7 @@ const within = (lal: bigint): Bounds => ({
   lal,
 });
 
-it("the model rejects a limit on in-flight LSNs so small that the old and the new writer could share an LSN", () => {
+it("the model rejects an LAL so small that the old and the new writer could share an LSN", () => {
   const why =
     "LAL 1 is too small for a recovery: LSN 2 of group p1 may be a record of the first writer, " +
     "or of the next. 2, the records of the first, is enough";

@@ -43,8 +43,8 @@ const split = stream(record(1n, "x", false), record(2n, "y"));
 const after = (...events: readonly ReplicaEvent[]) => play(replica, attach(), ...events);
 const knows = (...events: readonly ReplicaEvent[]) => after(...events).context;
 
-describe("a read replica shows only whole, durable write batches, and updates only the pages in its cache", () => {
-  it("a read replica applies an atomic write batch only when the whole batch is durable", () => {
+describe("a replica shows only whole, durable mini-transactions, and updates only the pages in its cache", () => {
+  it("a replica applies a mini-transaction only when the whole of it is durable", () => {
     const both = [...cached("x"), ...cached("y"), split];
     assertEquals(knows(...both).pages, { x: [], y: [] });
     assertEquals(knows(...both, learn(2n)).pages, { x: [1n], y: [2n] });
@@ -64,7 +64,7 @@ describe("a read replica shows only whole, durable write batches, and updates on
     assertEquals([pages, fetching], [{ x: [1n] }, {}]);
   });
 
-  it("a read replica's page request names the last log record that storage must have in order to serve it", () => {
+  it("a replica's page request names the last log record that storage must have in order to serve it", () => {
     const needs = (...events: readonly ReplicaEvent[]) => knows(...events).fetching.x.needs;
     const elsewhere = stream({ ...record(3n, "z"), pg: "2" });
     assertEquals(needs(split, ask("x")), 0n);
@@ -72,13 +72,13 @@ describe("a read replica shows only whole, durable write batches, and updates on
     assertEquals(needs({ type: "crash" }, attach(3n, { "1": 2n }), ask("x")), 2n);
   });
 
-  it("a read replica accepts a fetched page only at the LSN it asked for, and does not fetch a cached page", () => {
+  it("a replica accepts a fetched page only at the LSN it asked for, and does not fetch a cached page", () => {
     assertEquals(after(ask("x")).can(get("x", 1n)), false);
     assertEquals(after(ask("x")).can(get("x", 0n)), true);
     assertEquals(after(...cached("x")).can(ask("x")), false);
   });
 
-  it("a read replica ignores a repeated log chunk, and a durable LSN that is not higher than the last", () => {
+  it("a replica ignores a repeated log chunk, and a VDL that is not higher than the last", () => {
     assertEquals(after(split).can(split), false);
     assertEquals(after(split, learn(2n)).can(learn(2n)), false);
   });
@@ -88,7 +88,7 @@ describe("a read replica shows only whole, durable write batches, and updates on
     assertEquals(knows(split, learn(2n), note(2n)).noted, 2n);
   });
 
-  it("a read replica opens snapshots at the durable LSN, and reports the oldest LSN that it still reads", () => {
+  it("a replica opens read views at VDL, and reports its lowest read point", () => {
     const view: ReplicaEvent = { type: "openView", view: "q1" };
     const read: ReplicaEvent = { type: "read", view: "q1", page: "x" };
     assertEquals(readPointOf(knows(split, learn(2n))), 2n);
@@ -100,7 +100,7 @@ describe("a read replica shows only whole, durable write batches, and updates on
     assertEquals(after(view, { type: "closeView", view: "q1" }).can(view), false);
   });
 
-  it("a read replica answers from the block that storage sent, as of the snapshot of the read", () => {
+  it("a replica answers from the block that storage sent, as of the read view", () => {
     const openView = (view: string): ReplicaEvent => ({ type: "openView", view });
     const events = [
       ...[attach(2n), ask("x"), get("x", 2n, 1n), openView("q1")],
@@ -111,14 +111,14 @@ describe("a read replica shows only whole, durable write batches, and updates on
     assertEquals(read("q2"), [{ type: "page", page: "x", at: 3n, lsn: 3n, block: [1n, 3n] }]);
   });
 
-  it("a crashed read replica loses its cache and snapshots, and reattaches at the writer's durable LSN", () => {
+  it("a crashed replica loses its cache and read views, and reattaches at the writer's VDL", () => {
     const view: ReplicaEvent = { type: "openView", view: "q1" };
     const { pages, views, vdl } = knows(...cached("x"), view, { type: "crash" }, attach(7n));
     assertEquals([pages, views, vdl], [{}, {}, 7n]);
   });
 });
 
-describe("a read replica follows the new writer after a failover", () => {
+describe("a replica follows the new writer after a failover", () => {
   const follow = (prev: Lsn) => attach(2n, {}, { epoch: 2, prev, records: [record(2n, "x")] });
   const before = [...cached("x"), stream(record(1n, "y")), learn(1n), stream(record(2n, "x"))];
 
@@ -131,7 +131,7 @@ describe("a read replica follows the new writer after a failover", () => {
     assertEquals(knows(...cached("x"), follow(1n)).pages, {});
   });
 
-  it("a replica that follows a new writer ends its snapshots and its page fetch", () => {
+  it("a replica that follows a new writer ends its read views and its page fetch", () => {
     const { value, context } = after({ type: "openView", view: "q1" }, ask("x"), follow(0n));
     assertEquals([value, context.views, context.fetching], [{ attached: "serving" }, {}, {}]);
   });
@@ -159,7 +159,7 @@ describe("a promoted replica keeps only cached pages that agree with the recover
     assertEquals(cacheOf([one], ...cached("x"), ...streamOneByOne(one)), { x: [1n] });
   });
 
-  it("a promoted replica does not apply log records that crash recovery discarded", () => {
+  it("a promoted replica does not apply log records that a recovery annulled", () => {
     assertEquals(cacheOf([one], ...cached("x"), ...streamOneByOne(one, two)), { x: [1n] });
     assertEquals(cacheOf([], ...cached("x"), ...streamOneByOne(one)), { x: [] });
   });

@@ -77,13 +77,13 @@ function always(
   );
 }
 
-describe("a storage segment acknowledges only persisted records, and keeps them through a crash", () => {
-  it("a storage segment does not count a received record as durable until it is persisted", () => {
+describe("a segment acknowledges only persisted records, and keeps them through a crash", () => {
+  it("a segment does not count a received record as durable until it is persisted", () => {
     assertFalse(holds(after(receive(one)), 1n));
     assert(holds(after(receive(one), persist), 1n));
   });
 
-  it("a storage segment acknowledges a record only after writing it to disk", () => {
+  it("a segment acknowledges a record only after writing it to disk", () => {
     const acked = (...events: SegmentEvent[]) =>
       after(...events).sentAcks.map(({ lsn, scl }) => [lsn, scl]);
     assertEquals(acked(receive(one)), []);
@@ -92,14 +92,14 @@ describe("a storage segment acknowledges only persisted records, and keeps them 
     assertEquals(acked(receive(one), persist, crash), [[1n, 0n]]);
   });
 
-  it("a storage segment that crashes loses only the received records that it has not yet written to disk", () => {
+  it("a segment that crashes loses only the received records that it has not yet written to disk", () => {
     always((before, { type }, after) => {
       if (type === "crash") assertEquals(after, { ...before, incoming: [], sender: null });
     });
     assertEquals(durable(after(receive(one), persist, receive(four), crash, restart)), [1n]);
   });
 
-  it("a crashed storage segment ignores requests, and restarts with its durable state unchanged", () => {
+  it("a crashed segment ignores requests, and restarts with its durable state unchanged", () => {
     const down = play(segment, store(one), store(six), coalesce, stage, crash);
     const events = [receive(four), store(four), gossip(four), collect(6n), persist, sort, stage];
     for (const event of [...events, coalesce, crash]) assertFalse(down.can(event), event.type);
@@ -110,25 +110,25 @@ describe("a storage segment acknowledges only persisted records, and keeps them 
   });
 });
 
-describe("a storage segment's gap-free LSN (SCL) covers exactly the part of its log with no missing record", () => {
-  it("a storage segment's gap-free LSN (SCL) includes the last stored record", () =>
+describe("a segment's SCL covers exactly the part of its log with no missing record", () => {
+  it("a segment's SCL includes the last stored record", () =>
     assertEquals(after(store(one)).scl, 1n));
 
-  it("a storage segment does not treat LSNs that belong to other shards as gaps in its log", () => {
+  it("a segment does not treat LSNs that belong to other protection groups as gaps in its log", () => {
     assertEquals(after(store(one), store(four), store(six)).scl, 6n);
   });
 
-  it("a storage segment's gap-free LSN stops below a missing record, and advances when a peer fills the gap", () => {
+  it("a segment's SCL stops below a missing record, and advances when a peer fills the gap", () => {
     assertEquals(after(store(six), store(one)).scl, 1n);
     assertEquals(after(store(six), store(one), gossip(four)).scl, 6n);
   });
 
-  it("a storage segment's gap-free LSN counts a persisted record only once it is sorted into the log", () => {
+  it("a segment's SCL counts a persisted record only once it is sorted into the log", () => {
     assertEquals(after(receive(one), persist).scl, NO_LSN);
     assertEquals(after(receive(one), persist, sort).scl, 1n);
   });
 
-  it("under random events, a storage segment's gap-free LSN (SCL) matches its stored log and never falls", () => {
+  it("under random events, a segment's SCL matches its stored log and never falls", () => {
     always((before, _, after) => {
       const collected = chain.filter(({ lsn }) => lsn <= after.collected);
       assertEquals(after.scl, completeUpto(NO_LSN, [...collected, ...after.hotLog]));
@@ -137,40 +137,40 @@ describe("a storage segment's gap-free LSN (SCL) covers exactly the part of its 
   });
 });
 
-describe("a storage segment keeps its durable records, however and in whatever order they arrive", () => {
-  it("under random writes, crashes and garbage collection, a storage segment never loses a durable record", () => {
+describe("a segment keeps its durable records, however and in whatever order they arrive", () => {
+  it("under random writes, crashes and garbage collection, a segment never loses a durable record", () => {
     always((before, _, after) => {
       for (const lsn of lsns) assert(holds(after, lsn) || !holds(before, lsn), `lost ${lsn}`);
     });
   });
 
-  it("a duplicate of a durable record does not change a storage segment's state", () => {
+  it("a duplicate of a durable record does not change a segment's state", () => {
     always((before, event, after) => {
       assertEquals([...new Set(durable(after))], durable(after));
       if ("record" in event && holds(before, event.record.lsn)) assertEquals(after, before);
     });
   });
 
-  it("a storage segment reaches the same state in whatever order its records arrive", () => {
+  it("a segment reaches the same state in whatever order its records arrive", () => {
     const inOrder = after(...chain.map((record) => store(record)));
     for (const others of [[six, four, one], [four, six, one], [six, one, four]]) {
       assertEquals(after(...others.map((record) => store(record))), inOrder);
     }
   });
 
-  it("storing a record on a storage segment in one step equals receiving, persisting and sorting it", () => {
+  it("storing a record on a segment in one step equals receiving, persisting and sorting it", () => {
     assertEquals(after(store(four), store(one)), after(receive(four), receive(one), persist, sort));
   });
 
-  it("a record that a storage segment has only in memory becomes durable when it also arrives by gossip", () => {
+  it("a record that a segment has only in memory becomes durable when it also arrives by gossip", () => {
     const { incoming, hotLog } = after(receive(one), receive(four), gossip(one));
     assertEquals([incoming, hotLog], [[four], [one]]);
     assert(holds(after(receive(one), gossip(one), crash), 1n));
   });
 });
 
-describe("a storage segment applies and backs up only its gap-free log, and deletes only what is no longer needed", () => {
-  it("a storage segment applies each log record to its pages once, in order, and stops at the first gap", () => {
+describe("a segment applies and backs up only up to its SCL, and deletes only what is no longer needed", () => {
+  it("a segment applies each log record to its pages once, in order, and stops at the first gap", () => {
     always((_, __, after) => {
       assertEquals(after.applied, lsns.slice(0, after.applied.length));
       assert((after.applied.at(-1) ?? NO_LSN) <= after.scl);
@@ -180,17 +180,17 @@ describe("a storage segment applies and backs up only its gap-free log, and dele
     assertEquals(after(...whole).applied, [1n, 4n, 6n]);
   });
 
-  it("a storage segment backs up its log as far as the first gap and no further", () => {
+  it("a segment backs up its log as far as the first gap and no further", () => {
     always((_, __, { staged, scl }) => assert(staged <= scl));
     assertEquals(after(store(one), store(six), stage).staged, 1n);
   });
 
-  it("a decommissioned storage segment still reports how far its log was backed up", () => {
+  it("a decommissioned segment still reports how far its log was backed up", () => {
     const { staged, scl } = after(store(one), stage, { type: "discard" });
     assertEquals([staged, scl], [1n, NO_LSN]);
   });
 
-  it("a storage segment garbage-collects only records that are applied, backed up and needed by no reader", () => {
+  it("a segment garbage-collects only records that are applied, backed up and needed by no reader", () => {
     const ready = [store(one), store(four), store(six), coalesce, coalesce, stage];
     assertEquals(hot(after(...ready, collect(6n))), [6n]);
     assertEquals(hot(after(...ready, collect(1n))), [4n, 6n]);
@@ -205,7 +205,7 @@ describe("a storage segment applies and backs up only its gap-free log, and dele
     });
   });
 
-  it("a stale garbage collection request never lowers a storage segment's garbage-collected LSN", () => {
+  it("a stale garbage collection request never lowers a segment's garbage-collected LSN", () => {
     always((before, _, after) => assert(after.collected >= before.collected));
     const ready = [store(one), coalesce, stage, collect(1n)];
     assertEquals(after(...ready, collect(0n)).collected, 1n);
@@ -230,14 +230,14 @@ const writeBack = (record: RedoRecord, epoch: number): SegmentEvent => ({
 
 const cut = truncate(2, 1n, 11n);
 
-describe("a storage segment fenced by a recovery rejects the old writer, and waits to learn where the log ends", () => {
-  it("a fenced storage segment rejects writes from the writer of an older epoch", () => {
+describe("a segment fenced by a recovery rejects the old writer, and waits for the truncation", () => {
+  it("a fenced segment rejects writes from the writer of an older epoch", () => {
     assertEquals(play(segment).can(store(one)), true);
     assertEquals(play(segment, fence(2)).can(store(one)), false);
     assertEquals(play(segment, cut).can(store(one)), false);
   });
 
-  it("a fenced storage segment rejects the new writer's records until it learns where recovery cut the log", () => {
+  it("a fenced segment rejects the new writer's records until it learns the truncation", () => {
     const fenced = play(segment, store(one), fence(2));
     assertEquals(fenced.can(store(next, 2)), false);
     assertEquals(
@@ -246,7 +246,7 @@ describe("a storage segment fenced by a recovery rejects the old writer, and wai
     );
   });
 
-  it("a fenced storage segment applies, backs up and takes from peers nothing until it learns where the log ends", () => {
+  it("a fenced segment applies, backs up and takes from peers nothing until it learns the truncation", () => {
     const labels: SegmentEvent[] = [
       coalesce,
       stage,
@@ -258,26 +258,26 @@ describe("a storage segment fenced by a recovery rejects the old writer, and wai
     assertEquals(labels.filter((label) => after.can(label)), labels);
   });
 
-  it("a storage segment reports its log only to the recovery of its current epoch", () => {
+  it("a segment reports its log only to the recovery of its current epoch", () => {
     assertEquals(play(segment).can(report(2)), false);
     assertEquals(play(segment, fence(2)).can(report(2)), true);
     assertEquals(play(segment, fence(3)).can(report(2)), false);
   });
 
-  it("a storage segment accepts records rewritten by the current crash recovery, but not by an older one", () => {
+  it("a segment accepts records rewritten by the current recovery, but not by an older one", () => {
     const fenced = play(segment, fence(2));
     assertEquals([fenced.can(writeBack(one, 2)), fenced.can(writeBack(one, 1))], [true, false]);
     assertEquals(play(segment, fence(2), writeBack(one, 2)).context.scl, 1n);
   });
 
-  it("a fenced storage segment does not acknowledge later records to the old writer", () => {
+  it("a fenced segment does not acknowledge later records to the old writer", () => {
     const { sentAcks } = play(segment, store(one), fence(2), writeBack(two, 2), fence(3)).context;
     assertEquals(sentAcks, [{ epoch: 1, lsn: 1n, scl: 1n }]);
   });
 });
 
-describe("a storage segment that learns of a log truncation drops the truncated records for good", () => {
-  it("a log truncation drops a storage segment's truncated records and lowers its gap-free LSN", () => {
+describe("a segment that learns of a truncation drops the annulled records for good", () => {
+  it("a truncation drops a segment's annulled records and lowers its SCL", () => {
     const { hotLog, scl, annulledRecords } = play(segment, store(one), store(two), cut).context;
     assertEquals({ lsns: hotLog.map((each: RedoRecord) => each.lsn), scl, annulledRecords }, {
       lsns: [1n],
@@ -286,18 +286,18 @@ describe("a storage segment that learns of a log truncation drops the truncated 
     });
   });
 
-  it("a storage segment keeps the records below a log truncation, and continues the log from them", () => {
+  it("a segment keeps the records below a truncation, and continues the log from them", () => {
     const copy = play(segment, store(one), store(two), cut, store(next, 2));
     assertEquals(copy.context.scl, 12n);
     // A record written before the crash may still be missing, and can arrive by gossip.
     assertEquals(play(segment, cut).can(gossip(one, 1)), true);
   });
 
-  it("a storage segment rejects a record from a peer if recovery has truncated that record", () => {
+  it("a segment rejects a record from a peer if recovery has annulled that record", () => {
     assertEquals(play(segment, store(one), cut).can(gossip(two, 1)), false);
   });
 
-  it("a storage segment rejects records from a peer that knows of a newer log truncation than it does", () => {
+  it("a segment rejects records from a peer that knows of a newer truncation than it does", () => {
     const absent = play(segment, store(one), store(two));
     assertEquals([absent.can(gossip(next, 2)), absent.can(gossip(two, 1))], [
       false,
@@ -306,7 +306,7 @@ describe("a storage segment that learns of a log truncation drops the truncated 
     assertEquals(play(segment, store(one), cut).can(gossip(next, 2)), true);
   });
 
-  it("when two crash recoveries compete, a storage segment follows the higher epoch, whichever arrives last", () => {
+  it("when two recoveries compete, a segment follows the higher epoch, whichever arrives last", () => {
     const late = play(segment, store(one), store(two), truncate(3, 2n, 12n));
     assertEquals([late.context.scl, late.can(cut)], [2n, false]);
     // A later recovery may keep records that an interrupted recovery annulled on only some
@@ -322,7 +322,7 @@ describe("a storage segment that learns of a log truncation drops the truncated 
     assertEquals(revived.context.scl, 2n);
   });
 
-  it("a log truncation also removes records that a storage segment has already applied or queued for backup", () => {
+  it("a truncation also removes records that a segment has already applied or queued for backup", () => {
     const applied = [
       store(one),
       store(two),
@@ -348,15 +348,15 @@ const baseline = {
   truncationEpoch: 1,
 } as const;
 
-describe("a storage segment accepts a copy of a peer's data blocks only if it is current and safe for readers", () => {
-  it("copying a peer's data blocks brings a storage segment up to their LSN, and keeps its later records", () => {
+describe("a segment accepts a baseline only if it is current and safe for readers", () => {
+  it("a baseline brings a segment up to its LSN, and keeps its later records", () => {
     const { scl, collected, applied, hotLog } = after(write(1n), write(4n), baseline);
     assertEquals([scl, collected, applied], [2n, 2n, [1n, 2n]]);
     assertEquals(hotLog.map(({ lsn }) => lsn), [4n]);
     assertEquals(after(write(4n), write(3n), baseline).scl, 4n);
   });
 
-  it("a storage segment applies later records to blocks copied from a peer, and serves no read older than them", () => {
+  it("a segment applies later records to a baseline, and serves no read older than the baseline", () => {
     const events = [baseline, write(3n), coalesce];
     const copy = play(segment, ...events);
     assertEquals(copy.context.blocks, { x: [1n, 2n, 3n] });
@@ -366,7 +366,7 @@ describe("a storage segment accepts a copy of a peer's data blocks only if it is
     assertEquals([1n, 2n, 3n].map(served), [[], [[1n, 2n]], [[1n, 2n, 3n]]]);
   });
 
-  it("a storage segment rejects a peer's data copy at an LSN that the peer has not reached or no longer keeps", () => {
+  it("a segment rejects a baseline at an LSN that the peer has not reached or no longer keeps", () => {
     const takes = (change: Partial<typeof baseline | { pgmrpl: bigint; peer: unknown }>) =>
       play(segment).can({ ...baseline, ...change } as SegmentEvent);
     assertEquals(takes({}), true);
@@ -374,11 +374,11 @@ describe("a storage segment accepts a copy of a peer's data blocks only if it is
     assertEquals(takes({ peer: { scl: 3n, collected: 3n } }), false);
   });
 
-  it("a storage segment rejects a peer's data copy that is too new for the oldest active reader", () => {
+  it("a segment rejects a baseline that is too new for the oldest active reader", () => {
     assertEquals(play(segment).can({ ...baseline, pgmrpl: 1n }), false);
   });
 
-  it("a storage segment rejects a peer's data copy until it has caught up on all log truncations", () => {
+  it("a segment rejects a baseline until it has caught up on all truncations", () => {
     const taken = [[], [fence(2)], [fence(2), truncate(2, 3n, 9n)]].map((events) =>
       [1, 2].map((truncationEpoch) =>
         play(segment, ...events).can({ ...baseline, truncationEpoch })
@@ -387,7 +387,7 @@ describe("a storage segment accepts a copy of a peer's data blocks only if it is
     assertEquals(taken, [[true, false], [false, false], [true, true]]);
   });
 
-  it("a storage segment rejects blocks copied in an older membership epoch, and adopts a newer epoch from them", () => {
+  it("a segment rejects a baseline of an older membership epoch, and adopts the epoch of a newer one", () => {
     const old = play(segment, { type: "enter", membership: 3 });
     assertEquals(old.can({ ...baseline, membership: 2 }), false);
     assertEquals(after({ ...baseline, membership: 2 }).membership, 2);
@@ -401,48 +401,48 @@ function serving(at: bigint, needs = at, epoch = 1): SegmentEvent {
   return { type: "serve", page: "x", at, needs, epoch };
 }
 
-describe("a storage segment builds any retained version of a block from its gap-free log", () => {
-  it("a storage segment builds a block as of an LSN on demand from the records of that page", () => {
+describe("a segment builds any retained version of a block from its log up to SCL", () => {
+  it("a segment builds a block as of an LSN on demand from the records of that page", () => {
     const copy = after(...WRITTEN);
     assertEquals([0n, 1n, 2n, 3n].map((at) => blockAt(copy, "x", at)), [[], [1n], [1n], [1n, 3n]]);
     assertEquals(blockAt(copy, "y", 3n), [2n]);
   });
 
-  it("a page read as of an LSN is the same however many log records the storage segment has already applied", () => {
+  it("a page read as of an LSN is the same however many log records the segment has already applied", () => {
     for (const times of [1, 2, 3]) {
       const copy = after(...WRITTEN, ...Array<SegmentEvent>(times).fill(coalesce));
       assertEquals([1n, 3n].map((at) => blockAt(copy, "x", at)), [[1n], [1n, 3n]]);
     }
   });
 
-  it("a storage segment keeps no block version below its garbage collection point", () => {
+  it("a segment keeps no block version below its garbage collection point", () => {
     const whole = [...WRITTEN, coalesce, coalesce, coalesce];
     const copy = after(...whole, stage, collect(3n));
     assertEquals([copy.hotLog, blockAt(copy, "x", 1n)], [[], [1n, 3n]]);
   });
 
-  it("a storage segment that builds a page from its log leaves out the records after a gap", () => {
+  it("a segment that builds a page from its log leaves out the records after a gap", () => {
     const copy = after(write(1n), write(3n));
     assertEquals(blockAt(copy, "x", 3n), [1n]);
   });
 });
 
-describe("a storage segment serves a page read only if it has complete, current data for the requested LSN", () => {
+describe("a segment serves a page read only if it has complete, current data for the requested LSN", () => {
   /** The block that the segment serves, or nothing if the segment does not reply. */
   const served = (event: SegmentEvent, ...events: readonly SegmentEvent[]) =>
     answers(segment, events, event).map((answer) => (answer as BlockReply).block);
 
-  it("a storage segment answers a page read with the page's version as of the requested LSN", () => {
+  it("a segment answers a page read with the page's version as of the requested LSN", () => {
     assertEquals(served(serving(1n), ...WRITTEN), [[1n]]);
     assertEquals(served(serving(3n), ...WRITTEN), [[1n, 3n]]);
   });
 
-  it("a storage segment serves a page read only if its log has no gap up to the last record the read needs", () => {
+  it("a segment serves a page read only if its SCL reaches the last record the read needs", () => {
     assertEquals(served(serving(9n, 3n), ...WRITTEN), [[1n, 3n]]);
     assertEquals(served(serving(9n, 9n), ...WRITTEN), []);
   });
 
-  it("a storage segment rejects a read at an LSN that it has already garbage-collected", () => {
+  it("a segment rejects a read at an LSN that it has already garbage-collected", () => {
     const made = [...WRITTEN, coalesce, coalesce, coalesce, stage];
     const collected = [...made, collect(3n)];
     assertEquals(served(serving(1n), ...made), [[1n]]);
@@ -450,7 +450,7 @@ describe("a storage segment serves a page read only if it has complete, current 
     assertEquals(served(serving(3n), ...collected), [[1n, 3n]]);
   });
 
-  it("a storage segment serves reads only in its current epoch, and only once it knows where recovery cut the log", () => {
+  it("a segment serves reads only in its current epoch, and only once it knows the truncation", () => {
     assertEquals(served(serving(1n, 1n, 2), ...WRITTEN), []);
     assertEquals(served(serving(1n, 1n, 2), ...WRITTEN, fence(2)), []);
     const told: SegmentEvent = { type: "truncate", epoch: 2, ranges: [{ from: 1n, to: 9n }] };
@@ -459,7 +459,7 @@ describe("a storage segment serves a page read only if it has complete, current 
   });
 });
 
-describe("a running storage segment reports its contents to the membership service when asked", () => {
+describe("a running segment reports its contents to the membership service when asked", () => {
   const report = {
     scl: 1n,
     lsns: [1n],
@@ -471,13 +471,13 @@ describe("a running storage segment reports its contents to the membership servi
   };
   const enter = (membership: number): SegmentEvent => ({ type: "enter", membership });
 
-  it("a storage segment confirms a current or past membership epoch with a report of its contents", () => {
+  it("a segment confirms a current or past membership epoch with a report of its contents", () => {
     const entered = (membership: number) => [{ type: "entered", membership, report }];
     assertEquals(answers(segment, [write(1n)], enter(2)), entered(2));
     assertEquals(answers(segment, [write(1n), enter(3)], enter(2)), entered(2));
   });
 
-  it("a storage segment reports its contents on request, unless it has crashed", () => {
+  it("a segment reports its contents on request, unless it has crashed", () => {
     const describes = { type: "describe" } as const;
     assertEquals(answers(segment, [write(1n)], describes)[0], {
       type: "reported",
@@ -488,7 +488,7 @@ describe("a running storage segment reports its contents to the membership servi
   });
 });
 
-describe("a storage segment never serves a damaged block, and repairs it from an intact peer", () => {
+describe("a segment never serves a damaged block, and repairs it from an intact peer", () => {
   const damaged = [write(1n), coalesce, { type: "damage", page: "x" }] as const;
   const scrub: SegmentEvent = { type: "scrub", page: "x" };
   const repair = (isGood: boolean): SegmentEvent => ({
@@ -498,7 +498,7 @@ describe("a storage segment never serves a damaged block, and repairs it from an
     isGood,
   });
 
-  it("a storage segment rejects a read of a damaged block", () => {
+  it("a segment rejects a read of a damaged block", () => {
     assert(!statesOf(segment, damaged).at(-1)!.can(serving(1n)));
   });
 
@@ -510,14 +510,14 @@ describe("a storage segment never serves a damaged block, and repairs it from an
     assertEquals([left, suspected, blocks], [[], [], { x: [1n] }]);
   });
 
-  it("a storage segment does not reapply records that a repaired block already contains", () => {
+  it("a segment does not reapply records that a repaired block already contains", () => {
     const newer: SegmentEvent = { type: "repair", page: "x", block: [1n, 3n], isGood: true };
     const behind = [...WRITTEN, coalesce, damaged[2], scrub, newer, coalesce, coalesce];
     const { applied, blocks } = after(...behind);
     assertEquals([applied, blocks], [[1n, 2n, 3n], { x: [1n, 3n], y: [2n] }]);
   });
 
-  it("the model cannot inject corruption into a page that a storage segment has not built yet", () => {
+  it("the model cannot inject corruption into a page that a segment has not built yet", () => {
     assertEquals(after(write(1n), { type: "damage", page: "x" }).damaged, []);
   });
 });

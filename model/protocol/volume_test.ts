@@ -32,13 +32,13 @@ function perAz(shape: GroupShape, which: (kind: string) => boolean): number[] {
   );
 }
 
-describe("a new volume spreads the copies of its data evenly over AZs, and sets quorum sizes to match", () => {
+describe("a new volume spreads its segments evenly over AZs, and sets quorum sizes to match", () => {
   it("a volume has no storage before it is created, and can be created only once", () => {
     assertEquals(play(volume).context.groups, {});
     assertFalse(play(volume, create({ groups: {} })).can(create({ groups: { "1": "sixCopies" } })));
   });
 
-  it("a volume spreads the six or three copies of its data evenly over three AZs", () => {
+  it("a volume spreads the six or three segments of a protection group evenly over three AZs", () => {
     assertEquals(shapes.map((shape) => perAz(shape, () => true)), [
       [2, 2, 2],
       [2, 2, 2],
@@ -46,7 +46,7 @@ describe("a new volume spreads the copies of its data evenly over AZs, and sets 
     ]);
   });
 
-  it("a five-copy replica set has one copy in each of five AZs, with 3-of-5 quorums", () => {
+  it("a protection group of five has one segment in each of five AZs, with 3-of-5 quorums", () => {
     const { members, ...rules } = groupOf(created({ "1": "fiveCopies" }).groups["1"]!);
     assertEquals(
       members.map(({ segment, az }) => `${segment}@${az}`).join(" "),
@@ -55,12 +55,12 @@ describe("a new volume spreads the copies of its data evenly over AZs, and sets 
     assertEquals(rules, threeOfFive);
   });
 
-  it("a replica set of three full and three log-only copies has one of each kind in each AZ", () => {
+  it("a protection group of three full and three tail segments has one of each kind in each AZ", () => {
     assertEquals(perAz("fullAndTail", (kind) => kind === "full"), [1, 1, 1]);
     assertEquals(perAz("fullAndTail", (kind) => kind === "tail"), [1, 1, 1]);
   });
 
-  it("a new volume gives each replica set the quorum rules that match its number and kinds of copies", () => {
+  it("a new volume gives each protection group the quorum rules that match its number and kinds of segments", () => {
     const rules = [fourOfSix, fullAndTail, twoOfThree];
     shapes.forEach((shape, nth) => {
       const { members: _, ...kept } = groupOf(created({ "1": shape }).groups["1"]!);
@@ -68,7 +68,7 @@ describe("a new volume spreads the copies of its data evenly over AZs, and sets 
     });
   });
 
-  it("each storage segment of a volume has a unique name that starts with its AZ", () => {
+  it("each segment of a volume has a unique name that starts with its AZ", () => {
     const { groups } = created({ "1": "sixCopies", "2": "fullAndTail", "3": "sixCopies" });
     const members = Object.values(groups).flatMap(({ members }) => Object.entries(members));
     assertEquals(new Set(members.map(([name]) => name)).size, 18);
@@ -95,70 +95,70 @@ const azPlusTwo = (members: Member[]) =>
   );
 const nodes = (count: number) => subsetsOf("ABCDEF").filter((set) => set.length === count);
 
-describe("six copies in three AZs stay writable after losing an AZ, and readable after losing one more copy", () => {
+describe("six segments in three AZs stay writable after losing an AZ, and readable after losing one more segment", () => {
   const six = membersDrawn("AB CD EF");
 
-  it("a six-copy replica set keeps its write and read quorums after losing any two copies", () => {
+  it("a protection group of six keeps its write and read quorums after losing any two segments", () => {
     assertEquals(left(six, fourOfSix, nodes(1)), { losses: 6, write: 6, read: 6 });
     assertEquals(left(six, fourOfSix, nodes(2)), { losses: 15, write: 15, read: 15 });
   });
 
-  it("a six-copy replica set keeps its write and read quorums after losing any AZ", () => {
+  it("a protection group of six keeps its write and read quorums after losing any AZ", () => {
     assertEquals(left(six, fourOfSix, oneAz(six)), { losses: 3, write: 3, read: 3 });
   });
 
-  it("a six-copy replica set can read but not write after losing any three copies, such as an AZ plus one", () => {
+  it("a protection group of six can read but not write after losing any three segments, such as an AZ plus one", () => {
     assertEquals(left(six, fourOfSix, azPlusOne(six)), { losses: 12, write: 0, read: 12 });
     assertEquals(left(six, fourOfSix, nodes(3)), { losses: 20, write: 0, read: 20 });
   });
 
-  it("a six-copy replica set can neither read nor write after losing any four copies, such as an AZ plus two", () => {
+  it("a protection group of six can neither read nor write after losing any four segments, such as an AZ plus two", () => {
     assertEquals(left(six, fourOfSix, azPlusTwo(six)), { losses: 18, write: 0, read: 0 });
     assertEquals(left(six, fourOfSix, nodes(4)), { losses: 15, write: 0, read: 0 });
   });
 });
 
-describe("one full and one log-only copy per AZ stay writable after an AZ loss, and readable after one more loss", () => {
+describe("one full and one tail segment per AZ stay writable after an AZ loss, and readable after one more loss", () => {
   const mixed = membersDrawn("AB CD EF", "ACE");
 
-  it("three full and three log-only copies stay writable with an AZ down, and readable with one more copy down", () => {
+  it("three full and three tail segments stay writable with an AZ down, and readable with one more segment down", () => {
     assertEquals(left(mixed, fullAndTail, oneAz(mixed)), { losses: 3, write: 3, read: 3 });
     assertEquals(left(mixed, fullAndTail, azPlusOne(mixed)), { losses: 12, write: 0, read: 12 });
     assertEquals(left(mixed, fullAndTail, azPlusTwo(mixed)), { losses: 18, write: 0, read: 0 });
   });
 
-  it("when three of six full and log-only copies are lost, reads need one full copy and writes need all three", () => {
+  it("when three of six full and tail segments are lost, reads need one full segment and writes need all three", () => {
     assertEquals(left(mixed, fullAndTail, nodes(3)), { losses: 20, write: 1, read: 19 });
     assertEquals(left(mixed, fullAndTail, ["BDF"]), { losses: 1, write: 1, read: 1 });
     assertEquals(left(mixed, fullAndTail, ["ACE"]), { losses: 1, write: 0, read: 0 });
   });
 });
 
-describe("a replica set with two of its three full copies in one AZ survives an AZ loss, but not every further loss", () => {
+describe("a protection group with two of its three full segments in one AZ survives an AZ loss, but not every further loss", () => {
   const uneven = membersDrawn("AB CD EF", "ABC");
 
-  it("a replica set with two of its three full copies in one AZ can read and write after losing any AZ", () => {
+  it("a protection group with two of its three full segments in one AZ can read and write after losing any AZ", () => {
     assertEquals(left(uneven, fullAndTail, oneAz(uneven)), { losses: 3, write: 3, read: 3 });
   });
 
-  it("a replica set with two of its three full copies in one AZ is unreadable if it loses that AZ and the third", () => {
+  it("a protection group with two of its three full segments in one AZ is unreadable if it loses that AZ and the third", () => {
     assertEquals(left(uneven, fullAndTail, azPlusOne(uneven)), { losses: 12, write: 1, read: 11 });
     assertEquals(left(uneven, fullAndTail, ["EFD"]), { losses: 1, write: 1, read: 1 });
     assertEquals(left(uneven, fullAndTail, ["ABC"]), { losses: 1, write: 0, read: 0 });
   });
 });
 
-it("a four-copy replica set with 3-of-4 writes keeps its write and read quorums after losing one copy", () => {
+it("a protection group of four with 3-of-4 writes keeps its write and read quorums after losing one segment", () => {
   const four = membersDrawn("AB CD");
   assertEquals(left(four, threeOfFour, [..."ABCD"]), { losses: 4, write: 4, read: 4 });
 });
 
-it("a three-copy replica set with 2-of-3 quorums has no quorum after losing an AZ and one more copy", () => {
+it("a protection group of three with 2-of-3 quorums has no quorum after losing an AZ and one more segment", () => {
   const three = membersDrawn("A B C");
   assertEquals(left(three, twoOfThree, azPlusOne(three)), { losses: 6, write: 0, read: 0 });
 });
 
-it("the list of 'one AZ plus one more copy' failures pairs each AZ with each copy outside it", () => {
+it("the list of 'one AZ plus one more segment' failures pairs each AZ with each segment outside it", () => {
   assertEquals(
     setsAsWords(azPlusOne(membersDrawn("AB CD EF"))),
     "ABC ABD ABE ABF CDA CDB CDE CDF EFA EFB EFC EFD".split(" "),

@@ -46,23 +46,23 @@ function opened(workload: WorkloadRecord[][], lal: Lsn, ...events: WriterEvent[]
 const after = (workload: WorkloadRecord[][], ...events: WriterEvent[]): WriterContext =>
   opened(workload, 100n, ...events).context;
 
-describe("the writer gives each atomic write batch consecutive LSNs, without waiting for earlier batches", () => {
+describe("the writer gives each mini-transaction consecutive LSNs, without waiting for earlier ones", () => {
   const mtrs: WorkloadRecord[][] = [[{ pg: "1" }, { pg: "2" }, { pg: "1", commits: "T1" }], [{
     pg: "2",
   }]];
   const { log, batch } = after(mtrs, allocate, allocate);
 
-  it("the writer gives each atomic write batch consecutive LSNs from one sequence shared by all shards", () => {
+  it("the writer gives each mini-transaction consecutive LSNs, across protection groups", () => {
     assertEquals(log.map(({ lsn, pg }) => `${lsn} ${pg}`), ["1 1", "2 2", "3 1", "4 2"]);
     assertEquals(after(mtrs, allocate).log.length, 3);
     assertEquals(batch, []);
   });
 
-  it("the writer flags only the last log record of an atomic write batch as a consistency point", () => {
+  it("the writer flags only the last log record of a mini-transaction as a CPL", () => {
     assertEquals(log.map(({ cpl }) => cpl), [false, false, true, true]);
   });
 
-  it("the writer links each log record to the previous record of the same shard", () => {
+  it("the writer links each log record to the previous record of the same protection group", () => {
     assertEquals(log.map(({ prev }) => prev), [0n, 0n, 1n, 2n]);
   });
 
@@ -79,26 +79,26 @@ describe("the writer gives each atomic write batch consecutive LSNs, without wai
   });
 });
 
-describe("the writer never runs more than a configured number of LSNs ahead of the durable LSN", () => {
+describe("the writer never runs more than LAL ahead of VDL", () => {
   const mtrs: WorkloadRecord[][] = [commit("1", "T1"), [{ pg: "1" }, { pg: "1", commits: "T2" }]];
 
-  it("the writer may assign LSNs up to exactly the configured limit ahead of the durable LSN", () => {
+  it("the writer may assign LSNs up to exactly LAL ahead of VDL", () => {
     assert(opened(mtrs, 3n, allocate).can(allocate));
     assertFalse(opened(mtrs, 2n, allocate).can(allocate));
   });
 
-  it("the writer does not start an atomic write batch that would end too far ahead of the durable LSN", () => {
+  it("the writer does not start a mini-transaction that would end more than LAL ahead of VDL", () => {
     assertFalse(opened([[{ pg: "1" }, { pg: "1" }]], 1n).can(allocate));
     assert(opened([[{ pg: "1" }, { pg: "1" }]], 2n).can(allocate));
   });
 
-  it("a writer that is blocked for running too far ahead of the durable LSN resumes when that LSN advances", () => {
+  it("a writer that is blocked by LAL resumes when VDL advances", () => {
     const waiting = [allocate, ...acks("1", 1n, 1n, "a1 a2 b1")];
     assertFalse(opened(mtrs, 2n, ...waiting).can(allocate));
     assert(opened(mtrs, 2n, ...waiting, ...acks("1", 1n, 1n, "b2")).can(allocate));
   });
 
-  it("a writer blocked by its limit on in-flight LSNs stays blocked while a write batch is only partly durable", () => {
+  it("a writer blocked by LAL stays blocked while a mini-transaction is only partly durable", () => {
     const workload: WorkloadRecord[][] = [[{ pg: "1" }, { pg: "1" }], [{ pg: "1" }]];
     const { context } = opened(workload, 2n, allocate, ...acks("1", 1n, 1n, four));
     assertEquals(pointsShown(context), { pgcl: [1, 0], vcl: 1, vdl: 0, acknowledged: "" });
@@ -106,25 +106,25 @@ describe("the writer never runs more than a configured number of LSNs ahead of t
   });
 });
 
-describe("the writer advances its durable LSN only over records that a write quorum has acknowledged", () => {
+describe("the writer advances its VDL only over records that a write quorum has acknowledged", () => {
   const T1 = commit("1", "T1");
   const T2 = commit("1", "T2");
   const T3 = commit("2", "T3");
 
-  it("the writer advances its durable LSN when each record has a write quorum, even of different copies", () => {
+  it("the writer advances its VDL when each record has a write quorum, even of different segments", () => {
     const events = [...acks("1", 1n, 1n, four), ...acks("1", 2n, 0n, "b1 b2 c1 c2")];
     const context = after([T1, T2], allocate, allocate, ...events);
     assertEquals(pointsShown(context), { pgcl: [2, 0], vcl: 2, vdl: 2, acknowledged: "T1 T2" });
   });
 
-  it("a storage segment's gap-free LSN acknowledges all earlier records of its own shard, and of no other", () => {
+  it("a segment's SCL acknowledges all earlier records of its own protection group, and of no other", () => {
     const mtrs = [T1, commit("2", "T2"), commit("1", "T3")];
     const context = after(mtrs, allocate, allocate, allocate, ...acks("1", 3n, 3n, four));
     assertEquals(context.acks["a1"], [1n, 3n]);
     assertEquals(pointsShown(context), { pgcl: [3, 0], vcl: 1, vdl: 1, acknowledged: "T1" });
   });
 
-  it("the writer's durable LSN is not held back by an idle shard, but is by a shard's unacknowledged record", () => {
+  it("the writer's VDL is not held back by an idle protection group, but is by an unacknowledged record", () => {
     const allocated = [allocate, allocate, allocate];
     const idle = after([T1, T2, T3], ...allocated, ...acks("1", 2n, 2n, four));
     assertEquals(pointsShown(idle), { pgcl: [2, 0], vcl: 2, vdl: 2, acknowledged: "T1 T2" });
@@ -132,7 +132,7 @@ describe("the writer advances its durable LSN only over records that a write quo
     assertEquals(pointsShown(gap), { pgcl: [3, 0], vcl: 0, vdl: 0, acknowledged: "" });
   });
 
-  it("the writer's durable LSN stops at the end of the last atomic write batch that is wholly acknowledged", () => {
+  it("the writer's VDL stops at the end of the last mini-transaction that is wholly acknowledged", () => {
     const mtrs: WorkloadRecord[][] = [T1, [{ pg: "1" }, { pg: "1", commits: "T2" }]];
     const events = [...acks("1", 2n, 2n, four), ...acks("1", 3n, 3n, "a1 a2")];
     const context = after(mtrs, allocate, allocate, ...events);
@@ -145,7 +145,7 @@ describe("the writer advances its durable LSN only over records that a write quo
     assertEquals(after([T1], allocate, ...three, ...three, ...others).vcl, 0n);
   });
 
-  it("a storage segment's late acknowledgement with an older LSN does not change the writer's state", () => {
+  it("a segment's late acknowledgement with an older LSN does not change the writer's state", () => {
     const events = [...acks("1", 2n, 2n, four), ...acks("1", 2n, 0n, four)];
     const once = after([T1, T2], allocate, allocate, ...events.slice(0, 4));
     assertEquals(after([T1, T2], allocate, allocate, ...events), once);
@@ -176,7 +176,7 @@ describe("the writer acknowledges each commit once, in order, and only when it i
     assertEquals(commitQueue, [{ txn: "T2", scn: 2n }]);
   });
 
-  it("the writer acknowledges a commit only when the whole atomic write batch that contains it is durable", () => {
+  it("the writer acknowledges a commit only when the whole mini-transaction that contains it is durable", () => {
     const mtrs: WorkloadRecord[][] = [[{ pg: "1", commits: "T1" }, { pg: "1" }]];
     const durable = after(mtrs, allocate, ...acks("1", 1n, 1n, four));
     assertEquals(pointsShown(durable), { pgcl: [1, 0], vcl: 1, vdl: 0, acknowledged: "" });
@@ -204,13 +204,13 @@ const LOG = [
   record(7n, { txn: "T3", undoes: 6n }),
 ];
 
-describe("the writer streams its log to read replicas, and announces only LSNs and commits that are durable", () => {
+describe("the writer streams its log to replicas, and announces only LSNs and commits that are durable", () => {
   const mtrs = [[{ pg: "1" }, ...commit("1", "T1")], commit("1", "T2")];
   const machine = writer(configOf(mtrs));
   const written = [open, allocate, allocate, ...acks("1", 2n, 2n, four)];
   const join = (nth: number): WriterEvent => ({ type: "join", from: `r${nth}` });
 
-  it("the writer attaches up to 15 read replicas, each starting at the current durable LSN", () => {
+  it("the writer attaches up to 15 replicas, each starting at the current VDL", () => {
     const fifteen = Array.from({ length: 15 }, (_, nth) => join(nth));
     const [{ firstMembers, ...start }] = answers(machine, written, join(1)) as [Message];
     assertEquals(Object.keys(firstMembers as object), ["1", "2"]);
@@ -227,7 +227,7 @@ describe("the writer streams its log to read replicas, and announces only LSNs a
     assertFalse(play(machine, open, ...fifteen).can(join(15)));
   });
 
-  it("the writer streams whole write batches to read replicas, durable or not, even after it is deposed", () => {
+  it("the writer streams whole mini-transactions to replicas, durable or not, even after it is deposed", () => {
     const deposed = [...written, { type: "depose" }];
     const sent = [0n, 2n, 3n].map((after) => answers(machine, deposed, { type: "tellMtr", after }));
     const { log } = play(machine, ...written).context;
@@ -248,7 +248,7 @@ describe("the writer streams its log to read replicas, and announces only LSNs a
     assertEquals(chunkAfter(...written, { type: "trim" }), [1n, [2n]]);
   });
 
-  it("the writer announces to read replicas only a durable LSN it has reached, and only acknowledged commits", () => {
+  it("the writer announces to replicas only a VDL it has reached, and only acknowledged commits", () => {
     const tellVdl = (vdl: Lsn) => answers(machine, written, { type: "tellVdl", vdl });
     assertEquals([tellVdl(2n), tellVdl(3n)], [[{ type: "learn", vdl: 2n, epoch: 1 }], []]);
     const tellCommit = (after: Lsn) => answers(machine, written, { type: "tellCommit", after });
@@ -329,7 +329,7 @@ describe("after a recovery, the writer undoes each uncommitted change once, alon
     assertEquals(lsns("undo", "undo").length, 2);
   });
 
-  it("after a crash, the writer delays rollback records whose LSN would be too far ahead of durable data", () => {
+  it("after a crash, the writer delays compensation records that would be more than LAL ahead of VDL", () => {
     const machine = writer({ ...configOf(workload), lal: 1n });
     const { log } = play(machine, open, { type: "allocate" }, { type: "undo" }).context;
     assertEquals(log.length, 2);
@@ -386,7 +386,7 @@ describe("a restarted writer tells the log records that survived its crash from 
 
 const openEvent: WriterEvent = { type: "open" };
 
-describe("the modelled writer and storage segments reproduce the example log of the 2018 Aurora paper", () => {
+describe("the modelled writer and segments reproduce the example log of the 2018 Aurora paper", () => {
   // The model's log starts at LSN 1 and the figure's log at LSN 100, so the offset is 99.
   const figure: Record<PgId, Record<string, [holds: number[], scl: number]>> = {
     pg1: {
@@ -429,7 +429,7 @@ describe("the modelled writer and storage segments reproduce the example log of 
     })
   );
 
-  it("modelled storage segments report the gap-free LSNs (SCL) of the example in the 2018 Aurora paper", () => {
+  it("modelled segments report the SCLs of the example in the 2018 Aurora paper", () => {
     assertEquals(copies.length, 12);
     for (const { copy, scl, letter, pg } of copies) {
       assertEquals(Number(copy.scl) + 99, scl, `${letter} of ${pg}`);
@@ -529,8 +529,8 @@ function plainly(log: readonly RedoRecord[], acks: readonly WriterEvent[]) {
   };
 }
 
-describe("the writer computes the correct durable LSN however acknowledgements are ordered or duplicated", () => {
-  it("under random acknowledgements, the writer's durable LSN and commits match a reference implementation", () => {
+describe("the writer computes the correct VDL however acknowledgements are ordered or duplicated", () => {
+  it("under random acknowledgements, the writer's VDL and commits match a reference implementation", () => {
     let moved = 0;
     holdsFor((past) => {
       const states = statesOf(writer(configOf(past.workload)), eventsOf(past));
@@ -543,7 +543,7 @@ describe("the writer computes the correct durable LSN however acknowledgements a
     assert(moved > runs(300), `VDL moved in ${moved} states only`);
   });
 
-  it("under random acknowledgements, the writer never lowers its durable LSN or retracts a commit", () => {
+  it("under random acknowledgements, the writer never lowers its VDL or retracts a commit", () => {
     holdsFor((past) => {
       const told = statesOf(writer(configOf(past.workload)), eventsOf(past))
         .map(({ context }) => pointsShown(context));

@@ -42,8 +42,8 @@ function outages(budget: FaultBudget): Set<string> {
   return outages;
 }
 
-describe("the fault injector produces every combination of failures within its configured limit, and no other", () => {
-  it("fault injection limited to one AZ plus one storage segment produces all 12 such outages", () => {
+describe("the machine `faults` produces every combination of failures within its configured limit, and no other", () => {
+  it("fault injection limited to one AZ plus one segment produces all 12 such outages", () => {
     const reached = outages({ azs: 1, copies: 1 });
     for (const loss of azPlusOne(sixMembers)) {
       const names = sixMembers.map(({ segment }) => segment).filter((name) => loss.includes(name));
@@ -51,13 +51,13 @@ describe("the fault injector produces every combination of failures within its c
     }
   });
 
-  it("fault injection limited to one AZ plus one storage segment takes down at most three of six copies", () => {
+  it("fault injection limited to one AZ plus one segment takes down at most three of six segments", () => {
     const sizes = [...outages({ azs: 1, copies: 1 })].map((names) => names.split(" ").length);
     assertEquals(Math.max(...sizes), 3);
     assertEquals(sizes.length, 1 + 6 + 3 + 12);
   });
 
-  it("the fault injector's limit applies to simultaneous faults, not to the total number of faults", () => {
+  it("the machine `faults` has a limit that applies to simultaneous faults, not to the total number of faults", () => {
     const budget = { azs: 1, copies: 1 };
     assertFalse(may(budget, crash("b1"), crash("a1")));
     assertFalse(may(budget, lose("B"), lose("A")));
@@ -66,11 +66,11 @@ describe("the fault injector produces every combination of failures within its c
     assertEquals(may(budget, lose("B"), lose("A"), regain("A")), true);
   });
 
-  it("the fault injector injects nothing when its limit is zero faults", () => {
+  it("the machine `faults` injects nothing when its limit is zero faults", () => {
     for (const event of everything) assertFalse(may({ azs: 0, copies: 0 }, event), event.type);
   });
 
-  it("the fault model crashes only running storage segments, and restarts only crashed ones whose AZ is up", () => {
+  it("the machine `faults` crashes only running segments, and restarts only crashed ones whose AZ is up", () => {
     const budget = { azs: 1, copies: 2 };
     assertFalse(may(budget, crash("a1"), crash("a1")));
     assertFalse(may(budget, crash("a1"), lose("A")));
@@ -79,7 +79,7 @@ describe("the fault injector produces every combination of failures within its c
     assertFalse(may(budget, regain("A")));
   });
 
-  it("a crashed storage segment stays down when its AZ fails and comes back", () => {
+  it("a crashed segment stays down when its AZ fails and comes back", () => {
     const { context } = play(faults({ azs: 1, copies: 1 }), crash("a1"), lose("A"), regain("A"));
     assertEquals(down(context), "a1");
   });

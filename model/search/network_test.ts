@@ -45,14 +45,14 @@ describe("the model's network carries only records and acknowledgements that the
     assertEquals(sent(deliverRecord(place, 3n, "receive")), []);
   });
 
-  it("a storage segment's acknowledgement carries its gap-free LSN, and can arrive after the segment crashes", () => {
+  it("a segment's acknowledgement carries its SCL, and can arrive after the segment crashes", () => {
     const both = [store(one), store(two)];
     assertEquals(plan(deliverAck(place, 1n), { a1: play(segment, ...both) }), acked(1n, 2n));
     assertEquals(plan(deliverAck(place, 1n), { a1: play(segment, ...both, crash) }), acked(1n, 2n));
     assertEquals(plan(deliverAck(place, 2n), { a1: play(segment, store(two)) }), acked(2n, 0n));
   });
 
-  it("a storage segment sends no acknowledgement for a record that is only in memory", () => {
+  it("a segment sends no acknowledgement for a record that is only in memory", () => {
     const a1 = play(segment, { type: "receive", record: one, epoch: 1 });
     assertEquals(plan(deliverAck(place, 1n), { a1 }), undefined);
   });
@@ -69,7 +69,7 @@ describe("the model's network carries only records and acknowledgements that the
     );
   });
 
-  it("a peer's log record is not delivered to a storage segment that is down or already has the record", () => {
+  it("a peer's log record is not delivered to a segment that is down or already has the record", () => {
     assertEquals(plan(deliverGossip(place, "b1", 2n), { a1: play(segment, crash) }), undefined);
     assertEquals(
       plan(deliverGossip(place, "b1", 2n), { a1: play(segment, store(two)) }),

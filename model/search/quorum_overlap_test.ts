@@ -39,7 +39,7 @@ describe("the search for disjoint quorums gives the right answer, or gives up on
     );
   });
 
-  it("the search for disjoint quorums decides correctly whether quorums over 400 storage segments overlap", () => {
+  it("the search for disjoint quorums decides correctly whether quorums over 400 segments overlap", () => {
     const members = crowd(400);
     const names = (from: number, to: number) => members.slice(from, to).map(segmentOf);
     const thirds = [names(0, 130), names(130, 260), names(260, 400)];
@@ -82,7 +82,7 @@ describe("the search for disjoint quorums gives the right answer, or gives up on
   });
 });
 
-it("a set of failed storage segments counts as blocking exactly when the others cannot form a quorum", () => {
+it("a set of failed segments counts as blocking exactly when the others cannot form a quorum", () => {
   fc.assert(
     fc.property(anyRule(six), anyMembers, (rule, members) => {
       const blocking = blockingRule(rule, members);

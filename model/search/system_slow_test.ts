@@ -69,7 +69,7 @@ describe("the storage model has exactly the state counts that were derived by ha
     assertEquals(states, 1 + 1 + 3 ** 3 + 7 * 3 ** 3);
   });
 
-  it("symmetry reduction of six storage segments gives the state count that Burnside's lemma predicts", () => {
+  it("symmetry reduction of six segments gives the state count that Burnside's lemma predicts", () => {
     assertEquals(exchanges.length, 48);
     const { states, symmetry } = explore(storageSystem("six", six));
     assertEquals(symmetry, 48);
@@ -77,7 +77,7 @@ describe("the storage model has exactly the state counts that were derived by ha
   });
 });
 
-it("the model checker's symmetry reduction never treats a full copy and a log-only copy as interchangeable", () => {
+it("the model checker's symmetry reduction never treats a full segment and a tail segment as interchangeable", () => {
   const bounds: Bounds = {
     ...six,
     volume: { groups: { "1": "fullAndTail" } },
@@ -89,7 +89,7 @@ it("the model checker's symmetry reduction never treats a full copy and a log-on
   assertEquals(explore(withoutSymmetry("full and tail", bounds)).states, 2 + 3 ** 6);
 });
 
-it("in every model state, exactly the crashed copies and those of a lost AZ are down, at most three of six", () => {
+it("in every model state, exactly the crashed segments and those of a lost AZ are down, at most three of six", () => {
   const bounds: Bounds = { ...six, workload: commits(1), faults: { azs: 1, copies: 1 } };
   const members = Object.entries(layoutOf("sixCopies", 0).members);
 
@@ -117,7 +117,7 @@ it("in every model state, exactly the crashed copies and those of a lost AZ are 
   assertEquals(Object.values(witnesses).map((path) => path?.length), [2, 2]);
 });
 
-it("a log-only storage segment backs up its log, but never builds pages or garbage-collects", () => {
+it("a tail segment backs up its log, but never builds pages or garbage-collects", () => {
   const bounds: Bounds = { ...six, volume: { groups: { "1": "fullAndTail" } }, background: true };
   const inBackground = (copy: string) =>
     storageSystem("full and tail", bounds).moves.flatMap(({ label }) =>
@@ -174,9 +174,9 @@ const examples: Readonly<Record<string, Bounds>> = {
   "newcomers that crash": { ...boundsOf("repair"), faults: { azs: 0, copies: 1 } },
 };
 
-describe("the storage model rejects unsupported configurations and accepts supported ones", () => {
+describe("the storage model rejects unsupported bounds and accepts supported ones", () => {
   for (const [name, { why }] of Object.entries(unsupportedBounds)) {
-    it(`the storage model rejects as unsupported a configuration with ${name}`, () => {
+    it(`the storage model rejects as unsupported a scope with ${name}`, () => {
       const bounds = examples[name]!;
       const message = `System "both" has ${name}, which is not modelled: ${why}`;
       assertThrows(() => storageSystem("both", bounds), ModelError, message);
@@ -184,11 +184,11 @@ describe("the storage model rejects unsupported configurations and accepts suppo
     });
   }
 
-  it("each rule that rejects a configuration of the storage model has an example in the tests", () => {
+  it("each rule that rejects bounds of the storage model has an example in the tests", () => {
     assertEquals(Object.keys(unsupportedBounds), Object.keys(examples));
   });
 
-  it("the storage model accepts a configuration with crashes and membership changes if no copy is replaced", () => {
+  it("the storage model accepts a scope with crashes and membership changes if no segment is replaced", () => {
     const { membership } = boundsOf("repair");
     const faults = { azs: 0, copies: 1 };
     const staying = { ...membership!, replacements: [] };
@@ -196,13 +196,13 @@ describe("the storage model rejects unsupported configurations and accepts suppo
     assertEquals(unsupportedCombinations(bounds), []);
   });
 
-  it("the storage model accepts each of its predefined configurations", () => {
+  it("the storage model accepts the bounds of each scope", () => {
     for (const [name, { bounds }] of Object.entries(storageScopes)) {
       assert(storageSystem(name, bounds).moves.length > 0);
     }
   });
 
-  it("the storage model accepts a configuration that loses readers only if failover can still finish", () => {
+  it("the storage model accepts a scope that loses readers only if failover can still finish", () => {
     const losing = (readersLost: number, recovery: Partial<Bounds["recovery"]>): Bounds => ({
       ...alive,
       cluster: { ...alive.cluster!, readersLost },
@@ -222,11 +222,11 @@ describe("the storage model treats segments and AZs as interchangeable only if t
     )
       .map((renaming) => Object.keys(renaming).sort().join(" "));
 
-  it("the model checker treats copies in one AZ as interchangeable, and also AZs with equally many copies", () => {
+  it("the model checker treats segments in one AZ as interchangeable, and also AZs with equally many segments", () => {
     assertEquals(names([]), ["a1 a2", "b1 b2", "c1 c2", "A B a1 a2 b1 b2", "B C b1 b2 c1 c2"]);
   });
 
-  it("the model checker does not treat an AZ with a missing copy as interchangeable with the other AZs", () => {
+  it("the model checker does not treat an AZ with a missing segment as interchangeable with the other AZs", () => {
     assertEquals(names(["c1"]), ["a1 a2", "b1 b2", "A B a1 a2 b1 b2"]);
   });
 });
@@ -234,7 +234,7 @@ describe("the storage model treats segments and AZs as interchangeable only if t
 describe("the XState library and the model checker reach the same states on random runs of the storage model", () => {
   const choices = fc.array(fc.nat(1000), { maxLength: 40 });
   for (const scope of Object.keys(storageScopes)) {
-    it(`the XState library and the model checker reach the same states on random runs of the model "${scope}"`, () => {
+    it(`the XState library and the model checker reach the same states on random runs of the scope "${scope}"`, () => {
       const system = storageSystem(scope, storageScopes[scope]!.bounds);
       const print = (state: GlobalState) =>
         Object.keys(system.actors).map((actor) => {
@@ -259,7 +259,7 @@ describe("the XState library and the model checker reach the same states on rand
   }
 });
 
-Deno.test("a new storage segment copies its initial data blocks only from full segments, never log-only ones", () => {
+Deno.test("a new segment takes its baseline only from full segments, never from tails", () => {
   const membership = {
     ...boundsOf("tail-replaced").membership!,
     replacements: [{ suspect: "c1", newcomer: "c3" }],

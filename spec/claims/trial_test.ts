@@ -101,7 +101,7 @@ describe("every published claim about Aurora is numbered, checkable and has a re
     }
   });
 
-  it("each published claim about Aurora is checked on a model small enough to search completely", () => {
+  it("each published claim about Aurora is checked in a scope that can be searched completely", () => {
     const asked = allClaims.flatMap(({ readings }) =>
       readings.flatMap((one) => "scope" in one ? one.scope : [])
     );

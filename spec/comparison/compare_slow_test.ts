@@ -12,7 +12,7 @@ describe("the simulated costs of each database design equal figures calculated b
   const of = (name: string) => designs.find((design) => design.name === name)!;
   const log = BYTES.change + BYTES.commit;
 
-  it("in the I/O cost simulation, Aurora sends the log to six storage copies and waits for four acks", () => {
+  it("in the I/O cost simulation, Aurora sends the log to six segments and waits for four acks", () => {
     const { alone, together, wait, replayed, lostWithAz } = of("Aurora");
     assertEquals([alone!.writes, together!.writes, alone!.bytes], [6, 6 / 8, 6 * log]);
     assertEquals([wait, replayed, lostWithAz], [

@@ -24,9 +24,9 @@ import {
 import { verify, verifyLiveness } from "../search/verify.ts";
 import { refutedClaims } from "../witnesses/catalogue.ts";
 
-describe("the model checker finds each planted safety bug, and no safety violation for bugs that only stall", () => {
+describe("the model checker finds each safety mutant, and no safety violation for mutants that only stall", () => {
   for (const mutant of mutants.filter((mutant) => !quickMutants.has(mutant))) {
-    it(`model checker and trace checker both find that the planted bug ${mutant.name} violates ${catcherOf(mutant)}`, () => {
+    it(`the model checker and the monitor both find that the mutant ${mutant.name} violates ${catcherOf(mutant)}`, () => {
       assertMutantIsCaught(mutant);
     });
   }
@@ -46,21 +46,21 @@ describe("the model checker finds each planted safety bug, and no safety violati
   });
 
   for (const mutant of livenessMutants) {
-    it(`the planted bug ${mutant.name}, which only prevents progress, violates no safety invariant`, () => {
+    it(`the mutant ${mutant.name}, which only prevents progress, violates no safety invariant`, () => {
       const { exploration } = verify(mutant.scope, { mutant });
       assertEquals([exploration.complete, exploration.violations], [true, []]);
     });
   }
 });
 
-describe("each plausible but false claim about the storage protocol has a shortest counterexample on record", () => {
+describe("each refuted claim has a shortest counterexample on record", () => {
   for (const claim of refutedClaims.filter((claim) => !quicklyRefuted.includes(claim))) {
-    it(`no counterexample to the false protocol claim ${claim.id} is shorter than the saved one`, () =>
+    it(`no counterexample to the refuted claim ${claim.id} is shorter than the saved one`, () =>
       assertRefutedByNoShorterPath(claim));
   }
 });
 
-Deno.test("it is safe for crash recovery to start reading after fencing the old writer off just one storage copy", () => {
+Deno.test("it is safe for a recovery to start reading after fencing the old writer off just one segment", () => {
   const { bounds } = storageScopes["recovery"]!;
   const hasty = recovery(writerConfig(bounds)).provide({
     guards: { isFenced: ({ context }) => Object.keys(context.fenced).length > 0 },
@@ -73,12 +73,12 @@ Deno.test("it is safe for crash recovery to start reading after fencing the old 
   assertGreater(found.states, recordedRuns.find(({ scope }) => scope === "recovery")!.states);
 });
 
-describe("each planted bug that prevents progress violates a liveness requirement", () => {
+describe("each mutant that prevents progress violates a liveness requirement", () => {
   for (const mutant of [...mutants, ...livenessMutants]) {
     const { name, scope, caughtBy } = mutant;
     const caught = livenessRequirements.filter(({ catches }) => catches.includes(name));
     if (caught.length === 0) continue;
-    it(`the planted bug ${name} violates the liveness requirement ${caught.map(({ id }) => id).join(" and ")}`, () => {
+    it(`the mutant ${name} violates the liveness requirement ${caught.map(({ id }) => id).join(" and ")}`, () => {
       const requirements = livenessRequirements.filter(({ scopes, catches }) =>
         scopes.includes(scope) || catches.includes(name)
       );

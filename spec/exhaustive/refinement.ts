@@ -4,9 +4,9 @@ import { mutants } from "../mutants/catalogue.ts";
 import { scopes, systemOfScope } from "../search/scopes.ts";
 import { agreedAlarmsOnWalks } from "../testing/refinement.ts";
 
-describe("checking invariants on the model's states agrees with checking them on the model's event log", () => {
+describe("checking invariants on the model's states agrees with checking them on the trace", () => {
   for (const scope of Object.keys(scopes)) {
-    it(`checking invariants on states agrees with checking the event log, in random runs of the model ${scope}`, () => {
+    it(`checking invariants on states agrees with checking the trace, in random runs of the scope ${scope}`, () => {
       assertEquals(agreedAlarmsOnWalks(systemOfScope(scope), 30), []);
     });
   }
@@ -14,7 +14,7 @@ describe("checking invariants on the model's states agrees with checking them on
   // One mutant is skipped. The model's writer discards its acks when it learns new members, but a
   // trace may still count them, so a state can violate Q3 while its trace does not.
   for (const mutant of mutants.filter(({ name }) => name !== "ack-of-a-replaced-copy")) {
-    it(`checking invariants on states agrees with checking the event log, with the planted bug ${mutant.name}`, () => {
+    it(`checking invariants on states agrees with checking the trace, with the mutant ${mutant.name}`, () => {
       agreedAlarmsOnWalks(systemOfScope(mutant.scope, mutant), 10);
     });
   }

@@ -21,7 +21,7 @@ import {
 describe("an exhaustive search of the storage model finds no violation, and covers its state machines", () => {
   const charts: (readonly ChartCoverage[])[] = [];
   for (const scope of smallScopes.filter((scope) => !quickScopes.has(scope))) {
-    it(`the model checker finds no violation of an invariant or of a rule of the proof in the bounded model ${scope}`, () => {
+    it(`the model checker finds no violation of an invariant or of a rule of the proof in the scope ${scope}`, () => {
       charts.push(assertScopeHolds(scope).charts);
     });
   }
@@ -78,9 +78,9 @@ function withSwarm(searched: readonly ChartCoverage[]): readonly ChartCoverage[]
   return covered;
 }
 
-describe("a partial search of the model's largest configurations finds no violation", () => {
+describe("a partial search of the largest scopes finds no violation", () => {
   for (const scope of largeScopes) {
-    it(`the model checker finds no violation in the first 2,000 states of the bounded model ${scope}`, () => {
+    it(`the model checker finds no violation in the first 2,000 states of the scope ${scope}`, () => {
       const { exploration } = verify(scope, { maxStates: 2000 });
       assertEquals([exploration.violation, exploration.complete], [undefined, false]);
     });
@@ -90,7 +90,7 @@ describe("a partial search of the model's largest configurations finds no violat
 describe("the model meets its liveness requirements under their fairness assumptions", () => {
   for (const scope of new Set(livenessRequirements.flatMap(({ scopes }) => scopes))) {
     if (quickLivenessScopes.has(scope)) continue;
-    it(`the liveness requirements hold in the bounded model ${scope}, under their fairness assumptions`, () =>
+    it(`the liveness requirements hold in the scope ${scope}, under their fairness assumptions`, () =>
       assertHappensEventually(scope));
   }
 });

@@ -82,13 +82,13 @@ function failingSeed(options: RunOptions, seeds: number, first = 1): number {
 }
 
 for (const [name, known] of Object.entries(KNOWN_SEEDS)) {
-  it(`random simulation with varied fault mixes finds the planted bug ${name} within ${SEEDS} seeds`, () => {
+  it(`the swarm finds the mutant ${name} within ${SEEDS} seeds`, () => {
     const seed = failingSeed({ mutant: bugNamed(name) }, SEEDS, known);
     assert(!runSeed(seed)!.failure, `seed ${seed} fails without the mutant, too`);
   });
 }
 
-it("a failing random simulation is shortened to under 40 steps that still show the same violation", () => {
+it("a failing run of the swarm is shrunk to under 40 steps that still show the same violation", () => {
   const options = { mutant: mutantNamed("recovery-from-one-copy"), rules: false };
   const seed = failingSeed(options, 20);
   const found = runSeed(seed, options)!;

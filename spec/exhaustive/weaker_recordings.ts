@@ -22,8 +22,8 @@ function assertSomeKeepVerdicts(
   full.assertNoReversal(some, name);
 }
 
-describe("omitting events or widening the clock error never flips the trace checker between pass and fail", () => {
-  it("omitting events never flips the trace checker between pass and fail on clones, rewinds and restores", () => {
+describe("omitting events or widening the clock error reverses no verdict", () => {
+  it("omitting events reverses no verdict on clones, backtracks and restores", () => {
     fc.sample(histories, { numRuns: 300, seed: 1 }).forEach(({ lines }, i) => {
       assertSomeKeepVerdicts(`${lines.join("\n")}\n`, new Dice(i), `history ${i}`);
     });
@@ -38,7 +38,7 @@ describe("omitting events or widening the clock error never flips the trace chec
   });
 
   for (const [name, store] of Object.entries(STORES)) {
-    it(`omitting events or widening the clock error never flips pass and fail on simulated ${name} traces`, () => {
+    it(`omitting events or widening the clock error reverses no verdict on simulated ${name} traces`, () => {
       for (let seed = 1; seed <= 200; seed++) {
         const dice = new Dice(seed);
         const clock = seed % 4 === 0 ? "wall" as const : "order" as const;
@@ -51,7 +51,7 @@ describe("omitting events or widening the clock error never flips the trace chec
   }
 });
 
-describe("omitting events or widening the clock error never flips pass and fail on traces of subtle bugs", () => {
+describe("omitting events or widening the clock error reverses no verdict on traces of subtle bugs", () => {
   it("no weakening reverses a verdict on a swarm run whose recovery annuls an acked commit", () => {
     const { seed, text } = faultyTrace(CATCHES.find(([, code]) => code === "D1a")!);
     const full = new FullRecording(text);
@@ -64,7 +64,7 @@ describe("omitting events or widening the clock error never flips pass and fail 
     ["PostgreSQL", 1212, "early-ack"],
   ] as const;
   for (const [name, seed, fault] of runs) {
-    it(`omitting events never flips pass and fail on a ${name} trace with the bug ${fault} (seed ${seed})`, () => {
+    it(`omitting events reverses no verdict on a ${name} trace with the bug ${fault} (seed ${seed})`, () => {
       const { trace } = new Trial({ store: STORES[name]!, seed, clock: "order", fault });
       const full = new FullRecording(trace);
       full.assertNoReversal(Object.values(full.weakenings).flat(), `seed ${seed}`);

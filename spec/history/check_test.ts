@@ -148,27 +148,27 @@ const WRONG: readonly Anomaly[] = [
     "clone-keeps-fork-state", "lost commit", "x+1; clone v1 v2; v2 x=1; delete v1; v2 x="],
 ];
 
-describe("the transaction history checker reports an anomaly exactly if no valid order explains the reads", () => {
+describe("the history checker reports an anomaly exactly if no valid order explains the reads", () => {
   for (const [name, text] of Object.entries(CORRECT)) {
-    it(`the transaction history checker finds no anomaly when ${name}`, () =>
+    it(`the history checker finds no anomaly when ${name}`, () =>
       assertEquals(anomaliesIn(text), []));
   }
 
   for (const [situation, rule, name, text] of WRONG) {
-    it(`the transaction history checker reports "${name}" if ${situation}`, () => {
+    it(`the history checker reports "${name}" if ${situation}`, () => {
       const [first] = anomaliesIn(text);
       assertEquals([first?.rule, first?.name], [rule, name]);
     });
   }
 
-  it("every rule of the transaction history checker has an example history that violates it", () => {
+  it("every rule of the history checker has an example history that violates it", () => {
     const ofLevels = LEVELS.map((level) => anomaliesIn("A< x+1 y=2; y+2 x=1; A>", level)[0]!.rule);
     assertEquals(ofLevels, Object.values(RULE_OF_LEVEL));
     const violated = new Set<string>([...ofLevels, ...WRONG.map(([, rule]) => rule)]);
     assertEquals(violated, new Set(Object.keys(RULES)));
   });
 
-  it("the transaction history checker explains an anomaly with only the transactions involved", () => {
+  it("the history checker explains an anomaly with only the transactions involved", () => {
     const [{ operations, given, so } = {}] = anomaliesIn("z+9; x+1; z=9; y+2; replica x= y=2; z=9");
     assertEquals(operations, [
       { line: 4, text: "T4 ok on v1: append(x, 1)" },
@@ -183,7 +183,7 @@ describe("the transaction history checker reports an anomaly exactly if no valid
     assertEquals(so, ["T4 would come before itself"]);
   });
 
-  it('the transaction history checker gives no verdict without reads, and "unknown" for a value nobody wrote', () => {
+  it('the history checker gives no verdict without reads, and "unknown" for a value nobody wrote', () => {
     const verdicts = (text: string) =>
       new Set(verdictsOn(historyOf(text)).map((one) => one.verdict));
     assertEquals(verdicts("x+1; x+2"), new Set(["not-applicable"]));
@@ -191,7 +191,7 @@ describe("the transaction history checker reports an anomaly exactly if no valid
   });
 });
 
-describe("the transaction history checker says at which consistency levels a history passes", () => {
+describe("the history checker says at which consistency levels a history passes", () => {
   // deno-fmt-ignore
   const cases: readonly (readonly [anomaly: string, strongest: Level | undefined, string])[] = [
     ["G-single-realtime (stale read)", "serializable", "x+1; x=; x=1"],
@@ -220,7 +220,7 @@ describe("the transaction history checker says at which consistency levels a his
   });
 });
 
-describe("the transaction history checker tells a lost commit from a stale or missing read", () => {
+describe("the history checker tells a lost commit from a stale or missing read", () => {
   // deno-fmt-ignore
   const cases = [
     ["a read has shown it, and the last read lacks it", "unknown", "x+1; x=1; x="],
@@ -287,7 +287,7 @@ describe("the transaction history checker tells a lost commit from a stale or mi
   });
 });
 
-describe("the transaction history checker keeps an explanation short and to the point", () => {
+describe("the history checker keeps an explanation short and to the point", () => {
   const origins = {
     "was undone by the backtrack at line 6": "mark v1 m1; x+1; backtrack v1 m1; x=1",
     "was undone by the backtrack at line 8":
@@ -319,7 +319,7 @@ describe("the transaction history checker keeps an explanation short and to the 
   });
 });
 
-describe("the transaction history checker reads the variants of Jepsen's histories", () => {
+describe("the history checker reads the variants of Jepsen's histories", () => {
   it("a transaction is known by its appends and reads, whatever its :f says", () => {
     for (const f of [null, "read", "clone"] as string[]) {
       const events = historyOf("x+1; x=").map((event) => ({ ...event, f }));
@@ -360,7 +360,7 @@ describe("the transaction history checker reads the variants of Jepsen's histori
   });
 });
 
-describe("the transaction history checker rejects a malformed client history, and names the line", () => {
+describe("the history checker rejects a malformed client history, and names the line", () => {
   const txn = (type: string, value: unknown) => ({ type, process: 0, value });
   // deno-fmt-ignore
   const cases: readonly (readonly [string, string, string | readonly unknown[], number])[] = [
@@ -398,7 +398,7 @@ describe("the transaction history checker rejects a malformed client history, an
     ["an event is null", '"type" and "process"', [null], 1],
   ];
   for (const [mistake, message, input, line] of cases) {
-    it(`the transaction history checker rejects a history in which ${mistake}`, () => {
+    it(`the history checker rejects a history in which ${mistake}`, () => {
       const events = typeof input === "string" ? historyOf(input) : input as HistoryEvent[];
       const error = assertThrows(() => verdictsOn(events), HistoryError);
       assertStringIncludes(error.message, message);

@@ -18,7 +18,7 @@ function read(text: string): unknown[] {
   return all;
 }
 
-describe("the transaction history parser reads Jepsen's EDN format and JSON, and rejects malformed input", () => {
+describe("the history parser reads Jepsen's EDN format and JSON, and rejects malformed input", () => {
   const event = { type: "ok", value: [["r", 1, null]] };
   const edn = "{:type :ok, :value [[:r 1 nil]]}";
   const json = JSON.stringify(event);
@@ -32,17 +32,17 @@ describe("the transaction history parser reads Jepsen's EDN format and JSON, and
     "a JSON array": `[${json},\n\n{ "type" : "ok",\n"value": [["r", 1, null]] }]`,
   };
   for (const [name, text] of Object.entries(forms)) {
-    it(`the transaction history parser reads events from ${name}`, () =>
+    it(`the history parser reads events from ${name}`, () =>
       assertEquals(read(text), [[1, event], [3, event]]));
   }
 
-  it("the transaction history parser reads the EDN sets, tagged objects and characters in Jepsen's errors", () => {
+  it("the history parser reads the EDN sets, tagged objects and characters in Jepsen's errors", () => {
     const text = '{:a ##Inf :b #{1 2} :c #object[X 0x1f "}\n"] :d \\} :e 3N :f -1.5 :g a/b}';
     const fields = { a: "##Inf", b: [1, 2], c: ["X", "0x1f", "}\n"], d: "\\}", e: 3, f: -1.5 };
     assertEquals(read(text), [[1, { ...fields, g: "a/b" }]]);
   });
 
-  it("the transaction history parser rejects truncated or malformed input, and reports the line", () => {
+  it("the history parser rejects truncated or malformed input, and reports the line", () => {
     for (const rest of ["{:type :ok", '{"type":"o', "{:type}", "}", "[".repeat(10_000)]) {
       assertEquals(assertThrows(() => read(`${edn}\n${rest}`), HistoryError).line, 2, rest);
     }
@@ -51,7 +51,7 @@ describe("the transaction history parser reads Jepsen's EDN format and JSON, and
   });
 });
 
-it("exporting a history to Jepsen keeps the primary's transactions up to a rewind, and operator actions", () => {
+it("exporting a history to Jepsen keeps the primary's transactions up to a backtrack, and operator actions", () => {
   const history = "unknown 1+1; replica 1=; mark v1 m1; A< 1=1; backtrack v1 m1; A>; 1+2";
   assertEquals([...toJepsen(historyOf(history))], [
     "{:index 0, :time 0, :f :txn, :type :invoke, :process p, :value [[:append 1 1]]}\n",

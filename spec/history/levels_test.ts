@@ -35,7 +35,7 @@ function hasUnreadConflict(operations: readonly Drawn[]): boolean {
 }
 
 for (const level of LEVELS) {
-  describe(`the transaction history checker is exact at the level ${level}`, () => {
+  describe(`the history checker is exact at the level ${level}`, () => {
     for (const [name, shape] of Object.entries(SHAPES)) {
       it(`at ${level}, the history checker agrees with a search of all orders, with ${name}`, () => {
         const outcomes = seeds().map((seed) => {

@@ -13,7 +13,7 @@ function assertRejected(trace: string, line: number, remedy: string): void {
   assertEquals(error.line, line);
 }
 
-describe("the trace checker rejects a trace in which an LSN could refer to several records", () => {
+describe("the monitor rejects a trace in which an LSN could refer to several records", () => {
   const twoTerms = [commit(1, "term=1"), "write lsn=1 pg=p0 prev=0 cpl term=2"];
 
   it("a trace is rejected as ambiguous if two leaders wrote one LSN and a disk write does not say whose it is", () => {
@@ -36,7 +36,7 @@ describe("the trace checker rejects a trace in which an LSN could refer to sever
     assertEquals(verdictOn("L1", traceOf("write,recovery; profile=aurora", ...lines)), "violated");
   });
 
-  it("a trace with two replica sets is rejected if a new writer's first record does not name its predecessor", () => {
+  it("a trace with two protection groups is rejected if a new writer's first record does not name its predecessor", () => {
     const lines = [
       TWO_GROUPS,
       "write lsn=1 pg=p1 prev=0 vepoch=1",
@@ -75,7 +75,7 @@ describe("the trace checker rejects a trace in which an LSN could refer to sever
   });
 });
 
-describe("the trace checker allows for clock error when it orders events by wall-clock time", () => {
+describe("the monitor allows for clock error when it orders events by wall-clock time", () => {
   const run = (error: number, ...more: string[]) =>
     traceOf(
       `write,store,ack,commit-acked; clock=wall error=${error}`,
@@ -86,20 +86,20 @@ describe("the trace checker allows for clock error when it orders events by wall
       "commit-acked txn=t1 scn=1 by=w t=200",
     );
 
-  it('the trace checker reports "unknown" if the verdict depends on an event order hidden by clock error', () => {
+  it('the monitor reports "unknown" if the verdict depends on an event order hidden by clock error', () => {
     const verdicts = (t: number) =>
       [50, 150].map((error) => verdictOn("C2", run(error, `store seg=b1 lsn=1 t=${t}`)));
     assertEquals(verdicts(100), ["holds", "unknown"]);
     assertEquals(verdicts(300), ["violated", "unknown"]);
   });
 
-  it("the trace checker assumes that a record was stored before its ack, unless timestamps clearly disagree", () => {
+  it("the monitor assumes that a record was stored before its ack, unless timestamps clearly disagree", () => {
     const lines = ["store seg=b1 lsn=1 t=300", "ack seg=b1 lsn=1 scl=1 by=w t=190"];
     assertEquals(verdictOn("C2", run(150, ...lines)), "holds");
     assertEquals(verdictOn("C2", run(50, ...lines)), "violated");
   });
 
-  it("the trace checker accepts a record stored before it was issued, if the gap is within the clock error", () => {
+  it("the monitor accepts a record stored before it was issued, if the gap is within the clock error", () => {
     const lines = ["store seg=a1 lsn=1 t=0", "store seg=b1 lsn=1 t=1", commit(1, "by=w t=9")];
     const trace = traceOf(
       "write,store,commit-acked; clock=wall error=10",
@@ -110,7 +110,7 @@ describe("the trace checker allows for clock error when it orders events by wall
     assertEquals([alarmsOn(trace), verdictOn("C2", trace)], [[], "holds"]);
   });
 
-  it("within the clock error, the trace checker accepts a record stored just before a new leader issued it", () => {
+  it("within the clock error, the monitor accepts a record stored just before a new leader issued it", () => {
     const trace = traceOf(
       "write,store,open; clock=wall error=10 terms",
       THREE_COPIES,
@@ -135,7 +135,7 @@ describe("the trace checker allows for clock error when it orders events by wall
       ...lines,
     );
 
-  it("the trace checker accepts a write that follows a rewind but, by clock error, is stamped just before it", () => {
+  it("the monitor accepts a write that follows a backtrack but, by clock error, is stamped just before it", () => {
     const trace = rewound(
       "write lsn=2 pg=p0 prev=1 page=x value=new cpl term=2 by=w t=195",
       "store seg=c1 lsn=2 term=2 t=192",
@@ -144,7 +144,7 @@ describe("the trace checker allows for clock error when it orders events by wall
     assertEquals([alarmsOn(trace), verdictOn("P1a", trace)], [[], "holds"]);
   });
 
-  it("storage may truncate acknowledged commits during a rewind (backtrack), but not below the rewind target", () => {
+  it("storage may truncate acknowledged commits during a backtrack, but not below its target", () => {
     const truncating = (from: number, t: number) =>
       rewound(
         ...["a1", "b1"].map((seg) => `truncate seg=${seg} vepoch=2 from=${from} to=2 t=${t}`),
@@ -153,14 +153,14 @@ describe("the trace checker allows for clock error when it orders events by wall
     assertEquals(verdictOn("D1c", truncating(0, 150)), "violated");
   });
 
-  it("the trace checker rejects a timestamped trace in which a line is 21,000 lines out of order", () => {
+  it("the monitor rejects a timestamped trace in which a line is 21,000 lines out of order", () => {
     const lines = Array.from({ length: 21_000 }, (_, i) => `x-tick by=a t=${i + 10}`);
     const trace = traceOf("x-tick; clock=wall error=1", ...lines, "x-tick by=b t=0");
     assertRejected(trace, 21_003, "sort the file");
   });
 });
 
-describe("the trace checker reports unknown if a verdict depends on records that it does not have", () => {
+describe("the monitor reports unknown if a verdict depends on records that it does not have", () => {
   const commits = (from: number, to: number) =>
     Array.from({ length: to - from + 1 }, (_, i) => from + i).flatMap((lsn) => [
       commit(lsn, `page=${lsn === 1 ? "cold" : "hot"} value=v${lsn}`),
@@ -176,7 +176,7 @@ describe("the trace checker reports unknown if a verdict depends on records that
     assertEquals(verdictOn("C2", trace), "holds");
   });
 
-  it('after dropping old records, the trace checker verifies reads of current pages; old ones are "unknown"', () => {
+  it('after pruning old records, the monitor verifies reads of current pages; old ones are "unknown"', () => {
     const outcome = (read: string) =>
       verdictsOn(traceOf(KINDS, THREE_COPIES, ...commits(1, 30), read), invariants, { retain: 4 })
         .flatMap(({ verdict, undecided }) =>
@@ -188,7 +188,7 @@ describe("the trace checker reports unknown if a verdict depends on records that
   });
 });
 
-describe("the trace checker judges only what a trace records, and prints LSNs in the trace's own notation", () => {
+describe("the monitor checks only what a trace records, and prints LSNs in the trace's own notation", () => {
   const trace = traceOf("write,commit-acked", commit(1), "commit-acked txn=t1");
   const durable = invariants.filter(({ code }) => code === "C2");
 
@@ -197,7 +197,7 @@ describe("the trace checker judges only what a trace records, and prints LSNs in
     assertEquals(verdictsOn(trace, durable, { required: durable })[0]!.verdict, "unknown");
   });
 
-  it("the trace checker reports that no invariant was exercised by a trace that has only setup lines", () => {
+  it("the monitor reports that no invariant was triggered by a trace that has only setup lines", () => {
     assertEquals(monitorAfter(traceOf("write", THREE_COPIES)).isTriggered, false);
     assertEquals(monitorAfter(trace).isTriggered, true);
   });

@@ -53,7 +53,7 @@ function senselessTrace(dice: Dice): string {
   ].join("\n");
 }
 
-it("the trace checker never crashes on a trace of random lines: it checks the trace or rejects it", () => {
+it("the monitor never crashes on a trace of random lines: it checks the trace or rejects it", () => {
   let checked = 0;
   for (let seed = 1; seed <= 600; seed++) {
     const dice = new Dice(seed);

@@ -33,8 +33,8 @@ const trees = fc.array(fc.tuple(fc.nat(), fc.nat(3), fc.nat(2)), { minLength: 1,
 
 const seed = 2017;
 
-describe("the trace checker's tree of log records finds a record's ancestors and a page's last change", () => {
-  it("in a branching log, the trace checker finds a record's ancestors and a page's last change among them", () => {
+describe("the monitor's tree of log records finds a record's ancestors and a page's last change", () => {
+  it("in a branching log, the monitor finds a record's ancestors and a page's last change among them", () => {
     fc.assert(
       fc.property(trees, (paths) => {
         for (const [tip, path] of paths) {
@@ -59,7 +59,7 @@ describe("the trace checker's tree of log records finds a record's ancestors and
     );
   });
 
-  it('after dropping old log records, the trace checker finds a page\'s last change or says "unknown"', () => {
+  it('after pruning old records, the monitor finds a page\'s last change or says "unknown"', () => {
     fc.assert(
       fc.property(trees, fc.nat(), (paths, choice) => {
         const records = [...paths.keys()];
@@ -75,7 +75,7 @@ describe("the trace checker's tree of log records finds a record's ancestors and
   });
 });
 
-it("the trace checker's set of stored log records holds exactly those that were added and not truncated", () => {
+it("the monitor's set of stored log records holds exactly those that were added and not truncated", () => {
   fc.assert(
     fc.property(trees, fc.array(fc.tuple(fc.nat(), fc.nat(4))), (paths, steps) => {
       const records = [...paths.keys()];

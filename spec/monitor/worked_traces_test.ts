@@ -41,38 +41,38 @@ function recoveryIn(text: string): EventOf<"recovery"> {
   return parse(text).find((event) => event.kind === "recovery") as EventOf<"recovery">;
 }
 
-describe("a commit may be acknowledged only when earlier log records on other replica sets are durable too", () => {
-  it("a log record on three of six copies is not durable, even if a later one on another replica set is", () => {
+describe("a commit may be acknowledged only when earlier log records of other protection groups are durable too", () => {
+  it("a log record on three of six segments is not durable, even if a later one on another protection group is", () => {
     assertEquals(firstNotDurable(ordered, "store seg=c1 lsn=1"), 1n);
     assertEquals(firstNotDurable(ordered, "store seg=c1 lsn=1", "p1"), undefined);
   });
 
-  it("commits on two replica sets may be acknowledged once the earlier log record also has a write quorum", () => {
+  it("commits on two protection groups may be acknowledged once the earlier log record also has a write quorum", () => {
     assertEquals(firstNotDurable(ordered), undefined);
     assertEquals(broken(ordered), []);
   });
 
-  it("acknowledging a commit is a violation while an earlier log record on another replica set is not durable", () => {
+  it("acknowledging a commit is a violation while an earlier log record of another protection group is not durable", () => {
     const early = "pgcl pg=p1 lsn=2\ncommit-acked txn=t2 scn=2";
     assertEquals(broken(changed(ordered, "pgcl pg=p1 lsn=2", early))[0], "C1");
   });
 });
 
-describe("crash recovery must cut the log before a half-durable atomic write, and discard the records after it", () => {
+describe("a recovery must cut the log before a half-durable mini-transaction, and annul the records after it", () => {
   const { vcl, vdl, from, to } = recoveryIn(mtrCut);
 
-  it("crash recovery may discard a half-durable atomic write, and resume above the discarded LSN range", () => {
+  it("a recovery may annul a half-durable mini-transaction, and resume above the annulled range", () => {
     assertEquals([vcl, vdl, from, to], [2n, 1n, 1n, 1n + 10n]);
     const lsns = parse(mtrCut).flatMap((event) => event.kind === "write" ? [event.lsn] : []);
     assertEquals(lsns.find((lsn) => lsn > 3n), 2n + 10n);
     assertEquals(broken(mtrCut), []);
   });
 
-  it("the trace checker identifies which log record of an atomic write was not yet durable at a crash", () => {
+  it("the monitor identifies which log record of a mini-transaction was not yet durable at a crash", () => {
     assertEquals(firstNotDurable(mtrCut, "crash"), 3n);
   });
 
-  it("the trace checker reports a violation if crash recovery cuts the log above or below the durable point", () => {
+  it("the monitor reports a violation if a recovery cuts the log above or below VDL", () => {
     const at = (points: string, range: string) =>
       broken(changed(mtrCut, "vcl=2 vdl=1 from=1 to=11", `${points} ${range}`))[0];
     assertEquals(at("vcl=2 vdl=2", "from=2 to=12"), "R2");
@@ -80,11 +80,11 @@ describe("crash recovery must cut the log before a half-durable atomic write, an
     assertMatch(at("vcl=2 vdl=0", "from=0 to=10")!, /D1|R7/);
   });
 
-  it("the trace checker flags a recovery that voids only written LSNs, not all that the old writer may use", () => {
+  it("the monitor flags a recovery that annuls only written LSNs, not all that the old writer may use", () => {
     assertEquals(broken(changed(mtrCut, "from=1 to=11", "from=1 to=3"))[0], "R5");
   });
 
-  it("the trace checker flags storing a log record that recovery discarded, and reusing that record's LSN", () => {
+  it("the monitor flags storing a log record that recovery annulled, and reusing that record's LSN", () => {
     const late = "fence seg=c1 vepoch=1 lsn=3\nstore seg=c1 lsn=3 vepoch=2";
     assertEquals(broken(changed(mtrCut, "fence seg=c1 vepoch=1 lsn=3", late))[0], "R1");
     const reused = mtrCut.replaceAll("lsn=12", "lsn=4").replaceAll("scl=12", "scl=4");
@@ -92,8 +92,8 @@ describe("crash recovery must cut the log before a half-durable atomic write, an
   });
 });
 
-describe("crash recovery may discard an unacknowledged commit, or keep it and make it durable", () => {
-  it("crash recovery may keep an unacknowledged commit that only one storage copy in its read quorum has", () => {
+describe("a recovery may annul an unacknowledged commit, or keep it and make it durable", () => {
+  it("a recovery may keep an unacknowledged commit that only one segment in its read quorum has", () => {
     const { vcl, vdl, from, to } = recoveryIn(kept);
     assertEquals([vcl, vdl, from, to], [3n, 3n, 3n, 13n]);
     assertEquals(firstNotDurable(kept, "crash"), 3n);
@@ -101,14 +101,14 @@ describe("crash recovery may discard an unacknowledged commit, or keep it and ma
     assertEquals(broken(kept), []);
   });
 
-  it("it is a violation if crash recovery keeps a commit but reopens the database without making it durable", () => {
+  it("it is a violation if a recovery keeps a commit but reopens the database without making it durable", () => {
     const hasty = changed(kept, "gossip seg=b1 from=c1 lsn=3 vepoch=2\n", "")
       .replace("scl seg=b1 lsn=3\n", "").replace("gossip seg=a2 from=c1 lsn=3 vepoch=2\n", "")
       .replace("scl seg=a2 lsn=3\n", "");
     assertEquals(broken(hasty)[0], "D2");
   });
 
-  it("crash recovery may discard an unacknowledged commit that no copy in its read quorum has", () => {
+  it("a recovery may annul an unacknowledged commit that no segment in its read quorum has", () => {
     const deaf = kept.slice(0, kept.indexOf("# Written back"))
       .replace(
         "responders=a1,b1,c1 vcl=3 vdl=3 from=3 to=13",
@@ -118,13 +118,13 @@ describe("crash recovery may discard an unacknowledged commit, or keep it and ma
   });
 });
 
-describe("the trace checker computes the durable log positions shown in Figure 3 of the 2018 Aurora paper", () => {
-  it("the trace checker finds the two replica sets durable up to LSNs 103 and 104, as in the 2018 Aurora paper", () => {
+describe("the monitor computes the PGCLs and the VCL shown in Figure 3 of the 2018 Aurora paper", () => {
+  it("the monitor finds the PGCLs 103 and 104, as in the 2018 Aurora paper", () => {
     assertEquals(["PG1", "PG2"].map((pg) => firstNotDurable(figure3, undefined, pg)), [105n, 106n]);
     assertEquals(broken(figure3), []);
   });
 
-  it("the trace checker flags a log position announced as durable that covers a record without a write quorum", () => {
+  it("the monitor flags an announced PGCL or VCL that covers a record without a write quorum", () => {
     assertEquals(broken(changed(figure3, "vcl lsn=104", "vcl lsn=105"))[0], "L4");
     assertEquals(broken(changed(figure3, "pgcl pg=PG1 lsn=103", "pgcl pg=PG1 lsn=105"))[0], "L3");
   });

@@ -24,14 +24,14 @@ const planted = (rule: string, replacement: unknown): Mutant => ({
   replacement,
 });
 
-describe("checking the model against the safety proof's assumptions catches the planted bugs that break them", () => {
-  it("every step of a small model in which a storage copy is replaced obeys the safety proof's assumptions", () => {
+describe("checking the model against the proof's rules catches the mutants that break them", () => {
+  it("every step of a small scope in which a segment is replaced obeys the proof's rules", () => {
     const { violation, checks, transitions } = searchProofRules("second-fault-idle");
     assertEquals([violation, checks[COVERED]], [undefined, transitions]);
     assertGreater(checks["catch-up-with-a-read-quorum"]!, 0);
   });
 
-  it("a volume that repeats its last backtrack at every failover is reported as breaking the safety proof's assumptions", () => {
+  it("a volume that repeats its last backtrack at every failover is reported as breaking the proof's rules", () => {
     const repeating = planted(
       "volume.raiseEpoch",
       assign(({ context: { epoch, rewind } }) => ({
@@ -48,7 +48,7 @@ describe("checking the model against the safety proof's assumptions catches the 
     }
   });
 
-  it("for each planted bug, checking the model against the safety proof names the assumption that it breaks", () => {
+  it("for each mutant, checking the model against the proof names the rule that it breaks", () => {
     const forgetful = planted(
       "recovery.decideTruncation",
       assign({ sentTruncations: [{ epoch: 2, ranges: [{ from: 0n, to: 9n }] }] }),
@@ -66,7 +66,7 @@ describe("checking the model against the safety proof's assumptions catches the 
     ]);
   });
 
-  it("a writer that loses its log or invents a commit is reported as breaking the safety proof's assumptions", () => {
+  it("a writer that loses its log or invents a commit is reported as breaking the proof's rules", () => {
     const start = { ...NEW_VOLUME, epoch: 2, annulledUpto: 9n };
     const forgetful = planted("recovery.openWriter", emit({ type: "open", start }));
     const boastful = planted("writer.queueCommits", assign({ acknowledged: ["T9"] }));
@@ -77,7 +77,7 @@ describe("checking the model against the safety proof's assumptions catches the 
     assertEquals(searchProofRules("tiny", boastful).violation?.property, "ack-at-or-below-vdl");
   });
 
-  it("a storage segment that alters a record is reported as breaking the safety proof's assumptions", () => {
+  it("a segment that alters a record is reported as breaking the proof's rules", () => {
     const stripping = planted(
       "segment.enqueue",
       assign(({ event }) => ({ incoming: [omit(event["record"], "commits")], sender: 1 })),
@@ -85,7 +85,7 @@ describe("checking the model against the safety proof's assumptions catches the 
     assertEquals(searchProofRules("tiny", stripping).violation?.property, "one-record-per-lsn");
   });
 
-  it("the safety proof lets a storage copy lose a record when its disk is destroyed, but not in a crash", () => {
+  it("the safety proof lets a segment lose a record when its disk is destroyed, but not in a crash", () => {
     const path = ["volume.creates", "writer.allocates", "a1.stores.1"];
     const steps = replay(tieOfScope("tiny").system, path).transitions.flatMap(actorStepsOf);
     const before = steps.at(-1)!.after;
@@ -99,7 +99,7 @@ describe("checking the model against the safety proof's assumptions catches the 
     assertEquals(broken, [undefined, "only-truncation-drops"]);
   });
 
-  it("a model that starts with a storage ack already sent is reported as breaking the proof's assumptions", () => {
+  it("a model that starts with a storage ack already sent is reported as breaking the proof's rules", () => {
     const { system, properties } = tieOfScope("tiny");
     const sentAcks = [{ epoch: 1, lsn: 1n, scl: 0n }];
     const { violation } = properties.onInitialState!({
@@ -113,7 +113,7 @@ describe("checking the model against the safety proof's assumptions catches the 
   });
 });
 
-describe("a planted bug that discards or skips needed copies breaks a named rule of the safety proof", () => {
+describe("a mutant that discards or skips needed segments breaks a named rule of the safety proof", () => {
   const brokenBy = (mutant: Mutant) => searchProofRules(mutant.scope, mutant).violation?.property;
 
   for (
@@ -124,7 +124,7 @@ describe("a planted bug that discards or skips needed copies breaks a named rule
       ["collected-before-full-segments-have-it", "full-segments-first"],
     ] as const
   ) {
-    it(`the planted bug ${name} breaks the proof's rule ${rule}`, () => {
+    it(`the mutant ${name} breaks the proof's rule ${rule}`, () => {
       assertEquals(brokenBy(mutantNamed(name)), rule);
     });
   }
@@ -140,7 +140,7 @@ describe("a planted bug that discards or skips needed copies breaks a named rule
   });
 });
 
-describe("checking simulated clones against the safety proof's assumptions passes only correct clones", () => {
+describe("checking simulated clones against the proof's rules passes only correct clones", () => {
   const rates = { loss: 600, duplicate: 1500, clone: 200 };
   const plan = { ...FULL, groups: 1, copies: 3, lal: 2, rates } as const;
   const run = (seed: number, mutant?: Mutant) =>

@@ -4,12 +4,12 @@ import { mutantNamed } from "../mutants/catalogue.ts";
 import { searchInvariantsAndRules, searchProofRules } from "../testing/searches.ts";
 import { COVERED } from "./tie.ts";
 
-it("every step of a small model with a recovery obeys the rules that the safety proof assumes", () => {
+it("every step of a small scope with a recovery obeys the rules that the safety proof assumes", () => {
   const { violation, checks, transitions } = searchProofRules("recovery-mid-mtr");
   assertEquals([violation, checks["start"], checks[COVERED]], [undefined, 1, transitions]);
 });
 
-it("a writer that acks commits before they are durable is reported as breaking the safety proof's assumptions", () => {
+it("a writer that acks commits before they are durable is reported as breaking the proof's rules", () => {
   const { property, why, path } = searchProofRules("tiny", mutantNamed("fire-and-forget"))
     .violation!;
   assertEquals([property, path], ["ack-at-or-below-vdl", ["volume.creates", "writer.allocates"]]);

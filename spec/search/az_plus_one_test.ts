@@ -52,7 +52,7 @@ function outcomeOf(system: ObservableSystem, path: readonly string[]) {
   return { seen, violated: violations.map(({ invariant }) => invariant.code) };
 }
 
-describe("a commit on four of six storage copies survives the loss of an AZ and one more disk, but not two", () => {
+describe("a commit on four of six segments survives the loss of an AZ and one more disk, but not two", () => {
   const committed = commitsOn("b1 b2 c1 c2");
 
   it("a commit is read back after the loss of an AZ and one more disk, and writes continue", () => {
@@ -73,7 +73,7 @@ describe("a commit on four of six storage copies survives the loss of an AZ and 
     };
     const system = observableStorage(storageSystem("az-plus-two", bounds));
 
-    it("a commit is reported as lost if all four of its copies were on a lost AZ and two more lost disks", () => {
+    it("a commit is reported as lost if all four segments that held it were in a lost AZ and two more lost disks", () => {
       assertEquals(outcomeOf(system, [...committed, "disks.b1.b2.c1.c2.are.destroyed"]).violated, [
         "D1c",
       ]);
@@ -121,7 +121,7 @@ Deno.test("a repair completes although a recovery has fenced the survivors, and 
   assertEquals(after.local("membership").matches("stable"), true);
 });
 
-Deno.test("a commit acknowledged by only three of six storage copies can be lost with an AZ and one more disk", () => {
+Deno.test("a commit acknowledged by only three of six segments can be lost with an AZ and one more disk", () => {
   const system = systemOfScope("az-plus-one", mutantNamed("ack-at-three"));
   const { seen, violated } = outcomeOf(system, [...commitsOn("b2 c1 c2"), ...readBack([])]);
   assertEquals(seen, ["T1 acknowledged", "x read at LSN 0"]);

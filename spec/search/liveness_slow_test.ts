@@ -33,12 +33,12 @@ function requirementOf(code: string): LivenessRequirement {
 
 describe("the storage model always makes progress under fair scheduling, and can stall without it", () => {
   for (const scope of quickLivenessScopes) {
-    it(`the bounded model ${scope} always makes progress if scheduling is fair`, () =>
+    it(`the scope ${scope} always makes progress if scheduling is fair`, () =>
       assertHappensEventually(scope));
   }
 
   for (const requirement of livenessRequirements) {
-    it(`the progress guarantee ${requirement.id} fails if scheduling may be unfair`, () => {
+    it(`the liveness requirement ${requirement.id} fails if scheduling may be unfair`, () => {
       const { verdict, lasso } = firstOn(
         { ...requirement, fairness: () => [] },
         smallestOf(requirement.scopes),
@@ -74,7 +74,7 @@ describe("commits complete despite storage node crashes only if the nodes persis
     assertEquals(verdicts(asked), ["holds", "holds", "holds", "holds"]);
   });
 
-  it("a client can wait forever if storage segments need not persist the records that they receive", () => {
+  it("a client can wait forever if segments need not persist the records that they receive", () => {
     const fairness =
       () => [strongEach("*.receives.*"), weakEach("*.restarts"), ...acksArriveFairly];
     const lazy = livenessRequirements.map((requirement): LivenessRequirement => ({
@@ -98,7 +98,7 @@ describe("progress is not guaranteed if storage nodes crash repeatedly or never 
   const isReturn = (action: unknown) =>
     typeof action === "function" && action({ label: { action: "restart" } });
 
-  it("under weak fairness, commits and peer catch-up can stall forever if storage nodes keep crashing", () => {
+  it("under weak fairness, commits and gossip can stall forever if storage nodes keep crashing", () => {
     const cycles = ["L12", "C4", "C5"].map((code) =>
       firstOn(weakly(requirementOf(code)), "outage").lasso?.cycle
     );
@@ -109,14 +109,14 @@ describe("progress is not guaranteed if storage nodes crash repeatedly or never 
     ]);
   });
 
-  it("peer-to-peer catch-up may never fill a gap in the log if a crashed storage node never restarts", () => {
+  it("gossip may never fill a gap in the log if a crashed storage node never restarts", () => {
     const { lasso } = firstOn(withoutReturn(requirementOf("L12")), "outage");
     assertEquals([lasso?.stem.at(-1), lasso?.cycle], ["a1.crashes", []]);
   });
 });
 
-describe("the liveness requirements catch planted bugs that prevent progress", () => {
-  it("every liveness requirement names at least one planted bug that it catches", () => {
+describe("the liveness requirements catch mutants that prevent progress", () => {
+  it("every liveness requirement names at least one mutant that it catches", () => {
     for (const { code, catches } of livenessRequirements) {
       assert(catches.map(mutantNamed).length > 0, code);
     }

@@ -47,16 +47,16 @@ function endsWith(copy: "c1" | "c2", mutant?: Mutant): string {
   return check({ properties, fairness: [weakEach(() => true)] }).verdicts[0]!.verdict;
 }
 
-describe("replacing a storage copy can be completed or reverted, as long as the old copy is kept", () => {
-  it("replacing a storage copy (a membership change) eventually completes if it is never reverted", () => {
+describe("replacing a segment can be completed or reverted, as long as the old segment is kept", () => {
+  it("replacing a segment eventually completes if it is never reverted", () => {
     assertEquals(endsWith("c2"), "holds");
   });
 
-  it("replacing a storage copy (a membership change) is eventually reverted if it is never completed", () => {
+  it("replacing a segment is eventually reverted if it is never completed", () => {
     assertEquals(endsWith("c1"), "holds");
   });
 
-  it("replacing a storage copy that seems to have failed cannot be reverted if that copy is discarded at once", () => {
+  it("replacing a segment that seems to have failed cannot be reverted if that segment is discarded at once", () => {
     assertEquals(endsWith("c1", mutantNamed("no-way-back")), "violated");
   });
 });
@@ -77,12 +77,12 @@ describe("a commit during a membership change can stall if messages or the chang
     assertEquals(verdictOn("repair", "*.stores.*", "*.acks.*"), "holds");
   });
 
-  it("a commit can wait forever if a quorum membership change stops halfway through moving to a new epoch", () => {
+  it("a commit can wait forever if a membership change stops halfway through moving to a new epoch", () => {
     assertEquals(verdictOn("replacement", "*.stores.*", "*.acks.*"), "violated");
   });
 });
 
-describe("writes survive the loss of an AZ and one more copy only if the replica set shrinks in between", () => {
+describe("writes survive the loss of an AZ and one more segment only if the protection group shrinks in between", () => {
   const six = storageScopes["az-given-up"]!.bounds;
   const system = storageSystem("az-plus-one", { ...six, faults: { azs: 1, copies: 1 } });
   /** Whether the segments that are up after these moves can still complete a write. */
@@ -95,12 +95,12 @@ describe("writes survive the loss of an AZ and one more copy only if the replica
   };
   const givesUp = ["membership.suspects.C.at.epoch.1", "membership.gives.up.C.at.epoch.2"];
 
-  it("a set of six storage copies has no write quorum after losing an AZ and one more copy", () => {
+  it("a protection group of six segments has no write quorum after losing an AZ and one more segment", () => {
     assert(isWritable("C.goes.down"));
     assert(!isWritable("C.goes.down", "a1.crashes"));
   });
 
-  it("writes survive losing an AZ and then one more copy only if the AZ left the replica set in between", () => {
+  it("writes survive losing an AZ and then one more segment only if the AZ left the protection group in between", () => {
     assert(isWritable("C.goes.down", ...givesUp, "a1.crashes"));
     assert(!isWritable("C.goes.down", givesUp[0]!, "a1.crashes"), "half of it is not enough");
     assert(!isWritable("C.goes.down", "a1.crashes"));
@@ -111,7 +111,7 @@ const { bounds } = storageScopes["recovery-joint"]!;
 const each = (action: string, copies: string) =>
   copies.split(" ").map((copy) => `${copy}.${action}`);
 
-describe("crash recovery during the replacement of a storage copy finds every durable record", () => {
+describe("a recovery during the replacement of a segment finds every durable record", () => {
   const system = storageSystem("joint", {
     ...bounds,
     volume: { groups: { p1: "sixCopies" } },
@@ -136,16 +136,16 @@ describe("crash recovery during the replacement of a storage copy finds every du
     return undefined;
   };
 
-  it("a recovery's read quorum does not count a new storage segment that lacks a durable record", () => {
+  it("a recovery's read quorum does not count a new segment that lacks a durable record", () => {
     assertEquals(goesOn(each("answers", "a1 a2 c3")), undefined);
     assertEquals(goesOn(each("answers", "a1 a2 c3 b1")), 1n);
   });
 });
 
-describe("a membership change during recovery waits until the old writer is fenced, but not for discarded records", () => {
+describe("a membership change during recovery waits until the old writer is fenced, but not for annulled records", () => {
   const twice: Bounds = { ...bounds, membership: { ...bounds.membership!, transitions: 2 } };
 
-  it("a quorum membership change does not wait to copy a log record that crash recovery has discarded", () => {
+  it("a membership change does not wait to copy a log record that a recovery has annulled", () => {
     const path = [
       "volume.creates",
       "writer.allocates",
@@ -214,7 +214,7 @@ describe("a membership change during recovery waits until the old writer is fenc
   });
 });
 
-describe("the trace checker accepts the trace of a membership change that overlaps a recovery", () => {
+describe("the monitor accepts the trace of a membership change that overlaps a recovery", () => {
   const both: Bounds = {
     ...bounds,
     membership: { ...bounds.membership!, transitions: 2 },
@@ -262,7 +262,7 @@ describe("the trace checker accepts the trace of a membership change that overla
     ],
   };
   for (const [says, path] of Object.entries(paths)) {
-    it(`the trace checker accepts a recovery during a membership change ${says}`, () =>
+    it(`the monitor accepts a recovery during a membership change ${says}`, () =>
       assertEquals(alarmsAlong(storageSystem("both", both), path), []));
   }
 });

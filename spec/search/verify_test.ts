@@ -24,16 +24,16 @@ import { messageFlawsIn } from "../testing/traffic.ts";
 import { agreedAlarms, agreedAlarmsOnWalks } from "../testing/refinement.ts";
 import { refutedClaims, witnesses } from "../witnesses/catalogue.ts";
 
-describe("an exhaustive search of the model's smallest configurations finds no violation", () => {
+describe("an exhaustive search of the smallest scopes finds no violation", () => {
   for (const scope of quickScopes) {
-    it(`the model checker finds no violation in any state of the bounded model ${scope}`, () => {
+    it(`the model checker finds no violation in any state of the scope ${scope}`, () => {
       assertScopeHolds(scope);
     });
   }
 });
 
-describe("the saved state counts of the bounded models match the models' current configurations", () => {
-  it("the file of saved state counts lists every default bounded model, with its current size limits", () => {
+describe("the ledger matches the current bounds of the scopes", () => {
+  it("the ledger lists every default scope, with its current bounds", () => {
     const recorded = recordedRuns.map(({ scope }) => scope);
     const due = Object.keys(scopes)
       .filter((scope) => recorded.includes(scope) || !largeScopes.includes(scope));
@@ -47,7 +47,7 @@ describe("the saved state counts of the bounded models match the models' current
   // A segment has 3 states for each record (absent, stored, acknowledged), so 3^n for n records.
   const choose3 = (n: number) => n * (n - 1) * (n - 2) / 6;
 
-  it("the recorded state count of the smallest model configuration equals a count derived by hand", () => {
+  it("the recorded state count of the smallest scope equals a count derived by hand", () => {
     // The states are: no volume; an empty volume; and C(k + 2, 3) states in which each of three
     // interchangeable segments is in one of k states.
     const tiny = recordedSmallRuns.find(({ scope }) => scope === "tiny")!;
@@ -56,12 +56,12 @@ describe("the saved state counts of the bounded models match the models' current
   });
 });
 
-Deno.test("every scenario that the model checker is required to reach refers to model configurations that exist", () => {
+Deno.test("every witness refers to scopes that exist", () => {
   const promised = new Set(witnesses.flatMap((witness) => witness.scopes));
   assertEquals([...promised].filter((scope) => !(scope in scopes)), []);
 });
 
-it("with five storage copies, a log record that one recovery discarded on one copy can survive the next", () => {
+it("with five segments, a log record that one recovery annulled on one segment can survive the next", () => {
   const first = ["b1", "c1", "d1"];
   const second = ["b1", "c1", "e1"];
   const path = [
@@ -84,9 +84,9 @@ it("with five storage copies, a log record that one recovery discarded on one co
   assertEquals(seen.at(-1), "annulled-on-a-copy-and-alive-after-all");
 });
 
-describe("each plausible but false claim about the storage protocol has a shortest counterexample on record", () => {
+describe("each refuted claim has a shortest counterexample on record", () => {
   for (const { id, scope, path, holds } of refutedClaims) {
-    it(`the false protocol claim ${id} first fails at the last step of its saved counterexample`, () => {
+    it(`the refuted claim ${id} first fails at the last step of its saved counterexample`, () => {
       const system = systemOfScope(scope);
       const factsIn = stateFactsOf(system);
       const verdicts = walkPath(system, path).map(({ after }) => holds(factsIn(after)) === true);
@@ -95,19 +95,19 @@ describe("each plausible but false claim about the storage protocol has a shorte
   }
 
   for (const claim of quicklyRefuted) {
-    it(`no counterexample to the false protocol claim ${claim.id} is shorter than the saved one`, () =>
+    it(`no counterexample to the refuted claim ${claim.id} is shorter than the saved one`, () =>
       assertRefutedByNoShorterPath(claim));
   }
 });
 
-describe("checking invariants on the model's states agrees with checking them on the model's event log", () => {
+describe("checking invariants on the model's states agrees with checking them on the trace", () => {
   for (const scope of quickScopes) {
-    it(`checking invariants on states agrees with checking the event log, in random runs of the model ${scope}`, () => {
+    it(`checking invariants on states agrees with checking the trace, in random runs of the scope ${scope}`, () => {
       assertEquals(agreedAlarmsOnWalks(systemOfScope(scope), 3), []);
     });
   }
 
-  it("cross-checking the model's states against its event log fails if the log omits one type of event", () => {
+  it("cross-checking the model's states against the trace fails if the trace omits one kind of event", () => {
     const system = systemOfScope("tiny");
     const path = "volume.creates writer.allocates a1.stores.1 b1.stores.1 a1.acks.1 b1.acks.1";
     const steps = walkPath(system, path.split(" "));
@@ -122,14 +122,14 @@ describe("checking invariants on the model's states agrees with checking them on
 
 const all = [...mutants, ...livenessMutants];
 
-describe("each planted bug is caught by the expected invariant, and nearly every invariant catches a bug", () => {
+describe("each mutant is caught by the expected invariant, and nearly every invariant catches a mutant", () => {
   for (const mutant of quickMutants) {
-    it(`model checker and trace checker both find that the planted bug ${mutant.name} violates ${catcherOf(mutant)}`, () => {
+    it(`the model checker and the monitor both find that the mutant ${mutant.name} violates ${catcherOf(mutant)}`, () => {
       assertMutantIsCaught(mutant);
     });
   }
 
-  it("every invariant catches a bug planted in the model, except a list that only recorded traces can violate", () => {
+  it("every invariant catches a mutant, except a list that only recorded traces can violate", () => {
     const by = new Set(mutants.map(({ caughtBy }) => caughtBy));
     assertEquals(
       allInvariants.map(({ code }) => code).filter((code) => !by.has(code)).join(" "),
@@ -137,7 +137,7 @@ describe("each planted bug is caught by the expected invariant, and nearly every
     );
   });
 
-  it("all but three bugs in the catalogue of protocol bugs can be planted in the model", () => {
+  it("all but three bugs in the catalogue of protocol bugs have a mutant", () => {
     const numbers = new Set(all.map(({ number }) => number));
     const missing = Array.from({ length: 114 }, (_, at) => at + 1).filter((no) => !numbers.has(no));
     // Catalogue numbers without a mutant. 26 needs more than one changed rule. 90 and 91 do not
@@ -145,7 +145,7 @@ describe("each planted bug is caught by the expected invariant, and nearly every
     assertEquals(missing, [26, 90, 91]);
   });
 
-  it("every bug planted in the model has a unique name, and the length of its counterexample is on record", () => {
+  it("every mutant has a unique name, and the length of its counterexample is on record", () => {
     const names = all.map(({ name }) => name);
     assertEquals(new Set(names).size, names.length);
     const hint = "they are recorded by deno task mutants --ledger spec/mutants/caught.json";
@@ -153,7 +153,7 @@ describe("each planted bug is caught by the expected invariant, and nearly every
   });
 });
 
-it("in the model, the writer, the storage nodes and crash recovery exchange data only through messages", () => {
+it("in the model, the writer, the segments and the recovery exchange data only through messages", () => {
   const { madeUpByAMove, carriedByAMove } = messageFlawsIn([systemOfScope("recovery-mid-mtr")]);
   assertEquals([madeUpByAMove, carriedByAMove], [[], []]);
 });
@@ -162,7 +162,7 @@ neighbourMachineLaws([neighbourScopes["keys"]!]);
 
 describe("the trace events of non-Aurora models are unchanged by printing and parsing", () => {
   for (const [name, scope] of Object.entries(neighbourScopes)) {
-    it(`the trace events of the bounded model ${name} are unchanged by printing and parsing`, () => {
+    it(`the trace events of the scope ${name} are unchanged by printing and parsing`, () => {
       const system = scope.system();
       const walk = randomWalk(system, Array.from({ length: 40 }, (_, nth) => nth ** 3 % 101));
       const events = [...system.header!, ...walk.flatMap((step) => system.eventsOf(step))];
@@ -171,7 +171,7 @@ describe("the trace events of non-Aurora models are unchanged by printing and pa
   }
 });
 
-Deno.test("the model checker reaches the same verdict whether or not it skips symmetric states", () => {
+Deno.test("the model checker reaches the same verdict with and without symmetry reduction", () => {
   const reduced = verify("tiny");
   const whole = verify("tiny", { symmetry: false });
   assertEquals(whole.exploration.states, reduced.exploration.statesWithoutSymmetry);

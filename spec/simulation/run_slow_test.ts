@@ -42,7 +42,7 @@ describe("random runs of the simulated cluster are repeatable, mix all features 
     assert(run.cluster.commits > 50);
   });
 
-  it("a simulated recovery fences the old writer on other storage copies if those it fenced first are lost", () => {
+  it("a simulated recovery fences the old writer on other segments if those it fenced first are lost", () => {
     const run = new CheckedRun({ ...FULL, groups: 1, rates: {} });
     takeWithMessages(run, "fail-over v1", />c[12]:fence|:report/);
     assert(run.take("destroy a1,a2"));
@@ -107,7 +107,7 @@ describe("the simulated cluster keeps its data through scripted faults, clones a
   const writerOf = (run: CheckedRun, name = "v1") => inspect(volumeOf(run, name)).latestWriter;
   const mark = (name: string) => (run: CheckedRun) => `mark ${name} ${writerOf(run, name)}`;
 
-  it("a simulated replica keeps its cache through a failover, and reads it as of each snapshot", () => {
+  it("a simulated replica keeps its cache through a failover, and reads it as of each read view", () => {
     const failureWith = (options: RunOptions) => {
       const run = new CheckedRun({ ...SCRIPTED, groups: 1 }, options);
       const read = "read v1 r1 p1.9 a1";
@@ -156,7 +156,7 @@ describe("the simulated cluster keeps its data through scripted faults, clones a
     assertEquals(alarmsOn(lines.join("")), []);
   });
 
-  it("the simulated cluster reads a commit back after losing an AZ and one more storage segment", () => {
+  it("the simulated cluster reads a commit back after losing an AZ and one more segment", () => {
     const read = (run: CheckedRun) => {
       const newcomer = inspect(volumeOf(run)).membersOf("p1").find((one) => one.startsWith("c"));
       return `read v1 ${writerOf(run)} p1.9 ${newcomer}`;
@@ -176,7 +176,7 @@ describe("the simulated cluster keeps its data through scripted faults, clones a
     assertEquals(trace.match(/\nbacktrack /g)?.length, 2);
   });
 
-  it("a simulated clone that gets too few storage copies gives up, and frees its source", () => {
+  it("a simulated clone that gets too few segments gives up, and frees its source", () => {
     const run = new CheckedRun({ ...SCRIPTED, groups: 1 });
     takeWithMessages(run, "clone v1", />[bc][12]:fork/);
     takeWithMessages(run, "fire v2 clone timeout");
@@ -184,7 +184,7 @@ describe("the simulated cluster keeps its data through scripted faults, clones a
     assertEquals([run.failure, [...run.cluster.volumes.keys()]], [undefined, ["v1"]]);
   });
 
-  it("a storage copy that missed a backtrack takes no later record from a peer that missed it too", () => {
+  it("a segment that missed a backtrack takes no later record from a peer that missed it too", () => {
     const run = new CheckedRun({ ...SCRIPTED, groups: 1 });
     for (const step of ["commit v1 w1 p1.0", "mark v1 w1"]) takeWithMessages(run, step);
     for (const step of ["commit v1 w1 p1.0", "backtrack v1 1", "commit v1 w2 p1.0"]) {
@@ -198,7 +198,7 @@ describe("the simulated cluster keeps its data through scripted faults, clones a
     assertEquals(run.failure, undefined);
   });
 
-  it("a simulation with a planted bug that applies a log record for ever ends with a violation", () => {
+  it("a simulation with a mutant that applies a log record for ever ends with a violation", () => {
     const mutant = mutantNamed("redo-applied-twice");
     const { failure } = runPlan(FULL, 1, ({ path }) => path.length < 2000, { mutant });
     assert(failure !== undefined);
@@ -271,7 +271,7 @@ describe("the simulated cluster keeps its data through scripted faults, clones a
     }
   });
 
-  it("the simulated cluster deletes a source volume only after its clone has its storage copies", () => {
+  it("the simulated cluster deletes a source volume only after its clone has its segments", () => {
     const run = new CheckedRun(FULL);
     takeWithMessages(run, "clone v1", /:fork/);
     assertEquals(run.take("delete v1"), false);

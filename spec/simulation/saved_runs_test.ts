@@ -35,7 +35,7 @@ describe("schedules that once broke the model end well, and fail again with thei
     );
   });
 
-  it("a new storage copy does not take over while an outdated log truncation can reach it", () => {
+  it("a new segment does not take over while an outdated truncation can reach it", () => {
     assertEquals(problemsOf(lateTruncation), []);
     assertMatch(
       problemsOf(lateTruncation, "no-truncation-for-collected-records").join(),

@@ -40,16 +40,16 @@ it("modelling a storage node's write as one step instead of three reaches the sa
   assertEquals([...one.steps.difference(many.steps)], []);
 });
 
-describe("symmetry reduction keeps one of all states that differ only in the names of storage segments and AZs", () => {
+describe("symmetry reduction keeps one of all states that differ only in the names of segments and AZs", () => {
   const { volume, ...rest } = { ...six, workload: commits(1) };
   const cases: Record<string, Bounds> = {
-    "an atomic batch of two records": storageScopes["mtr"]!.bounds,
+    "a mini-transaction of two records": storageScopes["mtr"]!.bounds,
     "three segments": three,
     "three segments, unmerged steps": { ...three, workload: commits(1), steps: "apart" },
     "three segments, one down": { ...three, faults: { azs: 0, copies: 1 } },
     "three segments, garbage collection": { ...three, workload: commits(1), background: true },
     "six segments": { volume, ...rest },
-    "full and log-only segments": { ...rest, volume: { groups: { "1": "fullAndTail" } } },
+    "full and tail segments": { ...rest, volume: { groups: { "1": "fullAndTail" } } },
     "two shards": {
       ...rest,
       volume: { groups: { "1": "threeCopies", "2": "threeCopies" } },

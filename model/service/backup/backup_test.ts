@@ -40,8 +40,8 @@ const windowAfter = (...events: readonly ArchiveEvent[]) => {
   return [earliest, latest];
 };
 
-describe("a point-in-time restore contains exactly the atomic write batches completed by its target time", () => {
-  it("a point-in-time restore ends at the last atomic write batch that was complete by that time", () => {
+describe("a point-in-time restore contains exactly the mini-transactions completed by its target time", () => {
+  it("a point-in-time restore ends at the last mini-transaction that was complete by that time", () => {
     assertEquals([0, 1, 9].map((time) => consistentPointAt(contents, time)), [1n, 3n, 3n]);
     assertEquals(consistentPointAt({ ...contents, log: log.slice(0, 2) }, 9), 1n);
     assertEquals(consistentPointAt({ ...contents, log: [] }, 9), 0n);
@@ -52,7 +52,7 @@ describe("a point-in-time restore contains exactly the atomic write batches comp
     assertEquals(replayLog({ x: 1n, z: 1n }, log, 3n), { x: 2n, y: 3n, z: 1n });
   });
 
-  it("a restore point lists the last log record that it needs from each shard of the volume", () => {
+  it("a restore point lists the last log record that it needs from each protection group of the volume", () => {
     assertEquals(markOf(log, 3n), { at: 3n, last: { p1: 2n, p2: 3n } });
     assertEquals(markOf(log, 0n), { at: 0n, last: {} });
   });
@@ -75,7 +75,7 @@ describe("the backup store restores only to times and snapshots whose log it hol
     assertEquals([window(), window({ type: "expire", now: 3 })], [[0, 1], [1, 1]]);
   });
 
-  it("the latest restorable time advances only when the log of every shard is backed up to that time", () => {
+  it("the latest restorable time advances only when the log of every protection group is backed up to that time", () => {
     assertEquals(windowAfter(staged("p1"), refresh(2)), [0, 0]);
     assertEquals(windowAfter(staged("p1"), staged("p2"), refresh(2)), [1, 1]);
     assertEquals(windowAfter(staged("p1"), staged("p2"), refresh(1)), [0, 0]);
@@ -115,7 +115,7 @@ describe("the backup store restores only to times and snapshots whose log it hol
 describe("the backup model's database writes a well-formed log, and a restore never overwrites it", () => {
   const restore: DatabaseEvent = { type: "restore", wanted: { time: 1 }, contents, since: 3n };
 
-  it("in the backup model, each log record links to its shard's previous one, and flags the end of a batch", () => {
+  it("in the backup model, each log record links to its protection group's previous one, and flags each CPL", () => {
     assertEquals(log.map(({ lsn, prev, cpl }) => [lsn, prev, cpl]), [
       [1n, 0n, true],
       [2n, 1n, false],

@@ -51,7 +51,7 @@ describe("a clone shares its source's pages until either writes, unless too many
     assertEquals(charged, { v1: 4 });
   });
 
-  it("a clone starts at its source's durable LSN, and leaves out a partly stored atomic write batch", () => {
+  it("a clone starts at its source's VDL, and leaves out a partly stored mini-transaction", () => {
     const system = cloneSystem("VCL ahead", {
       ...TWO_PAGES,
       volumes: { ...TWO_PAGES.volumes, v1: { workload: [["p1"], ["p1", "p2"]] } },

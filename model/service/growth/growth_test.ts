@@ -18,8 +18,8 @@ const can = (...path: readonly string[]) => {
   }
 };
 
-describe("a volume grows one shard at a time up to its size limit, and keeps its data in a crash", () => {
-  it("a volume grows by one shard at a time, and the new shard's pages are writable only afterwards", () => {
+describe("a volume grows one protection group at a time up to its size limit, and keeps its data in a crash", () => {
+  it("a volume grows by one protection group at a time, and the new group's pages are writable only afterwards", () => {
     assertEquals([can(...OPEN, "writer.writes.b"), can(...OPEN, "writer.writes.c")], [true, false]);
     const state = after(growthSystem("growth", bounds), ...GROWN, "writer.writes.c");
     assertEquals(geometryIn(state), { epoch: 2, groups: 2 });
@@ -41,13 +41,13 @@ describe("a volume grows one shard at a time up to its size limit, and keeps its
     assertEquals(can(...GROWN, refused, "writer.crashes", "writer.opens"), true);
   });
 
-  it("a volume that has grown keeps its added shards and its log records after the writer crashes", () => {
+  it("a volume that has grown keeps its added protection groups and its log records after the writer crashes", () => {
     const path = [...GROWN, "writer.writes.a", "writer.writes.c", "writer.crashes", "writer.opens"];
     const { log, groups } = engineIn(after(growthSystem("growth", bounds), ...path), "writer");
     assertEquals([log.length, groups], [2, 2]);
   });
 
-  it("if a planted bug lets the writer write to a shard that does not exist yet, a crash loses that write", () => {
+  it("if a mutant lets the writer write to a protection group that does not exist yet, a crash loses that write", () => {
     const machines = growthMachines(bounds);
     const early = engine(bounds.pagesPerGroup).provide({ guards: { isPlaced: () => true } });
     const system = growthSystem("early", bounds, { ...machines, engine: early });

@@ -42,7 +42,7 @@ testAlarms([
     KINDS, COMMITS, restore("at=2"), "delete-volume name=r1", restore("at=3")],
   ["a clone takes the name of an existing volume", "T2 violated",
     KINDS, NAMED, "clone of=db as=c at=2", "clone of=c as=db at=2"],
-  ["a snapshot is taken when only the replica sets with records up to its LSN are backed up", "",
+  ["a snapshot is taken when only the protection groups with records up to its LSN are backed up", "",
     `${KINDS},stage`, STAGING, "snapshot name=s at=1"],
   ["a snapshot includes a record that is not backed up", "T3 violated",
     `${KINDS},stage`, STAGING, "snapshot name=s at=2"],

@@ -32,7 +32,7 @@ const timed = (lostAt: number) => [
   ...["store seg=b1 lsn=2 t=200", "store seg=c1 lsn=2 t=200", ack(2, "by=w t=300")],
 ];
 
-describe("a storage copy that was lost does not make a commit durable", () => {
+describe("a segment that was lost does not make a commit durable", () => {
   // deno-fmt-ignore
   testAlarms([
     ["one disk loses a record before the second stores it", BOTH, KINDS,
@@ -60,7 +60,7 @@ describe("a storage copy that was lost does not make a commit durable", () => {
     ["a clone's disk loses a record before the second stores it", BOTH, `${KINDS},clone`,
       `${THREE_COPIES} volume=m`, "initial lsn=0 volume=m", "clone of=m as=k at=0",
       ...[commit(1), stored(1, "a1"), wiped("a1"), stored(1, "b1"), ack(1)].map((line) => `${line} volume=k`)],
-    ["a new member truncates a record that its predecessor held, which leaves one AZ and one more copy",
+    ["a new member truncates a record that its predecessor held, which leaves one AZ and one more segment",
       "D1b violated", KINDS, SIX_COPIES, commit(1), commit(2), stored(1, "a1 a2 b1 c1"),
       SIX_COPIES.replace("c1", "c5"), stored(1, "c5"), truncated(0, "c5"), stored(2, "a1 a2 b1 b2 c2"), ack(2)],
     ["by their own clocks, one disk clearly loses a record before the second stores it", BOTH, WALL, ...timed(50)],
@@ -70,7 +70,7 @@ describe("a storage copy that was lost does not make a commit durable", () => {
   ], /^(C2|D1b)/, "invariant about durability");
 });
 
-describe("a disk may hold a record behind a gap, although its gap-free position does not show it", () => {
+describe("a disk may hold a record behind a gap, although its SCL does not show it", () => {
   const kinds = "write,scl,commit-acked,clone";
   const inSource = [`${THREE_COPIES} volume=m`, commit(1, "volume=m"), scl(1, "a1 c1", "volume=m")];
   const source = [...inSource, "clone of=m as=k at=1"];
@@ -111,7 +111,7 @@ describe("a disk keeps what it has confirmed across a restart", () => {
   ]);
 });
 
-describe("a commit needs a copy at the time of its acknowledgement", () => {
+describe("a commit must be on a segment at the time of its acknowledgement", () => {
   // deno-fmt-ignore
   testCases(KINDS, [LOG, stored(1, "a1 b1"), DOWN], [
     ["D1c", "violated", "both nodes with a record lose their disks before its acknowledgement",
@@ -154,17 +154,17 @@ describe("the commits that an unfinished backtrack keeps must stay stored", () =
   ]);
 });
 
-describe("no page is read as of the middle of an atomic change", () => {
+describe("no page is read as of the middle of a mini-transaction", () => {
   const change = "write lsn=1 pg=p0 prev=0 page=x mtr=m txn=t\nwrite lsn=2 pg=p0 prev=1 mtr=m cpl";
   const verdict = (fields: string) =>
     verdictOn("P4c", traceOf("write,read", change, `read page=x ${fields}`));
 
-  it("a read from a cache in the middle of an atomic change is a violation, and one at its end is not", () => {
+  it("a read from a cache in the middle of a mini-transaction is a violation, and one at its end is not", () => {
     const reads = ["at=1 instance=r", "at=1", "at=1 txn=other", "at=2 instance=r"];
     assertEquals(reads.map(verdict), ["violated", "violated", "violated", "holds"]);
   });
 
-  it("a transaction may read its own unfinished atomic change", () => {
+  it("a transaction may read its own unfinished mini-transaction", () => {
     assertEquals(verdict("at=1 txn=t"), "not-applicable");
   });
 });

@@ -36,13 +36,13 @@ checkRows("write,membership-epoch,store,disk-loss", [
 ], [
   ["a membership epoch is repeated", "M1", "violated", epoch(7)],
   ["a store other than Aurora skips a membership epoch", "M1", "holds", epoch(9)],
-  ["a storage segment and an instance learn a membership epoch late", "M1", "holds",
+  ["a segment and an instance learn a membership epoch late", "M1", "holds",
     epoch(8), epoch(7, "seg=a1"), epoch(7, "instance=w")],
-  ["a replica set is declared again with its members in another order", "M1", "not-applicable",
+  ["a protection group is declared again with its members in another order", "M1", "not-applicable",
     REORDERED],
   ["a quorum rule changes without a new membership epoch", "M1", "violated",
     REORDERED.replace("2/{c2", "3/{c2")],
-  ["a storage segment accepts an old membership epoch after losing its disk",
+  ["a segment accepts an old membership epoch after losing its disk",
     "M7", "not-applicable", epoch(7, "seg=a1"), "disk-loss node=a1", "store seg=a1 lsn=1 mepoch=6"],
 ]);
 
@@ -65,12 +65,12 @@ checkRows("write,ack,pgcl,recovery,membership-epoch", [
   epoch(2),
   JOINT,
 ], [
-  ["a replica set's durable LSN (PGCL) counts old-epoch acks before the writer learns the new membership",
+  ["a protection group's PGCL counts old-epoch acks before the writer learns the new membership",
     "Q3", "holds", ack("c1", 1), PGCL],
-  ["a replica set's durable LSN (PGCL) counts old-epoch acks that arrived before the writer learned the new membership",
+  ["a protection group's PGCL counts old-epoch acks that arrived before the writer learned the new membership",
     "Q3", "holds",
     ack("c1", 1), LEARNS, PGCL],
-  ["a replica set's durable LSN (PGCL) counts an old-epoch ack that arrived after the writer learned the new membership",
+  ["a protection group's PGCL counts an old-epoch ack that arrived after the writer learned the new membership",
     "Q3", "violated",
     LEARNS, ack("b1", 1), PGCL],
   ["an old-epoch ack and a new-epoch ack meet the new quorum rule", "Q3", "holds",
@@ -82,24 +82,24 @@ checkRows("write,ack,pgcl,recovery,membership-epoch", [
 const recovery = (responders: string) => `recovery vepoch=2 responders=${responders} from=1`;
 // deno-fmt-ignore
 checkRows("write,store,vdl,recovery,disk-loss", [OLD, FIRST_RECORD, stores("a1 c1")], [
-  ["a new storage segment is empty during a joint membership", "M3", "holds", VDL, JOINT],
-  ["an empty new storage segment joins to replace a lost disk", "M3", "holds",
+  ["a new segment is empty during a joint membership", "M3", "holds", VDL, JOINT],
+  ["an empty new segment joins to replace a lost disk", "M3", "holds",
     VDL, "disk-loss node=c1", JOINT],
-  ["an empty storage segment replaces a holder of a durable record in one step", "M3", "violated",
+  ["an empty segment replaces a holder of a durable record in one step", "M3", "violated",
     VDL, FINAL],
-  ["a new storage segment is empty, but the other members have the record", "M3", "holds",
+  ["a new segment is empty, but the other members have the record", "M3", "holds",
     VDL, stores("b1"), FINAL],
-  ["a new storage segment lacks a record that is announced as durable after the change",
+  ["a new segment lacks a record that is announced as durable after the change",
     "M3", "violated", JOINT, FINAL, VDL],
-  ["a new storage segment lacks a record that is never announced as durable",
+  ["a new segment lacks a record that is never announced as durable",
     "M3", "not-applicable", JOINT, FINAL],
-  ["a new storage segment has the latest durable record but lacks an older one", "M3", "violated",
+  ["a new segment has the latest durable record but lacks an older one", "M3", "violated",
     JOINT, "write lsn=2 pg=p0 prev=1 cpl", stores("a1 b1 c2", 2), "vdl lsn=2", FINAL],
-  ["the durable point (VDL) is announced too early after a membership change",
+  ["VDL is announced too early after a membership change",
     "M3", "not-applicable", JOINT, FINAL, "write lsn=2 pg=p0 prev=1 cpl", "vdl lsn=2"],
-  ["an empty new storage segment does not answer a recovery",
+  ["an empty new segment does not answer a recovery",
     "M3", "holds", VDL, JOINT, recovery("b1,c1")],
-  ["a recovery counts the answer of an empty new storage segment", "M3", "violated",
+  ["a recovery counts the answer of an empty new segment", "M3", "violated",
     VDL, JOINT, recovery("b1,c2")],
 ]);
 
@@ -110,15 +110,15 @@ checkRows("write,store,vdl", [
   stores("a1 b1 c1 c2"),
   VDL,
 ], [
-  ["dropping an AZ leaves a durable record on two of four storage segments",
+  ["dropping an AZ leaves a durable record on two of four segments",
     "M3", "violated", FOUR],
-  ["dropping an AZ leaves a durable record on three of four storage segments", "M3", "holds",
+  ["dropping an AZ leaves a durable record on three of four segments", "M3", "holds",
     stores("a2"), FOUR],
 ]);
 
 // deno-fmt-ignore
 checkRows("write,ack,vdl", [OLD, FIRST_RECORD], [
-  ["the records that a new storage segment stores are not recorded", "M3", "unknown",
+  ["the records that a new segment stores are not recorded", "M3", "unknown",
     ack("a1", 1), ack("c1", 1), VDL, FINAL],
 ]);
 
@@ -144,13 +144,13 @@ checkRows("write,store,gossip,truncate,recovery,disk-loss", [
   "recovery vepoch=2 responders=a1,c1 from=1 to=11",
   JOINT,
 ], [
-  ["a new storage segment has every record, but not the annulled range that the old one knew",
+  ["a new segment has every record, but not the annulled range that the old one knew",
     "R9", "violated", "gossip seg=c2 from=b1 lsn=1", FINAL],
-  ["a new storage segment has stored the annulled range that the old one knew",
+  ["a new segment has stored the annulled range that the old one knew",
     "R9", "holds", truncates("c2"), FINAL],
-  ["a new storage segment loses its disk after it has stored the annulled range",
+  ["a new segment loses its disk after it has stored the annulled range",
     "R9", "holds", truncates("c2"), "disk-loss node=c2", FINAL],
-  ["all three storage segments begin to be replaced while their newcomers are empty",
+  ["all three segments begin to be replaced while their newcomers are empty",
     "R9", "not-applicable", replacingAll()],
 ]);
 

@@ -22,25 +22,25 @@ const CLONE = [write(1, "x=a", "volume=m"), "clone of=m as=c at=1", write(2, "x=
 
 // deno-fmt-ignore
 testCases(KINDS, [], [
-  ["P1a", "holds", "a read returns the version at its read LSN",
+  ["P1a", "holds", "a read returns the version at its read point",
     ...LOG, "read page=x at=2 lsn=1 value=a", "read page=x at=9 value=c"],
   ["P1a", "violated", "a read returns a value that was never written", ...LOG, "read page=x at=1 lsn=1 value=z"],
-  ["P1a", "violated", "a read returns a version older than its read LSN requires",
+  ["P1a", "violated", "a read returns a version older than its read point requires",
     ...LOG, "read page=x at=3 lsn=1"],
   ["P1a", "violated", "a read returns the LSN of another page's record", ...LOG, "read page=x at=2 lsn=2"],
-  ["P1a", "holds", "a read snapshot uses a cached page that is newer than its read LSN",
+  ["P1a", "holds", "a read view uses a cached page that is newer than its read point",
     ...LOG, "read page=x at=2 view=v lsn=3 value=a", "read page=x at=2 view=v lsn=3 value=c"],
-  ["P1a", "violated", "a read outside a read snapshot returns a page newer than its read LSN",
+  ["P1a", "violated", "a read outside a read view returns a page newer than its read point",
     ...LOG, "read page=x at=2 lsn=3 value=c"],
-  ["P1a", "violated", "a storage segment returns a page newer than the read LSN",
+  ["P1a", "violated", "a segment returns a page newer than the read point",
     ...LOG, "read page=x at=2 lsn=3 seg=a1"],
-  ["P1a", "violated", "a read returns a value newer than its read LSN, without an LSN",
+  ["P1a", "violated", "a read returns a value newer than its read point, without an LSN",
     ...LOG, "read page=x at=2 value=c"],
-  ["P1a", "holds", "a transaction reads its own change above its read LSN",
+  ["P1a", "holds", "a transaction reads its own change above its read point",
     ...LOG, write(4, "x=d", "txn=t"), "read page=x at=3 value=d txn=t"],
-  ["P1a", "violated", "a read returns a value newer than the read LSN of its read snapshot",
+  ["P1a", "violated", "a read returns a value newer than the read point of its read snapshot",
     ...LOG, "read-view instance=r view=v at=2", "read page=x value=c instance=r view=v"],
-  ["P1a", "holds", "reads without a read LSN return any version of the page",
+  ["P1a", "holds", "reads without a read point return any version of the page",
     ...LOG, "read page=x value=a", "read page=x lsn=3", 'read page=x value=""'],
   ["P1a", "violated", "a read returns the value of another page", ...LOG, "read page=x value=b"],
   ["P1a", "violated", "a read returns the LSN of one version and the value of another", ...LOG, "read page=x lsn=3 value=a"],
@@ -51,24 +51,24 @@ testCases(KINDS, [], [
   ["P1a", "holds", "a clone reads a value inherited from its source", ...CLONE, "read page=x value=a volume=c"],
   ["P1a", "violated", "a clone reads a later write of its source", ...CLONE, "read page=x value=b volume=c"],
   ["P1a", "violated", "a read returns a value that a backtrack undid", ...LOG, BACKTRACK, "read page=x value=c"],
-  ["P1a", "violated", "a read uses a read LSN that a backtrack undid",
+  ["P1a", "violated", "a read uses a read point that a backtrack undid",
     ...LOG, BACKTRACK, "read page=x at=3 lsn=3"],
   ["P1a", "violated", "a replica returns a value that a backtrack undid", REPLICA, ...LOG, BACKTRACK, "read page=x value=c instance=r"],
   ["P1a", "holds", "a transaction that began before a backtrack reads an undone value", ...LOG, "begin txn=t", BACKTRACK, "read page=x value=c txn=t"],
   ["P1a", "unknown", "a transaction with no recorded `begin` reads a value that a backtrack undid", ...LOG, BACKTRACK, "read page=x value=c txn=t"],
-  ["P1a", "holds", "a read snapshot that was opened before a backtrack reads an undone value",
+  ["P1a", "holds", "a read view that was opened before a backtrack reads an undone value",
     ...LOG, "read-view instance=r view=v at=3", BACKTRACK, "read page=x value=c instance=r view=v"],
   ["P1a", "holds", "an undone value is read during a backtrack that may go forward", ...LOG, BACKTRACK, "start op=backtrack", "read page=x value=c"],
   ["P1a", "holds", "a read follows a backtrack to an abandoned branch", ...LOG, BACKTRACK, write(4, "x=d", "", 2), "backtrack actual=3", "read page=x value=c"],
-  ["P1a", "violated", "the new writer reads a value discarded by recovery",
+  ["P1a", "violated", "the new writer reads an annulled value",
     ...LOG, ...FAILOVER, "read page=x value=c instance=w2"],
-  ["P1a", "holds", "a replaced writer reads a value discarded by recovery",
+  ["P1a", "holds", "a replaced writer reads an annulled value",
     "open instance=w role=writer vepoch=1", ...LOG, ...FAILOVER, "read page=x value=c instance=w"],
-  ["P1a", "holds", "a lagging replica reads a value discarded by recovery",
+  ["P1a", "holds", "a lagging replica reads an annulled value",
     REPLICA, ...LOG, ...FAILOVER, "read page=x value=c instance=r"],
-  ["P1a", "violated", "a replica that opened after the recovery reads a value discarded by recovery",
+  ["P1a", "violated", "a replica that opened after the recovery reads an annulled value",
     ...LOG, ...FAILOVER, REPLICA, "read page=x value=c instance=r"],
-  ["P1a", "violated", "a read after an election returns a record discarded by recovery and names its old leader term",
+  ["P1a", "violated", "a read after an election returns an annulled record and names its old leader term",
     `kinds ${KINDS}; terms`, ...LOG.map((line) => `${line} term=1`), FAILOVER[0]!, "read page=x at=3 lsn=3 term=1"],
   ["P1a", "unknown", "a read records neither an LSN nor a value", ...LOG, "read page=x at=3"],
   ["P1a", "unknown", "a read returns a value, but the write records none", write(1, "x"), "read page=x value=a"],
@@ -81,7 +81,7 @@ testCases(KINDS, [], [
 
 // deno-fmt-ignore
 testCases(KINDS, [], [
-  ["P1b", "violated", "reads of one version at two read LSNs return different values",
+  ["P1b", "violated", "reads of one version at two read points return different values",
     write(1, "x"), write(2, "y"), "read page=x at=1 value=a", "read page=x at=2 value=b"],
   ["P1b", "violated", "a clone and its source return different values for one version", write(1, "x", "volume=m"), "read page=x lsn=1 value=a volume=m", "clone of=m as=c at=1", "read page=x lsn=1 value=b volume=c"],
   ["P1b", "not-applicable", "two reads return different versions", write(1, "x"), write(2, "x"), "read page=x lsn=1 value=a", "read page=x lsn=2 value=b"],
@@ -94,10 +94,10 @@ const ACK = "commit-acked txn=t2 scn=2";
 testCases(KINDS, [], [
   ["P1c", "holds", "a transaction misses a commit acknowledged after it began", ...ACKED, "begin txn=t", ACK, "read page=x value=a txn=t"],
   ["P1c", "violated", "a transaction misses a commit acknowledged before it began", ...ACKED, ACK, "begin txn=t", "read page=x value=a txn=t"],
-  ["P1c", "violated", "a transaction's read LSN is below a commit acknowledged before it began",
+  ["P1c", "violated", "a transaction's read point is below a commit acknowledged before it began",
     ...ACKED, ACK, "begin txn=t", "read page=x at=1 lsn=1 txn=t"],
   ["P1c", "unknown", "a transaction with no recorded `begin` misses an acknowledged commit", ...ACKED, ACK, "read page=x value=a txn=t"],
-  ["P1c", "not-applicable", "a read outside a transaction asks for an old read LSN",
+  ["P1c", "not-applicable", "a read outside a transaction asks for an old read point",
     ...ACKED, ACK, "read page=x at=1 lsn=1"],
   ["P1c", "not-applicable", "a replica returns a stale value",
     REPLICA, ...ACKED, ACK, "read page=x value=a instance=r"],
@@ -122,7 +122,7 @@ const onReplica = (read: string, rest = "") =>
 testCases(KINDS, [], [
   ["P1d", "holds", "a replica returns newer versions as it catches up", REPLICA, ...LOG, onReplica("x=a"), onReplica('y=""'), onReplica("x=c"), onReplica("y=b")],
   ["P1d", "violated", "a replica returns an older version of a page after a newer one", REPLICA, ...LOG, onReplica("x=c"), onReplica("x=a")],
-  ["P1d", "violated", "a replica shows half of a multi-record atomic write",
+  ["P1d", "violated", "a replica shows half of a mini-transaction",
     REPLICA, "write lsn=1 pg=p0 prev=0 page=x value=a", write(2, "y=b"), onReplica("x=a"), onReplica('y=""')],
   ["P1d", "not-applicable", "a replica returns an older version after a restart", REPLICA, ...LOG, onReplica("x=c"), "crash node=r", REPLICA, onReplica("x=a")],
   ["P1d", "unknown", "a replica returns an older version, and restarts are not recorded", "kinds write,read", ...LOG, onReplica("x=c"), onReplica("x=a")],
@@ -131,9 +131,9 @@ testCases(KINDS, [], [
   ["P1d", "not-applicable", "one transaction sees a later change and another misses an earlier one", ...LOG, onReplica("x=c", "txn=t"), onReplica('y=""', "txn=u")],
   ["P1d", "holds", "a value that was written twice fits the other reads as its older version", REPLICA, ...LOG, write(4, "x=a"), onReplica("x=a"), onReplica('y=""')],
   ["P1d", "violated", "a replica returns a rewritten value and then goes back to the value between", REPLICA, ...LOG, write(4, "x=a"), onReplica("x=c"), onReplica("x=a"), onReplica("x=c")],
-  ["P1d", "holds", "all reads of a read snapshot fit one read LSN",
+  ["P1d", "holds", "all reads of a read view fit one read point",
     ...LOG, onReplica("x=a", "view=v"), onReplica("y=b", "view=v")],
-  ["P1d", "violated", "the reads of a read snapshot need two different read LSNs",
+  ["P1d", "violated", "the reads of a read view need two different read points",
     ...LOG, onReplica('y=""', "view=v"), onReplica("x=c", "view=v")],
 ]);
 
@@ -151,18 +151,18 @@ const DROP = "cache instance=w page=x lsn=3 result=dropped";
 
 // deno-fmt-ignore
 testCases("write,vdl,cache,recovery,open", [], [
-  ["P2", "not-applicable", "the evicted page has a change discarded by recovery",
+  ["P2", "not-applicable", "the evicted page has an annulled change",
     ...LOG, FAILOVER[0]!, DROP],
   ["P2", "not-applicable", "a replaced writer evicts the page", "open instance=w role=writer vepoch=1", ...LOG, FAILOVER[1]!, DROP],
-  ["P2", "unknown", "the durable point (VDL) may have covered the evicted page before the trace began",
+  ["P2", "unknown", "VDL may have covered the evicted page before the trace began",
     write(9, "y=a"), DROP],
 ]);
 
 // deno-fmt-ignore
 testCases("write,store,read", [], [
-  ["P3a", "violated", "the storage segment lacks an earlier record of another page",
+  ["P3a", "violated", "the segment lacks an earlier record of another page",
     THREE_COPIES, ...LOG, "store seg=a1 lsn=1", "store seg=a1 lsn=3", "read page=x at=3 seg=a1"],
-  ["P3a", "holds", "the storage segment lacks only a record of another replica set",
+  ["P3a", "holds", "the segment lacks only a record of another protection group",
     TWO_GROUPS, "write lsn=1 pg=p1 prev=0 page=x", "write lsn=2 pg=p2 prev=0", "store seg=a1 lsn=1", "read page=x at=2 seg=a1"],
 ]);
 
@@ -173,14 +173,14 @@ testCases("write,collect,clone,read", [], [
 
 // deno-fmt-ignore
 testCases("write,read", [], [
-  ["P4c", "violated", "the read LSN is inside a multi-record atomic write",
+  ["P4c", "violated", "the read point is inside a mini-transaction",
     "write lsn=1 pg=p0 prev=0 page=x", write(2, "y"), "read page=x at=1 seg=a1"],
 ]);
 
 // deno-fmt-ignore
 testCases("write,vdl,clone,backtrack", [...LOG, "vdl lsn=2"], [
-  ["P4b", "holds", "a clone is made at the durable point (VDL)", "clone of=m as=c at=2"],
-  ["P4b", "violated", "a clone is made above the durable point (VDL)", "clone of=m as=c at=3"],
+  ["P4b", "holds", "a clone is made at VDL", "clone of=m as=c at=2"],
+  ["P4b", "violated", "a clone is made above VDL", "clone of=m as=c at=3"],
 ]);
 
 const VIEW = "read-view instance=r view=v at=5";
@@ -195,11 +195,11 @@ testCases("pgmrpl,read-view,crash", [], [
     VIEW, `${VIEW} closed`, "pgmrpl pg=p0 lsn=7 instance=r"],
   ["P6a", "holds", "the oldest readable LSN (PGMRPL) passes the read snapshot of a crashed instance",
     VIEW, "crash node=r", "pgmrpl pg=p0 lsn=7"],
-  ["P6a", "violated", "an instance opens a read snapshot below its oldest readable LSN (PGMRPL)",
+  ["P6a", "violated", "an instance opens a read view below its PGMRPL",
     THREE_COPIES, "pgmrpl pg=p0 lsn=7 instance=r", VIEW],
 ]);
 
-it("after dropping old records to save memory, the trace checker can verify only reads of current pages", () => {
+it("after pruning old records, the monitor can verify only reads of current pages", () => {
   const log = [write(1, "y=b"), ...Array.from({ length: 30 }, (_, i) => write(i + 2, `x=v${i}`))];
   const asked = invariants.filter(({ code }) => code === "P1a");
   const verdictOf = (read: string) =>

@@ -16,27 +16,27 @@ const view = (at: number) => `read-view instance=r view=v at=${at}`;
 
 // deno-fmt-ignore
 testCases(KINDS, [], [
-  ["V1a", "holds", "a replica's durable point (VDL) lags behind the writer's",
+  ["V1a", "holds", "a replica's VDL lags behind the writer's",
     ...SPLIT, NEXT, "vdl lsn=3", told(2)],
-  ["V1a", "holds", "a replica takes its durable point (VDL) from an old writer that is not fenced yet",
+  ["V1a", "holds", "a replica takes its VDL from an old writer that is not fenced yet",
     "open instance=w role=writer vepoch=1", "open instance=r2 role=replica", ...SPLIT, "promote instance=r2", "vdl lsn=2 by=w", told(2)],
-  ["V1a", "violated", "a replica's durable point (VDL) covers a record that no quorum has stored",
+  ["V1a", "violated", "a replica's VDL covers a record that no quorum has stored",
     "kinds write,store,replica-vdl", THREE_COPIES, ...SPLIT, told(2)],
 ]);
 
 // deno-fmt-ignore
 testCases(KINDS, [], [
-  ["V1b", "violated", "a replica makes a commit above its durable point (VDL) visible",
+  ["V1b", "violated", "a replica makes a commit above its VDL visible",
     OPEN, ...COMMITS, told(1), noted(2)],
-  ["V1b", "violated", "a replica opens a read snapshot above its durable point (VDL)",
+  ["V1b", "violated", "a replica opens a read view above its VDL",
     OPEN, ...COMMITS, told(1), view(2)],
-  ["V1b", "violated", "a replica applies a record by a durable point (VDL) from before its restart",
+  ["V1b", "violated", "a replica applies a record by a VDL from before its restart",
     OPEN, ...SPLIT, told(2), "crash node=r", OPEN, applied(1)],
-  ["V1b", "violated", "a replica applies a record above the writer's durable point (VDL)",
+  ["V1b", "violated", "a replica applies a record above the writer's VDL",
     "kinds write,vdl,apply", ...SPLIT, applied(1)],
-  ["V1b", "unknown", "a replica may have received its durable point (VDL) before the trace began",
+  ["V1b", "unknown", "a replica may have received its VDL before the trace began",
     ...SPLIT, "vdl lsn=2", applied(1)],
-  ["V1b", "not-applicable", "a read snapshot is opened on the writer, not on a replica",
+  ["V1b", "not-applicable", "a read view is opened on the writer, not on a replica",
     "open instance=r role=writer", ...COMMITS, view(2)],
 ]);
 
@@ -44,11 +44,11 @@ const FETCHED = [OPEN, fetched("x"), fetched("y")];
 
 // deno-fmt-ignore
 testCases(KINDS, [], [
-  ["V2", "holds", "a replica applies half a multi-record atomic write and may not have cached the other page",
+  ["V2", "holds", "a replica applies half a mini-transaction and may not have cached the other page",
     ...FETCHED, ...SPLIT, applied(1), found("x", 2)],
-  ["V2", "violated", "a replica applies half a multi-record atomic write and reads the other page",
+  ["V2", "violated", "a replica applies half a mini-transaction and reads the other page",
     ...FETCHED, ...SPLIT, applied(1), found("y", 2)],
-  ["V2", "not-applicable", "a replica applies half a multi-record atomic write and reads an unrelated page",
+  ["V2", "not-applicable", "a replica applies half a mini-transaction and reads an unrelated page",
     ...FETCHED, found("y"), ...SPLIT, applied(1), found("z", 2)],
 ]);
 
@@ -58,7 +58,7 @@ const DROPPED = "cache instance=r page=x lsn=0 result=dropped";
 testCases(KINDS, [], [
   ["V3", "violated", "a replica applies a record twice", ...FETCHED, ...SPLIT, applied(1), applied(1)],
   ["V3", "violated", "a replica skips a record of a cached page", ...FETCHED, ...SPLIT, NEXT, applied(3)],
-  ["V3", "violated", "a replica reads a cached page without applying a record below the read LSN",
+  ["V3", "violated", "a replica reads a cached page without applying a record below the read point",
     ...FETCHED, ...SPLIT, found("x", 2)],
   ["V3", "violated", "a replica applies a record to an evicted page", ...FETCHED, ...SPLIT, DROPPED, applied(1)],
   ["V3", "holds", "a replica fetches an evicted page again", ...FETCHED, ...SPLIT, DROPPED, fetched("x", 2), found("x", 2)],

@@ -27,9 +27,9 @@ const NA = "not-applicable";
 
 // deno-fmt-ignore
 table("L1", "write,recovery; profile=aurora", [
-  ["an LSN discarded by recovery is reused",
+  ["an annulled LSN is reused",
     "violated", write(1), recovery(1, "to=9"), write(5, "", 1)],
-  ["the log goes on above the LSN range that recovery discarded", "holds",
+  ["the log goes on above the annulled range", "holds",
     write(1), recovery(1, "to=9"), write(10, "", 1)],
 ]);
 table("L1", "write; terms", [
@@ -40,9 +40,9 @@ table("L1", "write; terms", [
 const ANNULLED = ["lal records=2", write(1), recovery(1, "to=3")];
 // deno-fmt-ignore
 table("L6", "write,vdl,recovery", [
-  ["only LSNs discarded by recovery put a write beyond the LSN allocation limit", "holds",
+  ["only annulled LSNs put a write beyond LAL", "holds",
     ...ANNULLED, write(5, "", 1)],
-  ["a write exceeds the LSN allocation limit above an LSN range that recovery discarded",
+  ["a write exceeds LAL above an annulled range",
     "violated", ...ANNULLED, write(6, "", 1)],
   ["no LSN allocation limit is declared", NA, write(1), write(900, "", 1)],
   ["a write exceeds the limit, but a recovery may precede the trace", "unknown",
@@ -77,25 +77,25 @@ table("L7b", "write,clone", [
     ...CLONED, write(2, "page=x pprev=1 volume=child")],
   ["a clone's per-page back-pointer skips the source's last change of the page", "violated",
     ...CLONED, write(2, "page=x pprev=0 volume=child")],
-  ["a log record's pointer to its predecessor in the replica set names no record",
+  ["a record's back-link in its protection group names no record",
     "violated", write(1), write(5, "", 3)],
   ["a log record's pointer to its predecessor in the volume names no record",
     "violated", write(1), write(5, "vprev=3", 1)],
-  ["each replica set's first log back-pointer names a record from before the trace began", "holds",
+  ["each protection group's first back-link names a record from before the trace began", "holds",
     TWO_GROUPS, "write lsn=11 pg=p1 prev=7", "write lsn=12 pg=p2 prev=9",
     "write lsn=13 pg=p1 prev=11"],
 ]);
 
 table("L8", "pgcl,vcl,recovery", [
-  ["a replica set's durable LSN falls", "violated", "pgcl pg=p1 lsn=7", "pgcl pg=p1 lsn=5"],
+  ["a protection group's PGCL falls", "violated", "pgcl pg=p1 lsn=7", "pgcl pg=p1 lsn=5"],
   [
-    "one replica set's durable LSN (PGCL) is lower than another's",
+    "one protection group's PGCL is lower than another's",
     NA,
     "pgcl pg=p1 lsn=7",
     "pgcl pg=p2 lsn=5",
   ],
   [
-    "the quorum-complete LSN (VCL) falls with a recovery",
+    "VCL falls with a recovery",
     NA,
     "vcl lsn=7",
     recovery(5),
@@ -103,7 +103,7 @@ table("L8", "pgcl,vcl,recovery", [
   ],
 ]);
 table("L8", "vcl", [[
-  "the quorum-complete LSN (VCL) falls, and recoveries are not recorded",
+  "VCL falls, and recoveries are not recorded",
   "unknown",
   "vcl lsn=7",
   "vcl lsn=5",
@@ -115,25 +115,25 @@ const falls = (...between: string[]) => [
 ];
 // deno-fmt-ignore
 table("L8", "write,scl,crash,disk-loss,truncate,recovery,backtrack,start", [
-  ["a storage segment's gap-free LSN (SCL) falls after another segment crashes",
+  ["a segment's SCL falls after another segment crashes",
     "violated", ...falls("crash node=b1")],
-  ["a storage segment's gap-free LSN (SCL) falls after it loses its disk",
+  ["a segment's SCL falls after it loses its disk",
     "holds", ...falls("disk-loss node=a1")],
-  ["a storage segment's gap-free LSN (SCL) falls during a recovery",
+  ["a segment's SCL falls during a recovery",
     "holds", ...falls("start op=recovery")],
-  ["a storage segment's gap-free LSN (SCL) falls during a backtrack",
+  ["a segment's SCL falls during a backtrack",
     "holds", ...falls("start op=backtrack")],
-  ["a storage segment's gap-free LSN (SCL) falls below records that a recovery discarded",
+  ["a segment's SCL falls below records that a recovery annulled",
     "holds", ...falls(recovery(1))],
-  ["a storage segment's gap-free LSN (SCL) falls below records that a recovery kept",
+  ["a segment's SCL falls below records that a recovery kept",
     "violated", ...falls(recovery(3))],
-  ["a storage segment's gap-free LSN (SCL) falls to the point where the segment truncated its log",
+  ["a segment's SCL falls to the point where the segment truncated its log",
     "holds", ...falls("truncate seg=a1 vepoch=2 from=1 to=9")],
-  ["a storage segment's gap-free LSN (SCL) falls below the point where the segment truncated its log",
+  ["a segment's SCL falls below the point where the segment truncated its log",
     "violated", ...falls("truncate seg=a1 vepoch=2 from=2 to=9")],
 ]);
 table("L8", "write,scl", [[
-  "a storage segment's gap-free LSN (SCL) falls, and crashes and truncations are not recorded",
+  "a segment's SCL falls, and crashes and truncations are not recorded",
   "unknown",
   ...falls(),
 ]]);
@@ -157,9 +157,9 @@ const mepoch = (epoch: number, holder: string) =>
   `membership-epoch pg=p0 mepoch=${epoch} ${holder}`;
 // deno-fmt-ignore
 table("L8", "membership-epoch,geometry-epoch,crash,disk-loss", [
-  ["a storage segment's membership epoch falls after a crash", "violated",
+  ["a segment's membership epoch falls after a crash", "violated",
     mepoch(3, "seg=a1"), "crash node=a1", mepoch(2, "seg=a1")],
-  ["a storage segment's membership epoch falls after it loses its disk", NA,
+  ["a segment's membership epoch falls after it loses its disk", NA,
     mepoch(3, "seg=a1"), "disk-loss node=a1", mepoch(2, "seg=a1")],
   ["an instance's membership epoch falls after a crash", NA,
     mepoch(3, "instance=w"), "crash node=w", mepoch(2, "instance=w")],
@@ -169,7 +169,7 @@ table("L8", "membership-epoch,geometry-epoch,crash,disk-loss", [
 
 // deno-fmt-ignore
 table("L10", "write", [
-  ["two multi-record atomic writes are interleaved", "violated",
+  ["two mini-transactions are interleaved", "violated",
     "write lsn=1 pg=p0 prev=0 mtr=m1", write(2, "mtr=m2")],
 ]);
 
@@ -217,12 +217,12 @@ table("C4", `write,store,vdl,open,commit-requested,commit-acked,${FAULTS}`, [
   ["a commit gets no answer while the write quorum is down", "holds", ...waits(QUORUM_LOST)],
   ["a commit gets no answer after the write quorum is back", "violated",
     ...waits(QUORUM_LOST, "restart node=a1")],
-  ["a commit below the durable point (VDL) gets no answer while the write quorum is down",
+  ["a commit below VDL gets no answer while the write quorum is down",
     "violated", ...waits("vdl lsn=1", QUORUM_LOST)],
   ["the record of an unanswered commit is not durable", "holds",
     THREE_COPIES, ask("t1"), commit(1), "end"],
   [
-    "the multi-record atomic write of an unanswered commit is not durable",
+    "the mini-transaction of an unanswered commit is not durable",
     "holds",
     ...[
       THREE_COPIES,
@@ -248,27 +248,27 @@ table("C6", "write,store,vdl,read,recovery,commit-requested,commit-acked,commit-
   ["a transaction whose commit failed wrote nothing", "holds", FAILED],
   ["a read returns the value of a failed commit", "violated",
     `${commit(1)} page=x value=a`, FAILED, "read page=x value=a"],
-  ["the record of a failed commit is discarded by recovery",
+  ["the record of a failed commit is annulled",
     "holds", ...WRITTEN, recovery(0), FAILED],
-  ["the record of a failed commit is neither durable nor discarded by recovery", NA,
+  ["the record of a failed commit is neither durable nor annulled", NA,
     ...WRITTEN, FAILED, "store seg=a1 lsn=1", "end"],
-  ["the multi-record atomic write of a failed commit is still open", NA,
+  ["the mini-transaction of a failed commit is still open", NA,
     THREE_COPIES, write(1), "write lsn=2 pg=p0 prev=1 txn=t1 commit", stored(1), stored(2), FAILED],
   ["a commit fails after its record is durable", "violated", ...WRITTEN, stored(1), FAILED],
   ["the record of a failed commit becomes durable", "violated", ...WRITTEN, FAILED, stored(1)],
-  ["a read LSN includes a failed commit", "violated",
+  ["a read point includes a failed commit", "violated",
     ...WRITTEN, FAILED, "read page=x at=1 lsn=0"],
   ["a recovery keeps a failed commit", "violated", ...WRITTEN, FAILED, recovery(1)],
   ["a commit that follows a failed commit in the log is acknowledged", "violated",
     ...WRITTEN, FAILED, commit(2), ack(2)],
   ["a commit record is written after the failure and becomes durable", "violated",
     FAILED, commit(1), "vdl lsn=1"],
-  ["a failed commit is discarded by recovery and its retry succeeds", "holds",
+  ["a failed commit is annulled and its retry succeeds", "holds",
     ...WRITTEN, FAILED, recovery(0), ask("t1"), commit(2, "t1", 0), ack(2, "t1")],
 ]);
 // deno-fmt-ignore
 table("C6", "vdl,recovery,commit-requested,commit-failed", [
-  ["the durable point (VDL) reaches the commit LSN in the request of a failed commit", "violated",
+  ["VDL reaches the commit LSN in the request of a failed commit", "violated",
     ask("t1", "scn=1"), FAILED, "vdl lsn=1"],
 ]);
 
@@ -355,7 +355,7 @@ table("U1b", UNDO_KINDS, [
     ...CHANGES, undo(4, 3), change(5), undo(6, 5), undo(7, 2)],
   ["a new writer undoes a change a second time", "holds",
     change(1), undo(2, 1), recovery(2), undo(3, 1)],
-  ["undo skips a change whose undo log record was discarded by recovery", "violated",
+  ["undo skips a change whose undo log record was annulled", "violated",
     ...CHANGES, undo(4, 3), recovery(3), undo(5, 2, 3)],
   ["a transaction undoes the change of another transaction", "violated",
     change(1), write(2, "txn=t2 undoes=1")],
@@ -375,36 +375,36 @@ const orphaned = (...lines: string[]) => [THREE_COPIES, change(1), recovery(1), 
 table("U1c", UNDO_KINDS, [
   ["no writer has opened the volume since the recovery", NA, ...orphaned()],
   ["the new writer crashes before undoing a change", NA, ...orphaned(OPENED, "crash node=w")],
-  ["an uncommitted change outlasts a recovery, with only one storage segment down", "violated",
+  ["an uncommitted change outlasts a recovery, with only one segment down", "violated",
     ...orphaned(OPENED, "crash node=a1")],
   ["an uncommitted change outlasts a recovery while the write quorum is down", NA,
     ...orphaned(OPENED, QUORUM_LOST)],
   ["the transaction is rolled back without undo log records", "holds",
     ...orphaned(OPENED, ROLLED_BACK)],
-  ["the recovery discarded the uncommitted change", "holds", change(1), recovery(0), OPENED, "end"],
+  ["the recovery annulled the uncommitted change", "holds", change(1), recovery(0), OPENED, "end"],
   ["the recovery found the transaction's commit record", "holds",
     ...COMMITTED, recovery(2), OPENED, "end"],
-  ["a rollback that the recovery discarded is not repeated", "violated",
+  ["a rollback that the recovery annulled is not repeated", "violated",
     change(1), undo(2, 1), ROLLED_BACK, recovery(1), OPENED, "end"],
   ["a backtrack keeps a change but undoes its commit", "violated",
     ...COMMITTED, "backtrack actual=1", "end"],
 ]);
 
-describe("after dropping old transactions to save memory, the trace checker never passes a bug as correct", () => {
+describe("after pruning old transactions, the monitor never passes a bug as correct", () => {
   const verdictAfter = (code: string, last: string) => {
     const commits = [1, 2, 3, 4, 5, 6].flatMap((lsn) => [commit(lsn), ack(lsn)]);
     const asked = invariants.filter((invariant) => invariant.code === code);
     return verdictsOn(traceOf("write,commit-acked", ...commits, last), asked, { retain: 2 })[0]!
       .verdict;
   };
-  it('a second ack of a commit gives "unknown" if the trace checker no longer remembers it', () =>
+  it('a second ack of a commit gives "unknown" if the monitor has pruned the commit', () =>
     assertEquals(verdictAfter("C3", ack(1)), "unknown"));
-  it("the trace checker flags an uncommitted change never undone, even after it drops old records from memory", () => {
+  it("the monitor flags an uncommitted change never undone, even after it prunes old records", () => {
     const others = [2, 3, 4, 5, 6].map((lsn) => commit(lsn));
     const trace = traceOf(UNDO_KINDS, change(1), ...others, recovery(6), OPENED, "end");
     const asked = invariants.filter(({ code }) => code === "U1c");
     assertEquals(verdictsOn(trace, asked, { retain: 2 })[0]!.verdict, "violated");
   });
-  it('an ack\'s commit LSN gives "unknown" if the trace checker has dropped that record', () =>
+  it('an ack\'s commit LSN gives "unknown" if the monitor has pruned that record', () =>
     assertEquals(verdictAfter("C7", ack(1, "t9")), "unknown"));
 });

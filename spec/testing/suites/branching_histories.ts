@@ -13,15 +13,15 @@ const joined = (lines: readonly string[]) => `${lines.join("\n")}\n`;
 
 /** Defines the tests for `count` correct histories, and a fifth as many with falsified reads. */
 export function testBranchingHistories(count: number): void {
-  describe("the trace checker accepts correct random histories of clones and rewinds, and catches falsified reads", () => {
-    it("the trace checker raises no alarm on correct histories with clones, backtracks and restores", () => {
+  describe("the monitor accepts correct random histories of clones and backtracks, and catches falsified reads", () => {
+    it("the monitor raises no alarm on correct histories with clones, backtracks and restores", () => {
       fc.assert(
         fc.property(histories, ({ lines }) => assertEquals(alarmsOn(joined(lines)), [])),
         { numRuns: count, seed: 1 },
       );
     });
 
-    it("the trace checker catches every falsified read in histories with clones and backtracks", () => {
+    it("the monitor catches every falsified read in histories with clones and backtracks", () => {
       fc.assert(
         fc.property(histories, fc.nat(), ({ lines, reads }, choice) => {
           for (const { index, falsified } of reads) {

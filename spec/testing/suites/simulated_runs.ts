@@ -50,7 +50,7 @@ function assertShare(trials: readonly Trial[], least: number, test: (trial: Tria
 /** Defines the tests of every simulated store. */
 export function testSimulatedRuns(runs: Runs): void {
   for (const [name, store] of Object.entries(STORES)) {
-    describe(`the trace checker accepts correct random runs of a store like ${name}, and catches faulty ones`, () => {
+    describe(`the monitor accepts correct random runs of a store like ${name}, and catches faulty ones`, () => {
       const correct = once(() =>
         CLOCKS.flatMap((clock) => trialsOf({ store, clock }, runs[clock].correct))
       );
@@ -64,24 +64,24 @@ export function testSimulatedRuns(runs: Runs): void {
         assertEquals(correct().flatMap(({ run }) => [...run.broken.values()]), []);
       });
 
-      it(`the trace checker accepts the trace of every correct simulated ${name} run`, () => {
+      it(`the monitor accepts the trace of every correct simulated ${name} run`, () => {
         const rejected = correct().find(({ outcome }) => outcome instanceof TraceError);
         if (rejected) fail(`seed ${rejected.plan.seed}: ${rejected.outcome}\n${rejected.trace}`);
       });
 
-      it(`the trace checker reports no violation in correct simulated ${name} runs`, () => {
+      it(`the monitor reports no violation in correct simulated ${name} runs`, () => {
         assertNoFalseVerdict(correct());
       });
 
-      it(`the trace checker never passes an invariant that a planted fault broke in simulated ${name}`, () => {
+      it(`the monitor never passes an invariant that a planted fault broke in simulated ${name}`, () => {
         assertNoFalseVerdict(faulty());
       });
 
-      it(`the trace checker confirms that acked commits survive in at least 40% of correct simulated ${name} runs`, () => {
+      it(`the monitor confirms that acked commits survive in at least 40% of correct simulated ${name} runs`, () => {
         assertShare(correct(), 0.4, (trial) => trial.verdictsOn("D1a").includes("holds"));
       });
 
-      it(`the trace checker catches each kind of bug planted in simulated ${name}, and 70% or more of the bad runs`, () => {
+      it(`the monitor catches each kind of bug planted in simulated ${name}, and 70% or more of the bad runs`, () => {
         assertShare(faulty(), 0.7, ({ isCaught }) => isCaught);
         const caught = new Set(faulty().filter((it) => it.isCaught).map(({ plan }) => plan.fault));
         // Not every recording shows the harm, so a fault that a small sample missed gets five runs.
