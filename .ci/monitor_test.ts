@@ -35,8 +35,8 @@ function linesWith(pattern: RegExp, { path, text }: SourceFile): string[] {
   );
 }
 
-describe("the trace checker's source code has no special case for one invariant or one kind of trace", () => {
-  it("no invariant's source code branches on which event types a trace says it records", () => {
+describe("the monitor's source code has no special case for one invariant or one kind of trace", () => {
+  it("no invariant's source code branches on which kinds of events a trace declares", () => {
     const checks = code.filter((file) =>
       file.path.startsWith("spec/") && !file.path.startsWith("spec/monitor/") &&
       (definesInvariants(file) || file.text.includes("EventChecks"))
@@ -54,7 +54,7 @@ describe("the trace checker's source code has no special case for one invariant 
     assertEquals(naming, []);
   });
 
-  it("the source scan for hard-coded special cases in the trace checker finds two planted examples", () => {
+  it("the source scan for hard-coded special cases in the monitor finds two planted examples", () => {
     const file = (text: string) => ({ path: "spec/z.ts", text });
     assertEquals(linesWith(DECLARATIONS, file(`if (this.gap("store")) return;`)).length, 1);
     assertEquals(linesWith(CODE_IN_A_STRING, file(`if (code === "D1a") return;`)).length, 1);

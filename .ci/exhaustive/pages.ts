@@ -66,7 +66,7 @@ Deno.test("the log converter from the first tutorial turns a log into a trace th
   assertEquals((await checkTrace(out, { only: ["D1"] })).verdict, "holds");
 });
 
-Deno.test("following the how-to for adding an invariant yields one that catches a newly planted bug", async () => {
+Deno.test("following the how-to for adding an invariant yields one that catches a new mutant", async () => {
   const { text } = pages.find(({ path }) => path === "docs/add_an_invariant.md")!;
   const blocks = codeBlocks(text.slice(text.indexOf("## Add it to the catalogue")));
   const inLanguage = (name: string) =>

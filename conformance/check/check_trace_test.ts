@@ -32,7 +32,7 @@ store seg=c1 lsn=1
 commit-acked txn=t1 scn=1
 `;
 
-describe("`checkTrace` says which invariants hold in a trace (a log of storage events), and where one fails", () => {
+describe("`checkTrace` says which invariants hold in a trace, and where one fails", () => {
   it("`checkTrace` gives the same report for a trace as text, bytes, gzip or parsed events", async () => {
     const only = ["C1", "C2"];
     const bytes = () => ReadableStream.from([new TextEncoder().encode(tooEarly)]);
@@ -79,7 +79,7 @@ commit-acked txn=t1 scn=1 t=20
     assertEquals([lines[0], lines.at(-1)], [5, 4]);
   });
 
-  it("the trace checker says that durability was not checked if a trace does not record disk writes", async () => {
+  it("the monitor says that durability was not checked if a trace does not record disk writes", async () => {
     const trace = tooEarly.replace(/store,|^store .*\n/gm, "");
     const file = await fileOf(trace);
     assertEquals(file.verdict, "holds");
@@ -104,7 +104,7 @@ commit-acked txn=t1 scn=1 t=20
     assertEquals(totals.checks + totals.violated, 0);
   });
 
-  it("a commit's quorum check gives 'unknown' if the trace checker dropped its record to save memory", async () => {
+  it("a commit's quorum check gives 'unknown' if the monitor pruned its record", async () => {
     const writes = Array.from(
       { length: 9 },
       (_, i) => `write lsn=${i + 2} pg=p0 prev=${i + 1} cpl\n`,
@@ -128,7 +128,7 @@ commit-acked txn=t1 scn=1 t=20
 describe("the user can choose which invariants to check on a trace, and an unknown name is rejected", () => {
   const codes = (choice: InvariantSelection) => selectInvariants(choice).map(({ code }) => code);
 
-  it("invariants to check can be chosen by name, short ID or ID prefix, and come back in a fixed order", () => {
+  it("invariants to check can be chosen by name, code or code prefix, and come back in a fixed order", () => {
     assertEquals(codes({ only: ["c2", "ack-waits-for-vdl"] }), ["C1", "C2"]);
     assertEquals(codes({ only: ["d1"], except: ["D1b"] }).slice(0, 2), ["D1a", "D1c"]);
     assertEquals(codes({ only: ["L1"] }).filter((code) => /\d\d/.test(code)), []);

@@ -55,7 +55,7 @@ async function checkEtcdRecording(
   );
 
   await t.step(
-    "the trace checker accepts an etcd commit acknowledged just after a quorum has it, but not before",
+    "the monitor accepts an etcd commit acknowledged just after a quorum has it, but not before",
     async () => {
       const ack = acks[Math.floor(acks.length / 2)]!;
       const others = events.filter((event) => event !== ack);
@@ -69,7 +69,7 @@ async function checkEtcdRecording(
   );
 
   await t.step(
-    "the trace checker detects a new etcd leader that lacks an acknowledged entry",
+    "the monitor detects a new etcd leader that lacks an acknowledged entry",
     async () => {
       const at = events.indexOf(elections.at(-1)!);
       const { txn } = eventsOf(events.slice(0, at), "commit-acked").at(-1)!;
@@ -80,7 +80,7 @@ async function checkEtcdRecording(
   );
 
   await t.step(
-    "the trace checker detects an etcd read that returns no value, or another key's value",
+    "the monitor detects an etcd read that returns no value, or another key's value",
     async () => {
       const [read, other] = eventsOf(events, "read");
       const missing = { ...read!, value: "" };
@@ -95,12 +95,12 @@ const shipped = (name: string) =>
   parse(Deno.readTextFileSync(new URL(`../../traces/etcd/${name}.trace`, import.meta.url)));
 
 for (const [name, size] of [["three_members", 3], ["five_members", 5]] as const) {
-  Deno.test(`the trace checker accepts a real run of ${size} etcd members, and detects errors edited into it`, async (t) => {
+  Deno.test(`the monitor accepts a real run of ${size} etcd members, and detects errors edited into it`, async (t) => {
     const events = shipped(name);
     await checkEtcdRecording(t, events, size);
 
     await t.step(
-      "the trace checker detects an acknowledged etcd entry that an old leader truncates",
+      "the monitor detects an acknowledged etcd entry that an old leader truncates",
       async () => {
         const { to: scn, term } = eventsOf(events, "truncate").at(-1)!;
         const txn = eventsOf(events, "write").find((each) =>
@@ -120,7 +120,7 @@ for (const [name, size] of [["three_members", 3], ["five_members", 5]] as const)
   });
 }
 
-Deno.test("the trace checker attributes lost etcd keys to --force-new-cluster on a lagging member", async () => {
+Deno.test("the monitor attributes lost etcd keys to --force-new-cluster on a lagging member", async () => {
   const events = shipped("forced_new_cluster");
   assertEquals(await firstViolation(events, "D1c"), eventsOf(events, "group")[1]);
   assertEquals(await firstViolation(events, "D1a"), eventsOf(events, "recovery")[1]);

@@ -10,7 +10,7 @@ const verdictsOf = (trace: string) =>
   verdictsOn(trace, invariantsFor(parse(trace)[0] as EventOf<"trace">));
 
 describe("every invariant has a unique name, a statement, a source and two example traces", () => {
-  it("no two invariants share a name or a short ID", () => {
+  it("no two invariants share a name or a code", () => {
     assertEquals(new Set(allInvariants.map(({ id }) => id)).size, allInvariants.length);
     assertEquals(new Set(allInvariants.map(({ code }) => code)).size, allInvariants.length);
   });
@@ -35,18 +35,18 @@ describe("every invariant has a unique name, a statement, a source and two examp
 for (const invariant of allInvariants) {
   const name = `${invariant.id} (${invariant.code})`;
   const { validTrace, violatingTrace } = examplesOf(invariant);
-  describe(`the invariant ${name} holds on its good example trace, and fails on its bad one`, () => {
-    it(`the good example trace of the invariant ${name} satisfies it, and violates no other`, () => {
+  describe(`the invariant ${name} holds on its satisfying trace, and fails on its violating trace`, () => {
+    it(`the invariant ${name} holds on its satisfying trace, which violates no other`, () => {
       const verdicts = verdictsOf(validTrace);
       assertEquals(verdicts.flatMap(({ found }) => found?.invariant.code ?? []), []);
       assertEquals(verdicts.find((one) => one.invariant === invariant)!.verdict, "holds");
     });
 
-    it(`changing one line of its good example trace is enough to violate the invariant ${name}`, () => {
+    it(`changing one line of its satisfying trace is enough to violate the invariant ${name}`, () => {
       assertEquals(unbreakable(parse(validTrace), [invariant]), []);
     });
 
-    it(`the bad example trace of the invariant ${name} violates it on the last line, not earlier`, () => {
+    it(`the invariant ${name} fails on the last line of its violating trace, not earlier`, () => {
       const last = locate(violatingTrace).at(-1)!.line;
       const all = verdictsOf(violatingTrace).flatMap(({ found }) => found ?? []);
       assertEquals(all.filter(({ line }) => line < last).map((one) => one.invariant.code), []);

@@ -67,7 +67,7 @@ describe("the logs of several nodes merge into one trace in timestamp order", ()
     assertEquals(open.at(-1), "store seg=a lsn=0/1F by=a t=1  # a.trace:3");
   });
 
-  it("merged node logs claim to record every event of a type only for the nodes whose own logs claim it", async () => {
+  it("merged node logs claim to record every event of a kind only for the nodes whose own logs claim it", async () => {
     const lines = await merged({ a: [...header("store", "scl"), GROUP], b: header("store") });
     assertEquals(lines[1], "declares kinds=store except=c polled=scl");
   });
@@ -226,7 +226,7 @@ describe("`check` merges the per-node logs of one run, and reports logs that are
     assertEquals((await check(rotated, "--merge", "--only", "L8")).code, 0);
   });
 
-  it("node logs can be merged even if one begins with a change of the replica set's members", async () => {
+  it("node logs can be merged even if one begins with a change of the protection group's members", async () => {
     const change = GROUP.replace("a,b,c", "a,b,d");
     for (const own of [[GROUP, `${change} t=5`], [`${change} t=5`]]) {
       const lines = await merged({ admin: [...header("vdl"), ...own], b: logs.b });
@@ -250,7 +250,7 @@ describe("`check` merges the per-node logs of one run, and reports logs that are
     assertMatch(out, /^ {2}logs\/b\.trace:3$/m);
   });
 
-  it("`check --merge` names the node log that has a syntax error or disagrees about the replica set", async () => {
+  it("`check --merge` names the node log that has a syntax error or disagrees about the protection group", async () => {
     const typo = await check({ ...logs, b: [...header("store"), "stoer seg=b lsn=1"] }, "--merge");
     assertStringIncludes(typo.err, "error: logs/b.trace:3:1\n");
     const unknown = await check(

@@ -93,14 +93,14 @@ for (const [name, [mutantName, path]] of Object.entries(RUNS)) {
   const asked = invariantsFor({ profile: "neighbours" }).filter(({ code }) => code === caughtBy);
   const invariant = `${asked[0]!.id} (${caughtBy})`;
 
-  describe(`traces of the ${name} model violate an invariant only if a bug is planted`, () => {
+  describe(`traces of the ${name} model violate an invariant only with a mutant`, () => {
     it(`a trace of the correct ${name} model satisfies ${invariant} and violates nothing`, async () => {
       const events = traceOfPath(systemOfScope(scope), path.trim().split(/\s+/));
       const { verdict, of } = await checked(`${name}_holds`, scopes[scope]!.summary, events);
       assertEquals([verdict, of(caughtBy)], ["holds", "holds"]);
     });
 
-    it(`a trace of the ${name} model with the bug ${mutantName} violates ${invariant}`, async () => {
+    it(`a trace of the ${name} model with the mutant ${mutantName} violates ${invariant}`, async () => {
       const { counterexample } = verify(scope, { mutant, invariants: asked });
       const { of } = await checked(
         `${name}_breaks`,
@@ -112,7 +112,7 @@ for (const [name, [mutantName, path]] of Object.entries(RUNS)) {
   });
 }
 
-it("docs/neighbours.md lists every type of trace event used by the models of databases other than Aurora", async () => {
+it("docs/neighbours.md lists every kind of trace event used by the models of databases other than Aurora", async () => {
   const page = await Deno.readTextFile(new URL("../../docs/neighbours.md", import.meta.url));
   const withoutPadding = (text: string) => text.replace(/[ -]+/g, "").trim();
   assertStringIncludes(withoutPadding(page), withoutPadding(neighbourKindsTable()));

@@ -19,7 +19,7 @@ function isSynchronousAck(event: TraceEvent): event is EventOf<"commit-acked"> {
   return event.kind === "commit-acked" && !event.async;
 }
 
-Deno.test("the trace checker detects a PostgreSQL commit acknowledged before 4 of 6 servers have it", async () => {
+Deno.test("the monitor detects a PostgreSQL commit acknowledged before 4 of 6 servers have it", async () => {
   const events = parse(await textOf("quorum_commit_4_of_6"));
   const acks = events.filter(isSynchronousAck);
   const ack = acks[Math.floor(acks.length / 2)]!;
@@ -32,7 +32,7 @@ Deno.test("the trace checker detects a PostgreSQL commit acknowledged before 4 o
   assertEquals((await violations(early)).get("C2"), fourth + 1);
 });
 
-Deno.test("the trace checker detects a PostgreSQL WAL record whose back link skips an acknowledged record", async () => {
+Deno.test("the monitor detects a PostgreSQL WAL record whose back link skips an acknowledged record", async () => {
   const events = parse(await textOf("first_4"));
   const ack = events.find(isSynchronousAck)!;
   const before = events.slice(0, events.indexOf(ack) + 1);
@@ -47,7 +47,7 @@ Deno.test("PostgreSQL commits that wait for no standby violate the quorum rule u
   assert((await violations(events)).has("C2"));
 });
 
-Deno.test("the trace checker detects a new PostgreSQL timeline that lacks the last acknowledged commit", async () => {
+Deno.test("the monitor detects a new PostgreSQL timeline that lacks the last acknowledged commit", async () => {
   const events = parse(await textOf("furthest_promoted"));
   const recovery = events.find((event) => event.kind === "recovery")!;
   const before = events.slice(0, events.indexOf(recovery));

@@ -46,8 +46,8 @@ const STORIES: Readonly<Record<string, readonly string[]>> = {
   volume_grows_until_it_is_full: ["C1", "C2", "L4", "N1", "N2", "N3", "N4", "P1"],
 };
 
-describe("every example trace of a correct run passes, and exercises the invariants it illustrates", () => {
-  it("every example trace of a correct run has a list of the invariants that it must exercise", async () => {
+describe("every example trace of a correct run passes, and triggers the invariants it illustrates", () => {
+  it("every example trace of a correct run has a list of the invariants that it must trigger", async () => {
     const found = await Array.fromAsync(Deno.readDir(conformingFolder), ({ name }) => name);
     assertEquals(found.sort(), Object.keys(STORIES).map((name) => `${name}.trace`));
   });
@@ -76,7 +76,7 @@ describe("checking each trace of a real system or bug report gives the verdict w
   for (const { name } of Deno.readDirSync(casesFolder)) {
     const text = Deno.readTextFileSync(new URL(name, casesFolder));
     const [, expected] = /^# Verdict: (\w+)$/m.exec(text)!;
-    it(`the trace checker's verdict on the real-world case traces/cases/${name} is "${expected}"`, async () => {
+    it(`the monitor's verdict on the real-world case traces/cases/${name} is "${expected}"`, async () => {
       const { verdict } = await checkTrace(text);
       assertEquals(verdict, expected === "rejected" ? "unreadable" : expected);
     });
@@ -105,7 +105,7 @@ Deno.test("the `conforms` trace assertion rejects a misspelled option", async ()
   await assertRejects(asked, TypeError, 'no option "stict"');
 });
 
-Deno.test("`invariantSteps` makes a test step for each invariant, named with how often the trace exercised it", async () => {
+Deno.test("`invariantSteps` makes a test step for each invariant, named with how often the trace triggered it", async () => {
   const file = new URL("conforming/first_commit.trace", tracesFolder);
   assertEquals((await invariantSteps(file, { only: ["C1", "D1c"] })).map(({ name }) => name), [
     "ack-waits-for-vdl (C1): 1 check",

@@ -38,8 +38,8 @@ commit-acked txn=t1 scn=2 t=60
 store seg=b lsn=2 t=70
 `);
 
-describe("minimizing a failing trace removes every line that is not needed to show its first violation", () => {
-  it("a minimized failing trace has the same first violation, and no line that could be removed", async () => {
+describe("shrinking a failing trace removes every line that is not needed to show its first violation", () => {
+  it("a shrunk failing trace has the same first violation, and no line that could be removed", async () => {
     const lines = brokenLog(7);
     const { lines: small, isMinimal } = shrink(lines, invariants)!;
     const expected = await firstViolation(lines);
@@ -54,14 +54,14 @@ describe("minimizing a failing trace removes every line that is not needed to sh
     }
   });
 
-  it("a minimized failing trace still shows the violation on the same log record", () => {
+  it("a shrunk failing trace still shows the violation on the same log record", () => {
     for (const clock of ["clock=order", "clock=wall error=1"]) {
       const { lines } = shrink(twoRecords(clock), selectInvariants({ only: ["C2"] }))!;
       assertEquals(lines.slice(3).map(({ line }) => line), [6, 9, 10]);
     }
   });
 
-  it("minimizing a trace that violates no invariant returns no result", () => {
+  it("shrinking a trace that violates no invariant returns no result", () => {
     assertEquals(shrink(twoRecords("clock=order").slice(0, 9), invariants), undefined);
   });
 });

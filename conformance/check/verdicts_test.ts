@@ -10,7 +10,7 @@ import cases from "../cli/testdata/verdicts.txt" with { type: "text" };
  * violated or unknown. A `# says:` comment gives text that the report must contain.
  */
 
-describe("the trace checker reports exactly the expected violations in short hand-written traces", () => {
+describe("the monitor reports exactly the expected violations in short hand-written traces", () => {
   for (const text of cases.split("\n\n")) {
     const [, title, verdicts] = /^# (.+)\n# (.+)/.exec(text)!;
     const [, says = ""] = /^# says: (.+)/m.exec(text) ?? [];
@@ -21,7 +21,7 @@ describe("the trace checker reports exactly the expected violations in short han
     );
     const outcome = allInvariants.filter(({ code }) => code in expected)
       .map(({ id, code }) => `${id} as "${expected[code]}"`).join(", ");
-    it(`the trace checker reports ${outcome || "no violation"} in this situation: ${title}`, async () => {
+    it(`the monitor reports ${outcome || "no violation"} in this situation: ${title}`, async () => {
       const { invariants, error } = (await checkTrace(`${text}\n`)).files[0]!;
       assertEquals(error, undefined);
       const found = invariants.filter(({ code, verdict }) =>

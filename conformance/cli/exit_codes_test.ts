@@ -16,8 +16,8 @@ function planted<T>(catalogue: readonly T[], entry: T): Disposable {
   };
 }
 
-describe("a search that misses a planted bug or a required situation exits with 2 (inconclusive)", () => {
-  it("the commands `mutants` and `verify` exit with 2 (inconclusive) if a planted bug is not caught", async () => {
+describe("a search that misses a mutant or a witness exits with 2 (inconclusive)", () => {
+  it("the commands `mutants` and `verify` exit with 2 (inconclusive) if a mutant is not caught", async () => {
     using _ = planted(allMutants, {
       ...mutantNamed("ack-at-three"),
       name: "missed",
@@ -30,7 +30,7 @@ describe("a search that misses a planted bug or a required situation exits with 
     assertEquals((await runCli("verify", "--mutant", "missed", "--only", "C1")).code, 2);
   });
 
-  it("`verify` and `merge` exit with 2 (inconclusive) if the model never reaches a state that it should", async () => {
+  it("`verify` and `merge` exit with 2 (inconclusive) if a witness is never reached", async () => {
     using _ = planted(witnesses, {
       ...witnesses[0]!,
       id: "impossible",

@@ -2,7 +2,7 @@ import { assert, assertEquals, assertThrows } from "@std/assert";
 import { addressOf, placeOf, storyPlace } from "./address.ts";
 import { stories, tellingOf } from "./stories.ts";
 
-Deno.test("each step of a web explorer tutorial has a short URL that parses back to that step", () => {
+Deno.test("each step of a story of the explorer has a short URL that parses back to that step", () => {
   for (const story of stories) {
     for (const variant of [undefined, story.weakening?.mutant]) {
       for (const i of tellingOf(story, variant).steps.keys()) {
@@ -14,20 +14,20 @@ Deno.test("each step of a web explorer tutorial has a short URL that parses back
   }
 });
 
-Deno.test("a web explorer URL lists the steps taken once the user departs from a tutorial's script", () => {
+Deno.test("an explorer URL lists the steps taken once the user departs from a story's script", () => {
   const address = "story=quorum&cluster/crash%20a1";
   assertEquals(addressOf(placeOf(address)), address);
 });
 
-Deno.test("a web explorer URL may name a model configuration with or without a trailing slash", () => {
+Deno.test("an explorer URL may name a scope with or without a trailing slash", () => {
   assertEquals(placeOf("postgres-async"), placeOf("postgres-async/"));
 });
 
-Deno.test("a web explorer URL with a nonexistent tutorial step is rejected, and the error names it", () => {
+Deno.test("an explorer URL with a nonexistent story step is rejected, and the error names it", () => {
   assertThrows(() => placeOf("story=quorum&last"), URIError, "story quorum has no step last");
 });
 
-Deno.test("a web explorer URL encodes consecutive simulation ticks as a count, up to a limit", () => {
+Deno.test("an explorer URL encodes consecutive simulation ticks as a count, up to a limit", () => {
   const trail = { system: "live", path: ["tick", "tick", "crash a1", "tick"] };
   assertEquals(addressOf({ trail }), "live/2,crash%20a1,1");
   assertEquals(placeOf(addressOf({ trail })), { trail });

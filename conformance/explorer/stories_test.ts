@@ -18,7 +18,7 @@ const cellsOf = (...at: Parameters<typeof frameOf>) =>
   stageOf(...at).disks.at(-1)!.strips.at(-1)!.cells;
 
 for (const { id, weakening } of stories) {
-  Deno.test(`the web explorer's tutorial "${id}" violates an invariant only with an injected bug`, () => {
+  Deno.test(`the explorer's story "${id}" violates an invariant only with a mutant`, () => {
     assertEquals(frameOf(id).lamps.filter(({ violation }) => violation), []);
     if (weakening === undefined) return;
     const { lamps } = frameOf(id, { isWeakened: true });
@@ -35,7 +35,7 @@ const STATES = {
   "is undone": "undone",
 };
 
-Deno.test("the captions of the web explorer's tutorials match the transaction states that are drawn", () => {
+Deno.test("the captions of the explorer's stories match the transaction states that are drawn", () => {
   const pattern = RegExp(`(?<!Before |that had )(T\\d) (${Object.keys(STATES).join("|")})`, "g");
   const said = stories.flatMap((story) =>
     [undefined, ...story.weakening ? [story.weakening.mutant] : []].flatMap((variant) =>
@@ -55,13 +55,13 @@ Deno.test("the captions of the web explorer's tutorials match the transaction st
   assertEquals(said.filter(([, shown, told]) => shown !== told), []);
 });
 
-Deno.test("the web tutorial on losing an AZ and one more node names the lost commit when its bug is turned on", () => {
+Deno.test("the story of losing an AZ and one more node names the lost commit when its mutant is turned on", () => {
   const { lamps, loss } = frameOf("az-plus-one", { isWeakened: true });
   assertEquals(loss?.label, "T2");
   assert(lamps.find(({ code }) => code === "D1b")!.violation!.why.startsWith("T2 "));
 });
 
-Deno.test("the web tutorial on peer repair draws a gap in a replica's log until it is filled, even with a bug", () => {
+Deno.test("the story of gossip draws a gap in a segment's log until it is filled, even with a mutant", () => {
   const states = (...at: Parameters<typeof frameOf>) =>
     cellsOf(...at).map(({ state, isComplete }) => `${state}${isComplete ? "!" : ""}`).join(" ");
   assertEquals([3, 4].map((step) => states("gossip", { step })), [
@@ -71,19 +71,19 @@ Deno.test("the web tutorial on peer repair draws a gap in a replica's log until 
   assertEquals(states("gossip", { isWeakened: true }), "hole! stored!");
 });
 
-Deno.test("the web tutorial on cloning draws a clone that shares its source's records and branches the log", () => {
+Deno.test("the story of cloning draws a clone that shares its source's records and branches the log", () => {
   assertEquals(cellsOf("clone", { step: 6 }).map(({ isShared }) => isShared), [true, true, false]);
   assertEquals(stageOf("clone", { step: 7 }).log.map(({ parent }) => parent), [-1, 0, 1, 1]);
 });
 
-Deno.test("the web explorer shows the result of a read only in the step that performs the read", () => {
+Deno.test("the explorer shows the result of a read only in the step that performs the read", () => {
   assertEquals([8, 9].map((step) => stageOf("clone", { step }).read), [
     "read from b1: T3",
     undefined,
   ]);
 });
 
-Deno.test("the web explorer rejects a step that the model cannot take, and the error gives the step number", () => {
+Deno.test("the explorer rejects a step that the model cannot take, and the error gives the step number", () => {
   assertThrows(
     () => engine.frame({ system: CLUSTER, path: ["crash a1", "a1>w9"] }),
     Error,
@@ -91,7 +91,7 @@ Deno.test("the web explorer rejects a step that the model cannot take, and the e
   );
 });
 
-Deno.test("the web explorer's simulated cluster commits transactions with each injectable bug, or none", () => {
+Deno.test("the explorer's simulated cluster commits transactions with each mutant, or none", () => {
   for (const variant of [undefined, ...Object.keys(LIVE_WEAKENINGS)]) {
     const { beats } = engine.frame({
       system: LIVE,
@@ -102,7 +102,7 @@ Deno.test("the web explorer's simulated cluster commits transactions with each i
   }
 });
 
-Deno.test("stepping back in the web explorer's simulation gives the same state as a fresh run", () => {
+Deno.test("stepping back in the explorer's simulation gives the same state as a fresh run", () => {
   const path = [...Array(9).fill(TICK), "crash A", TICK, TICK];
   engine.frame({ system: LIVE, path });
   for (const other of [path.slice(0, 10), [...path.slice(0, 9), "crash B"]]) {
@@ -113,7 +113,7 @@ Deno.test("stepping back in the web explorer's simulation gives the same state a
   }
 });
 
-Deno.test("the web explorer's live cluster replaces a killed writer, and the chart shows the suspicion", () => {
+Deno.test("the explorer's live cluster replaces a killed writer, and the chart shows the suspicion", () => {
   const path = [...Array(12).fill(TICK), "kill v1 w1", ...Array(60).fill(TICK)];
   const stages = engine.frame({ system: LIVE, path }, { since: 12 }).beats!.map(({ stage }) =>
     stage
@@ -122,7 +122,7 @@ Deno.test("the web explorer's live cluster replaces a killed writer, and the cha
   assertEquals(stages.at(-1)!.instances.map(({ role }) => role), ["writer", "replica"]);
 });
 
-Deno.test("the web explorer does not offer cloning from a failed-over writer, or deleting a volume being cloned", () => {
+Deno.test("the explorer does not offer cloning from a failed-over writer, or deleting a volume being cloned", () => {
   const offered = (...moves: string[]) =>
     engine.frame({ system: LIVE, path: [...Array(12).fill(TICK), ...moves] }).choices.map((
       { move },
@@ -135,7 +135,7 @@ Deno.test("the web explorer does not offer cloning from a failed-over writer, or
 const badgeOf = ({ occupants }: Stage, state: string) =>
   occupants![state]?.map(({ label }) => label);
 
-Deno.test("the badges on the web explorer's charts use the names in the picture", () => {
+Deno.test("the badges on the explorer's charts use the names in the picture", () => {
   const failedOver = stageOf("failover");
   assertEquals(badgeOf(failedOver, "recovery.open"), ["w2"]);
   assertEquals(badgeOf(failedOver, "failover.available"), [""]);
@@ -145,14 +145,14 @@ Deno.test("the badges on the web explorer's charts use the names in the picture"
   assertEquals(badgeOf(cloned, "volume.available.live"), ["v1", "v2"]);
 });
 
-Deno.test("the badge on the web explorer's chart of the ordered commit names the commit that it follows", () => {
+Deno.test("the badge on the explorer's chart of the ordered commit names the commit that it follows", () => {
   const badgeAt = (step: number, state: string) =>
     badgeOf(stageOf("order", { step }), `writer.open.orderedCommit.${state}`);
   assertEquals(badgeAt(3, "lackingQuorum"), ["oldest: T1"]);
   assertEquals(badgeAt(6, "behindEarlier"), ["oldest: T4"]);
 });
 
-Deno.test("the web tutorial on backtracking draws the undone record as hidden on the disks", () => {
+Deno.test("the story of backtracking draws the undone record as hidden on the disks", () => {
   assertEquals(cellsOf("backtrack").map(({ label, state }) => `${label} ${state}`), [
     "T1 stored",
     "T2 hidden",
@@ -160,7 +160,7 @@ Deno.test("the web tutorial on backtracking draws the undone record as hidden on
   ]);
 });
 
-Deno.test("the web explorer's view of a page shows it as shared by a clone even if no commit wrote it", () => {
+Deno.test("the explorer's view of a page shows it as shared by a clone even if no commit wrote it", () => {
   const path = ["clone v1", "volume>w1", "w1>volume"];
   const { stage } = engine.frame({ system: CLUSTER, path }).beats!.at(-1)!;
   assertEquals(badgeOf(stage, "page.shared"), ["v1+v2"]);

@@ -19,8 +19,8 @@ function withoutReplay({ replay: _, ...found }: Found & { readonly replay: strin
   return found;
 }
 
-describe("the model checker `verify` reports what it searched, and writes a counterexample for a violation", () => {
-  it("`verify --all` lists a model's size limits, state counts, invariant checks and situations reached", async () => {
+describe("`verify` reports what it searched, and writes a counterexample for a violation", () => {
+  it("`verify --all` lists a scope's bounds, state counts, invariant checks and witnesses", async () => {
     const { code, out, err } = await runCli("verify", "tiny", "--all");
     assertEquals([code, err], [0, ""]);
     assertMatch(out, /Bounds +group p1 \(3 copies, 2\/3\); 2 records/);
@@ -114,7 +114,7 @@ describe("the model checker `verify` reports what it searched, and writes a coun
     assertStringIncludes(err, "error: cannot write /dev/null/x: ");
   });
 
-  it("`verify` says which model configuration a planted bug is meant for if it is run in another one", async () => {
+  it("`verify` says which scope a mutant is meant for if it is run in another one", async () => {
     await inTempFile(async (file) => {
       const args = ["two-groups", "--mutant", "three-copies-in-one-az", "--out", file];
       const { code, out } = await runCli("verify", ...args);
@@ -129,7 +129,7 @@ describe("the model checker `verify` reports what it searched, and writes a coun
     assertStringIncludes(out, "Stopped early: not every state was reached.");
   });
 
-  it("`verify --json` prints the state counts and invariant checks of each model configuration", async () => {
+  it("`verify --json` prints the state counts and invariant checks of each scope", async () => {
     const { code, out } = await runCli("verify", "tiny", "mtr", "--json");
     assertEquals(code, 0);
     const runs = JSON.parse(out);
@@ -140,17 +140,17 @@ describe("the model checker `verify` reports what it searched, and writes a coun
   for (
     const [mistake, args, message] of [
       [
-        "an unknown model configuration",
+        "an unknown scope",
         ["small1"],
         "there is no scope small1; did you mean small?",
       ],
       [
-        "a misspelled planted bug",
+        "a misspelled mutant",
         ["--mutant", "ack-at-thre"],
         "there is no mutant ack-at-thre; did you mean ack-at-three?",
       ],
       [
-        "a planted bug that does not fit the configuration",
+        "a mutant that does not fit the scope",
         ["tiny", "--mutant", "clone-at-vcl"],
         "clone-at-vcl is a mutant of scopes such as clone, and tiny has other machines",
       ],
@@ -174,7 +174,7 @@ describe("the model checker `verify` reports what it searched, and writes a coun
   }
 });
 
-it("`verify` suggests the nearest name for an unknown model configuration, or else lists them all", async () => {
+it("`verify` suggests the nearest name for an unknown scope, or else lists them all", async () => {
   const { err } = await runCli("verify", "smal");
   assertEquals(err.split("\n")[0], "error: there is no scope smal; did you mean small?");
   assertEquals(err.includes("tiny"), false);
@@ -184,8 +184,8 @@ it("`verify` suggests the nearest name for an unknown model configuration, or el
   assertEquals(lines.filter((line) => line.length > 80), []);
 });
 
-describe("`verify` claims no success for an invariant or a planted bug that it did not exercise", () => {
-  it("`verify` exits with 2 if no invariant catches the injected bug", async () => {
+describe("`verify` claims no success for an invariant or a mutant that it did not exercise", () => {
+  it("`verify` exits with 2 if no invariant catches the mutant", async () => {
     const { code, out } = await runCli("verify", "long-mtr", "--mutant", "own-record-only");
     assertEquals(code, 2);
     const text = out.replaceAll("\n", " ");
@@ -196,7 +196,7 @@ describe("`verify` claims no success for an invariant or a planted bug that it d
     );
   });
 
-  it("`verify --only` exits with 3 if the invariant is never exercised, and names models that exercise it", async () => {
+  it("`verify --only` exits with 3 if the invariant is never triggered, and names scopes that trigger it", async () => {
     const { code, out, err } = await runCli("verify", "tiny", "mtr", "--only", "G1");
     assertEquals(code, 3);
     assertStringIncludes(
@@ -213,7 +213,7 @@ describe("`verify` claims no success for an invariant or a planted bug that it d
     assertMatch(out, /lsns-increase \(L1\) +1 check\n/);
   });
 
-  it("`verify` refuses to update the saved state counts if only some invariants are checked", async () => {
+  it("`verify` refuses to update the ledger if only some invariants are checked", async () => {
     const { code, err } = await runCli(
       "verify",
       "tiny",
@@ -244,19 +244,19 @@ it("`--help` of the commands `verify`, `mutants` and `chart` lists the names the
 const scopesIn = (text: string) =>
   JSON.parse(text).map(({ scope, states }: { scope: string; states: number }) => [scope, states]);
 
-describe("the saved file of model-checking state counts stays in step with the model's configurations", () => {
+describe("the ledger stays in step with the scopes", () => {
   const [tiny, longMtr, mtr] = recordedRuns;
 
-  it("saving the state count of one model configuration keeps the entries of the others, in order", () => {
+  it("saving the state count of one scope keeps the entries of the others, in order", () => {
     const text = ledgerText([mtr!, tiny!], [{ ...longMtr!, states: 7 }, { ...mtr!, states: 8 }]);
     assertEquals(scopesIn(text), [["tiny", 177], ["long-mtr", 7], ["mtr", 8]]);
   });
 
-  it("updating the saved state counts drops model configurations that no longer exist", () => {
+  it("updating the ledger drops scopes that no longer exist", () => {
     assertEquals(scopesIn(ledgerText([{ ...tiny!, scope: "gone" }], [])), []);
   });
 
-  it("the model checker saves the source revision together with a model configuration's state counts", async () => {
+  it("the model checker saves the source revision together with a scope's state counts", async () => {
     const file = await Deno.makeTempFile();
     try {
       assertEquals((await runCli("verify", "tiny", "--ledger", file)).code, 0);
@@ -289,7 +289,7 @@ describe("the model checker's coverage report shows which states and transitions
     );
   });
 
-  it("the coverage report over several model configurations lists unused transitions, with known reasons", () => {
+  it("the coverage report over several scopes lists unused transitions, with known reasons", () => {
     const runs = [verify("tiny"), verify("long-mtr")];
     const lines = combinedChartsText(runs, PLAIN).split("\n");
     assertEquals(lines[0], "Charts, these scopes together");
@@ -301,7 +301,7 @@ describe("the model checker's coverage report shows which states and transitions
     assertStringIncludes(life.replaceAll(/\s+/g, " "), `never ${part}: ${why}`);
   });
 
-  it("the combined coverage report is empty for a single model configuration or an incomplete search", () => {
+  it("the combined coverage report is empty for a single scope or an incomplete search", () => {
     const tiny = verify("tiny");
     const stopped = verify("tiny", { maxStates: 20 });
     assertEquals(combinedChartsText([tiny], PLAIN), "");

@@ -9,7 +9,7 @@ async function runJoined(...args: string[]) {
 }
 
 describe("`verify --liveness` reports whether the model makes progress, with a path if it does not", () => {
-  it("`verify --liveness` lists each progress property with its check count and fairness assumptions", async () => {
+  it("`verify --liveness` lists each liveness requirement with its check count and fairness assumptions", async () => {
     const { code, out, err } = await runJoined("verify", "tiny", "--liveness");
     assertEquals([code, err], [0, ""]);
     assertMatch(out, /States +758, 6,464 steps; no symmetry reduction/);
@@ -21,7 +21,7 @@ describe("`verify --liveness` reports whether the model makes progress, with a p
     assertStringIncludes(out, "in any fair behaviour within these bounds.\n");
   });
 
-  it("`verify --liveness` checks a progress property on all its model configurations if none is given", async () => {
+  it("`verify --liveness` checks a liveness requirement on all its scopes if none is given", async () => {
     const args = ["--only", "L12", "--max-states", "20", "--json"];
     const { code, out } = await runJoined("verify", "--liveness", ...args);
     assertEquals(code, 2);
@@ -60,7 +60,7 @@ describe("`verify --liveness` reports whether the model makes progress, with a p
     assertStringIncludes(lasso.replay, `deno task verify --replay tiny/${args[1]}/volume.creates,`);
   });
 
-  it("`verify --liveness` exits with 2 (inconclusive) if it stops early or misses the planted bug", async () => {
+  it("`verify --liveness` exits with 2 (inconclusive) if it stops early or misses the mutant", async () => {
     const cut = await runJoined("verify", "tiny", "--liveness", "--max-states", "20");
     assertEquals(cut.code, 2);
     assertStringIncludes(cut.out, "Stopped at the limit: not every state was reached.");
@@ -70,7 +70,7 @@ describe("`verify --liveness` reports whether the model makes progress, with a p
     assertStringIncludes(harmless.out, "Not caught: every liveness requirement holds.");
   });
 
-  it("`verify` suggests `--liveness` for a planted bug that only stops progress", async () => {
+  it("`verify` suggests `--liveness` for a mutant that only stops progress", async () => {
     const { code, out } = await runJoined("verify", "--mutant", "gossip-with-one-peer");
     assertEquals(code, 2);
     assertStringIncludes(
@@ -79,7 +79,7 @@ describe("`verify --liveness` reports whether the model makes progress, with a p
     );
   });
 
-  it("`verify --liveness` exits with 3 for a model configuration in which nothing ever has to progress", async () => {
+  it("`verify --liveness` exits with 3 for a scope in which nothing ever has to progress", async () => {
     const { code, out, err } = await runJoined("verify", "long-mtr", "--liveness");
     assertEquals(code, 3);
     assertMatch(out, /unknown +\S+ \(C4\) +no goal is pending in this scope/);
@@ -89,7 +89,7 @@ describe("`verify --liveness` reports whether the model makes progress, with a p
     );
   });
 
-  it("`verify --liveness` exits with 3 for a model configuration to which no progress property applies", async () => {
+  it("`verify --liveness` exits with 3 for a scope to which no liveness requirement applies", async () => {
     const { code, out, err } = await runJoined("verify", "failover-in-place", "--liveness");
     assertEquals(code, 3);
     assertStringIncludes(out, "No goal is pending within these bounds.");
@@ -116,16 +116,16 @@ describe("`verify --liveness` reports whether the model makes progress, with a p
         "--liveness and --replay cannot be given together",
       ],
       [
-        "a model configuration without storage",
+        "a scope without storage",
         ["clone"],
         "--liveness checks the storage, and scope clone has none",
       ],
       [
-        "a planted bug outside the storage",
+        "a mutant outside the storage",
         ["--mutant", "clone-at-vcl"],
         "checks the storage, and scope clone has none",
       ],
-      ["a misspelled model configuration", ["tin"], "there is no scope tin; did you mean tiny?"],
+      ["a misspelled scope", ["tin"], "there is no scope tin; did you mean tiny?"],
     ] as const
   ) {
     it(`\`verify --liveness\` rejects ${mistake} with exit code 3`, async () => {

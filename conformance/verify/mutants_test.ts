@@ -2,14 +2,14 @@ import { assertEquals, assertStringIncludes } from "@std/assert";
 import { counterexampleLengths } from "../../spec/verification.ts";
 import { runCli } from "../cli/testing/commands.ts";
 
-Deno.test("`mutants NAME` model-checks only the planted bug of that name, and rejects an unknown name", async () => {
+Deno.test("`mutants NAME` model-checks only the mutant of that name, and rejects an unknown name", async () => {
   assertStringIncludes((await runCli("mutants", "lal-ignored")).out, "1 mutant, all caught");
   const { code, err } = await runCli("mutants", "lal-ignore");
   assertEquals(code, 3);
   assertStringIncludes(err, "there is no mutant lal-ignore; did you mean lal-ignored?");
 });
 
-Deno.test("`mutants --json` reports which invariant catches each planted bug, and the steps that expose it", async () => {
+Deno.test("`mutants --json` reports which invariant catches each mutant, and the steps that expose it", async () => {
   const { code, out } = await runCli(
     "mutants",
     "lal-ignored",
@@ -24,7 +24,7 @@ Deno.test("`mutants --json` reports which invariant catches each planted bug, an
   ]);
 });
 
-Deno.test("updating the saved counterexample length of one planted bug keeps the entries of the other bugs", async () => {
+Deno.test("updating the saved counterexample length of one mutant keeps the entries of the others", async () => {
   const { out } = await runCli("mutants", "lal-ignored", "--ledger", "-");
   assertEquals(JSON.parse(out), counterexampleLengths);
 });

@@ -22,7 +22,7 @@ describe("`verify --replay` runs a given sequence of model steps again, and repo
     );
   });
 
-  it("`verify --replay` takes the model configuration from the list of steps, an argument or a URL", async () => {
+  it("`verify --replay` takes the scope from the list of steps, an argument or a URL", async () => {
     const whole = await runCli("verify", "--replay", `tiny/${COMMIT}`);
     assertEquals(await runCli("verify", "tiny", "--replay", COMMIT), whole);
     assertEquals(await runCli("verify", "tiny", "--replay", `tiny/${COMMIT}`), whole);

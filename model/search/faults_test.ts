@@ -57,7 +57,7 @@ describe("the machine `faults` produces every combination of failures within its
     assertEquals(sizes.length, 1 + 6 + 3 + 12);
   });
 
-  it("the machine `faults` has a limit that applies to simultaneous faults, not to the total number of faults", () => {
+  it("the limit of the machine `faults` applies to simultaneous faults, not to the total number of faults", () => {
     const budget = { azs: 1, copies: 1 };
     assertFalse(may(budget, crash("b1"), crash("a1")));
     assertFalse(may(budget, lose("B"), lose("A")));

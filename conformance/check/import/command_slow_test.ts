@@ -177,7 +177,7 @@ describe("`import` turns log rows into trace events, in time order", () => {
     ]);
   });
 
-  it("`import` accepts the members of a replica set as a list or as text, with ports and AZs", async () => {
+  it("`import` accepts the members of a protection group as a list or as text, with ports and AZs", async () => {
     const group = (members: string) =>
       `-- group\nSELECT 'p' AS pg, ${members} AS members, '1/all' AS write, '2 / all' AS read;`;
     const mapping = `${HEADER}${group("['n1:2380', 'n2']")}${group("'n1:2380@A, b1@B:tail'")}
@@ -420,7 +420,7 @@ If no log of this run has the column, declare it at the top of the mapping:
       assertEquals(await importing(`${CSV}stored,1,,c\n`), [0, `${TRACE}store seg=c lsn=1\n`]);
     }));
 
-  it("`import` rejects a user's SQL script for converting logs if it tries to write files", () =>
+  it("`import` rejects a mapping if it tries to write files", () =>
     inTempFolder(async (folder) => {
       const file = `'${folder}/written'`;
       for (

@@ -2,8 +2,8 @@ import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { statementsOf } from "./mapping.ts";
 
-describe("the SQL file that converts logs to a trace is split into statements, each with its event type", () => {
-  it("the SQL file for log import is not split at semicolons inside strings, names or comments", () => {
+describe("a mapping is split into statements, each with its event kind", () => {
+  it("a mapping is not split at semicolons inside strings, names or comments", () => {
     const statements = [
       "SELECT ';', \"a;b\", 'it''s;', e'\\';' -- x;\n",
       "\nSELECT $$;$$, $q$;$$;$q$ /* ; */",
@@ -14,7 +14,7 @@ describe("the SQL file that converts logs to a trace is split into statements, e
     assertEquals(found.map(({ line }) => line), [2, 4, 4]);
   });
 
-  it("in the SQL file for log import, a one-word comment above a query names the event type it yields", () => {
+  it("in a mapping, a one-word comment above a query names the event kind it yields", () => {
     const text =
       "-- How it is stored:\n-- store\n-- each row\nSELECT 1;\n-- a store\nSELECT 2; -- x-mine\nSELECT 3";
     assertEquals(statementsOf(text).map(({ kind }) => kind), ["store", undefined, "x-mine"]);

@@ -42,7 +42,7 @@ describe("a JUnit XML report lists and counts every result of a trace check", ()
     }));
   });
 
-  it("a JUnit report counts violations, unreadable traces and invariants that were never exercised", async () => {
+  it("a JUnit report counts violations, unreadable traces and invariants that were never triggered", async () => {
     const xml = toJunit(await cases(["good", "bad", "damaged"]));
     assertStringIncludes(
       xml,

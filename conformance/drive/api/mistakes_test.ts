@@ -26,7 +26,7 @@ for (const [mistake, [fields, advice]] of Object.entries(MISTAKES)) {
   });
 }
 
-it("two roles of a store cannot put one node in different availability zones", () => {
+it("two roles of a store cannot put one node in different AZs", () => {
   const roles = { monitor: { nodes: [{ name: "n1", az: "b" }], start } };
   assertThrows(() => nodesOf({ ...STORE, roles }), TypeError, "n1 is in az1 and in b");
 });

@@ -24,7 +24,7 @@ const MISTAKES = {
 } as const;
 
 for (const [mistake, [statement, message]] of Object.entries(MISTAKES)) {
-  Deno.test(`the fault injector's error names the cause when a user's database adapter ${mistake}`, async () => {
+  Deno.test(`the error of \`drive\` names the cause when a user's adapter ${mistake}`, async () => {
     const source = readFileSync(ADAPTER, "utf8").replace(/^def start.*\n/m, `$&    ${statement}\n`);
     const run = () => resultsOf(["python3", "-c", source], SCENARIOS.slice(0, 1));
     await assertRejects(run, AdapterError, message);

@@ -28,17 +28,17 @@ async function rulesOfSlowStore(readyAt: number, aloneAt: number): Promise<strin
   return violated.map(({ id }) => id);
 }
 
-describe("a database that is slowed down by parallel test runs is not reported as stalled", () => {
-  it("a database slowed by a parallel test run gets its full recovery timeout once that run has ended", async () => {
+describe("a store that is slowed down by parallel runs is not reported as stalled", () => {
+  it("a store slowed by a parallel run gets its full recovery timeout once that run has ended", async () => {
     assertEquals(await rulesOfSlowStore(7500, 6000), []);
   });
 
-  it("a database is reported as stalled if it misses its recovery timeout with no other test running", async () => {
+  it("a store is reported as stalled if it misses its recovery timeout with no other run under way", async () => {
     assertEquals(await rulesOfSlowStore(9000, 6000), ["store-makes-progress"]);
     assertEquals(await rulesOfSlowStore(3000, 0), ["store-makes-progress"]);
   });
 
-  it("no new test run starts while another waits to see whether its slow database recovers", async () => {
+  it("no new run starts while another waits to see whether its slow store recovers", async () => {
     const concurrentRuns = new ConcurrentRuns();
     const waiting = await concurrentRuns.enter();
     waiting.claim();
@@ -48,7 +48,7 @@ describe("a database that is slowed down by parallel test runs is not reported a
     assertEquals(await next, "started");
   });
 
-  it("a test run that has waited for its database lets new runs start once it takes another step", async () => {
+  it("a run that has waited for its store lets new runs start once it takes another step", async () => {
     const concurrentRuns = new ConcurrentRuns();
     using cpuShare = await concurrentRuns.enter();
     cpuShare.claim();
@@ -57,7 +57,7 @@ describe("a database that is slowed down by parallel test runs is not reported a
     assertEquals(await Promise.race([next, setImmediate("held back")]), "started");
   });
 
-  it("two parallel test runs that both wait for a slow database do not deadlock on each other", async () => {
+  it("two parallel runs that both wait for a slow store do not deadlock on each other", async () => {
     let now = 1;
     const concurrentRuns = new ConcurrentRuns(() => now);
     using first = await concurrentRuns.enter();

@@ -13,7 +13,7 @@ function requestsOf(run: Run): string[] {
   return invoked.map(({ f, node }) => `${f} ${node}`);
 }
 
-describe("the fault injector tells the database adapter which nodes to partition, and in which direction", () => {
+describe("`drive` tells the adapter which nodes to partition, and in which direction", () => {
   const nodes = ["a", "b", "c", "d"].map((name) => ({ name, az: name < "c" ? "x" : name }));
   const cases = [
     ["partition az1", ["a both c,d", "b both c,d"]],
@@ -40,7 +40,7 @@ describe("the fault injector tells the database adapter which nodes to partition
   });
 });
 
-describe("the fault injector corrupts files on no more nodes than the database claims it can lose", () => {
+describe("`drive` corrupts files on no more nodes than the store claims it can lose", () => {
   it("a node with a corrupted file counts as having lost its data, even while it runs, until it is wiped", async () => {
     const steps =
       "damage node1; heal all; damage node2; wipe node3; wipe node1; heal all; damage node2";
@@ -49,16 +49,16 @@ describe("the fault injector corrupts files on no more nodes than the database c
     assertEquals([...run.happened], [["damage", 2], ["wipe", 1]]);
   });
 
-  it("the fault injector wipes and restarts a node that refuses to start after a file was corrupted", async () => {
+  it("`drive` wipes and restarts a node that refuses to start after a file was corrupted", async () => {
     const run = await runOf(diskStore({ onDamage: "refuses" }), "damage node2; heal all");
     assertEquals(requestsOf(run), ["damage b", "restart b", "wipe b", "restart b"]);
   });
 });
 
-describe("the fault injector restarts a database that stops after a disk fault, before it reports a stall", () => {
+describe("`drive` restarts a store that stops after a disk fault, before it reports a stall", () => {
   const fault = "commit 1; mark v1 m1; fail-sync node1; heal all";
   for (const step of ["commit 1", "backtrack v1 m1", "clone v1 v2 m1", "wipe node2; heal all"]) {
-    it(`a database that stopped committing after a disk fault is restarted for the test step "${step}"`, async () => {
+    it(`a store that stopped committing after a disk fault is restarted for the step "${step}"`, async () => {
       const run = await runOf(diskStore({ onDiskFault: "gives-up" }), `${fault}; ${step}`);
       assertEquals([rulesOf(run), reasonsOf(run)], [[], []]);
       const requests = requestsOf(run);
@@ -68,12 +68,12 @@ describe("the fault injector restarts a database that stops after a disk fault, 
     });
   }
 
-  it("a database stuck after a disk fault is restarted even if its recovery time limit is very short", async () => {
+  it("a store stuck after a disk fault is restarted even if its recovery time limit is very short", async () => {
     const store = diskStore({ onDiskFault: "gives-up" }, { recoverySeconds: 1 });
     assertEquals(rulesOf(await runOf(store, fault)), []);
   });
 
-  it("a database that commits once more after a disk fault, and then stops, is restarted for the last reads", async () => {
+  it("a store that commits once more after a disk fault, and then stops, is restarted for the last reads", async () => {
     const store = diskStore();
     let state: "running" | "stopping" | "stopped" = "running";
     const stopsLate: Adapter = {
@@ -98,17 +98,17 @@ describe("the fault injector restarts a database that stops after a disk fault, 
     assertEquals(requestsOf(run), ["fail-sync a", "heal a", "crash a", "restart a"]);
   });
 
-  it("the fault injector does not restart a database that recovers from a disk fault by itself", async () => {
+  it("`drive` does not restart a store that recovers from a disk fault by itself", async () => {
     assertEquals(requestsOf(await runOf(diskStore(), fault)), ["fail-sync a", "heal a"]);
   });
 
-  it("a database stuck after a disk fault is reported as stalled if the test has no way to restart it", async () => {
+  it("a store stuck after a disk fault is reported as stalled if the test has no way to restart it", async () => {
     const { crash: _, ...store } = diskStore({ onDiskFault: "gives-up" });
     assertEquals(rulesOf(await runOf(store, fault)), ["store-makes-progress"]);
   });
 });
 
-describe("every run of the fault injector ends with a restart of all nodes, and reads again", () => {
+describe("every run of `drive` ends with a restart of all nodes, and reads again", () => {
   it("a loss that only a restart shows is found in a run without faults", async () => {
     const store = diskStore();
     const restart: Adapter["restart"] = () =>
@@ -142,10 +142,10 @@ describe("every run of the fault injector ends with a restart of all nodes, and 
   });
 });
 
-describe("the fault injector reports a stall only under faults that the database claims to tolerate", () => {
+describe("`drive` reports a stall only under faults that the store claims to tolerate", () => {
   const refusing = (): Adapter => ({ ...diskStore(), backtrack: () => ({ outcome: "failed" }) });
 
-  it("a failed rewind to a restore point is reported as a stall only if all nodes are up", async () => {
+  it("a failed backtrack to a mark is reported as a stall only if all nodes are up", async () => {
     const lost = await runOf(refusing(), "mark v1 m1; backtrack v1 m1");
     assertStringIncludes(lost.violated[0]!.violation!.why, "the mark m1 could not be restored");
     const { history } = await runOf(refusing(), "mark v1 m1; crash node2; backtrack v1 m1");
@@ -167,13 +167,13 @@ describe("the fault injector reports a stall only under faults that the database
     assertEquals(violated[0]!.violation!.line, last + 1);
   });
 
-  it("the fault injector repeats a failover that times out, as it may during an election", async () => {
+  it("`drive` repeats a failover that times out, as it may during an election", async () => {
     const outcomes = (["unknown", "ok"] as const).values();
     const failover = () => ({ outcome: outcomes.next().value! });
     assertEquals(reasonsOf(await runOf({ ...diskStore(), failover }, "failover")), []);
   });
 
-  it("the fault injector reports a stall if a node does not start again after a power cut", async () => {
+  it("`drive` reports a stall if a node does not start again after a power cut", async () => {
     const store: Adapter = { ...diskStore(), restart: () => ({ outcome: "failed" }) };
     const { violated } = await runOf(store, "cut-power node2");
     assertStringIncludes(violated[0]!.violation!.why, "b did not return");

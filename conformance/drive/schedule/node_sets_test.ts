@@ -18,14 +18,14 @@ function layoutOf(claims: Partial<Claims>, writer?: string): NodeLayout {
 
 const setNamed = (text: string) => (parseStep(`crash ${text}`) as Injection).on as NumberedSet;
 
-describe("symbolic node names in a fault schedule resolve to the right nodes and availability zones", () => {
-  it("a fault schedule numbers nodes and AZs starting from the writer's node and AZ", () => {
+describe("symbolic node names in a schedule resolve to the right nodes and AZs", () => {
+  it("a schedule numbers nodes and AZs starting from the writer's node and AZ", () => {
     const layout = layoutOf({}, "b2");
     assertEquals(layout.select(setNamed("az1+1")), ["b2", "b1", "a1"]);
     assertEquals(layout.select(setNamed("all-but-az4")), ["a1", "a2", "c1", "c2"]);
   });
 
-  it("tolerating 'AZ' means the loss of one availability zone's nodes, and 'AZ+1' of one more node", () => {
+  it("tolerating 'AZ' means the loss of one AZ's nodes, and 'AZ+1' of one more node", () => {
     assert(covers("az", SIX, ["a1", "a2", "w1"]) && !covers("az", SIX, ["a1", "b1"]));
     assert(covers("az+1", SIX, ["a1", "b1"]) && !covers("az+1", SIX, ["a1", "b1", "c1"]));
   });

@@ -49,15 +49,15 @@ describe("a random schedule follows from the seed and the store's declarations a
   });
 });
 
-describe("randomly generated fault schedules contain only steps that the store under test supports", () => {
-  it("every step of a random fault schedule is supported by a store of one or three nodes", async () => {
+describe("randomly generated schedules contain only steps that the store under test supports", () => {
+  it("every step of a random schedule is supported by a store of one or three nodes", async () => {
     for (const hello of [{}, SINGLE]) {
       const { store, steps } = await drawn(hello, 8);
       assertEquals(steps.filter((step) => whyUnsupported([step], store)).map(stepText), []);
     }
   });
 
-  it("random fault schedules use every type of fault that the store supports, unless it is turned off", async () => {
+  it("random schedules use every kind of fault that the store supports, unless it is turned off", async () => {
     const faultsOf = async (hello: Partial<Hello>, options?: Partial<SuiteOptions>) =>
       faultsIn((await drawn(hello, 12, options)).steps).map(({ name }) => name);
     const without = (all: string[], some: string[]) =>
@@ -89,7 +89,7 @@ describe("randomly generated fault schedules contain only steps that the store u
     assertEquals([verdict, reason], ["skipped", "the adapter has no backtrack"]);
   });
 
-  it("a correct store that stops committing after a disk fault passes random fault schedules", async () => {
+  it("a correct store that stops committing after a disk fault passes random schedules", async () => {
     const { plans } = await drawn({}, 2);
     assert(plans.length > 0);
     for (const plan of plans) {

@@ -4,13 +4,13 @@ import { SCENARIOS, selectScenarios } from "./select.ts";
 
 const namesOf = (...words: string[]) => selectScenarios(words).map(({ name }) => name);
 
-describe("the fault injector's `--only` selects scenarios by name, by tested feature or by type of fault", () => {
-  it("no two fault scenarios have the same name, and all are selected by default", () => {
+describe("`drive --only` selects scenarios by name, by mechanism or by kind of fault", () => {
+  it("no two scenarios have the same name, and all are selected by default", () => {
     assertEquals(new Set(SCENARIOS.map(({ name }) => name)).size, SCENARIOS.length);
     assertEquals(selectScenarios(), SCENARIOS);
   });
 
-  it("selecting `power-cuts`, `disk-faults` or `damaged-files` picks the fault scenarios of that type", () => {
+  it("selecting `power-cuts`, `disk-faults` or `damaged-files` picks the scenarios of that kind", () => {
     const matching = (pattern: RegExp) =>
       namesOf("named", "random").filter((one) => pattern.test(one));
     assertEquals(
@@ -34,11 +34,11 @@ describe("the fault injector's `--only` selects scenarios by name, by tested fea
     assert(!names.includes("node-down"));
   });
 
-  it("selected fault scenarios run once each and in a fixed order, even if listed twice or out of order", () => {
+  it("selected scenarios run once each and in a fixed order, even if listed twice or out of order", () => {
     assertEquals(namesOf("az-down", "node-down", "az-down"), ["node-down", "az-down"]);
   });
 
-  it("a misspelt category of fault scenarios is an error that suggests the right name", () => {
+  it("a misspelt category of scenarios is an error that suggests the right name", () => {
     assertThrows(() => namesOf("power-cut"), Error, "power-cuts");
   });
 

@@ -6,7 +6,7 @@ import type { Plan } from "./plan.ts";
 import { SHORT_SEQUENCES } from "./sequences.ts";
 import { stepText } from "./step.ts";
 
-describe("the fault injector enumerates all short sequences of operations over two connections", () => {
+describe("`drive` enumerates all short sequences of operations over two connections", () => {
   it("five operations on two connections give 10, 100 and 1,000 different schedules, in that order", async () => {
     await using suite = await Suite.open(versionedStore(), { seed: 1 });
     const plans = SHORT_SEQUENCES.plans(suite.store, { seed: 1, runs: 2000 }) as Plan[];

@@ -99,7 +99,7 @@ describe("a soak is one long run of a store under full load and repeated faults"
   });
 });
 
-describe("the fault injector can pad the values that it writes, and checks the padding", () => {
+describe("`drive` can pad the values that it writes, and checks the padding", () => {
   /** A store that keeps each padded value as `stored` returns it. */
   function textStore(stored: (padded: string, value: number) => string): Adapter {
     const store = majorityStore();

@@ -13,7 +13,7 @@ const MUTANT = ["model", "--mutant", "fire-and-forget", "--values-only"];
 const FAILING = "writer-crashes";
 const WITH_MUTANT = [...MUTANT, "--only", `${FAILING},concurrent-commits`, "--seed", "2"];
 
-describe("the fault injector `drive` saves failed runs, stops its processes and sets its exit code", () => {
+describe("`drive` saves failed runs, stops its processes and sets its exit code", () => {
   const faults = [
     ["prints a log line", "echo ready", "not JSON; logs belong on standard error\n    ready"],
     ["exits", "exit 7", "ended with exit code 7"],
@@ -28,7 +28,7 @@ describe("the fault injector `drive` saves failed runs, stops its processes and 
     ["lacks a required operation", `echo '{"id":3,"outcome":"unsupported"}'`, "must be supported"],
   ] as const;
   for (const [fault, code, message] of faults) {
-    it(`the fault injector exits with 3, saves the history and leaves no process if the adapter ${fault}`, async () => {
+    it(`\`drive\` exits with 3, saves the history and leaves no process if the adapter ${fault}`, async () => {
       await using out = await temporaryFolder();
       const program = programThat(code, fault === "hangs" ? 1 : 20);
       const result = await runCli("drive", "--out", out.path, "--", ...program);
@@ -42,7 +42,7 @@ describe("the fault injector `drive` saves failed runs, stops its processes and 
     });
   }
 
-  it("on Ctrl-C, the fault injector stops the database adapter and its children, and exits with 130", async () => {
+  it("on Ctrl-C, `drive` stops the adapter and its children, and exits with 130", async () => {
     const program = programThat("kill -INT $PPID");
     const args = ["run", "-A", "--no-check", "conformance/cli.ts", "drive", "--", ...program];
     assertEquals((await new Deno.Command(Deno.execPath(), { args }).output()).code, 130);
@@ -74,7 +74,7 @@ describe("the fault injector `drive` saves failed runs, stops its processes and 
     );
   });
 
-  it("the fault injector saves a failed run in a folder that `--replay` repeats and `check` can read", async () => {
+  it("`drive` saves a failed run in a folder that `--replay` repeats and `check` can read", async () => {
     await using out = await temporaryFolder();
     const junit = `${out.path}/junit.xml`;
     const failed = await runCli(
@@ -105,7 +105,7 @@ describe("the fault injector `drive` saves failed runs, stops its processes and 
     assert((await runCli("check", `${folder}/jepsen.edn`)).code !== 3);
   });
 
-  it("merging the shards of a fault-injection run exits with 0 if only the expected scenarios failed", async () => {
+  it("merging the shards of a run of `drive` exits with 0 if only the expected scenarios failed", async () => {
     await using out = await temporaryFolder();
     Deno.writeTextFileSync(`${out.path}/expected`, "loss after crash  # a known bug\n");
     const args = [...WITH_MUTANT, "--out", out.path, "--expect", `${out.path}/expected`];
@@ -117,7 +117,7 @@ describe("the fault injector `drive` saves failed runs, stops its processes and 
     assertStringIncludes(merged.out, "2 of 2 shards");
   });
 
-  it("the fault injector exits with 2 if every scenario is skipped, and with 3 for wrong arguments", async () => {
+  it("`drive` exits with 2 if every scenario is skipped, and with 3 for wrong arguments", async () => {
     assertEquals((await runCli("drive", "--only", "clones", "--", ...programThat(":"))).code, 2);
     const wrong = ["modle", "model --only az", "model --mutant x", "-- ", "-- ./none"];
     for (

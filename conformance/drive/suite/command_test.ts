@@ -3,13 +3,13 @@ import { NEEDS_ROOT } from "../api/adapter.ts";
 import { inTempFolder, runCli } from "../../cli/testing/commands.ts";
 import { shellStore } from "../testing/shell_store.ts";
 
-Deno.test("fault injection on the simulated cluster passes the scenario in which an AZ goes down", async () => {
+Deno.test("the simulated cluster passes the scenario in which an AZ goes down", async () => {
   const { code, out, err } = await runCli("drive", "model", "--only", "az-down");
   assertEquals([code, err], [0, ""]);
   assertMatch(out, /^ {2}passed +az-down +\d+ commits$/m);
 });
 
-Deno.test("the fault injector writes its JSON and JUnit reports even if the adapter does not start", () =>
+Deno.test("`drive` writes its JSON and JUnit reports even if the adapter does not start", () =>
   inTempFolder(async (folder) => {
     const args = ["--json", "--junit", `${folder}/junit.xml`, "--only", "az-down"];
     const { code, out } = await runCli("drive", ...args, "--", "sh", "-c", "exit 7");
@@ -19,7 +19,7 @@ Deno.test("the fault injector writes its JSON and JUnit reports even if the adap
     assertMatch(Deno.readTextFileSync(`${folder}/junit.xml`), /<error [^>]*exit code 7/);
   }));
 
-Deno.test("the fault injector shows an adapter's error output without its colour codes", async () => {
+Deno.test("`drive` shows an adapter's error output without its colour codes", async () => {
   const script = String.raw`printf '\033[31merror\033[0m: no module' >&2; exit 1`;
   assertMatch((await runCli("drive", "--", "sh", "-c", script)).err, /^ +error: no module$/m);
 });

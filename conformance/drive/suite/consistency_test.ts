@@ -20,8 +20,8 @@ import { SCENARIOS } from "../schedule/select.ts";
 
 const NO_OLDER_DISKS = "the store does not claim to survive a disk with older contents";
 
-describe("fault scenarios check a database at the consistency level that it declares", () => {
-  it("a database with snapshot isolation passes every fault scenario at its own level", async () => {
+describe("scenarios check a store at the consistency level that it declares", () => {
+  it("a store with snapshot isolation passes every scenario at its own level", async () => {
     const once = SCENARIOS.map(withOneRun);
     const options = { seed: 1, runs: 1, damageFiles: true };
     const store = snapshotStore({ connections: true, inheritsMarks: true, reusesNames: true });
@@ -45,7 +45,7 @@ describe("fault scenarios check a database at the consistency level that it decl
   });
 
   for (const consistency of ["serializable", "strict-serializable"] as const) {
-    it(`a database with snapshot isolation fails as ${consistency}, and is told where it would pass`, async () => {
+    it(`a store with snapshot isolation fails as ${consistency}, and is told where it would pass`, async () => {
       const result = await resultOf(snapshotStore({ consistency }), "concurrent-commits");
       assertEquals(result.failure?.values.consistency?.passesAt, [
         "snapshot-isolation",
@@ -62,7 +62,7 @@ describe("fault scenarios check a database at the consistency level that it decl
     }
   });
 
-  it("a database with snapshot isolation fails at its own level if it drops one commit", async () => {
+  it("a store with snapshot isolation fails at its own level if it drops one commit", async () => {
     for (const dropped of [1, 50, 100]) {
       const { failure } = await resultOf(snapshotStore({}, dropped), "concurrent-commits");
       assert(failure?.rules.includes("commit-is-never-lost"), `${dropped}: ${failure?.rules}`);
@@ -85,8 +85,8 @@ describe("fault scenarios check a database at the consistency level that it decl
     }));
 });
 
-describe("a database that may serve stale reads gets its recovery time to show every commit", () => {
-  it("stale reads that catch up in time are no lost commits, also around rewinds and clones", async () => {
+describe("a store that may serve stale reads gets its recovery time to show every commit", () => {
+  it("stale reads that catch up in time are no lost commits, also around backtracks and clones", async () => {
     const steps =
       "commit 5; mark v1 m1; commit 5; backtrack v1 m1; clone v1 v2; commit 5; delete v1";
     assertEquals(rulesOf(await runOf(laggingStore(1500), steps)), []);

@@ -25,11 +25,11 @@ function program(folder: string, jobs: number, crash: string, pause: string): st
 
 const logOf = (folder: string) => Deno.readTextFileSync(`${folder}/log`).trim().split("\n").sort();
 
-describe("the fault injector runs scenarios in parallel, each on its own instance of the database adapter", () => {
+describe("`drive` runs scenarios in parallel, each on its own instance of the adapter", () => {
   const scenarios = ["crash all", "pause all", "clone v1 v2", "wait 0"].map(scenarioOf);
   const names = scenarios.map(({ name }) => name);
 
-  it("results of parallel fault scenarios are reported in scenario order, even if the first ends last", async () => {
+  it("results of parallel scenarios are reported in scenario order, even if the first ends last", async () => {
     await using folder = await temporaryFolder();
     const wait = "if mkdir first 2>/dev/null; then until [ -e go ]; do sleep 0.02; done; fi";
     const adapter = program(folder.path, 2, wait, ":");
@@ -46,7 +46,7 @@ describe("the fault injector runs scenarios in parallel, each on its own instanc
     assertEquals(logOf(folder.path), ["end", "end", "start", "start"]);
   });
 
-  it("`--jobs` overrides a database adapter's own parallelism, and a skipped scenario starts no instance", async () => {
+  it("`--jobs` overrides an adapter's own parallelism, and a skipped scenario starts no instance", async () => {
     await using folder = await temporaryFolder();
     await runScenarios(program(folder.path, 1, ":", ":"), scenarios.slice(1), {
       ...OPTIONS,
@@ -55,7 +55,7 @@ describe("the fault injector runs scenarios in parallel, each on its own instanc
     assertEquals(logOf(folder.path), ["end", "end", "start", "start"]);
   });
 
-  it("if one of several parallel database adapters fails, the others stop and its error is reported", async () => {
+  it("if one of several parallel adapters fails, the others stop and its error is reported", async () => {
     await using folder = await temporaryFolder();
     const onPause = "until [ -e go ]; do sleep 0.02; done; exit 7";
     const adapter = program(folder.path, 2, "touch go; continue", onPause);
@@ -67,7 +67,7 @@ describe("the fault injector runs scenarios in parallel, each on its own instanc
     assertEquals(logOf(folder.path), ["end", "start", "start"]);
   });
 
-  it("an in-process database adapter is started only once, even if `--jobs` asks for parallel runs", async () => {
+  it("an in-process adapter is started only once, even if `--jobs` asks for parallel runs", async () => {
     const store = majorityStore();
     let hellos = 0;
     const hello = () => {
@@ -79,7 +79,7 @@ describe("the fault injector runs scenarios in parallel, each on its own instanc
   });
 });
 
-it("a failed fault scenario is printed before it is minimized, and `--fail-fast` then stops the run", async () => {
+it("a failed scenario is printed before it is shrunk, and `--fail-fast` then stops the run", async () => {
   const { io, written } = capturedIo();
   const progress = printedProgress(io, 2, false, () => "");
   const scenarios = selectScenarios(["power-cut-after-first-commit", "power-cut-after-restart"]);
@@ -101,7 +101,7 @@ it("a failed fault scenario is printed before it is minimized, and `--fail-fast`
   assertMatch(written.out, /VIOLATED[^]*Shrunk/);
 });
 
-it("under `--json`, a pipe gets lines of progress while fault scenarios pass", () => {
+it("under `--json`, a pipe gets lines of progress while scenarios pass", () => {
   const { io, written } = capturedIo();
   let now = 0;
   const progress = printedProgress(io, 3, true, () => "", () => now);

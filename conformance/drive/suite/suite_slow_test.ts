@@ -35,8 +35,8 @@ Deno.test("a soak is checked while it runs, and ends early at a violation", asyn
   assert(failure!.steps.length < plan!.steps.length / 10);
 });
 
-describe("the fault injector `drive` passes a correct simulated cluster, and catches planted bugs", () => {
-  it("the simulated cluster passes every scripted fault scenario that it supports", async () => {
+describe("`drive` passes a correct simulated cluster, and catches mutants", () => {
+  it("the simulated cluster passes every scripted scenario that it supports", async () => {
     await using suite = await Suite.open(open({}), { seed: 1 });
     for (const scenario of OF_MECHANISMS.filter((one) => typeof suite.plansOf(one) !== "string")) {
       const { verdict } = await suite.test(withOneRun(scenario));
@@ -107,7 +107,7 @@ describe("the fault injector `drive` passes a correct simulated cluster, and cat
     assertEquals(verdict, "passed");
   });
 
-  it("every request that the fault injector sends to a database adapter matches the JSON Schema", async () => {
+  it("every request that `drive` sends to an adapter matches the JSON Schema", async () => {
     const isLine = new Ajv({ strict: false }).compile(schema);
     const seen = new Set<string>();
     const spied = Object.entries(open({})).map(([op, handler]) => [op, (fields: object) => {
@@ -123,7 +123,7 @@ describe("the fault injector `drive` passes a correct simulated cluster, and cat
     assert(seen.size >= 13 && !isLine({ id: 1, op: "crash" }), [...seen].join());
   });
 
-  it("the fault injector minimizes a failing fault sequence, names the broken rule, and replays it exactly", async () => {
+  it("`drive` shrinks a failing schedule, names the broken rule, and replays it exactly", async () => {
     await using out = await temporaryFolder();
     const options = { seed: 2, out: out.path, shrinkSeconds: 1 };
     await using suite = await Suite.open(open({ misconfig: "fire-and-forget" }), options);
@@ -138,7 +138,7 @@ describe("the fault injector `drive` passes a correct simulated cluster, and cat
     assertEquals(Deno.readTextFileSync(`${again.folder}/history.jsonl`), first);
   });
 
-  it("the fault injector catches three planted bugs, each with the scenario and rule on record for it", async () => {
+  it("`drive` catches three mutants, each with the scenario and rule on record for it", async () => {
     for (const misconfig of ["fire-and-forget", "ack-at-three", "backtrack-cuts-nothing"]) {
       const { scenario, rule } = CATCHES[misconfig]!;
       const { failure } = await resultOf(open({ misconfig }), scenario!, { valuesOnly: true });

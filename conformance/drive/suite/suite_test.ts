@@ -13,8 +13,8 @@ const failing = () => ({ outcome: "failed" }) as const;
 const lopsided = () =>
   majorityStore({ nodes: ["a", "b", "c"].map((name) => ({ name, az: name === "a" ? "x" : "y" })) });
 
-describe("a fault scenario passes only if the fault was injected and the store kept its guarantees", () => {
-  it("a fault scenario passes on a correct store, and is skipped if the adapter lacks a capability", async () => {
+describe("a scenario passes only if the fault was injected and the store kept its guarantees", () => {
+  it("a scenario passes on a correct store, and is skipped if the adapter lacks a capability", async () => {
     for (const name of ["az-down", "no-commit-without-quorum", "random-node-faults"]) {
       assertEquals((await resultOf(majorityStore(), name)).verdict, "passed", name);
     }
@@ -29,7 +29,7 @@ describe("a fault scenario passes only if the fault was injected and the store k
     assertEquals(await backtracksWith(["backtrack"]), 0);
   });
 
-  it("a fault scenario's verdict is unknown if the adapter fails to inject the fault", async () => {
+  it("a scenario's verdict is unknown if the adapter fails to inject the fault", async () => {
     assertEquals(
       (await resultOf({ ...majorityStore(), crash: failing }, "az-down")).verdict,
       "unknown",
@@ -63,7 +63,7 @@ describe("a fault scenario passes only if the fault was injected and the store k
     assertStringIncludes(reason!, "the writer has never changed");
   });
 
-  it("a fault scenario fails if the store stalls under a fault it claims to tolerate", async () => {
+  it("a scenario fails if the store stalls under a fault it claims to tolerate", async () => {
     assertEquals((await resultOf(lopsided(), "az-down")).failure?.rules, ["store-makes-progress"]);
   });
 
@@ -196,13 +196,13 @@ describe("a fault scenario passes only if the fault was injected and the store k
     assertEquals(result.verdict, "passed");
   });
 
-  it("a fault scenario fails if the store acknowledges a commit without a quorum", async () => {
+  it("a scenario fails if the store acknowledges a commit without a quorum", async () => {
     const store = { ...majorityStore(), crash: () => ({ outcome: "ok" }) as const };
     const { failure } = await resultOf(store, "no-commit-without-quorum");
     assertEquals(failure?.rules, ["commit-needs-quorum"]);
   });
 
-  it("the built-in fault scenarios cover each pair of features, such as failover and clone", () => {
+  it("the built-in scenarios cover each pair of features, such as failover and clone", () => {
     const covered = new Set(OF_MECHANISMS.map(({ mechanisms }) => mechanisms.toSorted().join()));
     assertEquals(covered.size, MECHANISMS.length * (MECHANISMS.length + 1) / 2);
   });

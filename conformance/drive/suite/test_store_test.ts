@@ -9,7 +9,7 @@ import { scenarioSteps } from "./test_store.ts";
 const lopsided = () =>
   majorityStore({ nodes: ["a", "b", "c"].map((name) => ({ name, az: name === "a" ? "x" : "y" })) });
 
-describe("`scenarioSteps` turns fault scenarios into the steps of a test", () => {
+describe("`scenarioSteps` turns scenarios into the steps of a test", () => {
   it("the steps of `scenarioSteps` pass, are ignored or fail as their scenarios do", async () => {
     await using out = await temporaryFolder();
     const options = { only: ["az-down", "clone-diverges"], out: out.path };

@@ -7,12 +7,12 @@ import type { Reply } from "../api/adapter.ts";
 const failing = () => ({ outcome: "failed" }) as const;
 
 describe("a verdict counts only for the features, such as failover or clones, that its runs have used", () => {
-  it("a failure with no fault, rewind or clone counts only against ordered commit", async () => {
+  it("a failure with no fault, backtrack or clone counts only against ordered commit", async () => {
     const { verdict, mechanisms } = await resultOfSchedule(snapshotStore({}, 3), "commit 30");
     assertEquals([verdict, mechanisms], ["failed", ["ordered commit"]]);
   });
 
-  it("a violation does not count against a rewind, a clone or a fault that came after it", async () => {
+  it("a violation does not count against a backtrack, a clone or a fault that came after it", async () => {
     const steps = "cross-reads; commit 10; clients 0; wait 100; crash node2; clone v1 v2";
     const result = await resultOfSchedule(snapshotStore({ consistency: "serializable" }), steps);
     assertEquals([result.verdict, result.mechanisms], ["failed", ["ordered commit"]]);
@@ -28,7 +28,7 @@ describe("a verdict counts only for the features, such as failover or clones, th
     assertEquals(mechanisms, ["failover"]);
   });
 
-  it("a minimized failure counts against the features that it still needs", async () => {
+  it("a shrunk failure counts against the features that it still needs", async () => {
     const steps = "commit 5; crash node2; heal all; clone v1 v2; mark v1 m1; backtrack v1 m1";
     const ignoring = { ...diskStore(), backtrack: failing };
     assertEquals((await resultOfSchedule(ignoring, steps, { shrinkSeconds: 1 })).mechanisms, [

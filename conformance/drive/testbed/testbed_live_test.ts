@@ -79,7 +79,7 @@ Deno.test("a file system that stops long after a failed sync is mounted again wh
   assertEquals((await bed.read(PROBES.write)).outcome, "ok");
 });
 
-Deno.test("a database that fills a disk of the testbed by itself ends the run with an error, not a stall", async () => {
+Deno.test("a store that fills a disk of the testbed by itself ends the run with an error, not a stall", async () => {
   await using bed = await openProbe(await probeCommand());
   await assertRejects(() => bed.read(PROBES.flood), AdapterError, "disk of 1 GiB on n1; use a");
 });
@@ -138,7 +138,7 @@ Deno.test("a store that serves corrupted data is caught, but only if the user tu
   assertEquals([await verdictWith(false), await verdictWith(true)], ["skipped", "failed"]);
 });
 
-Deno.test("the fault injector exits with 3 if a database node does not start, and shows its command and log", () =>
+Deno.test("`drive` exits with 3 if a node does not start, and shows its command and log", () =>
   inTempFolder(async (folder) => {
     const probes = new URL("../host/testing/probe.ts", import.meta.url);
     Deno.writeTextFileSync(`${folder}/store.ts`, `export { unstartable } from "${probes}";`);
@@ -181,7 +181,7 @@ for (const target of ["`drive`", "`drive` and its testbed"]) {
   });
 }
 
-Deno.test("the test environment shuts down after SIGKILL of the fault injector, even if a client is blocked", async () => {
+Deno.test("the testbed shuts down after SIGKILL of `drive`, even if a client is blocked", async () => {
   await using temp = await emptyTempFolder();
   const probes = new URL("../host/testing/probe.ts", import.meta.url);
   Deno.writeTextFileSync(`${temp.folder}/store.ts`, `export { blocking } from "${probes}";`);

@@ -6,7 +6,7 @@ import { missingTools } from "./system.ts";
 import { missingFeatures } from "./testbed.ts";
 
 // These tests only describe mounts. No test calls a shutdown on anything but a disk of a testbed.
-describe("the safety check before a simulated power cut accepts only a disk that the test run itself created", () => {
+describe("the safety check before a simulated power cut accepts only a disk that the run itself created", () => {
   const own: OwnMount = {
     home: "/tmp/a bed",
     outerNamespace: "mnt:[1]",
@@ -17,7 +17,7 @@ describe("the safety check before a simulated power cut accepts only a disk that
   const facts: MountFacts = { namespace: "mnt:[2]", mountInfo, backingFile: own.image };
   const mounted = (from: string, to: string) => ({ mountInfo: mountInfo.replace(from, to) });
 
-  it("a simulated power cut is allowed on a private mount of the test run's own disk image", () => {
+  it("a simulated power cut is allowed on a private mount of the run's own disk image", () => {
     assertEquals(whyUnsafe(own, facts), undefined);
   });
 
@@ -42,7 +42,7 @@ describe("the safety check before a simulated power cut accepts only a disk that
   }
 });
 
-describe("the fault injector says which faults it cannot inject on this machine, and why", () => {
+describe("`drive` says which faults it cannot inject on this machine, and why", () => {
   const user = {
     outerNamespace: "",
     fileSystem: "ext4",
@@ -50,12 +50,12 @@ describe("the fault injector says which faults it cannot inject on this machine,
     readable: { files: [], folders: [] },
   } as const;
 
-  it("the fault injector tells a non-root user that power cuts and disk faults need root", () => {
+  it("`drive` tells a non-root user that power cuts and disk faults need root", () => {
     const { loop, strict } = missingFeatures({ ...user, isolation: "user" });
     assertEquals([loop, strict], [NEEDS_ROOT, NEEDS_ROOT]);
   });
 
-  it("the fault injector does not advise becoming root to a user who is already root in a container", () => {
+  it("`drive` does not advise becoming root to a user who is already root in a container", () => {
     const { loop } = missingFeatures({ ...user, isolation: "user", isRoot: true });
     assertMatch(loop!, /does not allow/);
   });

@@ -55,7 +55,7 @@ export async function assertPasses(
   const results = all.filter(({ verdict }) => only !== undefined || verdict !== "skipped");
   assert(results.length > 0, "every scenario is skipped");
   for (const { name, store, verdict, reason, failure } of results) {
-    await t.step(`${store} has no unexpected failure in the fault scenario ${name}`, () => {
+    await t.step(`${store} has no unexpected failure in the scenario ${name}`, () => {
       const why = failure?.values.invariants.flatMap(({ violation }) => violation ?? []);
       if (verdict !== "expected") assertEquals(verdict, "passed", reason ?? JSON.stringify(why));
     });

@@ -7,7 +7,7 @@ import type { TraceOverview } from "../frame.ts";
 import { Engine } from "./engine.ts";
 import { changesBy } from "./words.ts";
 
-Deno.test("the web explorer can replay every example run that supports or refutes a claim about Aurora", () => {
+Deno.test("the explorer can replay every example run that supports or refutes a claim about Aurora", () => {
   const engine = new Engine();
   for (const result of recordedClaims) {
     for (const [nth, { trail, found }] of result.findings.entries()) {
@@ -23,7 +23,7 @@ Deno.test("the web explorer can replay every example run that supports or refute
   }
 });
 
-Deno.test("the web explorer omits Aurora's cluster diagram and an internal helper for other database models", () => {
+Deno.test("the explorer omits Aurora's cluster diagram and an internal helper for other database models", () => {
   const engine = new Engine();
   for (const [system, { kind }] of Object.entries(scopes)) {
     if (!kind.startsWith("neighbour")) continue;
@@ -33,13 +33,13 @@ Deno.test("the web explorer omits Aurora's cluster diagram and an internal helpe
   }
 });
 
-Deno.test("the web explorer describes a step of the PostgreSQL model by the WAL record that it wrote", () => {
+Deno.test("the explorer describes a step of the PostgreSQL model by the WAL record that it wrote", () => {
   assertEquals(new Engine().frame({ system: "postgres", path: ["T1.changes.x"] }).changes, [
     "record 1 is in the log: T1 changes x, with the whole page",
   ]);
 });
 
-Deno.test("the web explorer omits Aurora's cluster diagram and writer row for a trace of another database", async () => {
+Deno.test("the explorer omits Aurora's cluster diagram and writer row for a trace of another database", async () => {
   const text = "trace version=2 clock=order profile=neighbours\ndeclares kinds=crash,page-torn\n" +
     "crash node=server\npage-torn page=x\n";
   const { stages, lanes } = await new Engine().openTrace([{
@@ -49,7 +49,7 @@ Deno.test("the web explorer omits Aurora's cluster diagram and writer row for a 
   assertEquals([stages, lanes], [[], ["server", "database"]]);
 });
 
-Deno.test("the web explorer lists each effect of a model step once, without repeating the step's name", () => {
+Deno.test("the explorer lists each effect of a model step once, without repeating the step's name", () => {
   const changes = (trail: string) => new Engine().frame(decodeTrail(trail)).changes;
   assertEquals(changes("dsql/T2.begins,T2.asks.to.commit"), ["T2 is in state asking"]);
   assertEquals(changes("clone/v1.is.created,v1.is.deleted")[0], "v1 is in state deleted");
@@ -63,7 +63,7 @@ Deno.test("the web explorer lists each effect of a model step once, without repe
   assertEquals(changesBy([{ kind: "decide", node: "T2", txn: "T2", abort: true }]), ["T2 aborts"]);
 });
 
-Deno.test("the web explorer replays a bug's counterexample on the bug-free model up to the first impossible step", () => {
+Deno.test("the explorer replays a mutant's counterexample on the correct model up to the first impossible step", () => {
   const engine = new Engine();
   const { scope: system, name: variant } = mutants.find(({ name }) =>
     name === "promoted-without-recovery"
@@ -74,7 +74,7 @@ Deno.test("the web explorer replays a bug's counterexample on the bug-free model
   assertThrows(() => engine.frame({ system, path: path.slice(0, kept.length + 1) }));
 });
 
-Deno.test("the web explorer shows the same frame for a path, whichever path it has shown before", () => {
+Deno.test("the explorer shows the same frame for a path, whichever path it has shown before", () => {
   const engine = new Engine();
   const start = ["volume.creates", "writer.allocates"];
   const { choices } = engine.frame({ system: "tiny", path: start });

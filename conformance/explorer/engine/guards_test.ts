@@ -11,7 +11,7 @@ function refusing(idle: object) {
   return refusingGuards(state, [{ state, event: { type: "go" }, move: "it goes" }]);
 }
 
-Deno.test("the web explorer explains a blocked state transition by only those parts of its condition that block it", () => {
+Deno.test("the explorer explains a blocked state transition by only those parts of its condition that block it", () => {
   const names = (guard: unknown) => refusing({ on: { go: { guard } } }).map(({ guard }) => guard);
   assertEquals(names(and(["yes", "no", "never"])), ["no"]);
   assertEquals(names(or(["no", "never"])), ["no", "never"]);
@@ -20,7 +20,7 @@ Deno.test("the web explorer explains a blocked state transition by only those pa
   assertEquals(names(not(and(["yes", not("no")]))), ["not yes", "no"]);
 });
 
-Deno.test("the web explorer shows the condition that blocks an automatic (eventless) state transition", () => {
+Deno.test("the explorer shows the condition that blocks an automatic (eventless) state transition", () => {
   assertEquals(refusing({ always: { guard: "no", target: "done" } }), [
     { guard: "no", rule: "Never.", moves: ["go on to done"] },
   ]);

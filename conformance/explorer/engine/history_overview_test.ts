@@ -10,7 +10,7 @@ const both = (process: number | string, f: string, value: unknown, result = valu
 const overviewOf = (events: readonly object[]) =>
   historyOverview({ name: "h", text: events.map((one) => JSON.stringify(one)).join("\n") });
 
-Deno.test("the web explorer trims a long transaction history to the anomaly, its context and earlier faults", () => {
+Deno.test("the explorer trims a long transaction history to the anomaly, its context and earlier faults", () => {
   const others = (from: number) =>
     Array.from({ length: 50 }, (_, nth) => both(1, "txn", [["append", 2, from + nth]])).flat();
   const [view] = overviewOf([
@@ -25,7 +25,7 @@ Deno.test("the web explorer trims a long transaction history to the anomaly, its
   assertEquals(view!.gaps.map(({ events }) => events), [96, 96]);
 });
 
-Deno.test("the web explorer's timeline shows a fault on several nodes as one bar, and a partition with its sides", () => {
+Deno.test("the explorer's timeline shows a fault on several nodes as one bar, and a partition with its sides", () => {
   const on = (nodes: string[], f: string, details = {}) =>
     ["invoke", "ok"].flatMap((type) =>
       nodes.map((node) => ({ type, process: node, f, node, ...details }))
@@ -46,11 +46,11 @@ Deno.test("the web explorer's timeline shows a fault on several nodes as one bar
   ]);
 });
 
-Deno.test("the web explorer rejects a malformed client history, and the error gives the line", () => {
+Deno.test("the explorer rejects a malformed client history, and the error gives the line", () => {
   assertThrows(() => overviewOf([...both(0, "txn", []), { type: "?" }]), Error, "h:3");
 });
 
-Deno.test("the web explorer's timeline shows a stall from the last progress until the operator gave up", () => {
+Deno.test("the explorer's timeline shows a stall from the last progress until the operator gave up", () => {
   const failures = Array.from({ length: 20 }, (_, nth) => `failed y+${nth}`).join("; ");
   const [view] = overviewOf(historyOf(`claims; x+1; crash n1; ${failures}; timeout commit`)).views;
   const crash = view!.bars.find(({ text }) => text === "crash n1")!;
@@ -62,7 +62,7 @@ Deno.test("the web explorer's timeline shows a stall from the last progress unti
   ]);
 });
 
-Deno.test("the web explorer's timeline puts a fault beside the operation that it interrupts", () => {
+Deno.test("the explorer's timeline puts a fault beside the operation that it interrupts", () => {
   const [view] = overviewOf(historyOf("A< mark v1 m1; crash n1; A>; x+1")).views;
   assertEquals(view!.bars.map(({ lane }) => lane), [0, 1, 2]);
 });

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { ModelSubject } from "./model_subject.ts";
 
-Deno.test("the web explorer shows the same state for a sequence of steps, whatever it showed before", () => {
+Deno.test("the explorer shows the same state for a sequence of steps, whatever it showed before", () => {
   const path = ["volume.creates", "writer.allocates", "a1.stores.1", "a1.acks.1", "b1.stores.1"];
   const subject = new ModelSubject("small");
   const aside = [...path.slice(0, 2), "a1.crashes"];
@@ -10,7 +10,7 @@ Deno.test("the web explorer shows the same state for a sequence of steps, whatev
   }
 });
 
-Deno.test("the web explorer's invariant results are the same step by step as when recomputed from scratch", () => {
+Deno.test("the explorer's invariant results are the same step by step as when recomputed from scratch", () => {
   const subject = new ModelSubject("outage");
   const path: string[] = [];
   let frame = subject.frame(path);

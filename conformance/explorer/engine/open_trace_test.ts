@@ -7,7 +7,7 @@ function opened(name: string): Promise<OpenTrace> {
   return OpenTrace.of([{ name, text: Deno.readTextFileSync(new URL(name, TRACES)) }]);
 }
 
-Deno.test("for every violating example trace, the web explorer points at the same line as `check`", async () => {
+Deno.test("for every violating example trace, the explorer points at the same line as `check`", async () => {
   for (const { name } of Deno.readDirSync(new URL("violating", TRACES))) {
     const trace = await opened(`violating/${name}`);
     const { lamps, events } = trace.overview();
@@ -23,7 +23,7 @@ Deno.test("for every violating example trace, the web explorer points at the sam
   }
 });
 
-Deno.test("the web explorer draws the same cluster at a trace event, whatever event it showed before", async () => {
+Deno.test("the explorer draws the same cluster at a trace event, whatever event it showed before", async () => {
   const trace = await opened("etcd/three_members.trace");
   const { stages, stride } = trace.overview();
   for (const at of [300, 299, 5, 6, 200, 150, 300]) {
@@ -31,7 +31,7 @@ Deno.test("the web explorer draws the same cluster at a trace event, whatever ev
   }
 });
 
-Deno.test("the web explorer links the events of one log record, from its write to its acknowledgement", async () => {
+Deno.test("the explorer links the events of one log record, from its write to its acknowledgement", async () => {
   const { events, lanes } = (await opened("conforming/first_commit.trace")).overview();
   const way = [];
   for (
@@ -52,7 +52,7 @@ function openedText(clock: string, lines: string): Promise<OpenTrace> {
   return OpenTrace.of([{ name: "x", text: `trace version=2 clock=${clock}\n${HEADER}${lines}` }]);
 }
 
-Deno.test("the web explorer draws a record on a storage node even if clock skew dates its storing too early", async () => {
+Deno.test("the explorer draws a record on a storage node even if clock skew dates its storing too early", async () => {
   const trace = await openedText(
     "wall error=10",
     "write lsn=1 pg=p0 prev=0 t=1\nstore seg=a1 lsn=2 t=2\nwrite lsn=2 pg=p0 prev=1 t=5\n",
@@ -65,14 +65,14 @@ Deno.test("the web explorer draws a record on a storage node even if clock skew 
   ]);
 });
 
-Deno.test("the web explorer gives an empty trace no verdict, and rejects a reused LSN without leader terms", async () => {
+Deno.test("the explorer gives an empty trace no verdict, and rejects a reused LSN without leader terms", async () => {
   assertEquals((await openedText("order", "")).overview().verdict, "unknown");
   const write = "write lsn=1 pg=p0 prev=0\n";
   const reused = `${write}recovery vepoch=2 from=0\n${write}`;
   await assertRejects(() => openedText("order", reused), Error, "terms");
 });
 
-Deno.test("the web explorer draws a commit as lost if the trace checker says so, and never in a valid trace", async () => {
+Deno.test("the explorer draws a commit as lost if the monitor says so, and never in a valid trace", async () => {
   const isLostAfter = (trace: OpenTrace, events: number) =>
     trace.stageAfter(events).commits.some(({ state }) => state === "lost");
   const [d1c] = [...Deno.readDirSync(new URL("violating", TRACES))].filter(({ name }) =>
@@ -103,7 +103,7 @@ Deno.test("the web explorer draws a commit as lost if the trace checker says so,
   }
 });
 
-Deno.test("the web explorer draws a commit that no disk has as lost only once its writer is gone", async () => {
+Deno.test("the explorer draws a commit that no disk has as lost only once its writer is gone", async () => {
   const text = `trace version=2 clock=order
     declares kinds=write,store,commit-acked,crash
     group pg=p0 members=a1,b1,c1 write=2/all read=2/all

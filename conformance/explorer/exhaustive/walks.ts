@@ -10,7 +10,7 @@ import { Engine } from "../engine/engine.ts";
 import { seededRandom } from "../../cli/random.ts";
 
 for (const system of Object.keys(scopes)) {
-  Deno.test(`random steps in the web explorer violate no invariant in the model configuration ${system}`, () => {
+  Deno.test(`random steps in the explorer violate no invariant in the scope ${system}`, () => {
     const engine = new Engine();
     const random = seededRandom(1);
     let path: string[] = [];
@@ -24,7 +24,7 @@ for (const system of Object.keys(scopes)) {
   });
 }
 
-Deno.test("random faults in the web explorer's cluster lose no commit if at most three disks are lost", () => {
+Deno.test("random faults in the explorer's cluster lose no commit if at most three disks are lost", () => {
   for (let seed = 1; seed <= 6; seed++) {
     const engine = new Engine();
     const random = seededRandom(seed);

@@ -87,7 +87,7 @@ async function tabTo(page: Page, selector: string): Promise<void> {
 }
 
 const WALKS: Tests = {
-  async "the web explorer undoes and redoes a step, and its URL shows the same state elsewhere"(
+  async "the explorer undoes and redoes a step, and its URL shows the same state elsewhere"(
     page,
     { open },
   ) {
@@ -103,7 +103,7 @@ const WALKS: Tests = {
     await using other = await open(await addressIn(page));
     assertEquals(await textOf(other, ".stage"), after);
   },
-  async "the web explorer can step through the model and through traces by keyboard alone"(page) {
+  async "the explorer can step through the model and through traces by keyboard alone"(page) {
     await visit(page, "tiny/volume.creates");
     await tabTo(page, ".choices button");
     await press(page, "Enter", "Enter", "Enter", "k", "ArrowLeft", "j");
@@ -119,7 +119,7 @@ const WALKS: Tests = {
     await press(page, "j", "ArrowRight");
     await sees(page, LIT, RegExp(`^${PROMOTION + 2} `));
   },
-  async "the web explorer moves the focus to a nearby button when the focused one disappears"(
+  async "the explorer moves the focus to a nearby button when the focused one disappears"(
     page,
   ) {
     await visit(page, "small/volume.creates,writer.allocates");
@@ -127,7 +127,7 @@ const WALKS: Tests = {
     await press(page, "Enter");
     assertEquals(await page.locator(":focus").getAttribute("aria-label"), "b1 acknowledges LSN 1");
   },
-  async "removing an injected bug in the web explorer keeps the steps that are still possible"(
+  async "removing a mutant in the explorer keeps the steps that are still possible"(
     page,
   ) {
     const path = "volume.creates,writer.allocates,a1.stores.1";
@@ -135,7 +135,7 @@ const WALKS: Tests = {
     await page.getByLabel("Weaken a rule").selectOption("");
     await page.waitForURL(`**/*#small/${path}`);
   },
-  async "the web explorer stays on the current view if a bug's counterexample arrives late"(page) {
+  async "the explorer stays on the current view if a mutant's counterexample arrives late"(page) {
     await visit(page, "small/");
     const rules = page.getByLabel("Weaken a rule");
     await rules.evaluate((select: HTMLSelectElement) => {
@@ -149,7 +149,7 @@ const WALKS: Tests = {
     await page.goBack();
     assertEquals(await addressIn(page), "tiny/");
   },
-  async "the web explorer's state chart highlights the last event and the guard that now blocks it"(
+  async "the explorer's state chart highlights the last event and the guard that now blocks it"(
     page,
   ) {
     await visit(page, "small/volume.creates,writer.allocates");
@@ -162,7 +162,7 @@ const WALKS: Tests = {
     assertEquals(await page.locator(".taken .event").allTextContents(), ["store"]);
     await sees(page, ".refusing", /isNew.*stored once/);
   },
-  async "arrow keys step through a tutorial in the web explorer while its menu has the focus"(
+  async "arrow keys step through a story in the explorer while its menu has the focus"(
     page,
   ) {
     await visit(page, "story=quorum&6");
@@ -170,12 +170,12 @@ const WALKS: Tests = {
     await press(page, "ArrowRight", "ArrowRight");
     assertEquals(await addressIn(page), "story=quorum&8");
   },
-  async "clicking an earlier step in the web explorer returns to the state after that step"(page) {
+  async "clicking an earlier step in the explorer returns to the state after that step"(page) {
     await visit(page, "small/volume.creates,a1.crashes,writer.allocates");
     await page.locator(".steps button", { hasText: "a1 crashes" }).click();
     assertEquals(await addressIn(page), "small/volume.creates,a1.crashes");
   },
-  async "the web explorer copies the command that replays the current steps to the clipboard"(
+  async "the explorer copies the command that replays the current steps to the clipboard"(
     page,
   ) {
     await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
@@ -187,7 +187,7 @@ const WALKS: Tests = {
       "deno task verify --replay tiny/volume.creates",
     );
   },
-  async "the web explorer's content security policy blocks fetch requests"(page, { file }) {
+  async "the explorer's content security policy blocks fetch requests"(page, { file }) {
     await using other = await page.context().browser()!.newPage();
     await other.setContent(Deno.readTextFileSync(file));
     assertEquals(
@@ -195,7 +195,7 @@ const WALKS: Tests = {
       "refused",
     );
   },
-  async "the web explorer shows an error message for an invalid URL fragment"(page) {
+  async "the explorer shows an error message for an invalid URL fragment"(page) {
     for (
       const address of [
         "nowhere/",
@@ -214,14 +214,14 @@ const WALKS: Tests = {
     await visit(page, "%");
     await sees(page, ".problem a", "Start again");
   },
-  async "the web explorer still replays the steps in an outdated tutorial URL"(page) {
+  async "the explorer still replays the steps in an outdated story URL"(page) {
     await visit(page, "story=quorum&tiny/volume.creates");
     await sees(page, ".position", "After 1 step");
   },
 };
 
 const TRACES: Tests = {
-  async "a text, JSON or gzip trace dropped on the web explorer opens at its violation"(
+  async "a text, JSON or gzip trace dropped on the explorer opens at its violation"(
     page,
     { folderOf },
   ) {
@@ -236,7 +236,7 @@ const TRACES: Tests = {
       await sees(page, ".stage", "t1 committed");
     }
   },
-  async "the web explorer detects gzip by content, and keeps two files with the same name apart"(
+  async "the explorer detects gzip by content, and keeps two files with the same name apart"(
     page,
     { folderOf },
   ) {
@@ -249,7 +249,7 @@ const TRACES: Tests = {
     await page.getByLabel("Trace", { exact: true }).selectOption({ index: 1 });
     await sees(page, LIT, /^8 commit-acked/);
   },
-  async "the web explorer checks a corrected trace file again, and opens it at its first commit"(
+  async "the explorer checks a corrected trace file again, and opens it at its first commit"(
     page,
     { folderOf },
   ) {
@@ -261,7 +261,7 @@ const TRACES: Tests = {
       await sees(page, LIT, lit);
     }
   },
-  async "the web explorer reports an undecidable or empty trace as unknown, as `check` does"(
+  async "the explorer reports an undecidable or empty trace as unknown, as `check` does"(
     page,
     { folderOf },
   ) {
@@ -275,7 +275,7 @@ const TRACES: Tests = {
       await sees(page, ".sentence", sentence);
     }
   },
-  async "the web explorer merges a dropped folder of node logs, and cites events by file and line"(
+  async "the explorer merges a dropped folder of node logs, and cites events by file and line"(
     page,
     { folderOf },
   ) {
@@ -290,7 +290,7 @@ const TRACES: Tests = {
       "c1",
     ]);
   },
-  async "the web explorer checks a folder of unrelated traces separately, violations first"(
+  async "the explorer checks a folder of unrelated traces separately, violations first"(
     page,
     { folderOf },
   ) {
@@ -301,7 +301,7 @@ const TRACES: Tests = {
     );
     await sees(page, "option:checked", "logs/b/run.trace (violated)");
   },
-  async "the web explorer reads a dropped folder over HTTP in a browser without file handles"(
+  async "the explorer reads a dropped folder over HTTP in a browser without file handles"(
     page,
     { file, folderOf },
   ) {
@@ -315,7 +315,7 @@ const TRACES: Tests = {
     await drop(served, [folderOf(LOGS)], "logs/a1.trace and 2 more");
     await sees(served, LIT, "primary.trace:6");
   },
-  async "the web explorer asks whether to merge a folder that mixes node logs and whole traces"(
+  async "the explorer asks whether to merge a folder that mixes node logs and whole traces"(
     page,
     { folderOf },
   ) {
@@ -327,7 +327,7 @@ const TRACES: Tests = {
     await click(page, "Check each on its own");
     await sees(page, "option", "other/run.trace (holds)");
   },
-  async "the web explorer explains why a dropped file cannot be read, with the error's position"(
+  async "the explorer explains why a dropped file cannot be read, with the error's position"(
     page,
     { folderOf },
   ) {
@@ -351,7 +351,7 @@ const TRACES: Tests = {
     }
     await click(page, "Dismiss");
   },
-  async "the web explorer shows a violation before an unreadable line, and says that the rest is unread"(
+  async "the explorer shows a violation before an unreadable line, and says that the rest is unread"(
     page,
     { folderOf },
   ) {
@@ -360,7 +360,7 @@ const TRACES: Tests = {
     await sees(page, LIT, "✕");
     await sees(page, ".why:visible", /the rest could not be read: .*late.trace:10.*terms/s);
   },
-  async "the web explorer shows HTML in a trace or its file name as text, and does not render it"(
+  async "the explorer shows HTML in a trace or its file name as text, and does not render it"(
     page,
     { folderOf },
   ) {
@@ -377,7 +377,7 @@ const TRACES: Tests = {
       assertEquals(await page.locator("#marked").count(), 0);
     }
   },
-  async "the web explorer keeps its URL and the selected trace event in sync"(page) {
+  async "the explorer keeps its URL and the selected trace event in sync"(page) {
     const address = addressOf({ trace: POSTGRESQL, at: 100 });
     await visit(page, address);
     await click(page, "Next event");
@@ -387,7 +387,7 @@ const TRACES: Tests = {
     await visit(page, `${address}000`);
     await sees(page, LIT, RegExp(`^${LAST} `));
   },
-  async "the web explorer links each violation to its explanation, and hides untriggered invariants"(
+  async "the explorer links each violation to its explanation, and hides untriggered invariants"(
     page,
   ) {
     await visit(page, addressOf({ trace: POSTGRESQL, at: 1 }));
@@ -401,7 +401,7 @@ const TRACES: Tests = {
     await page.getByText("not triggered").click();
     await sees(page, ".lamp.not-applicable:visible", "B1");
   },
-  async "the web explorer can play a trace, zoom it, redraw it in dark mode and filter it"(page) {
+  async "the explorer can play a trace, zoom it, redraw it in dark mode and filter it"(page) {
     await visit(page, addressOf({ trace: POSTGRESQL, at: LAST - 2 }));
     await click(page, "Play");
     await page.waitForURL(RegExp(`&${LAST}$`));
@@ -428,7 +428,7 @@ const TRACES: Tests = {
   },
 };
 
-Deno.test("the web explorer works in Chromium without errors or network requests", async (test) => {
+Deno.test("the explorer works in Chromium without errors or network requests", async (test) => {
   await using explorer = await launchExplorer([{
     name: MARKUP,
     files: [{ name: MARKUP, text: MARKED }],

@@ -24,7 +24,7 @@ async function activeStates(page: Page): Promise<string[]> {
 const boxOf = async (page: Page, selector: string) => (await page.locator(selector).boundingBox())!;
 
 export const CHARTED: Tests = {
-  async "every story of the web explorer shows its whole chart beside the picture, in legible text"(
+  async "every story of the explorer shows its whole chart beside the picture, in legible text"(
     page,
   ) {
     for (const story of stories) {
@@ -43,7 +43,7 @@ export const CHARTED: Tests = {
       assert(scale >= 0.85, `${story.id} is drawn at ${scale} of its size`);
     }
   },
-  async "the active states of the chart in the web explorer follow the story, forwards and back"(
+  async "the active states of the chart in the explorer follow the story, forwards and back"(
     page,
   ) {
     await visit(page, "story=order&2");
@@ -57,14 +57,14 @@ export const CHARTED: Tests = {
     await press(page, "k", "k");
     assertEquals(await activeStates(page), ["lackingQuorum oldest: T1"]);
   },
-  async "the chart in the web explorer names the fenced segments, and can be switched"(page) {
+  async "the chart in the explorer names the fenced segments, and can be switched"(page) {
     await visit(page, "story=fence&2");
     assert((await activeStates(page)).includes("fenced b1, b2, c1, c2"));
     await page.getByLabel("Chart", { exact: true }).selectOption("failover");
     await settled(page);
     await sees(page, ".sheet .active[data-state$=collecting]", "collecting");
   },
-  async "the chart beside the web explorer's live cluster follows a backtrack"(page) {
+  async "the chart beside the explorer's live cluster follows a backtrack"(page) {
     await visit(page, "live/30");
     await click(page, "Backtrack");
     await sees(page, ".sheet .active[data-state$=closing]", "closing");
@@ -72,7 +72,7 @@ export const CHARTED: Tests = {
     await page.locator(".sheet [role=button]", { hasText: "forward" }).click();
     await sees(page, ".sheet .taken", "forward");
   },
-  async "the web explorer lists the five charts with their summaries, and each is stepped by clicking"(
+  async "the explorer lists the five charts with their summaries, and each is stepped by clicking"(
     page,
   ) {
     for (const { name, root } of Object.values(mechanismCharts())) {

@@ -60,7 +60,7 @@ const leaveFor = (page: Page, address: string) => () =>
 const HEADER = "trace version=2 clock=order\ndeclares kinds=write\n";
 
 export const IMPATIENT: Tests = {
-  async "while the web explorer loads another model, it ignores clicks on the previous one"(page) {
+  async "while the explorer loads another model, it ignores clicks on the previous one"(page) {
     await visit(page, "small/three-copies-in-one-az/volume.creates");
     await sees(page, ".told", "Violated");
     await click(page, "Next moves");
@@ -72,13 +72,13 @@ export const IMPATIENT: Tests = {
     });
     assertEquals(await addressIn(page), "dsql/");
   },
-  async "the web explorer can step through the model while it is still checking a trace"(page) {
+  async "the explorer can step through the model while it is still checking a trace"(page) {
     await meanwhile(page, "openTrace", leaveFor(page, "trace="), async () => {
       await leaveFor(page, "tiny/")();
       await sees(page, ".choices", "is created");
     });
   },
-  async "the web explorer's layout does not shift while a dropped file is being read"(
+  async "the explorer's layout does not shift while a dropped file is being read"(
     page,
     { folderOf },
   ) {
@@ -90,7 +90,7 @@ export const IMPATIENT: Tests = {
       assertEquals(await place(), before);
     });
   },
-  async "the web explorer shows the file dropped last, even if an earlier file loads later"(
+  async "the explorer shows the file dropped last, even if an earlier file loads later"(
     page,
     { folderOf },
   ) {

@@ -24,7 +24,7 @@ const boxOf = async (page: Page, selector: string) =>
   (await page.locator(selector).first().boundingBox())!;
 
 export const LEGIBLE: Tests = {
-  async "the web explorer neither truncates nor wraps disk names and commit outcomes"(page) {
+  async "the explorer neither truncates nor wraps disk names and commit outcomes"(page) {
     const found = [];
     for (const size of [SIZES.laptop, SIZES.phone]) {
       await page.setViewportSize(size);
@@ -35,7 +35,7 @@ export const LEGIBLE: Tests = {
     }
     assertEquals(found, []);
   },
-  async "the web explorer leaves out the labels of records on a disk that is too narrow for them"(
+  async "the explorer leaves out the labels of records on a disk that is too narrow for them"(
     page,
   ) {
     const sizesAt = async (address: string) => {
@@ -47,14 +47,14 @@ export const LEGIBLE: Tests = {
     assert(Math.min(...await sizesAt("live/12")) >= 9);
     assertEquals(new Set(await sizesAt("live/12,clone v1,12")), new Set([0]));
   },
-  async "the web explorer's list of next moves truncates no row, and has no empty row"(page) {
+  async "the explorer's list of next moves truncates no row, and has no empty row"(page) {
     await visit(page, "mtr/volume.creates,writer.allocates,a1.stores.1,b1.stores.1");
     const rows = await page.locator(".choices dd").evaluateAll((all) =>
       all.map((one) => one.children.length > 0 && one.scrollWidth <= one.clientWidth)
     );
     assert(rows.length > 0 && rows.every(Boolean));
   },
-  async "the web explorer's trace diagram draws violation markers below the node labels"(page) {
+  async "the explorer's trace diagram draws violation markers below the node labels"(page) {
     await visit(page, addressOf({ trace: POSTGRESQL }));
     const top = await page.locator(".finding").first().evaluate((sign) => {
       const range = new Range();

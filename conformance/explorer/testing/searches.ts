@@ -22,7 +22,7 @@ async function find(page: Page, condition: string): Promise<void> {
 }
 
 export const SEARCHES: Tests = {
-  async "the web explorer's state search pauses, resumes, and counts the same states as `verify`"(
+  async "the explorer's state search pauses, resumes, and counts the same states as `verify`"(
     page,
   ) {
     await searchIn(page, ENDLESS);
@@ -46,7 +46,7 @@ export const SEARCHES: Tests = {
       RegExp(`^${verify("tiny").exploration.states} states.*all of them`),
     );
   },
-  async "the web explorer shows any state that its search found, with its parent and successors"(
+  async "the explorer shows any state that its search found, with its parent and successors"(
     page,
   ) {
     await VIEWS.search!(page);
@@ -58,13 +58,13 @@ export const SEARCHES: Tests = {
     await click(page, "State 12");
     await sees(page, ".neighbours b", "State 12");
   },
-  async "the web explorer's state search finds the violation caused by an injected bug"(page) {
+  async "the explorer's state search finds the violation caused by a mutant"(page) {
     await searchIn(page, "small/ack-at-three/");
     await click(page, "Search every state");
     await page.locator(".findings .why button").first().click();
     await sees(page, ".question", "Violated");
   },
-  async "the web explorer offers a search result as a link if the user has navigated meanwhile"(
+  async "the explorer offers a search result as a link if the user has navigated meanwhile"(
     page,
   ) {
     await searchIn(page, "tiny/volume.creates");
@@ -78,7 +78,7 @@ export const SEARCHES: Tests = {
     await click(page, "Show");
     await sees(page, ".stage", "T1 committed");
   },
-  async "the web explorer's search handles reachable, unreachable, invalid and cancelled queries"(
+  async "the explorer's search handles reachable, unreachable, invalid and cancelled queries"(
     page,
   ) {
     await searchIn(page, "tiny/");

@@ -28,7 +28,7 @@ async function hit(page: Page, part: string, what: string): Promise<void> {
 const animations = (page: Page) => page.evaluate(() => document.getAnimations().length);
 
 export const STAGED: Tests = {
-  async "the web explorer opens with a sentence about Aurora and a cluster beside a chart"(
+  async "the explorer opens with a sentence about Aurora and a cluster beside a chart"(
     page,
   ) {
     await visit(page, "");
@@ -37,7 +37,7 @@ export const STAGED: Tests = {
     assert(width * height > 0.3 * 1440 * 900, `${width} by ${height}`);
     assertEquals(await page.locator(".panel:visible h2").allTextContents(), ["State chart"]);
   },
-  async "presentation keys step through a web explorer tutorial, its buggy variant, and the next"(
+  async "presentation keys step through a story of the explorer, its mutant, and the next"(
     page,
   ) {
     await visit(page, "story=quorum&7");
@@ -49,7 +49,7 @@ export const STAGED: Tests = {
     await press(page, "Space");
     assertEquals(await addressIn(page), "story=az-plus-one&1");
   },
-  async "the web explorer animates and autoplays a tutorial, and respects prefers-reduced-motion"(
+  async "the explorer animates and autoplays a story, and respects prefers-reduced-motion"(
     page,
     { open },
   ) {
@@ -63,7 +63,7 @@ export const STAGED: Tests = {
     await moving.waitForURL(/quorum&8$/);
     await button(moving, "Play").waitFor();
   },
-  async "the web explorer's simulated cluster commits on its own, and its URL replays the run"(
+  async "the explorer's simulated cluster commits on its own, and its URL replays the run"(
     _,
     { open },
   ) {
@@ -77,7 +77,7 @@ export const STAGED: Tests = {
     await sees(again, ".zone.out", "AZ A");
     assertEquals(await textOf(again, ".stage"), await textOf(page, ".stage"));
   },
-  async "the web explorer's cluster recovers from a crash, disk loss, failover, backtrack and clone"(
+  async "the explorer's cluster recovers from a crash, disk loss, failover, backtrack and clone"(
     page,
   ) {
     const wait = async (ticks: number) => await visit(page, `${await addressIn(page)},${ticks}`);
@@ -102,7 +102,7 @@ export const STAGED: Tests = {
     await sees(page, ".commit.committed", "in v2");
     assertEquals(await page.locator(".commit.lost, .question .warning").count(), 0);
   },
-  async "the web explorer's cluster goes forward again after a backtrack, and loses no commit"(
+  async "the explorer's cluster goes forward again after a backtrack, and loses no commit"(
     page,
   ) {
     await visit(page, "live/30");
@@ -115,7 +115,7 @@ export const STAGED: Tests = {
     }
     assertEquals(await page.locator(".commit.lost, .question .warning").count(), 0);
   },
-  async "in the web explorer a double click acts once, Space plays, and Escape restores the focus"(
+  async "in the explorer a double click acts once, Space plays, and Escape restores the focus"(
     page,
   ) {
     await visit(page, "live/12");
@@ -132,14 +132,14 @@ export const STAGED: Tests = {
     await press(page, "Enter", "Tab", "Escape");
     assertEquals(await page.locator(":focus").getAttribute("aria-label"), "a1");
   },
-  async "the web explorer says when a group has no write quorum, and still shows stored commits"(
+  async "the explorer says when a group has no write quorum, and still shows stored commits"(
     page,
   ) {
     await visit(page, "live/6,crash%20A,crash%20b1,60");
     await sees(page, ".sentence", "Writes have stopped: group p1 has 3 of its 6 disks");
     await sees(page, "[data-node=b2] .stored", /^T\d+$/);
   },
-  async "the web explorer stops its simulation at a lost commit, and links to the acknowledgement"(
+  async "the explorer stops its simulation at a lost commit, and links to the acknowledgement"(
     page,
   ) {
     await visit(page, LIVE_LOSS);
@@ -153,7 +153,7 @@ export const STAGED: Tests = {
     await sees(page, ".lamp[open] .why", "T1");
     await sees(page, ".lamps h3", "Quorum writes");
   },
-  async "a state chart in the web explorer can be fitted, zoomed, panned and clicked to take a step"(
+  async "a state chart in the explorer can be fitted, zoomed, panned and clicked to take a step"(
     page,
   ) {
     await VIEWS.machines!(page);
@@ -175,7 +175,7 @@ export const STAGED: Tests = {
     await page.locator(".sheet [role=button]", { hasText: /^crash/ }).click();
     await sees(page, ".sheet .active[data-state$=crashed]", /^/);
   },
-  async "the web explorer's timeline highlights and links the transactions of an isolation anomaly"(
+  async "the explorer's timeline highlights and links the transactions of an isolation anomaly"(
     page,
   ) {
     await VIEWS.history!(page);

@@ -8,7 +8,7 @@ import { recordedClaims } from "../../../spec/trial.ts";
 import { addressIn, press, sees, settled, SIZES, type Tests, visit } from "./chromium.ts";
 
 export const TRIAL: Tests = {
-  async "the web explorer links a refuted claim about Aurora to its counterexample, and back"(
+  async "the explorer links a refuted claim about Aurora to its counterexample, and back"(
     page,
   ) {
     const follow = (name: string) => page.getByRole("link", { name }).click();
@@ -33,7 +33,7 @@ export const TRIAL: Tests = {
     await follow("Back to claim 1-7");
     await sees(page, "details[open]:has(:focus)", "Writes go on when an AZ");
   },
-  async "the web explorer's comparison of designs fits a phone, and links each design to its model"(
+  async "the explorer's comparison of designs fits a phone, and links each design to its model"(
     page,
   ) {
     await page.setViewportSize(SIZES.phone);

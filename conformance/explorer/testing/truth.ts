@@ -114,7 +114,7 @@ const normalized = ({ wires, writers, acknowledged, isLost }: Facts) => ({
 });
 
 export const TRUE: Tests = {
-  async "every tutorial step in the web explorer draws the model's messages, writers and commits"(
+  async "every story step in the explorer draws the model's messages, writers and commits"(
     page: Page,
   ) {
     for (const [nth, { name, place }] of STORY_STEPS.entries()) {

@@ -88,7 +88,7 @@ Deno.test("the SMT proof of durability is not vacuous, and needs each protocol r
     );
   }
   await t.step(
-    "Z3 finds that write quorums of three of six storage copies need not overlap",
+    "Z3 finds that write quorums of three of six segments need not overlap",
     async () => {
       const group = {
         ...groupOf(layoutOf("sixCopies", 0)),
@@ -130,7 +130,7 @@ describe("the model obeys the protocol rules that the durability proof assumes",
   // Scopes that the proof covers in full are checked together with their invariants.
   const partly = smallScopes.filter((name) => name in storageScopes && !isCoveredByProof(name));
   for (const scope of partly) {
-    it(`apart from forward backtracks, every step of the model configuration ${scope} obeys the rules that the proof assumes`, () => {
+    it(`apart from forward backtracks, every step of the scope ${scope} obeys the rules that the proof assumes`, () => {
       const { violation, complete } = searchProofRules(scope);
       assertEquals([violation, complete], [undefined, true]);
     });
@@ -170,7 +170,7 @@ const LOSSES = ["D1a", "D1b", "D1c", "D1e", "D2", "G6"];
 /** The invariants whose violation lets a change of members lose a commit later. */
 const UNSAFE_CHANGES = ["M1", "M2", "M3", "M5", "Q3", "R4", "R5", "R9"];
 
-describe("every planted bug that loses commits violates a rule that the durability proof assumes", () => {
+describe("every mutant that loses commits violates a rule that the durability proof assumes", () => {
   const losing = mutants.filter(({ name, scope, caughtBy }) =>
     isCoveredByProof(scope) && (
       LOSSES.includes(caughtBy) || CATCHES[name]?.rule === "commit-is-never-lost" ||
@@ -178,7 +178,7 @@ describe("every planted bug that loses commits violates a rule that the durabili
     )
   );
   for (const mutant of losing) {
-    it(`the injected bug ${mutant.name}, which loses commits, violates a rule that the proof assumes`, () => {
+    it(`the mutant ${mutant.name}, which loses commits, violates a rule that the proof assumes`, () => {
       const isRule = (failure?: { property: string }) =>
         CHECKED.some(({ name }) => name === failure?.property);
       assert(

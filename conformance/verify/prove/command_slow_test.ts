@@ -31,13 +31,13 @@ describe("`--rules` reports whether the model obeys the protocol rules that the 
     assertMatch((await run("verify tiny --rules")).out, /obeys +tiny +1,438 steps/);
   });
 
-  it("`verify --rules` shows which assumption of the durability proof a planted bug breaks, and how", async () => {
+  it("`verify --rules` shows which rule of the proof a mutant breaks, and how", async () => {
     const { code, out } = await run("verify --rules --mutant own-record-only");
     assertEquals(code, 1);
     assertMatch(out, /VIOLATED {2}ack-at-or-below-vdl[^]*Path +7 steps: volume.creates/);
   });
 
-  it("`verify --replay --rules` checks one path against the assumptions of the durability proof", async () => {
+  it("`verify --replay --rules` checks one path against the rules of the proof", async () => {
     const path = "volume.creates,writer.allocates --rules";
     const broken = await run(`verify --replay tiny/fire-and-forget/${path}`);
     assertEquals([broken.code, broken.out.includes("VIOLATED  ack-at-or-below-vdl")], [1, true]);
@@ -45,7 +45,7 @@ describe("`--rules` reports whether the model obeys the protocol rules that the 
     assertEquals([obeyed.code, /obeys +tiny +2 steps/.test(obeyed.out)], [0, true]);
   });
 
-  it("`simulate --replay` names the assumption of the durability proof that a saved loss of a commit breaks", () =>
+  it("`simulate --replay` names the rule of the proof that a saved loss of a commit breaks", () =>
     inTempFolder(async (folder) => {
       const replay = async (mutant?: string) => {
         await Deno.writeTextFile(
@@ -59,16 +59,16 @@ describe("`--rules` reports whether the model obeys the protocol rules that the 
       assertStringIncludes((await replay()).out, "No invariant and no rule of the proof");
     }));
 
-  it("`verify --rules` exits with 2 (inconclusive) if the search stops early or misses the planted bug", async () => {
+  it("`verify --rules` exits with 2 (inconclusive) if the search stops early or misses the mutant", async () => {
     assertEquals((await run("verify tiny --rules --max-states 5")).code, 2);
     assertEquals((await run("verify --rules --mutant strictly-below-vdl")).code, 2);
   });
 
-  it("checking the durability proof's assumptions is rejected for a model that has no storage nodes", async () => {
+  it("checking the proof's rules is rejected for a scope that has no storage nodes", async () => {
     assertStringIncludes((await run("verify clone --rules")).err, "scope clone has none");
   });
 
-  it("a random simulation that breaks an assumption of the proof is saved, and its replay breaks it again", () =>
+  it("a random simulation that breaks a rule of the proof is saved, and its replay breaks it again", () =>
     inTempFolder(async (folder) => {
       const file = `${folder}/failed.json`;
       const found = await run(`simulate full --mutant recovery-from-one-copy --out ${file}`);

@@ -26,7 +26,7 @@ function whole(...lines: string[]): string[] {
 const GROUP = "group pg=p1 members=a1@A,a2@A,b1@B,b2@B,c1@C,c2@C write=4/all read=3/all";
 
 describe("a sequence diagram shows each event of a trace in the lane of its node", () => {
-  it("a sequence diagram has lanes for the client, the writer and each active storage copy, grouped by AZ", () => {
+  it("a sequence diagram has lanes for the client, the writer and each active segment, grouped by AZ", () => {
     const shown = whole(
       GROUP,
       "",
@@ -97,14 +97,14 @@ describe("a sequence diagram shows each event of a trace in the lane of its node
     );
   });
 
-  it("a sequence diagram does not attach one storage copy's log position to an event of another copy", () => {
+  it("a sequence diagram does not attach one segment's SCL to an event of another segment", () => {
     assertEquals(rows(GROUP, "", "store seg=a1 lsn=1", "scl seg=b1 lsn=1").slice(1), [
       "writer->>a1: 2 store LSN 1",
       "Note over b1: SCL 1",
     ]);
   });
 
-  it("a sequence diagram shows a crash over its node, and an AZ outage over all storage copies in that AZ", () => {
+  it("a sequence diagram shows a crash over its node, and an AZ outage over all segments in that AZ", () => {
     assertEquals(
       rows(GROUP, "", "crash node=a1", "", "az-down az=B", "", "az-up az=B", "", "restart node=a1")
         .slice(1),
@@ -117,7 +117,7 @@ describe("a sequence diagram shows each event of a trace in the lane of its node
     );
   });
 
-  it("a sequence diagram says which replica set an event belongs to when there are several", () => {
+  it("a sequence diagram says which protection group an event belongs to when there are several", () => {
     const other = "group pg=p2 members=a3@A,b3@B,c3@C write=2/all read=2/all";
     assertEquals(
       rows(GROUP, other, "", "write lsn=2 pg=p2 prev=0", "", "pgcl pg=p1 lsn=1", "vdl lsn=1")
@@ -126,7 +126,7 @@ describe("a sequence diagram shows each event of a trace in the lane of its node
     );
   });
 
-  it("a sequence diagram gives each named database volume its own lane", () => {
+  it("a sequence diagram gives each named volume its own lane", () => {
     const shown = whole(
       "write lsn=1 pg=p0 prev=0 page=7 cpl volume=v1",
       "vdl lsn=1 volume=v1",

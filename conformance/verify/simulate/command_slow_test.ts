@@ -13,14 +13,14 @@ it("simulating the full cluster gives the same result for the same seed, and ano
   assertEquals([one === again, one === other], [true, false]);
 });
 
-describe("random simulation (`--swarm`) saves a run that finds a planted bug, and exits with 2 if none does", () => {
-  it("random simulation (`--swarm`) exits with 2 (inconclusive) if no run catches the planted bug", async () => {
+describe("`simulate --swarm` saves a run that finds a mutant, and exits with 2 if none does", () => {
+  it("`simulate --swarm` exits with 2 (inconclusive) if no run catches the mutant", async () => {
     const { code, out } = await simulate("--swarm --runs 1 --mutant acks-outlive-membership");
     assertEquals(code, 2);
     assertStringIncludes(out, "The mutant was not caught");
   });
 
-  it("random simulation (`--swarm`) saves a failed run whose replay violates the same invariant", () =>
+  it("`simulate --swarm` saves a failed run whose replay violates the same invariant", () =>
     inTempFolder(async (folder) => {
       const file = `${folder}/failed.json`;
       const found = await simulate(`--swarm --mutant fire-and-forget --json --out ${file}`);
@@ -37,8 +37,8 @@ describe("random simulation (`--swarm`) saves a run that finds a planted bug, an
     }));
 });
 
-describe("saved runs and bounded models can be checked with a planted bug, or against the proof's rules", () => {
-  it("`simulate --replay` with a planted bug shows the stall that a saved run once had", () =>
+describe("saved runs and scopes can be checked with a mutant, or against the proof's rules", () => {
+  it("`simulate --replay` with a mutant shows the stall that a saved run once had", () =>
     inTempFolder(async (folder) => {
       const file = `${folder}/stall.json`;
       await Deno.copyFile("spec/simulation/testdata/az_lost_during_a_replacement.json", file);
@@ -47,7 +47,7 @@ describe("saved runs and bounded models can be checked with a planted bug, or ag
       assertEquals([fixed.code, planted.code], [0, 1]);
     }));
 
-  it("`verify --rules` rejects a model with a forward backtrack, which the proof does not cover", async () => {
+  it("`verify --rules` rejects a scope with a forward backtrack, which the proof does not cover", async () => {
     const { code, err } = await runCli("verify", "backtrack-forward", "--rules");
     assertEquals(code, 3);
     assertMatch(err, /forward backtrack, which the proof does\s+not\s+cover/);
@@ -65,7 +65,7 @@ describe("`simulate` rejects invalid arguments with exit code 3", () => {
       "cannot replay deno.json: expected the file that a failed run",
     ],
     [
-      "a planted bug that it cannot simulate",
+      "a mutant that it cannot simulate",
       "full --mutant rewind-overlooks-clones-of-clones",
       "is not simulated here",
     ],

@@ -84,7 +84,7 @@ describe("under disk faults, a store may reject commits or stop, but must not lo
 });
 
 describe("a node with a corrupted file may refuse to work, but must not serve wrong data", () => {
-  it("the fault injector corrupts no file unless the user asks for it", async () => {
+  it("`drive` corrupts no file unless the user asks for it", async () => {
     for (const { name } of selectScenarios(["damaged-files"])) {
       const { verdict, reason } = await resultOf(diskStore(), name);
       assertEquals([verdict, reason], ["skipped", "off unless --damage-files is given"]);

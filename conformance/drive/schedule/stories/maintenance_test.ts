@@ -17,7 +17,7 @@ async function verdictsOn(quirk?: VersionQuirk): Promise<Record<string, string>>
   return verdicts;
 }
 
-describe("the fault injector finds data loss by maintenance and by stale client connections", () => {
+describe("`drive` finds data loss by maintenance and by stale client connections", () => {
   it("a correct store passes maintenance scenarios, also if it rejects stale connections", async () => {
     for (const quirk of [undefined, "rejects-when-stale"] as const) {
       const verdicts = Object.entries(await verdictsOn(quirk));
@@ -100,7 +100,7 @@ for (
   });
 }
 
-describe("the fault injector tests inherited marks and reused volume names if a store claims them", () => {
+describe("`drive` tests inherited marks and reused volume names if a store claims them", () => {
   const CLAIMS = { inheritsMarks: true, reusesNames: true };
   const NAMES = ["backtrack-to-an-inherited-mark", "name-of-a-deleted-volume"];
 

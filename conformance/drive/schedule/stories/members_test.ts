@@ -13,7 +13,7 @@ import { stepText } from "../step.ts";
 const actionsOf = (run: Run) =>
   scheduledActions(run).filter(({ type }) => type === "ok").map(({ f, node }) => `${f} ${node}`);
 
-describe("the fault injector removes and adds members, and finds data loss by such changes", () => {
+describe("`drive` removes and adds members, and finds data loss by such changes", () => {
   it("a correct store passes changes of members, also with late removals or nodes that refuse to start", async () => {
     for (const quirk of [undefined, "removes-late", "removed-node-refuses"] as const) {
       await using suite = await Suite.open(replicatedStore(quirk), { seed: 1, runs: 6 });

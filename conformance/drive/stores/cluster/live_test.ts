@@ -9,7 +9,7 @@ const SAMPLE = [
   "sync-fails-then-restart-and-power-cut",
 ];
 
-Deno.test("the cluster passes a sample of the fault scenarios, by values and by protocol", (t) =>
+Deno.test("the cluster passes a sample of the scenarios, by values and by protocol", (t) =>
   assertPasses(t, { shipped: "cluster" }, SAMPLE));
 
 Deno.test("the cluster undoes nothing when its recovery ignores the target of a backtrack", () =>

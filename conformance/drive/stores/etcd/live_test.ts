@@ -26,7 +26,7 @@ const SAMPLE = [
   "random-members",
 ];
 
-Deno.test("etcd passes a sample of the fault scenarios when it is operated safely", (t) =>
+Deno.test("etcd passes a sample of the scenarios when it is operated safely", (t) =>
   assertPasses(t, { shipped: "etcd" }, SAMPLE));
 
 Deno.test("etcd loses commits when --force-new-cluster is used on a lagging member", () =>

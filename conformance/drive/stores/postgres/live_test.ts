@@ -22,7 +22,7 @@ const SAMPLE = [
   "sync-fails-then-restart-and-power-cut",
 ];
 
-Deno.test("PostgreSQL passes a sample of the fault scenarios when it is configured safely", (t) =>
+Deno.test("PostgreSQL passes a sample of the scenarios when it is configured safely", (t) =>
   assertPasses(t, { shipped: "postgres" }, SAMPLE));
 
 Deno.test("a cloned PostgreSQL database keeps committing if its source is deleted while a node is down", async () => {

@@ -26,14 +26,14 @@ async function reportOn(adapter: Adapter, ...names: string[]) {
 /** The lines of a text, each joined with the lines into which it was wrapped. */
 const unwrapped = (text: string) => text.trimEnd().replaceAll(/\n {14}/g, " ").split("\n");
 
-describe("the fault-injection report says which faults were injected, and why the others were not", () => {
-  it("the fault-injection report counts faults by type, with one-way partitions in either direction as one", async () => {
+describe("the report of `drive` says which faults were injected, and why the others were not", () => {
+  it("the report of `drive` counts faults by kind, with one-way partitions in either direction as one", async () => {
     const names = ["power-cut-under-load", "writer-cannot-send", "writer-cannot-receive"];
     const { text } = await reportOn(diskStore(), ...names);
     assertMatch(text, /^ {2}Faults +one-way partition 2, power cut 2$/m);
   });
 
-  it("the fault-injection report gives the reason for each type of fault that was not tested", async () => {
+  it("the report of `drive` gives the reason for each kind of fault that was not tested", async () => {
     const hello = { survivesPowerCuts: false, unavailable: { isolate: "needs nft" } };
     const { text } = await reportOn(diskStore({}, hello), "node-down", "power-cut-under-load");
     assertEquals(unwrapped(text.slice(text.indexOf("  Faults"))), [
@@ -51,7 +51,7 @@ describe("the fault-injection report says which faults were injected, and why th
     ]);
   });
 
-  it("the fault-injection report lists faults that need root on one line, with the command to run them", async () => {
+  it("the report of `drive` lists faults that need root on one line, with the command to run them", async () => {
     const store = diskStore({}, {
       untestable: { "cut-power": NEEDS_ROOT, "fill-disk": NEEDS_ROOT },
     });
@@ -77,7 +77,7 @@ describe("the fault-injection report says which faults were injected, and why th
     assertMatch(text, /^ {2}skipped +replica-reads +the store has no replicas$/m);
   });
 
-  it("a power-cut test is never reported as passed unless the database adapter confirms the power cut", async () => {
+  it("a power-cut test is never reported as passed unless the adapter confirms the power cut", async () => {
     const cases = [
       ["unsupported", "power-cut-after-creation"],
       ["unknown", "power-cut-after-creation"],
@@ -92,7 +92,7 @@ describe("the fault-injection report says which faults were injected, and why th
   });
 });
 
-it("a rule that a database violates without any fault is not blamed on its rewinds or clones", async () => {
+it("a rule that a store violates without any fault is not blamed on its backtracks or clones", async () => {
   const store = snapshotStore({ consistency: "serializable" });
   const { report, text } = await reportOn(store, "concurrent-commits", "backtrack", "clones");
   const failed = report.mechanisms.filter(({ verdict }) => verdict === "failed");
@@ -100,7 +100,7 @@ it("a rule that a database violates without any fault is not blamed on its rewin
   assertMatch(text, /backtrack +passed/);
 });
 
-it("a database that no restart brings back is not blamed for its rewinds or clones, and the report names the restart", async () => {
+it("a store that no restart brings back is not blamed for its backtracks or clones, and the report names the restart", async () => {
   const store = diskStore();
   let isBroken = false;
   const { report } = await reportOn(
@@ -125,7 +125,7 @@ it("a database that no restart brings back is not blamed for its rewinds or clon
   assertMatch(text, /then the restart and the restores that end every run/);
 });
 
-describe("the fault-injection report distinguishes a database's known failures from new ones", () => {
+describe("the report of `drive` distinguishes a store's known failures from new ones", () => {
   const knownFailures = [
     { kind: "stall", after: ["mark", "cut-power"], cause: "It does not sync its marks." },
   ] as const;
@@ -141,7 +141,7 @@ describe("the fault-injection report distinguishes a database's known failures f
     assertEquals(report.scenarios.map((one) => testCaseOf(one).outcome), ["passed", "skipped"]);
   });
 
-  it("an unexpected failure fails a fault-injection run even if the database also has known failures", async () => {
+  it("an unexpected failure fails a run of `drive` even if the store also has known failures", async () => {
     const names = ["power-cut-after-mark", "power-cut-after-first-commit"];
     assertEquals((await reportOn(store(), ...names)).report.verdict, "failed");
   });
@@ -169,7 +169,7 @@ describe("the fault-injection report distinguishes a database's known failures f
     assertMatch(text, /its marks\.\n +Check +.* check kept\n/);
   });
 
-  it("the JSON fault-injection report lists the injected faults, and the cause of a known failure", async () => {
+  it("the JSON report of `drive` lists the injected faults, and the cause of a known failure", async () => {
     const { report, fault } = await reportOn(store(), "power-cut-after-mark");
     const { scenarios: [scenario] } = JSON.parse(JSON.stringify(report));
     assertEquals([fault("crash"), fault("power cut")], [
