@@ -1,27 +1,58 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
+import { PROGRAMS } from "../conformance/cli/programs.ts";
+import manifest from "../deno.json" with { type: "json" };
 import { isTest, resolve } from "./lint_rules.ts";
 import { type SourceFile, sourceFiles } from "./text_rules.ts";
 
-/** One import, of values or of types, as paths from the top of the repository. */
+/** One import, as paths from the top of the repository. A package keeps its name. */
 type Import = readonly [from: string, to: string];
 
-function importsOf({ path, text }: SourceFile): Import[] {
-  const found: Import[] = [];
-  const add = (source: Deno.lint.Node | null) => {
-    if (source?.type !== "Literal" || !String(source.value).startsWith(".")) return;
-    found.push([path, resolve(String(source.value), path)]);
+/** When an import is loaded: with its importer, by `import()`, or never, because it has only types. */
+type Loading = "static" | "dynamic" | "types";
+
+const EVERY_LOADING: readonly Loading[] = ["static", "dynamic", "types"];
+
+/** The imports of a file, each with the way in which it is loaded. */
+function allImportsOf({ path, text }: SourceFile): { to: string; loading: Loading }[] {
+  const found: { to: string; loading: Loading }[] = [];
+  const add = (source: Deno.lint.Node | null, loading: Loading) => {
+    if (source?.type !== "Literal") return;
+    const name = String(source.value);
+    found.push({ to: name.startsWith(".") ? resolve(name, path) : name, loading });
   };
+  const loadingOf = (kind: string) => kind === "type" ? "types" : "static";
   const create = (): Deno.lint.LintVisitor => ({
-    ImportDeclaration: ({ source }) => add(source),
-    ExportAllDeclaration: ({ source }) => add(source),
-    ExportNamedDeclaration: ({ source }) => add(source),
-    ImportExpression: ({ source }) => add(source),
+    ImportDeclaration: ({ source, importKind }) => add(source, loadingOf(importKind)),
+    ExportAllDeclaration: ({ source, exportKind }) => add(source, loadingOf(exportKind)),
+    ExportNamedDeclaration: ({ source, exportKind }) => add(source, loadingOf(exportKind)),
+    ImportExpression: ({ source }) => add(source, "dynamic"),
     TSImportType: ({ argument }) =>
-      add(argument.type === "TSLiteralType" ? argument.literal : argument),
+      add(argument.type === "TSLiteralType" ? argument.literal : argument, "types"),
   });
   Deno.lint.runPlugin({ name: "graph", rules: { imports: { create } } }, path, text);
   return found;
+}
+
+/** The imports of other modules of the repository, of values or of types. */
+function importsOf(file: SourceFile, all = allImportsOf(file)): Import[] {
+  return all.filter(({ to }) => /\.tsx?$/.test(to)).map(({ to }) => [file.path, to]);
+}
+
+const files = sourceFiles().filter(({ path }) => /\.tsx?$/.test(path));
+const importsByFile = new Map(files.map((file) => [file.path, allImportsOf(file)]));
+
+/** The chains of imports from a module to the modules and packages that match a pattern. */
+function chainsTo(pattern: RegExp, entry: string, loadings: readonly Loading[]): string[] {
+  assert(importsByFile.has(entry), `there is no module ${entry}`);
+  const chains = new Map([[entry, entry]]);
+  for (const [path, chain] of chains) {
+    if (pattern.test(path)) continue;
+    for (const { to, loading } of importsByFile.get(path) ?? []) {
+      if (loadings.includes(loading) && !chains.has(to)) chains.set(to, `${chain} > ${to}`);
+    }
+  }
+  return [...chains].filter(([path]) => pattern.test(path)).map(([, chain]) => chain);
 }
 
 /** Shortens both paths of an import to the two sibling entries, folders or files, that hold them. */
@@ -55,7 +86,7 @@ describe("the import cycle detector finds cycles among files and among folders",
       { path: "model/a.ts", text: `export * from "./b.ts"; import "./d.ts";` },
       { path: "model/b.ts", text: `type C = import("./c.ts").C;` },
       { path: "model/c.ts", text: `import type { A } from "./a.ts";` },
-    ].flatMap(importsOf);
+    ].flatMap((file) => importsOf(file));
     assertEquals(findCycle(imports), ["model/a.ts", "model/b.ts", "model/c.ts", "model/a.ts"]);
     assertEquals(findCycle(imports.slice(0, -1)), undefined);
   });
@@ -68,8 +99,7 @@ describe("the import cycle detector finds cycles among files and among folders",
 });
 
 describe("the repository has no import cycles, and its list of invariants imports every invariant", () => {
-  const files = sourceFiles().filter(({ path }) => /\.tsx?$/.test(path));
-  const imports = files.flatMap(importsOf);
+  const imports = files.flatMap((file) => importsOf(file, importsByFile.get(file.path)));
 
   it("no files of the repository form an import cycle, through values or types", () => {
     assert(imports.length > files.length);
@@ -91,6 +121,46 @@ describe("the repository has no import cycles, and its list of invariants import
     assert(defining.length > 0);
     const missing = defining.filter(({ path }) => !listed.some(([, to]) => to === path));
     assertEquals(missing.map(({ path }) => path), []);
+  });
+});
+
+/** The commands that test a store or run the cluster, and the adapter of `drive model`. */
+const STORE_COMMANDS = [
+  "conformance/check/command.ts",
+  "conformance/cluster/command.ts",
+  "conformance/cluster/demo.ts",
+  "conformance/drive/suite/command.ts",
+  "conformance/drive/stores/model/mod.ts",
+];
+
+describe("a command fetches only the packages that it needs", () => {
+  const LARGE = /^(@duckdb|z3-solver|esbuild|elkjs|playwright|axe-core)/;
+
+  it("deno.json names no package and no lock file, all of which `deno task` would fetch", () => {
+    assert(!("imports" in manifest));
+    assertEquals(manifest.lock, false);
+    assertEquals(manifest.unstable, ["lazy-dynamic-imports", "npm-lazy-caching"]);
+  });
+
+  it("every task that runs or tests a module uses the lock file", () => {
+    const unlocked = Object.values(manifest.tasks).map(({ command }) => command)
+      .filter((command) => /deno (run|test) (?!--lock=deno\.lock )/.test(command));
+    assertEquals(unlocked, []);
+  });
+
+  it("`demo`, `check`, `cluster`, `drive` and `verify` start without a large package", () => {
+    for (
+      const entry of ["conformance/cli.ts", "conformance/verify/command.ts", ...STORE_COMMANDS]
+    ) {
+      assertEquals(chainsTo(LARGE, entry, ["static"]), []);
+    }
+    assert(chainsTo(LARGE, "conformance/explorer/bundle.ts", ["static"]).length > 0);
+  });
+
+  it("the programs that Redoubt downloads as a whole name no large package", () => {
+    for (const entry of Object.values(PROGRAMS)) {
+      assertEquals(chainsTo(LARGE, entry, EVERY_LOADING), []);
+    }
   });
 });
 

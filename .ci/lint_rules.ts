@@ -29,7 +29,7 @@ const ALLOWED_IN_TESTS = /^(@std\/|fast-check$|node:(assert|util))/;
 /** Why a file at `path` may not import `specifier`, or undefined. */
 function importProblem(path: string, specifier: string): string | undefined {
   const here = packageOf(path);
-  if (/^(npm|jsr|https?):/.test(specifier)) return `name ${specifier} in deno.json`;
+  if (/^(npm|jsr|https?):/.test(specifier)) return `name ${specifier} in import_map.json`;
   if (!PACKAGES.includes(here)) return undefined;
   if (!specifier.startsWith(".")) {
     const needed = !PURE_PACKAGES.includes(here) || ALLOWED_IMPORTS[here]?.test(specifier) ||
@@ -38,7 +38,7 @@ function importProblem(path: string, specifier: string): string | undefined {
   }
   const target = resolve(specifier, path);
   const there = packageOf(target);
-  if (target === "deno.json" && here === "conformance") return undefined;
+  if (/^(deno|import_map)\.json$/.test(target) && here === "conformance") return undefined;
   if (!PACKAGES.includes(there)) return `${here}/ imports ${target}, which is in no package`;
   if (PACKAGES.indexOf(there) > PACKAGES.indexOf(here)) return `${here}/ comes before ${there}/`;
   if (isTest(path)) return undefined;

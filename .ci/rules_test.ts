@@ -81,7 +81,7 @@ const EXAMPLES: Readonly<Record<string, { rejects: Example[]; accepts: Example[]
       ["model/z.ts", `import { x } from "node:fs";`, "model/ does without node:fs"],
       ["model/z.ts", `import { x } from "fast-check";`, "model/ does without fast-check"],
       ["traces/z_test.ts", `import { x } from "node:fs";`, "traces/ does without node:fs"],
-      ["bench/z.ts", `import x from "npm:left-pad@1";`, "name npm:left-pad@1 in deno.json"],
+      ["bench/z.ts", `import x from "npm:left-pad@1";`, "name npm:left-pad@1 in import_map.json"],
       [
         "model/z.ts",
         `import { x } from "../bench/y.ts";`,

@@ -15,7 +15,7 @@ async function timeOf(args: string[], cwd: string) {
   const env = { DENO_DIR: await Deno.makeTempDir() };
   const deno = (args: string[]) => new Deno.Command(Deno.execPath(), { args, cwd, env }).output();
   try {
-    await deno(["install", "--frozen"]);
+    await deno(["install", "--lock=deno.lock", "--frozen"]);
     const start = performance.now();
     const { success } = await deno(args);
     const seconds = (performance.now() - start) / 1000;

@@ -145,12 +145,19 @@ describe("`check`, run as a process, copes with pipes, bad paths and missing per
   });
 
   it("`check` names the missing Deno permission if it may not read the trace", async () => {
-    const { code, stderr } = await check([], broken).output();
+    const { code, stderr } = await check(["--allow-read", `--deny-read=${broken}`], broken)
+      .output();
     assertEquals(code, 3);
     assertStringIncludes(
       text(stderr),
       `error: cannot read ${broken}: Deno allows it only with --allow-read`,
     );
+  });
+
+  it("`check` names the missing Deno permission if it may not read its own modules", async () => {
+    const { code, stderr } = await check([], broken).output();
+    assertEquals(code, 3);
+    assertStringIncludes(text(stderr), "--allow-read");
   });
 
   it("`check` does not load XState, which would slow down its start", async () => {

@@ -17,12 +17,13 @@ import { bundledParts } from "../conformance/explorer/bundle.ts";
 import { temporaryFolder } from "../conformance/cli/file_system.ts";
 import { PROGRAMS } from "../conformance/cli/programs.ts";
 import manifest from "../deno.json" with { type: "json" };
+import importMap from "../import_map.json" with { type: "json" };
 
 const { "./cli": command, ...libraries } = manifest.exports;
 const bundleOf = (entry: string) => entry.slice(2) || "monitor";
 
-const versionsOf = (...names: (keyof typeof manifest.imports)[]) =>
-  Object.fromEntries(names.map((name) => [name, manifest.imports[name].split("@").at(-1)]));
+const versionsOf = (...names: (keyof typeof importMap.imports)[]) =>
+  Object.fromEntries(names.map((name) => [name, importMap.imports[name].split("@").at(-1)]));
 
 const npmManifest = {
   name: manifest.name,

@@ -179,8 +179,10 @@ export class UsageError extends Error {
 
 /** Is this an operating system error, or a missing Deno permission? */
 export function isSystemError(error: unknown): error is Error {
-  return error instanceof Error &&
-    ("syscall" in error || error.name === "NotCapable" || /\(os error \d+\)/.test(error.message));
+  if (!(error instanceof Error)) return false;
+  // An `import()` that Deno may not read throws a TypeError, which only its message identifies.
+  const isKnownMessage = /\(os error \d+\)|^Requires read access/.test(error.message);
+  return "syscall" in error || error.name === "NotCapable" || isKnownMessage;
 }
 
 /** Describes a file error, without the file name and the error number. */

@@ -8,6 +8,7 @@ import { relative, sep } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
 import manifest from "../../deno.json" with { type: "json" };
+import importMap from "../../import_map.json" with { type: "json" };
 
 /** The version of the package. */
 export const VERSION: string = manifest.version;
@@ -42,8 +43,8 @@ function program(isTask: boolean): string {
 }
 
 /** The command line that adds an optional dependency to the user's project. */
-export function installing(name: keyof typeof manifest.imports): string {
-  const specifier = manifest.imports[name];
+export function installing(name: keyof typeof importMap.imports): string {
+  const specifier = importMap.imports[name];
   return process.versions.deno
     ? `deno add ${specifier}`
     : `npm install --save-dev ${specifier.replace("npm:", "")}`;

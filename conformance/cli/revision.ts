@@ -18,7 +18,15 @@ export async function hashOf(
 }
 
 /** The sources that determine the model's transitions, state counts and invariants. */
-const MODEL_SOURCES = ["deno.json", "deno.lock", "checker", "model", "traces", "spec"];
+const MODEL_SOURCES = [
+  "deno.json",
+  "deno.lock",
+  "import_map.json",
+  "checker",
+  "model",
+  "traces",
+  "spec",
+];
 
 /** Hashes the sources that affect a search. Throws a {@link UsageError} outside a clone. */
 export function modelRevision(): Promise<string> {

@@ -7,6 +7,7 @@ import { createRequire, isBuiltin } from "node:module";
 import { basename, isAbsolute, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build, type BuildOptions, type Plugin, stop } from "esbuild";
+import importMap from "../../import_map.json" with { type: "json" };
 import type { Parts } from "./html.ts";
 
 const ENTRIES: Parts = {
@@ -16,16 +17,14 @@ const ENTRIES: Parts = {
   layout: "engine/layout_worker.ts",
 };
 
-/** The packages that the page imports. Importing a package makes Deno download it. */
-const PAGE_PACKAGES: Readonly<Record<string, () => Promise<unknown>>> = {
-  "d3-scale": () => import("d3-scale"),
-  "d3-selection": () => import("d3-selection"),
-  "d3-zoom": () => import("d3-zoom"),
-  leven: () => import("leven"),
-  "ohm-js": () => import("ohm-js"),
-  preact: () => import("preact"),
-  "wrap-ansi": () => import("wrap-ansi"),
-};
+/** Makes Deno download the package of a path such as `preact/hooks`, by importing the path. */
+async function download(path: string): Promise<void> {
+  for (const [name, specifier] of Object.entries(importMap.imports)) {
+    if (path !== name && !path.startsWith(`${name}/`)) continue;
+    // A literal `npm:/` prefix tells `deno publish` that this import needs no import map.
+    await import(`npm:/${specifier.slice("npm:".length)}${path.slice(name.length)}`);
+  }
+}
 
 /**
  * An esbuild plugin that resolves packages in `node_modules`, else through the runtime. Node.js
@@ -54,7 +53,7 @@ const packages: Plugin = {
         try {
           return { path: createRequire(importer).resolve(path), sideEffects: path !== "xstate" };
         } catch {
-          await PAGE_PACKAGES[path.split("/")[0]!]?.();
+          await download(path);
           return { path: fileURLToPath(import.meta.resolve(path)) };
         }
       },

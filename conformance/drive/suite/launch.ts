@@ -51,9 +51,12 @@ export async function testbedCommand(
   fileSystem: FileSystem = "ext4",
 ): Promise<Command> {
   const command = commandOf("host");
-  // The testbed has no route out.
-  if (ROOT.protocol !== "file:") await download(["host", "embed"]);
-  const [lack] = await Promise.all([whyNoStrace(), assertLoads(source, command)]);
+  const [lack] = await Promise.all([
+    whyNoStrace(),
+    assertLoads(source, command),
+    // The testbed has no route out, and its programs import some packages on demand.
+    download(["host", "embed"]),
+  ]);
   const isRoot = process.getuid?.() === 0;
   const isolation = await bestIsolation(isRoot);
   const outerNamespace = (await runToEnd("readlink", ["/proc/self/ns/mnt"])).stdout.trim();
