@@ -133,6 +133,15 @@ const STORE_COMMANDS = [
   "conformance/drive/stores/model/mod.ts",
 ];
 
+it("`check`, `cluster`, `demo`, `drive` and their processes load no neighbour and no service", () => {
+  // The adapter of the model keeps the pages of clones in the machine `pages`.
+  const unneeded = /^model\/(neighbours|service)\/(?!clones\/)/;
+  for (const entry of [...STORE_COMMANDS, ...Object.values(PROGRAMS)]) {
+    assertEquals(chainsTo(unneeded, entry, ["static", "dynamic"]), []);
+  }
+  assert(chainsTo(unneeded, "spec/verification.ts", ["static"]).length > 0);
+});
+
 describe("a command fetches only the packages that it needs", () => {
   const LARGE = /^(@duckdb|z3-solver|esbuild|elkjs|playwright|axe-core)/;
 

@@ -1,33 +1,13 @@
 /**
  * The storage model: XState machines as pure data, composed into systems that can be explored
- * exhaustively.
+ * exhaustively. The neighbours and the services have entry points of their own, so that a host of
+ * the storage machines does not load them. Only the pages of clones, which hosts run, are here.
  *
  * @module
  */
 
 export * from "./basics.ts";
-export {
-  archive,
-  type ArchiveContext,
-  type BackupContents,
-  baseTimeAt,
-  EMPTY_IMAGE,
-  type PageVersions,
-  replayLog,
-  type RestoreTarget,
-  type TimedRecord,
-  withBaseAt,
-} from "./service/backup/archive.ts";
 export type { Scopes } from "./search/bounded_system.ts";
-export { clock } from "./service/clock.ts";
-export {
-  currentPages,
-  database,
-  type DatabaseContext,
-  databaseVdl,
-} from "./service/backup/database.ts";
-export { node } from "./service/backup/node.ts";
-export * from "./service/backup/system.ts";
 export { branch, type BranchContext, forked } from "./service/clones/branch.ts";
 export {
   pages,
@@ -48,13 +28,6 @@ export { clusterIn } from "./search/cluster_moves.ts";
 export { destroyedIn } from "./search/fault_moves.ts";
 export * from "./search/fork_system.ts";
 export { faults } from "./search/faults.ts";
-export { engine, groupName, lastLsnOfPage } from "./service/growth/engine.ts";
-export { geometry } from "./service/growth/geometry.ts";
-export * from "./service/growth/system.ts";
-export { instance } from "./service/lifecycle/instance.ts";
-export { CLUSTER_TASKS, lifecycle, type LifecycleContext } from "./service/lifecycle/lifecycle.ts";
-export { store, type StoreContext } from "./service/lifecycle/store.ts";
-export * from "./service/lifecycle/system.ts";
 export { membership } from "./protocol/membership.ts";
 export {
   membershipEpochOf,
@@ -63,7 +36,6 @@ export {
   placementOf,
 } from "./search/membership_moves.ts";
 export { hasBaselines } from "./search/member_network.ts";
-export * from "./neighbours/mod.ts";
 export { segmentIn, type WriterRole } from "./search/network.ts";
 export { type GroupLayout, groupOf, layoutOf, mapGroups } from "./protocol/layout.ts";
 export { volume } from "./protocol/volume.ts";

@@ -3,13 +3,10 @@
  *
  * @module
  */
-import { SIMULATED_MACHINES } from "../../spec/simulation/mod.ts";
-import { livenessMutants, mutants } from "../../spec/verification.ts";
+import { hostedMutants, SIMULATED_MACHINES } from "../../spec/hosting.ts";
 
 /** The mutants of the machines that a cluster has. */
-export const MUTANTS = [...mutants, ...livenessMutants].filter(({ rule }) =>
-  SIMULATED_MACHINES.test(rule)
-);
+export const MUTANTS = hostedMutants.filter(({ rule }) => SIMULATED_MACHINES.test(rule));
 
 /** Their names. */
 export const CLUSTER_MUTANTS: readonly string[] = MUTANTS.map(({ name }) => name);

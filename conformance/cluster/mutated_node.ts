@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { mutating } from "../../spec/simulation/mod.ts";
+import { mutating } from "../../spec/hosting.ts";
 import { LAL, LAYOUT } from "./directory.ts";
 import { MUTANTS } from "./mutants.ts";
 import { runProcess } from "./process.ts";

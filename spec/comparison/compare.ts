@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type Workload, workloadOf } from "../../model/mod.ts";
+import { type Workload, workloadOf } from "../../model/neighbours/mod.ts";
 import { invariantsFor } from "../invariants/catalogue.ts";
 import { verifyPath } from "../search/verify.ts";
 import { type Contender, contenders, ONE_ROW } from "./contenders.ts";

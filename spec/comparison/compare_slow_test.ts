@@ -1,6 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { postgres, type Workload } from "../../model/mod.ts";
+import { postgres, type Workload } from "../../model/neighbours/mod.ts";
 import { mutantNamed } from "../mutants/catalogue.ts";
 import { observed } from "../refinement/neighbours.ts";
 import { compare, measure } from "./compare.ts";

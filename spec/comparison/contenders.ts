@@ -4,7 +4,8 @@
  *
  * @module
  */
-import * as model from "../../model/mod.ts";
+import { storageScopes, storageSystem } from "../../model/mod.ts";
+import * as model from "../../model/neighbours/mod.ts";
 import { observed } from "../refinement/neighbours.ts";
 import type { ObservableSystem } from "../refinement/observable_system.ts";
 import { observableStorage } from "../refinement/storage.ts";
@@ -56,8 +57,8 @@ const aurora: Contender = {
   summary: "Log records go to six copies in three AZs; a replica follows the writer.",
   scope: "one-commit",
   system: (workload) =>
-    observableStorage(model.storageSystem("comparison", {
-      ...model.storageScopes["one-commit"]!.bounds,
+    observableStorage(storageSystem("comparison", {
+      ...storageScopes["one-commit"]!.bounds,
       workload: workload.updates.map(({ txn, page }) => [{ pg: "p1", page, commits: txn }]),
       faults: { azs: 0, copies: 0 },
       replicas: { count: 1, pages: [], views: 0, crash: false },

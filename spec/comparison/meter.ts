@@ -6,7 +6,7 @@
  */
 import type { ReplayedTransition } from "../../checker/mod.ts";
 import type { Lsn } from "../../model/basics.ts";
-import type { Shown } from "../../model/mod.ts";
+import type { Shown } from "../../model/neighbours/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
 import { OBSERVER } from "../refinement/neighbours.ts";
 import type { Contender } from "./contenders.ts";

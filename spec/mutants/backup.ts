@@ -14,7 +14,7 @@ import {
   replayLog,
   type RestoreTarget,
   withBaseAt,
-} from "../../model/mod.ts";
+} from "../../model/service/mod.ts";
 import type { MutantOf, Replacement } from "./mutant.ts";
 
 type BackupMutant = MutantOf<BackupMachines, BackupBounds>;

@@ -4,7 +4,7 @@
  * @module
  */
 import { assign } from "xstate";
-import { groupName, type GrowthBounds, type GrowthMachines } from "../../model/mod.ts";
+import { groupName, type GrowthBounds, type GrowthMachines } from "../../model/service/mod.ts";
 import type { MutantOf } from "./mutant.ts";
 
 type GrowthMutant = MutantOf<GrowthMachines, GrowthBounds>;

@@ -5,7 +5,7 @@
  */
 import { assign } from "xstate";
 import { withoutNames } from "../../model/basics.ts";
-import type { LifecycleBounds, LifecycleMachines, StoreContext } from "../../model/mod.ts";
+import type { LifecycleBounds, LifecycleMachines, StoreContext } from "../../model/service/mod.ts";
 import type { MutantOf } from "./mutant.ts";
 
 type LifecycleMutant = MutantOf<LifecycleMachines, LifecycleBounds>;

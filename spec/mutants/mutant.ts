@@ -8,6 +8,8 @@ import type { AnyStateMachine } from "xstate";
 import type { Bounds, WriterConfig } from "../../model/basics.ts";
 import type * as model from "../../model/mod.ts";
 import { writerConfig } from "../../model/mod.ts";
+import type * as neighbours from "../../model/neighbours/mod.ts";
+import type * as services from "../../model/service/mod.ts";
 import { placementFor } from "../../model/simulation/mod.ts";
 
 /** A rule of a machine, and what replaces it. */
@@ -63,7 +65,9 @@ export type Replacement<Mutants extends { readonly rule: string }, Rule extends 
   & object;
 
 /** The machines or machine factories, by their names in a system. `newWriter` is also a writer. */
-type CorrectMachines = typeof model & { readonly newWriter: typeof model.writer };
+type CorrectMachines = typeof model & typeof neighbours & typeof services & {
+  readonly newWriter: typeof model.writer;
+};
 
 /** The named guards and actions of a machine, as `provide` takes them. */
 type RulesOf<Machine> = Machine extends (...bounds: never) => infer Made ? RulesOf<Made>

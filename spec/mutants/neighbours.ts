@@ -4,8 +4,8 @@
  * @module
  */
 import { assign, emit } from "xstate";
-import { dueIn, entriesOn, pageWrite, show, withinLimit } from "../../model/mod.ts";
-import type * as model from "../../model/mod.ts";
+import { dueIn, entriesOn, pageWrite, show, withinLimit } from "../../model/neighbours/mod.ts";
+import type * as model from "../../model/neighbours/mod.ts";
 import type { Mutant, MutantOf } from "./mutant.ts";
 
 /** A mutant of any machine, without the fields that {@link mutant} takes as separate arguments. */

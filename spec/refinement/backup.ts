@@ -31,7 +31,7 @@ import {
   type RestoreTarget,
   SOURCE,
   stagingSegments,
-} from "../../model/mod.ts";
+} from "../../model/service/mod.ts";
 import type { EventKind, TraceEvent } from "../../traces/mod.ts";
 import { groupEvents, type SystemKind, threeCopyGroups } from "./observable_system.ts";
 import type { Summary } from "../monitor/state_facts.ts";

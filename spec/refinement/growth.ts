@@ -18,7 +18,7 @@ import {
   growthSystem,
   isCreated,
   lastLsnOfPage,
-} from "../../model/mod.ts";
+} from "../../model/service/mod.ts";
 import type { EventKind, TraceEvent } from "../../traces/mod.ts";
 import {
   groupEvents,

@@ -12,9 +12,9 @@ import {
   type PgId,
   type TxnId,
 } from "../../model/basics.ts";
+import { groupOf, twoOfThree } from "../../model/mod.ts";
 import {
   describeLifecycleBounds,
-  groupOf,
   type LifecycleActionLabel,
   type LifecycleBounds,
   type LifecycleContext,
@@ -27,9 +27,8 @@ import {
   statusIn,
   type StoreContext,
   storeIn,
-  twoOfThree,
   weeksIn,
-} from "../../model/mod.ts";
+} from "../../model/service/mod.ts";
 import type { EventKind, EventOf, TraceEvent } from "../../traces/mod.ts";
 import type { ClusterStatus, InstanceStatus } from "../monitor/facts/lifecycle.ts";
 import type { Summary } from "../monitor/state_facts.ts";

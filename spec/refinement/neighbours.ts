@@ -7,7 +7,7 @@
  */
 import { assign, setup } from "xstate";
 import { type Delivery, emittedBy, type GlobalState, routed } from "../../checker/mod.ts";
-import type { Design, Shown } from "../../model/mod.ts";
+import type { Design, Shown } from "../../model/neighbours/mod.ts";
 import { type EventKind, NEIGHBOUR_EVENTS, type TraceEvent } from "../../traces/mod.ts";
 import type { Summary } from "../monitor/state_facts.ts";
 import { type Mutant, withMutant } from "../mutants/mutant.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import * as model from "../../model/mod.ts";
+import * as model from "../../model/neighbours/mod.ts";
 import type { Scope } from "../refinement/observable_system.ts";
 import { machinesOf, observed } from "../refinement/neighbours.ts";
 

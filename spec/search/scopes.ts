@@ -6,19 +6,17 @@
 import recorded from "./ledger.json" with { type: "json" };
 import { type Bounds, storageScopes } from "../../model/basics.ts";
 import {
-  backupScopes,
   type CloneBounds,
   type CloneMachines,
   cloneMachines,
   cloneScopes,
   cloneSystem,
   forkScopes,
-  growthScopes,
-  lifecycleScopes,
   type StorageMachines,
   storageMachines,
   storageSystem,
 } from "../../model/mod.ts";
+import { backupScopes, growthScopes, lifecycleScopes } from "../../model/service/mod.ts";
 import { backupKind } from "../refinement/backup.ts";
 import { observableClones } from "../refinement/clones.ts";
 import { forkKind } from "../refinement/forks.ts";

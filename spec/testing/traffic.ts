@@ -13,7 +13,7 @@ import {
   type System,
 } from "../../checker/mod.ts";
 import { CLIENT, HOST } from "../../model/basics.ts";
-import { CLUSTER_TASKS } from "../../model/mod.ts";
+import { CLUSTER_TASKS } from "../../model/service/mod.ts";
 import { messagesOf } from "../refinement/observable_system.ts";
 
 /**

@@ -6,29 +6,31 @@
 import { extname } from "node:path";
 import type { AnyStateMachine } from "xstate";
 import {
-  archive,
   branch,
-  clock,
   clone,
   controlPlane,
-  database,
-  engine,
   failover,
   faults,
-  geometry,
-  instance,
-  lifecycle,
   membership,
-  node,
   pages,
   reader,
   recovery,
   replica,
   segment,
-  store,
   volume,
   writer,
 } from "../../../model/mod.ts";
+import {
+  archive,
+  clock,
+  database,
+  engine,
+  geometry,
+  instance,
+  lifecycle,
+  node,
+  store,
+} from "../../../model/service/mod.ts";
 import { scopes } from "../../../spec/verification.ts";
 import { mechanismCharts } from "./mechanisms.ts";
 import { type Chart, chartOf, toJson, toMermaid, toSvg } from "./mod.ts";

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { instance, lifecycle } from "../../../model/mod.ts";
+import { instance, lifecycle } from "../../../model/service/mod.ts";
 import { CLUSTER_STATUSES, INSTANCE_STATUSES } from "../../../traces/mod.ts";
 import { type ClusterStatus, mayStatusFollow } from "../../monitor/facts/lifecycle.ts";
 import { testCases } from "../../testing/case_table.ts";

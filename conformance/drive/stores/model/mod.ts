@@ -4,8 +4,7 @@
  * @module
  */
 import { placedGroups } from "../../../../model/simulation/mod.ts";
-import { livenessMutants, mutants } from "../../../../spec/verification.ts";
-import { mutating } from "../../../../spec/simulation/mod.ts";
+import { hostedMutants, mutating } from "../../../../spec/hosting.ts";
 import type { Adapter, Hello, Reply } from "../../api/adapter.ts";
 import type { Task } from "./engine.ts";
 import { ACTION_MS, SimulatedStore } from "./store.ts";
@@ -13,7 +12,7 @@ import { ACTION_MS, SimulatedStore } from "./store.ts";
 /** Matches the rules of the machines that this adapter runs. Other mutants would have no effect. */
 const MACHINES = /^(volume|writer|newWriter|recovery|segment|membership|replica|clone|pages)\./;
 
-const SIMULATED = [...mutants, ...livenessMutants].filter(({ rule }) => MACHINES.test(rule));
+const SIMULATED = hostedMutants.filter(({ rule }) => MACHINES.test(rule));
 
 /** The mutants that this adapter can run, each with a summary of its bug. */
 export const MISCONFIGURATIONS: Readonly<Record<string, string>> = Object.fromEntries(

@@ -15,7 +15,7 @@ import {
   takeStep,
 } from "../../../../model/simulation/mod.ts";
 import type { Mutant } from "../../../../spec/mod.ts";
-import { mutating, Recorder } from "../../../../spec/simulation/mod.ts";
+import { mutating, Recorder } from "../../../../spec/hosting.ts";
 import { print } from "../../../../traces/mod.ts";
 import type { Reply, Requests } from "../../api/adapter.ts";
 import { Engine, type Site, type Task } from "./engine.ts";
