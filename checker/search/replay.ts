@@ -301,9 +301,9 @@ function emittedIn(actions: Actions): Event[] {
 }
 
 /** The events that an actor emits when it processes `event`; none if it rejects the event. */
-export function emittedBy(state: LocalState, event: Event): Event[] {
+export function emittedBy<Sent = Event>(state: LocalState, event: Event): NoInfer<Sent>[] {
   const snapshot = state as AnyMachineSnapshot;
-  return emittedIn(transition(snapshot.machine, snapshot, event)[1]);
+  return emittedIn(transition(snapshot.machine, snapshot, event)[1]) as Sent[];
 }
 
 /** The states that an actor passes through for `event`, before each eventless step and at the end. */
@@ -312,9 +312,15 @@ export function statesPassedBy(state: LocalState, event: Event): LocalState[] {
   return getMicrosteps(snapshot.machine, snapshot, event).map(([passed]) => passed);
 }
 
-/** The actors' steps within a transition, in order. Reads only the states of those actors. */
-export function actorStepsOf({ move, before }: Transition): ActorStep[] {
-  return memoizedActorSteps(move, before) ?? plainActorSteps(move, before);
+/**
+ * The actors' steps within a transition, in order. Reads only the states of those actors. A search
+ * stores events as plain data, so the caller names the types that the system's machines declare.
+ */
+export function actorStepsOf<Taken = Event, Sent = Taken>(
+  { move, before }: Transition,
+): NoInfer<ActorStep<Taken, Sent>>[] {
+  const steps = memoizedActorSteps(move, before) ?? plainActorSteps(move, before);
+  return steps as ActorStep<Taken, Sent>[];
 }
 
 function plainActorSteps(move: Move, state: GlobalState): ActorStep[] {

@@ -8,20 +8,20 @@
 import { type AnyActorRef, type AnyStateMachine, createActor } from "xstate";
 import type { Event, LocalState, Machine } from "./system.ts";
 
-/** An event that an actor has processed. */
-export interface ActorStep {
+/** An event that an actor has processed. Actors take events of type `Taken`, and emit `Sent`. */
+export interface ActorStep<Taken = Event, Sent = Taken> {
   /** The name of the actor. */
   readonly actor: string;
   /** The id of the actor's machine. */
   readonly machine: string;
   /** The event that the actor processed. */
-  readonly event: Event;
+  readonly event: Taken;
   /** The actor's state before the event. */
   readonly before: LocalState;
   /** The actor's state after the event. */
   readonly after: LocalState;
   /** The events that the actor emitted, including events without a route. */
-  readonly sent: readonly Event[];
+  readonly sent: readonly Sent[];
   /**
    * Set by a search if the event only makes the actor send. A rule that then leaves `before` and
    * `after` unread is memoized on what is sent, instead of on the actor's whole state.
@@ -29,18 +29,21 @@ export interface ActorStep {
   readonly isQuery?: true;
 }
 
-/** A set of running XState actors, by name. Actors send by emitting events and never block. */
-export class ActorNetwork {
+/**
+ * A set of running XState actors, by name. Actors send by emitting events and never block. They take
+ * events of type `Taken`, and emit `Sent`.
+ */
+export class ActorNetwork<Taken extends { readonly type: string } = Event, Sent = Taken> {
   /** The machines that have run, also those of removed actors. */
   readonly machines: Set<Machine> = new Set();
   /** XState's definitions of the transitions that any actor has taken. */
   readonly taken: Set<object> = new Set();
   readonly #actors = new Map<string, AnyActorRef>();
-  readonly #onStep: (step: ActorStep) => void;
-  #sent: Event[] = [];
+  readonly #onStep: (step: ActorStep<Taken, Sent>) => void;
+  #sent: Sent[] = [];
 
   /** `onStep` is called for every event that changes an actor or makes it send. */
-  constructor(onStep: (step: ActorStep) => void) {
+  constructor(onStep: (step: ActorStep<Taken, Sent>) => void) {
     this.#onStep = onStep;
   }
 
@@ -85,11 +88,11 @@ export class ActorNetwork {
    * @returns The events that the actor emits, which the caller must deliver; `undefined` if the actor does not exist, or neither changes nor emits anything.
    * @throws Any error thrown by a guard or an action of the actor.
    */
-  give(actor: string, event: Event): readonly Event[] | undefined {
+  give(actor: string, event: Taken): readonly Sent[] | undefined {
     const running = this.#actors.get(actor);
     if (running === undefined) return undefined;
     const before = running.getSnapshot();
-    const sent: Event[] = [];
+    const sent: Sent[] = [];
     this.#sent = sent;
     running.send(event);
     const after = running.getSnapshot();
