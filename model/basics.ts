@@ -22,7 +22,21 @@ export {
   mayServe,
 } from "./protocol/failover_candidates.ts";
 export { faultsIn } from "./search/fault_moves.ts";
-export { CLIENT, HOST, type Timer, writerAddress } from "./protocol/messages.ts";
+export { emit } from "./protocol/chart.ts";
+export {
+  CLIENT,
+  type Emitted,
+  HOST,
+  isBlockReply,
+  type Message,
+  type MessageOf,
+  type MessageTo,
+  type ProtocolStep,
+  type SegmentEvent,
+  type Timer,
+  TIMERS,
+  writerAddress,
+} from "./protocol/messages.ts";
 export { completeUpto, pgclByRecord, vclOf, vdlOf } from "./protocol/log_points.ts";
 export {
   groupFor,
@@ -34,7 +48,7 @@ export {
   type QuorumConfig,
 } from "./protocol/configuration.ts";
 export { hasRequiredRecords, isCaughtUp, isMadeUp, type Requirement } from "./protocol/handover.ts";
-export type { RecoveryKnowledge, SegmentReport } from "./protocol/segment_state.ts";
+export type { RecoveryAnswer, RecoveryKnowledge, SegmentReport } from "./protocol/segment_state.ts";
 export type { MembershipContext } from "./protocol/membership.ts";
 export {
   blockingRule,
@@ -63,7 +77,6 @@ export {
   type RecoveredVolume,
   recoverFrom,
   type RecoveryContext,
-  type RecoveryEvent,
   rewound,
   unionOfRecords,
 } from "./protocol/recovery_state.ts";
@@ -82,7 +95,6 @@ export {
   ackMessage,
   blockReply,
   logReply,
-  type RecoveryAnswer,
   replyTo,
   withLatestAcks,
 } from "./protocol/segment_messages.ts";
@@ -98,7 +110,7 @@ export {
   pageLsn,
   pageOfRecord,
   type SegmentContext,
-  type SegmentEvent,
+  type SharedContents,
   sortedByLsn,
   withGcPoint,
   withGossiped,
@@ -118,6 +130,7 @@ export {
   MAX_REPLICAS,
   maxLsn,
   type Member,
+  type MembershipStamp,
   minLsn,
   NO_LSN,
   omit,
@@ -140,6 +153,7 @@ export {
 } from "./search/scopes/unexercised.ts";
 export {
   changesToUndo,
+  type ForkPoint,
   fullMembers,
   hasQuorum,
   holders,

@@ -20,11 +20,12 @@ export {
   volumesPointingAt,
 } from "./service/clones/pages.ts";
 export * from "./service/clones/system.ts";
-export { clone, type CloneContext, type ForkPoint } from "./protocol/clone.ts";
+export { clone, type CloneContext } from "./protocol/clone.ts";
 export { controlPlane } from "./protocol/control_plane.ts";
 export { type Mechanism } from "./protocol/chart.ts";
 export { failover } from "./protocol/failover.ts";
 export { clusterIn } from "./search/cluster_moves.ts";
+export { protocolStepsOf } from "./search/deliveries.ts";
 export { destroyedIn } from "./search/fault_moves.ts";
 export * from "./search/fork_system.ts";
 export { faults } from "./search/faults.ts";
@@ -57,7 +58,6 @@ export {
   readPointOf,
   replica,
   type ReplicaContext,
-  type ReplicaEvent,
   withRecordsInCache,
 } from "./protocol/replica.ts";
 export { followedWriter, isAttached, replicaIn, replicasOf } from "./search/replica_moves.ts";
@@ -73,4 +73,3 @@ export {
   writerConfig,
 } from "./search/system.ts";
 export { writer } from "./protocol/writer.ts";
-export { type WriterEvent } from "./protocol/writer_events.ts";

@@ -9,18 +9,17 @@
  */
 import { randomUUID } from "node:crypto";
 import { renameSync, rmSync } from "node:fs";
-import type { ActorStep, Event } from "../../checker/mod.ts";
 import {
   inVolume,
+  isBlockReply,
   maxLsn,
+  type Message,
   NEW_SEGMENT,
   pageOfRecord,
-  type RecoveryAnswer,
+  type ProtocolStep,
   type RedoRecord,
-  type Run,
   segment,
   type SegmentContext,
-  type Span,
   type VolumeId,
 } from "../../model/protocol/mod.ts";
 import type { RecordedVolume } from "../../spec/refinement/steps/mod.ts";
@@ -100,7 +99,8 @@ class StorageNode extends Worker {
       this.actors.start(idOf(name), segment, this.#database.load(name));
       const { volume, actor: node } = idOf(name);
       this.trace.add({ kind: "restart", node, volume });
-      for (const type of ["crash", "restart"]) this.actors.give(idOf(name), { type });
+      this.actors.give(idOf(name), { type: "crash" });
+      this.actors.give(idOf(name), { type: "restart" });
     }
     await this.join({ life: this.#life });
   }
@@ -147,7 +147,7 @@ class StorageNode extends Worker {
     this.#arriving = undefined;
   }
 
-  protected follow(volume: VolumeId, { actor, event, before, after }: ActorStep): void {
+  protected follow(volume: VolumeId, { actor, event, before, after }: ProtocolStep): void {
     const pieces = this.#arriving;
     this.#arriving = undefined;
     const [old, now] = [before.context, after.context] as [SegmentContext, SegmentContext];
@@ -156,7 +156,7 @@ class StorageNode extends Worker {
     this.#changed.add(name);
     if (event.type === "inherit") {
       if (before.matches("empty")) {
-        this.#pages.share(event["from"] as string, name, lastRecordOf(now));
+        this.#pages.share(event.from!, name, lastRecordOf(now));
       }
     } else if (event.type === "hydrate") this.#pages.addBaseline(name, pieces!, old.collected);
     else if (pieces !== undefined) this.#pages.addRedo(name, pieces);
@@ -164,23 +164,32 @@ class StorageNode extends Worker {
   }
 
   /** A retired segment stays until the directory has dropped it, so `exit` needs nothing. */
-  protected serve(from: ActorId, message: Event): void {
+  protected serve(from: ActorId, message: Message): void {
     if (message.type !== "build") return;
-    this.#pages.build(nameOf(from), message["spans"] as Span[]);
+    this.#pages.build(nameOf(from), message.spans);
     this.actors.give(from, message);
   }
 
-  protected override pack(from: ActorId, event: Event): Parcel {
+  protected override pack(from: ActorId, event: Message): Parcel {
     const name = nameOf(from);
-    const { record, run, spans, page, answer } = event as Event & Partial<Contents>;
     const redoOf = ({ lsn }: RedoRecord) => this.#pages.redoIn(name, { first: lsn, last: lsn });
-    if (record) return { event, pieces: redoOf(record) };
-    if (answer) return { event, pieces: [...answer.records, ...answer.hidden].flatMap(redoOf) };
-    if (spans && page) return { event, pieces: [this.#pages.page(name, Number(page), spans)] };
-    if (spans) return { event, pieces: this.#pages.pages(name, spans) };
-    if (run === undefined) return { event };
-    const pieces = this.#pages.redoIn(name, run, MOST_PIECES);
-    return { event: { ...event, run: { ...run, last: pieces.at(-1)!.lsn } }, pieces };
+    switch (event.type) {
+      case "gossip":
+      case "hide":
+        return { event, pieces: redoOf(event.record) };
+      case "gossipRun": {
+        const pieces = this.#pages.redoIn(name, event.run, MOST_PIECES);
+        return { event: { ...event, run: { ...event.run, last: pieces.at(-1)!.lsn } }, pieces };
+      }
+      case "hydrate":
+        return { event, pieces: this.#pages.pages(name, event.spans!) };
+      case "answer":
+        return isBlockReply(event)
+          ? { event, pieces: [this.#pages.page(name, Number(event.page), event.spans!)] }
+          : { event, pieces: [...event.answer.records, ...event.answer.hidden].flatMap(redoOf) };
+      default:
+        return { event };
+    }
   }
 
   /** A record changes all pages of a transaction in its group, so a trace counts a group as one page. */
@@ -211,15 +220,6 @@ class StorageNode extends Worker {
     if (this.#database.hasChanges) this.#database.save("lines", lines);
     this.#database.commit();
   }
-}
-
-/** The fields by which the messages of a segment name bytes. */
-interface Contents {
-  readonly record: RedoRecord;
-  readonly run: Run;
-  readonly spans: readonly Span[];
-  readonly page: string;
-  readonly answer: RecoveryAnswer;
 }
 
 function lastRecordOf({ scl, coldLog, hotLog }: SegmentContext) {

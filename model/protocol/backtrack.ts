@@ -169,7 +169,7 @@ export const backtrackActions = {
     };
   }),
   sendWindow: send(({ context, context: { keepFrom }, event }) => [
-    { type: "keep", point: keepFrom, ...endsAtMark(context, keepFrom), address: senderOf(event) },
+    { type: "keep", point: keepFrom!, ...endsAtMark(context, keepFrom), address: senderOf(event) },
   ]),
   sendMarks: send(({ context: { marks, undoneMarks, keepFrom = NO_LSN } }) => [
     {

@@ -1,17 +1,18 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { groupOf, layoutOf } from "./layout.ts";
+import type { RecoveryOrder, SegmentEvent } from "./messages.ts";
 import { volume } from "./volume.ts";
-import { type RecoveryAnswer, reportOf } from "./segment_messages.ts";
+import { reportOf } from "./segment_messages.ts";
 import { runningSegment as segment } from "../search/network.ts";
-import type { SegmentContext, SegmentEvent } from "./segment_state.ts";
+import type { RecoveryAnswer, SegmentContext } from "./segment_state.ts";
 import type { Annulment, Lsn, RedoRecord } from "./terms.ts";
 import { answers, mail, play } from "../search/testing/machines.ts";
 import { acks, commit, configOf } from "../search/testing/small_volumes.ts";
 import { writer } from "./writer.ts";
 import { NEW_VOLUME, type WriterContext } from "./writer_state.ts";
 import { recovery } from "./recovery.ts";
-import type { RecoveryContext, RecoveryOrder } from "./recovery_state.ts";
+import type { RecoveryContext } from "./recovery_state.ts";
 
 const record = (lsn: Lsn, prev = lsn - 1n): RedoRecord => ({
   lsn,

@@ -8,14 +8,14 @@ import {
   allMembers,
   groupOfMembership,
   type Placement,
+  type QuorumConfig,
   segmentSet,
   withoutAz,
   withRepair,
   withReplacement,
 } from "./configuration.ts";
-import type { GroupStatus } from "./membership.ts";
 import { isMetBy } from "./quorum.ts";
-import type { AzId, SegmentId, SegmentKind, SegmentSet } from "./terms.ts";
+import type { AzId, Epoch, SegmentId, SegmentKind, SegmentSet } from "./terms.ts";
 
 /** A change that an operator or the failure detector asks for. */
 export type Change =
@@ -28,12 +28,31 @@ export type Change =
   /** Let six full segments go on without those of one AZ, or take that AZ back. */
   | { readonly kind: "giveUpAz" | "takeAzBack"; readonly az: AzId };
 
+/** What a membership machine tells the control plane and the operator. */
+export interface GroupStatus {
+  /** The membership epoch. */
+  readonly epoch: Epoch;
+  /** The configuration in effect. */
+  readonly configuration: QuorumConfig;
+  /** The configuration that is proposed for the next epoch. */
+  readonly proposal: QuorumConfig | null;
+  /** The old members that have entered the epoch of the last proposal. */
+  readonly entered: SegmentSet;
+  /** The segments that have left the group. */
+  readonly former: SegmentSet;
+}
+
 /** What a control plane knows of its group. */
 export interface GroupView {
   readonly status: GroupStatus;
   /** The segments that have not answered for a whole timeout, or have retired. */
   readonly lost: SegmentSet;
   readonly placement: Placement;
+}
+
+/** A change, and what the control plane knew when it planned the change. */
+export interface ChangeRequest extends Pick<GroupView, "status" | "lost"> {
+  readonly change: Change;
 }
 
 /** The node that a new segment needs. */

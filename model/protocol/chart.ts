@@ -3,8 +3,14 @@
  *
  * @module
  */
-import { type ActionFunction, enqueueActions, type EventObject, type MachineContext } from "xstate";
-import type { Message } from "./messages.ts";
+import {
+  type ActionFunction,
+  emit as emitEvent,
+  enqueueActions,
+  type EventObject,
+  type MachineContext,
+} from "xstate";
+import type { Emitted, Exact } from "./messages.ts";
 
 /** The union type of the space-separated words in a string. */
 export type Words<Text extends string> = Text extends `${infer Word} ${infer Rest}`
@@ -23,10 +29,36 @@ export function ignoring<const Events extends string>(
   return Object.fromEntries(names.map((name) => [name, {}])) as Record<Words<Events>, object>;
 }
 
+/** An action of a machine that emits messages. */
+type Emitter<Context extends MachineContext, Event extends EventObject> = ActionFunction<
+  Context,
+  Event,
+  Event,
+  undefined,
+  never,
+  never,
+  never,
+  never,
+  Emitted
+>;
+
+/** XState's `emit`, with a type that also rejects an undeclared field. */
+export const emit: <
+  Context extends MachineContext,
+  Event extends EventObject,
+  const Given extends Emitted,
+>(
+  message: Emitted | ((args: { context: Context; event: Event }) => Exact<Given>),
+) => Emitter<Context, Event> = emitEvent;
+
 /** An action that emits any number of messages. */
-export function emitAll<Context extends MachineContext, Event extends EventObject>(
-  messagesOf: (args: { context: Context; event: Event }) => readonly Message[],
-): ActionFunction<Context, Event, Event, undefined, never, never, never, never, Message> {
+export function emitAll<
+  Context extends MachineContext,
+  Event extends EventObject,
+  const Given extends Emitted,
+>(
+  messagesOf: (args: { context: Context; event: Event }) => readonly Exact<Given>[],
+): Emitter<Context, Event> {
   return enqueueActions(({ context, event, enqueue }) => {
     for (const message of messagesOf({ context, event })) enqueue.emit(message);
   });

@@ -7,21 +7,20 @@
  *
  * @module
  */
-import { assign, emit, setup } from "xstate";
-import { CLONE as meta, emitAll, guardsSay, ignoring } from "./chart.ts";
+import { assign, setup } from "xstate";
+import { CLONE as meta, emit, emitAll, guardsSay, ignoring } from "./chart.ts";
 import { segmentSet } from "./configuration.ts";
-import { HOST, inVolume, type Message, type TimerEvent, VOLUME } from "./messages.ts";
-import { type Group, isMetBy } from "./quorum.ts";
 import {
-  type Lsn,
-  NO_LSN,
-  type PgId,
-  type SegmentId,
-  type SegmentSet,
-  type Truncation,
-  type VolumeId,
-  withNames,
-} from "./terms.ts";
+  type CloneEvent,
+  type CloneOrder,
+  type Emitted,
+  HOST,
+  inVolume,
+  VOLUME,
+} from "./messages.ts";
+import { isMetBy } from "./quorum.ts";
+import { NO_LSN, type SegmentSet, withNames } from "./terms.ts";
+import type { ForkPoint } from "./writer_state.ts";
 
 const FAIL = {
   description: "give up",
@@ -98,27 +97,6 @@ export const clone = rules().createMachine({
   }),
 });
 
-/** The point at which a clone leaves its source, with the source's truncation at that point. */
-export interface ForkPoint extends Truncation {
-  /** The last record that the clone shares: the end of a durable mini-transaction. */
-  readonly at: Lsn;
-  /** The last record of each non-empty group at or below `at`. */
-  readonly groupEnds: Readonly<Record<PgId, Lsn>>;
-  /** The groups of the source, on whose nodes the clone is made. */
-  readonly groups: Readonly<Record<PgId, Group>>;
-  /** Whether the source has a backtrack window. The clone then has one too. */
-  readonly hasWindow: boolean;
-}
-
-/** What the operator asks for. */
-export interface CloneOrder {
-  /** The name of the new volume. */
-  readonly name: VolumeId;
-  readonly source: VolumeId;
-  /** The fork point, within the backtrack window. Default: the VDL of the source. */
-  readonly at?: Lsn;
-}
-
 /** The state of a clone. */
 export interface CloneContext {
   readonly order: CloneOrder;
@@ -128,17 +106,9 @@ export interface CloneContext {
   readonly forked: SegmentSet;
 }
 
-/** The events of a clone. */
-export type CloneEvent =
-  | { readonly type: "begin"; readonly order: CloneOrder }
-  | { readonly type: "pinned"; readonly point: ForkPoint }
-  | { readonly type: "forked"; readonly from: SegmentId }
-  | { readonly type: "opened" }
-  | TimerEvent<"resend" | "timeout">;
-
 function rules() {
   return setup({
-    types: { context: {} as CloneContext, events: {} as CloneEvent, emitted: {} as Message },
+    types: { context: {} as CloneContext, events: {} as CloneEvent, emitted: {} as Emitted },
     guards: {
       isForked: ({ context: { point, forked } }) =>
         Object.values(point!.groups).every(({ write, members }) =>
@@ -161,19 +131,19 @@ function rules() {
         { type: "unpin", clone: name, address: [inVolume(source, VOLUME)] }
       )),
       provision: emit(({ context: { order: { source }, point } }) => (
-        { type: "provision", source, point, address: [HOST] }
+        { type: "provision", source, point: point!, address: [HOST] }
       )),
       deprovision: emit({ type: "deprovision", address: [HOST] }),
       sendForks: emitAll(({ context }) => forkRequests(context)),
       startVolume: emit(({ context: { order: { source }, point } }) => (
-        { type: "forked", source, point, address: [VOLUME] }
+        { type: "forked", source, point: point!, address: [VOLUME] }
       )),
     },
   });
 }
 
 /** For each group, the request to the source's segments that have not forked yet. */
-export function forkRequests({ order: { name, source }, point, forked }: CloneContext): Message[] {
+export function forkRequests({ order: { name, source }, point, forked }: CloneContext): Emitted[] {
   const { at, epoch, ranges, groupEnds, groups } = point!;
   return Object.entries(groups).map(([pg, group]) => {
     const segments = group.members.map(({ segment }) => segment);

@@ -2,14 +2,14 @@ import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { answers, mail, play } from "../search/testing/machines.ts";
 import { acks, commit, configOf } from "../search/testing/small_volumes.ts";
-import { clone, type ForkPoint } from "./clone.ts";
+import { clone } from "./clone.ts";
 import { groupOf, layoutOf } from "./layout.ts";
 import { segment } from "./segment.ts";
 import type { SegmentContext } from "./segment_state.ts";
 import type { Lsn } from "./terms.ts";
 import { volume } from "./volume.ts";
 import { writer } from "./writer.ts";
-import { pgmrplOf } from "./writer_state.ts";
+import { type ForkPoint, pgmrplOf } from "./writer_state.ts";
 
 type Events = readonly { readonly type: string }[];
 

@@ -4,7 +4,6 @@
  *
  * @module
  */
-import type { Message } from "./messages.ts";
 import {
   fourOfSix,
   fullAndTail,
@@ -153,17 +152,6 @@ export interface EpochQuorumConfig {
   readonly membership: Epoch;
   /** The memberships in effect in this epoch. */
   readonly configuration: QuorumConfig;
-}
-
-/** The reply to a writer or a recovery that asks for the members. */
-export interface MembersReply extends EpochQuorumConfig {
-  readonly type: "learn";
-  readonly pg: PgId;
-}
-
-/** The requests that ask each group of a volume for its members. */
-export function membersRequests(groups: Readonly<Record<PgId, unknown>>): Message[] {
-  return [{ type: "tellMembers", address: Object.keys(groups) }];
 }
 
 /** What an instance has learned about each group whose members have changed. */

@@ -5,12 +5,19 @@
  *
  * @module
  */
-import { and, assign, emit, not, setup } from "xstate";
-import { type Change, keptBy, needsReplacement, type Newcomers, planChange } from "./changes.ts";
-import { emitAll, guardsSay, ignoring } from "./chart.ts";
+import { and, assign, not, setup } from "xstate";
+import {
+  type Change,
+  type ChangeRequest,
+  type GroupStatus,
+  keptBy,
+  needsReplacement,
+  planChange,
+} from "./changes.ts";
+import { emit, emitAll, guardsSay, ignoring } from "./chart.ts";
 import { allMembers, segmentSet } from "./configuration.ts";
-import { firstStatus, type GroupStatus, type MembershipConfig } from "./membership.ts";
-import { HOST, type Message, type TimerEvent } from "./messages.ts";
+import { firstStatus, type MembershipConfig } from "./membership.ts";
+import { type ControlPlaneEvent, type Emitted, HOST } from "./messages.ts";
 import { type SegmentId, type SegmentSet, withNames, withoutNames } from "./terms.ts";
 
 /** What a control plane does whether or not it suspects a segment. */
@@ -95,32 +102,14 @@ export interface ControlPlaneContext {
   readonly lost: SegmentSet;
 }
 
-/** The events of a control plane. */
-export type ControlPlaneEvent =
-  /** The volume exists. */
-  | { readonly type: "raised" }
-  /** A segment is alive, or has been discarded. */
-  | { readonly type: "heartbeat" | "exit"; readonly from: SegmentId }
-  | { readonly type: "status"; readonly status: GroupStatus }
-  /** The operator asks for a change. */
-  | { readonly type: "change"; readonly change: Change }
-  /** The host has started segments for the spares that were asked for, and returns the request. */
-  | { readonly type: "spares"; readonly newcomers: Newcomers; readonly request: Request }
-  | TimerEvent<"probe" | "timeout">;
-
-/** A change, and what the control plane knew when it planned the change. */
-interface Request extends Pick<ControlPlaneContext, "status" | "lost"> {
-  readonly change: Change;
-}
-
 /** The change that replaces the lost members. */
 const REPLACE_LOST: Change = { kind: "replace", suspects: [] };
 
 function rules({ pg, placement, hasColdLog }: MembershipConfig) {
-  const plan = ({ status, lost, change }: Request) =>
+  const plan = ({ status, lost, change }: ChangeRequest) =>
     planChange({ status, lost, placement }, change);
   const probes = ({ epoch, configuration }: GroupStatus, segments: readonly SegmentId[]) =>
-    segments.map((name): Message => ({
+    segments.map((name): Emitted => ({
       type: "probe",
       home: { name, pg, kind: placement[name]!.kind, ...hasColdLog && { hasColdLog } },
       since: epoch,
@@ -131,7 +120,7 @@ function rules({ pg, placement, hasColdLog }: MembershipConfig) {
     types: {
       context: {} as ControlPlaneContext,
       events: {} as ControlPlaneEvent,
-      emitted: {} as Message,
+      emitted: {} as Emitted,
     },
     guards: {
       hasSilent: ({ context }) => Object.keys(context.silent).length > 0,

@@ -6,10 +6,10 @@
  *
  * @module
  */
-import { and, assign, emit, setup } from "xstate";
-import { emitAll, FAILOVER as meta, guardsSay, ignoring } from "./chart.ts";
-import { type Message, type TimerEvent, toSelf, VOLUME } from "./messages.ts";
-import { type Epoch, FIRST_EPOCH, type InstanceId, withNames, withoutNames } from "./terms.ts";
+import { and, assign, setup } from "xstate";
+import { emit, emitAll, FAILOVER as meta, guardsSay, ignoring } from "./chart.ts";
+import { type Emitted, type FailoverEvent, toSelf, VOLUME } from "./messages.ts";
+import { FIRST_EPOCH, type InstanceId, withNames, withoutNames } from "./terms.ts";
 import {
   candidates,
   type ClusterConfig,
@@ -175,27 +175,9 @@ export const failover = (config: ClusterConfig) =>
     }),
   });
 
-/** The events of the failover machine. */
-export type FailoverEvent =
-  /** `failOver`: the operator asks for another writer. */
-  | { readonly type: "create" | "pointWriter" | "pointReader" | "abandon" | "failOver" }
-  | TimerEvent<"resend" | "timeout">
-  /** The metadata service names the latest volume epoch. */
-  | { readonly type: "raised"; readonly epoch: Epoch }
-  /** The instance of an epoch is alive. It still recovers the volume, or it is an open writer. */
-  | { readonly type: "heartbeat"; readonly epoch: Epoch; readonly isOpen: boolean }
-  | {
-    readonly type: "lose" | "attach" | "choose" | "recreate";
-    readonly instance: InstanceId;
-  }
-  | { readonly type: "pointCustom"; readonly endpoint: string }
-  | { readonly type: "retier"; readonly instance: InstanceId; readonly tier: number }
-  /** `epoch`: the volume epoch with which the chosen instance opens the volume. */
-  | { readonly type: "promote"; readonly epoch: Epoch };
-
 function rules(config: ClusterConfig) {
   return setup({
-    types: { context: {} as ClusterContext, events: {} as FailoverEvent, emitted: {} as Message },
+    types: { context: {} as ClusterContext, events: {} as FailoverEvent, emitted: {} as Emitted },
     guards: {
       isWriter: ({ context, event }) => context.writer === instanceOf(event),
       isReader: ({ context, event }) => instanceOf(event) in context.readers,
@@ -257,26 +239,28 @@ function rules(config: ClusterConfig) {
       // The heartbeat of an open writer stands in for a `promote` that was lost.
       startPromotion: emitAll(({ event }) =>
         event.type === "heartbeat" && event.isOpen
-          ? [toSelf("promote", { epoch: event.epoch })]
+          ? [toSelf({ type: "promote", epoch: event.epoch })]
           : []
       ),
       // The next instance gets a whole timeout for its first heartbeat.
       giveUpEpoch: assign(({ context }) => ({ givenUp: context.latestEpoch, isHeard: true })),
       noteHeard: assign({ isHeard: true }),
       expectHeartbeat: assign({ isHeard: false }),
-      startCreation: emit(toSelf("create")),
+      startCreation: emit(toSelf({ type: "create" })),
       // Every instance is put forward, and the guards take the first that qualifies.
       startChoice: emitAll(({ context }) => [
-        ...candidates(context).map((instance) => toSelf("choose", { instance })),
-        toSelf("recreate", { instance: context.writer }),
+        ...candidates(context).map((instance) => toSelf({ type: "choose", instance })),
+        toSelf({ type: "recreate", instance: context.writer }),
       ]),
       requestEpoch: emit(({ context: { givenUp: seenEpoch } }) => (
         { type: "raiseEpoch", seenEpoch, address: [VOLUME] }
       )),
       startPointing: emitAll(() => [
-        toSelf("pointWriter"),
-        toSelf("pointReader"),
-        ...Object.keys(config.custom ?? {}).map((endpoint) => toSelf("pointCustom", { endpoint })),
+        toSelf({ type: "pointWriter" }),
+        toSelf({ type: "pointReader" }),
+        ...Object.keys(config.custom ?? {}).map((endpoint) =>
+          toSelf({ type: "pointCustom", endpoint })
+        ),
       ]),
       noteAttached: assign(({ context, event }) => ({
         missing: withoutNames(context.missing, instanceOf(event)),

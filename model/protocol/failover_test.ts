@@ -1,8 +1,9 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { answers, mail, play } from "../search/testing/machines.ts";
-import { failover, type FailoverEvent } from "./failover.ts";
+import { failover } from "./failover.ts";
 import { type ClusterConfig, readerWithManagedCache } from "./failover_candidates.ts";
+import type { FailoverEvent } from "./messages.ts";
 
 const shape = (tier: number, size: number) => ({ az: "A", tier, size });
 

@@ -4,18 +4,19 @@
  *
  * @module
  */
-import { and, assign, emit, setup } from "xstate";
-import { emitAll, guardsSay, ignoring } from "./chart.ts";
+import { and, assign, setup } from "xstate";
+import type { GroupStatus } from "./changes.ts";
+import { emit, emitAll, guardsSay, ignoring } from "./chart.ts";
 import {
   CLIENT,
   controlPlaneAddress,
-  type Message,
+  type Emitted,
+  type MembershipEvent,
+  type MessageOf,
   senderOf,
-  type TimerEvent,
   toSelf,
 } from "./messages.ts";
 import { meets } from "./quorum.ts";
-import type { SegmentReportReply } from "./segment_messages.ts";
 import {
   type Epoch,
   FIRST_EPOCH,
@@ -203,42 +204,11 @@ export interface MembershipContext {
   readonly discarded: Readonly<Record<SegmentId, Epoch>>;
 }
 
-/** What a membership machine tells the control plane and the operator. */
-export interface GroupStatus
-  extends Pick<MembershipContext, "epoch" | "configuration" | "entered"> {
-  /** The configuration that is proposed for the next epoch. */
-  readonly proposal: QuorumConfig | null;
-  /** The segments that have left the group. */
-  readonly former: SegmentSet;
-}
-
 /** The status of a new group. */
 export function firstStatus({ members }: MembershipConfig): GroupStatus {
   const configuration = { memberships: [segmentSet(members)], writes: "every" } as const;
   return { epoch: FIRST_EPOCH, configuration, proposal: null, entered: {}, former: {} };
 }
-
-/** The control plane's request for the next configuration. */
-export interface ProposeEvent {
-  readonly type: "propose";
-  /** The latest membership epoch that the control plane knows. */
-  readonly seenEpoch: Epoch;
-  /** The memberships to put into effect. The first takes over as the old members. */
-  readonly to: readonly SegmentSet[];
-  /** True if the old members have no write quorum left. */
-  readonly isRepair?: boolean;
-}
-
-/** The events of the membership of a group. */
-export type MembershipEvent =
-  | ProposeEvent
-  | SegmentReportReply & { readonly from: SegmentId }
-  | { readonly type: "discard"; readonly segment: SegmentId }
-  | { readonly type: "tellEpoch"; readonly membership: Epoch }
-  | {
-    readonly type: "adopt" | "tellMembers" | "tellStatus" | "askForReport" | "fenced" | "rejected";
-  }
-  | TimerEvent<"resend" | "timeout">;
 
 const NO_REPORTS = { entered: {}, required: NOTHING_REQUIRED, caughtUp: {}, arrived: {} };
 
@@ -264,7 +234,7 @@ function rules({ pg, placement }: MembershipConfig) {
     types: {
       context: {} as MembershipContext,
       events: {} as MembershipEvent,
-      emitted: {} as Message,
+      emitted: {} as Emitted,
     },
     guards: {
       isCurrentEpoch: ({ context, event }) =>
@@ -351,13 +321,13 @@ function rules({ pg, placement }: MembershipConfig) {
         arrived: {},
       })),
       startSealing: emit(({ context }) =>
-        toSelf("tellEpoch", { membership: context.proposal!.epoch })
+        toSelf({ type: "tellEpoch", membership: context.proposal!.epoch })
       ),
-      startAdopting: emit(toSelf("adopt")),
-      startAsking: emit(toSelf("askForReport")),
+      startAdopting: emit(toSelf({ type: "adopt" })),
+      startAsking: emit(toSelf({ type: "askForReport" })),
       startHandover: emit(({ context }) => nextProposal(context)),
       startDiscarding: emitAll(({ context }) =>
-        Object.keys(context.leavers).map((segment) => toSelf("discard", { segment }))
+        Object.keys(context.leavers).map((segment) => toSelf({ type: "discard", segment }))
       ),
       sendEpoch: emit(({ context: { configuration, proposal, entered, arrived }, event }) => {
         const members = {
@@ -365,7 +335,7 @@ function rules({ pg, placement }: MembershipConfig) {
           ...proposal && allMembers(proposal.configuration),
         };
         const address = Object.keys(members).filter((one) => !entered[one] && !arrived[one]);
-        return { ...event, type: "enter", address };
+        return { ...event as MessageOf<"tellEpoch">, type: "enter", address };
       }),
       requestReport: emit(({ context: { epoch, configuration, proposal, caughtUp } }) => {
         const lagging = Object.keys(configuration.memberships.at(-1)!).filter((one) =>
@@ -399,8 +369,8 @@ function rules({ pg, placement }: MembershipConfig) {
  * until its segments have caught up. If a segment whose report is required has left, the group may
  * be unable to catch up with that report, so the same memberships are proposed again.
  */
-function nextProposal(context: MembershipContext): Message {
+function nextProposal(context: MembershipContext): Emitted {
   const { epoch: seenEpoch, configuration: { memberships }, entered } = context;
   const hasLeft = Object.keys(entered).some((one) => !memberships[0]![one]);
-  return toSelf("propose", { seenEpoch, to: hasLeft ? memberships : memberships.slice(-1) });
+  return toSelf({ type: "propose", seenEpoch, to: hasLeft ? memberships : memberships.slice(-1) });
 }

@@ -1,17 +1,17 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { groupOf, layoutOf } from "./layout.ts";
+import type { MembershipEvent, RecoveryEvent } from "./messages.ts";
 import { recovery } from "./recovery.ts";
-import type { RecoveryContext, RecoveryEvent } from "./recovery_state.ts";
-import type { RecoveryAnswer } from "./segment_messages.ts";
-import type { SegmentReport } from "./segment_state.ts";
+import type { RecoveryContext } from "./recovery_state.ts";
+import type { RecoveryAnswer, SegmentReport } from "./segment_state.ts";
 import { placementFor } from "../simulation/nodes.ts";
 import type { SegmentSet } from "./terms.ts";
 import { play } from "../search/testing/machines.ts";
 import { EIGHT_SEGMENTS } from "../search/testing/small_volumes.ts";
 import { segmentSet } from "./configuration.ts";
 import { isCaughtUp, isMadeUp, NOTHING_REQUIRED, withReport } from "./handover.ts";
-import { membership, type MembershipEvent } from "./membership.ts";
+import { membership } from "./membership.ts";
 
 const of = (names: string) => segmentSet(names.split(" ").filter(Boolean));
 const SIX = of("a1 a2 b1 b2 c1 c2");

@@ -5,20 +5,50 @@
  * keeps two promises: it starts the instance of a volume epoch only once, and it keeps the `clone`
  * actor of a deleted clone, which may still have to release its pin.
  *
+ * Every event that a machine takes or emits is declared here, once, under its receiver.
+ *
  * @module
  */
-import type { Epoch, PgId, VolumeId } from "./terms.ts";
+import type {
+  Block,
+  ForkRequest,
+  Home,
+  HydrateEvent,
+  RecoveryAnswer,
+  Roster,
+  SegmentReport,
+  SharedContents,
+} from "./segment_state.ts";
+import type { Run, Span } from "./runs.ts";
+import type { VolumeLayout } from "./layout.ts";
+import type { EpochQuorumConfig, KnownMembers } from "./configuration.ts";
+import type { ActorStep } from "../../checker/mod.ts";
+import type { Change, ChangeRequest, GroupStatus, Newcomers, Spare } from "./changes.ts";
+import type {
+  Epoch,
+  GroupEnds,
+  InstanceId,
+  Lsn,
+  MembershipStamp,
+  PageId,
+  PgId,
+  RedoRecord,
+  SegmentId,
+  SegmentSet,
+  Truncation,
+  TxnId,
+  VolumeId,
+} from "./terms.ts";
+import type {
+  Acknowledgement,
+  ForkPoint,
+  LogChunk,
+  WorkloadRecord,
+  WriterStart,
+} from "./writer_state.ts";
 
 /** The name of an actor in the sender's volume, or `VOLUME/ACTOR` for an actor in another volume. */
 export type Address = string;
-
-/** An event that a machine sends. */
-export interface Message {
-  readonly type: string;
-  /** The receivers. The host removes this field. */
-  readonly address: readonly Address[];
-  readonly [field: string]: unknown;
-}
 
 /**
  * The timers. A timer runs while a state with its tag is active, and fires an event of its name.
@@ -73,12 +103,531 @@ export const controlPlaneAddress = (pg: PgId): Address => `${pg}-control`;
 /** An actor of another volume. */
 export const inVolume = (volume: VolumeId, actor: Address): Address => `${volume}/${actor}`;
 
-/** The sender of an event, as the address of a reply. Empty if the event came from no actor. */
-export function senderOf(event: object): Address[] {
-  return "from" in event ? [event.from as Address] : [];
+/** What each kind of receiver takes. */
+interface Receivers {
+  readonly client: ClientMessage;
+  readonly host: HostMessage;
+  readonly segment: SegmentEvent;
+  readonly writer: WriterEvent;
+  readonly recovery: RecoveryEvent;
+  readonly replica: ReplicaEvent;
+  readonly reader: ReaderEvent;
+  readonly volume: VolumeEvent;
+  readonly failover: FailoverEvent;
+  readonly clone: CloneEvent;
+  readonly membership: MembershipEvent;
+  readonly controlPlane: ControlPlaneEvent;
+}
+
+/** The messages that one kind of receiver takes. */
+export type MessageTo<Receiver extends keyof Receivers> = InTransit<Receivers[Receiver]>;
+
+/** A message has `from` only once a host has delivered it from another actor. */
+type InTransit<Event> = Event extends unknown ? Omit<Event, "from"> & { readonly from?: Address }
+  : never;
+
+/** Any message of the protocol, including the events of timers, clients and the operator. */
+export type Message = MessageTo<keyof Receivers> | InTransit<TimerEvent<Timer>>;
+
+/** The messages of one type. A few types, such as `learn`, have other fields for each receiver. */
+export type MessageOf<Type extends Message["type"]> = Message & { readonly type: Type };
+
+/** A message as a machine emits it, with its receivers. The host removes `address`. */
+export type Emitted = Message & { readonly address: readonly Address[] };
+
+/** A step of an actor that runs a machine of the protocol. */
+export type ProtocolStep = ActorStep<Message, Emitted>;
+
+/** The fields of each type of message. */
+type DeclaredFields = { [Each in Message as Each["type"]]: FieldOf<Each> };
+
+type FieldOf<Union> = Union extends unknown ? keyof Union : never;
+
+/** The fields that a message has, and that its type does not declare. */
+type UndeclaredFields<Given> = Given extends Message ? {
+    [Field in keyof Given]-?: Given[Field] extends undefined ? never
+      : Exclude<Field, DeclaredFields[Given["type"]] | "address">;
+  }[keyof Given]
+  : never;
+
+/**
+ * A message without undeclared fields. TypeScript alone accepts such a field in a spread, and in the
+ * result of a callback, so a misspelled optional field would be lost silently.
+ */
+export type Exact<Given> = Given & Record<UndeclaredFields<Given>, never>;
+
+/** A message with its receivers. */
+export function addressed<const Given extends Message>(
+  message: Exact<Given>,
+  address: readonly Address[],
+): Emitted {
+  return { ...message, address };
 }
 
 /** A message of an actor to itself: its next step, which a search may also take much later. */
-export function toSelf(type: string, data: object = {}): Message {
-  return { ...data, type, address: [SELF] };
+export function toSelf<const Given extends Message>(message: Exact<Given>): Emitted {
+  return addressed(message, [SELF]);
 }
+
+/** The sender of a message, as the address of a reply. Empty if the message came from no actor. */
+export function senderOf({ from }: Message): Address[] {
+  return from === undefined ? [] : [from];
+}
+
+/** The requests that ask each group of a volume for its members. */
+export function membersRequests(groups: Readonly<Record<PgId, unknown>>): Emitted[] {
+  return [{ type: "tellMembers", address: Object.keys(groups) }];
+}
+
+/** Is a message the answer to a read? A segment also sends `answer` to a recovery. */
+export function isBlockReply(message: Message): message is BlockReply {
+  return message.type === "answer" && "block" in message;
+}
+
+/** The messages to the clients and the operator of a volume. */
+type ClientMessage =
+  /** A writer has given LSNs to a mini-transaction. */
+  | { readonly type: "allocated"; readonly records: readonly RedoRecord[] }
+  | { readonly type: "committed"; readonly txn: TxnId; readonly scn: Lsn }
+  /** An instance returns a page. A page from a replica's cache has its page LSN as `lsn`. */
+  | Omit<BlockReply, "type"> & { readonly type: "page"; readonly lsn?: Lsn }
+  /** The targets of a backtrack and of a forward backtrack, oldest first. */
+  | { readonly type: "marks"; readonly marks: readonly Lsn[]; readonly undoneMarks: readonly Lsn[] }
+  | StatusReport;
+
+/** What machines ask of their host. */
+type HostMessage =
+  /** The sender has stopped for good, or its volume is deleted. */
+  | { readonly type: "exit" | "deprovision" }
+  /** A clone needs segments on the nodes of its source. */
+  | { readonly type: "provision"; readonly source: VolumeId; readonly point: ForkPoint }
+  /** The host is to stop some instances, and to confirm each with `exit`. */
+  | { readonly type: "terminate"; readonly instances: readonly InstanceId[] }
+  /** A change of members needs new segments, on other nodes than those of `kept`. */
+  | {
+    readonly type: "requestSpares";
+    readonly pg: PgId;
+    readonly spares: readonly Spare[];
+    readonly kept: SegmentSet;
+    readonly request: ChangeRequest;
+  };
+
+/** The events of a segment. */
+export type SegmentEvent =
+  | ({
+    readonly type: "receive" | "store" | "writeBack";
+    readonly record: RedoRecord;
+    readonly epoch: Epoch;
+    /** In a volume with cold logs: the writer's VDL. */
+    readonly durable?: Lsn;
+  } & MembershipStamp)
+  /** A peer sends a piece of its cold log. The peer's disk may end the run at an earlier record. */
+  | ({
+    readonly type: "gossipRun";
+    readonly from: SegmentId;
+    readonly run: Run;
+    readonly truncationEpoch: Epoch;
+  } & MembershipStamp)
+  | ({
+    readonly type: "gossip";
+    readonly from: SegmentId;
+    readonly record: RedoRecord;
+    /** The epoch of the latest truncation that the peer knows. */
+    readonly truncationEpoch: Epoch;
+  } & MembershipStamp)
+  /**
+   * The segment needs a baseline, and asks first the writer for PGMRPL, then a peer for the blocks.
+   */
+  | { readonly type: "askForBaseline"; readonly upto: Lsn; readonly pg: PgId }
+  | { readonly type: "pgmrpl"; readonly upto: Lsn; readonly pgmrpl: Lsn }
+  /** A peer requests a baseline, or a replacement for a damaged block. */
+  | { readonly type: "fetchBaseline"; readonly upto: Lsn; readonly pgmrpl: Lsn }
+  | { readonly type: "fetchBlock"; readonly page: PageId; readonly at: Lsn }
+  | HydrateEvent
+  | { readonly type: "enter"; readonly membership: Epoch }
+  /** The group's membership machine requests a report of the segment's contents. */
+  | ({ readonly type: "describe" } & Partial<Roster>)
+  /** The control plane asks for a sign of life. The first probe makes a new segment. */
+  | ({ readonly type: "probe"; readonly home: Home } & Partial<Roster>)
+  /** The timer that asks a peer for what the segment lacks. Default: each peer in turn. */
+  | (TimerEvent<"poll"> & { readonly peer?: SegmentId })
+  | TimerEvent<"compact">
+  /** A peer says what it has, so that the segment can send the rest. */
+  | ({ readonly type: "digest"; readonly report: SegmentReport } & MembershipStamp)
+  /** The segment has left its group in a membership epoch. */
+  | ({ readonly type: "discard" } & MembershipStamp)
+  /** The answers of a peer to a truncation that the segment has passed on. */
+  | RecoveryReply & { readonly type: "truncated" }
+  | Rejection
+  | ({ readonly type: "report"; readonly epoch: Epoch; readonly pg: PgId } & MembershipStamp)
+  | ({ readonly type: "fence"; readonly epoch: Epoch } & MembershipStamp)
+  | ({ readonly type: "truncate" } & Truncation & MembershipStamp)
+  /** The segment sends its peers its truncation. */
+  | { readonly type: "tellTruncation" }
+  /** A peer sends a record that a backtrack has undone, and the segment keeps it hidden. */
+  | { readonly type: "hide"; readonly record: RedoRecord }
+  | ForkRequest
+  /** The first event of a segment of a clone. */
+  | { readonly type: "inherit"; readonly contents: SharedContents }
+  /** The network loses the messages that are about garbage-collected records or older epochs. */
+  | { readonly type: "expire" }
+  | {
+    readonly type: "collect";
+    readonly pgmrpl: Lsn;
+    /** The volume epoch of the writer. Default: the first epoch. */
+    readonly epoch?: Epoch;
+  }
+  | {
+    readonly type: "serve";
+    readonly page: PageId;
+    /** The read point. */
+    readonly at: Lsn;
+    /** The group's last record at or below the read point. */
+    readonly needs: Lsn;
+    readonly epoch: Epoch;
+  } & MembershipStamp
+  | { readonly type: "damage" | "scrub" | "askForBlock"; readonly page: PageId }
+  | {
+    readonly type: "repair";
+    readonly page: PageId;
+    /** The block of a peer. */
+    readonly block: Block;
+    /** Whether the block's checksum is valid. */
+    readonly isGood: boolean;
+  }
+  | { readonly type: "persist" | "sort" | "coalesce" | "stage" }
+  /** The disk of a segment with a cold log has built the blocks up to an LSN. */
+  | { readonly type: "build"; readonly upto: Lsn; readonly spans: readonly Span[] }
+  | { readonly type: "crash" | "restart" | "destroy" };
+
+/** The reply to a request of an older epoch, with the epochs that the segment is in. */
+export interface Rejection {
+  readonly type: "rejected";
+  readonly pg: PgId;
+  readonly epoch: Epoch;
+  readonly membership: Epoch;
+}
+
+/** A reply to a read: a page as of a read point. */
+export interface BlockReply {
+  readonly type: "answer";
+  readonly page: PageId;
+  /** The read point. */
+  readonly at: Lsn;
+  /** The block as of the read point. */
+  readonly block: Block;
+  /** From a segment with a cold log: the records of which its disk builds the block. */
+  readonly spans?: readonly Span[];
+}
+
+/** A reply of a segment to a recovery, with the membership epoch of the request. */
+export type RecoveryReply =
+  & { readonly epoch: Epoch }
+  & MembershipStamp
+  & (
+    | { readonly type: "fenced" | "truncated" }
+    | { readonly type: "answer"; readonly answer: RecoveryAnswer }
+    | { readonly type: "writtenBack"; readonly lsn: Lsn }
+  );
+
+/** The report that a segment sends on entering a membership epoch, or on request. */
+export interface SegmentReportReply {
+  readonly type: "entered" | "reported";
+  /** The epoch that the segment was asked to enter, or else the epoch that it is in. */
+  readonly membership: Epoch;
+  readonly report: SegmentReport;
+}
+
+/** The events of a writer. */
+export type WriterEvent =
+  | { readonly type: "open"; readonly start?: WriterStart }
+  | { readonly type: "allocate" | "undo" | "depose" | "trim" }
+  /** A client has a mini-transaction that is not in the workload of the writer. */
+  | { readonly type: "submit"; readonly mtr: readonly WorkloadRecord[] }
+  /** The metadata service has moved the start of the backtrack window. */
+  | { readonly type: "keep"; readonly point: Lsn; readonly groupEnds?: GroupEnds }
+  /** The metadata service asks for the fork point of a clone: `at`, or else VDL. */
+  | {
+    readonly type: "hold";
+    readonly clone: VolumeId;
+    readonly at?: Lsn;
+    readonly groupEnds?: GroupEnds;
+  }
+  /** A clone no longer needs its fork point. */
+  | { readonly type: "release"; readonly clone: VolumeId }
+  | MembersReply
+  | ({ readonly type: "ack"; readonly epoch: Epoch } & Acknowledgement & MembershipStamp)
+  | Rejection
+  | BlockReply
+  /** A replica opens the volume, asks for the log, reports its read point, or is gone. */
+  | (JoinRequest | PollRequest | ReadPointReport) & { readonly from: InstanceId }
+  | { readonly type: "miss"; readonly replica: InstanceId }
+  /** A segment that wants a baseline as of `upto` asks for the lowest read point of its group. */
+  | { readonly type: "fetchPgmrpl"; readonly pg: PgId; readonly upto: Lsn }
+  | TimerEvent<"resend" | "compact" | "probe" | "timeout">
+  | SendEvent;
+
+/** An event that only makes the writer send. A search models a late message as a late send. */
+type SendEvent =
+  | {
+    readonly type: "tellRecord";
+    readonly lsn: Lsn;
+    readonly pg: PgId;
+    /** Whether the segment also persists the record in the same step. */
+    readonly as: "receive" | "store";
+  }
+  | {
+    readonly type: "tellPgmrpl";
+    readonly pg: PgId;
+    /** The lowest read point of this instance. Default: VDL. */
+    readonly readPoint?: Lsn;
+  }
+  /** Asks for a page as of VDL. Without `segment`, the writer chooses whom to ask. */
+  | {
+    readonly type: "tellRead";
+    readonly page: PageId;
+    readonly pg: PgId;
+    readonly segment?: SegmentId;
+    /** True if an earlier request got no answer. All full members are then asked. */
+    readonly isRepeated?: boolean;
+  }
+  /** Asks the metadata service to let the backtrack window start at a durable point. */
+  | { readonly type: "tellWindow"; readonly vdl: Lsn }
+  /** Asks the metadata service to note a target for backtracks: `at`, or else VDL. */
+  | { readonly type: "tellMark"; readonly at?: Lsn }
+  /** Sends a replica the first MTR after the replica's last LSN. */
+  | { readonly type: "tellMtr"; readonly after: Lsn }
+  | { readonly type: "tellVdl"; readonly vdl: Lsn }
+  /** Sends a replica the first acknowledged commit after the replica's last visible commit. */
+  | { readonly type: "tellCommit"; readonly after: Lsn };
+
+/** A replica tells the writer its lowest read point. Source: S17 §4.2.3. */
+interface ReadPointReport {
+  readonly type: "hear";
+  /** The replica will not read below this LSN. */
+  readonly readPoint: Lsn;
+}
+
+/** A replica asks a writer for admission. */
+export interface JoinRequest {
+  readonly type: "join";
+  /** The LSN up to which the replica's cache is current. Absent if the cache is empty. */
+  readonly after?: Lsn;
+}
+
+/** A replica asks its writer for the log above `received`, and for a VDL above `visible`. */
+export interface PollRequest {
+  readonly type: "poll";
+  readonly received: Lsn;
+  readonly visible: Lsn;
+}
+
+/** The events of a recovery. */
+export type RecoveryEvent =
+  | { readonly type: "start"; readonly epoch: Epoch } & RecoveryOrder
+  | { readonly type: "tellFence" | "tellTruncation"; readonly epoch: Epoch; readonly pg: PgId }
+  | { readonly type: "askForLog"; readonly epoch?: Epoch; readonly pg: PgId }
+  | { readonly type: "tellRecord"; readonly lsn: Lsn; readonly segment: SegmentId }
+  | Rejection
+  | TimerEvent<"resend" | "probe">
+  | MembersReply
+  | (RecoveryReply & { readonly from: SegmentId })
+  | { readonly type: "undone"; readonly lsn: Lsn }
+  | { readonly type: "compute" | "open" | "crash" };
+
+/** The last backtrack of a volume, and the points that hold back garbage collection. */
+export interface RecoveryOrder
+  extends Pick<WriterStart, "keepFrom" | "pins" | "windowEnds" | "pinEnds"> {
+  readonly rewind?: Rewind;
+}
+
+/** The events of a replica. */
+export type ReplicaEvent =
+  /** A writer admits the replica, and sends its VDL and the durable records that the cache lacks. */
+  | LogChunk & {
+    readonly type: "attach";
+    readonly vdl: Lsn;
+    readonly groupEnds: GroupEnds;
+    readonly members: KnownMembers;
+    readonly firstMembers: Readonly<Record<PgId, SegmentSet>>;
+  }
+  /** The metadata service names the latest volume epoch. */
+  | { readonly type: "located"; readonly epoch: Epoch }
+  | Rejection
+  | TimerEvent<"resend" | "poll" | "probe" | "timeout">
+  /** The records of one mini-transaction arrive. */
+  | LogChunk & { readonly type: "stream" }
+  /** A control record announces a new VDL. */
+  | { readonly type: "learn"; readonly vdl: Lsn; readonly epoch: Epoch }
+  /** The writer has pruned the records that the replica lacks, and sends its VDL instead. */
+  | {
+    readonly type: "skip";
+    readonly vdl: Lsn;
+    readonly groupEnds: GroupEnds;
+    readonly epoch: Epoch;
+  }
+  | MembersReply
+  /** The writer says that a commit was acknowledged. */
+  | { readonly type: "note"; readonly scn: Lsn; readonly epoch: Epoch }
+  /** The replica requests a page from one segment, or else from all members. */
+  | {
+    readonly type: "fetch";
+    readonly page: PageId;
+    readonly pg: PgId;
+    readonly segment?: SegmentId;
+  }
+  | { readonly type: "tellRequest"; readonly segment?: SegmentId }
+  /** Asks one segment, or else all members, for a page as of a read view. */
+  | {
+    readonly type: "tellRead";
+    readonly view: string;
+    readonly page: PageId;
+    readonly pg: PgId;
+    readonly segment?: SegmentId;
+  }
+  | { readonly type: "evict"; readonly page: PageId }
+  | BlockReply
+  /** The replica asks the writer for admission, or reports its lowest read point. */
+  | { readonly type: "open" | "report" }
+  | { readonly type: "openView" | "closeView"; readonly view: string }
+  | { readonly type: "read"; readonly view: string; readonly page: PageId }
+  /**
+   * The replica has recovered the volume and becomes the writer. `records` is the log up to VDL.
+   */
+  | { readonly type: "promote"; readonly records: readonly RedoRecord[] }
+  /** `close`: a backtrack ends the replica's sessions, or its writer has given it up. */
+  | { readonly type: "crash" | "close" };
+
+/** The events of a reader. `vdl` is the VDL that the instance knows at that moment. */
+export type ReaderEvent =
+  | { readonly type: "open"; readonly cache: Readonly<Record<PageId, Block>> }
+  | { readonly type: "reopen"; readonly vdl: Lsn }
+  | { readonly type: "openView"; readonly vdl: Lsn; readonly pages: readonly PageId[] }
+  | { readonly type: "ask"; readonly page: PageId; readonly vdl: Lsn; readonly needs: Lsn }
+  | { readonly type: "tellRequest"; readonly page: PageId; readonly epoch: Epoch } & MembershipStamp
+  | BlockReply
+  | { readonly type: "look" | "evict"; readonly page: PageId; readonly vdl: Lsn }
+  | { readonly type: "apply"; readonly records: readonly RedoRecord[] }
+  | { readonly type: "announce"; readonly vdl: Lsn }
+  | { readonly type: "closeView" | "close" };
+
+/** The events of a volume. */
+export type VolumeEvent =
+  | { readonly type: "create"; readonly plan: VolumeLayout; readonly keepFrom?: Lsn }
+  /** The segments of a clone have forked. */
+  | { readonly type: "forked"; readonly source: VolumeId; readonly point: ForkPoint }
+  /** A new instance is to recover the volume. A request from an older `seenEpoch` is a repetition. */
+  | { readonly type: "raiseEpoch"; readonly seenEpoch?: Epoch }
+  | { readonly type: "opened"; readonly epoch: Epoch }
+  /** A replica asks for the writer, or has stopped. */
+  | { readonly type: "locate" | "exit"; readonly from: InstanceId }
+  | { readonly type: "backtrack"; readonly target: Lsn }
+  /** The writer of an epoch names a durable point: a new mark, or the start of the window. */
+  | {
+    readonly type: "mark" | "narrowWindow";
+    readonly point: Lsn;
+    readonly epoch: Epoch;
+    readonly groupEnds?: GroupEnds;
+  }
+  /** A clone asks for a fork point: `at`, or else the writer's VDL. */
+  | { readonly type: "pin"; readonly clone: VolumeId; readonly at?: Lsn }
+  /** The writer holds back garbage collection for a clone. */
+  | { readonly type: "held"; readonly clone: VolumeId; readonly point: ForkPoint }
+  | { readonly type: "unpin"; readonly clone: VolumeId }
+  | { readonly type: "delete" }
+  | TimerEvent<"resend" | "probe" | "timeout">;
+
+/**
+ * A backtrack: a recovery to a chosen LSN. It goes forward if an earlier backtrack has undone that
+ * LSN. Source: User Guide (Backtracking). The mechanism is derived.
+ */
+export interface Rewind {
+  /** The volume epoch that the backtrack started. */
+  readonly epoch: Epoch;
+  /** The last record that the backtrack keeps. */
+  readonly target: Lsn;
+  /** With cold logs, where the groups end at the target. */
+  readonly groupEnds?: GroupEnds;
+}
+
+/** The events of the failover machine. */
+export type FailoverEvent =
+  /** `failOver`: the operator asks for another writer. */
+  | { readonly type: "create" | "pointWriter" | "pointReader" | "abandon" | "failOver" }
+  | TimerEvent<"resend" | "timeout">
+  /** The metadata service names the latest volume epoch. */
+  | { readonly type: "raised"; readonly epoch: Epoch }
+  /** The instance of an epoch is alive. It still recovers the volume, or it is an open writer. */
+  | { readonly type: "heartbeat"; readonly epoch: Epoch; readonly isOpen: boolean }
+  | {
+    readonly type: "lose" | "attach" | "choose" | "recreate";
+    readonly instance: InstanceId;
+  }
+  | { readonly type: "pointCustom"; readonly endpoint: string }
+  | { readonly type: "retier"; readonly instance: InstanceId; readonly tier: number }
+  /** `epoch`: the volume epoch with which the chosen instance opens the volume. */
+  | { readonly type: "promote"; readonly epoch: Epoch };
+
+/** The events of a clone. */
+export type CloneEvent =
+  | { readonly type: "begin"; readonly order: CloneOrder }
+  | { readonly type: "pinned"; readonly point: ForkPoint }
+  | { readonly type: "forked"; readonly from: SegmentId }
+  | { readonly type: "opened" }
+  | TimerEvent<"resend" | "timeout">;
+
+/** What the operator asks for. */
+export interface CloneOrder {
+  /** The name of the new volume. */
+  readonly name: VolumeId;
+  readonly source: VolumeId;
+  /** The fork point, within the backtrack window. Default: the VDL of the source. */
+  readonly at?: Lsn;
+}
+
+/** The events of the membership of a group. */
+export type MembershipEvent =
+  | ProposeEvent
+  | SegmentReportReply & { readonly from: SegmentId }
+  | { readonly type: "discard"; readonly segment: SegmentId }
+  | { readonly type: "tellEpoch"; readonly membership: Epoch }
+  | { readonly type: "adopt" | "tellMembers" | "tellStatus" | "askForReport" }
+  | RecoveryReply & { readonly type: "fenced" }
+  | Rejection
+  | TimerEvent<"resend" | "timeout">;
+
+/** The control plane's request for the next configuration. */
+interface ProposeEvent {
+  readonly type: "propose";
+  /** The latest membership epoch that the control plane knows. */
+  readonly seenEpoch: Epoch;
+  /** The memberships to put into effect. The first takes over as the old members. */
+  readonly to: readonly SegmentSet[];
+  /** True if the old members have no write quorum left. */
+  readonly isRepair?: boolean;
+}
+
+/** The reply to a writer or a recovery that asks for the members. */
+export interface MembersReply extends EpochQuorumConfig {
+  readonly type: "learn";
+  readonly pg: PgId;
+}
+
+/** A membership machine reports the state of its group. */
+interface StatusReport {
+  readonly type: "status";
+  readonly status: GroupStatus;
+}
+
+/** The events of a control plane. */
+export type ControlPlaneEvent =
+  /** The volume exists. */
+  | { readonly type: "raised"; readonly epoch: Epoch }
+  /** A segment is alive, or has been discarded. */
+  | { readonly type: "heartbeat" | "exit"; readonly from: SegmentId }
+  | StatusReport
+  /** The operator asks for a change. */
+  | { readonly type: "change"; readonly change: Change }
+  /** The host has started segments for the spares that were asked for, and returns the request. */
+  | { readonly type: "spares"; readonly newcomers: Newcomers; readonly request: ChangeRequest }
+  | TimerEvent<"probe" | "timeout">;

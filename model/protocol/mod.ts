@@ -4,22 +4,21 @@
  *
  * @module
  */
-export type { Spare } from "./changes.ts";
-export { clone, type ForkPoint } from "./clone.ts";
+export type { GroupStatus, Spare } from "./changes.ts";
+export { clone } from "./clone.ts";
 export { allMembers, type Placement } from "./configuration.ts";
 export { controlPlane } from "./control_plane.ts";
 export { failover } from "./failover.ts";
 export { groupOf, layoutOf, mapGroups, type VolumeLayout } from "./layout.ts";
-export { type GroupStatus, membership } from "./membership.ts";
+export { membership } from "./membership.ts";
 export * from "./messages.ts";
 export type { Group } from "./quorum.ts";
 export { recovery } from "./recovery.ts";
 export { replica, type ReplicaContext } from "./replica.ts";
 export { isInRuns, type Run, type Span, spansUpTo } from "./runs.ts";
 export { segment } from "./segment.ts";
-export type { RecoveryAnswer } from "./segment_messages.ts";
 export { NEW_SEGMENT, pageOfRecord, type SegmentContext } from "./segment_state.ts";
 export * from "./terms.ts";
 export { volume } from "./volume.ts";
 export { writer } from "./writer.ts";
-export type { WorkloadRecord, WriterConfig, WriterContext } from "./writer_state.ts";
+export type { ForkPoint, WorkloadRecord, WriterConfig, WriterContext } from "./writer_state.ts";

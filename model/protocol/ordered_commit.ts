@@ -90,7 +90,7 @@ export const orderedCommitActions = {
     ],
   })),
   tellClient: send(({ context: { commitQueue: [oldest] } }) => [
-    { type: "committed", ...oldest, address: [CLIENT] },
+    { type: "committed", ...oldest!, address: [CLIENT] },
   ]),
   acknowledgeCommit: update(({ context: { commitQueue: [oldest, ...later], acknowledged } }) => ({
     commitQueue: later,

@@ -7,9 +7,17 @@
  */
 import { and } from "xstate";
 import { QUORUM_WRITE as meta } from "./chart.ts";
-import { knownEpoch, knownGroup, type MembersReply, membersRequests } from "./configuration.ts";
+import { knownEpoch, knownGroup } from "./configuration.ts";
 import { vclOf, vdlOf } from "./log_points.ts";
-import { CLIENT, HOST, type Message, recoveryAddress } from "./messages.ts";
+import {
+  addressed,
+  CLIENT,
+  type Emitted,
+  HOST,
+  type MembersReply,
+  membersRequests,
+  recoveryAddress,
+} from "./messages.ts";
 import { FIRST_EPOCH, membershipStamp, NO_LSN, type RedoRecord } from "./terms.ts";
 import { send, update, type WriterStep } from "./writer_events.ts";
 import {
@@ -284,7 +292,7 @@ function firstRequests(
   context: WriterContext,
   config: WriterConfig,
   records: readonly RedoRecord[],
-): Message[] {
+): Emitted[] {
   return [
     ...records.map((record) => writeRequest(context, config, record)),
     { type: "allocated", records, address: [CLIENT] },
@@ -292,12 +300,12 @@ function firstRequests(
 }
 
 /** The request that writes a record to the members that have not acknowledged it. */
-function writeRequest(context: WriterContext, config: WriterConfig, record: RedoRecord): Message {
+function writeRequest(context: WriterContext, config: WriterConfig, record: RedoRecord): Emitted {
   const { members, acks, start } = context;
   const address = knownGroup(config, members, record.pg).members.map(({ segment }) => segment)
     .filter((segment) => !acks[segment]?.includes(record.lsn));
   const stamp = membershipStamp(knownEpoch(members, record.pg));
   const type = config.hasQueues ? "receive" : "store";
   const durable = config.hasColdLog && { durable: context.vdl };
-  return { type, record, epoch: start.epoch, ...stamp, ...durable, address };
+  return addressed({ type, record, epoch: start.epoch, ...stamp, ...durable }, address);
 }

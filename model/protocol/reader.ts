@@ -5,20 +5,11 @@
  *
  * @module
  */
-import { and, assign, emit, setup } from "xstate";
-import { guardsSay, ignoring } from "./chart.ts";
+import { and, assign, setup } from "xstate";
+import { emit, guardsSay, ignoring } from "./chart.ts";
+import type { Emitted, ReaderEvent } from "./messages.ts";
 import { type Block, pageLsn } from "./segment_state.ts";
-import {
-  type Epoch,
-  type Lsn,
-  maxLsn,
-  type MembershipStamp,
-  minLsn,
-  NO_LSN,
-  omit,
-  type PageId,
-  type RedoRecord,
-} from "./terms.ts";
+import { type Lsn, maxLsn, minLsn, NO_LSN, omit, type PageId, type RedoRecord } from "./terms.ts";
 
 const NEW_READER: ReaderContext = { cache: {}, request: null, view: null, lowest: NO_LSN };
 
@@ -105,22 +96,9 @@ export interface ReaderContext {
   readonly lowest: Lsn;
 }
 
-/** The events of a reader. `vdl` is the VDL that the instance knows at that moment. */
-export type ReaderEvent =
-  | { readonly type: "open"; readonly cache: ReaderContext["cache"] }
-  | { readonly type: "reopen"; readonly vdl: Lsn }
-  | { readonly type: "openView"; readonly vdl: Lsn; readonly pages: readonly PageId[] }
-  | { readonly type: "ask"; readonly page: PageId; readonly vdl: Lsn; readonly needs: Lsn }
-  | { readonly type: "tellRequest"; readonly page: PageId; readonly epoch: Epoch } & MembershipStamp
-  | { readonly type: "answer"; readonly page: PageId; readonly at: Lsn; readonly block: Block }
-  | { readonly type: "look" | "evict"; readonly page: PageId; readonly vdl: Lsn }
-  | { readonly type: "apply"; readonly records: readonly RedoRecord[] }
-  | { readonly type: "announce"; readonly vdl: Lsn }
-  | { readonly type: "closeView" | "close" };
-
 function rules() {
   return setup({
-    types: { context: {} as ReaderContext, events: {} as ReaderEvent },
+    types: { context: {} as ReaderContext, events: {} as ReaderEvent, emitted: {} as Emitted },
     guards: {
       hasNoView: ({ context }) => context.view === null,
       isUnread: ({ context: { view }, event }) =>
@@ -160,10 +138,12 @@ function rules() {
         return { request: { page, at, needs, later: [], isAnswered: false } };
       }),
       sendRequest: emit(({ context: { request }, event }) => ({
-        ...event,
+        ...event as Extract<ReaderEvent, { readonly type: "tellRequest" }>,
         type: "serve",
         at: request!.at,
         needs: request!.needs,
+        // Only a search runs a reader, and its moves name the segment.
+        address: [],
       })),
       keepPage: assign(({ context: { cache, request }, event }) =>
         event.type === "answer" && request !== null

@@ -5,10 +5,19 @@
  *
  * @module
  */
-import { and, assign, emit, setup } from "xstate";
-import { emitAll, FAILOVER as meta, guardsSay, ignoring } from "./chart.ts";
-import { knownEpoch, knownGroup, membersRequests, oldGroup } from "./configuration.ts";
-import { FAILOVER_MONITOR, HOST, type Message, toSelf, VOLUME, writerAddress } from "./messages.ts";
+import { and, assign, setup } from "xstate";
+import { emit, emitAll, FAILOVER as meta, guardsSay, ignoring } from "./chart.ts";
+import { knownEpoch, knownGroup, oldGroup } from "./configuration.ts";
+import {
+  type Emitted,
+  FAILOVER_MONITOR,
+  HOST,
+  membersRequests,
+  type RecoveryEvent,
+  toSelf,
+  VOLUME,
+  writerAddress,
+} from "./messages.ts";
 import { isMetBy, meets } from "./quorum.ts";
 import {
   AFTER_CRASH,
@@ -19,7 +28,6 @@ import {
   recoveredBefore,
   recoverFrom,
   type RecoveryContext,
-  type RecoveryEvent,
   restarted,
   rewound,
   withLsn,
@@ -217,12 +225,12 @@ function rules(config: RecoveryConfig) {
   const othersThan = (segments: object, { members }: RecoveryContext, { pg }: { pg: PgId }) =>
     knownGroup(config, members, pg).members.map(({ segment }) => segment)
       .filter((segment) => !(segment in segments));
-  const forEachGroup = (type: string) =>
-    emitAll<RecoveryContext, RecoveryEvent>(({ context: { epoch } }) =>
-      pgs.map((pg) => toSelf(type, { epoch, pg }))
+  const forEachGroup = (type: "tellFence" | "askForLog" | "tellTruncation") =>
+    emitAll<RecoveryContext, RecoveryEvent, Emitted>(({ context: { epoch } }) =>
+      pgs.map((pg) => toSelf({ type, epoch, pg }))
     );
   return setup({
-    types: { context: {} as RecoveryContext, events: {} as RecoveryEvent, emitted: {} as Message },
+    types: { context: {} as RecoveryContext, events: {} as RecoveryEvent, emitted: {} as Emitted },
     guards: {
       isFenced: ({ context }) => areWriteQuorums(context.fenced, context),
       isOfThisEpoch: ({ context, event }) => "epoch" in event && event.epoch === context.epoch,
@@ -335,18 +343,18 @@ function rules(config: RecoveryConfig) {
       )),
       startFencing: forEachGroup("tellFence"),
       startCollecting: forEachGroup("askForLog"),
-      startComputing: emit(toSelf("compute")),
+      startComputing: emit(toSelf({ type: "compute" })),
       startWritingBack: emitAll(({ context, context: { recovered, recordsBySegment } }) =>
         recovered.records.flatMap((record) => {
           const { write, members } = knownGroup(config, context.members, record.pg);
           const lacks = (one: string) => !recordsBySegment[one]?.includes(record.lsn);
           if (isMetBy(write, members, (one) => !lacks(one))) return [];
           return members.filter(({ segment }) => lacks(segment))
-            .map(({ segment }) => toSelf("tellRecord", { lsn: record.lsn, segment }));
+            .map(({ segment }) => toSelf({ type: "tellRecord", lsn: record.lsn, segment }));
         })
       ),
       startTruncating: forEachGroup("tellTruncation"),
-      startOpening: emit(toSelf("open")),
+      startOpening: emit(toSelf({ type: "open" })),
       sendFence: emit(({ context, event }) => ({
         type: "fence",
         epoch: (event as GroupRequest).epoch,
@@ -367,7 +375,7 @@ function rules(config: RecoveryConfig) {
       }),
       sendTruncation: emit(({ context, event }) => ({
         type: "truncate",
-        ...truncationOf(context, event),
+        ...truncationOf(context, event)!,
         ...stampFor(context, event as GroupRequest),
         address: othersThan(context.truncatedSegments, context, event as GroupRequest),
       })),

@@ -5,12 +5,10 @@
  * @module
  */
 import { completeUpto, vclOf, vdlOf } from "./log_points.ts";
-import { type KnownMembers, type MembersReply, segmentSet } from "./configuration.ts";
-import type { TimerEvent } from "./messages.ts";
+import { type KnownMembers, segmentSet } from "./configuration.ts";
+import type { RecoveryOrder } from "./messages.ts";
 import { keptRuns, visibleRuns } from "./runs.ts";
-import type { Rewind } from "./volume_state.ts";
-import type { RecoveryAnswer, RecoveryReply, Rejection } from "./segment_messages.ts";
-import { uniqueRecords } from "./segment_state.ts";
+import { type RecoveryAnswer, uniqueRecords } from "./segment_state.ts";
 import {
   type Annulment,
   type Epoch,
@@ -56,29 +54,11 @@ export interface RecoveryContext {
   readonly finished: readonly FinishedRecovery[];
 }
 
-/** The last backtrack of a volume, and the points that hold back garbage collection. */
-export interface RecoveryOrder
-  extends Pick<WriterStart, "keepFrom" | "pins" | "windowEnds" | "pinEnds"> {
-  readonly rewind?: Rewind;
-}
-
 /** A completed recovery. */
 export interface FinishedRecovery extends Truncation {
   /** The VDL from which the log continued. */
   readonly vdl: Lsn;
 }
-
-export type RecoveryEvent =
-  | { readonly type: "start"; readonly epoch: Epoch } & RecoveryOrder
-  | { readonly type: "tellFence" | "tellTruncation"; readonly epoch: Epoch; readonly pg: PgId }
-  | { readonly type: "askForLog"; readonly pg: PgId }
-  | { readonly type: "tellRecord"; readonly lsn: Lsn; readonly segment: SegmentId }
-  | Rejection
-  | TimerEvent<"resend" | "probe">
-  | MembersReply
-  | (RecoveryReply & { readonly from: SegmentId })
-  | { readonly type: "undone"; readonly lsn: Lsn }
-  | { readonly type: "compute" | "open" | "crash" };
 
 const NOTHING_RECOVERED: RecoveredVolume = {
   responders: {},

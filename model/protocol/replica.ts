@@ -4,26 +4,22 @@
  *
  * @module
  */
-import { and, assign, emit, setup } from "xstate";
-import { emitAll, guardsSay, ignoring } from "./chart.ts";
+import { and, assign, setup } from "xstate";
+import { emit, emitAll, guardsSay, ignoring } from "./chart.ts";
+import { allMembers, knownEpoch, type KnownMembers } from "./configuration.ts";
 import {
-  allMembers,
-  knownEpoch,
-  type KnownMembers,
+  type BlockReply,
+  CLIENT,
+  type Emitted,
+  HOST,
   type MembersReply,
   membersRequests,
-} from "./configuration.ts";
-import {
-  CLIENT,
-  HOST,
-  type Message,
-  type TimerEvent,
+  type ReplicaEvent,
   toSelf,
   VOLUME,
   writerAddress,
 } from "./messages.ts";
 import { blockAsOf } from "./reader.ts";
-import type { BlockReply, Rejection } from "./segment_messages.ts";
 import { type Block, pageLsn, pageOfRecord } from "./segment_state.ts";
 import {
   type Epoch,
@@ -37,7 +33,6 @@ import {
   type PageId,
   type PgId,
   type RedoRecord,
-  type SegmentId,
   type SegmentSet,
 } from "./terms.ts";
 
@@ -180,15 +175,6 @@ export const replica = rules().createMachine({
   }),
 });
 
-/** Consecutive records of a writer's log. */
-export interface LogChunk {
-  /** The volume epoch of the writer. */
-  readonly epoch: Epoch;
-  /** The LSN that the records follow in the writer's log. */
-  readonly prev: Lsn;
-  readonly records: readonly RedoRecord[];
-}
-
 /** A request for a page to storage. */
 export interface PageFetch {
   readonly pg: PgId;
@@ -234,89 +220,12 @@ export interface ReplicaContext {
   readonly closed: readonly string[];
 }
 
-/** A replica tells the writer its lowest read point. Source: S17 §4.2.3. */
-export interface ReadPointReport {
-  readonly type: "hear";
-  /** The replica will not read below this LSN. */
-  readonly readPoint: Lsn;
-}
-
-/** A replica asks a writer for admission. */
-export interface JoinRequest {
-  readonly type: "join";
-  /** The LSN up to which the replica's cache is current. Absent if the cache is empty. */
-  readonly after?: Lsn;
-}
-
-/** A replica asks its writer for the log above `received`, and for a VDL above `visible`. */
-export interface PollRequest {
-  readonly type: "poll";
-  readonly received: Lsn;
-  readonly visible: Lsn;
-}
-
-export type ReplicaEvent =
-  /** A writer admits the replica, and sends its VDL and the durable records that the cache lacks. */
-  | LogChunk & {
-    readonly type: "attach";
-    readonly vdl: Lsn;
-    readonly groupEnds: GroupEnds;
-    readonly members: KnownMembers;
-    readonly firstMembers: ReplicaContext["firstMembers"];
-  }
-  /** The metadata service names the latest volume epoch. */
-  | { readonly type: "located"; readonly epoch: Epoch }
-  | Rejection
-  | TimerEvent<"resend" | "poll" | "probe" | "timeout">
-  /** The records of one mini-transaction arrive. */
-  | LogChunk & { readonly type: "stream" }
-  /** A control record announces a new VDL. */
-  | { readonly type: "learn"; readonly vdl: Lsn; readonly epoch: Epoch }
-  /** The writer has pruned the records that the replica lacks, and sends its VDL instead. */
-  | {
-    readonly type: "skip";
-    readonly vdl: Lsn;
-    readonly groupEnds: GroupEnds;
-    readonly epoch: Epoch;
-  }
-  | MembersReply
-  /** The writer says that a commit was acknowledged. */
-  | { readonly type: "note"; readonly scn: Lsn; readonly epoch: Epoch }
-  /** The replica requests a page from one segment, or else from all members. */
-  | {
-    readonly type: "fetch";
-    readonly page: PageId;
-    readonly pg: PgId;
-    readonly segment?: SegmentId;
-  }
-  | { readonly type: "tellRequest"; readonly segment?: SegmentId }
-  /** Asks one segment, or else all members, for a page as of a read view. */
-  | {
-    readonly type: "tellRead";
-    readonly view: string;
-    readonly page: PageId;
-    readonly pg: PgId;
-    readonly segment?: SegmentId;
-  }
-  | { readonly type: "evict"; readonly page: PageId }
-  | BlockReply
-  /** The replica asks the writer for admission, or reports its lowest read point. */
-  | { readonly type: "open" | "report" }
-  | { readonly type: "openView" | "closeView"; readonly view: string }
-  | { readonly type: "read"; readonly view: string; readonly page: PageId }
-  /**
-   * The replica has recovered the volume and becomes the writer. `records` is the log up to VDL.
-   */
-  | { readonly type: "promote"; readonly records: readonly RedoRecord[] }
-  /** `close`: a backtrack ends the replica's sessions, or its writer has given it up. */
-  | { readonly type: "crash" | "close" };
-
 function rules() {
   return setup({
     types: {
       context: {} as ReplicaContext,
       events: {} as ReplicaEvent,
-      emitted: {} as Message,
+      emitted: {} as Emitted,
     },
     guards: {
       isOfANewerWriter: ({ context, event }) => "epoch" in event && event.epoch > context.epoch,
@@ -414,7 +323,7 @@ function rules() {
         { type: "poll", received, visible: vdl, address: [writerAddress(epoch)] }
       )),
       startRequest: emit(({ event }) =>
-        toSelf("tellRequest", "segment" in event ? { segment: event.segment } : {})
+        toSelf({ type: "tellRequest", ..."segment" in event && { segment: event.segment } })
       ),
       sendRequest: emit(({ context, event }) => {
         const [page, request] = Object.entries(context.fetching)[0]!;
@@ -429,7 +338,7 @@ function rules() {
           needs: groupEnds[pg] ?? NO_LSN,
         });
       }),
-      sendPage: emit(({ event }) => ({ ...event, type: "page", address: [CLIENT] })),
+      sendPage: emit(({ event }) => ({ ...event as BlockReply, type: "page", address: [CLIENT] })),
       abandonFetch: assign({ fetching: {} }),
       exit: emit({ type: "exit", address: [VOLUME, HOST] }),
       keepPage: assign(({ context: { pages }, event }) =>
@@ -493,7 +402,7 @@ function pageRequest(
   event: ReplicaEvent,
   page: PageId,
   { pg, at, needs }: Omit<PageFetch, "held">,
-): Message {
+): Emitted {
   const known = members[pg] ? allMembers(members[pg].configuration) : firstMembers[pg];
   const address = "segment" in event ? [event.segment] : Object.keys(known ?? {});
   const stamp = membershipStamp(knownEpoch(members, pg));

@@ -1,8 +1,9 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
+import type { ReplicaEvent } from "./messages.ts";
 import type { Lsn, RedoRecord } from "./terms.ts";
 import { answers, play } from "../search/testing/machines.ts";
-import { readPointOf, replica, type ReplicaEvent } from "./replica.ts";
+import { readPointOf, replica } from "./replica.ts";
 
 const record = (lsn: Lsn, page: string, cpl = true): RedoRecord => ({
   lsn,

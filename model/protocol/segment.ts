@@ -4,8 +4,8 @@
  *
  * @module
  */
-import { and, assign, emit, setup } from "xstate";
-import { CLONE, emitAll, guardsSay, ignoring } from "./chart.ts";
+import { and, assign, setup } from "xstate";
+import { CLONE, emit, emitAll, guardsSay, ignoring } from "./chart.ts";
 import {
   coldReportOf,
   cooledUpTo,
@@ -18,9 +18,11 @@ import {
   CLONER,
   controlPlaneAddress,
   DISK,
+  type Emitted,
   HOST,
   inVolume,
-  type Message,
+  type MessageOf,
+  type SegmentEvent,
   senderOf,
   toSelf,
   writerAddress,
@@ -53,7 +55,6 @@ import {
   peersOf,
   type Roster,
   type SegmentContext,
-  type SegmentEvent,
   sharedUpTo,
   sortedByLsn,
   withBaseline,
@@ -327,7 +328,7 @@ function rules() {
     types: {
       context: {} as SegmentContext,
       events: {} as SegmentEvent,
-      emitted: {} as Message,
+      emitted: {} as Emitted,
     },
     guards: {
       isCurrent: ({ context, event }) =>
@@ -436,7 +437,7 @@ function rules() {
       keepRun: assign(({ context, event }) =>
         event.type === "gossipRun" ? withPeerRun(context, event.run) : {}
       ),
-      pollAgain: emit(({ event }) => toSelf("poll", { peer: senderOf(event)[0] })),
+      pollAgain: emit(({ event }) => toSelf({ type: "poll", peer: senderOf(event)[0]! })),
       startBuilding: emit(({ context }) => (
         {
           type: "build",
@@ -460,7 +461,7 @@ function rules() {
       transmitAcks: emitAll(({ context, event }) => acksFor(context, event)),
       // Other events may come between the steps of the pipeline.
       startDiskWork: emitAll(({ context: { incoming, updateQueue } }) => {
-        const work: Message[] = [];
+        const work: Emitted[] = [];
         if (incoming.length > 0) work.push({ type: "persist", address: [DISK] });
         if (updateQueue.length > 0) work.push({ type: "sort", address: [DISK] });
         return work;
@@ -474,7 +475,7 @@ function rules() {
         return members && since >= roster.since ? { roster: { since, members } } : {};
       }),
       sendHeartbeat: emit(({ event }) => replyTo(event, { type: "heartbeat" })),
-      startPoll: emit(toSelf("poll")),
+      startPoll: emit(toSelf({ type: "poll" })),
       choosePeer: assign(({ context, event }) => {
         const peers = peersOf(context);
         const next = peers.find((one) => one > (context.polled || context.home.name)) ?? peers[0]!;
@@ -491,15 +492,17 @@ function rules() {
           ? missingIn(context, event.report).map((reply) => replyTo(event, reply))
           : []
       ),
-      requestPgmrpl: emit(({ context, event }) => (
-        { ...event, type: "fetchPgmrpl", address: [writerAddress(context.epoch)] }
-      )),
+      requestPgmrpl: emit(({ context, event }) => {
+        const request = event as MessageOf<"askForBaseline">;
+        return { ...request, type: "fetchPgmrpl", address: [writerAddress(context.epoch)] };
+      }),
       requestBaseline: emit(({ context, event }) => (
-        { ...event, type: "fetchBaseline", address: peersOf(context) }
+        { ...event as MessageOf<"pgmrpl">, type: "fetchBaseline", address: peersOf(context) }
       )),
-      requestBlock: emit(({ context, event }) => (
-        { ...event, type: "fetchBlock", at: lastApplied(context), address: peersOf(context) }
-      )),
+      requestBlock: emit(({ context, event }) => {
+        const { page } = event as MessageOf<"askForBlock">;
+        return { type: "fetchBlock", page, at: lastApplied(context), address: peersOf(context) };
+      }),
       sendBaseline: emit(({ context, event }) => replyTo(event, baselineReply(context, event))),
       sendGoodBlock: emit(({ context, event }) => replyTo(event, repairReply(context, event))),
       sendFenced: emit(({ context: { epoch }, event }) => (
@@ -522,7 +525,11 @@ function rules() {
       startCoalescing: emitAll(({ context }) => {
         const last = lastApplied(context);
         const unapplied = context.hotLog.filter(({ lsn }) => lsn > last && lsn <= context.scl);
-        return [...unapplied.map(() => toSelf("coalesce")), toSelf("stage"), toSelf("expire")];
+        return [
+          ...unapplied.map(() => toSelf({ type: "coalesce" })),
+          toSelf({ type: "stage" }),
+          toSelf({ type: "expire" }),
+        ];
       }),
       applyNext: assign(({ context }) => {
         const next = nextToApply(context);
@@ -590,7 +597,7 @@ function rules() {
       keepHidden: assign(({ context: { hidden }, event }) =>
         event.type === "hide" ? { hidden: sortedByLsn([...hidden, event.record]) } : {}
       ),
-      enterMembership: assign(({ context, event }) => withMembership(context, event)),
+      enterMembership: assign(({ context, event }) => withMembership(context, stampOf(event))),
       dropAll: assign(({ context }) => withoutContents(context)),
       exit: emit(({ context: { home } }) => (
         { type: "exit", address: [controlPlaneAddress(home.pg), HOST] }

@@ -1,16 +1,24 @@
 /**
  * The messages of a segment: acknowledgements to writers, records to peers, and replies.
  * Acknowledgements and offers are kept in an outbox in the segment's state, from which a search may
- * deliver them at any time. Machines that receive a reply import its type from this module.
+ * deliver them at any time.
  *
  * @module
  */
 import { coldReportOf, runsLackedBy, visibleUpTo } from "./cold_log.ts";
-import { isInRuns, type Run, type Span } from "./runs.ts";
-import { type Message, senderOf, writerAddress } from "./messages.ts";
+import { isInRuns } from "./runs.ts";
 import {
-  type Annulment,
-  type Epoch,
+  type BlockReply,
+  type Emitted,
+  type Message,
+  type MessageTo,
+  type RecoveryReply,
+  type SegmentEvent,
+  type SegmentReportReply,
+  senderOf,
+  writerAddress,
+} from "./messages.ts";
+import {
   FIRST_EPOCH,
   isAnnulled,
   isHidden,
@@ -18,19 +26,15 @@ import {
   type MembershipStamp,
   membershipStamp,
   NO_LSN,
-  type PageId,
-  type PgId,
   type RedoRecord,
 } from "./terms.ts";
 import {
-  type Block,
   blockAt,
   durableRecords,
   type HydrateEvent,
   keptRecords,
   lastApplied,
   type SegmentContext,
-  type SegmentEvent,
   type SegmentReport,
   type SentAck,
   type SentRecord,
@@ -91,7 +95,7 @@ export function withLatestOffers(copy: SegmentContext): Pick<SegmentContext, "se
 }
 
 /** The acknowledgements that a write request or a finished write to the disk has caused. */
-export function acksFor(copy: SegmentContext, event: SegmentEvent): Message[] {
+export function acksFor(copy: SegmentContext, event: SegmentEvent): Emitted[] {
   return ("record" in event ? [event.record] : copy.updateQueue).flatMap(({ lsn }) => {
     const ack = copy.sentAcks.findLast((sent) => sent.lsn === lsn);
     return ack ? [ackMessage(copy, ack)] : [];
@@ -99,12 +103,12 @@ export function acksFor(copy: SegmentContext, event: SegmentEvent): Message[] {
 }
 
 /** An acknowledgement as a message to the writer of its epoch. */
-export function ackMessage({ home: { name: segment, pg } }: SegmentContext, ack: SentAck): Message {
+export function ackMessage({ home: { name: segment, pg } }: SegmentContext, ack: SentAck): Emitted {
   return { type: "ack", segment, pg, ...ack, address: [writerAddress(ack.epoch)] };
 }
 
 /** The records that a peer lacks, by its digest: those of the log, and those to keep hidden. */
-export function missingIn(copy: SegmentContext, peer: SegmentReport): Reply[] {
+export function missingIn(copy: SegmentContext, peer: SegmentReport): MessageTo<"segment">[] {
   const { coldLog, truncationEpoch, membership } = copy;
   const isCold = (lsn: Lsn) => isInRuns(peer.cold?.runs ?? [], lsn);
   const offers = withLatestOffers(copy).sentRecords
@@ -118,46 +122,21 @@ export function missingIn(copy: SegmentContext, peer: SegmentReport): Reply[] {
   const runs = runsLackedBy(peer, coldLog).slice(0, 1);
   return [
     ...runs.map((run) => ({
-      type: "gossipRun",
+      type: "gossipRun" as const,
       run,
       truncationEpoch,
       ...membershipStamp(membership),
     })),
-    ...offers.map((offer) => ({ type: "gossip", ...offer })),
-    ...undone.map((record) => ({ type: "hide", record })),
+    ...offers.map((offer) => ({ type: "gossip" as const, ...offer })),
+    ...undone.map((record) => ({ type: "hide" as const, record })),
   ];
 }
 
 // Replies. In a search, the requesting actor receives a reply in the same step as the request.
 
-/** Any reply of a segment. */
-export interface Reply {
-  readonly type: string;
-}
-
 /** Addresses a reply to the sender of a request. */
-export function replyTo(request: SegmentEvent, reply: Reply): Message {
+export function replyTo(request: SegmentEvent, reply: Message): Emitted {
   return { ...reply, address: senderOf(request) };
-}
-
-/** The reply to a request of an older epoch, with the epochs that the segment is in. */
-export interface Rejection {
-  readonly type: "rejected";
-  readonly pg: PgId;
-  readonly epoch: Epoch;
-  readonly membership: Epoch;
-}
-
-/** A reply to a read: a page as of a read point. */
-export interface BlockReply {
-  readonly type: "answer";
-  readonly page: PageId;
-  /** The read point. */
-  readonly at: Lsn;
-  /** The block as of the read point. */
-  readonly block: Block;
-  /** From a segment with a cold log: the records of which its disk builds the block. */
-  readonly spans?: readonly Span[];
 }
 
 /** Replies to a read with the block as of the read point. */
@@ -179,43 +158,9 @@ export function repairReply(copy: SegmentContext, event: SegmentEvent): RepairRe
   return { type: "repair", page, block: blockAt(copy, page, at), isGood };
 }
 
-/** A reply of a segment to a recovery, with the membership epoch of the request. */
-export type RecoveryReply =
-  & { readonly epoch: Epoch }
-  & MembershipStamp
-  & (
-    | { readonly type: "fenced" | "truncated" }
-    | { readonly type: "answer"; readonly answer: RecoveryAnswer }
-    | { readonly type: "writtenBack"; readonly lsn: Lsn }
-  );
-
 /** The membership epoch of a request, which the reply repeats. */
 export function stampOf(request: SegmentEvent): MembershipStamp {
   return membershipStamp("membership" in request ? request.membership : FIRST_EPOCH);
-}
-
-// Computing the records, log points and annulled range from segment replies. Source: S17 §4.3, S18
-// §2.4.
-
-/** A segment's report of its contents to a recovery. */
-export interface RecoveryAnswer {
-  /** The segment's protection group. */
-  readonly pg: PgId;
-  /** The segment's durable records, in order. */
-  readonly records: readonly RedoRecord[];
-  /** The segment's hidden records, in order. */
-  readonly hidden: readonly RedoRecord[];
-  readonly scl: Lsn;
-  /** The segment's GC point. All records up to this LSN were durable. */
-  readonly collected: Lsn;
-  /** The volume epoch of the latest truncation that the segment knows. */
-  readonly truncationEpoch: Epoch;
-  /** The LSN ranges that the segment's latest truncation annuls. */
-  readonly annulled: readonly Annulment[];
-  /** Changes and commits that were garbage-collected from its log, and remain in its blocks. */
-  readonly inBlocks: readonly RedoRecord[];
-  /** The segment's cold log, unless that is empty. */
-  readonly coldLog?: readonly Run[];
 }
 
 /** Replies to a recovery with the segment's contents. */
@@ -226,14 +171,6 @@ export function logReply(copy: SegmentContext, event: SegmentEvent): RecoveryRep
   const answer = { pg, records, hidden, scl, collected, truncationEpoch, annulled, inBlocks };
   const cold = coldLog.length > 0 && { coldLog };
   return { type: "answer", epoch, answer: { ...answer, ...cold }, ...stampOf(event) };
-}
-
-/** The report that a segment sends on entering a membership epoch, or on request. */
-export interface SegmentReportReply {
-  readonly type: "entered" | "reported";
-  /** The epoch that the segment was asked to enter, or else the epoch that it is in. */
-  readonly membership: Epoch;
-  readonly report: SegmentReport;
 }
 
 /** Reports the segment's contents to the group's membership machine. */

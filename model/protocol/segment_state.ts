@@ -1,10 +1,9 @@
 /**
- * The state and events of a segment, and the functions that update the state.
+ * The state of a segment, and the functions that update the state.
  *
  * @module
  */
 import { type ColdReport, isCold, sclOf, withRuns } from "./cold_log.ts";
-import type { TimerEvent } from "./messages.ts";
 import type { Run, Span } from "./runs.ts";
 import {
   type Annulment,
@@ -79,6 +78,14 @@ export interface ForkRequest extends Truncation {
   readonly members: SegmentSet;
 }
 
+/** The state with which the segment of a clone starts. */
+export type SharedContents =
+  & Partial<SegmentContext>
+  & Pick<
+    SegmentContext,
+    "updateQueue" | "hotLog" | "coldLog" | "blocks" | "collected" | "annulled"
+  >;
+
 /** A segment's report of its contents and of the recoveries that the segment knows. */
 export interface SegmentReport extends RecoveryKnowledge {
   /**
@@ -97,6 +104,27 @@ export interface SegmentReport extends RecoveryKnowledge {
   readonly cold?: ColdReport;
 }
 
+/** A segment's report of its contents to a recovery. */
+export interface RecoveryAnswer {
+  /** The segment's protection group. */
+  readonly pg: PgId;
+  /** The segment's durable records, in order. */
+  readonly records: readonly RedoRecord[];
+  /** The segment's hidden records, in order. */
+  readonly hidden: readonly RedoRecord[];
+  readonly scl: Lsn;
+  /** The segment's GC point. All records up to this LSN were durable. */
+  readonly collected: Lsn;
+  /** The volume epoch of the latest truncation that the segment knows. */
+  readonly truncationEpoch: Epoch;
+  /** The LSN ranges that the segment's latest truncation annuls. */
+  readonly annulled: readonly Annulment[];
+  /** Changes and commits that were garbage-collected from its log, and remain in its blocks. */
+  readonly inBlocks: readonly RedoRecord[];
+  /** The segment's cold log, unless that is empty. */
+  readonly coldLog?: readonly Run[];
+}
+
 /** The volume epochs that a segment knows. */
 export interface RecoveryKnowledge {
   /** The volume epoch that the segment has entered. */
@@ -104,93 +132,6 @@ export interface RecoveryKnowledge {
   /** The volume epoch of the latest truncation that the segment knows. */
   readonly truncationEpoch: Epoch;
 }
-
-/** The events of a segment. */
-export type SegmentEvent =
-  | ({
-    readonly type: "receive" | "store" | "writeBack";
-    readonly record: RedoRecord;
-    readonly epoch: Epoch;
-    /** In a volume with cold logs: the writer's VDL. */
-    readonly durable?: Lsn;
-  } & MembershipStamp)
-  /** A peer sends a piece of its cold log. The peer's disk may end the run at an earlier record. */
-  | ({
-    readonly type: "gossipRun";
-    readonly from: SegmentId;
-    readonly run: Run;
-    readonly truncationEpoch: Epoch;
-  } & MembershipStamp)
-  | ({
-    readonly type: "gossip";
-    readonly from: SegmentId;
-    readonly record: RedoRecord;
-    /** The epoch of the latest truncation that the peer knows. */
-    readonly truncationEpoch: Epoch;
-  } & MembershipStamp)
-  /**
-   * The segment needs a baseline, and asks first the writer for PGMRPL, then a peer for the blocks.
-   */
-  | { readonly type: "askForBaseline"; readonly upto: Lsn; readonly pg: PgId }
-  | { readonly type: "pgmrpl"; readonly upto: Lsn; readonly pgmrpl: Lsn }
-  /** A peer requests a baseline, or a replacement for a damaged block. */
-  | { readonly type: "fetchBaseline"; readonly upto: Lsn; readonly pgmrpl: Lsn }
-  | { readonly type: "fetchBlock"; readonly page: PageId; readonly at: Lsn }
-  | HydrateEvent
-  | { readonly type: "enter"; readonly membership: Epoch }
-  /** The group's membership machine requests a report of the segment's contents. */
-  | ({ readonly type: "describe" } & Partial<Roster>)
-  /** The control plane asks for a sign of life. The first probe makes a new segment. */
-  | ({ readonly type: "probe"; readonly home: Home } & Roster)
-  /** The timer that asks a peer for what the segment lacks. Default: each peer in turn. */
-  | (TimerEvent<"poll"> & { readonly peer?: SegmentId })
-  | TimerEvent<"compact">
-  /** A peer says what it has, so that the segment can send the rest. */
-  | ({ readonly type: "digest"; readonly report: SegmentReport } & MembershipStamp)
-  /** The segment has left its group in a membership epoch. */
-  | ({ readonly type: "discard" } & MembershipStamp)
-  /** The answers of a peer to a truncation that the segment has passed on. */
-  | { readonly type: "truncated" | "rejected" }
-  | ({ readonly type: "report"; readonly epoch: Epoch; readonly pg: PgId } & MembershipStamp)
-  | ({ readonly type: "fence"; readonly epoch: Epoch } & MembershipStamp)
-  | ({ readonly type: "truncate" } & Truncation & MembershipStamp)
-  /** The segment sends its peers its truncation. */
-  | { readonly type: "tellTruncation" }
-  /** A peer sends a record that a backtrack has undone, and the segment keeps it hidden. */
-  | { readonly type: "hide"; readonly record: RedoRecord }
-  | ForkRequest
-  /** The first event of a segment of a clone. */
-  | { readonly type: "inherit"; readonly contents: Partial<SegmentContext> }
-  /** The network loses the messages that are about garbage-collected records or older epochs. */
-  | { readonly type: "expire" }
-  | {
-    readonly type: "collect";
-    readonly pgmrpl: Lsn;
-    /** The volume epoch of the writer. Default: the first epoch. */
-    readonly epoch?: Epoch;
-  }
-  | {
-    readonly type: "serve";
-    readonly page: PageId;
-    /** The read point. */
-    readonly at: Lsn;
-    /** The group's last record at or below the read point. */
-    readonly needs: Lsn;
-    readonly epoch: Epoch;
-  } & MembershipStamp
-  | { readonly type: "damage" | "scrub" | "askForBlock"; readonly page: PageId }
-  | {
-    readonly type: "repair";
-    readonly page: PageId;
-    /** The block of a peer. */
-    readonly block: Block;
-    /** Whether the block's checksum is valid. */
-    readonly isGood: boolean;
-  }
-  | { readonly type: "persist" | "sort" | "coalesce" | "stage" }
-  /** The disk of a segment with a cold log has built the blocks up to an LSN. */
-  | { readonly type: "build"; readonly upto: Lsn }
-  | { readonly type: "crash" | "restart" | "destroy" };
 
 /** Checks whether the peer could build its blocks as of the baseline's LSN. */
 export function canServeBaseline({ upto, peer }: HydrateEvent): boolean {
@@ -547,7 +488,7 @@ export function withHiddenReleased(copy: SegmentContext): Partial<SegmentContext
 export function sharedUpTo(
   copy: SegmentContext,
   { at, needs, epoch, ranges, members }: ForkRequest,
-): Partial<SegmentContext> {
+): SharedContents {
   const ends = [
     ...durableRecords(copy).map(({ lsn }) => lsn),
     ...copy.coldLog.map(({ last }) => last),
@@ -586,9 +527,8 @@ function lastStateOf(copy: SegmentContext): LastStateInEpoch {
 /** Enters the event's membership epoch, if that epoch is newer. */
 export function withMembership(
   copy: SegmentContext,
-  event: SegmentEvent,
+  { membership = FIRST_EPOCH }: MembershipStamp,
 ): Partial<SegmentContext> {
-  const { membership = FIRST_EPOCH } = "membership" in event ? event : {};
   if (membership <= copy.membership) return {};
   return {
     membership,

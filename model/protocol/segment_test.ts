@@ -2,18 +2,12 @@ import fc from "fast-check";
 import { assert, assertEquals, assertFalse } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { completeUpto } from "./log_points.ts";
+import type { BlockReply, SegmentEvent } from "./messages.ts";
 import { type Lsn, minLsn, NO_LSN, type RedoRecord } from "./terms.ts";
 import { answers, play, statesOf } from "../search/testing/machines.ts";
 import { runs } from "../search/testing/samples.ts";
-import type { BlockReply } from "./segment_messages.ts";
 import { runningSegment as segment } from "../search/network.ts";
-import {
-  blockAt,
-  durableRecords,
-  holds,
-  type SegmentContext,
-  type SegmentEvent,
-} from "./segment_state.ts";
+import { blockAt, durableRecords, holds, type SegmentContext } from "./segment_state.ts";
 
 const record = (lsn: Lsn, prev = lsn - 1n, page?: string): RedoRecord => ({
   lsn,

@@ -10,19 +10,22 @@ import { backtrack, BACKTRACK_GUARDS, backtrackActions, backtrackGuards } from "
 import { guardsSay, ignoring } from "./chart.ts";
 import { type GroupLayout, layoutOf, mapGroups } from "./layout.ts";
 import {
+  addressed,
   CLONER,
   controlPlaneAddress,
+  type Emitted,
   FAILOVER_MONITOR,
   HOST,
   inVolume,
-  type Message,
+  type MessageOf,
   recoveryAddress,
   senderOf,
+  type VolumeEvent,
   writerAddress,
 } from "./messages.ts";
 import type { Group } from "./quorum.ts";
 import { FIRST_EPOCH, omit, withNames, withoutNames } from "./terms.ts";
-import { endsAtMark, send, update, type VolumeContext, type VolumeEvent } from "./volume_state.ts";
+import { endsAtMark, send, update, type VolumeContext } from "./volume_state.ts";
 
 /** The volume machine. */
 export const volume = rules().createMachine({
@@ -79,7 +82,7 @@ export const volume = rules().createMachine({
 
 function rules() {
   return setup({
-    types: { context: {} as VolumeContext, events: {} as VolumeEvent, emitted: {} as Message },
+    types: { context: {} as VolumeContext, events: {} as VolumeEvent, emitted: {} as Emitted },
     guards: {
       ...backtrackGuards,
       hasSeenEpoch: ({ context: { epoch }, event }) =>
@@ -127,8 +130,9 @@ function rules() {
         { type: "located", epoch, address: senderOf(event) },
       ]),
       requestHold: send(({ context, event }) => {
-        const ends = endsAtMark(context, "at" in event ? event.at : undefined);
-        return [{ ...event, type: "hold", ...ends, address: [writerAddress(context.epoch)] }];
+        const pin = event as MessageOf<"pin">;
+        const ends = endsAtMark(context, pin.at);
+        return [{ ...pin, type: "hold", ...ends, address: [writerAddress(context.epoch)] }];
       }),
       notePin: update(({ context: { pins }, event }) =>
         event.type === "held" ? { pins: { [event.clone]: event.point, ...pins } } : {}
@@ -142,7 +146,11 @@ function rules() {
         event.type === "unpin" ? { pins: omit(pins, event.clone) } : {}
       ),
       sendRelease: send(({ context, event }) => [
-        { ...event, type: "release", address: [writerAddress(context.epoch)] },
+        {
+          ...event as MessageOf<"unpin">,
+          type: "release",
+          address: [writerAddress(context.epoch)],
+        },
       ]),
       deprovision: send(() => [{ type: "deprovision", address: [HOST] }]),
     },
@@ -150,12 +158,12 @@ function rules() {
 }
 
 /** The request that starts the recovery of the latest epoch. */
-function startRequest(context: VolumeContext): Message {
+function startRequest(context: VolumeContext): Emitted {
   const { epoch, keepFrom, rewind, pins } = context;
   const points = Object.entries(pins).map(([clone, { at }]) => [clone, at]);
   const pinEnds = Object.entries(pins).map(([clone, { groupEnds }]) => [clone, groupEnds]);
   const windowEnds = endsAtMark(context, keepFrom).groupEnds;
-  return {
+  return addressed({
     type: "start",
     epoch,
     ...keepFrom !== undefined && { keepFrom },
@@ -163,8 +171,7 @@ function startRequest(context: VolumeContext): Message {
     ...windowEnds && { windowEnds },
     ...points.length > 0 &&
       { pins: Object.fromEntries(points), pinEnds: Object.fromEntries(pinEnds) },
-    address: [recoveryAddress(epoch)],
-  };
+  }, [recoveryAddress(epoch)]);
 }
 
 function layoutOfGroup({ members, write, read }: Group): GroupLayout {

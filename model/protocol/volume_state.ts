@@ -1,14 +1,14 @@
 /**
- * The state and events of the metadata service of a volume.
+ * The state of the metadata service of a volume.
  *
  * @module
  */
 import { assign } from "xstate";
-import type { ForkPoint } from "./clone.ts";
-import type { GroupLayout, VolumeLayout } from "./layout.ts";
+import type { GroupLayout } from "./layout.ts";
 import { emitAll } from "./chart.ts";
-import { type TimerEvent } from "./messages.ts";
-import type { Epoch, GroupEnds, InstanceId, Lsn, NameSet, PgId, VolumeId } from "./terms.ts";
+import type { Emitted, Exact, Rewind, VolumeEvent } from "./messages.ts";
+import type { Epoch, GroupEnds, Lsn, NameSet, PgId, VolumeId } from "./terms.ts";
+import type { ForkPoint } from "./writer_state.ts";
 
 /** The state of a volume. */
 export interface VolumeContext {
@@ -34,45 +34,6 @@ export interface VolumeContext {
   readonly sessions: NameSet;
 }
 
-/**
- * A backtrack: a recovery to a chosen LSN. It goes forward if an earlier backtrack has undone that
- * LSN. Source: User Guide (Backtracking). The mechanism is derived.
- */
-export interface Rewind {
-  /** The volume epoch that the backtrack started. */
-  readonly epoch: Epoch;
-  /** The last record that the backtrack keeps. */
-  readonly target: Lsn;
-  /** With cold logs, where the groups end at the target. */
-  readonly groupEnds?: GroupEnds;
-}
-
-/** The events of a volume. */
-export type VolumeEvent =
-  | { readonly type: "create"; readonly plan: VolumeLayout; readonly keepFrom?: Lsn }
-  /** The segments of a clone have forked. */
-  | { readonly type: "forked"; readonly source: VolumeId; readonly point: ForkPoint }
-  /** A new instance is to recover the volume. A request from an older `seenEpoch` is a repetition. */
-  | { readonly type: "raiseEpoch"; readonly seenEpoch?: Epoch }
-  | { readonly type: "opened"; readonly epoch: Epoch }
-  /** A replica asks for the writer, or has stopped. */
-  | { readonly type: "locate" | "exit"; readonly from: InstanceId }
-  | { readonly type: "backtrack"; readonly target: Lsn }
-  /** The writer of an epoch names a durable point: a new mark, or the start of the window. */
-  | {
-    readonly type: "mark" | "narrowWindow";
-    readonly point: Lsn;
-    readonly epoch: Epoch;
-    readonly groupEnds?: GroupEnds;
-  }
-  /** A clone asks for a fork point: `at`, or else the writer's VDL. */
-  | { readonly type: "pin"; readonly clone: VolumeId; readonly at?: Lsn }
-  /** The writer holds back garbage collection for a clone. */
-  | { readonly type: "held"; readonly clone: VolumeId; readonly point: ForkPoint }
-  | { readonly type: "unpin"; readonly clone: VolumeId }
-  | { readonly type: "delete" }
-  | TimerEvent<"resend" | "probe" | "timeout">;
-
 /** Where the groups end at a mark of the current branch, as a field of a message. Empty if unknown. */
 export function endsAtMark(
   { marks, markEnds }: VolumeContext,
@@ -92,4 +53,6 @@ export interface VolumeStep {
 export const update = assign<VolumeContext, VolumeEvent, undefined, VolumeEvent, never>;
 
 /** {@link emitAll}, for a volume. */
-export const send = emitAll<VolumeContext, VolumeEvent>;
+export const send = <const Given extends Emitted>(
+  messagesOf: (step: VolumeStep) => readonly Exact<Given>[],
+) => emitAll(messagesOf);

@@ -9,7 +9,18 @@
 import { setup } from "xstate";
 import { guardsSay, ignoring } from "./chart.ts";
 import { knownEpoch, knownGroup, segmentSet } from "./configuration.ts";
-import { CLIENT, FAILOVER_MONITOR, type Message, senderOf, toSelf, VOLUME } from "./messages.ts";
+import {
+  type BlockReply,
+  CLIENT,
+  type Emitted,
+  FAILOVER_MONITOR,
+  type JoinRequest,
+  type PollRequest,
+  senderOf,
+  toSelf,
+  VOLUME,
+  type WriterEvent,
+} from "./messages.ts";
 import {
   ORDERED_COMMIT_GUARDS,
   orderedCommit,
@@ -22,7 +33,6 @@ import {
   quorumWriteActions,
   quorumWriteGuards,
 } from "./quorum_write.ts";
-import type { JoinRequest, PollRequest } from "./replica.ts";
 import {
   MAX_REPLICAS,
   maxLsn,
@@ -33,13 +43,7 @@ import {
   withNames,
   withoutNames,
 } from "./terms.ts";
-import {
-  send,
-  update,
-  type WriterEvent,
-  type WriterEventOf,
-  type WriterStep,
-} from "./writer_events.ts";
+import { send, update, type WriterEventOf, type WriterStep } from "./writer_events.ts";
 import {
   chunkAfter,
   forkPointAt,
@@ -156,7 +160,7 @@ const OPEN = ["startFrom", "cutBatch", "sendHeartbeat"] as const;
 
 function rules(config: WriterConfig) {
   return setup({
-    types: { context: {} as WriterContext, events: {} as WriterEvent, emitted: {} as Message },
+    types: { context: {} as WriterContext, events: {} as WriterEvent, emitted: {} as Emitted },
     guards: {
       ...quorumWriteGuards(config),
       ...orderedCommitGuards(config),
@@ -183,8 +187,11 @@ function rules(config: WriterConfig) {
       takeBatch: update(({ context, event }) =>
         event.type === "submit" ? { batch: withLsns(context, event.mtr) } : {}
       ),
-      startAllocation: send(() =>
-        (config.hasColdLog ? ["trim", "allocate"] : ["allocate"]).map((type) => toSelf(type))
+      startAllocation: send(
+        () => [
+          ...config.hasColdLog ? [toSelf({ type: "trim" })] : [],
+          toSelf({ type: "allocate" }),
+        ],
       ),
       sendHeartbeat: send(({ context: { start: { epoch } } }) => [
         { type: "heartbeat", epoch, isOpen: true, address: [FAILOVER_MONITOR] },
@@ -198,7 +205,7 @@ function rules(config: WriterConfig) {
       sendRead: send(({ context, event }) => [
         readRequest(context, config, event as WriterEventOf<"tellRead">),
       ]),
-      sendPage: send(({ event }) => [{ ...event, type: "page", address: [CLIENT] }]),
+      sendPage: send(({ event }) => [{ ...event as BlockReply, type: "page", address: [CLIENT] }]),
     },
   });
 }
@@ -208,7 +215,7 @@ function readRequest(
   context: WriterContext,
   config: WriterConfig,
   { page, pg, segment, isRepeated }: WriterEventOf<"tellRead">,
-): Message {
+): Emitted {
   const { vdl: at, start: { epoch }, members, acks } = context;
   const needs = groupEndsAt(context, at)[pg] ?? NO_LSN;
   const needed = context.log.filter((record) => record.pg === pg && record.lsn <= at);
@@ -258,7 +265,7 @@ const replicaActions = (config: WriterConfig) => ({
     const address = senderOf(event);
     const chunk = chunkAfter(context, received, log.at(-1)?.lsn ?? received);
     const durable = minLsn(vdl, received);
-    const messages: Message[] = [];
+    const messages: Emitted[] = [];
     if (chunk.records.length > 0) messages.push({ type: "stream", ...chunk, address });
     if (durable > visible) messages.push({ type: "learn", vdl: durable, epoch, address });
     return messages;
@@ -271,7 +278,7 @@ const replicaActions = (config: WriterConfig) => ({
     silentReplicas: withoutNames(context.silentReplicas, ...senderOf(event)),
   })),
   missSilentReplicas: send(({ context }) =>
-    Object.keys(context.silentReplicas).map((replica) => toSelf("miss", { replica }))
+    Object.keys(context.silentReplicas).map((replica) => toSelf({ type: "miss", replica }))
   ),
   awaitReplicas: update(({ context: { replicaReadPoints, silentReplicas } }) => ({
     silentReplicas: withNames(
@@ -322,8 +329,8 @@ const retentionGuards = (config: WriterConfig) => ({
 
 const retentionActions = (config: WriterConfig) => ({
   startCollection: send(() => [
-    ...Object.keys(config.groups).map((pg) => toSelf("tellPgmrpl", { pg })),
-    toSelf("trim"),
+    ...Object.keys(config.groups).map((pg) => toSelf({ type: "tellPgmrpl", pg })),
+    toSelf({ type: "trim" }),
   ]),
   sendPgmrpl: send(({ context, event }) => {
     const { pg, readPoint } = event as WriterEventOf<"tellPgmrpl">;

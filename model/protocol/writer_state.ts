@@ -4,7 +4,6 @@
  *
  * @module
  */
-import type { ForkPoint } from "./clone.ts";
 import { pgclByRecord } from "./log_points.ts";
 import {
   knownEpoch,
@@ -14,7 +13,6 @@ import {
   type Placement,
 } from "./configuration.ts";
 import { type Group, meets } from "./quorum.ts";
-import type { LogChunk } from "./replica.ts";
 import { transactionRecords } from "./segment_state.ts";
 import {
   type Annulment,
@@ -34,6 +32,7 @@ import {
   type PgId,
   type RedoRecord,
   type SegmentId,
+  type Truncation,
   type TxnId,
   type VolumeId,
 } from "./terms.ts";
@@ -101,6 +100,27 @@ export interface WriterStart {
   readonly windowEnds?: GroupEnds;
   /** With cold logs, so may the fork point of a clone. */
   readonly pinEnds?: Readonly<Record<VolumeId, GroupEnds>>;
+}
+
+/** The point at which a clone leaves its source, with the source's truncation at that point. */
+export interface ForkPoint extends Truncation {
+  /** The last record that the clone shares: the end of a durable mini-transaction. */
+  readonly at: Lsn;
+  /** The last record of each non-empty group at or below `at`. */
+  readonly groupEnds: Readonly<Record<PgId, Lsn>>;
+  /** The groups of the source, on whose nodes the clone is made. */
+  readonly groups: Readonly<Record<PgId, Group>>;
+  /** Whether the source has a backtrack window. The clone then has one too. */
+  readonly hasWindow: boolean;
+}
+
+/** Consecutive records of a writer's log. */
+export interface LogChunk {
+  /** The volume epoch of the writer. */
+  readonly epoch: Epoch;
+  /** The LSN that the records follow in the writer's log. */
+  readonly prev: Lsn;
+  readonly records: readonly RedoRecord[];
 }
 
 /** Where the writer of a new volume starts. */

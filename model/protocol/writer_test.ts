@@ -3,10 +3,9 @@ import { assert, assertEquals, assertFalse } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { completeUpto } from "./log_points.ts";
 import { fourOfSix } from "./quorum.ts";
-import type { Message } from "./messages.ts";
+import type { MessageTo, WriterEvent } from "./messages.ts";
 import { runningSegment as segment } from "../search/network.ts";
 import type { Lsn, PgId, RedoRecord } from "./terms.ts";
-import type { LogChunk } from "./replica.ts";
 import { answers, play, statesOf } from "../search/testing/machines.ts";
 import { runs } from "../search/testing/samples.ts";
 import {
@@ -19,10 +18,10 @@ import {
   segmentsOfGroup,
 } from "../search/testing/small_volumes.ts";
 import { writer } from "./writer.ts";
-import { type WriterEvent } from "./writer_events.ts";
 import {
   changesToUndo,
   inFlightTransactions,
+  type LogChunk,
   NEW_VOLUME,
   nextMtr,
   nextToUndo,
@@ -212,7 +211,9 @@ describe("the writer streams its log to replicas, and announces only LSNs and co
 
   it("the writer attaches up to 15 replicas, each starting at the current VDL", () => {
     const fifteen = Array.from({ length: 15 }, (_, nth) => join(nth));
-    const [{ firstMembers, ...start }] = answers(machine, written, join(1)) as [Message];
+    const [{ firstMembers, ...start }] = answers(machine, written, join(1)) as [
+      MessageTo<"replica"> & { type: "attach" },
+    ];
     assertEquals(Object.keys(firstMembers as object), ["1", "2"]);
     assertEquals(start as object, {
       type: "attach",

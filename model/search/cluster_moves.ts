@@ -5,10 +5,11 @@
  * @module
  */
 import type { Delivery, GlobalState, LocalState } from "../../checker/mod.ts";
-import { fault, move, to } from "./bounded_system.ts";
+import { fault, move } from "./bounded_system.ts";
 import { type ClusterContext, readerWithManagedCache } from "../protocol/failover_candidates.ts";
 import { FIRST_EPOCH, type InstanceId } from "../protocol/terms.ts";
 import type { Bounds, ClusterBounds } from "./bounds.ts";
+import { give, type Routes } from "./deliveries.ts";
 import type { StorageMove } from "./labels.ts";
 import { joinVolume, replicasOf } from "./replica_moves.ts";
 
@@ -35,21 +36,21 @@ export function withCluster(
         `${instance}.gets.tier.${tier}`,
         { action: "cluster", step: "retier", instance },
         () => [
-          to("failover", "retier", { instance, tier }),
+          give("failover", { type: "retier", instance, tier }),
         ],
       )
     ),
     move("cluster.points.writer.endpoint", { action: "cluster", step: "pointWriter" }, () => [
-      to("failover", "pointWriter"),
+      give("failover", { type: "pointWriter" }),
     ]),
     move("cluster.points.reader.endpoint", { action: "cluster", step: "pointReader" }, () => [
-      to("failover", "pointReader"),
+      give("failover", { type: "pointReader" }),
     ]),
     ...Object.keys(cluster.custom ?? {}).map((endpoint) =>
       move(
         `cluster.points.${endpoint}.endpoint`,
         { action: "cluster", step: "pointCustom" },
-        () => [to("failover", "pointCustom", { endpoint })],
+        () => [give("failover", { type: "pointCustom", endpoint })],
       )
     ),
     promoteUnrecovered,
@@ -79,7 +80,7 @@ function withClusterPart(move: StorageMove, bounds: Bounds): StorageMove {
   switch (move.name) {
     case "volume.creates":
       return withDeliveries(move, () => [
-        to("failover", "create"),
+        give("failover", { type: "create" }),
         ...replicas.map((replica) => joinVolume(replica)),
       ]);
     case "recovery.starts":
@@ -96,11 +97,11 @@ function withClusterPart(move: StorageMove, bounds: Bounds): StorageMove {
             "failover",
             ...replicas.filter((id) => id === state.part("failover", target)),
           ];
-          return [{ ...open!, routes: { ...open!.routes, promote } }, ...others];
+          return [{ ...open!, routes: { ...open!.routes, promote } satisfies Routes }, ...others];
         },
       };
     case "recovery.crashes":
-      return withDeliveries(move, () => [to("failover", "abandon")]);
+      return withDeliveries(move, () => [give("failover", { type: "abandon" })]);
     default:
       return move;
   }
@@ -130,14 +131,17 @@ function lose(instance: InstanceId, { cluster, recovery }: Bounds): StorageMove 
     if (epoch !== FIRST_EPOCH) return undefined;
     if (!isWriter && Object.keys(missing).length >= cluster!.readersLost) return undefined;
     const dies = isWriter && recovery!.writer === "dead";
-    return [to("failover", "lose", { instance }), ...dies ? [to("writer", "depose")] : []];
+    return [
+      give("failover", { type: "lose", instance }),
+      ...dies ? [give("writer", { type: "depose" })] : [],
+    ];
   });
 }
 
 /** The cluster selects the instance that takes over: a reader, or the recreated writer. */
 function select(instance: InstanceId, step: "choose" | "recreate", done: string): StorageMove {
   return move(`${instance}.is.${done}`, { action: "cluster", step, instance }, () => [
-    to("failover", step, { instance }),
+    give("failover", { type: step, instance }),
   ]);
 }
 
@@ -147,7 +151,9 @@ function attach(instance: InstanceId): StorageMove {
     `${instance}.attaches`,
     { action: "cluster", step: "attach", instance },
     (state) =>
-      clusterIn(state).writer === instance ? undefined : [to("failover", "attach", { instance })],
+      clusterIn(state).writer === instance
+        ? undefined
+        : [give("failover", { type: "attach", instance })],
   );
 }
 
@@ -158,7 +164,7 @@ const promoteUnrecovered: StorageMove = move(
   (state) =>
     state.part("failover", target) === undefined
       ? undefined
-      : [to("failover", "promote", { epoch: clusterIn(state).epoch })],
+      : [give("failover", { type: "promote", epoch: clusterIn(state).epoch })],
 );
 
 const target = ({ context }: LocalState): InstanceId | undefined => context.targets[0];

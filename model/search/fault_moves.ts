@@ -4,9 +4,10 @@
  *
  * @module
  */
-import type { GlobalState, LocalState } from "../../checker/mod.ts";
-import { fault, move, to } from "./bounded_system.ts";
-import type { FaultsContext } from "./faults.ts";
+import type { Delivery, GlobalState, LocalState } from "../../checker/mod.ts";
+import { fault, move } from "./bounded_system.ts";
+import { give } from "./deliveries.ts";
+import type { FaultEvent, FaultsContext } from "./faults.ts";
 import type { SegmentId } from "../protocol/terms.ts";
 import type { Bounds } from "./bounds.ts";
 import type { StorageMove } from "./labels.ts";
@@ -16,6 +17,8 @@ import type { SegmentLocation } from "./segment_locations.ts";
 export function faultsIn(state: GlobalState): FaultsContext {
   return state.local("faults").context;
 }
+
+const toFaults = (event: FaultEvent): Delivery => ({ to: "faults", event });
 
 /** The moves that start and end every fault within the budget. */
 export function faultMoves(
@@ -27,12 +30,12 @@ export function faultMoves(
   return [
     ...segments.flatMap(({ segment, az }) => [
       fault(`${segment}.crashes`, { action: "crash", segment }, () => [
-        to("faults", "crash", { segment, az }),
-        to(segment, "crash"),
+        toFaults({ type: "crash", segment, az }),
+        give(segment, { type: "crash" }),
       ]),
       move(`${segment}.restarts`, { action: "restart", segment }, () => [
-        to("faults", "restart", { segment, az }),
-        to(segment, "restart"),
+        toFaults({ type: "restart", segment, az }),
+        give(segment, { type: "restart" }),
       ]),
     ]),
     ...azs.flatMap((az) => {
@@ -42,14 +45,14 @@ export function faultMoves(
         locations.filter((location) =>
           location.az === az && !faultsIn(state).copies[location.segment]
         )
-          .map(({ segment }) => to(segment, type));
+          .map(({ segment }) => give(segment, { type }));
       return [
         fault(`${az}.goes.down`, { action: "loseAz", az }, (state) => [
-          to("faults", "loseAz", { az }),
+          toFaults({ type: "loseAz", az }),
           ...toSegments(state, "crash"),
         ]),
         move(`${az}.comes.back`, { action: "regainAz", az }, (state) => [
-          to("faults", "regainAz", { az }),
+          toFaults({ type: "regainAz", az }),
           ...toSegments(state, "restart"),
         ]),
       ];
@@ -84,7 +87,7 @@ export function destroyDisks(
     { action: "destroy", segments },
     (state) =>
       state.part("volume", isAvailable) && !segments.some((one) => state.part(one, hasEntered))
-        ? segments.map((one) => to(one, "destroy"))
+        ? segments.map((one) => give(one, { type: "destroy" }))
         : undefined,
   );
 }

@@ -7,13 +7,21 @@
  *
  * @module
  */
-import type { GlobalState, LocalState, Machine, Move, System } from "../../checker/mod.ts";
+import type {
+  Delivery,
+  GlobalState,
+  LocalState,
+  Machine,
+  Move,
+  System,
+} from "../../checker/mod.ts";
 import { clone, forkRequests } from "../protocol/clone.ts";
-import { CLONER, inVolume } from "../protocol/messages.ts";
+import { CLONER, inVolume, type Message } from "../protocol/messages.ts";
 import { segment } from "../protocol/segment.ts";
 import { FIRST_EPOCH, type Lsn, type VolumeId } from "../protocol/terms.ts";
-import { to } from "./bounded_system.ts";
+import { lossy } from "./bounded_system.ts";
 import { type Bounds, tiny } from "./bounds.ts";
+import { give, type Routes } from "./deliveries.ts";
 import type { WriterRole } from "./network.ts";
 import { requestMoves } from "./recovery_moves.ts";
 import { type SegmentLocation, segmentLocations } from "./segment_locations.ts";
@@ -80,7 +88,7 @@ export function forkSystem(name: string, bounds: ForkBounds, machines: ForkMachi
 
 const SOURCE_METADATA = inVolume(FORK_SOURCE, "volume");
 
-const always = (name: string, ...deliveries: ReturnType<typeof to>[]): Move => (
+const always = (name: string, ...deliveries: Delivery[]): Move => (
   { name, plan: () => deliveries }
 );
 
@@ -90,24 +98,27 @@ function onlyIf(isDue: (state: GlobalState) => boolean, { name, plan }: Move): M
 
 /** The first probe of the control plane, which makes an empty segment. */
 function probe(actor: string, { segment: name, pg, kind }: SegmentLocation) {
-  return to(actor, "probe", { home: { name, pg, kind } });
+  return give(actor, { type: "probe", home: { name, pg, kind } });
 }
 
 function store(by: WriterRole, { segment, pg }: SegmentLocation, lsn: Lsn): Move {
-  const request = to(by, "tellRecord", { lsn, pg, as: "store" }, { store: segment, ack: by });
+  const request = give(by, { type: "tellRecord", lsn, pg, as: "store" }, {
+    store: segment,
+    ack: by,
+  });
   return always(`${segment}.stores.${lsn}`, request);
 }
 
 function sourceMoves(locations: readonly SegmentLocation[], bounds: ForkBounds): Move[] {
   const creation = [
-    to(SOURCE_METADATA, "create", { plan: bounds.volume }),
-    to("writer", "open"),
+    give(SOURCE_METADATA, { type: "create", plan: bounds.volume }),
+    give("writer", { type: "open" }),
     ...locations.map((location) => probe(inVolume(FORK_SOURCE, location.segment), location)),
   ];
   const own = locations.map((one) => ({ ...one, segment: inVolume(FORK_SOURCE, one.segment) }));
   return [
     always("source.creates", ...creation),
-    always("writer.allocates", to("writer", "allocate")),
+    always("writer.allocates", give("writer", { type: "allocate" })),
     ...own.flatMap((location) => [
       ...lsnsOf(location.pg, bounds.workload).map((lsn) => store("writer", location, lsn)),
       collectLog(location, bounds, "writer"),
@@ -118,12 +129,12 @@ function sourceMoves(locations: readonly SegmentLocation[], bounds: ForkBounds):
 /** The source pins the fork point, and repeats it until the clone answers `unpin`. */
 function pinMoves({ forkAt: at }: ForkBounds): Move[] {
   const order = { name: FORK_CLONE, source: FORK_SOURCE, at };
-  const pin = { pin: SOURCE_METADATA, hold: "writer", held: SOURCE_METADATA };
-  const repeat = { pinned: CLONER, unpin: SOURCE_METADATA, release: "writer" };
+  const pin: Routes = { pin: SOURCE_METADATA, hold: "writer", held: SOURCE_METADATA };
+  const repeat: Routes = { pinned: CLONER, unpin: SOURCE_METADATA, release: "writer" };
   return [
-    always("clone.begins", to(CLONER, "begin", { order }, pin)),
-    always("clone.hears.of.the.pin", to(SOURCE_METADATA, "probe", {}, repeat)),
-    { ...always("clone.times.out", to(CLONER, "timeout")), fault: true },
+    always("clone.begins", give(CLONER, { type: "begin", order }, pin)),
+    always("clone.hears.of.the.pin", give(SOURCE_METADATA, { type: "probe" }, repeat)),
+    { ...always("clone.times.out", give(CLONER, { type: "timeout" })), fault: true },
   ];
 }
 
@@ -133,13 +144,13 @@ function pinMoves({ forkAt: at }: ForkBounds): Move[] {
  */
 function forkMoves(location: SegmentLocation): Move[] {
   const { segment } = location;
-  const fork = (name: string, answer: Record<string, string>): Move => ({
+  const fork = (name: string, answer: Routes): Move => ({
     name: `${segment}.${name}`,
     plan(state) {
       const request = state.part(CLONER, forkRequestOf);
-      const routes = { inherit: segment, ...answer };
+      const routes: Routes = { inherit: segment, ...answer };
       return request &&
-        [{ to: inVolume(FORK_SOURCE, segment), event: request, routes, lossy: true }];
+        [lossy(give(inVolume(FORK_SOURCE, segment), request, routes))];
     },
   });
   return [
@@ -149,7 +160,7 @@ function forkMoves(location: SegmentLocation): Move[] {
   ];
 }
 
-function forkRequestOf({ context }: LocalState) {
+function forkRequestOf({ context }: LocalState): Message | undefined {
   if (context.point === null) return undefined;
   const { address: _, ...request } = forkRequests(context)[0]!;
   return request;
@@ -162,15 +173,18 @@ const isAvailable = (volume: LocalState): boolean => volume.matches("available")
 function cloneMoves(locations: readonly SegmentLocation[], bounds: ForkBounds): Move[] {
   const lsns = newWriterLsns(bounds, () => true);
   return [
-    always("clone.starts", to(CLONER, "resend", {}, { forked: "volume", start: "recovery" })),
+    always(
+      "clone.starts",
+      give(CLONER, { type: "resend" }, { forked: "volume", start: "recovery" }),
+    ),
     ...requestMoves(locations, bounds, bounds.recovery!),
-    always("recovery.computes", to("recovery", "compute")),
+    always("recovery.computes", give("recovery", { type: "compute" })),
     always(
       "recovery.opens",
-      to("recovery", "open", {}, { open: "newWriter" }),
-      to("volume", "opened", { epoch: FIRST_EPOCH + 1 }, { opened: CLONER }),
+      give("recovery", { type: "open" }, { open: "newWriter" }),
+      give("volume", { type: "opened", epoch: FIRST_EPOCH + 1 }, { opened: CLONER }),
     ),
-    always("newWriter.allocates", to("newWriter", "allocate")),
+    always("newWriter.allocates", give("newWriter", { type: "allocate" })),
     ...locations.flatMap((location) => lsns.map((lsn) => store("newWriter", location, lsn))),
   ];
 }

@@ -5,7 +5,7 @@
  * @module
  */
 import { type GlobalState, type LocalState, memoizeByName } from "../../checker/mod.ts";
-import { move, to } from "./bounded_system.ts";
+import { move } from "./bounded_system.ts";
 import { allMembers, type KnownMembers } from "../protocol/configuration.ts";
 import {
   type Epoch,
@@ -15,6 +15,7 @@ import {
   type SegmentId,
 } from "../protocol/terms.ts";
 import type { Bounds, MembershipBounds } from "./bounds.ts";
+import { give, type Routes } from "./deliveries.ts";
 import type { StorageMove } from "./labels.ts";
 import { isMemberAt, membershipEpochOf } from "./membership_moves.ts";
 import {
@@ -59,7 +60,7 @@ export function newWriterMemberPipeline(location: SegmentLocation, lsn: Lsn): St
  */
 export function truncationFromPeers({ segment, peers }: SegmentLocation): StorageMove[] {
   return peers.map((peer) => {
-    const pass = [to(peer, "tellTruncation", {}, { truncate: segment })];
+    const pass = [give(peer, { type: "tellTruncation" }, { truncate: segment })];
     const isBehind = (state: GlobalState) =>
       state.part(segment, truncationEpochOf) < state.part(peer, truncationEpochOf);
     const name = `${segment}.truncates.like.${peer}`;
@@ -116,7 +117,7 @@ function ackFromPastEpoch(epoch: Epoch, { segment, pg }: SegmentLocation, lsn: L
       const volumeEpoch = state.part("writer", epochOfWriter);
       const ack = state.part(segment, sent)
         .find((ack) => ack.membership === membership && ack.epoch === volumeEpoch);
-      return ack && [{ to: "writer", event: ackEvent(segment, pg, ack) }];
+      return ack && [give("writer", ackEvent(segment, pg, ack))];
     },
   };
 }
@@ -150,10 +151,15 @@ export function hydrationMoves(
  * A segment requests a baseline as of some LSN, and rejects a baseline that the peer cannot build.
  */
 function takeBaseline({ segment, pg }: SegmentLocation, from: SegmentId, upto: Lsn): StorageMove {
-  const routes = { fetchPgmrpl: "writer", pgmrpl: segment, fetchBaseline: from, hydrate: segment };
+  const routes: Routes = {
+    fetchPgmrpl: "writer",
+    pgmrpl: segment,
+    fetchBaseline: from,
+    hydrate: segment,
+  };
   return move(
     `${segment}.takes.a.baseline.at.${upto}.from.${from}`,
     { action: "hydrate", segment, from },
-    () => [to(segment, "askForBaseline", { upto, pg }, routes)],
+    () => [give(segment, { type: "askForBaseline", upto, pg }, routes)],
   );
 }

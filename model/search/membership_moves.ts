@@ -10,7 +10,7 @@ import {
   type LocalState,
   memoizeByName,
 } from "../../checker/mod.ts";
-import { lossy, move, to } from "./bounded_system.ts";
+import { lossy, move } from "./bounded_system.ts";
 import {
   allMembers,
   type KnownMembers,
@@ -31,6 +31,7 @@ import {
   type SegmentSet,
 } from "../protocol/terms.ts";
 import { type Bounds, type MembershipBounds, replacementsIn } from "./bounds.ts";
+import { give, type Routes } from "./deliveries.ts";
 import { hasLostDisks } from "./fault_moves.ts";
 import type { StorageMove } from "./labels.ts";
 import type { SegmentLocation } from "./segment_locations.ts";
@@ -158,12 +159,15 @@ class TransitionMoves {
     const next = seen && to(seen.memberships);
     if (next === undefined || !this.#areThere(state, next)) return undefined;
     const reports = type === "complete" ? [reportsOf(state, next)] : [];
-    const event = { type: "propose", seenEpoch, to: next, isRepair: type === "repair" };
-    const proposal = [...reports, { to: "membership", event }];
+    const isRepair = type === "repair";
+    const proposal = [
+      ...reports,
+      give("membership", { type: "propose", seenEpoch, to: next, isRepair }),
+    ];
     if (this.#limits.steps === "apart") return proposal;
     return [
       ...proposal,
-      enterEpoch(this.#reached(state, next, type === "repair"), seenEpoch + 1),
+      enterEpoch(this.#reached(state, next, isRepair), seenEpoch + 1),
       ADOPT,
       tellMembers(...learnersIn(this.#bounds)),
     ];
@@ -190,17 +194,21 @@ class TransitionMoves {
   }
 }
 
-const ADOPT = to("membership", "adopt");
+const ADOPT = give("membership", { type: "adopt" });
 
 /** Segments enter a membership epoch, and report their contents at that moment. */
 function enterEpoch(enter: readonly SegmentId[], membership: Epoch): Delivery {
-  return lossy(to("membership", "tellEpoch", { membership }, { enter, entered: "membership" }));
+  return lossy(
+    give("membership", { type: "tellEpoch", membership }, { enter, entered: "membership" }),
+  );
 }
 
 /** The running segments that will remain members report their contents. */
 function reportsOf(state: GlobalState, memberships: readonly SegmentSet[]): Delivery {
   const up = Object.keys(allMembers({ memberships })).filter((copy) => state.part(copy, isOnline));
-  return lossy(to("membership", "askForReport", {}, { describe: up, reported: "membership" }));
+  return lossy(
+    give("membership", { type: "askForReport" }, { describe: up, reported: "membership" }),
+  );
 }
 
 /** The actors that stamp their requests with a membership epoch. */
@@ -211,27 +219,32 @@ const learnersIn = ({ recovery }: Bounds) =>
  * A writer or a recovery asks for the current members after a rejected request. Source: S18 §4.1.
  */
 function learnMembers(learner: string): StorageMove {
-  const ask = to("membership", "tellMembers", {}, { learn: learner });
+  const ask = give("membership", { type: "tellMembers" }, { learn: learner });
   return move(`${learner}.learns.the.membership`, { action: "learn" }, () => [ask]);
 }
 
 /** A segment reports that it lacks only the volume epoch, and the membership machine fences it. */
 function passOnFence(segment: SegmentId): StorageMove {
-  const routes = { describe: segment, reported: "membership", fence: segment };
+  const routes: Routes = { describe: segment, reported: "membership", fence: segment };
   const isUnfenced = (state: GlobalState) =>
     state.part(segment, volumeEpochOf) < membershipIn(state).required.epoch;
   return move(
     `${segment}.is.fenced.by.the.repair`,
     { action: "fence", segment },
-    (state) => isUnfenced(state) ? [to("membership", "askForReport", {}, routes)] : undefined,
+    (state) =>
+      isUnfenced(state) ? [give("membership", { type: "askForReport" }, routes)] : undefined,
   );
 }
 
 /** The members report, and the group tells a segment to discard itself. */
-function release(state: GlobalState, segment: SegmentId, routes = {}): Delivery[] | undefined {
+function release(
+  state: GlobalState,
+  segment: SegmentId,
+  routes: Routes = {},
+): Delivery[] | undefined {
   if (!state.part("volume", isAvailable)) return undefined;
   const { memberships } = membershipIn(state).configuration;
-  return [reportsOf(state, memberships), to("membership", "discard", { segment }, routes)];
+  return [reportsOf(state, memberships), give("membership", { type: "discard", segment }, routes)];
 }
 
 function discardSegment(segment: SegmentId): StorageMove {
@@ -252,7 +265,9 @@ function discardSegmentLate(segment: SegmentId): StorageMove[] {
     ),
     move(`${segment}.is.discarded`, { action: "discard", segment }, (state) => {
       const membership = membershipIn(state).discarded[segment];
-      return membership === undefined ? undefined : [to(segment, "discard", { membership })];
+      return membership === undefined
+        ? undefined
+        : [give(segment, { type: "discard", membership })];
     }),
   ];
 }
@@ -267,7 +282,7 @@ function isOldOrNewMember(group: MembershipContext, epoch: Epoch, segment: Segme
  * The membership announces the members. A writer or a recovery that is closed misses the message.
  */
 export function tellMembers(...learn: readonly string[]): Delivery {
-  return lossy(to("membership", "tellMembers", {}, { learn }));
+  return lossy(give("membership", { type: "tellMembers" }, { learn }));
 }
 
 const isAvailable = (volume: LocalState): boolean => volume.matches("available");

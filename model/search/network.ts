@@ -10,12 +10,12 @@
  */
 import { type AnyStateMachine, createMachine } from "xstate";
 import {
-  type Event,
   type GlobalState,
   type LocalState,
   type Machine,
   memoizeByName,
 } from "../../checker/mod.ts";
+import type { MessageOf } from "../protocol/messages.ts";
 import {
   holds,
   NEW_SEGMENT,
@@ -26,6 +26,7 @@ import {
 import { segment } from "../protocol/segment.ts";
 import type { Lsn, PgId, SegmentId } from "../protocol/terms.ts";
 import type { WriterContext } from "../protocol/writer_state.ts";
+import { give } from "./deliveries.ts";
 import type { StorageMove } from "./labels.ts";
 import type { SegmentLocation } from "./segment_locations.ts";
 
@@ -66,11 +67,11 @@ export function deliverRecord(
   action: "receive" | "store",
   by: WriterRole = "writer",
 ): StorageMove {
-  const event = { type: "tellRecord", lsn, pg, as: action };
+  const delivery = give(by, { type: "tellRecord", lsn, pg, as: action }, { [action]: segment });
   return {
     name: `${segment}.${action}s.${lsn}`,
     label: { action, segment, lsn },
-    plan: () => [{ to: by, event, routes: { [action]: segment } }],
+    plan: () => [delivery],
   };
 }
 
@@ -88,13 +89,13 @@ export function deliverAck(
       const epoch = state.part(to, epochOfWriter);
       // If the record was acknowledged in several membership epochs, deliver the latest ack.
       const ack = state.part(segment, sent).findLast((ack) => ack.epoch === epoch);
-      return ack && [{ to, event: ackEvent(segment, pg, ack) }];
+      return ack && [give(to, ackEvent(segment, pg, ack))];
     },
   };
 }
 
 /** The event that delivers a segment's acknowledgement to a writer. */
-export function ackEvent(segment: SegmentId, pg: PgId, sent: SentAck): Event {
+export function ackEvent(segment: SegmentId, pg: PgId, sent: SentAck): MessageOf<"ack"> {
   return { type: "ack", segment, pg, ...sent };
 }
 
@@ -111,7 +112,7 @@ export function deliverGossip(
       const copy = state.local(segment);
       if (copy.matches("crashed") || holds(copy.context, lsn)) return undefined;
       const offer = state.part(peer, offerOn(`${lsn}`));
-      return offer && [{ to: segment, event: { type: "gossip", from: peer, ...offer } }];
+      return offer && [give(segment, { type: "gossip", from: peer, ...offer })];
     },
   };
 }

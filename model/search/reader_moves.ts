@@ -4,7 +4,8 @@
  * @module
  */
 import type { Delivery, GlobalState, LocalState } from "../../checker/mod.ts";
-import { move, to } from "./bounded_system.ts";
+import type { ReaderEvent } from "../protocol/messages.ts";
+import { move } from "./bounded_system.ts";
 import { knownEpoch } from "../protocol/configuration.ts";
 import type { ReaderContext } from "../protocol/reader.ts";
 import {
@@ -21,7 +22,8 @@ import {
   type WriterStart,
 } from "../protocol/writer_state.ts";
 import type { Bounds, ReadBounds } from "./bounds.ts";
-import type { StorageMove } from "./labels.ts";
+import { give, type Routes } from "./deliveries.ts";
+import type { ActionLabel, StorageMove } from "./labels.ts";
 import { epochOfWriter, type WriterRole } from "./network.ts";
 import type { SegmentLocation } from "./segment_locations.ts";
 
@@ -48,18 +50,21 @@ export function readMoves(
 ): StorageMove[] {
   const pages = Object.keys(reads.pages);
   /** The reader is part of the writer instance, and so knows the writer's VDL. */
-  const withVdl = (type: string, data = {}) => (state: GlobalState) => [
-    to("reader", type, { ...data, vdl: vdlIn(state, bounds) }),
-  ];
+  const step = (name: string, label: ActionLabel, eventAt: (vdl: Lsn) => ReaderEvent) =>
+    move(`reader.${name}`, label, (state) => toReader(eventAt(vdlIn(state, bounds))));
   return [
-    move("reader.opens.a.view", { action: "view" }, withVdl("openView", { pages })),
-    move("reader.closes.its.view", { action: "view" }, () => [to("reader", "closeView")]),
+    step("opens.a.view", { action: "view" }, (vdl) => ({ type: "openView", pages, vdl })),
+    move("reader.closes.its.view", { action: "view" }, () => toReader({ type: "closeView" })),
     ...pages.flatMap((page) => [
       ask(bounds, page, reads.pages[page]!),
-      move(`reader.reads.${page}`, { action: "look", page }, withVdl("look", { page })),
-      move(`reader.drops.${page}`, { action: "evict", page }, withVdl("evict", { page })),
+      step(`reads.${page}`, { action: "look", page }, (vdl) => ({ type: "look", page, vdl })),
+      step(`drops.${page}`, { action: "evict", page }, (vdl) => ({ type: "evict", page, vdl })),
     ]),
-    move("reader.announces.its.lowest.read.point", { action: "announce" }, withVdl("announce")),
+    step(
+      "announces.its.lowest.read.point",
+      { action: "announce" },
+      (vdl) => ({ type: "announce", vdl }),
+    ),
     ...locations.flatMap((location) => serveMoves(location, bounds, reads)),
   ];
 }
@@ -132,14 +137,14 @@ function serveMoves(
       const writer = readingWriter(state, bounds);
       const epoch = state.part(writer, epochOfWriter);
       const stamp = membershipStamp(knownEpoch(state.part(writer, membersOf), pg));
-      const routes = { serve: segment, answer: "reader" };
-      return [to("reader", "tellRequest", { page, epoch, ...stamp }, routes)];
+      const routes: Routes = { serve: segment, answer: "reader" };
+      return [give("reader", { type: "tellRequest", page, epoch, ...stamp }, routes)];
     },
   }));
 }
 
-function toReader(event: Delivery["event"]): Delivery[] {
-  return [{ to: "reader", event }];
+function toReader(event: ReaderEvent): Delivery[] {
+  return [give("reader", event)];
 }
 
 function vdlIn(state: GlobalState, bounds: Bounds): Lsn {

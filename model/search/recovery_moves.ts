@@ -10,10 +10,12 @@ import {
   type LocalState,
   memoizeByName,
 } from "../../checker/mod.ts";
-import { fault, lossy, move, to } from "./bounded_system.ts";
+import type { MessageOf } from "../protocol/messages.ts";
+import { fault, lossy, move } from "./bounded_system.ts";
 import type { RecoveryContext } from "../protocol/recovery_state.ts";
 import { type Epoch, FIRST_EPOCH, type Lsn, type PgId } from "../protocol/terms.ts";
 import type { Bounds, RecoveryBounds } from "./bounds.ts";
+import { give, type Routes } from "./deliveries.ts";
 import { hasLostDisks } from "./fault_moves.ts";
 import type { StorageMove } from "./labels.ts";
 import { onlyToKnownMember, truncationEpochOf, truncationFromPeers } from "./member_network.ts";
@@ -38,10 +40,10 @@ export function recoveryMoves(
     ...(recovery.windowStarts ?? []).map(narrowWindow),
     ...requestMoves(locations, bounds, recovery),
     move("recovery.computes", { action: "recover", step: "compute" }, () => [
-      to("recovery", "compute"),
+      give("recovery", { type: "compute" }),
     ]),
     move("recovery.opens", { action: "recover", step: "open" }, (state) => [
-      to("recovery", "open", {}, {
+      give("recovery", { type: "open" }, {
         open: "newWriter",
         ...state.part("volume", isRewinding) && { opened: "volume" },
       }),
@@ -51,7 +53,8 @@ export function recoveryMoves(
     fault(
       "recovery.crashes",
       { action: "recover", step: "crash" },
-      (state) => recoveryIn(state).epoch === lastEpoch ? undefined : [to("recovery", "crash")],
+      (state) =>
+        recoveryIn(state).epoch === lastEpoch ? undefined : [give("recovery", { type: "crash" })],
     ),
   ];
 }
@@ -93,10 +96,10 @@ function startMoves(
   { attempts, writer, backtrackTo, forwardTo }: RecoveryBounds,
 ): StorageMove[] {
   const label = { action: "recover", step: "start" } as const;
-  const start = (state: GlobalState, type: string, data = {}) =>
+  const start = (state: GlobalState, request: MessageOf<"raiseEpoch" | "backtrack">) =>
     state.part("volume", epochOf) < FIRST_EPOCH + attempts && hasLostDisks(state, bounds)
       ? [
-        to("volume", type, data, { start: "recovery" }),
+        give("volume", request, { start: "recovery" }),
         ...bounds.membership ? [tellMembers("recovery")] : [],
         ...writer === "dead" ? deposeWriter(state) : [],
       ]
@@ -104,18 +107,21 @@ function startMoves(
   const targets = backtrackTo === undefined ? [] : [backtrackTo, ...forwardTo ?? []];
   // The marks of a writer reach the metadata service just before the backtrack that replaces it.
   const marks = (state: GlobalState, by: WriterRole) =>
-    targets.filter((at) => state.local(by).can({ type: "tellMark", at }))
-      .map((at) => to(by, "tellMark", { at }, { mark: "volume" }));
+    targets.map((at) => give(by, { type: "tellMark", at }, { mark: "volume" }))
+      .filter(({ event }) => state.local(by).can(event));
   const backtracks = targets.map((target, nth) =>
     move(`volume.${nth === 0 ? "backtracks" : "goes.forward"}.to.${target}`, label, (state) => {
       const isDue = state.part("volume", backtracksOnly) === nth;
-      const request = isDue && start(state, "backtrack", { target });
+      const request = isDue && start(state, { type: "backtrack", target });
       return request
         ? [...marks(state, nth === 0 ? "writer" : "newWriter"), ...request]
         : undefined;
     })
   );
-  return [move("recovery.starts", label, (state) => start(state, "raiseEpoch")), ...backtracks];
+  return [
+    move("recovery.starts", label, (state) => start(state, { type: "raiseEpoch" })),
+    ...backtracks,
+  ];
 }
 
 /** The number of epochs that a volume has started, unless the last was that of a crash recovery. */
@@ -128,18 +134,18 @@ const isRewinding = (volume: LocalState): boolean => volume.matches({ available:
 /** The first writer asks the metadata service to let the backtrack window start at an LSN. */
 function narrowWindow(vdl: Lsn): StorageMove {
   return move(`writer.starts.the.window.at.${vdl}`, { action: "narrowWindow" }, () => [
-    to("writer", "tellWindow", { vdl }, { narrowWindow: "volume", keep: "writer" }),
+    give("writer", { type: "tellWindow", vdl }, { narrowWindow: "volume", keep: "writer" }),
   ]);
 }
 
 /** Stops the old writer if the writer is still running. */
 function deposeWriter(state: GlobalState): Delivery[] {
-  return state.part("writer", isDeposed) ? [] : [to("writer", "depose")];
+  return state.part("writer", isDeposed) ? [] : [give("writer", { type: "depose" })];
 }
 
 /** A segment enters an epoch, and rejects older writers from then on. */
 function fence({ segment, pg }: SegmentLocation, epoch: Epoch): StorageMove {
-  const request = to("recovery", "tellFence", { epoch, pg }, {
+  const request = give("recovery", { type: "tellFence", epoch, pg }, {
     fence: segment,
     fenced: "recovery",
   });
@@ -159,27 +165,30 @@ function fence({ segment, pg }: SegmentLocation, epoch: Epoch): StorageMove {
 /** A fenced segment reports its log, which older writers can no longer change. */
 function answer({ segment, pg }: SegmentLocation): StorageMove {
   return move(`${segment}.answers`, { action: "recover", step: "answer" }, () => [
-    to("recovery", "askForLog", { pg }, { report: segment, answer: "recovery" }),
+    give("recovery", { type: "askForLog", pg }, { report: segment, answer: "recovery" }),
   ]);
 }
 
 /** The recovery writes a record back to a segment that is not known to hold the record. */
 function writeBack({ segment }: SegmentLocation, lsn: Lsn): StorageMove {
   return move(`${segment}.takes.back.${lsn}`, { action: "writeBack", segment, lsn }, () => [
-    to("recovery", "tellRecord", { lsn, segment }, { writeBack: segment, writtenBack: "recovery" }),
+    give("recovery", { type: "tellRecord", lsn, segment }, {
+      writeBack: segment,
+      writtenBack: "recovery",
+    }),
   ]);
 }
 
 /** A segment learns what is annulled. */
 function truncate({ segment, pg }: SegmentLocation, epoch: Epoch): StorageMove {
-  const routes = { truncate: segment, truncated: "recovery" };
+  const routes: Routes = { truncate: segment, truncated: "recovery" };
   return move(
     `${segment}.truncates.at.epoch.${epoch}`,
     { action: "truncate", segment, epoch },
     (state) =>
       state.part("recovery", epochIn("truncating")) === epoch ||
         state.part(segment, truncationEpochOf) < epoch
-        ? [lossy(to("recovery", "tellTruncation", { epoch, pg }, routes))]
+        ? [lossy(give("recovery", { type: "tellTruncation", epoch, pg }, routes))]
         : undefined,
   );
 }

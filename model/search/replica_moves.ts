@@ -6,11 +6,12 @@
  * @module
  */
 import type { Delivery, GlobalState } from "../../checker/mod.ts";
-import { fault, move, to } from "./bounded_system.ts";
+import { fault, move } from "./bounded_system.ts";
 import type { ReplicaContext } from "../protocol/replica.ts";
 import { pageOfRecord } from "../protocol/segment_state.ts";
 import { FIRST_EPOCH, type InstanceId, type PageId } from "../protocol/terms.ts";
 import type { Bounds, ReplicaBounds } from "./bounds.ts";
+import { give } from "./deliveries.ts";
 import type { ReplicaAction, StorageMove } from "./labels.ts";
 import type { WriterRole } from "./network.ts";
 import type { SegmentLocation } from "./segment_locations.ts";
@@ -67,7 +68,7 @@ function crash(replica: InstanceId): StorageMove {
     label(replica, { step: "crash" }),
     (state) =>
       isAttached(state, replica)
-        ? [to(replica, "crash"), to("writer", "miss", { replica })]
+        ? [give(replica, { type: "crash" }), give("writer", { type: "miss", replica })]
         : undefined,
   );
 }
@@ -86,7 +87,7 @@ function attach(replica: InstanceId, before: readonly InstanceId[]): StorageMove
 
 /** A replica asks the writer for admission, and starts at VDL. */
 export function joinVolume(replica: InstanceId, writer: WriterRole = "writer"): Delivery {
-  return to(replica, "open", {}, { join: writer, attach: replica });
+  return give(replica, { type: "open" }, { join: writer, attach: replica });
 }
 
 /** A replica that was not promoted joins the new writer, and takes that writer's stream. */
@@ -99,19 +100,21 @@ function followMoves(replica: InstanceId): StorageMove[] {
       sendMtr("newWriter", replica, replicaIn(state, replica).received),
     ]),
     move(`${replica}.is.told.the.VDL.of.newWriter`, label(replica, { step: "learn" }), (state) => [
-      to("newWriter", "tellVdl", { vdl: replicaIn(state, replica).received }, { learn: replica }),
+      give("newWriter", { type: "tellVdl", vdl: replicaIn(state, replica).received }, {
+        learn: replica,
+      }),
     ]),
   ];
 }
 
 function sendMtr(writer: WriterRole, replica: InstanceId, after: bigint): Delivery {
-  return to(writer, "tellMtr", { after }, { stream: replica });
+  return give(writer, { type: "tellMtr", after }, { stream: replica });
 }
 
 /** A replica whose reads are rejected asks the metadata service for the members. */
 function learnMembers(replica: InstanceId): StorageMove {
   return move(`${replica}.learns.the.membership`, label(replica, { step: "learn" }), () => [
-    to("membership", "tellMembers", {}, { learn: replica }),
+    give("membership", { type: "tellMembers" }, { learn: replica }),
   ]);
 }
 
@@ -135,12 +138,14 @@ function streamMoves(replica: InstanceId, { workload }: Bounds): StorageMove[] {
     ),
     ...cpls.map((vdl) =>
       move(`${replica}.is.told.VDL.${vdl}`, label(replica, { step: "learn" }), () => [
-        to("writer", "tellVdl", { vdl }, { learn: replica }),
+        give("writer", { type: "tellVdl", vdl }, { learn: replica }),
       ])
     ),
     move(`${replica}.notes.a.commit`, label(replica, { step: "note" }), (state) => {
       const after = replicaIn(state, replica).noted;
-      return [to(followedWriter(state, replica), "tellCommit", { after }, { note: replica })];
+      return [
+        give(followedWriter(state, replica), { type: "tellCommit", after }, { note: replica }),
+      ];
     }),
   ];
 }
@@ -160,7 +165,7 @@ function pageMoves(
     move(
       `${replica}.asks.for.page.${page}`,
       label(replica, { step: "fetch", page }),
-      () => [to(replica, "fetch", { page, pg })],
+      () => [give(replica, { type: "fetch", page, pg })],
     ),
     ...sources.map(({ segment }) =>
       move(
@@ -168,14 +173,16 @@ function pageMoves(
         label(replica, { step: "arrive", page, segment }),
         (state) => {
           if (!(page in replicaIn(state, replica).fetching)) return undefined;
-          return [to(replica, "tellRequest", { page }, { serve: segment, answer: replica })];
+          return [
+            give(replica, { type: "tellRequest", page }, { serve: segment, answer: replica }),
+          ];
         },
       )
     ),
     fault(
       `${replica}.drops.page.${page}`,
       label(replica, { step: "evict", page }),
-      () => [to(replica, "evict", { page })],
+      () => [give(replica, { type: "evict", page })],
     ),
   ];
 }
@@ -185,19 +192,19 @@ function viewMoves(replica: InstanceId, view: string, pages: readonly PageId[]):
     move(
       `${replica}.opens.view.${view}`,
       label(replica, { step: "openView", view }),
-      () => [to(replica, "openView", { view })],
+      () => [give(replica, { type: "openView", view })],
     ),
     ...pages.map((page) =>
       move(
         `${replica}.reads.page.${page}.in.${view}`,
         label(replica, { step: "read", view, page }),
-        () => [to(replica, "read", { view, page })],
+        () => [give(replica, { type: "read", view, page })],
       )
     ),
     move(
       `${replica}.closes.view.${view}`,
       label(replica, { step: "closeView", view }),
-      () => [to(replica, "closeView", { view })],
+      () => [give(replica, { type: "closeView", view })],
     ),
   ];
 }
@@ -207,6 +214,6 @@ function reportReadPoint(replica: InstanceId): StorageMove {
   return move(
     `writer.hears.of.${replica}`,
     label(replica, { step: "hear" }),
-    (state) => [to(replica, "report", {}, { hear: followedWriter(state, replica) })],
+    (state) => [give(replica, { type: "report" }, { hear: followedWriter(state, replica) })],
   );
 }

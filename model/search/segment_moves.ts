@@ -5,7 +5,8 @@
  * @module
  */
 import { emittedBy, type LocalState } from "../../checker/mod.ts";
-import { lossy, to } from "./bounded_system.ts";
+import type { Emitted, Message } from "../protocol/messages.ts";
+import { lossy } from "./bounded_system.ts";
 import { lastApplied, type SegmentContext } from "../protocol/segment_state.ts";
 import {
   FIRST_EPOCH,
@@ -16,6 +17,7 @@ import {
   type SegmentId,
 } from "../protocol/terms.ts";
 import type { Bounds } from "./bounds.ts";
+import { give } from "./deliveries.ts";
 import type { StorageMove } from "./labels.ts";
 import { memberPipeline } from "./member_network.ts";
 import {
@@ -70,7 +72,7 @@ function coalesceAndStage({ segment }: SegmentLocation): StorageMove {
     plan(state) {
       const copy = segmentIn(state, segment);
       const events = eventsToCatchUp(copy, copy.scl);
-      return events.length > 0 ? events.map((event) => ({ to: segment, event })) : undefined;
+      return events.length > 0 ? events.map((event) => give(segment, event)) : undefined;
     },
   };
 }
@@ -91,26 +93,26 @@ export function collectLog(
       if (bounds.reads && by !== readingWriter(state, bounds)) return undefined;
       const readPoint = bounds.reads && state.part("reader", lowestOf);
       const asked = { pg, ...readPoint !== undefined && { readPoint } };
-      const collect = lossy(to(by, "tellPgmrpl", asked, { collect: segment }));
+      const collect = lossy(give(by, { type: "tellPgmrpl", ...asked }, { collect: segment }));
       if (bounds.background !== "merged") return [collect];
       const copy = segmentIn(state, segment);
-      const [request] = emittedBy(state.local(by), collect.event);
-      const pgmrpl = request?.["pgmrpl"] as Lsn | undefined ?? NO_LSN;
+      const [request] = emittedBy<Emitted>(state.local(by), collect.event);
+      const pgmrpl = request?.type === "collect" ? request.pgmrpl : NO_LSN;
       const isReady = copy.hotLog.some(({ lsn }) => lsn <= pgmrpl && lsn <= copy.scl);
       if (!isReady) return undefined;
-      return [...eventsToCatchUp(copy, pgmrpl).map((event) => ({ to: segment, event })), collect];
+      return [...eventsToCatchUp(copy, pgmrpl).map((event) => give(segment, event)), collect];
     },
   };
 }
 
 /** The events that coalesce all records up to an LSN, and stage the log. */
-function eventsToCatchUp(copy: SegmentContext, upto: Lsn): { readonly type: string }[] {
+function eventsToCatchUp(copy: SegmentContext, upto: Lsn): Message[] {
   const unapplied = copy.hotLog.filter(({ lsn }) =>
     lsn > lastApplied(copy) && lsn <= copy.scl && lsn <= upto
   );
   return [
-    ...unapplied.map(() => ({ type: "coalesce" })),
-    ...copy.staged < copy.scl ? [{ type: "stage" }] : [],
+    ...unapplied.map(() => ({ type: "coalesce" } as const)),
+    ...copy.staged < copy.scl ? [{ type: "stage" } as const] : [],
   ];
 }
 
@@ -126,7 +128,7 @@ function segmentStep(
   return {
     name: `${segment}.${action}s`,
     label: { action, segment },
-    plan: () => [{ to: segment, event: { type: action } }],
+    plan: () => [give(segment, { type: action })],
   };
 }
 
@@ -165,7 +167,7 @@ function damageBlock(
     fault: true,
     plan: (state) =>
       locations.filter((location) => state.part(location.segment, isDamaged)).length < budget
-        ? [{ to: segment, event: { type: "damage", page } }]
+        ? [give(segment, { type: "damage", page })]
         : undefined,
   };
 }
@@ -174,7 +176,7 @@ function scrub({ segment }: SegmentLocation, page: PageId): StorageMove {
   return {
     name: `${segment}.scrubs.${page}`,
     label: { action: "scrub", segment, page },
-    plan: () => [{ to: segment, event: { type: "scrub", page } }],
+    plan: () => [give(segment, { type: "scrub", page })],
   };
 }
 
@@ -183,7 +185,8 @@ function repair({ segment }: SegmentLocation, page: PageId, peer: SegmentId): St
   return {
     name: `${segment}.repairs.${page}.from.${peer}`,
     label: { action: "repair", segment, page, from: peer },
-    plan: () => [to(segment, "askForBlock", { page }, { fetchBlock: peer, repair: segment })],
+    plan:
+      () => [give(segment, { type: "askForBlock", page }, { fetchBlock: peer, repair: segment })],
   };
 }
 

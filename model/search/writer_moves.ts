@@ -5,10 +5,11 @@
  * @module
  */
 import type { LocalState } from "../../checker/mod.ts";
-import { move, to } from "./bounded_system.ts";
+import { move } from "./bounded_system.ts";
 import { type Lsn, NO_LSN, type PgId } from "../protocol/terms.ts";
 import { NEW_VOLUME, type WorkloadRecord } from "../protocol/writer_state.ts";
 import type { Bounds } from "./bounds.ts";
+import { give } from "./deliveries.ts";
 import type { StorageMove } from "./labels.ts";
 import { newWriterMemberPipeline } from "./member_network.ts";
 import { deliverAck, deliverGossip, deliverRecord } from "./network.ts";
@@ -18,8 +19,8 @@ import type { SegmentLocation } from "./segment_locations.ts";
 export function writerMoves({ volume, lal, recovery }: Bounds): StorageMove[] {
   const window = recovery?.backtrackTo === undefined ? undefined : { keepFrom: NO_LSN };
   const create = [
-    to("volume", "create", { plan: volume, ...window }),
-    to("writer", "open", window && { start: { ...NEW_VOLUME, ...window } }),
+    give("volume", { type: "create", plan: volume, ...window }),
+    give("writer", { type: "open", ...window && { start: { ...NEW_VOLUME, ...window } } }),
   ];
   return [
     {
@@ -30,7 +31,7 @@ export function writerMoves({ volume, lal, recovery }: Bounds): StorageMove[] {
     {
       name: "writer.allocates",
       label: { action: "allocate" },
-      plan: () => [{ to: "writer", event: { type: "allocate" } }],
+      plan: () => [give("writer", { type: "allocate" })],
     },
   ];
 }
@@ -48,7 +49,11 @@ export function newWriterMoves(
   const lsns = (pg: PgId) => newWriterLsnsOfGroup(bounds, pg);
   return [
     whileOpen(
-      move("newWriter.allocates", { action: "allocate" }, () => [to("newWriter", "allocate")]),
+      move(
+        "newWriter.allocates",
+        { action: "allocate" },
+        () => [give("newWriter", { type: "allocate" })],
+      ),
     ),
     ...undoMoves(bounds),
     ...locations.flatMap((location) =>
@@ -66,7 +71,7 @@ export function newWriterMoves(
 /** The post-recovery writer undoes changes, in a workload with transactions. */
 function undoMoves({ workload }: Bounds): StorageMove[] {
   if (workload.flat().every(({ txn }) => txn === undefined)) return [];
-  const undo = to("newWriter", "undo", {}, { undone: "recovery" });
+  const undo = give("newWriter", { type: "undo" }, { undone: "recovery" });
   return [move("newWriter.undoes", { action: "undo" }, () => [undo])];
 }
 

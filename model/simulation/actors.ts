@@ -6,26 +6,32 @@
  */
 import {
   ActorNetwork,
-  type ActorStep,
   type ChartCoverage,
   coverageOfTransitions,
   type LocalState,
 } from "../../checker/mod.ts";
 import { allMembers } from "../protocol/configuration.ts";
 import type { MembershipContext } from "../protocol/membership.ts";
-import { writerAddress } from "../protocol/messages.ts";
+import {
+  type Emitted,
+  type Message,
+  type ProtocolStep,
+  writerAddress,
+} from "../protocol/messages.ts";
 import type { PgId, SegmentId } from "../protocol/terms.ts";
 import type { VolumeContext } from "../protocol/volume_state.ts";
 import type { WriterContext } from "../protocol/writer_state.ts";
 
+type Network = ActorNetwork<Message, Emitted>;
+
 /** What a host can do with actors. It cannot read their state. */
-export type Actors = Pick<ActorNetwork, "spawn" | "remove" | "has" | "give" | "tagsOf">;
+export type Actors = Pick<Network, "spawn" | "remove" | "has" | "give" | "tagsOf">;
 
 /** The state of a volume's actors. */
 export class VolumeState {
-  readonly #network: ActorNetwork;
+  readonly #network: Network;
 
-  constructor(network: ActorNetwork) {
+  constructor(network: Network) {
     this.#network = network;
   }
 
@@ -68,7 +74,7 @@ export class VolumeState {
 const states = new WeakMap<Actors, VolumeState>();
 
 /** Makes an empty set of actors. `onStep` is called for every event that an actor takes. */
-export function newActors(onStep: (step: ActorStep) => void): Actors {
+export function newActors(onStep: (step: ProtocolStep) => void): Actors {
   const network = new ActorNetwork(onStep);
   states.set(network, new VolumeState(network));
   return network;

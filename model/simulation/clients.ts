@@ -3,9 +3,9 @@
  *
  * @module
  */
-import type { Event } from "../../checker/mod.ts";
+import type { GroupStatus } from "../protocol/changes.ts";
 import { allMembers } from "../protocol/configuration.ts";
-import type { GroupStatus } from "../protocol/membership.ts";
+import type { Address, Message } from "../protocol/messages.ts";
 import type { InstanceId, Lsn, PgId, RedoRecord, SegmentId } from "../protocol/terms.ts";
 
 /** The clients and the operator of one volume. */
@@ -28,17 +28,22 @@ export class Clients {
   readonly #members = new Map<PgId, readonly SegmentId[]>();
 
   /** Takes a message of an actor. */
-  hear(from: string, message: Event): void {
-    if (message.type === "allocated") this.allocated = message["records"] as RedoRecord[];
-    if (message.type === "status") this.#noteStatus(from, message["status"] as GroupStatus);
-    if (message.type === "committed") {
-      this.commits++;
-      this.busy.delete(from);
-    }
-    if (message.type === "marks") {
-      this.marks = message["marks"] as Lsn[];
-      this.undoneMarks = message["undoneMarks"] as Lsn[];
-      for (const mark of this.marks) this.everMarked.add(mark);
+  onMessage(from: Address, message: Message): void {
+    switch (message.type) {
+      case "allocated":
+        this.allocated = message.records;
+        break;
+      case "status":
+        this.#noteStatus(from, message.status);
+        break;
+      case "committed":
+        this.commits++;
+        this.busy.delete(from);
+        break;
+      case "marks":
+        this.marks = message.marks;
+        this.undoneMarks = message.undoneMarks;
+        for (const mark of this.marks) this.everMarked.add(mark);
     }
   }
 

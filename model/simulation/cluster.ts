@@ -7,19 +7,23 @@
  *
  * @module
  */
-import type { ActorStep, Event, Machine } from "../../checker/mod.ts";
-import type { Spare } from "../protocol/changes.ts";
-import { clone, type ForkPoint } from "../protocol/clone.ts";
+import type { Machine } from "../../checker/mod.ts";
+import { clone } from "../protocol/clone.ts";
 import { groupOf, type VolumeLayout } from "../protocol/layout.ts";
 import {
   CLIENT,
   CLONER,
   DISK,
+  type Exact,
   HOST,
   inVolume,
   type Message,
+  type MessageOf,
+  type MessageTo,
+  type ProtocolStep,
   recoveryAddress,
   SELF,
+  type Timer,
   VOLUME,
   writerAddress,
 } from "../protocol/messages.ts";
@@ -27,7 +31,6 @@ import type { Group } from "../protocol/quorum.ts";
 import { replica } from "../protocol/replica.ts";
 import {
   type AzId,
-  type Epoch,
   FIRST_EPOCH,
   type Lsn,
   NO_LSN,
@@ -59,7 +62,7 @@ export type ClusterEvent =
 
 /** Receives every event and actor step of a cluster. */
 export interface ClusterObserver {
-  onStep(volume: SimulatedVolume, step: ActorStep): void;
+  onStep(volume: SimulatedVolume, step: ProtocolStep): void;
   onEvent(event: ClusterEvent): void;
 }
 
@@ -83,7 +86,9 @@ export function placedGroups(
   { volume: plan, mutate = (machine) => machine }: Pick<ClusterOptions, "volume" | "mutate">,
 ): Record<PgId, Group> {
   let layouts: VolumeContext["groups"] = {};
-  const actors = newActors(({ after }) => layouts = after.context.groups);
+  const actors = newActors(({ after }) => {
+    layouts = after.context.groups;
+  });
   actors.spawn(VOLUME, mutate(volumeMachine));
   actors.give(VOLUME, { type: "create", plan });
   return Object.fromEntries(Object.entries(layouts).map(([pg, layout]) => [pg, groupOf(layout)]));
@@ -135,7 +140,7 @@ export class SimulatedCluster {
   }
 
   #addVolume(): SimulatedVolume {
-    const onStep = (step: ActorStep) => this.#observer.onStep(volume, step);
+    const onStep = (step: ProtocolStep) => this.#observer.onStep(volume, step);
     const volume: SimulatedVolume = new SimulatedVolume(this.#next("v"), this.#options, onStep);
     this.volumes.set(volume.name, volume);
     return volume;
@@ -144,8 +149,12 @@ export class SimulatedCluster {
   // The network and the timers.
 
   /** Gives an event to an actor, and sends what the actor emits. False if the actor ignores it. */
-  give(volume: SimulatedVolume, actor: string, event: Event): boolean {
-    const sent = volume.actors.give(actor, event) as readonly Message[] | undefined;
+  give<const Given extends Message>(
+    volume: SimulatedVolume,
+    actor: string,
+    event: Exact<Given>,
+  ): boolean {
+    const sent = volume.actors.give(actor, event);
     if (sent === undefined) return false;
     volume.timers.arm(actor, volume.actors.tagsOf(actor));
     for (const { address, ...message } of sent) {
@@ -155,12 +164,12 @@ export class SimulatedCluster {
     return true;
   }
 
-  #send(volume: SimulatedVolume, from: string, to: string, message: Event): void {
+  #send(volume: SimulatedVolume, from: string, to: string, message: Message): void {
     if (to === SELF) {
       this.give(volume, from, message);
     } else if (to === CLIENT) {
       if (message.type === "committed") this.commits++;
-      volume.clients.hear(from, message);
+      volume.clients.onMessage(from, message);
     } else if (to === HOST) {
       this.#serve(volume, from, message);
     } else if (to.includes("/")) {
@@ -171,7 +180,7 @@ export class SimulatedCluster {
   }
 
   /** A message to another volume travels with that volume's messages, unless that is deleted. */
-  #sendAcross(sender: SimulatedVolume, from: string, address: string, message: Event): void {
+  #sendAcross(sender: SimulatedVolume, from: string, address: string, message: Message): void {
     const [name, to] = address.split("/") as [VolumeId, string];
     const volume = this.volumes.get(name) ?? this.#deleted.get(name)!;
     const carrier = this.volumes.has(name) ? volume : sender;
@@ -180,8 +189,7 @@ export class SimulatedCluster {
 
   /** Delivers a message that has left the network. The first `start` of an epoch boots its instance. */
   deliver({ volume, to, event }: Envelope): void {
-    const epoch = event["epoch"] as Epoch;
-    if (event.type === "start" && !volume.started.has(epoch)) volume.addInstance(epoch);
+    if (event.type === "start" && !volume.started.has(event.epoch)) volume.addInstance(event.epoch);
     if (this.down.size > 0 && to in placement && this.#isDown(to)) return;
     this.give(volume, to, event);
   }
@@ -195,23 +203,41 @@ export class SimulatedCluster {
   }
 
   /** Fires a timer of an actor, if the timer is armed. */
-  fire(volume: SimulatedVolume, actor: string, timer: string, data: object = {}): boolean {
-    return volume.timers.isArmed(actor, timer) &&
-      this.give(volume, actor, { ...data, type: timer });
+  fire(volume: SimulatedVolume, actor: string, timer: Timer): boolean {
+    return volume.timers.isArmed(actor, timer) && this.give(volume, actor, { type: timer });
+  }
+
+  /** Fires the `poll` timer of a segment, and chooses the peer that the segment asks. */
+  poll(volume: SimulatedVolume, segment: SegmentId, peer: SegmentId): boolean {
+    if (segment === peer || !volume.timers.isArmed(segment, "poll")) return false;
+    return this.give(volume, segment, { type: "poll", peer });
   }
 
   // What machines ask of their host.
 
-  #serve(volume: SimulatedVolume, actor: string, request: Event): void {
-    if (request.type === "requestSpares") this.#provideSpares(volume, actor, request);
-    if (request.type === "provision") this.#provisionClone(volume, request);
-    if (request.type === "deprovision") this.#deprovision(volume);
-    if (request.type === "terminate") {
-      this.#terminate(volume, actor, request["instances"] as string[]);
+  #serve(volume: SimulatedVolume, actor: string, request: Message): void {
+    switch (request.type) {
+      case "requestSpares":
+        return this.#provideSpares(volume, actor, request);
+      case "provision":
+        return this.#provisionClone(volume, request);
+      case "deprovision":
+        return this.#deprovision(volume);
+      case "terminate":
+        return this.#terminate(volume, actor, request.instances);
+      case "exit":
+        return this.#exit(volume, actor);
     }
-    if (request.type !== "exit") return;
-    if (volume.segments.delete(actor)) volume.stop(actor);
-    else this.#stop("close", volume, instanceOf(actor));
+  }
+
+  /** Removes a segment or an instance that has ended by itself. */
+  #exit(volume: SimulatedVolume, actor: string): void {
+    if (volume.segments.has(actor)) {
+      volume.segments.delete(actor);
+      volume.stop(actor);
+    } else {
+      this.#stop("close", volume, instanceOf(actor));
+    }
   }
 
   /** Stops instances that may still run, and confirms for each that it has stopped. */
@@ -228,26 +254,28 @@ export class SimulatedCluster {
   }
 
   /** Starts a segment for each spare that there is a node for: an AZ that is down has none. */
-  #provideSpares(volume: SimulatedVolume, actor: string, { pg, spares, request }: Event): void {
-    const wanted = spares as Spare[];
-    const lacking = wanted.filter(({ az }) => this.down.has(az));
+  #provideSpares(
+    volume: SimulatedVolume,
+    actor: string,
+    { pg, spares, request }: MessageOf<"requestSpares">,
+  ): void {
+    const lacking = spares.filter(({ az }) => this.down.has(az));
     const isUseless = lacking.length > 0 &&
-      (lacking.length === wanted.length || lacking.some(({ replaces }) => replaces === undefined));
+      (lacking.length === spares.length || lacking.some(({ replaces }) => replaces === undefined));
     if (!this.hasSpares || isUseless) return;
-    const newcomers = wanted.map(({ az, kind, replaces }) => {
+    const newcomers = spares.map(({ az, kind, replaces }) => {
       if (this.down.has(az)) return null;
       let node = this.#next(az.toLowerCase(), FIRST_SPARE);
       while (volume.placement[node]!.kind !== kind) node = this.#next(az.toLowerCase());
-      volume.addSegment(node, pg as PgId);
+      volume.addSegment(node, pg);
       if (replaces !== undefined) volume.suspects.set(node, replaces);
       return node;
     });
     this.give(volume, actor, { type: "spares", newcomers, request });
   }
 
-  #provisionClone(volume: SimulatedVolume, request: Event): void {
-    const point = request["point"] as ForkPoint;
-    volume.origin = { source: this.volumes.get(request["source"] as VolumeId)!, point };
+  #provisionClone(volume: SimulatedVolume, { source, point }: MessageOf<"provision">): void {
+    volume.origin = { source: this.volumes.get(source)!, point };
     volume.provision(point.groups);
     volume.disks.share(volume.origin.source.disks, point.at);
     this.#observer.onEvent({ type: "create", volume });
@@ -286,12 +314,11 @@ export class SimulatedCluster {
     return this.#allocate(volume, writer, { type: "undo" });
   }
 
-  #allocate(volume: SimulatedVolume, writer: string, event: Event): readonly RedoRecord[] {
+  #allocate(volume: SimulatedVolume, writer: string, event: Message): readonly RedoRecord[] {
     const { clients } = volume;
     clients.allocated = [];
-    if (this.give(volume, writer, event) && clients.allocated.length === 0) {
-      clients.busy.add(writer);
-    }
+    const isTaken = this.give(volume, writer, event);
+    if (isTaken && clients.allocated.length === 0) clients.busy.add(writer);
     this.records += clients.allocated.length;
     return clients.allocated;
   }
@@ -305,8 +332,8 @@ export class SimulatedCluster {
     if (!volume.replicas.includes(instance)) {
       return this.give(volume, instance, { type: "tellRead", ...request });
     }
-    return this.give(volume, instance, { type: "fetch", ...request }) ||
-      this.#readInView(volume, instance, page);
+    if (this.give(volume, instance, { type: "fetch", ...request })) return true;
+    return this.#readInView(volume, instance, page);
   }
 
   /** A read view lasts for two reads, so that the second may find a page that has changed since. */
@@ -314,17 +341,17 @@ export class SimulatedCluster {
     const { views } = volume.clients;
     const open = views.get(replica);
     const view = open ?? `q${this.#counts.get("q") ?? 1}`;
-    const pg = groupOfPage(page);
-    const ask = (type: string) => this.give(volume, replica, { type, view, page, pg });
+    const ask = (event: MessageTo<"replica">) => this.give(volume, replica, event);
     if (open !== undefined) {
-      ask("read");
-      ask("closeView");
-      return views.delete(replica);
+      ask({ type: "read", view, page });
+      ask({ type: "closeView", view });
+      views.delete(replica);
+      return true;
     }
-    if (!ask("openView")) return false;
+    if (!ask({ type: "openView", view })) return false;
     views.set(replica, this.#next("q"));
-    ask("read");
-    if (this.#options.hasColdLog) ask("tellRead");
+    ask({ type: "read", view, page });
+    if (this.#options.hasColdLog) ask({ type: "tellRead", view, page, pg: groupOfPage(page) });
     return true;
   }
 
@@ -373,7 +400,8 @@ export class SimulatedCluster {
   /** A node or an AZ goes down, or comes back. */
   setDown(name: SegmentId | AzId, isDown: boolean): boolean {
     if (this.down.has(name) === isDown || this.destroyed.has(name)) return false;
-    this.down[isDown ? "add" : "delete"](name);
+    if (isDown) this.down.add(name);
+    else this.down.delete(name);
     this.#observer.onEvent(
       name in placement
         ? { type: isDown ? "crash" : "restart", node: name }

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Event } from "../../checker/mod.ts";
+import { isBlockReply, type Message } from "../protocol/messages.ts";
 import { isInRuns, type Span } from "../protocol/runs.ts";
 import type { Block } from "../protocol/segment_state.ts";
 import type { Lsn, PageId, RedoRecord } from "../protocol/terms.ts";
@@ -19,13 +19,10 @@ export class Disks {
   }
 
   /** Notes the records of a message, and builds the block that an answer describes. */
-  fill(message: Event): Event {
-    if (message.type === "allocated") this.#records.push(...message["records"] as RedoRecord[]);
-    if (message.type !== "answer" || message["spans"] === undefined) return message;
-    return {
-      ...message,
-      block: this.blockOf(message["page"] as PageId, message["spans"] as Span[]),
-    };
+  fill(message: Message): Message {
+    if (message.type === "allocated") this.#records.push(...message.records);
+    if (!isBlockReply(message) || message.spans === undefined) return message;
+    return { ...message, block: this.blockOf(message.page, message.spans) };
   }
 
   /** The records of all groups in some spans, in order. */

@@ -24,6 +24,7 @@ export {
   type Plan,
 } from "./plan.ts";
 export { Scheduler } from "./scheduler.ts";
-export { assertWellFormed, takeStep } from "./steps.ts";
+export { formatStep, parseStep } from "./step_text.ts";
+export { type ClusterStep, takeStep } from "./steps.ts";
 export { survivesLossOf } from "./tolerance.ts";
 export { type Envelope, instanceOf, type SimulatedVolume } from "./volume.ts";

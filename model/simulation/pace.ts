@@ -8,6 +8,7 @@
 import { memoizeByName, type Random } from "../../checker/mod.ts";
 import type { AzId } from "../protocol/terms.ts";
 import { AZS, placement } from "./nodes.ts";
+import type { ClusterStep } from "./steps.ts";
 import { type Envelope, instanceOf } from "./volume.ts";
 
 /** How uneven the speeds of a run are. */
@@ -48,6 +49,13 @@ const MAX_PHASES = 120;
 /** Messages of one kind are a new wave after a pause of this length. Unit: as `spell`. */
 const PAUSE = 80;
 
+/** The actor at which a timer, a client or the operator acts. Empty if a step names none. */
+function actorOf(step: ClusterStep): string {
+  if ("actor" in step) return step.actor;
+  if ("instance" in step) return step.instance;
+  return "group" in step ? step.group : "";
+}
+
 /** Draws and remembers the speeds of a run. */
 export class Pace {
   readonly #unevenness: Unevenness;
@@ -81,9 +89,9 @@ export class Pace {
   }
 
   /** The speed of a step that delivers nothing, from 0 to 1. */
-  speedOfStep(step: string): number {
-    const [verb, , actor = "", timer] = step.split(" ");
-    return this.#speedIn(this.#spellsOfStep(verb === "fire" ? `fire ${timer}` : verb!)(actor));
+  speedOfStep(step: ClusterStep): number {
+    const kind = step.do === "fire" ? `${step.do} ${step.timer}` : step.do;
+    return this.#speedIn(this.#spellsOfStep(kind)(actorOf(step)));
   }
 
   /** The speed of a message, from 0 to 1. */

@@ -4,7 +4,7 @@
  * @module
  */
 import { plural } from "../search/bounded_system.ts";
-import type { Timer } from "../protocol/messages.ts";
+import type { Message, Timer } from "../protocol/messages.ts";
 import type { PageId, PgId } from "../protocol/terms.ts";
 import type { ClusterOptions } from "./cluster.ts";
 import type { Unevenness } from "./pace.ts";
@@ -16,10 +16,11 @@ import type { Unevenness } from "./pace.ts";
  * change, which may instead be reversed or completed in part), giving up an AZ or taking it back,
  * and backtrack, cloning and deletion of volumes.
  */
+// deno-fmt-ignore
 export const FAULTS = [
-  ...["loss", "duplicate", "crash", "az", "partition", "disk", "failover", "kill"] as const,
-  ...["replacement", "resize", "backtrack", "clone"] as const,
-];
+  "loss", "duplicate", "crash", "az", "partition", "disk", "failover", "kill", "replacement",
+  "resize", "backtrack", "clone",
+] as const;
 
 /** One of the {@link FAULTS}. */
 export type Fault = typeof FAULTS[number];
@@ -70,14 +71,14 @@ export interface Plan {
   /** The rate at which each fault is attempted. Default: never. Unit: attempts per 10,000 steps. */
   readonly rates: Readonly<Partial<Record<Fault, number>>>;
   /** Additional loss rates by message type, such as `truncate`. Unit: percent. */
-  readonly lossy?: Readonly<Record<string, number>>;
+  readonly lossy?: Readonly<Partial<Record<Message["type"], number>>>;
   /**
    * The chance that a message is delayed for hundreds of steps, unless another of its type already is.
    * So the messages of rare operations are late most often. Unit: percent.
    */
   readonly late?: number;
   /** A message type whose arrival often triggers a fault, to interrupt an operation midway. */
-  readonly trigger?: string | undefined;
+  readonly trigger?: Message["type"] | undefined;
   /** How uneven the speeds of actors, links and kinds of steps are. Default: all are equal. */
   readonly pace?: Unevenness | undefined;
 }

@@ -4,19 +4,20 @@
  * @module
  */
 import { Random } from "../../checker/mod.ts";
-import type { GroupStatus } from "../protocol/membership.ts";
+import type { GroupStatus } from "../protocol/changes.ts";
 import {
   controlPlaneAddress,
   FAILOVER_MONITOR,
+  type Message,
   VOLUME,
   writerAddress,
 } from "../protocol/messages.ts";
-import type { PgId, SegmentId } from "../protocol/terms.ts";
+import type { PgId, SegmentId, VolumeId } from "../protocol/terms.ts";
 import { groupOfPage, type SimulatedCluster } from "./cluster.ts";
 import { AZS, placement } from "./nodes.ts";
 import { Pace } from "./pace.ts";
 import { type Fault, FAULTS, pagesOf, type Plan } from "./plan.ts";
-import { takeStep } from "./steps.ts";
+import { type ClusterStep, takeStep } from "./steps.ts";
 import { survivesLossOf } from "./tolerance.ts";
 import { type Envelope, instanceOf, type SimulatedVolume } from "./volume.ts";
 
@@ -41,8 +42,19 @@ const MAX_INSTANCES = 5;
 /** The probability that a replica is restarted in a tick. Its memory grows with its read views. */
 const REPLICA_RESTARTS = 0.002;
 
+const CAUSES_OF_RECOVERY = new Set<ClusterStep["do"]>(["fail-over", "backtrack", "kill"]);
+
+/** The messages that are in flight shortly after the operator has asked for a replacement. */
+const REPLACING = new Set<Message["type"]>(["raiseEpoch", "start", "propose"]);
+
+/** A group of a volume, as a step names it. */
+interface GroupName {
+  readonly volume: VolumeId;
+  readonly group: PgId;
+}
+
 /** A proposed step, or a falsy value if there is nothing to propose. */
-type Proposal = string | false | undefined;
+type Proposal = ClusterStep | false | undefined;
 
 type Routine = (volume: SimulatedVolume) => Proposal;
 
@@ -56,7 +68,7 @@ export class Scheduler {
   readonly #faultShare: number;
   /** The faults that the arrival of a message can trigger. */
   readonly #lastingFaults: readonly Fault[];
-  readonly #allows: (step: string) => boolean;
+  readonly #allows: (step: ClusterStep) => boolean;
   readonly #uneven: Pace | undefined;
   /** What clients and the operator still do in the current tick of each volume. */
   readonly #agenda = new Map<SimulatedVolume, Routine[]>();
@@ -71,7 +83,7 @@ export class Scheduler {
     cluster: SimulatedCluster,
     plan: Plan,
     seed: number,
-    allows: (step: string) => boolean = () => true,
+    allows: (step: ClusterStep) => boolean = () => true,
   ) {
     this.#allows = allows;
     this.#cluster = cluster;
@@ -89,14 +101,15 @@ export class Scheduler {
    * Takes one step and returns the step. Returns `undefined` if no step is found within `tries`
    * attempts.
    */
-  step(tries = 2000): string | undefined {
+  step(tries = 2000): ClusterStep | undefined {
     const volumes = [...this.#cluster.volumes.values()];
     for (let tried = 0; tried < tries; tried++) {
       this.#uneven?.tick();
       const volume = this.#pick(volumes)!;
       const step = tried === 0 && this.#newFault(volume) || this.#propose(volume);
-      if (!step || !this.#allows(step) || !takeStep(this.#cluster, step)) continue;
-      if (/^(fail-over|backtrack|kill)/.test(step)) this.#recoveries++;
+      if (!step || !this.#allows(step)) continue;
+      if (!takeStep(this.#cluster, step)) continue;
+      if (CAUSES_OF_RECOVERY.has(step.do)) this.#recoveries++;
       this.#steps++;
       return step;
     }
@@ -109,8 +122,8 @@ export class Scheduler {
    */
   relieve(volume: SimulatedVolume, backlog: number): boolean {
     const open = this.#openMessages(volume);
-    return open.length > backlog &&
-      takeStep(this.#cluster, this.#arrival(volume, this.#pick(open)!));
+    if (open.length <= backlog) return false;
+    return takeStep(this.#cluster, this.#arrival(volume, this.#pick(open)!));
   }
 
   #openMessages({ inFlight }: SimulatedVolume): readonly Envelope[] {
@@ -154,14 +167,18 @@ export class Scheduler {
       this.#chance(this.#isCalm ? 1 : (down.size + cuts.size) / this.#plan.outage)
     ) {
       const name = this.#pick([...down, ...cuts])!;
-      const step = `${cuts.has(name) ? "heal" : "restart"} ${name}`;
+      const step: ClusterStep = cuts.has(name)
+        ? { do: "heal", link: name }
+        : { do: "restart", place: name };
       if (this.#allows(step)) return step;
     }
     const { inFlight, delayed, name } = volume;
     if (delayed.length > 0 && this.#chance(this.isSettling ? 1 : delayed.length / LATENESS)) {
-      return `resume ${name} ${this.#pick(delayed)!.name}`;
+      return { do: "resume", volume: name, message: this.#pick(delayed)!.name };
     }
-    if (inFlight.length > MAX_IN_FLIGHT) return `drop ${name} ${this.#pick(inFlight)!.name}`;
+    if (inFlight.length > MAX_IN_FLIGHT) {
+      return { do: "drop", volume: name, message: this.#pick(inFlight)!.name };
+    }
     const message = (this.isSettling || this.#chance(DELIVERY_SHARE)) && this.#nextMessage(volume);
     if (message) return this.#arrival(volume, message);
     const routine = this.#agenda.get(volume)?.pop();
@@ -176,7 +193,7 @@ export class Scheduler {
     this.#trigger = undefined;
     const fault = !this.#isCalm && this.#pick(this.#lastingFaults);
     const isAimed = fault && this.#plan.rates.kill && this.#mayRecover && /^w\d/.test(sender);
-    if (isAimed && this.#chance(0.6)) return `kill ${volume.name} ${sender}`;
+    if (isAimed && this.#chance(0.6)) return { do: "kill", volume: volume.name, instance: sender };
     return fault && this.#fault(volume, fault);
   }
 
@@ -198,19 +215,19 @@ export class Scheduler {
     return undefined;
   }
 
-  #arrival(volume: SimulatedVolume, message: Envelope): string {
+  #arrival(volume: SimulatedVolume, message: Envelope): ClusterStep {
     const { name, event: { type } } = message;
     const { lossy, late, trigger } = this.#plan;
     if (late && !this.#isCalm && this.#chance(late / 100)) {
       const isFirst = !volume.delayed.some(({ event }) => event.type === type);
-      if (isFirst) return `delay ${volume.name} ${name}`;
+      if (isFirst) return { do: "delay", volume: volume.name, message: name };
     }
     const loss = Math.max((lossy?.[type] ?? 0) / 100, this.#pace?.lossOf(message) ?? 0);
     const isLost = !this.#isCalm && this.#chance(loss);
     if (!isLost && (type === trigger || this.#pace?.triggersFault(message))) {
       this.#trigger = { volume, sender: instanceOf(message.from) };
     }
-    return `${isLost ? "drop" : "deliver"} ${volume.name} ${name}`;
+    return { do: isLost ? "drop" : "deliver", volume: volume.name, message: name };
   }
 
   #drawFault(): Fault {
@@ -240,7 +257,7 @@ export class Scheduler {
     const { gc, slow = [] } = this.#plan;
     if (due.timer === "compact" && !gc) return false;
     const isSkipped = !this.#isCalm && slow.includes(due.timer) && this.#chance(0.9);
-    return !isSkipped && `fire ${volume.name} ${due.actor} ${due.timer}`;
+    return !isSkipped && { do: "fire", volume: volume.name, actor: due.actor, timer: due.timer };
   }
 
   #routinesOfTick(): Routine[] {
@@ -275,7 +292,7 @@ export class Scheduler {
     if (volume.clients.busy.has(writer) && this.#chance(0.9)) return false;
     const length = 1 + Math.floor(this.#random.fraction() ** 2 * left);
     const pages = Array.from({ length }, () => this.#page(volume));
-    return `commit ${volume.name} ${writer} ${pages}`;
+    return { do: "commit", volume: volume.name, instance: writer, pages };
   }
 
   #read(volume: SimulatedVolume): Proposal {
@@ -283,15 +300,16 @@ export class Scheduler {
     if (instance === undefined) return false;
     const page = this.#page(volume);
     if (volume.replicas.includes(instance) && this.#chance(0.3)) {
-      return `evict ${volume.name} ${instance} ${page}`;
+      return { do: "evict", volume: volume.name, instance, page };
     }
-    const segment = this.#pick(["any", ...volume.clients.membersOf(groupOfPage(page))]);
-    return `read ${volume.name} ${instance} ${page} ${segment}`;
+    const source = this.#pick([undefined, ...volume.clients.membersOf(groupOfPage(page))]);
+    return { do: "read", volume: volume.name, instance, page, source };
   }
 
   #keepReplicas({ name, replicas }: SimulatedVolume): Proposal {
-    if (replicas.length < this.#plan.replicas) return `add-replica ${name}`;
-    return !this.isSettling && this.#chance(REPLICA_RESTARTS) && `kill ${name} ${replicas[0]}`;
+    if (replicas.length < this.#plan.replicas) return { do: "add-replica", volume: name };
+    if (this.isSettling || !this.#chance(REPLICA_RESTARTS)) return false;
+    return { do: "kill", volume: name, instance: replicas[0]! };
   }
 
   /** The operator sets a mark, or drops the marks that the window no longer holds. */
@@ -300,37 +318,35 @@ export class Scheduler {
     const writer = this.#writer(volume);
     if (writer === undefined) return false;
     return marks.length > this.#window
-      ? `narrow-window ${name} ${writer} ${marks.at(-this.#window)}`
-      : `mark ${name} ${writer}`;
+      ? { do: "narrow-window", volume: name, instance: writer, lsn: marks.at(-this.#window)! }
+      : { do: "mark", volume: name, instance: writer };
   }
 
   /** An operator who has seen the newest instance or a disk die asks for its replacement. */
   #replaceDead(volume: SimulatedVolume): Proposal {
     const { name, groups, instances, started, clients } = volume;
     // The last request may still be on its way.
-    if (volume.inFlight.some(({ event }) => /raiseEpoch|start|propose/.test(event.type))) {
-      return false;
-    }
+    if (volume.inFlight.some(({ event }) => REPLACING.has(event.type))) return false;
     const isDown = started.size > 0 && instances.at(-1) !== Math.max(...started);
-    if (isDown) return `fail-over ${name}`;
+    if (isDown) return { do: "fail-over", volume: name };
     const pg = this.#pick(groups);
     const next = pg && clients.statusOf(pg)?.configuration.memberships.at(-1);
     const dead = Object.keys(next || {}).filter((one) => this.#cluster.destroyed.has(one));
-    return dead.length > 0 && `replace ${name} ${pg} ${dead}`;
+    return dead.length > 0 && { do: "replace", volume: name, group: pg!, nodes: dead };
   }
 
   /** An instance that no rejection has reached would run for ever. */
   #stopOldest({ name, instances }: SimulatedVolume): Proposal {
     const isOver = instances.length > MAX_INSTANCES ||
       instances.length > 1 && this.#chance(1 / this.#plan.outage);
-    return isOver && `kill ${name} ${writerAddress(instances[0]!)}`;
+    return isOver && { do: "kill", volume: name, instance: writerAddress(instances[0]!) };
   }
 
   #fault(volume: SimulatedVolume, fault: Fault): Proposal {
     const { name, inFlight, instances, clients } = volume;
     if (fault === "loss" || fault === "duplicate") {
       const verb = fault === "loss" ? "drop" : fault;
-      return inFlight.length > 0 && `${verb} ${name} ${this.#pick(inFlight)!.name}`;
+      return inFlight.length > 0 && { do: verb, volume: name, message: this.#pick(inFlight)!.name };
     }
     const pg = this.#pick(volume.groups);
     const status = pg && clients.statusOf(pg);
@@ -340,21 +356,22 @@ export class Scheduler {
     const { down, volumes } = this.#cluster;
     switch (fault) {
       case "crash":
-        return ![...down].some((one) => one in placement) && `crash ${segment}`;
+        return ![...down].some((one) => one in placement) && { do: "crash", place: segment };
       case "az":
-        return [...down].every((one) => one in placement) && `crash ${placement[segment]!.az}`;
+        return [...down].every((one) => one in placement) &&
+          { do: "crash", place: placement[segment]!.az! };
       case "partition":
         return this.#partition(volume, pg, instance, segment);
       case "disk":
         return this.#destruction(volume, pg);
       case "failover":
-        return this.#mayRecover && `fail-over ${name}`;
+        return this.#mayRecover && { do: "fail-over", volume: name };
       case "kill":
-        return this.#mayRecover && `kill ${name} ${instance}`;
+        return this.#mayRecover && { do: "kill", volume: name, instance };
       case "replacement":
-        return this.#change(`${name} ${pg}`, status, segment);
+        return this.#change({ volume: name, group: pg }, status, segment);
       case "resize":
-        return this.#resize(`${name} ${pg}`, clients.membersOf(pg));
+        return this.#resize({ volume: name, group: pg }, clients.membersOf(pg));
       case "backtrack":
         return this.#mayRecover && this.#backtrack(volume);
       case "clone":
@@ -371,51 +388,60 @@ export class Scheduler {
     const service = this.#pick([pg, pg, controlPlaneAddress(pg), VOLUME, FAILOVER_MONITOR]);
     const one = this.#pick([instance, instance, service, this.#pick(clients.membersOf(pg))]);
     const toSegment = `${one}>${segment}`;
-    return `cut ${this.#pick([toSegment, toSegment, `${segment}>${one}`, segment, one])}`;
+    const link = this.#pick([toSegment, toSegment, `${segment}>${one}`, segment, one])!;
+    return { do: "cut", link };
   }
 
   /** The operator goes back, goes forward, or asks for any mark that the volume has ever had. */
   #backtrack({ name, clients: { marks, undoneMarks, everMarked } }: SimulatedVolume): Proposal {
     const targets = this.#pick([marks, undoneMarks, undoneMarks, [...everMarked]])!;
     const target = this.#pick(targets) ?? this.#pick(marks);
-    return target !== undefined && `backtrack ${name} ${target}`;
+    return target !== undefined && { do: "backtrack", volume: name, lsn: target };
   }
 
   /** Proposes to replace a member that may be healthy, or to interfere with a change. */
   #change(
-    group: string,
+    group: GroupName,
     { configuration: { memberships } }: GroupStatus,
     segment: SegmentId,
   ): Proposal {
     const members = Object.keys(memberships[0]!);
     if (memberships.length === 1) {
       const isRepair = members.length === 6 && this.#chance(0.2);
-      return `replace ${group} ${isRepair ? this.#azPlusOne(members) : segment}`;
+      return { do: "replace", ...group, nodes: isRepair ? this.#azPlusOne(members) : [segment] };
     }
-    if (memberships.length > 2 && this.#chance(0.8)) return `complete ${group} ${segment}`;
+    if (memberships.length > 2 && this.#chance(0.8)) {
+      return { do: "complete", ...group, node: segment };
+    }
     // Most changes are left to finish.
     if (this.#chance(0.7)) return false;
-    const second = memberships.length === 2 && `replace ${group} ${segment}`;
-    return this.#pick([second, second, second, `reverse ${group}`, `reseal ${group}`]);
+    const second: Proposal = memberships.length === 2 &&
+      { do: "replace", ...group, nodes: [segment] };
+    return this.#pick<Proposal>([second, second, second, { do: "reverse", ...group }, {
+      do: "reseal",
+      ...group,
+    }]);
   }
 
   /** Proposes to give up an AZ, or to take back the AZ that has no member. */
-  #resize(group: string, members: readonly SegmentId[]): Proposal {
+  #resize(group: GroupName, members: readonly SegmentId[]): Proposal {
     const absent = AZS.find((az) => !members.some((one) => placement[one]!.az === az));
-    return absent ? `take-az-back ${group} ${absent}` : `give-up-az ${group} ${this.#pick(AZS)}`;
+    if (absent) return { do: "take-az-back", ...group, az: absent };
+    return { do: "give-up-az", ...group, az: this.#pick(AZS)! };
   }
 
   /** The operator asks for a clone of the present state, or of a mark. */
   #clone({ name, clients: { marks } }: SimulatedVolume): Proposal {
     const mark = this.#chance(0.3) ? this.#pick(marks) : undefined;
-    return mark === undefined ? `clone ${name}` : `clone-at ${name} ${mark}`;
+    if (mark === undefined) return { do: "clone", volume: name };
+    return { do: "clone-at", volume: name, lsn: mark };
   }
 
   /** Proposes deleting a volume, but only if another volume has acknowledged a commit. */
   #deletion(volume: SimulatedVolume): Proposal {
     const volumes = this.#cluster.volumes.values();
     return volumes.some((other) => other !== volume && other.clients.commits > 0) &&
-      `delete ${volume.name}`;
+      { do: "delete", volume: volume.name };
   }
 
   /** Picks the nodes of a random AZ, plus one more node. */
@@ -437,6 +463,6 @@ export class Scheduler {
     const az = this.#pick(AZS);
     const inAz = nodes.filter((node) => placement[node]!.az === az);
     const lost = this.#pick([[one], [one], inAz, [...new Set([...inAz, one])]])!;
-    return lost.length > 0 && survivesLossOf(this.#cluster, lost) && `destroy ${lost}`;
+    return lost.length > 0 && survivesLossOf(this.#cluster, lost) && { do: "destroy", nodes: lost };
   }
 }

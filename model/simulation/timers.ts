@@ -49,7 +49,7 @@ export class Timers {
     return this.#now;
   }
 
-  isArmed(actor: string, timer: string): boolean {
+  isArmed(actor: string, timer: Timer): boolean {
     return this.#armed.some((one) => one.actor === actor && one.timer === timer);
   }
 

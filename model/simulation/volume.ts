@@ -8,8 +8,7 @@
  *
  * @module
  */
-import type { ActorStep, Event, Machine } from "../../checker/mod.ts";
-import type { ForkPoint } from "../protocol/clone.ts";
+import type { Machine } from "../../checker/mod.ts";
 import type { Placement } from "../protocol/configuration.ts";
 import { controlPlane } from "../protocol/control_plane.ts";
 import { failover } from "../protocol/failover.ts";
@@ -17,6 +16,8 @@ import { membership } from "../protocol/membership.ts";
 import {
   controlPlaneAddress,
   FAILOVER_MONITOR,
+  type Message,
+  type ProtocolStep,
   recoveryAddress,
   VOLUME,
   writerAddress,
@@ -24,9 +25,10 @@ import {
 import type { Group } from "../protocol/quorum.ts";
 import { recovery } from "../protocol/recovery.ts";
 import { segment } from "../protocol/segment.ts";
-import type { Epoch, Lsn, PgId, RedoRecord, SegmentId, VolumeId } from "../protocol/terms.ts";
+import type { Epoch, Lsn, PgId, SegmentId, VolumeId } from "../protocol/terms.ts";
 import { volume } from "../protocol/volume.ts";
 import { writer } from "../protocol/writer.ts";
+import type { ForkPoint } from "../protocol/writer_state.ts";
 import { type Actors, newActors } from "./actors.ts";
 import { Clients } from "./clients.ts";
 import { Disks } from "./disks.ts";
@@ -40,7 +42,7 @@ export interface Envelope {
   readonly to: string;
   /** The volume of the receiver. */
   readonly volume: SimulatedVolume;
-  readonly event: Event;
+  readonly event: Message;
   /** Identifies the message in a step. Duplicates of a message have the same name. */
   readonly name: string;
 }
@@ -100,7 +102,7 @@ export class SimulatedVolume {
   readonly suspects = new Map<SegmentId, SegmentId>();
   readonly #machines = new Map<"segment" | "writer" | "recovery", Machine>();
 
-  constructor(name: VolumeId, options: VolumeOptions, onStep: (step: ActorStep) => void) {
+  constructor(name: VolumeId, options: VolumeOptions, onStep: (step: ProtocolStep) => void) {
     this.name = name;
     this.options = options;
     this.actors = newActors(onStep);
@@ -170,6 +172,11 @@ export class SimulatedVolume {
 }
 
 /** What tells apart the messages of one type on one link. */
-function detailOf({ record, lsn, page, clone, epoch, membership = "" }: Event): unknown {
-  return (record as RedoRecord | undefined)?.lsn ?? lsn ?? page ?? clone ?? epoch ?? membership;
+function detailOf(message: Message): Lsn | Epoch | string {
+  if ("record" in message) return message.record.lsn;
+  if ("lsn" in message) return message.lsn;
+  if ("page" in message) return message.page;
+  if ("clone" in message) return message.clone;
+  if ("epoch" in message) return message.epoch;
+  return "membership" in message ? message.membership : "";
 }

@@ -4,16 +4,11 @@
 import { assert, assertEquals } from "@std/assert";
 import { it } from "@std/testing/bdd";
 import { assign } from "xstate";
-import {
-  isCaughtUp,
-  maxLsn,
-  type MembershipContext,
-  type ReplicaContext,
-  type SegmentReport,
-} from "../../model/mod.ts";
+import type { MessageOf } from "../../model/basics.ts";
+import { isCaughtUp, maxLsn, type MembershipContext } from "../../model/mod.ts";
 import { print } from "../../traces/mod.ts";
 import { mutantNamed } from "../mutants/catalogue.ts";
-import type { Mutant } from "../mutants/mutant.ts";
+import type { Mutant, Replacement, StorageMutant } from "../mutants/mutant.ts";
 import type { RunOptions } from "../simulation/run.ts";
 import { replayDraw, runSeed, shrinkSeed } from "../simulation/swarm.ts";
 import { verdictOn } from "../testing/verdicts.ts";
@@ -30,19 +25,20 @@ const UNLISTED: Readonly<Record<string, Pick<Mutant, "rule" | "replacement">>> =
   },
   "only-first-held-record-applied": {
     rule: "replica.applyHeld",
-    replacement: assign(({ context, event: { page } }) => {
-      const { pages, applied, fetching } = context as ReplicaContext;
+    replacement: assign(({ context: { pages, applied, fetching }, event }) => {
+      if (event.type !== "answer") return {};
+      const { page } = event;
       const { held } = fetching[page]!;
       const block = [...pages[page]!, ...held.slice(0, 1)];
       return { pages: { ...pages, [page]: block }, applied: maxLsn(applied, ...held) };
-    }),
+    }) satisfies Replacement<StorageMutant, "replica.applyHeld">,
   },
 };
 
 /** The arguments of a guard on the report of a segment. */
 interface Reported {
   readonly context: MembershipContext;
-  readonly event: { readonly report: SegmentReport };
+  readonly event: MessageOf<"reported">;
 }
 
 function bugNamed(name: string): Mutant {

@@ -3,12 +3,14 @@
  *
  * @module
  */
-import { assign, emit } from "xstate";
+import { assign } from "xstate";
 import {
   annulmentsAfter,
+  emit,
   fullMembers,
   type Lsn,
   maxLsn,
+  type MessageOf,
   nextMtr,
   NO_LSN,
   pgmrplOf,
@@ -43,7 +45,7 @@ export const backtrackMutants: readonly StorageMutant[] = [
     rule: "writer.sendPgmrpl",
     replacementFor: (bounds) =>
       emit(({ context, event }) => {
-        const { pg, readPoint } = event as Extract<typeof event, { type: "tellPgmrpl" }>;
+        const { pg, readPoint } = event as MessageOf<"tellPgmrpl">;
         const { keepFrom: _, ...start } = context.start;
         const pgmrpl = pgmrplOf({ ...context, start }, pg, readPoint);
         const address = fullMembers(context, configOf(bounds), pg);

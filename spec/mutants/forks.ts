@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { assign, emit } from "xstate";
-import { fullMembers, meets, pgmrplOf } from "../../model/basics.ts";
+import { assign } from "xstate";
+import { emit, fullMembers, meets, type MessageOf, pgmrplOf } from "../../model/basics.ts";
 import type { CloneContext } from "../../model/mod.ts";
 import { configOf, type StorageMutant } from "./mutant.ts";
 
@@ -18,7 +18,7 @@ export const forkMutants: readonly StorageMutant[] = [
     rule: "writer.sendPgmrpl",
     replacementFor: (bounds) =>
       emit(({ context, event }) => {
-        const { pg, readPoint } = event as Extract<typeof event, { type: "tellPgmrpl" }>;
+        const { pg, readPoint } = event as MessageOf<"tellPgmrpl">;
         const start = { ...context.start, pins: {} };
         const pgmrpl = pgmrplOf({ ...context, start }, pg, readPoint);
         const address = fullMembers(context, configOf(bounds), pg);

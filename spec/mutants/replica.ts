@@ -3,8 +3,15 @@
  *
  * @module
  */
-import { assign, emit } from "xstate";
-import { CLIENT, pageLsn, pageOfRecord, writerAddress } from "../../model/basics.ts";
+import { assign } from "xstate";
+import {
+  CLIENT,
+  emit,
+  type MessageOf,
+  pageLsn,
+  pageOfRecord,
+  writerAddress,
+} from "../../model/basics.ts";
 import {
   applicableRecords,
   NEW_REPLICA,
@@ -98,9 +105,10 @@ export const replicaMutants: readonly StorageMutant[] = [
     caughtBy: "P1a",
     rule: "replica.answerRead",
     replacement: emit(({ context: { pages, views }, event }) => {
-      const { page, view } = event as { readonly page: string; readonly view: string };
+      const { page, view } = event as MessageOf<"read">;
       const block = pages[page]!;
-      return { type: "page", page, at: views[view], block, lsn: pageLsn(block), address: [CLIENT] };
+      const at = views[view]!;
+      return { type: "page", page, at, block, lsn: pageLsn(block), address: [CLIENT] };
     }),
   },
   {

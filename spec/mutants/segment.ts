@@ -4,12 +4,13 @@
  *
  * @module
  */
-import { assign, emit, enqueueActions } from "xstate";
+import { assign, enqueueActions } from "xstate";
 import {
   ackMessage,
   blockAt,
   blockReply,
   durableRecords,
+  emit,
   FIRST_EPOCH,
   holds,
   lastApplied,
@@ -460,7 +461,7 @@ export const segmentMutants: readonly StorageMutant[] = [
     rule: "segment.sendBlock",
     replacement: emit(({ context, event }) => {
       const answer = blockReply(context, event);
-      return { ...replyTo(event, answer), block: blockAt(context, answer.page, context.scl) };
+      return replyTo(event, { ...answer, block: blockAt(context, answer.page, context.scl) });
     }),
   },
   {

@@ -3,10 +3,12 @@
  *
  * @module
  */
-import { assign, emit, enqueueActions } from "xstate";
+import { assign, enqueueActions } from "xstate";
 import {
   type Bounds,
   CLIENT,
+  emit,
+  type Emitted,
   fullMembers,
   hasQuorum,
   holders,
@@ -15,9 +17,11 @@ import {
   type Lsn,
   maxLsn,
   meets,
+  type MessageOf,
   minLsn,
   nextMtr,
   NO_LSN,
+  type PendingCommit,
   pgclOfEachGroup,
   pgmrplOf,
   vdlOf,
@@ -26,8 +30,8 @@ import {
 import { newWriterConfig, writerConfig } from "../../model/mod.ts";
 import { configOf, type Replacement, type Rule, type StorageMutant } from "./mutant.ts";
 
-const committed = (commit: { readonly txn: string; readonly scn: Lsn }) => (
-  { type: "committed", ...commit, address: [CLIENT] }
+const committed = ({ txn, scn }: PendingCommit): Emitted => (
+  { type: "committed", txn, scn, address: [CLIENT] }
 );
 
 /**
@@ -408,7 +412,7 @@ export const writerMutants: readonly StorageMutant[] = [
     rule: "writer.sendPgmrpl",
     replacementFor: (bounds) =>
       emit(({ context, event }) => {
-        const { pg, readPoint } = event as Extract<typeof event, { type: "tellPgmrpl" }>;
+        const { pg, readPoint } = event as MessageOf<"tellPgmrpl">;
         const isAlone = Object.keys(context.replicaReadPoints).length === 0;
         const pgmrpl = pgmrplOf(context, pg, isAlone ? readPoint : context.vdl);
         const address = fullMembers(context, configOf(bounds), pg);

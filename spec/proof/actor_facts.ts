@@ -4,18 +4,22 @@
  *
  * @module
  */
-import type { ActorStep, Event, LocalState } from "../../checker/mod.ts";
+import type { LocalState } from "../../checker/mod.ts";
 import {
   type Annulment,
   durableRecords,
   type Epoch,
   FIRST_EPOCH,
+  isBlockReply,
   knownEpoch,
   type KnownMembers,
   type Lsn,
   maxLsn,
   type MembershipContext,
+  type MembershipStamp,
+  type Message,
   NO_LSN,
+  type ProtocolStep,
   type RecoveryAnswer,
   type RecoveryContext,
   type RecoveryKnowledge,
@@ -23,6 +27,7 @@ import {
   type SegmentContext,
   type SegmentId,
   type SegmentReport,
+  type SharedContents,
   type Span,
   type WriterContext,
 } from "../../model/mod.ts";
@@ -45,13 +50,13 @@ function coldIn(spans: readonly Span[] = [], annulled: readonly Annulment[] = []
 }
 
 /** The LSNs for which the `covers` relation of a segment is true. `foreign` are of other groups. */
-export function coveredBy(segment: SegmentContext, foreign = 0n): Bits {
+export function coveredBy(segment: SharedContents, foreign = 0n): Bits {
   return collectedIn(segment) | coldIn(segment.coldLog, segment.annulled) & ~foreign |
     lsnsOf(durableRecords(segment));
 }
 
 /** The LSNs for which the `skips` relation is true. A full segment keeps them in its blocks. */
-export function skippedBy(segment: SegmentContext, isFull: boolean): Bits {
+export function skippedBy(segment: Log, isFull: boolean): Bits {
   return isFull ? 0n : collectedIn(segment);
 }
 
@@ -83,24 +88,43 @@ export class ActorFacts extends FactSet {
   }
 
   /** Adds the facts in a message of a segment. */
-  noteMessage(n: SegmentId, message: Event): void {
-    const { type, membership: c = FIRST_EPOCH, epoch, lsn, answer, report } = message as Reply;
-    if (type === "ack") this.#noteAcks(n, [message as Reply]);
-    if (type === "writtenBack") this.add("voted", [n, c, epoch], bit(lsn));
-    if (type === "fenced") this.add("confirmedFence", [n, c], bit(epoch));
-    if (type === "truncated") this.add("truncated", [n, c], bit(epoch));
-    if (type === "answer" && answer) this.#noteAnswer(n, c, epoch, answer);
-    if (type === "entered" || type === "reported") {
-      this.#noteEntered(n, c, report, coveredIn(report));
+  noteMessage(n: SegmentId, message: Message): void {
+    switch (message.type) {
+      case "ack":
+        return this.#noteAcks(n, [message]);
+      case "writtenBack":
+        return this.add("voted", [n, stampOf(message), message.epoch], bit(message.lsn));
+      case "fenced":
+        return this.add("confirmedFence", [n, stampOf(message)], bit(message.epoch));
+      case "truncated":
+        return this.add("truncated", [n, stampOf(message)], bit(message.epoch));
+      case "answer":
+        if (isBlockReply(message)) return;
+        return this.#noteAnswer(n, stampOf(message), message.epoch, message.answer);
+      case "entered":
+      case "reported":
+        this.#noteEntered(n, message.membership, message.report, coveredIn(message.report));
+        if (message.type === "reported") this.#noteReport(n, message.report);
     }
-    if (type === "reported") this.#noteReport(n, report);
   }
 
   /** Adds the decisions of a writer or a group that a message to or from segment n passes on. */
-  noteOrder(n: SegmentId, { type, membership = FIRST_EPOCH, pgmrpl, contents }: Event): void {
-    if (type === "discard") this.add("released", [n], bit(membership as Epoch));
-    if (pgmrpl !== undefined) this.#noteGcPoint(n, pgmrpl as Lsn);
-    if (contents) this.#noteGcPoint(n, (contents as SegmentContext).collected);
+  noteOrder(n: SegmentId, message: Message): void {
+    switch (message.type) {
+      case "discard":
+        return this.add(
+          "released",
+          [n],
+          bit("membership" in message ? message.membership : FIRST_EPOCH),
+        );
+      case "collect":
+      case "pgmrpl":
+      case "fetchBaseline":
+      case "hydrate":
+        return this.#noteGcPoint(n, message.pgmrpl);
+      case "inherit":
+        return this.#noteGcPoint(n, message.contents.collected);
+    }
   }
 
   /** In a group with tails, any GC point may become the baseline of a tail. */
@@ -110,7 +134,7 @@ export class ActorFacts extends FactSet {
   }
 
   /** Adds the facts that follow from a step as a whole, rather than from one state or message. */
-  noteStep({ actor: n, machine, event, before, after, sent }: ActorStep): void {
+  noteStep({ actor: n, machine, event, before, after, sent }: ProtocolStep): void {
     const history = this.#history;
     if (machine === "writer") {
       this.#noteWriterStep(before.context, after.context, event);
@@ -118,7 +142,9 @@ export class ActorFacts extends FactSet {
     }
     for (const message of sent) {
       if (machine === "segment") this.noteOrder(n, message);
-      else if (event.type === "discard") this.noteOrder(event["segment"] as SegmentId, message);
+      else if (event.type === "discard" && "segment" in event) {
+        this.noteOrder(event.segment, message);
+      }
     }
     if (event.type === "compute") {
       const { epoch, answers }: RecoveryContext = before.context;
@@ -136,10 +162,11 @@ export class ActorFacts extends FactSet {
         votes | lsnsOf(durableRecords(inherited)),
       );
     }
-    for (const message of event.type === "fork" ? sent : []) {
-      const e = event["epoch"] as Epoch;
-      const contents = message["contents"] as SegmentContext;
-      const fork = bitsFromTo(1, event["at"] as Lsn) & ~history.annulledIn(e);
+    for (const message of sent) {
+      if (event.type !== "fork" || message.type !== "inherit") continue;
+      const { epoch: e, at } = event;
+      const { contents } = message;
+      const fork = bitsFromTo(1, at) & ~history.annulledIn(e);
       const copies = coveredBy(contents) & ~skippedBy(contents, history.isFull(n));
       this.add("leftOut", [n, e], fork & history.storedBy(n) & ~copies);
     }
@@ -235,7 +262,7 @@ export class ActorFacts extends FactSet {
    * Adds the facts of a writer's step. A transaction without a commit record from this writer is
    * acknowledged at LSN 0, which is not a record.
    */
-  #noteWriterStep(before: WriterContext, after: WriterContext, { type }: Event): void {
+  #noteWriterStep(before: WriterContext, after: WriterContext, { type }: Message): void {
     if (after === before) return;
     const { start, log, vdl, acknowledged } = after;
     const commitOf = (txn: string) =>
@@ -256,15 +283,16 @@ export class ActorFacts extends FactSet {
   #noteSkippable(
     before: WriterContext,
     after: WriterContext,
-    event: Event,
-    sent: readonly Event[],
+    event: Message,
+    sent: readonly Message[],
   ): void {
     const note = (records: readonly RedoRecord[]) =>
       this.add("skippable", [], lsnsOf(records.filter(({ pg }) => this.#history.hasTails(pg))));
     if (event.type === "trim") note(before.log.filter((record) => !after.log.includes(record)));
-    for (const { pgmrpl } of sent) {
-      if (pgmrpl === undefined) continue;
-      note(before.log.filter(({ pg, lsn }) => pg === event["pg"] && lsn <= (pgmrpl as Lsn)));
+    if (event.type !== "tellPgmrpl" && event.type !== "fetchPgmrpl") return;
+    for (const message of sent) {
+      if (message.type !== "collect" && message.type !== "pgmrpl") continue;
+      note(before.log.filter(({ pg, lsn }) => pg === event.pg && lsn <= message.pgmrpl));
     }
   }
 
@@ -287,5 +315,4 @@ export class ActorFacts extends FactSet {
 
 type Ack = SegmentContext["sentAcks"][number];
 
-/** The fields of all messages of a segment. */
-type Reply = Event & Ack & { readonly answer?: RecoveryAnswer; readonly report: SegmentReport };
+const stampOf = ({ membership = FIRST_EPOCH }: MembershipStamp): Epoch => membership;

@@ -3,12 +3,13 @@
  *
  * @module
  */
-import type { ActorStep, LocalState } from "../../checker/mod.ts";
+import type { LocalState } from "../../checker/mod.ts";
 import {
   type Epoch,
   FIRST_EPOCH,
   knownEpoch,
   type PgId,
+  type ProtocolStep,
   type SegmentContext,
   type SegmentId,
 } from "../../model/mod.ts";
@@ -44,7 +45,10 @@ export function quorumsIn(
  * The horizon of a step. A writer or a recovery may use only the quorums of the members that it
  * knows, and a group those of its last membership epochs.
  */
-export function horizonOf({ actor, machine, after }: ActorStep, history: VolumeHistory): Horizon {
+export function horizonOf(
+  { actor, machine, after }: ProtocolStep,
+  history: VolumeHistory,
+): Horizon {
   const { members, start, membership = FIRST_EPOCH } = after.context;
   if (machine === "writer" || machine === "recovery") {
     const { groups } = history;

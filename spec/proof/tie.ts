@@ -8,8 +8,14 @@
  *
  * @module
  */
-import type { ActorStep, LocalState } from "../../checker/mod.ts";
-import { FIRST_EPOCH, type PgId, type SegmentId, type VolumeContext } from "../../model/mod.ts";
+import type { LocalState } from "../../checker/mod.ts";
+import {
+  FIRST_EPOCH,
+  type PgId,
+  type ProtocolStep,
+  type SegmentId,
+  type VolumeContext,
+} from "../../model/mod.ts";
 import { getOrAdd } from "../monitor/collections.ts";
 import { ActorFacts, recordsIn } from "./actor_facts.ts";
 import { bit } from "./bits.ts";
@@ -133,12 +139,13 @@ function inventedMessage({ added }: Change, actor: string): BrokenRule | undefin
  * Detects a volume whose last backtrack is not the one that the operator has asked for. Its
  * recoveries would undo commits that no backtrack may undo.
  */
-function strayBacktrack({ machine, event, before, after }: ActorStep): BrokenRule | undefined {
+function strayBacktrack({ machine, event, before, after }: ProtocolStep): BrokenRule | undefined {
   if (machine !== "volume") return undefined;
   const textOf = (rewind: VolumeContext["rewind"]) =>
     rewind ? `a backtrack to LSN ${rewind.target} in epoch ${rewind.epoch}` : "no backtrack";
-  const request = { epoch: before.context.epoch + 1, target: event["target"] };
-  const asked = textOf(event.type === "backtrack" ? request : before.context.rewind);
+  const asked = event.type === "backtrack"
+    ? textOf({ epoch: before.context.epoch + 1, target: event.target })
+    : textOf(before.context.rewind);
   const noted = textOf(after.context.rewind);
   const why = `it notes ${noted}, but the operator has asked for ${asked}`;
   return noted === asked ? undefined : { property: PRESUPPOSITIONS.backtrack.name, why };
@@ -161,15 +168,15 @@ function checkQuorums(history: VolumeHistory, g: PgId): StepResult {
 
 /** The groups whose members a step chooses. */
 function groupsPlacedBy(
-  { actor, machine, event }: ActorStep,
+  { actor, machine, event }: ProtocolStep,
   history: VolumeHistory,
 ): readonly PgId[] {
-  if (machine === "volume") return ["create", "inherit"].includes(event.type) ? history.groups : [];
+  if (machine === "volume") return event.type === "create" ? history.groups : [];
   return event.type === "propose" ? [history.groupOfActor(actor)] : [];
 }
 
 /** The facts that a step sends or creates, apart from those in the actor's next state. */
-export function factsMadeBy(step: ActorStep, history: VolumeHistory): ActorFacts {
+export function factsMadeBy(step: ProtocolStep, history: VolumeHistory): ActorFacts {
   const facts = new ActorFacts(history);
   for (const message of step.sent) facts.noteMessage(step.actor, message);
   facts.noteStep(step);
@@ -177,7 +184,7 @@ export function factsMadeBy(step: ActorStep, history: VolumeHistory): ActorFacts
 }
 
 /** The acting segment before and after a step; no segments for the step of another actor. */
-function segmentsOf(step: ActorStep, history: VolumeHistory): Record<SegmentId, SegmentState>[] {
+function segmentsOf(step: ProtocolStep, history: VolumeHistory): Record<SegmentId, SegmentState>[] {
   const { actor, machine, event, before, after } = step;
   if (machine !== "segment") return [{}, {}];
   // Only a fault destroys a disk. If a segment is emptied otherwise, its records count as dropped.
@@ -188,12 +195,12 @@ function segmentsOf(step: ActorStep, history: VolumeHistory): Record<SegmentId, 
   ];
 }
 
-function changeOf(step: ActorStep, history: VolumeHistory, decided: FactSet): Change {
+function changeOf(step: ProtocolStep, history: VolumeHistory, decided: FactSet): Change {
   const { actor, machine, event } = step;
   const known = new ActorFacts(history);
   known.noteState(machine, actor, step.before);
   if (machine === "segment") known.noteOrder(actor, event);
-  known.noteMessage((event["segment"] ?? event["from"]) as SegmentId, event);
+  known.noteMessage(event.type === "ack" ? event.segment : event.from!, event);
   const facts = factsMadeBy(step, history);
   facts.noteState(machine, actor, step.after);
   facts.addAll(decided);
@@ -213,7 +220,7 @@ function rulesConcerning({ before, after, added }: Change, actor: string): reado
   return added.size > 0 ? RULES_ON_NEW_FACTS : [];
 }
 
-function checkRules(step: ActorStep, history: VolumeHistory, change: Change): StepResult[] {
+function checkRules(step: ProtocolStep, history: VolumeHistory, change: Change): StepResult[] {
   const rules = rulesConcerning(change, step.actor);
   if (rules.length === 0) return [];
   const horizon = horizonOf(step, history);
@@ -221,11 +228,11 @@ function checkRules(step: ActorStep, history: VolumeHistory, change: Change): St
 }
 
 /** Adds what an actor decides in a step to the history, and returns the facts of the decisions. */
-function noteDecisions(history: VolumeHistory, step: ActorStep): FactSet {
+function noteDecisions(history: VolumeHistory, step: ProtocolStep): FactSet {
   const { actor, machine, event, before, after } = step;
   // What a backtrack may undo is taken from the operator's event, not from the machine under test.
   if (machine === "volume" && event.type === "backtrack") {
-    history.noteBacktrack(before.context.epoch + 1, event["target"] as bigint);
+    history.noteBacktrack(before.context.epoch + 1, event.target);
   }
   if (event.type === "compute") history.forgetUnsent(before.context.epoch);
   if (event.type === "propose" && after.context.proposal !== before.context.proposal) {
@@ -238,7 +245,7 @@ function noteDecisions(history: VolumeHistory, step: ActorStep): FactSet {
 }
 
 /** Checks what a step changes against the rules, and adds its decisions to the history. */
-function checkChange(step: ActorStep, history: VolumeHistory): StepResult {
+function checkChange(step: ProtocolStep, history: VolumeHistory): StepResult {
   const decided = noteDecisions(history, step);
   const change = changeOf(step, history, decided);
   const results = [
@@ -255,7 +262,7 @@ function checkChange(step: ActorStep, history: VolumeHistory): StepResult {
 }
 
 /** Checks one step of an actor, and adds its decisions to the history. */
-export function checkStep(history: VolumeHistory, step: ActorStep): StepResult {
+export function checkStep(history: VolumeHistory, step: ProtocolStep): StepResult {
   // Most steps only send a request, which is no fact of the proof.
   const isIdle = step.after === step.before && factsMadeBy(step, history).isEmpty;
   const result: StepResult = isIdle ? { triggered: ON_EVERY_STEP } : checkChange(step, history);

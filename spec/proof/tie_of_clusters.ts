@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { ActorStep } from "../../checker/mod.ts";
+import type { ProtocolStep } from "../../model/basics.ts";
 import {
   type ClusterEvent,
   type ClusterObserver,
@@ -29,9 +29,9 @@ const settingOf = ({ options: { lal }, firstGroups: groups, placement }: Simulat
 /** The machines that hold none of the proof's facts: they only ask the others for something. */
 const WITHOUT_FACTS: ReadonlySet<string> = new Set(["clone", "controlPlane", "failover"]);
 
-function goesForward({ machine, event, before }: ActorStep): boolean {
+function goesForward({ machine, event, before }: ProtocolStep): boolean {
   return machine === "volume" && event.type === "backtrack" &&
-    !before.context.marks.includes(event["target"]);
+    !before.context.marks.includes(event.target);
 }
 
 /**
@@ -48,7 +48,7 @@ export class ClusterTie implements ClusterObserver {
   readonly #inherited = new WeakMap<SimulatedVolume, FactSet>();
   readonly #uncovered = new WeakSet<SimulatedVolume>();
 
-  onStep(volume: SimulatedVolume, step: ActorStep): void {
+  onStep(volume: SimulatedVolume, step: ProtocolStep): void {
     if (goesForward(step)) this.#uncovered.add(volume);
     if (WITHOUT_FACTS.has(step.machine) || this.#uncovered.has(volume)) return;
     const history = getOrAdd(this.#histories, volume, () => new VolumeHistory(settingOf(volume)));

@@ -4,7 +4,6 @@
  * @module
  */
 import {
-  actorStepsOf,
   keyOf,
   type LocalState,
   memoizeByName,
@@ -15,6 +14,7 @@ import {
 import {
   FIRST_EPOCH,
   groupOf,
+  protocolStepsOf,
   type StorageSystem,
   type VolumeContext,
   writerConfig,
@@ -104,7 +104,7 @@ function ruleProperties(system: StorageSystem): Properties {
       const groups = layout === "{}" ? setting.groups : groupsOf(layout);
       const decided = new Map([...readers].map(([one, read]) => [one, before.part(one, read)]));
       return resultsOf(
-        actorStepsOf(transition).map((step) => {
+        protocolStepsOf(transition).map((step) => {
           const numbers = [...decided.values()].map(({ number }) => number);
           const key = `${step.actor} ${keyOf(step.event)} ${layout === "{}"} ${numbers}`;
           const check = () => checkStep(historyOf(system, { ...setting, groups }, decided), step);

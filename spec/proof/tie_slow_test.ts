@@ -1,8 +1,8 @@
 import { assert, assertEquals, assertGreater } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { assign, emit, transition } from "xstate";
-import { actorStepsOf, replay } from "../../checker/mod.ts";
-import { omit, segment, storageScopes, writerConfig } from "../../model/mod.ts";
+import { replay } from "../../checker/mod.ts";
+import { omit, protocolStepsOf, segment, storageScopes, writerConfig } from "../../model/mod.ts";
 import type { CloneContext } from "../../model/protocol/clone.ts";
 import { NEW_VOLUME } from "../../model/protocol/writer_state.ts";
 import { FULL } from "../../model/simulation/mod.ts";
@@ -87,10 +87,10 @@ describe("checking the model against the proof's rules catches the mutants that 
 
   it("the safety proof lets a segment lose a record when its disk is destroyed, but not in a crash", () => {
     const path = ["volume.creates", "writer.allocates", "a1.stores.1"];
-    const steps = replay(tieOfScope("tiny").system, path).transitions.flatMap(actorStepsOf);
+    const steps = replay(tieOfScope("tiny").system, path).transitions.flatMap(protocolStepsOf);
     const before = steps.at(-1)!.after;
     const [after] = transition(segment, before as never, { type: "destroy" });
-    const broken = ["destroy", "crash"].map((type) => {
+    const broken = (["destroy", "crash"] as const).map((type) => {
       const history = new VolumeHistory(writerConfig(storageScopes["tiny"]!.bounds));
       for (const step of steps) checkStep(history, step);
       const step = { ...steps.at(-1)!, before, after: after as never, event: { type }, sent: [] };

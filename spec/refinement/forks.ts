@@ -4,14 +4,12 @@
  * @module
  */
 import {
-  type ActorStep,
-  actorStepsOf,
   type GlobalState,
   type LocalState,
   memoizeByName,
   memoizeRule,
 } from "../../checker/mod.ts";
-import { describeBounds, NO_LSN, type VolumeId } from "../../model/basics.ts";
+import { describeBounds, NO_LSN, type ProtocolStep, type VolumeId } from "../../model/basics.ts";
 import {
   FORK_CLONE,
   FORK_SOURCE,
@@ -19,6 +17,7 @@ import {
   type ForkMachines,
   forkMachines,
   forkSystem,
+  protocolStepsOf,
   writerConfig,
 } from "../../model/mod.ts";
 import type { EventKind, TraceEvent } from "../../traces/mod.ts";
@@ -56,7 +55,7 @@ function observableFork(
     eventKinds: EVENT_KINDS,
     header: inVolume(FORK_SOURCE, [{ kind: "initial", lsn: NO_LSN }, ...groups]),
     eventsOf: (transition) =>
-      actorStepsOf(transition)
+      protocolStepsOf(transition)
         .flatMap((step) => learnsForkPoint(step) ? cloning : linesInVolume(step))
         .filter(({ kind }) => EVENT_KINDS.includes(kind as EventKind)),
     summary: (state) => ({
@@ -71,13 +70,13 @@ function observableFork(
 const inVolume = (volume: VolumeId, events: readonly TraceEvent[]): TraceEvent[] =>
   events.map((event) => ({ ...event, volume }));
 
-const learnsForkPoint = ({ machine, before, after }: ActorStep): boolean =>
+const learnsForkPoint = ({ machine, before, after }: ProtocolStep): boolean =>
   machine === "clone" && !hasForkPoint(before) && hasForkPoint(after);
 
 const hasForkPoint = ({ context }: LocalState): boolean => context.point !== null;
 
 /** The lines of an actor's step, in the actor's volume. */
-function linesInVolume(step: ActorStep): TraceEvent[] {
+function linesInVolume(step: ProtocolStep): TraceEvent[] {
   const actor = step.actor.replace(`${FORK_SOURCE}/`, "");
   const volume = actor === "writer" || actor !== step.actor ? FORK_SOURCE : FORK_CLONE;
   const recorded: RecordedVolume = {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { ActorStep, GlobalState, LocalState } from "../../checker/mod.ts";
+import type { GlobalState, LocalState } from "../../checker/mod.ts";
 import {
   type InstanceId,
   lastLsnOf,
@@ -11,6 +11,7 @@ import {
   pageLsn,
   pageOfRecord,
   type PgId,
+  type ProtocolStep,
 } from "../../model/basics.ts";
 import {
   followedWriter,
@@ -90,7 +91,7 @@ const isCrashed = (replica: LocalState): boolean => replica.matches("crashed");
 /** The events of a replica's step that take the writer's log: a visible commit, and its PGMRPLs. */
 export function replicaEvents(
   { system, before, after }: StorageStep,
-  { actor: instance, event: { type } }: ActorStep,
+  { actor: instance, event: { type } }: ProtocolStep,
 ): TraceEvent[] {
   if (!isAttached(after, instance)) return [];
   const { noted } = replicaIn(after, instance);

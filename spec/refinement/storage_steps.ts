@@ -4,13 +4,14 @@
  *
  * @module
  */
-import { actorStepsOf, type LocalState, memoizeByName } from "../../checker/mod.ts";
+import { type LocalState, memoizeByName } from "../../checker/mod.ts";
 import { type Bounds, FIRST_EPOCH, NO_LSN } from "../../model/basics.ts";
 import {
   groupOf,
   membershipEpochOf,
   membershipIn,
   placementOf,
+  protocolStepsOf,
   readingWriter,
   recoveryIn,
   type VolumeContext,
@@ -42,7 +43,7 @@ import { readPointEvents } from "./writer.ts";
 /** The events of a step, in the order in which they become true. */
 export function storageEvents(step: StorageStep): TraceEvent[] {
   const volume = recordedVolume(step);
-  const steps = actorStepsOf(step);
+  const steps = protocolStepsOf(step);
   const lines = steps.flatMap((one) => [
     ...linesOf(one, volume),
     ...one.machine === "replica" && !one.isQuery ? replicaEvents(step, one) : [],

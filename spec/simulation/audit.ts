@@ -8,6 +8,7 @@
 import type { Lsn, WriterContext } from "../../model/basics.ts";
 import type { ReplicaContext, SegmentContext, VolumeContext } from "../../model/mod.ts";
 import {
+  type ClusterStep,
   inspect,
   pagesOf,
   type Plan,
@@ -20,7 +21,7 @@ import type { PageCheck } from "./page_check.ts";
 /** The run that an audit drives. */
 export interface AuditedRun {
   /** Takes a step. Returns false if the step is not enabled. */
-  take(step: string): boolean;
+  take(step: ClusterStep): boolean;
   /** Runs without faults until `isOver`. False if the run fails, or stalls as `goal` says. */
   runUntil(goal: string, isOver: () => boolean): boolean;
 }
@@ -75,7 +76,7 @@ export class Audit {
     if (!this.#plan.rates.clone) return true;
     const { volumes } = this.#cluster;
     const source = [...volumes.values()][0]!;
-    if (!this.#run.take(`clone ${source.name}`)) return false;
+    if (!this.#run.take({ do: "clone", volume: source.name })) return false;
     const clone = [...volumes.values()].at(-1)!;
     const isOpen = () => [source, clone].every((one) => isHealthy(this.#cluster, one));
     return this.#run.runUntil(`${source.name} cannot be cloned`, isOpen) &&
@@ -111,7 +112,12 @@ export class Audit {
         .every((one) => state.context<SegmentContext>(one).collected >= tip);
     return this.#insist(volume, "does not collect its log", isCollected, ({ start }) => {
       if ((start.keepFrom ?? tip) >= tip) return;
-      this.#run.take(`narrow-window ${volume.name} ${state.latestWriter} ${tip}`);
+      this.#run.take({
+        do: "narrow-window",
+        volume: volume.name,
+        instance: state.latestWriter,
+        lsn: tip,
+      });
     });
   }
 
@@ -151,8 +157,15 @@ export class Audit {
     const isDone = ({ log, vdl, commitQueue }: WriterContext) =>
       commitQueue.length === 0 && vdl === lsn && log.at(-1)?.lsn === lsn;
     return this.#insist(volume, "acknowledges no commit", isDone, ({ commitQueue }) => {
-      const step = `commit ${name} ${inspect(volume).latestWriter} ${groups[0]}.0`;
-      if (commitQueue.length === 0 && this.#run.take(step)) lsn = volume.clients.allocated[0]!.lsn;
+      if (commitQueue.length > 0) return;
+      const instance = inspect(volume).latestWriter;
+      const isTaken = this.#run.take({
+        do: "commit",
+        volume: name,
+        instance,
+        pages: [`${groups[0]}.0`],
+      });
+      if (isTaken) lsn = volume.clients.allocated[0]!.lsn;
     });
   }
 
@@ -182,9 +195,15 @@ export class Audit {
   #read(volume: SimulatedVolume, source: string, page: string, vdl: Lsn): void {
     const state = inspect(volume);
     if (!volume.replicas.includes(source)) {
-      this.#run.take(`read ${volume.name} ${state.latestWriter} ${page} ${source}`);
+      this.#run.take({
+        do: "read",
+        volume: volume.name,
+        instance: state.latestWriter,
+        page,
+        source,
+      });
     } else if (state.context<ReplicaContext>(source).vdl === vdl) {
-      this.#run.take(`read ${volume.name} ${source} ${page} any`);
+      this.#run.take({ do: "read", volume: volume.name, instance: source, page });
     }
   }
 
@@ -207,7 +226,7 @@ export class Audit {
     const isThere = ({ vdl }: WriterContext) =>
       hasBegun && vdl === mark && isHealthy(this.#cluster, volume);
     return this.#insist(volume, `does not go to its mark at LSN ${mark}`, isThere, () => {
-      hasBegun ||= this.#run.take(`backtrack ${volume.name} ${mark}`);
+      hasBegun ||= this.#run.take({ do: "backtrack", volume: volume.name, lsn: mark });
     });
   }
 }

@@ -4,13 +4,13 @@
  *
  * @module
  */
-import type { ActorStep, Event } from "../../checker/mod.ts";
 import {
-  type Block,
   type Lsn,
   maxLsn,
+  type MessageOf,
   NO_LSN,
   type PageId,
+  type ProtocolStep,
   type RedoRecord,
   type WriterContext,
 } from "../../model/basics.ts";
@@ -51,17 +51,21 @@ export class PageCheck implements ClusterObserver {
     this.#trees.set(volume, new Map(shared.map((node) => [node.record.lsn, node])));
   }
 
-  onStep(volume: SimulatedVolume, step: ActorStep): void {
+  onStep(volume: SimulatedVolume, step: ProtocolStep): void {
     for (const message of step.sent) {
       if (message.type === "allocated") this.#append(volume, step.before.context, message);
       if (message.type === "page") this.#check(volume, step, message);
     }
   }
 
-  #append(volume: SimulatedVolume, { log, start }: WriterContext, { records }: Event): void {
+  #append(
+    volume: SimulatedVolume,
+    { log, start }: WriterContext,
+    { records }: MessageOf<"allocated">,
+  ): void {
     const tree = this.#trees.get(volume)!;
     let parent = tree.get(maxLsn(log.at(-1)?.lsn ?? NO_LSN, start.vdl));
-    for (const record of records as RedoRecord[]) {
+    for (const record of records) {
       parent = { record, parent };
       tree.set(record.lsn, parent);
     }
@@ -79,9 +83,12 @@ export class PageCheck implements ClusterObserver {
     return lsn === NO_LSN || this.#ancestors(volume, tip).some(({ record }) => record.lsn === lsn);
   }
 
-  #check(volume: SimulatedVolume, { actor, event }: ActorStep, message: Event): void {
-    const { page, at, block } = message as Event & { page: PageId; at: Lsn; block: Block };
-    const source = event.type === "answer" ? event["from"] as string : actor;
+  #check(
+    volume: SimulatedVolume,
+    { actor, event }: ProtocolStep,
+    { page, at, block }: MessageOf<"page">,
+  ): void {
+    const source = event.type === "answer" ? event.from! : actor;
     const expected = this.#ancestors(volume, at).filter(({ record }) => record.page === page)
       .map(({ record }) => record.lsn);
     this.count++;

@@ -4,13 +4,13 @@
  *
  * @module
  */
-import type { ActorStep } from "../../checker/mod.ts";
 import {
   type FinishedRecovery,
   FIRST_EPOCH,
   NO_LSN,
   pageLsn,
   type Placement,
+  type ProtocolStep,
   type RecoveryContext,
 } from "../../model/basics.ts";
 import {
@@ -84,7 +84,7 @@ export class Recorder implements ClusterObserver {
     for (const line of clusterLines(event)) this.#record(line);
   }
 
-  onStep(volume: SimulatedVolume, step: ActorStep): void {
+  onStep(volume: SimulatedVolume, step: ProtocolStep): void {
     if (volume.groups.length === 0) return;
     const recorded = getOrAdd(this.#volumes, volume, () => new RecordedSimulation(volume));
     for (const line of recorded.linesOf(step)) {
@@ -123,7 +123,7 @@ class RecordedSimulation implements RecordedVolume {
     this.placement = volume.placement;
   }
 
-  linesOf(step: ActorStep): Iterable<TraceEvent> {
+  linesOf(step: ProtocolStep): Iterable<TraceEvent> {
     const lines = linesOf(step, this);
     if (step.machine !== "recovery") return lines;
     const { finished: [own], members }: RecoveryContext = step.after.context;

@@ -8,16 +8,18 @@ import { type ChartCoverage, type Machine, mergeCoverage } from "../../checker/m
 import {
   type Bounds,
   FIRST_EPOCH,
+  type MessageOf,
   storageScopes,
   withLsns,
   type WriterContext,
 } from "../../model/basics.ts";
 import {
   assertIsPlan,
-  assertWellFormed,
   type ClusterObserver,
   clusterOptionsOf,
+  type ClusterStep,
   inspect,
+  parseStep,
   type Plan,
   Scheduler,
   SimulatedCluster,
@@ -92,29 +94,28 @@ export function mutating(
  * submit: the mutant gets a workload whose next mini-transaction is the submitted one.
  */
 function onSubmission({ replacementFor, ...mutant }: Rule, bounds: Bounds): Rule {
-  const replacement = enqueueActions(({ context, event, enqueue }) => {
-    const { log, start } = context as WriterContext;
-    const { mtr } = event as never;
-    const done = log.slice(start.records.length).filter(({ undoes }) => undoes === undefined);
-    const workload = [done.map(({ pg }) => ({ pg })), mtr];
-    const isPlanted = mutant.rule.startsWith("writer.") || start.epoch > FIRST_EPOCH;
-    if (!isPlanted) return enqueue.assign({ batch: withLsns({ log, start }, mtr) });
-    enqueue(replacementFor!({ ...bounds, workload, recovery: { workload } } as never) as never);
-  });
+  const replacement = enqueueActions<WriterContext, MessageOf<"submit">, undefined>(
+    ({ context: { log, start }, event: { mtr }, enqueue }) => {
+      const done = log.slice(start.records.length).filter(({ undoes }) => undoes === undefined);
+      const workload = [done.map(({ pg }) => ({ pg })), mtr];
+      const isPlanted = mutant.rule.startsWith("writer.") || start.epoch > FIRST_EPOCH;
+      if (!isPlanted) return enqueue.assign({ batch: withLsns({ log, start }, mtr) });
+      enqueue(replacementFor!({ ...bounds, workload, recovery: { workload } } as never) as never);
+    },
+  );
   return { ...mutant, rule: "writer.takeBatch", replacement };
 }
 
 /**
  * A simulated cluster with the monitor, the rules of the proof, and a check of every page that is
- * read. Steps are taken by name, by method call, or at random.
+ * read. Steps are given by the caller, or taken at random.
  */
 export class CheckedRun {
   /** The simulated cluster, with methods to commit, read, crash and clone. */
   readonly cluster: SimulatedCluster;
   /** The steps that {@link take}, {@link walk} and {@link settle} have taken. */
-  readonly path: string[] = [];
+  readonly path: ClusterStep[] = [];
   readonly #plan: Plan;
-  readonly #groups: readonly string[];
   readonly #monitor: Monitor;
   /** Every volume of the run, also the deleted ones. */
   readonly #volumes: SimulatedVolume[] = [];
@@ -137,7 +138,6 @@ export class CheckedRun {
     const options = clusterOptionsOf(plan);
     const mutate = mutant && mutating(mutant, options);
     this.#plan = plan;
-    this.#groups = Object.keys(options.volume.groups);
     const observers: ClusterObserver[] = [recorder, this.#pages];
     if (rules) observers.push(this.#tie);
     if (observer) observers.push(observer);
@@ -189,12 +189,16 @@ export class CheckedRun {
   }
 
   /**
-   * Takes a step by its name. Returns false if the step is not enabled.
+   * Parses the text of a step, such as `crash a1`.
    *
    * @throws {RangeError} If the step is malformed, or names a node or a group that does not exist.
    */
-  take(step: string): boolean {
-    assertWellFormed(step, this.#groups);
+  parse(text: string): ClusterStep {
+    return parseStep(text, this.#plan);
+  }
+
+  /** Takes a step. Returns false if the step is not enabled. */
+  take(step: ClusterStep): boolean {
     if (!takeStep(this.cluster, step)) return false;
     this.path.push(step);
     return true;

@@ -8,7 +8,7 @@ import {
   type SegmentContext,
   type SegmentEvent,
 } from "../../model/mod.ts";
-import { FULL, inspect, type Plan } from "../../model/simulation/mod.ts";
+import { formatStep, FULL, inspect, type Plan } from "../../model/simulation/mod.ts";
 import { print } from "../../traces/mod.ts";
 import { mutantNamed } from "../mutants/catalogue.ts";
 import type { Mutant } from "../mutants/mutant.ts";
@@ -22,13 +22,15 @@ function planted(rule: string, replacement: Mutant["replacement"]): Mutant {
   return { name: rule, summary: "", scope: "", caughtBy: "", rule, replacement };
 }
 
+const take = (run: CheckedRun, text: string) => run.take(run.parse(text));
+
 /** Takes a step, and then delivers all messages, except that it drops those that match `lost`. */
 function takeWithMessages(run: CheckedRun, step: string, lost = /^$/): void {
-  assert(run.take(step), step);
+  assert(take(run, step), step);
   const busy = () => run.cluster.volumes.values().find(({ inFlight }) => inFlight.length > 0);
   for (let volume = busy(); volume !== undefined; volume = busy()) {
     const { name } = volume.inFlight[0]!;
-    run.take(`${lost.test(name) ? "drop" : "deliver"} ${volume.name} ${name}`);
+    take(run, `${lost.test(name) ? "drop" : "deliver"} ${volume.name} ${name}`);
   }
 }
 
@@ -45,8 +47,8 @@ describe("random runs of the simulated cluster are repeatable, mix all features 
   it("a simulated recovery fences the old writer on other segments if those it fenced first are lost", () => {
     const run = new CheckedRun({ ...FULL, groups: 1, rates: {} });
     takeWithMessages(run, "fail-over v1", />c[12]:fence|:report/);
-    assert(run.take("destroy a1,a2"));
-    assert(run.take("fire v1 recovery2 resend"));
+    assert(take(run, "destroy a1,a2"));
+    assert(take(run, "fire v1 recovery2 resend"));
     const { inFlight } = run.cluster.volumes.get("v1")!;
     assert(inFlight.some(({ name }) => name === "recovery2>c1:fence2"));
   });
@@ -59,7 +61,9 @@ describe("random runs of the simulated cluster are repeatable, mix all features 
       return { path: run.path, lines };
     });
     assertEquals(first!.path, second!.path);
-    const replayed = replayDraw({ plan: FULL }, first!.path).lines.map((line) => print(line));
+    const replayed = replayDraw({ plan: FULL }, first!.path.map(formatStep)).lines.map((line) =>
+      print(line)
+    );
     assertEquals(replayed.slice(0, first!.lines.length), first!.lines);
   });
 
@@ -96,7 +100,7 @@ describe("the simulated cluster keeps its data through scripted faults, clones a
     const run = new CheckedRun(plan, { onLine: (line) => lines.push(print(line)) });
     for (const step of steps) {
       const name = typeof step === "string" ? step : step(run);
-      assert(run.take(name), name);
+      assert(take(run, name), name);
       run.settle();
       assertEquals(run.failure, undefined);
     }
@@ -152,7 +156,7 @@ describe("the simulated cluster keeps its data through scripted faults, clones a
     const lines: string[] = [];
     const run = new CheckedRun(SCRIPTED, { onLine: (line) => lines.push(`${print(line)}\n`) });
     takeWithMessages(run, "replace v1 p1 a1", /:propose/);
-    assert(run.take("destroy a5"));
+    assert(take(run, "destroy a5"));
     assertEquals(alarmsOn(lines.join("")), []);
   });
 
@@ -219,7 +223,7 @@ describe("the simulated cluster keeps its data through scripted faults, clones a
     const { run } = traceOf(mark("v1"), mark("v1"), "backtrack v1 0", mark("v1"), "backtrack v1 0");
     const { everMarked, undoneMarks } = volumeOf(run).clients;
     const [, first, second] = everMarked;
-    assertEquals([undoneMarks, run.take(`backtrack v1 ${first}`)], [[second], false]);
+    assertEquals([undoneMarks, take(run, `backtrack v1 ${first}`)], [[second], false]);
   });
 
   it("a former member is discarded although it alone has a record that was once required", () => {
@@ -253,30 +257,30 @@ describe("the simulated cluster keeps its data through scripted faults, clones a
   it("the simulated cluster reports a lost commit if every disk is destroyed during a backtrack that keeps it", () => {
     const run = new CheckedRun(SCRIPTED);
     for (const step of ["commit v1 w1 p1.0", "mark v1 w1"]) takeWithMessages(run, step);
-    assert(run.take("backtrack v1 1"));
-    assert(run.take(`destroy ${[...volumeOf(run).segments.keys()]}`));
+    assert(take(run, "backtrack v1 1"));
+    assert(take(run, `destroy ${[...volumeOf(run).segments.keys()]}`));
     assertEquals(run.failure?.property, "D1c");
   });
 
   it("the simulated cluster declines a step that is not currently possible, and throws on a malformed step", () => {
     const run = new CheckedRun(FULL);
-    assertEquals(["commit v1 w9 p1.0", "restart a1", "kill v7 w1"].map((one) => run.take(one)), [
+    assertEquals(["commit v1 w9 p1.0", "restart a1", "kill v7 w1"].map((one) => take(run, one)), [
       false,
       false,
       false,
     ]);
     const malformed = ["", "jump v1", "commit v1 w1", "commit v1 w1 p9.0", "destroy b2,zz"];
     for (const step of [...malformed, "cut nonsense", "fire v1 a1 alarm", "crash a1 b1"]) {
-      assertThrows(() => run.take(step), RangeError);
+      assertThrows(() => take(run, step), RangeError);
     }
   });
 
   it("the simulated cluster deletes a source volume only after its clone has its segments", () => {
     const run = new CheckedRun(FULL);
     takeWithMessages(run, "clone v1", /:fork/);
-    assertEquals(run.take("delete v1"), false);
+    assertEquals(take(run, "delete v1"), false);
     run.settle();
-    assertEquals([run.take("delete v1"), run.failure], [true, undefined]);
+    assertEquals([take(run, "delete v1"), run.failure], [true, undefined]);
   });
 });
 

@@ -7,7 +7,13 @@
 import { DeltaDebugger } from "../../checker/delta_debugger.ts";
 import { type ChartCoverage, simulate } from "../../checker/mod.ts";
 import { type CloneBounds, cloneMachines, describeCloneBounds } from "../../model/mod.ts";
-import { describePlan, type Plan } from "../../model/simulation/mod.ts";
+import {
+  type ClusterStep,
+  describePlan,
+  formatStep,
+  parseStep,
+  type Plan,
+} from "../../model/simulation/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
 import { invariants as allOfStorage } from "../invariants/catalogue.ts";
 import type { Mutant } from "../mutants/mutant.ts";
@@ -82,16 +88,13 @@ export function runPlan(
     checks: run.checks(),
     ruleChecks: run.ruleChecks,
     pagesRead: run.pagesRead,
-    ...failure && { failure: { ...failure, path: kept } },
+    ...failure && { failure: { ...failure, path: kept.map(formatStep) } },
   };
 }
 
-function countVerbs(path: readonly string[]): Record<string, number> {
+function countVerbs(path: readonly ClusterStep[]): Record<string, number> {
   const counts: Record<string, number> = {};
-  for (const step of path) {
-    const verb = step.slice(0, step.indexOf(" "));
-    counts[verb] = (counts[verb] ?? 0) + 1;
-  }
+  for (const { do: verb } of path) counts[verb] = (counts[verb] ?? 0) + 1;
   return counts;
 }
 
@@ -163,14 +166,14 @@ export function shrinkPath(outcome: Outcome, options: RunOptions = {}): Outcome 
   let failure = outcome.failure!;
   if ("family" in draw || failure.property === STALLED) return outcome;
   let replayed = 0;
-  const search = new DeltaDebugger(failure.path);
+  const search = new DeltaDebugger(failure.path.map((text) => parseStep(text, draw.plan)));
   for (const path of search.candidates()) {
     replayed += path.length;
     if (replayed > MAX_REPLAYED) break;
     const run = new CheckedRun(draw.plan, options);
     for (const step of path) if (run.failure === undefined) run.take(step);
     if (run.failure?.property !== failure.property) continue;
-    failure = { ...run.failure, path: run.path };
+    failure = { ...run.failure, path: run.path.map(formatStep) };
     search.keep(run.path);
   }
   return { ...outcome, failure };
@@ -196,7 +199,7 @@ export function replayDraw(
   }
   const lines: TraceEvent[] = [];
   const run = new CheckedRun(draw.plan, { ...options, onLine: (line) => lines.push(line) });
-  const skipped = path.flatMap((step, nth) => run.take(step) ? [] : [nth + 1]);
+  const skipped = path.flatMap((text, nth) => run.take(run.parse(text)) ? [] : [nth + 1]);
   if (path.length > 0 && skipped.length === path.length) {
     throw new RangeError(`none of its steps can happen, not even the first, "${path[0]}"`);
   }

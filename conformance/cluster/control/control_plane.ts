@@ -5,7 +5,7 @@
  * @module
  */
 import type { AnyMachineSnapshot } from "xstate";
-import type { ActorStep, Event, Machine } from "../../../checker/mod.ts";
+import type { Machine } from "../../../checker/mod.ts";
 import {
   clone,
   CLONER,
@@ -24,10 +24,12 @@ import {
   type Lsn,
   mapGroups,
   membership,
+  type Message,
+  type MessageOf,
+  type MessageTo,
   NO_LSN,
   type PgId,
-  type SegmentSet,
-  type Spare,
+  type ProtocolStep,
   VOLUME,
   volume as volumeMachine,
   type VolumeId,
@@ -84,7 +86,7 @@ export class ControlPlane extends Host {
   async start(service: Service): Promise<void> {
     await this.listen({
       ...service,
-      report: (report: Report, caller: Connection) => this.#hear(report, caller),
+      report: (report: Report, caller: Connection) => this.#onReport(report, caller),
     });
   }
 
@@ -105,7 +107,7 @@ export class ControlPlane extends Host {
     this.#changed.set(inVolume(id.volume, id.actor), id);
   }
 
-  #hear(report: Report, caller: Connection): Bulletin {
+  #onReport(report: Report, caller: Connection): Bulletin {
     if (report.version > this.directory.version) {
       this.options.fail(
         new Error(
@@ -113,7 +115,7 @@ export class ControlPlane extends Host {
         ),
       );
     }
-    this.registry.hear(report, caller);
+    this.registry.onReport(report, caller);
     this.staffing.tend();
     this.flush();
     return {
@@ -203,7 +205,7 @@ export class ControlPlane extends Host {
 
   // What the machines ask of their host.
 
-  protected follow(volume: VolumeId, { actor, before, after }: ActorStep): void {
+  protected follow(volume: VolumeId, { actor, before, after }: ProtocolStep): void {
     if (after !== before) this.#changed.set(inVolume(volume, actor), { volume, actor });
     if (actor !== VOLUME) return;
     const entry = this.directory.volumes[volume]!;
@@ -218,32 +220,29 @@ export class ControlPlane extends Host {
     if (!isBacktracking) this.trace.add({ kind: "backtrack", target, actual: target, volume });
   }
 
-  protected serve(from: ActorId, message: Event): void {
+  protected serve(from: ActorId, message: Message): void {
     const { volume, actor } = from;
-    if (message.type === "status") {
-      this.statuses.set(inVolume(volume, actor), message["status"] as GroupStatus);
-    }
-    if (message.type === "requestSpares") this.#provideSpares(from, message);
-    if (message.type === "provision") {
-      this.#provisionClone(volume, message["source"] as VolumeId, message["point"] as ForkPoint);
-    }
-    if (message.type === "deprovision") this.#deprovision(volume);
-    if (message.type === "terminate") {
-      this.staffing.terminate(volume, message["instances"] as string[]);
+    switch (message.type) {
+      case "status":
+        this.statuses.set(inVolume(volume, actor), message.status);
+        return;
+      case "requestSpares":
+        return this.#provideSpares(from, message);
+      case "provision":
+        return this.#provisionClone(volume, message.source, message.point);
+      case "deprovision":
+        return this.#deprovision(volume);
+      case "terminate":
+        return this.staffing.terminate(volume, message.instances);
     }
   }
 
-  #provideSpares(from: ActorId, { pg, spares, kept, request }: Event): void {
-    const newcomers = this.registry.provideSpares(
-      from.volume,
-      pg as PgId,
-      spares as Spare[],
-      kept as SegmentSet,
-    );
+  #provideSpares(from: ActorId, { pg, spares, kept, request }: MessageOf<"requestSpares">): void {
+    const newcomers = this.registry.provideSpares(from.volume, pg, spares, kept);
     if (newcomers.length > 0 && newcomers.every((one) => one === null)) return;
     // A newcomer writes lines before it is a member, and may never become one.
     for (const seg of newcomers.filter((one) => one !== null)) {
-      const line = { kind: "membership-epoch", pg: pg as PgId, mepoch: FIRST_EPOCH, seg } as const;
+      const line = { kind: "membership-epoch", pg, mepoch: FIRST_EPOCH, seg } as const;
       this.trace.add({ ...line, volume: from.volume });
     }
     this.actors.give(from, { type: "spares", newcomers, request });
@@ -252,17 +251,22 @@ export class ControlPlane extends Host {
   /** The first `start` of an epoch starts its instance. A `discard` waits for a node that is down. */
   protected override post(letter: Letter): void {
     const { volume, actor, event } = letter;
-    if (event.type === "start") this.staffing.startWriter(volume, event["epoch"] as Epoch);
-    const place = event.type === "discard" && this.directory.volumes[volume]!.segments[actor];
-    if (place) {
-      place.discardedIn = event["membership"] as Epoch;
-      this.registry.touch();
+    if (event.type === "start") this.staffing.startWriter(volume, event.epoch);
+    if (event.type === "discard" && "membership" in event) {
+      this.#noteDiscard({ volume, actor }, event.membership);
     }
     super.post(letter);
   }
 
+  #noteDiscard({ volume, actor }: ActorId, membership: Epoch): void {
+    const place = this.directory.volumes[volume]!.segments[actor];
+    if (place === undefined) return;
+    place.discardedIn = membership;
+    this.registry.touch();
+  }
+
   /** Sends an event of the operator to a volume's writer. */
-  tellWriter(volume: VolumeId, event: Event): void {
+  tellWriter(volume: VolumeId, event: MessageTo<"writer">): void {
     this.post({
       volume,
       actor: writerAddress(this.registry.inventory.started[volume]!),

@@ -86,7 +86,7 @@ export class Registry {
 
   // Processes.
 
-  hear(report: Report, connection: Connection): void {
+  onReport(report: Report, connection: Connection): void {
     const { name, endpoint, sql, life } = report;
     const member = { endpoint, ...sql && { sql }, life };
     this.#heard.set(name, { report, at: performance.now(), connection });

@@ -4,10 +4,13 @@
  * @module
  */
 import { type AnyActorRef, type AnyStateMachine, createActor } from "xstate";
-import type { ActorStep, Event, LocalState, Machine } from "../../../checker/mod.ts";
+import type { LocalState, Machine } from "../../../checker/mod.ts";
 import {
+  type Emitted,
+  type Exact,
   inVolume,
   type Message,
+  type ProtocolStep,
   SELF,
   type Timer,
   TIMERS,
@@ -45,9 +48,9 @@ export type SavedState = Pick<LocalState, "value" | "context">;
 /** What a process does for its actors. */
 export interface Surroundings {
   /** Called for each step, before the step's messages are sent. */
-  onStep(volume: VolumeId, step: ActorStep): void;
+  onStep(volume: VolumeId, step: ProtocolStep): void;
   /** Called for each message that is not to the actor itself. */
-  send(from: ActorId, address: readonly string[], message: Event): void;
+  send(from: ActorId, address: readonly string[], message: Message): void;
 }
 
 interface Running extends ActorId {
@@ -60,7 +63,7 @@ export class Actors {
   readonly #running = new Map<string, Running>();
   readonly #surroundings: Surroundings;
   readonly #mutate: (machine: Machine) => Machine;
-  #sent: Message[] = [];
+  #sent: Emitted[] = [];
 
   /** @param mutate Returns the machine to run in place of a correct machine. */
   constructor(surroundings: Surroundings, mutate: (machine: Machine) => Machine) {
@@ -96,11 +99,11 @@ export class Actors {
   }
 
   /** Gives an event to an actor, and sends what the actor emits. False if the actor ignores it. */
-  give(id: ActorId, event: Event): boolean {
+  give<const Given extends Message>(id: ActorId, event: Exact<Given>): boolean {
     const running = this.#running.get(inVolume(id.volume, id.actor));
     if (running === undefined) return false;
     const before = running.ref.getSnapshot();
-    const sent: Message[] = [];
+    const sent: Emitted[] = [];
     this.#sent = sent;
     running.ref.send(event);
     const after = running.ref.getSnapshot();

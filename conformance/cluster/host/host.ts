@@ -5,12 +5,14 @@
  * @module
  */
 import { setImmediate } from "node:timers";
-import type { ActorStep, Event, Machine } from "../../../checker/mod.ts";
+import type { Machine } from "../../../checker/mod.ts";
 import {
   CLIENT,
   DISK,
   HOST,
   inVolume,
+  type Message,
+  type ProtocolStep,
   type VolumeId,
   writerAddress,
 } from "../../../model/protocol/mod.ts";
@@ -40,7 +42,7 @@ export interface HostOptions extends Remedies {
 
 /** A message of a machine, with the bytes that it names. */
 export interface Parcel {
-  readonly event: Event;
+  readonly event: Message;
   readonly pieces?: readonly Piece[];
 }
 
@@ -100,13 +102,13 @@ export abstract class Host {
   }
 
   /** Follows a step, before its lines are recorded and its messages are sent. */
-  protected abstract follow(volume: VolumeId, step: ActorStep): void;
+  protected abstract follow(volume: VolumeId, step: ProtocolStep): void;
 
   /** Takes a message to the host, to a client or to the disk. */
-  protected abstract serve(from: ActorId, message: Event): void;
+  protected abstract serve(from: ActorId, message: Message): void;
 
   /** Adds the bytes that a message to other actors names. */
-  protected pack(_from: ActorId, event: Event): Parcel {
+  protected pack(_from: ActorId, event: Message): Parcel {
     return { event };
   }
 
@@ -144,7 +146,7 @@ export abstract class Host {
     return this.network.serve(this.options.endpoint, { ...service, mail, bulkMail });
   }
 
-  #onStep(volume: VolumeId, step: ActorStep): void {
+  #onStep(volume: VolumeId, step: ProtocolStep): void {
     this.follow(volume, step);
     const by = instanceOf(step.actor);
     for (const line of linesOf(step, this.recorded(volume))) {
@@ -153,7 +155,7 @@ export abstract class Host {
     this.endTurn();
   }
 
-  #send(from: ActorId, address: readonly string[], message: Event): void {
+  #send(from: ActorId, address: readonly string[], message: Message): void {
     let parcel: Parcel | undefined;
     for (const to of address) {
       if (to === HOST || to === CLIENT || to === DISK) {

@@ -6,15 +6,15 @@
  */
 import { randomUUID } from "node:crypto";
 import { createServer } from "node:net";
-import type { ActorStep, Event } from "../../../checker/mod.ts";
 import {
   type Epoch,
   FIRST_EPOCH,
   inVolume,
   type Lsn,
+  type Message,
+  type ProtocolStep,
   recovery,
   recoveryAddress,
-  type RedoRecord,
   replica,
   type VolumeId,
   writer,
@@ -154,7 +154,7 @@ class Instance extends Worker {
     super.deliver(letter);
   }
 
-  protected follow(volume: VolumeId, step: ActorStep): void {
+  protected follow(volume: VolumeId, step: ProtocolStep): void {
     const { actor, machine, event, after } = step;
     const tenant = this.#tenantOf({ volume, actor })!;
     if (machine === "recovery") {
@@ -185,7 +185,7 @@ class Instance extends Worker {
     tenant.service?.closing.abort(new Error("the volume has a new writer"));
     tenant.recovered.clear();
     const closing = new AbortController();
-    const give = (event: Event) => this.#hasLease(tenant) && this.actors.give(tenant, event);
+    const give = (event: Message) => this.#hasLease(tenant) && this.actors.give(tenant, event);
     const storage = tenant.epoch === undefined
       ? new ReplicaStorage(give, closing.signal)
       : new WriterStorage(`${tenant.volume}.${tenant.actor}`, give, closing.signal);
@@ -193,10 +193,10 @@ class Instance extends Worker {
     setTimeout(() => this.report());
   }
 
-  protected serve(from: ActorId, message: Event): void {
+  protected serve(from: ActorId, message: Message): void {
     const tenant = this.#tenantOf(from);
     if (tenant === undefined) return;
-    if (message.type !== "exit") return tenant.service?.storage.hear(message, this.#arriving);
+    if (message.type !== "exit") return tenant.service?.storage.onMessage(message, this.#arriving);
     this.#stop(
       tenant,
       tenant.epoch === undefined ? "the replica was closed" : "another writer has taken over",
@@ -204,9 +204,11 @@ class Instance extends Worker {
     setTimeout(() => this.report());
   }
 
-  protected override pack(from: ActorId, event: Event): Parcel {
-    const record = event["record"] as RedoRecord | undefined;
-    if (record === undefined) return { event };
+  protected override pack(from: ActorId, event: Message): Parcel {
+    if (event.type !== "store" && event.type !== "receive" && event.type !== "writeBack") {
+      return { event };
+    }
+    const { record } = event;
     const { service, recovered } = this.#tenantOf(from)!;
     const pieces = (service?.storage as WriterStorage | undefined)?.redoOf(record.lsn) ??
       recovered.get(record.lsn);

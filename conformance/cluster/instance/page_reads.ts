@@ -4,8 +4,7 @@
  *
  * @module
  */
-import type { Event } from "../../../checker/mod.ts";
-import type { Lsn, PgId, SegmentId } from "../../../model/protocol/mod.ts";
+import type { Lsn, MessageOf, MessageTo, PgId, SegmentId } from "../../../model/protocol/mod.ts";
 import { groupOfPage } from "../directory.ts";
 
 /** The bounds on the wait before a read is repeated, which doubles each time. Unit: milliseconds. */
@@ -22,6 +21,8 @@ const SMOOTHING = 1 / 4;
 
 /** How long a client waits for storage. Unit: milliseconds. */
 export const PATIENCE_MS = 10_000;
+
+type ReadRequest = MessageTo<"writer"> & { readonly type: "tellRead" };
 
 interface Read {
   readonly page: number;
@@ -48,9 +49,13 @@ export class PageReads {
    * @param ask Gives a `tellRead` event to the actor.
    * @param isAnswer Is a page as of this read point the one that is wanted?
    */
-  read(page: number, ask: (event: Event) => void, isAnswer: Read["isAnswer"]): Promise<Uint8Array> {
+  read(
+    page: number,
+    ask: (event: ReadRequest) => void,
+    isAnswer: Read["isAnswer"],
+  ): Promise<Uint8Array> {
     const pg = groupOfPage(page);
-    const request = { type: "tellRead", page: `${page}`, pg };
+    const request: ReadRequest = { type: "tellRead", page: `${page}`, pg };
     return new Promise((resolve, reject) => {
       this.#closed.throwIfAborted();
       let timer: ReturnType<typeof setTimeout>;
@@ -78,10 +83,13 @@ export class PageReads {
   }
 
   /** Takes the `page` message of the actor, with the bytes that came with the segment's answer. */
-  take({ page, at, from }: Event, bytes: Uint8Array): void {
+  take(
+    { page, at, from }: Pick<MessageOf<"page">, "page" | "at" | "from">,
+    bytes: Uint8Array,
+  ): void {
     for (const read of this.#reads) {
-      if (`${read.page}` !== page || !read.isAnswer(at as Lsn)) continue;
-      this.#fastest.set(groupOfPage(read.page), from as SegmentId);
+      if (`${read.page}` !== page || !read.isAnswer(at)) continue;
+      this.#fastest.set(groupOfPage(read.page), from!);
       read.end(bytes);
     }
   }

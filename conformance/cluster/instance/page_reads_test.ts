@@ -8,7 +8,7 @@ Deno.test("an instance stops asking all segments for each page once it has seen 
     let requests = 0;
     const read = reads.read(page, () => requests++, () => true);
     await sleep(ms);
-    reads.take({ type: "page", page: `${page}`, at: 1n, from: "a1" }, new Uint8Array());
+    reads.take({ page: `${page}`, at: 1n, from: "a1" }, new Uint8Array());
     await read;
     return requests;
   };

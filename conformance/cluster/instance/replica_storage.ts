@@ -4,8 +4,14 @@
  *
  * @module
  */
-import type { ActorStep, Event } from "../../../checker/mod.ts";
-import { type Lsn, NO_LSN, type ReplicaContext } from "../../../model/protocol/mod.ts";
+import {
+  type Lsn,
+  type Message,
+  type MessageTo,
+  NO_LSN,
+  type ProtocolStep,
+  type ReplicaContext,
+} from "../../../model/protocol/mod.ts";
 import type { Piece } from "../redo.ts";
 import type { Storage, View } from "../sql/storage.ts";
 import { PageCache } from "./page_cache.ts";
@@ -15,14 +21,14 @@ import { PageReads } from "./page_reads.ts";
 export class ReplicaStorage implements Storage {
   readonly isReadOnly = true;
   readonly closed: AbortSignal;
-  readonly #give: (event: Event) => boolean;
+  readonly #give: (event: MessageTo<"replica">) => boolean;
   readonly #reads: PageReads;
   /** The read point of the latest view, and the pages that were read there. */
   #latest = { at: NO_LSN, cache: new PageCache() };
   #views = 0;
 
   /** @param give Closes the storage, instead of giving the event, once the replica's lease has ended. */
-  constructor(give: (event: Event) => boolean, closed: AbortSignal) {
+  constructor(give: (event: MessageTo<"replica">) => boolean, closed: AbortSignal) {
     this.#give = give;
     this.closed = closed;
     this.#reads = new PageReads(closed);
@@ -61,14 +67,14 @@ export class ReplicaStorage implements Storage {
   }
 
   /** Notes the read point that the replica has given to a new view. */
-  follow({ event, after }: ActorStep): void {
-    if (event.type !== "openView") return;
-    const at: Lsn = (after.context as ReplicaContext).views[event["view"] as string]!;
+  follow({ event, after }: ProtocolStep): void {
+    if (event.type !== "openView" || !("view" in event)) return;
+    const at: Lsn = (after.context as ReplicaContext).views[event.view]!;
     if (at !== this.#latest.at) this.#latest = { at, cache: new PageCache() };
   }
 
   /** Takes a message of the replica to its client. */
-  hear(message: Event, pieces?: readonly Piece[]): void {
+  onMessage(message: Message, pieces?: readonly Piece[]): void {
     if (message.type === "page") this.#reads.take(message, pieces![0]!.bytes);
   }
 }

@@ -5,8 +5,16 @@
  * @module
  */
 import { setImmediate } from "node:timers";
-import type { ActorStep, Event } from "../../../checker/mod.ts";
-import { type Lsn, NO_LSN, type RedoRecord, type TxnId } from "../../../model/protocol/mod.ts";
+import {
+  type Lsn,
+  type Message,
+  type MessageTo,
+  NO_LSN,
+  type ProtocolStep,
+  type RedoRecord,
+  type TxnId,
+  type WorkloadRecord,
+} from "../../../model/protocol/mod.ts";
 import { groupOfPage, GROUPS } from "../directory.ts";
 import { NO_PAGE, type Piece, redoBetween } from "../redo.ts";
 import type { Storage, View } from "../sql/storage.ts";
@@ -44,7 +52,7 @@ class Batch {
   }
 
   /** A batch without a change still has a record, which shows that the writer can commit. */
-  get mtr(): object[] {
+  get mtr(): WorkloadRecord[] {
     const changed = GROUPS.filter((pg) =>
       this.pages.keys().some((page) => groupOfPage(page) === pg)
     );
@@ -77,7 +85,7 @@ export class WriterStorage implements Storage {
   /** The point of this writer's last mark, unless pages have changed since. */
   currentMark: Lsn | undefined;
   readonly #name: string;
-  readonly #give: (event: Event) => boolean;
+  readonly #give: (event: MessageTo<"writer">) => boolean;
   readonly #cache = new PageCache();
   readonly #reads: PageReads;
   /** The batch that takes the next transaction, unless it is empty. */
@@ -90,7 +98,7 @@ export class WriterStorage implements Storage {
   #durable = NO_LSN;
 
   /** @param name Distinguishes this writer's batches from those of all other writers. */
-  constructor(name: string, give: (event: Event) => boolean, closed: AbortSignal) {
+  constructor(name: string, give: (event: MessageTo<"writer">) => boolean, closed: AbortSignal) {
     this.#name = name;
     this.#give = give;
     this.closed = closed;
@@ -160,11 +168,11 @@ export class WriterStorage implements Storage {
   }
 
   /** Notes the mark or the LSNs of a step of the writer, before its messages are sent. */
-  follow({ event, sent }: ActorStep): void {
-    if (event.type === "tellMark") this.currentMark = sent[0]!["point"] as Lsn;
-    const allocated = sent.find(({ type }) => type === "allocated");
+  follow({ sent }: ProtocolStep): void {
+    for (const message of sent) if (message.type === "mark") this.currentMark = message.point;
+    const allocated = sent.find((message) => message.type === "allocated");
     if (allocated === undefined) return this.#submitSoon();
-    this.#open!.allocate(allocated["records"] as RedoRecord[]);
+    this.#open!.allocate(allocated.records);
     this.#inFlight.push(this.#open!);
     this.#open = undefined;
   }
@@ -175,12 +183,12 @@ export class WriterStorage implements Storage {
   }
 
   /** Takes a message of the writer to its client. */
-  hear(message: Event, pieces?: readonly Piece[]): void {
+  onMessage(message: Message, pieces?: readonly Piece[]): void {
     if (message.type === "page") this.#reads.take(message, pieces![0]!.bytes);
     if (message.type !== "committed") return;
-    const batch = this.#inFlight.find(({ txn }) => txn === message["txn"])!;
+    const batch = this.#inFlight.find(({ txn }) => txn === message.txn)!;
     this.#inFlight = this.#inFlight.filter((one) => one !== batch);
-    this.#durable = message["scn"] as Lsn;
+    this.#durable = message.scn;
     if (batch.pages.size > 0) this.currentMark = undefined;
     batch.end();
     this.#submitSoon();

@@ -60,6 +60,8 @@ export class Network {
     this.#server = createServer((socket) => {
       const connection: Connection = new Connection(socket, this.#secret, "listener", (packet) => {
         const { call, request, id } = packet as Extract<Packet, { call: string }>;
+        // Decoded bytes get their type here, also the messages of machines. A peer knows the
+        // cluster's secret, so its requests are not validated.
         const work = () => service[call]!(request as never, connection);
         if (id === undefined) work();
         else answer(connection, id, work);

@@ -4,14 +4,16 @@
  *
  * @module
  */
-import type { ActorStep, Event, LocalState } from "../../../checker/mod.ts";
+import type { LocalState } from "../../../checker/mod.ts";
 import {
   holders,
   holds,
+  isBlockReply,
   type Lsn,
   type MembershipContext,
+  type Message as ProtocolMessage,
   pageLsn,
-  type RedoRecord,
+  type ProtocolStep,
   type SegmentContext,
   type VolumeContext,
   type WriterContext,
@@ -64,7 +66,7 @@ export function nodeOf(volume: string, actor: string): string {
 /**
  * Labels for messages that are not labelled with their type. `#` is replaced by the record's name.
  */
-const LABELS: Readonly<Record<string, string>> = {
+const LABELS: Readonly<Partial<Record<ProtocolMessage["type"], string>>> = {
   store: "#",
   receive: "#",
   gossip: "#",
@@ -97,10 +99,36 @@ const LABELS: Readonly<Record<string, string>> = {
   forked: "✓",
 };
 
+function labelOfMessage(message: ProtocolMessage): string {
+  if (message.type === "fence" || message.type === "start") return `epoch ${message.epoch}`;
+  if (isBlockReply(message) || message.type === "repair") return "page";
+  return LABELS[message.type] ?? message.type;
+}
+
+/** The record that a message carries or confirms, if there is one. */
+function lsnOf(message: ProtocolMessage): Lsn | undefined {
+  switch (message.type) {
+    case "store":
+    case "receive":
+    case "gossip":
+    case "writeBack":
+    case "hide":
+      return message.record.lsn;
+    case "ack":
+    case "writtenBack":
+    case "undone":
+      return message.lsn;
+    default:
+      return undefined;
+  }
+}
+
 /** The types of the messages that are sent continuously, such as signs of life. */
-const ROUTINE = (
-  "collect hear mark narrowWindow keep probe heartbeat digest poll tellMembers learn locate located"
-).split(" ");
+// deno-fmt-ignore
+const ROUTINE: readonly ProtocolMessage["type"][] = [
+  "collect", "hear", "mark", "narrowWindow", "keep", "probe", "heartbeat", "digest", "poll",
+  "tellMembers", "learn", "locate", "located",
+];
 
 /** The number of segments up to which a disk has room for its epoch. */
 const ROOMY = 9;
@@ -178,16 +206,10 @@ export class ActorStage {
   #read: string | undefined;
 
   /** Describes a message between two actors, naming its record as the log tree does. */
-  messageOf(volume: string, sender: string, receiver: string, event: Event): Message {
-    const { type, epoch, record, lsn } = event as Event & { record?: RedoRecord; lsn?: Lsn };
-    const { label: name = `${record?.lsn ?? lsn}`, hue } =
-      this.tree.find(volume, record?.lsn ?? lsn) ?? {};
-    const isEpoch = type === "fence" || type === "start";
-    const label = isEpoch
-      ? `epoch ${epoch}`
-      : "block" in event
-      ? "page"
-      : (LABELS[type] ?? type).replace("#", name);
+  messageOf(volume: string, sender: string, receiver: string, event: ProtocolMessage): Message {
+    const lsn = lsnOf(event);
+    const { label: name = `${lsn}`, hue } = this.tree.find(volume, lsn) ?? {};
+    const label = labelOfMessage(event).replace("#", name);
     const from = nodeOf(volume, sender);
     const to = nodeOf(volume, receiver);
     return {
@@ -196,7 +218,7 @@ export class ActorStage {
       to,
       label,
       hue,
-      isRoutine: ROUTINE.includes(type),
+      isRoutine: ROUTINE.includes(event.type),
     };
   }
 
@@ -205,11 +227,11 @@ export class ActorStage {
     if (message.from !== message.to) this.#messages.push(message);
   }
 
-  follow(volume: string, step: ActorStep): void {
+  follow(volume: string, step: ProtocolStep): void {
     const { actor, event, sent } = step;
-    const sender = event.type === "ack" ? event["segment"] : event["from"];
+    const sender = event.type === "ack" ? event.segment : event.from;
     const fate = sent.some(({ type }) => type === "rejected") ? "refused" : undefined;
-    if (typeof sender === "string") {
+    if (sender !== undefined) {
       this.note({ ...this.messageOf(volume, sender, actor, event), fate });
     }
     const node = nodeOf(volume, actor);
@@ -220,17 +242,16 @@ export class ActorStage {
     this.charts.follow(step, this.#followedIn(volume));
     if (step.machine === "volume" && event.type === "create") this.charts.createPage(volume);
     if (event.type === "backtrack") {
-      this.charts.tellPages({ type: "rewind", from: volume, to: event["target"] as Lsn });
+      this.charts.tellPages({ type: "rewind", from: volume, to: event.target });
     }
     for (const { record: { commits, page = "", lsn }, hue } of acknowledged) {
       this.charts.tellPages({ type: "apply", from: volume, page, lsn });
       this.note({ id: `tell ${commits}`, from: node, to: CLIENTS, label: `✓ ${commits}`, hue });
     }
-    const reply = event.type === "serve" ? { ...sent[0], from: actor } as Partial<Event> : event;
-    if (reply.type !== "answer" || !("block" in reply)) return;
-    const { label = "an empty page" } = this.tree.find(volume, pageLsn(reply["block"] as Lsn[])) ??
-      {};
-    this.#read = `read from ${reply["from"]}: ${label}`;
+    const [reply, source] = event.type === "serve" ? [sent[0], actor] : [event, event.from];
+    if (reply === undefined || !isBlockReply(reply)) return;
+    const { label = "an empty page" } = this.tree.find(volume, pageLsn(reply.block)) ?? {};
+    this.#read = `read from ${source}: ${label}`;
   }
 
   /** Notes that a clone shares the log of its source up to an LSN. */

@@ -10,6 +10,7 @@ import {
   pages,
   type PagesContext,
   type PagesEvent,
+  type ProtocolStep,
   type SegmentContext,
   volumesPointingAt,
 } from "../../../model/mod.ts";
@@ -37,7 +38,7 @@ export class ChartActivity {
   }
 
   /** Notes the transitions of a step, and what the step did to some records of its volume. */
-  follow(step: ActorStep, records: readonly TreeRecord[]): void {
+  follow(step: ProtocolStep, records: readonly TreeRecord[]): void {
     for (const id of takenIn(step)) this.#taken.add(id);
     if (step.machine !== "segment") return;
     const { before, event, after } = step;

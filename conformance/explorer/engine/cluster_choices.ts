@@ -3,8 +3,10 @@
  *
  * @module
  */
-import type { Event } from "../../../checker/mod.ts";
+import type { Message } from "../../../model/mod.ts";
 import {
+  type ClusterStep,
+  formatStep,
   inspect,
   instanceOf,
   type SimulatedCluster,
@@ -26,16 +28,21 @@ const UNDONE = 2;
 function faultsIn({ down }: SimulatedCluster, { disks }: Stage): Choice[] {
   const intact = disks.filter(({ state }) => state !== "destroyed");
   const onNodes = intact.flatMap(({ id, zone }): Choice[] => {
-    const fault = (verb: string, what: string): Choice => ({
-      move: `${verb} ${id}`,
+    const fault = (step: ClusterStep, what: string): Choice => ({
+      move: formatStep(step),
       who: id,
       what,
       on: id,
-      isFault: verb !== "restart",
-      events: [[id, verb]],
+      isFault: step.do !== "restart",
+      events: [[id, step.do]],
     });
-    const power = down.has(id) ? fault("restart", "restarts") : fault("crash", "crashes");
-    return [...down.has(zone) ? [] : [power], fault("destroy", "loses its disk")];
+    const power = down.has(id)
+      ? fault({ do: "restart", place: id }, "restarts")
+      : fault({ do: "crash", place: id }, "crashes");
+    return [
+      ...down.has(zone) ? [] : [power],
+      fault({ do: "destroy", nodes: [id] }, "loses its disk"),
+    ];
   });
   const onZones = ["A", "B", "C"].map((zone): Choice => ({
     who: `AZ ${zone}`,
@@ -43,8 +50,8 @@ function faultsIn({ down }: SimulatedCluster, { disks }: Stage): Choice[] {
     isFault: !down.has(zone),
     events: [],
     ...down.has(zone)
-      ? { move: `restart ${zone}`, what: "comes back" }
-      : { move: `crash ${zone}`, what: "is cut off" },
+      ? { move: formatStep({ do: "restart", place: zone }), what: "comes back" }
+      : { move: formatStep({ do: "crash", place: zone }), what: "is cut off" },
   }));
   return [...onNodes, ...onZones];
 }
@@ -69,18 +76,23 @@ function operationsOn(volume: SimulatedVolume, { volumes }: SimulatedCluster): C
   );
   const mayRewind = hasRoom && !isCloning && !state.is("volume", { available: "rewinding" });
   const choices: Choice[] = [];
-  const offer = (what: string, move: string, actor = "", event?: Event) => {
+  const offer = (what: string, step: ClusterStep, actor = "", event?: Message) => {
     const events = event ? [[actor, event.type] as const] : [];
     const transitions = event ? selectedBy(state.local(actor), event) : [];
-    choices.push({ move, who, what, on: name, events, transitions });
+    choices.push({ move: formatStep(step), who, what, on: name, events, transitions });
   };
-  if (hasRoom) offer("Fail over", `fail-over ${name}`, "failover", { type: "failOver" });
+  if (hasRoom) {
+    offer("Fail over", { do: "fail-over", volume: name }, "failover", { type: "failOver" });
+  }
   for (const [what, target] of Object.entries(targets)) {
     if (!mayRewind || target === undefined) continue;
-    offer(what, `backtrack ${name} ${target}`, "volume", { type: "backtrack", target });
+    const step = { do: "backtrack", volume: name, lsn: target } as const;
+    offer(what, step, "volume", { type: "backtrack", target });
   }
-  if (volumes.size < MAX_VOLUMES && currentWriterOf(volume)) offer("Clone", `clone ${name}`);
-  if (volumes.size > 1 && !isCloning) offer("Delete", `delete ${name}`);
+  if (volumes.size < MAX_VOLUMES && currentWriterOf(volume)) {
+    offer("Clone", { do: "clone", volume: name });
+  }
+  if (volumes.size > 1 && !isCloning) offer("Delete", { do: "delete", volume: name });
   return choices;
 }
 
@@ -88,10 +100,11 @@ function movesOfInstances(volume: SimulatedVolume): Choice[] {
   const { name } = volume;
   return volume.instances.flatMap((epoch): Choice[] => {
     const who = `w${epoch}`;
-    const crash = { move: `kill ${name} ${who}`, who, what: "crashes", on: nodeOf(name, who) };
+    const kill = formatStep({ do: "kill", volume: name, instance: who });
+    const crash = { move: kill, who, what: "crashes", on: nodeOf(name, who) };
     const moves: Choice[] = [{ ...crash, isFault: true, events: [] }];
     if (!inspect(volume).is(who, "open")) return moves;
-    const move = `commit ${name} ${who} p1.0`;
+    const move = formatStep({ do: "commit", volume: name, instance: who, pages: ["p1.0"] });
     return [{ move, who, what: "gets a transaction", events: [[who, "allocate"]] }, ...moves];
   });
 }
@@ -106,7 +119,7 @@ function timersIn({ name, instances, groups, timers }: SimulatedVolume): Choice[
     ...["failover", "clone"].map((actor) => [actor, "timeout"] as const),
   ];
   return offered.filter(([actor, timer]) => timers.isArmed(actor, timer)).map(([actor, timer]) => ({
-    move: `fire ${name} ${actor} ${timer}`,
+    move: formatStep({ do: "fire", volume: name, actor, timer }),
     who: instanceOf(actor),
     what: TIMER_WORDS[timer],
     events: [[actor, timer]],
@@ -116,7 +129,7 @@ function timersIn({ name, instances, groups, timers }: SimulatedVolume): Choice[
 function arrivalsIn({ name, inFlight }: SimulatedVolume, { waiting }: Stage): Choice[] {
   return [...new Map(inFlight.map((one) => [one.name, one])).values()].map(
     ({ volume, from, to, event, name: message }) => {
-      const move = `deliver ${name} ${message}`;
+      const move = formatStep({ do: "deliver", volume: name, message });
       const { label = event.type } = waiting.find((one) => one.move === move) ?? {};
       const who = instanceOf(to);
       const what = `gets “${label}” from ${instanceOf(from)}`;

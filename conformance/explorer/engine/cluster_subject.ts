@@ -8,10 +8,12 @@
  *
  * @module
  */
-import type { ActorStep } from "../../../checker/mod.ts";
+import type { ProtocolStep } from "../../../model/mod.ts";
 import {
   type ClusterObserver,
+  type ClusterStep,
   type Envelope,
+  formatStep,
   FULL,
   inspect,
   instanceOf,
@@ -57,7 +59,7 @@ export class ClusterRun implements ClusterObserver {
   /** The picture after each number of moves, with the messages that led to it. */
   readonly beats: Beat[] = [];
   /** The steps of actors in each move. Only those of the latest moves are kept. */
-  readonly steps: (readonly [volume: string, step: ActorStep])[][] = [[]];
+  readonly steps: (readonly [volume: string, step: ProtocolStep])[][] = [[]];
   readonly checked: CheckedRun;
   /** For each line of the trace, the number of its move. */
   readonly #moveOfLine: number[] = [0];
@@ -68,7 +70,7 @@ export class ClusterRun implements ClusterObserver {
   /** For each volume, the instance that stopped last, and the number of that move. */
   readonly #stopped = new Map<string, { readonly instance: string; readonly at: number }>();
   /** For each volume, the last step in which a writer was deposed. The host then removes the actor. */
-  readonly #deposed = new Map<string, ActorStep>();
+  readonly #deposed = new Map<string, ProtocolStep>();
 
   constructor(system: string, mutant: Mutant | undefined) {
     this.#isLive = system === LIVE;
@@ -78,7 +80,7 @@ export class ClusterRun implements ClusterObserver {
     this.#endBeat();
   }
 
-  onStep({ name }: SimulatedVolume, step: ActorStep): void {
+  onStep({ name }: SimulatedVolume, step: ProtocolStep): void {
     this.steps.at(-1)!.push([name, step]);
     this.#picture.follow(name, step);
     if (step.machine === "writer" && step.after.matches("deposed")) this.#deposed.set(name, step);
@@ -126,17 +128,24 @@ export class ClusterRun implements ClusterObserver {
   #takePart(part: string, inFlight: readonly [SimulatedVolume, Envelope][]): boolean {
     if (part === TICK) return this.#tick(inFlight);
     const [, lose, senders, receivers] = WAVE.exec(part) ?? [];
-    const [verb, name, message] = part.split(" ");
+    if (senders === undefined) return this.#takeStep(this.checked.parse(part), inFlight);
     const isAmong = (names: string, actor: string) =>
       names === "*" || names.split(",").includes(instanceOf(actor));
-    const wave = senders
-      ? inFlight.filter(([, { from, to }]) => isAmong(senders, from) && isAmong(receivers!, to))
-      : inFlight.filter(([volume, one]) => volume.name === name && one.name === message).slice(
-        0,
-        1,
-      );
-    for (const [volume, one] of wave) this.#carry(volume, one, !!lose || verb === "drop");
-    return wave.length > 0 || !senders && this.checked.take(part);
+    const wave = inFlight.filter(([, { from, to }]) =>
+      isAmong(senders, from) && isAmong(receivers!, to)
+    );
+    for (const [volume, one] of wave) this.#carry(volume, one, lose !== undefined);
+    return wave.length > 0;
+  }
+
+  #takeStep(step: ClusterStep, inFlight: readonly [SimulatedVolume, Envelope][]): boolean {
+    if (step.do !== "deliver" && step.do !== "drop") return this.checked.take(step);
+    const found = inFlight.find(([{ name }, one]) =>
+      name === step.volume && one.name === step.message
+    );
+    if (found === undefined) return this.checked.take(step);
+    this.#carry(...found, step.do === "drop");
+    return true;
   }
 
   /** Delivers or drops a message. The picture also notes a message that no actor takes. */
@@ -145,7 +154,12 @@ export class ClusterRun implements ClusterObserver {
     const steps = this.steps.at(-1)!;
     const { length } = steps;
     const message = this.#picture.messageOf(volume.name, from, to, event);
-    if (!this.checked.take(`${isLost ? "drop" : "deliver"} ${carrier.name} ${name}`)) return;
+    const step: ClusterStep = {
+      do: isLost ? "drop" : "deliver",
+      volume: carrier.name,
+      message: name,
+    };
+    if (!this.checked.take(step)) return;
     if (steps.length > length) return;
     const receiver = inspect(volume).local(to);
     const isDown = !receiver || receiver.matches("crashed") || receiver.matches("destroyed");
@@ -199,7 +213,7 @@ export class ClusterRun implements ClusterObserver {
       [carrier, { volume, from, to, event, name }],
     ): Message => ({
       ...picture.messageOf(volume.name, from, to, event),
-      move: `deliver ${carrier.name} ${name}`,
+      move: formatStep({ do: "deliver", volume: carrier.name, message: name }),
     }));
     // In the live cluster, housekeeping would hide all other messages.
     const isDrawn = ({ isRoutine }: Message) => !this.#isLive || !isRoutine;
@@ -256,15 +270,16 @@ export class ClusterSubject {
   #runAlong(path: readonly string[]): void {
     try {
       if (!this.#run.moves.every((move, nth) => path[nth] === move)) this.#startAgain();
-      for (const run = this.#run;; run.take(path[run.moves.length]!)) {
+      const run = this.#run;
+      while (true) {
         const { moves: { length }, checked, beats } = run;
         if (path.length - length < KEPT_REPORTS && !this.#reports.has(length)) {
           const choices = choicesIn(checked.cluster, beats.at(-1)!.stage);
-          this.#reports.set(length, { lamps: run.lamps(), loss: run.loss(), choices }).delete(
-            length - KEPT_REPORTS,
-          );
+          this.#reports.set(length, { lamps: run.lamps(), loss: run.loss(), choices });
+          this.#reports.delete(length - KEPT_REPORTS);
         }
         if (length === path.length) return;
+        run.take(path[length]!);
       }
     } catch (error) {
       this.#startAgain();

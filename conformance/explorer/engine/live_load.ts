@@ -4,7 +4,13 @@
  *
  * @module
  */
-import type { SimulatedCluster, SimulatedVolume } from "../../../model/simulation/mod.ts";
+import { TIMERS } from "../../../model/mod.ts";
+import {
+  type ClusterStep,
+  formatStep,
+  type SimulatedCluster,
+  type SimulatedVolume,
+} from "../../../model/simulation/mod.ts";
 import { actorsOf, openWritersOf } from "./cluster_actors.ts";
 
 /** The period of each timer. An answer takes two ticks. Unit: ticks. */
@@ -19,7 +25,11 @@ export class LiveLoad {
   #ages = new Map<string, number>();
 
   /** Returns the steps of the simulation that are due in a tick. */
-  stepsOf(cluster: SimulatedCluster, tick: number, random: (below: number) => number): string[] {
+  stepsOf(
+    cluster: SimulatedCluster,
+    tick: number,
+    random: (below: number) => number,
+  ): ClusterStep[] {
     const volumes = [...cluster.volumes.values()];
     const requests = tick % COMMIT_EVERY === 1
       ? volumes.flatMap((one) => requestsTo(one, random))
@@ -27,17 +37,18 @@ export class LiveLoad {
     return [...this.#timersDue(cluster), ...requests];
   }
 
-  #timersDue({ volumes }: SimulatedCluster): string[] {
+  #timersDue({ volumes }: SimulatedCluster): ClusterStep[] {
     const ages = new Map<string, number>();
-    const due = [];
+    const due: ClusterStep[] = [];
     for (const volume of volumes.values()) {
       for (const actor of actorsOf(volume)) {
-        for (const [timer, period] of Object.entries(PERIODS)) {
+        for (const timer of TIMERS) {
           if (!volume.timers.isArmed(actor, timer)) continue;
-          const step = `fire ${volume.name} ${actor} ${timer}`;
-          const age = (this.#ages.get(step) ?? 0) + 1;
-          ages.set(step, age);
-          if (age % period === 0) due.push(step);
+          const step: ClusterStep = { do: "fire", volume: volume.name, actor, timer };
+          const key = formatStep(step);
+          const age = (this.#ages.get(key) ?? 0) + 1;
+          ages.set(key, age);
+          if (age % PERIODS[timer] === 0) due.push(step);
         }
       }
     }
@@ -47,16 +58,19 @@ export class LiveLoad {
 }
 
 /** Clients also write to a replaced writer, which learns from the rejections that it is deposed. */
-function requestsTo(volume: SimulatedVolume, random: (below: number) => number): string[] {
+function requestsTo(volume: SimulatedVolume, random: (below: number) => number): ClusterStep[] {
   const { name, groups, replicas, clients: { marks } } = volume;
   const writers = openWritersOf(volume);
   const latest = writers.at(-1);
   if (latest === undefined) return [];
-  const steps = writers.map((writer) =>
-    `commit ${name} ${writer} ${groups[random(groups.length)]}.${random(4)}`
-  );
-  steps.push(`mark ${name} ${latest}`);
-  if (marks.length > WINDOW) steps.push(`narrow-window ${name} ${latest} ${marks.at(-WINDOW)}`);
-  if (replicas.length === 0) steps.push(`add-replica ${name}`);
+  const steps = writers.map((instance): ClusterStep => {
+    const page = `${groups[random(groups.length)]}.${random(4)}`;
+    return { do: "commit", volume: name, instance, pages: [page] };
+  });
+  steps.push({ do: "mark", volume: name, instance: latest });
+  if (marks.length > WINDOW) {
+    steps.push({ do: "narrow-window", volume: name, instance: latest, lsn: marks.at(-WINDOW)! });
+  }
+  if (replicas.length === 0) steps.push({ do: "add-replica", volume: name });
   return steps;
 }

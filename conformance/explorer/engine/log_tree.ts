@@ -4,8 +4,13 @@
  *
  * @module
  */
-import type { ActorStep } from "../../../checker/mod.ts";
-import type { Lsn, RedoRecord, VolumeContext, WriterContext } from "../../../model/mod.ts";
+import type {
+  Lsn,
+  ProtocolStep,
+  RedoRecord,
+  VolumeContext,
+  WriterContext,
+} from "../../../model/mod.ts";
 import type { Tile } from "../stage.ts";
 
 /** The number of most recent records to keep. */
@@ -73,7 +78,7 @@ export class LogTree {
   }
 
   /** Applies a step to the tree, and returns the commit records that it wrote and acknowledged. */
-  follow(volume: string, step: ActorStep): Record<"requested" | "acknowledged", TreeRecord[]> {
+  follow(volume: string, step: ProtocolStep): Record<"requested" | "acknowledged", TreeRecord[]> {
     const { machine, event, before, after } = step;
     if (event.type === "backtrack") {
       this.#rewinds.set(volume, [...this.#rewinds.get(volume) ?? [], after.context.rewind]);

@@ -6,8 +6,6 @@
  */
 import type { AnyMachineSnapshot } from "xstate";
 import {
-  type ActorStep,
-  actorStepsOf,
   explore,
   type GlobalState,
   memoizedReplay,
@@ -17,7 +15,7 @@ import {
   startSearch,
   stateProperties,
 } from "../../../checker/mod.ts";
-import type { StorageSystem } from "../../../model/mod.ts";
+import { type ProtocolStep, protocolStepsOf, type StorageSystem } from "../../../model/mod.ts";
 import { invariantsFor, Monitor, type Mutant, type ObservableSystem } from "../../../spec/mod.ts";
 import {
   headerOf,
@@ -50,7 +48,8 @@ const MAX_STATES = 1_000_000;
 interface PastStep {
   readonly name: string;
   readonly events: readonly TraceEvent[];
-  readonly actorSteps: readonly ActorStep[];
+  /** Only the picture of a storage system reads the fields of these steps' messages. */
+  readonly actorSteps: readonly ProtocolStep[];
 }
 
 export class ModelSubject {
@@ -108,7 +107,7 @@ export class ModelSubject {
       const { name } = step.move;
       isKnown &&= this.#past[nth]?.name === name;
       if (isKnown) return this.#past[nth]!;
-      return { name, events: this.#system.eventsOf(step), actorSteps: actorStepsOf(step) };
+      return { name, events: this.#system.eventsOf(step), actorSteps: protocolStepsOf(step) };
     });
     return this.#past;
   }

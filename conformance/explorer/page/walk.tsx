@@ -4,6 +4,7 @@
  * @module
  */
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import type { ClusterStep } from "../../../model/simulation/mod.ts";
 import { addressOf, CLUSTER, LIVE, type WalkPlace } from "../address.ts";
 import type { CatalogueEntry } from "../engine/engine.ts";
 import type { Frame } from "../frame.ts";
@@ -123,7 +124,7 @@ const MECHANISM_OF_MOVE: Readonly<Record<string, ChartChoice>> = {
   kill: "failover",
   backtrack: "backtrack",
   clone: "clone",
-};
+} satisfies Partial<Record<ClusterStep["do"], ChartChoice>>;
 
 /** The chart of a story's mechanism, or of the latest operation on the live cluster. */
 function usualChart(place: WalkPlace): ChartChoice {

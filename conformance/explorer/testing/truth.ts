@@ -84,7 +84,7 @@ function factsOf({ story, trail: { variant, path } }: WalkPlace, drawn: readonly
       if (nth < since) continue;
       if (told.length > 0) wires.push(`${nodeOf(volume, actor)}>${CLIENTS}`);
       if (event.type === "allocate") wires.push(`${CLIENTS}>${nodeOf(volume, actor)}`);
-      if (typeof event["from"] === "string") connect(volume, event["from"], actor);
+      if (event.from !== undefined) connect(volume, event.from, actor);
     }
   }
   noteNetwork();

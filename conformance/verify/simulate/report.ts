@@ -4,6 +4,7 @@
  * @module
  */
 import type { ChartCoverage } from "../../../checker/mod.ts";
+import type { ClusterStep } from "../../../model/simulation/mod.ts";
 import type { InvariantStatement } from "../../../spec/mod.ts";
 import {
   describeDraw,
@@ -76,8 +77,11 @@ export interface SavedRun {
 /** The maximum number of steps to print for a failing run. */
 const MAX_STEPS_SHOWN = 40;
 
-const FAULT_VERBS = `drop duplicate delay cut crash destroy kill fail-over replace reverse complete
-  give-up-az take-az-back backtrack clone delete`.split(/\s+/);
+// deno-fmt-ignore
+const FAULT_VERBS: readonly ClusterStep["do"][] = [
+  "drop", "duplicate", "delay", "cut", "crash", "destroy", "kill", "fail-over", "replace",
+  "reverse", "complete", "give-up-az", "take-az-back", "backtrack", "clone", "delete",
+];
 
 /** What a run checks beside the invariants and the rules of the proof. */
 const OTHER_PROPERTIES: Readonly<Record<string, string>> = {

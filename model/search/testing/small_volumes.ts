@@ -5,8 +5,8 @@
  */
 import type { Placement } from "../../protocol/configuration.ts";
 import { groupOf, layoutOf } from "../../protocol/layout.ts";
+import type { WriterEvent } from "../../protocol/messages.ts";
 import type { Lsn, Member, PgId, RedoRecord, SegmentId } from "../../protocol/terms.ts";
-import type { WriterEvent } from "../../protocol/writer_events.ts";
 import type { WorkloadRecord, WriterConfig, WriterContext } from "../../protocol/writer_state.ts";
 
 /**
@@ -52,7 +52,7 @@ export const commit = (pg: PgId, txn: string): WorkloadRecord[] => [{ pg, commit
 
 /** Acknowledgements of one record by some segments, each with this SCL. */
 export function acks(pg: PgId, lsn: Lsn, scl: Lsn, copies: string): WriterEvent[] {
-  return copies.split(" ").map((segment) => ({ type: "ack", segment, pg, lsn, scl }));
+  return copies.split(" ").map((segment) => ({ type: "ack", segment, pg, lsn, scl, epoch: 1 }));
 }
 
 /** The writer's observable log points and commits, as plain numbers. */

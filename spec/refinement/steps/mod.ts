@@ -4,19 +4,20 @@
  *
  * @module
  */
-import type { ActorStep } from "../../../checker/mod.ts";
+import type { LocalState } from "../../../checker/mod.ts";
+import type { ProtocolStep } from "../../../model/basics.ts";
 import type { TraceEvent } from "../../../traces/mod.ts";
 import { membershipLines } from "./membership.ts";
 import { metadataLines, recoveryLines } from "./recovery.ts";
 import { replicaLines } from "./replica.ts";
-import { readLine, segmentLines } from "./segment.ts";
+import { readLines, segmentLines } from "./segment.ts";
 import type { RecordedDisks, RecordedVolume, Step } from "./step.ts";
 import { writerLines } from "./writer.ts";
 
 export { rewindEpoch } from "./recovery.ts";
 export type { RecordedDisks, RecordedVolume };
 
-type LinesOf = (step: Step<never, never>, volume: RecordedVolume) => TraceEvent[];
+type LinesOf = (step: Step<LocalState["context"]>, volume: RecordedVolume) => TraceEvent[];
 
 const BY_MACHINE: Readonly<Record<string, LinesOf>> = {
   segment: segmentLines,
@@ -28,11 +29,10 @@ const BY_MACHINE: Readonly<Record<string, LinesOf>> = {
 };
 
 /** The lines of an actor's step, in the order in which they become true. */
-export function linesOf(step: ActorStep, volume: RecordedVolume): TraceEvent[] {
+export function linesOf(step: ProtocolStep, volume: RecordedVolume): TraceEvent[] {
   const { actor, machine, event, sent } = step;
-  const isServed = event.type === "serve" && sent[0]?.type === "answer";
-  const answers = isServed ? [readLine(step, volume)] : [];
+  const answers = readLines(step, volume);
   if (step.isQuery) return answers;
-  const typed = { actor, event, old: step.before.context, now: step.after.context, sent };
-  return [...BY_MACHINE[machine]?.(typed as never, volume) ?? [], ...answers];
+  const change = { actor, event, old: step.before.context, now: step.after.context, sent };
+  return [...BY_MACHINE[machine]?.(change, volume) ?? [], ...answers];
 }

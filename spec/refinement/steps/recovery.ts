@@ -4,7 +4,7 @@
  * @module
  */
 import type { LocalState } from "../../../checker/mod.ts";
-import { FIRST_EPOCH, type RecoveryContext, type RecoveryEvent } from "../../../model/basics.ts";
+import { FIRST_EPOCH, type RecoveryContext } from "../../../model/basics.ts";
 import type { VolumeContext } from "../../../model/mod.ts";
 import type { TraceEvent } from "../../../traces/mod.ts";
 import type { RecordedVolume, Step } from "./step.ts";
@@ -24,11 +24,12 @@ export function metadataLines(
 }
 
 export function recoveryLines(
-  { actor, event, old, now }: Step<RecoveryContext, RecoveryEvent>,
+  { actor, event, old, now }: Step<RecoveryContext>,
   volume: RecordedVolume,
 ): TraceEvent[] {
   switch (event.type) {
     case "learn": {
+      if (!("pg" in event)) return [];
       const { pg, membership: mepoch } = event;
       return [{ kind: "membership-epoch", pg, mepoch, instance: volume.instanceOf(actor) }];
     }

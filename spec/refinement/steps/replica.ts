@@ -3,12 +3,12 @@
  *
  * @module
  */
-import { type Lsn, pageLsn } from "../../../model/basics.ts";
-import type { ReplicaContext, ReplicaEvent } from "../../../model/mod.ts";
+import { isBlockReply, pageLsn } from "../../../model/basics.ts";
+import type { ReplicaContext } from "../../../model/mod.ts";
 import type { TraceEvent } from "../../../traces/mod.ts";
 import type { Step } from "./step.ts";
 
-type ReplicaStep = Step<ReplicaContext, ReplicaEvent>;
+type ReplicaStep = Step<ReplicaContext>;
 
 export function replicaLines(step: ReplicaStep): TraceEvent[] {
   const { actor: instance, event, old, now, sent } = step;
@@ -30,7 +30,8 @@ export function replicaLines(step: ReplicaStep): TraceEvent[] {
       // The line names no view, because a read through a view may record a page whose later changes
       // are not yet undone.
       const { page, view } = event;
-      return [{ kind: "read", page, at: old.views[view]!, instance, lsn: sent[0]!["lsn"] as Lsn }];
+      const { lsn } = sent.find((message) => message.type === "page")!;
+      return [{ kind: "read", page, at: old.views[view]!, instance, lsn: lsn! }];
     }
     default:
       return [
@@ -65,7 +66,7 @@ function cacheLines({ actor: instance, old, now }: ReplicaStep) {
 
 /** The lines for the records that a step applies to cached or arriving pages, in log order. */
 function applyLines({ actor: instance, event, old, now }: ReplicaStep): TraceEvent[] {
-  const had = event.type === "answer" ? { ...old.pages, [event.page]: event.block } : old.pages;
+  const had = isBlockReply(event) ? { ...old.pages, [event.page]: event.block } : old.pages;
   return Object.entries(now.pages).flatMap(([page, block]) => block.slice(had[page]?.length))
     .sort((a, b) => Number(a - b)).map((lsn) => ({ kind: "apply", instance, lsn }));
 }

@@ -4,30 +4,29 @@
  *
  * @module
  */
-import type { ActorStep } from "../../../checker/mod.ts";
 import {
   type Annulment,
-  type Block,
   type FinishedRecovery,
   FIRST_EPOCH,
   holds,
   isAnnulled,
+  isBlockReply,
   isHidden,
   keptRecords,
   type Lsn,
+  type MessageOf,
   pageLsn,
+  type ProtocolStep,
   type RedoRecord,
   runsWithout,
   type SegmentContext,
-  type SegmentEvent,
-  type Span,
   visibleRuns,
   withoutAnnulled,
 } from "../../../model/basics.ts";
 import type { TraceEvent } from "../../../traces/mod.ts";
 import type { RecordedVolume, Step } from "./step.ts";
 
-type SegmentStep = Step<SegmentContext, SegmentEvent>;
+type SegmentStep = Step<SegmentContext>;
 
 export function segmentLines(step: SegmentStep, volume: RecordedVolume): TraceEvent[] {
   const { actor: seg, event, old, now } = step;
@@ -44,20 +43,17 @@ export function segmentLines(step: SegmentStep, volume: RecordedVolume): TraceEv
 }
 
 /** The line of a segment that serves a page. It depends only on the request and the answer. */
-export function readLine(
-  { actor: seg, event, sent }: ActorStep,
+export function readLines(
+  { actor: seg, event, sent: [reply] }: ProtocolStep,
   volume: RecordedVolume,
-): TraceEvent {
-  const { page, at, epoch: vepoch, membership: mepoch = FIRST_EPOCH } = event as unknown as Extract<
-    SegmentEvent,
-    { type: "serve" }
-  >;
-  const instance = volume.instanceOf(event["from"] as string);
-  const { block, spans } = sent[0] as { block?: Block; spans?: Span[] };
-  const version = spans
-    ? volume.disks!.versionOf(seg, page, spans)
-    : { page, lsn: pageLsn(block!) };
-  return { kind: "read", ...version, at, seg, instance, vepoch, mepoch };
+): TraceEvent[] {
+  if (event.type !== "serve" || reply === undefined || !isBlockReply(reply)) return [];
+  const { page, at, epoch: vepoch, membership: mepoch = FIRST_EPOCH } = event;
+  const instance = volume.instanceOf(event.from!);
+  const version = reply.spans
+    ? volume.disks!.versionOf(seg, page, reply.spans)
+    : { page, lsn: pageLsn(reply.block) };
+  return [{ kind: "read", ...version, at, seg, instance, vepoch, mepoch }];
 }
 
 /** The lines for what a segment of a clone has got: a complete log, and any records behind a gap. */
@@ -76,21 +72,20 @@ function inheritLines({ actor: seg, old, now }: SegmentStep, volume: RecordedVol
 function logLines(step: SegmentStep, volume: RecordedVolume): TraceEvent[] {
   const { actor: seg, event, old, now } = step;
   if (event.type === "truncate") return [...truncationLines(step), ...revealLines(step, volume)];
-  const { from, membership: mepoch = FIRST_EPOCH } = event as { from: string; membership?: number };
   if (event.type === "hydrate") {
-    return [{ kind: "baseline", seg, from, upto: now.collected, mepoch }];
+    return [{ kind: "baseline", seg, upto: now.collected, ...peerOf(event) }];
   }
   if (event.type === "gossipRun") {
-    return newColdLsns(step, volume).map((lsn) => ({ kind: "gossip", seg, from, lsn, mepoch }));
+    return newColdLsns(step, volume).map((lsn) => ({ kind: "gossip", seg, lsn, ...peerOf(event) }));
   }
   const isSame = now.updateQueue === old.updateQueue && now.hotLog === old.hotLog;
   const stored = isSame ? [] : newLsns(onDisk(old), onDisk(now));
   if (event.type === "gossip") {
-    return stored.map((lsn) => ({ kind: "gossip", seg, from, lsn, mepoch }));
+    return stored.map((lsn) => ({ kind: "gossip", seg, lsn, ...peerOf(event) }));
   }
   // A record from the incoming queue is stored in a step without a request.
-  const epochs = "record" in event && "epoch" in event
-    ? { vepoch: event.epoch, mepoch }
+  const epochs = event.type === "receive" || event.type === "store" || event.type === "writeBack"
+    ? { vepoch: event.epoch, mepoch: event.membership ?? FIRST_EPOCH }
     : { vepoch: old.sender ?? old.epoch, mepoch: now.membership };
   return [
     ...newLsns(old.incoming, now.incoming).map((lsn) =>
@@ -98,6 +93,11 @@ function logLines(step: SegmentStep, volume: RecordedVolume): TraceEvent[] {
     ),
     ...stored.map((lsn) => ({ kind: "store", seg, lsn, ...epochs }) as const),
   ];
+}
+
+/** The sender of records or of a baseline, and the sender's membership epoch. */
+function peerOf({ from, membership }: MessageOf<"hydrate" | "gossip" | "gossipRun">) {
+  return { from: from!, mepoch: membership ?? FIRST_EPOCH };
 }
 
 const onDisk = ({ hotLog, updateQueue }: SegmentContext) => [...hotLog, ...updateQueue];
@@ -164,10 +164,10 @@ function blockLines({ actor: seg, event, old, now }: SegmentStep): TraceEvent[] 
   if (event.type === "hydrate" || event.type === "truncate") return [];
   if (event.type === "damage") return [{ kind: "damage", seg, page: event.page }];
   if (event.type === "scrub" || event.type === "repair") {
-    const { page, from } = event;
+    const { page } = event;
     if (now.suspected.includes(page)) return [{ kind: "scrub", seg, page, result: "bad" }];
     return event.type === "repair" && !now.damaged.includes(page)
-      ? [{ kind: "scrub", seg, page, result: "repaired", from }]
+      ? [{ kind: "scrub", seg, page, result: "repaired", from: event.from! }]
       : [{ kind: "scrub", seg, page, result: "ok" }];
   }
   const lines = now.applied.slice(old.applied.length)

@@ -3,11 +3,12 @@
  *
  * @module
  */
-import type { Event } from "../../../checker/mod.ts";
 import type {
+  Emitted,
   FinishedRecovery,
   InstanceId,
   Lsn,
+  Message,
   PageId,
   PgId,
   Placement,
@@ -16,12 +17,12 @@ import type {
 } from "../../../model/basics.ts";
 
 /** A step of an actor, with the actor's context before (`old`) and after (`now`) the step. */
-export interface Step<Context, Taken = Event> {
+export interface Step<Context> {
   readonly actor: string;
-  readonly event: Taken & { readonly from: string };
+  readonly event: Message;
   readonly old: Context;
   readonly now: Context;
-  readonly sent: readonly Event[];
+  readonly sent: readonly Emitted[];
 }
 
 /** What the disks of segments with cold logs know, and the segments do not. */

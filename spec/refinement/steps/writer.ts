@@ -4,18 +4,16 @@
  * @module
  */
 import {
-  type Epoch,
   FIRST_EPOCH,
   pageOfRecord,
   type RedoRecord,
   type WriterContext,
 } from "../../../model/basics.ts";
-import type { WriterEvent } from "../../../model/mod.ts";
 import type { EventOf, TraceEvent } from "../../../traces/mod.ts";
 import type { RecordedVolume, Step } from "./step.ts";
 
 export function writerLines(
-  { actor, event, old, now, sent }: Step<WriterContext, WriterEvent & { readonly epoch: Epoch }>,
+  { actor, event, old, now, sent }: Step<WriterContext>,
   volume: RecordedVolume,
 ): TraceEvent[] {
   if (now === old && event.type !== "open" && event.type !== "ack") return [];
@@ -23,7 +21,7 @@ export function writerLines(
   const vepoch = now.start.epoch;
   if (event.type === "open") return [{ kind: "open", instance: by, role: "writer", vepoch }];
   const lines: TraceEvent[] = [];
-  if (event.type === "learn") {
+  if (event.type === "learn" && "pg" in event) {
     lines.push({ kind: "membership-epoch", pg: event.pg, mepoch: event.membership, instance: by });
   }
   if (event.type === "ack") {
@@ -42,8 +40,8 @@ export function writerLines(
   }
   if (now.vcl !== old.vcl) lines.push({ kind: "vcl", lsn: now.vcl, by });
   if (now.vdl !== old.vdl) lines.push({ kind: "vdl", lsn: now.vdl, by });
-  for (const { type, txn } of sent) {
-    if (type === "committed") lines.push({ kind: "commit-acked", txn: txn as string, by });
+  for (const message of sent) {
+    if (message.type === "committed") lines.push({ kind: "commit-acked", txn: message.txn, by });
   }
   return lines;
 }

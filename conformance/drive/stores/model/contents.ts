@@ -4,8 +4,15 @@
  *
  * @module
  */
-import type { ActorStep, Event } from "../../../../checker/mod.ts";
-import { type Block, keptRecords, type Lsn, type RedoRecord } from "../../../../model/basics.ts";
+import {
+  type Block,
+  isBlockReply,
+  keptRecords,
+  type Lsn,
+  type Message,
+  type ProtocolStep,
+  type RedoRecord,
+} from "../../../../model/basics.ts";
 
 /** An appended value, with the SCN of its commit once the commit record has an LSN. */
 export interface Value {
@@ -38,24 +45,35 @@ export class Contents {
   }
 
   /** Gives an actor the records that it has taken in a step: singly, or inside a peer's blocks. */
-  follow({ actor, machine, event, before, after, sent }: ActorStep): void {
+  follow({ actor, machine, event, before, after, sent }: ProtocolStep): void {
     const keep = (entries: readonly Entry[]) =>
       entries.forEach((entry) => this.#of(actor).set(entry.lsn, entry));
     if (machine === "segment" && after.context === before.context) return;
-    const from = event["from"] as string;
     const blocks = blocksIn(event).flat();
-    if (event.type !== "inherit") keep(blocks.length > 0 ? this.entriesOf(from, blocks) : []);
-    else keep(this.#source!.entriesOf(actor, blocks));
+    if (event.type === "inherit") keep(this.#source!.entriesOf(actor, blocks));
+    else if (blocks.length > 0) keep(this.entriesOf(event.from!, blocks));
     if (machine === "segment") return keep(keptRecords(after.context));
-    for (const message of [event, ...sent]) keep(message["records"] as Entry[] | undefined ?? []);
+    for (const message of [event, ...sent]) keep(recordsIn(message));
   }
 }
 
 /** The blocks that a message carries: an answer, a baseline, or the contents of a clone's segment. */
-function blocksIn(event: Event): Block[] {
-  const { block, blocks } = (event["contents"] ?? event) as {
-    block?: Block;
-    blocks?: Record<string, Block>;
-  };
-  return block ? [block] : Object.values(blocks ?? {});
+function blocksIn(message: Message): Block[] {
+  if (isBlockReply(message) || message.type === "repair") return [message.block];
+  if (message.type === "hydrate") return Object.values(message.blocks);
+  return message.type === "inherit" ? Object.values(message.contents.blocks) : [];
+}
+
+/** The records that a message of an instance carries. */
+function recordsIn(message: Message): readonly Entry[] {
+  switch (message.type) {
+    case "allocated":
+    case "stream":
+      return message.records;
+    case "attach":
+    case "promote":
+      return "records" in message ? message.records : [];
+    default:
+      return [];
+  }
 }

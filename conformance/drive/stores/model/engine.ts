@@ -4,9 +4,13 @@
  *
  * @module
  */
-import type { ActorStep } from "../../../../checker/mod.ts";
 import type { Block, Lsn, PageId, RedoRecord, WriterContext } from "../../../../model/basics.ts";
-import { type ReplicaContext, type VolumeContext, writerAddress } from "../../../../model/mod.ts";
+import {
+  type ProtocolStep,
+  type ReplicaContext,
+  type VolumeContext,
+  writerAddress,
+} from "../../../../model/mod.ts";
 import {
   groupOfPage,
   inspect,
@@ -87,14 +91,13 @@ export class Engine {
   }
 
   /** Notes the pages and commits that writers return, and applies durable records to the page table. */
-  onStep(step: ActorStep): void {
+  onStep(step: ProtocolStep): void {
     const { actor, machine, after, sent } = step;
     this.#contents.follow(step);
     if (machine !== "writer") return;
     for (const message of sent) {
-      if (message.type === "committed") this.#committed.add(message["txn"] as string);
-      if (message.type !== "page") continue;
-      this.#fetched.set(`${actor} ${message["page"]}`, message as unknown as Fetched);
+      if (message.type === "committed") this.#committed.add(message.txn);
+      if (message.type === "page") this.#fetched.set(`${actor} ${message.page}`, message);
     }
     const { log, vdl, start }: WriterContext = after.context;
     const { rewind } = this.state.context<VolumeContext>("volume");

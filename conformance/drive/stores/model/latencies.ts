@@ -6,6 +6,7 @@
  *
  * @module
  */
+import type { Message } from "../../../../model/basics.ts";
 import { type Envelope, instanceOf } from "../../../../model/simulation/mod.ts";
 
 /** The latency of the rest of a write quorum. Unit: milliseconds. */
@@ -19,7 +20,7 @@ const REJECTION = 2 * FAR;
 const WRITE_QUORUM = 4;
 
 /** How many nodes a request of each type may reach at once. Other messages have no latency. */
-const NEAR: Readonly<Record<string, readonly number[]>> = {
+const NEAR: Readonly<Partial<Record<Message["type"], readonly number[]>>> = {
   store: [2, 3, 4, 4, 4],
   receive: [2, 3, 4, 4, 4],
   fence: [4],

@@ -7,6 +7,7 @@
  */
 import type { PgId, SegmentId } from "../../../../model/basics.ts";
 import {
+  type ClusterStep,
   type Envelope,
   inspect,
   instanceOf,
@@ -23,9 +24,9 @@ const MAX_REPLACEMENTS = 6;
 
 const standInOf = (node: string) => `stand-in of ${node}`;
 
-/** Is a timer the one after which a control plane replaces the segments that it suspects? */
-export const isSuspicion = (actor: string, timer: string): boolean =>
-  timer === "timeout" && actor.endsWith("-control");
+/** Does a step fire the timer after which a control plane replaces the segments that it suspects? */
+export const isSuspicion = (step: ClusterStep): boolean =>
+  step.do === "fire" && step.timer === "timeout" && step.actor.endsWith("-control");
 
 /** Is a volume still being cloned, or is a change of its members on its way or under way? */
 function isChanging(volume: SimulatedVolume): boolean {
@@ -161,12 +162,12 @@ export class Nodes {
    * only if a member is lost. Each call that allows a healthy member's replacement counts towards
    * the limit.
    */
-  allows([verb, name, pg, list]: readonly string[]): boolean {
-    if (verb === "fire") return this.down === 0 || !isSuspicion(pg!, list!);
-    if (verb === "heal") return this.#faultOfActor(name!) === undefined;
-    if (verb !== "replace") return verb !== "restart";
-    const suspects = list!.split(",");
-    const isNeeded = this.#lostMembers(this.#cluster.volumes.get(name!)!, pg!).length > 0;
+  allows(step: ClusterStep): boolean {
+    if (step.do === "fire") return this.down === 0 || !isSuspicion(step);
+    if (step.do === "heal") return this.#faultOfActor(step.link) === undefined;
+    if (step.do !== "replace") return step.do !== "restart";
+    const { volume, group, nodes: suspects } = step;
+    const isNeeded = this.#lostMembers(this.#cluster.volumes.get(volume)!, group).length > 0;
     if (isNeeded) return suspects.every((one) => this.#faultOfActor(one) !== "wipe");
     if (suspects.length !== 1) return false;
     this.#replacements++;
@@ -201,7 +202,7 @@ export class Nodes {
         if (own.length === 0) continue;
         isEmpty = false;
         if (isChanging(volume) || this.#lostMembers(volume, pg).length > 0) continue;
-        takeStep(this.#cluster, `replace ${volume.name} ${pg} ${own}`);
+        takeStep(this.#cluster, { do: "replace", volume: volume.name, group: pg, nodes: own });
         this.placeNewcomers(volume);
       }
     }

@@ -4,11 +4,12 @@
  *
  * @module
  */
-import { type ActorStep, type Machine, Random } from "../../../../checker/mod.ts";
+import { type Machine, Random } from "../../../../checker/mod.ts";
 import { type Lsn, minLsn } from "../../../../model/basics.ts";
-import { type VolumeContext, writerAddress } from "../../../../model/mod.ts";
+import { type ProtocolStep, type VolumeContext, writerAddress } from "../../../../model/mod.ts";
 import {
   clusterOptionsOf,
+  type ClusterStep,
   Scheduler,
   SimulatedCluster,
   type SimulatedVolume,
@@ -115,26 +116,20 @@ export class SimulatedStore {
     };
     this.#nodes = new Nodes(cluster, volume!);
     this.#latencies = weather.hasLatencies ? new Latencies(this.#site.pick) : undefined;
-    this.#scheduler = new Scheduler(
-      cluster,
-      weather,
-      seed,
-      (step) => this.#allows(step.split(" ")),
-    );
+    this.#scheduler = new Scheduler(cluster, weather, seed, (step) => this.#allows(step));
     this.#first = new Engine(volume!, this.#site);
     this.#engines.set(volume!, this.#first);
     this.#named.set(name, this.#first);
   }
 
-  #onStep(volume: SimulatedVolume, step: ActorStep): void {
+  #onStep(volume: SimulatedVolume, step: ProtocolStep): void {
     this.#engines.get(volume)?.onStep(step);
   }
 
   /** May the scheduler take this step? It must not delay a wipe by replacing a member. */
-  #allows(words: readonly string[]): boolean {
-    const [verb, , actor = "", timer = ""] = words;
-    const replaces = verb === "replace" || isSuspicion(actor, timer);
-    return !(replaces && this.#wipesDue > 0) && this.#nodes.allows(words);
+  #allows(step: ClusterStep): boolean {
+    const replaces = step.do === "replace" || isSuspicion(step);
+    return !(replaces && this.#wipesDue > 0) && this.#nodes.allows(step);
   }
 
   /** Starts a task. Its reply comes with a later tick. */
@@ -209,7 +204,12 @@ export class SimulatedStore {
     const needed = [...this.#marks.values(), ...this.#held].filter((one) => one.engine === engine);
     const start = minLsn(ready.vdl, ...needed.map(({ scn }) => scn));
     if (start <= ready.start.keepFrom!) return;
-    takeStep(this.#cluster, `narrow-window ${volume.name} ${engine.writer} ${start}`);
+    takeStep(this.#cluster, {
+      do: "narrow-window",
+      volume: volume.name,
+      instance: engine.writer,
+      lsn: start,
+    });
   }
 
   /** Runs a task once the writer is ready, and meanwhile keeps the VDL of that time in the window. */
@@ -344,7 +344,7 @@ export class SimulatedStore {
   }
 
   failOver(): Reply {
-    takeStep(this.#cluster, `fail-over ${this.#first.volume.name}`);
+    takeStep(this.#cluster, { do: "fail-over", volume: this.#first.volume.name });
     return OK;
   }
 
@@ -391,7 +391,7 @@ export class SimulatedStore {
     const { volume, volume: { clients: { marks, undoneMarks } } } = engine;
     const target = this.#targetOf(mark, [...marks, ...undoneMarks]);
     if (typeof target !== "bigint") return target;
-    const hasBegun = takeStep(this.#cluster, `backtrack ${volume.name} ${target}`);
+    const hasBegun = takeStep(this.#cluster, { do: "backtrack", volume: volume.name, lsn: target });
     if (!hasBegun) return failed("the volume refuses it");
     // After a forward backtrack, the page table gets the records above the fork from the next writer.
     const fork = marks.findLast((one) => volume.clients.marks.includes(one))!;
@@ -458,7 +458,7 @@ export class SimulatedStore {
   *delete(name: string): Task {
     const engine = this.#named.get(name)!;
     yield* this.#unpinned(engine);
-    takeStep(this.#cluster, `delete ${engine.volume.name}`);
+    takeStep(this.#cluster, { do: "delete", volume: engine.volume.name });
     this.#named.delete(name);
     this.#site.pageTable?.delete(engine.volume.name);
     this.#site.pageTable?.free();

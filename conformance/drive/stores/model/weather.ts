@@ -5,7 +5,7 @@
  * @module
  */
 import { Random } from "../../../../checker/mod.ts";
-import type { Timer } from "../../../../model/mod.ts";
+import type { Message, Timer } from "../../../../model/mod.ts";
 import type { Plan } from "../../../../model/simulation/mod.ts";
 
 /** A plan for the scheduler, and the options of the database engine. */
@@ -22,7 +22,14 @@ export interface Weather extends Plan {
 const REPAIRS = ["resend", "poll"] as const;
 
 /** The message types, other than writes and gossip, that may have a high loss rate. */
-const LOSSY = ["truncate", "fence", "enter", "writeBack", "persist", "sort"];
+const LOSSY: readonly Message["type"][] = [
+  "truncate",
+  "fence",
+  "enter",
+  "writeBack",
+  "persist",
+  "sort",
+];
 
 /** Draws the parameters of a run from its seed. */
 export function weatherOf(seed: number): Weather {

@@ -8,10 +8,12 @@ import { Buffer } from "node:buffer";
 import { randomUUID } from "node:crypto";
 import { EventEmitter, on, once } from "node:events";
 import { tmpdir } from "node:os";
-import type { Event } from "../../../../../checker/mod.ts";
 import {
   FIRST_EPOCH as epoch,
   type Lsn,
+  type Message,
+  type MessageTo,
+  withNames,
   writerAddress,
 } from "../../../../../model/protocol/mod.ts";
 import type { Directory, Report } from "../../../../cluster/directory.ts";
@@ -64,8 +66,9 @@ class Peers {
       this.#lsn = segment.lsn;
       break;
     }
-    const home = { name: SEGMENT.actor, pg: PG, kind: "full", hasColdLog: true };
-    await this.#ask({ type: "probe", home, since: epoch, members: [SEGMENT.actor] }, "heartbeat");
+    const home = { name: SEGMENT.actor, pg: PG, kind: "full", hasColdLog: true } as const;
+    const members = withNames({}, SEGMENT.actor);
+    await this.#ask({ type: "probe", home, since: epoch, members }, "heartbeat");
     return this;
   }
 
@@ -82,20 +85,27 @@ class Peers {
     };
   }
 
-  #tell(event: Event, pieces?: readonly Piece[]): void {
+  #tell(event: MessageTo<"segment">, pieces?: readonly Piece[]): void {
     const letters = [{ ...SEGMENT, from: writerAddress(epoch), event, ...pieces && { pieces } }];
     this.#network.post(this.#node, "mail", { cluster: this.#control.port, time: 0, letters });
   }
 
-  async #ask(event: Event, answer: string, pieces?: readonly Piece[]): Promise<Letter> {
+  async #ask(
+    event: MessageTo<"segment">,
+    answer: Message["type"],
+    pieces?: readonly Piece[],
+  ): Promise<Letter> {
     const heard = once(this.#heard, answer);
     this.#tell(event, pieces);
     return (await heard)[0];
   }
 
   async #read(key: number): Promise<number[]> {
-    const request = { type: "serve", page: `${key}`, at: this.#lsn, needs: this.#lsn, epoch };
-    const { pieces } = await this.#ask(request, "answer");
+    const at = this.#lsn;
+    const { pieces } = await this.#ask(
+      { type: "serve", page: `${key}`, at, needs: at, epoch },
+      "answer",
+    );
     const text = Buffer.from(pieces![0]!.bytes).toString("latin1");
     return (text.match(/\d+/g) ?? []).map(Number);
   }

@@ -1,0 +1,122 @@
+/**
+ * The steps of a simulated cluster as text, so that a run can be saved and replayed. A step is a
+ * verb and its arguments, such as `commit v1 w1 p1.0,p2.3` or `crash a1`.
+ *
+ * @module
+ */
+import { TIMERS } from "../protocol/messages.ts";
+import type { PgId } from "../protocol/terms.ts";
+import { groupOfPage } from "./cluster.ts";
+import { placement } from "./nodes.ts";
+import { clusterOptionsOf, type Plan } from "./plan.ts";
+import type { ClusterStep } from "./steps.ts";
+
+type Verb = ClusterStep["do"];
+
+/** The fields of the steps with one of some verbs, other than the verb. */
+type ArgumentOf<Verbs extends Verb> = Verbs extends unknown
+  ? Exclude<keyof (ClusterStep & { readonly do: Verbs }), "do">
+  : never;
+
+type Argument = ArgumentOf<Verb>;
+
+/** The arguments of each verb, in the order of its text. */
+const FORMS: { readonly [Each in Verb]: readonly ArgumentOf<Each>[] } = {
+  crash: ["place"],
+  restart: ["place"],
+  destroy: ["nodes"],
+  cut: ["link"],
+  heal: ["link"],
+  deliver: ["volume", "message"],
+  drop: ["volume", "message"],
+  duplicate: ["volume", "message"],
+  delay: ["volume", "message"],
+  resume: ["volume", "message"],
+  fire: ["volume", "actor", "timer"],
+  poll: ["volume", "node", "peer"],
+  commit: ["volume", "instance", "pages"],
+  read: ["volume", "instance", "page", "source"],
+  evict: ["volume", "instance", "page"],
+  kill: ["volume", "instance"],
+  mark: ["volume", "instance"],
+  "fail-over": ["volume"],
+  "add-replica": ["volume"],
+  clone: ["volume"],
+  delete: ["volume"],
+  backtrack: ["volume", "lsn"],
+  "clone-at": ["volume", "lsn"],
+  "narrow-window": ["volume", "instance", "lsn"],
+  replace: ["volume", "group", "nodes"],
+  complete: ["volume", "group", "node"],
+  "give-up-az": ["volume", "group", "az"],
+  "take-az-back": ["volume", "group", "az"],
+  reverse: ["volume", "group"],
+  reseal: ["volume", "group"],
+};
+
+/** The word for a read without a source. */
+const ANY = "any";
+
+/** The text of a step. A list is joined by commas. */
+export function formatStep(step: ClusterStep): string {
+  const values: { readonly do: Verb } & { readonly [Name in Argument]?: unknown } = step;
+  return [step.do, ...FORMS[step.do].map((name) => values[name] ?? ANY)].join(" ");
+}
+
+const HOST = /([abcpwr]\d+|p\d+-control|volume|failover|clone)/.source;
+const ACTOR = new RegExp(`^(${HOST}|recovery\\d+)$`);
+const LINK = new RegExp(`^(${HOST}>)?${HOST}$`);
+
+const isAz = (word: string) => /^[ABC]$/.test(word);
+const isNode = (word: string) => Object.hasOwn(placement, word);
+const isPage = (word: string, groups: readonly PgId[]) =>
+  /^\w+\.\d+$/.test(word) && groups.includes(groupOfPage(word));
+
+/** Whether a word is valid as each argument, in volumes with some groups. */
+const IS_VALID: Readonly<Record<Argument, (word: string, groups: readonly PgId[]) => boolean>> = {
+  volume: (word) => /^v\d+$/.test(word),
+  group: (word, groups) => groups.includes(word),
+  az: isAz,
+  node: isNode,
+  peer: isNode,
+  nodes: (word) => word.split(",").every(isNode),
+  place: (word) => isAz(word) || isNode(word),
+  source: (word) => word === ANY || isNode(word),
+  instance: (word) => /^[wr]\d+$/.test(word),
+  actor: (word) => ACTOR.test(word),
+  link: (word) => LINK.test(word),
+  timer: (word) => TIMERS.some((timer) => timer === word),
+  message: (word) => /^\S+$/.test(word),
+  page: isPage,
+  pages: (word, groups) => word.split(",").every((page) => isPage(page, groups)),
+  lsn: (word) => /^\d+$/.test(word),
+};
+
+function valueOf(name: Argument, word: string): unknown {
+  if (name === "nodes" || name === "pages") return word.split(",");
+  if (name === "lsn") return BigInt(word);
+  return name === "source" && word === ANY ? undefined : word;
+}
+
+const isVerb = (word: string): word is Verb => Object.hasOwn(FORMS, word);
+
+/**
+ * Parses the text of a step, for the cluster of a plan.
+ *
+ * @throws {RangeError} If the verb is unknown, or an argument is missing, extra or of the wrong
+ * kind.
+ */
+export function parseStep(text: string, plan: Plan): ClusterStep {
+  const groups = Object.keys(clusterOptionsOf(plan).volume.groups);
+  const [verb = "", ...words] = text.split(" ");
+  if (!isVerb(verb)) throw new RangeError(`"${text}" is not a step of the simulated cluster`);
+  const names: readonly Argument[] = FORMS[verb];
+  const wrong = words.find((word, nth) => !names[nth] || !IS_VALID[names[nth]](word, groups));
+  if (wrong !== undefined || words.length !== names.length) {
+    const form = names.map((name) => name === "peer" ? "node" : name).join(" ").toUpperCase();
+    const found = wrong === undefined ? "" : `, and "${wrong}" does not fit`;
+    throw new RangeError(`in "${text}": expected \`${verb} ${form}\`${found}`);
+  }
+  const values = names.map((name, nth) => [name, valueOf(name, words[nth]!)]);
+  return { do: verb, ...Object.fromEntries(values) };
+}
