@@ -5,7 +5,7 @@
  * @module
  */
 import type { ReplayedTransition } from "../../checker/mod.ts";
-import type { Lsn } from "../../model/basics.ts";
+import type { Lsn, MessageOf } from "../../model/basics.ts";
 import type { Shown } from "../../model/neighbours/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
 import { OBSERVER } from "../refinement/neighbours.ts";
@@ -138,6 +138,9 @@ export interface Wait {
   readonly chain: readonly string[];
 }
 
+/** A scope delivers an acknowledgement without `from`. The other designs have no such field. */
+const SENDER_OF_ACK: keyof MessageOf<"ack"> = "segment";
+
 /** Measures the causal past of the last acknowledgement in a list of steps. */
 export function waitIn(steps: readonly ReplayedTransition[], { colocated = [] }: Contender): Wait {
   const nodeOf = (actor: string) => colocated.find((group) => group.test(actor)) ?? actor;
@@ -148,7 +151,8 @@ export function waitIn(steps: readonly ReplayedTransition[], { colocated = [] }:
   // observer actor, and the writer's causal past is used instead.
   let answered: ReturnType<typeof pastOf> | undefined;
   for (const delivery of steps.flatMap(({ deliveries }) => deliveries)) {
-    const { to, event: { type, segment, from = segment, lines } } = delivery;
+    const { to, event } = delivery;
+    const { type, from = event[SENDER_OF_ACK], lines } = event;
     // Skip `begin`: a DSQL transaction reads its own clock, which the adjudicator only simulates.
     if (typeof from !== "string" || type === "begin" || nodeOf(from) === nodeOf(to)) continue;
     const sender = pastOf(from);

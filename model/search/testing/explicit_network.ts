@@ -6,7 +6,8 @@
  */
 import { type AnyStateMachine, enqueueActions } from "xstate";
 import type { System } from "../../../checker/mod.ts";
-import { runningSegment } from "../network.ts";
+import { give } from "../deliveries.ts";
+import { ackEvent, runningSegment } from "../network.ts";
 import { type SegmentLocation, segmentLocations } from "../segment_locations.ts";
 import { durableRecords, type SegmentContext } from "../../protocol/segment_state.ts";
 import { type StorageSystem, writerConfig } from "../system.ts";
@@ -50,15 +51,13 @@ function sendingSegment(
   const machine: AnyStateMachine = runningSegment;
   const { persistIncoming, advanceScl } = machine.implementations.actions;
   const messagesOf = (copy: SegmentContext) => [
-    ...durableRecords(copy).map(({ lsn }) => ({
-      to: "writer",
-      event: { type: "ack", segment: name, pg, lsn, scl: copy.scl },
-    })),
+    ...durableRecords(copy).map(({ lsn }) =>
+      give("writer", ackEvent(name, pg, { lsn, scl: copy.scl, epoch: 1 }))
+    ),
     ...peers.filter((peer) => heard.includes(peer)).flatMap((to) =>
-      copy.hotLog.map((record) => ({
-        to,
-        event: { type: "gossip", from: name, record, truncationEpoch: 1 },
-      }))
+      copy.hotLog.map((record) =>
+        give(to, { type: "gossip", from: name, record, truncationEpoch: 1 })
+      )
     ),
   ];
   const sendAll = enqueueActions(({ context, enqueue }) => {
@@ -91,7 +90,7 @@ function sendingWriter({ bounds }: StorageSystem, heard: readonly SegmentId[]): 
         for (const record of batch as readonly RedoRecord[]) {
           for (const { segment: to } of config.groups[record.pg]!.members) {
             if (!heard.includes(to)) continue;
-            enqueue({ type: "send", params: { to, event: { type, record, epoch: 1 } } });
+            enqueue({ type: "send", params: give(to, { type, record, epoch: 1 }) });
           }
         }
       }),
