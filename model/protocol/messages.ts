@@ -179,9 +179,24 @@ export function membersRequests(groups: Readonly<Record<PgId, unknown>>): Emitte
   return [{ type: "tellMembers", address: Object.keys(groups) }];
 }
 
+/**
+ * Narrows messages of one type to those of the receivers that take a field. Unlike with `in`, the
+ * type check fails if none of the messages declares the field.
+ */
+export function hasField<Given extends Message, Field extends FieldOf<Given>>(
+  message: Given,
+  field: Field,
+): message is WithField<Given, Field> {
+  return field in message;
+}
+
+type WithField<Given, Field> = Given extends unknown
+  ? Field extends keyof Given ? Given & Required<Pick<Given, Field>> : never
+  : never;
+
 /** Is a message the answer to a read? A segment also sends `answer` to a recovery. */
 export function isBlockReply(message: Message): message is BlockReply {
-  return message.type === "answer" && "block" in message;
+  return message.type === "answer" && hasField(message, "block");
 }
 
 /** The messages to the clients and the operator of a volume. */

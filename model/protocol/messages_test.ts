@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { it } from "@std/testing/bdd";
 import { emit } from "./chart.ts";
-import { CLIENT, type MessageOf, SELF, toSelf } from "./messages.ts";
+import { CLIENT, hasField, type MessageOf, SELF, toSelf } from "./messages.ts";
 
 // `deno check` fails if a line below `@ts-expect-error` has no type error.
 
@@ -9,6 +9,8 @@ it("the type check rejects a read of a field that a message does not declare", (
   const message: MessageOf<"committed"> = { type: "committed", txn: "T1", scn: 1n };
   // @ts-expect-error: the field is `scn`
   assertEquals(message["lsn"], undefined);
+  // @ts-expect-error: a test for a field is checked like a read
+  assertEquals(hasField(message, "lsn"), false);
 });
 
 it("the type check rejects a message with an unknown type, or a missing or undeclared field", () => {

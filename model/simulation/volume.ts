@@ -16,6 +16,8 @@ import { membership } from "../protocol/membership.ts";
 import {
   controlPlaneAddress,
   FAILOVER_MONITOR,
+  hasField,
+  isBlockReply,
   type Message,
   type ProtocolStep,
   recoveryAddress,
@@ -163,7 +165,7 @@ export class SimulatedVolume {
   post(message: Omit<Envelope, "name">): void {
     const { from, to, volume, event } = message;
     const receiver = volume === this ? to : `${volume.name}/${to}`;
-    const name = `${from}>${receiver}:${event.type}${detailOf(event)}`;
+    const name = `${from}>${receiver}:${event.type}${detailOf(event) ?? ""}`;
     const isSame = (other: Envelope) => other.to === to && other.name === name;
     const newest = this.inFlight.findLastIndex(isSame);
     if (newest > 0 && this.inFlight.findIndex(isSame) < newest) this.inFlight.splice(newest, 1);
@@ -172,11 +174,64 @@ export class SimulatedVolume {
 }
 
 /** What tells apart the messages of one type on one link. */
-function detailOf(message: Message): Lsn | Epoch | string {
-  if ("record" in message) return message.record.lsn;
-  if ("lsn" in message) return message.lsn;
-  if ("page" in message) return message.page;
-  if ("clone" in message) return message.clone;
-  if ("epoch" in message) return message.epoch;
-  return "membership" in message ? message.membership : "";
+function detailOf(message: Message): Lsn | Epoch | string | undefined {
+  switch (message.type) {
+    case "receive":
+    case "store":
+    case "writeBack":
+    case "gossip":
+    case "hide":
+      return message.record.lsn;
+    case "ack":
+    case "writtenBack":
+    case "undone":
+      return message.lsn;
+    case "serve":
+    case "fetchBlock":
+    case "repair":
+      return message.page;
+    case "answer":
+      return isBlockReply(message) ? message.page : message.epoch;
+    case "pin":
+    case "unpin":
+    case "hold":
+    case "held":
+    case "release":
+    case "fork":
+      return message.clone;
+    case "start":
+    case "fence":
+    case "fenced":
+    case "truncate":
+    case "truncated":
+    case "rejected":
+    case "raised":
+    case "located":
+    case "stream":
+    case "skip":
+    case "note":
+    case "mark":
+    case "narrowWindow":
+    case "collect":
+      return message.epoch;
+    case "report":
+    case "attach":
+    case "promote":
+    case "opened":
+    case "heartbeat":
+      return hasField(message, "epoch") ? message.epoch : undefined;
+    case "learn":
+      return hasField(message, "epoch") ? message.epoch : message.membership;
+    case "enter":
+    case "entered":
+    case "reported":
+    case "gossipRun":
+    case "hydrate":
+    case "digest":
+      return message.membership;
+    case "discard":
+      return hasField(message, "membership") ? message.membership : undefined;
+    default:
+      return undefined;
+  }
 }

@@ -31,6 +31,7 @@ import {
   type Span,
   type WriterContext,
 } from "../../model/mod.ts";
+import { hasField } from "../../model/protocol/mod.ts";
 import { bit, type Bits, bitsFromTo, bitsOf, bitsOfRanges, lsnsOf } from "./bits.ts";
 import { FactSet } from "./fact_set.ts";
 import { hasComputed, type VolumeHistory } from "./volume_history.ts";
@@ -115,7 +116,7 @@ export class ActorFacts extends FactSet {
         return this.add(
           "released",
           [n],
-          bit("membership" in message ? message.membership : FIRST_EPOCH),
+          bit(hasField(message, "membership") ? message.membership : FIRST_EPOCH),
         );
       case "collect":
       case "pgmrpl":
@@ -142,7 +143,7 @@ export class ActorFacts extends FactSet {
     }
     for (const message of sent) {
       if (machine === "segment") this.noteOrder(n, message);
-      else if (event.type === "discard" && "segment" in event) {
+      else if (event.type === "discard" && hasField(event, "segment")) {
         this.noteOrder(event.segment, message);
       }
     }

@@ -19,6 +19,7 @@ import {
   type Group,
   groupOf,
   type GroupStatus,
+  hasField,
   inVolume,
   layoutOf,
   type Lsn,
@@ -252,7 +253,7 @@ export class ControlPlane extends Host {
   protected override post(letter: Letter): void {
     const { volume, actor, event } = letter;
     if (event.type === "start") this.staffing.startWriter(volume, event.epoch);
-    if (event.type === "discard" && "membership" in event) {
+    if (event.type === "discard" && hasField(event, "membership")) {
       this.#noteDiscard({ volume, actor }, event.membership);
     }
     super.post(letter);

@@ -5,6 +5,7 @@
  * @module
  */
 import {
+  hasField,
   type Lsn,
   type Message,
   type MessageTo,
@@ -68,7 +69,7 @@ export class ReplicaStorage implements Storage {
 
   /** Notes the read point that the replica has given to a new view. */
   follow({ event, after }: ProtocolStep): void {
-    if (event.type !== "openView" || !("view" in event)) return;
+    if (event.type !== "openView" || !hasField(event, "view")) return;
     const at: Lsn = (after.context as ReplicaContext).views[event.view]!;
     if (at !== this.#latest.at) this.#latest = { at, cache: new PageCache() };
   }

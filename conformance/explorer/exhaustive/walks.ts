@@ -8,6 +8,7 @@ import { scopes } from "../../../spec/verification.ts";
 import { LIVE, TICK } from "../address.ts";
 import { Engine } from "../engine/engine.ts";
 import { seededRandom } from "../../cli/random.ts";
+import type { ClusterStep } from "../../../model/simulation/mod.ts";
 
 for (const system of Object.keys(scopes)) {
   Deno.test(`random steps in the explorer violate no invariant in the scope ${system}`, () => {
@@ -24,6 +25,8 @@ for (const system of Object.keys(scopes)) {
   });
 }
 
+const isDestroy = (move: string) => move.startsWith("destroy" satisfies ClusterStep["do"]);
+
 Deno.test("random faults in the explorer's cluster lose no commit if at most three disks are lost", () => {
   for (let seed = 1; seed <= 6; seed++) {
     const engine = new Engine();
@@ -32,10 +35,8 @@ Deno.test("random faults in the explorer's cluster lose no commit if at most thr
     for (let step = 0; step < 150; step++) {
       const { lamps, choices, loss } = engine.frame({ system: LIVE, path });
       assertEquals([loss, ...lamps.filter(({ violation }) => violation)], [undefined], `${path}`);
-      const destroyed = path.filter((move) => move.startsWith("destroy")).length;
-      const clicks = choices.filter(({ on, move }) =>
-        on && (destroyed < 3 || !move.startsWith("destroy"))
-      );
+      const destroyed = path.filter((move) => isDestroy(move)).length;
+      const clicks = choices.filter(({ on, move }) => on && (destroyed < 3 || !isDestroy(move)));
       path.push(random(6) === 0 ? clicks[random(clicks.length)]!.move : TICK);
     }
   }

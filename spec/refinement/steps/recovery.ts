@@ -6,6 +6,7 @@
 import type { LocalState } from "../../../checker/mod.ts";
 import { FIRST_EPOCH, type RecoveryContext } from "../../../model/basics.ts";
 import type { VolumeContext } from "../../../model/mod.ts";
+import { hasField } from "../../../model/protocol/mod.ts";
 import type { TraceEvent } from "../../../traces/mod.ts";
 import type { RecordedVolume, Step } from "./step.ts";
 
@@ -29,7 +30,7 @@ export function recoveryLines(
 ): TraceEvent[] {
   switch (event.type) {
     case "learn": {
-      if (!("pg" in event)) return [];
+      if (!hasField(event, "pg")) return [];
       const { pg, membership: mepoch } = event;
       return [{ kind: "membership-epoch", pg, mepoch, instance: volume.instanceOf(actor) }];
     }

@@ -11,6 +11,7 @@ import {
 } from "../../../model/basics.ts";
 import type { EventOf, TraceEvent } from "../../../traces/mod.ts";
 import type { RecordedVolume, Step } from "./step.ts";
+import { hasField } from "../../../model/protocol/mod.ts";
 
 export function writerLines(
   { actor, event, old, now, sent }: Step<WriterContext>,
@@ -21,7 +22,7 @@ export function writerLines(
   const vepoch = now.start.epoch;
   if (event.type === "open") return [{ kind: "open", instance: by, role: "writer", vepoch }];
   const lines: TraceEvent[] = [];
-  if (event.type === "learn" && "pg" in event) {
+  if (event.type === "learn" && hasField(event, "pg")) {
     lines.push({ kind: "membership-epoch", pg: event.pg, mepoch: event.membership, instance: by });
   }
   if (event.type === "ack") {

@@ -13,6 +13,7 @@ import {
   type ProtocolStep,
   type RedoRecord,
 } from "../../../../model/basics.ts";
+import { hasField } from "../../../../model/protocol/mod.ts";
 
 /** An appended value, with the SCN of its commit once the commit record has an LSN. */
 export interface Value {
@@ -72,7 +73,7 @@ function recordsIn(message: Message): readonly Entry[] {
       return message.records;
     case "attach":
     case "promote":
-      return "records" in message ? message.records : [];
+      return hasField(message, "records") ? message.records : [];
     default:
       return [];
   }
