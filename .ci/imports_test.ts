@@ -179,3 +179,16 @@ it("of the simulator's files, only the limit on faults reads the state of a mach
   );
   assertEquals(readers.map(({ path }) => path), ["model/simulation/tolerance.ts"]);
 });
+
+it("within conformance/, no name is exported by two files", () => {
+  const declaration =
+    /^export (?:async |abstract )?(?:function\*?|class|interface|type|const) (\w+)/gm;
+  const exported = files.filter(({ path }) => path.startsWith("conformance/")).flatMap(
+    ({ path, text }) => Array.from(text.matchAll(declaration), ([, name]) => ({ name, path })),
+  );
+  assert(exported.length > 0);
+  const repeated = [...Map.groupBy(exported, ({ name }) => name)]
+    .map(([name, places]) => [name, ...new Set(places.map(({ path }) => path))])
+    .filter(([, ...paths]) => paths.length > 1);
+  assertEquals(repeated, []);
+});

@@ -185,9 +185,14 @@ export function isSystemError(error: unknown): error is Error {
   return "syscall" in error || error.name === "NotCapable" || isKnownMessage;
 }
 
+/** The message of anything that was thrown. */
+export function thrownMessage(error: unknown): string {
+  return error instanceof Error ? error.message : `${error}`;
+}
+
 /** Describes a file error, without the file name and the error number. */
 export function reasonOf(error: unknown): string {
-  const message = error instanceof Error ? error.message : `${error}`;
+  const message = thrownMessage(error);
   if (!(error instanceof Error && error.name === "NotCapable")) {
     return (/^E[A-Z]+: ([^,]+)/.exec(message)?.[1] ?? message.split(/:| \(/)[0]!).toLowerCase();
   }

@@ -17,11 +17,11 @@ import {
 } from "../cli/command.ts";
 import { redoubt } from "../cli/installation.ts";
 import { type Io, pageFor, shellQuoted, type Style, textOf } from "../cli/terminal.ts";
-import { OPERATION_MS, type OperatorRequest, type Target } from "./control/requests.ts";
+import { type BacktrackTarget, OPERATION_MS, type OperatorRequest } from "./control/requests.ts";
 import type { Moment } from "./control/timeline.ts";
 import { ClusterFolder } from "./local/folder.ts";
 import { FIRST_VOLUME, LocalCluster, type LocalStatus, WINDOW } from "./local/local_cluster.ts";
-import { Network, Refusal } from "./net/network.ts";
+import { PeerNetwork, Refusal } from "./net/network.ts";
 import { endpointLines, markLines, momentText, mutantLines, statusLines } from "./report.ts";
 import { untilInterrupted } from "../cli/interrupts.ts";
 
@@ -266,7 +266,7 @@ function checkedName(what: string, name: string): string {
 const SECONDS_IN: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600 };
 
 /** Reads a mark or a time. A time of day is today's, in the local time zone. */
-export function targetOf(text: string, now = new Date()): Target {
+export function targetOf(text: string, now = new Date()): BacktrackTarget {
   if (!/^\d/.test(text)) return { mark: text };
   const ago = /^(?<count>\d+(\.\d+)?)(?<unit>[smh])$/.exec(text)?.groups;
   if (ago) return { time: now.getTime() - 1000 * Number(ago["count"]) * SECONDS_IN[ago["unit"]!]! };
@@ -348,7 +348,7 @@ async function operate(
     `no cluster runs in ${dir}; start one with ${redoubt(`cluster start ${shellQuoted(dir)}`)}`,
   );
   if (supervisor === undefined) throw notRunning;
-  const network = new Network(folder.secret);
+  const network = new PeerNetwork(folder.secret);
   const tell = <Result>(method: string, request?: unknown) =>
     network.call<Result>(supervisor, method, request, 3 * OPERATION_MS);
   try {

@@ -55,7 +55,7 @@ export function configOf(groups: Readonly<Record<PgId, Group>>): WriterConfig {
 }
 
 /** A process that has reported. */
-export interface Member {
+export interface KnownProcess {
   readonly endpoint: Endpoint;
   /** Where an instance takes SQL. Absent for a storage node. */
   readonly sql?: Endpoint;
@@ -67,20 +67,20 @@ export interface Member {
 }
 
 /** Where an actor runs. */
-export interface Place {
+export interface ActorPlace {
   readonly process: string;
   readonly life: string;
 }
 
 /** Where a segment runs. */
-export interface SegmentPlace extends Place {
+export interface SegmentPlace extends ActorPlace {
   readonly pg: PgId;
   /** The membership epoch of the `discard` that was sent to the segment, whose node may be down. */
   discardedIn?: Epoch;
 }
 
 /** Where a writer and its recovery, or a replica, run. */
-export interface InstancePlace extends Place {
+export interface InstancePlace extends ActorPlace {
   /** The version of the directory that has first listed the actor. */
   readonly since: number;
   /** The volume epoch of a writer. Absent for a replica. */
@@ -102,7 +102,7 @@ export interface VolumeEntry {
 /** All processes and volumes. Only the control plane changes it. */
 export interface Directory {
   version: number;
-  readonly members: Record<string, Member>;
+  readonly members: Record<string, KnownProcess>;
   readonly volumes: Record<VolumeId, VolumeEntry>;
 }
 
@@ -121,7 +121,7 @@ export interface ActorReport {
 }
 
 /** The sign of life of a process. */
-export interface Report extends Member {
+export interface Heartbeat extends KnownProcess {
   readonly name: string;
   /** The version of the directory that the process has followed. */
   readonly version: number;

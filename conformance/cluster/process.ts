@@ -8,27 +8,30 @@ import { readFileSync } from "node:fs";
 import process from "node:process";
 import type { Machine } from "../../checker/mod.ts";
 import { type ControlSettings, startControlPlane } from "./control/operator.ts";
-import { isDamage, isFull, type Remedies } from "./disk/database.ts";
+import { isDamage, isFull, type WriteErrorHandlers } from "./disk/database.ts";
 import type { HostOptions } from "./host/host.ts";
 import { startInstance } from "./instance/instance.ts";
 import type { Endpoint } from "./net/network.ts";
 import { startStorageNode } from "./storage_node.ts";
 
 /** The kind of a process, with the settings of that kind. */
-export type Role =
+export type ProcessRole =
   | { readonly role: "storage" }
   | { readonly role: "instance"; readonly sql: Endpoint }
   | { readonly role: "control" } & ControlSettings;
 
 /** The one argument of a process, as JSON. */
-export type ProcessTask = Role & Omit<HostOptions, "secret" | "mutate" | keyof Remedies> & {
-  /** The file with the cluster's secret. */
-  readonly secretFile: string;
-  /** The name of a mutant to run in place of the correct machines. */
-  readonly mutant?: string;
-  /** True if the process is to end when its standard input does, so that it never outlives its parent. */
-  readonly followsParent?: boolean;
-};
+export type ProcessTask =
+  & ProcessRole
+  & Omit<HostOptions, "secret" | "mutate" | keyof WriteErrorHandlers>
+  & {
+    /** The file with the cluster's secret. */
+    readonly secretFile: string;
+    /** The name of a mutant to run in place of the correct machines. */
+    readonly mutant?: string;
+    /** True if the process is to end when its standard input does, so that it never outlives its parent. */
+    readonly followsParent?: boolean;
+  };
 
 /** How often a process with a full disk tries again. Unit: milliseconds. */
 const RETRY_MS = 50;

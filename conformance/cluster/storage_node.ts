@@ -27,7 +27,7 @@ import type { ActorReport } from "./directory.ts";
 import { Database, isDamage } from "./disk/database.ts";
 import { PageStore } from "./disk/page_store.ts";
 import type { ActorId, SavedState } from "./host/actors.ts";
-import type { HostOptions, Letter, Parcel } from "./host/host.ts";
+import type { Envelope, HostOptions, PackedMessage } from "./host/host.ts";
 import { type Lines, Trace } from "./host/trace.ts";
 import { Worker } from "./host/worker.ts";
 import type { Piece } from "./redo.ts";
@@ -81,7 +81,7 @@ class StorageNode extends Worker {
   readonly #life: string;
   /** The segments that have taken a step in this turn. */
   readonly #changed = new Set<string>();
-  /** The bytes of the letter that is being delivered. */
+  /** The bytes of the message that is being delivered. */
   #arriving: readonly Piece[] | undefined;
 
   constructor(options: HostOptions, database: Database) {
@@ -141,9 +141,9 @@ class StorageNode extends Worker {
     });
   }
 
-  protected override deliver(letter: Letter): void {
-    this.#arriving = letter.pieces;
-    super.deliver(letter);
+  protected override deliver(envelope: Envelope): void {
+    this.#arriving = envelope.pieces;
+    super.deliver(envelope);
     this.#arriving = undefined;
   }
 
@@ -170,7 +170,7 @@ class StorageNode extends Worker {
     this.actors.give(from, message);
   }
 
-  protected override pack(from: ActorId, event: Message): Parcel {
+  protected override pack(from: ActorId, event: Message): PackedMessage {
     const name = nameOf(from);
     const redoOf = ({ lsn }: RedoRecord) => this.#pages.redoIn(name, { first: lsn, last: lsn });
     switch (event.type) {

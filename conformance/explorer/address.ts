@@ -63,7 +63,7 @@ export interface TracePlace {
 }
 
 /** A location in the explorer. An empty `claim` means the top of the list of claims. */
-export type Place =
+export type PageLocation =
   | WalkPlace
   | TracePlace
   | { readonly claim: string }
@@ -71,7 +71,7 @@ export type Place =
   | { readonly report: true }
   | { readonly compare: true };
 
-export function addressOf(place: Place): string {
+export function addressOf(place: PageLocation): string {
   if ("compare" in place) return "compare";
   if ("report" in place) return "report";
   if ("chart" in place) return `chart=${place.chart}`;
@@ -103,7 +103,7 @@ export function evidencePlace({ id, findings }: ClaimResult, nth: number): WalkP
 }
 
 /** Parses an address. Throws a `URIError` if the address is invalid. */
-export function placeOf(address: string): Place {
+export function parseAddress(address: string): PageLocation {
   if (address === "compare") return { compare: true };
   if (address === "report") return { report: true };
   if (address === "claims") return { claim: "" };

@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
-import { addressOf, placeOf, storyPlace } from "./address.ts";
+import { addressOf, parseAddress, storyPlace } from "./address.ts";
 import { stories, tellingOf } from "./stories.ts";
 
 Deno.test("each step of a story of the explorer has a short URL that parses back to that step", () => {
@@ -8,7 +8,7 @@ Deno.test("each step of a story of the explorer has a short URL that parses back
       for (const i of tellingOf(story, variant).steps.keys()) {
         const place = storyPlace(story, i + 1, !!variant);
         assert(addressOf(place).length < 36, addressOf(place));
-        assertEquals(placeOf(addressOf(place)), place);
+        assertEquals(parseAddress(addressOf(place)), place);
       }
     }
   }
@@ -16,20 +16,20 @@ Deno.test("each step of a story of the explorer has a short URL that parses back
 
 Deno.test("an explorer URL lists the steps taken once the user departs from a story's script", () => {
   const address = "story=quorum&cluster/crash%20a1";
-  assertEquals(addressOf(placeOf(address)), address);
+  assertEquals(addressOf(parseAddress(address)), address);
 });
 
 Deno.test("an explorer URL may name a scope with or without a trailing slash", () => {
-  assertEquals(placeOf("postgres-async"), placeOf("postgres-async/"));
+  assertEquals(parseAddress("postgres-async"), parseAddress("postgres-async/"));
 });
 
 Deno.test("an explorer URL with a nonexistent story step is rejected, and the error names it", () => {
-  assertThrows(() => placeOf("story=quorum&last"), URIError, "story quorum has no step last");
+  assertThrows(() => parseAddress("story=quorum&last"), URIError, "story quorum has no step last");
 });
 
 Deno.test("an explorer URL encodes consecutive simulation ticks as a count, up to a limit", () => {
   const trail = { system: "live", path: ["tick", "tick", "crash a1", "tick"] };
   assertEquals(addressOf({ trail }), "live/2,crash%20a1,1");
-  assertEquals(placeOf(addressOf({ trail })), { trail });
-  assertThrows(() => placeOf("live/99999999999"), URIError, "at most");
+  assertEquals(parseAddress(addressOf({ trail })), { trail });
+  assertThrows(() => parseAddress("live/99999999999"), URIError, "at most");
 });

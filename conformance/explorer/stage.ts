@@ -13,12 +13,12 @@ export const METADATA = "metadata";
 export interface Stage {
   /** The latest commits, oldest first. */
   readonly commits: readonly Commit[];
-  readonly instances: readonly Instance[];
-  readonly disks: readonly Disk[];
+  readonly instances: readonly StageInstance[];
+  readonly disks: readonly StageDisk[];
   /** The latest records, as a tree with parents before children. */
   readonly log: readonly LogEntry[];
   /** The messages that are sent and have not arrived. */
-  readonly waiting: readonly Message[];
+  readonly waiting: readonly StageMessage[];
   /** What a client has just read, in words. */
   readonly read?: string | undefined;
   /** For the model: who is in which state of the charts. */
@@ -52,7 +52,7 @@ export interface Commit extends Tile {
 }
 
 /** A database server. */
-export interface Instance {
+export interface StageInstance {
   readonly id: string;
   readonly name: string;
   readonly role: "writer" | "recovery" | "replica" | "stopped";
@@ -61,7 +61,7 @@ export interface Instance {
 }
 
 /** A storage node, with its segment of each volume. */
-export interface Disk {
+export interface StageDisk {
   readonly id: string;
   /** The disk's availability zone; empty if unknown. */
   readonly zone: string;
@@ -92,7 +92,7 @@ export interface LogEntry extends Tile {
   readonly tips: readonly string[];
 }
 
-export interface Message {
+export interface StageMessage {
   /** Identifies the message from sending to arrival. */
   readonly id: string;
   /** The id of the sending node. `to` is the id of the receiving node. */
@@ -111,7 +111,7 @@ export interface Message {
 
 /** One phase of an animation: messages that travel together, and the resulting picture. */
 export interface Beat {
-  readonly messages: readonly Message[];
+  readonly messages: readonly StageMessage[];
   /** The ids of the transitions that the machines and the views took. */
   readonly taken: readonly string[];
   readonly stage: Stage;

@@ -1,11 +1,11 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { CLUSTER, LIVE, storyPlace, TICK } from "./address.ts";
-import { Engine } from "./engine/engine.ts";
+import { ExplorerEngine } from "./engine/engine.ts";
 import type { Frame } from "./frame.ts";
 import type { Stage } from "./stage.ts";
 import { LIVE_WEAKENINGS, stories, tellingOf } from "./stories.ts";
 
-const engine = new Engine();
+const engine = new ExplorerEngine();
 
 /** Returns the frame at a step of a story or of its weakened run. Default: the last step. */
 function frameOf(id: string, { isWeakened = false, step = Infinity } = {}): Frame {
@@ -108,7 +108,7 @@ Deno.test("stepping back in the explorer's simulation gives the same state as a 
   for (const other of [path.slice(0, 10), [...path.slice(0, 9), "crash B"]]) {
     assertEquals(
       engine.frame({ system: LIVE, path: other }),
-      new Engine().frame({ system: LIVE, path: other }),
+      new ExplorerEngine().frame({ system: LIVE, path: other }),
     );
   }
 });

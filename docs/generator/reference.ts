@@ -45,7 +45,7 @@ import { comparisonSvg, tablesOf } from "../../conformance/explorer/chart/compar
 import { exportText } from "../../conformance/verify/report/export_formats.ts";
 import { formatCount, styleFor } from "../../conformance/cli/terminal.ts";
 import type { Effect } from "../../spec/history/mod.ts";
-import { resultOf } from "../../conformance/drive/stores/model/catches.ts";
+import { catchResultOf } from "../../conformance/drive/stores/model/catches.ts";
 import { FAULTS } from "../../conformance/drive/testbed/faults/mod.ts";
 import { page, table } from "./markdown.ts";
 import { protocolFiles } from "./protocol/mod.ts";
@@ -246,7 +246,7 @@ function faultsPage(): string {
 }
 
 function drivenMutantsPage(): string {
-  const rows = mutantsOfFiveMechanisms.map((mutant) => [mutant.name, ...resultOf(mutant)]);
+  const rows = mutantsOfFiveMechanisms.map((mutant) => [mutant.name, ...catchResultOf(mutant)]);
   const caught = rows.filter(([, result]) => result === "caught").length;
   const missed = rows.filter(([, result]) => result === "missed").length;
   return page(

@@ -7,7 +7,7 @@
 import { stat } from "node:fs/promises";
 import process from "node:process";
 import type { DuckDBConnection, JS } from "@duckdb/node-api";
-import { UsageError } from "../../cli/command.ts";
+import { thrownMessage, UsageError } from "../../cli/command.ts";
 import { temporaryFolder } from "../../cli/file_system.ts";
 import { beginningOf, readable, STDIN_NAMES } from "../../cli/files.ts";
 import { installing } from "../../cli/installation.ts";
@@ -94,7 +94,7 @@ async function connect(folder: string): Promise<DuckDBConnection> {
       );
     }
     const advice = process.versions.deno ? " (run with --allow-ffi)" : "";
-    throw new UsageError(`cannot load DuckDB${advice}: ${messageOf(error)}`);
+    throw new UsageError(`cannot load DuckDB${advice}: ${thrownMessage(error)}`);
   });
   const instance = await DuckDBInstance.create(`${folder}/logs.duckdb`, {
     memory_limit: MEMORY,
@@ -143,7 +143,7 @@ async function load(connection: DuckDBConnection, logs: readonly Log[]): Promise
     await create();
   } catch (error) {
     // A CSV column that looked numeric has text after the sampled rows. Retry, sampling all rows.
-    if (!/^Conversion Error: CSV/.test(messageOf(error))) throw error;
+    if (!/^Conversion Error: CSV/.test(thrownMessage(error))) throw error;
     await create(-1);
   }
 }
@@ -213,16 +213,11 @@ export async function rowsOf(
   return { columns: result.columnNames(), rows: await result.getRowsJS() };
 }
 
-/** The message of a thrown value. */
-export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : `${error}`;
-}
-
 /** Rewrites a DuckDB read error to start with its location. DuckDB numbers JSON rows from 2. */
 function unreadableLog(error: unknown, logs: readonly Log[]): string {
   const message = logs.reduce(
     (text, { path, file }) => text.replaceAll(path, () => file),
-    messageOf(error),
+    thrownMessage(error),
   );
   const json = /JSON in file "(.+)", at byte (\d+) in \S+ (\d+): (.+?)\.? *$/m.exec(message);
   if (json !== null) {

@@ -20,9 +20,9 @@ import {
   VENDOR_NAME,
   VERSION,
 } from "../../../traces/mod.ts";
-import { UsageError } from "../../cli/command.ts";
+import { thrownMessage, UsageError } from "../../cli/command.ts";
 import { countOf } from "../../cli/terminal.ts";
-import { identifier, messageOf, quoted, rowsOf } from "./logs.ts";
+import { identifier, quoted, rowsOf } from "./logs.ts";
 
 /** A mapping file. */
 export interface Mapping {
@@ -225,7 +225,9 @@ async function runMapping(
     const place = `${mapping.file}:${line}`;
     const run = (sql: string, before = 0) =>
       connection.run(sql).catch(async (error) => {
-        const isOfValue = /^(Conversion|Invalid Input|Out of Range) Error/.test(messageOf(error));
+        const isOfValue = /^(Conversion|Invalid Input|Out of Range) Error/.test(
+          thrownMessage(error),
+        );
         const row = isOfValue
           ? await firstFailingRow(connection, sql).catch(() => undefined)
           : undefined;
@@ -234,7 +236,7 @@ async function runMapping(
       });
     const statement = await connection.prepare(sql).catch(async (error) => {
       const { message } = sqlError(error, mapping.file, { line, before: 0 });
-      const isOfType = /^Binder Error: .*\b(JSON|VARCHAR)\b/.test(messageOf(error));
+      const isOfType = /^Binder Error: .*\b(JSON|VARCHAR)\b/.test(thrownMessage(error));
       const odd = isOfType ? await oddValue(connection, mapping).catch(() => undefined) : undefined;
       throw new UsageError(odd === undefined ? message : `${odd}\nThe query fails at ${message}`);
     });
@@ -315,7 +317,7 @@ function sqlError(
   file: string,
   { line, before }: { readonly line: number; readonly before: number },
 ): UsageError {
-  const [says = "", excerpt = ""] = messageOf(error).split(/\n+(?=LINE \d+: )/);
+  const [says = "", excerpt = ""] = thrownMessage(error).split(/\n+(?=LINE \d+: )/);
   const [, at = before + 1, shown = ""] = /^LINE (\d+): ([^]*)/.exec(excerpt) ?? [];
   const lead = " ".repeat(`LINE ${at}: `.length);
   const lines = shown.split("\n").map((text) => `    ${text.replace(lead, "")}`);

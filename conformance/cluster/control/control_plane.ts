@@ -36,16 +36,16 @@ import {
   type VolumeId,
   writerAddress,
 } from "../../../model/protocol/mod.ts";
-import { GROUPS, LAL, LAYOUT, PLACEMENT, type Report } from "../directory.ts";
+import { GROUPS, type Heartbeat, LAL, LAYOUT, PLACEMENT } from "../directory.ts";
 import type { Database } from "../disk/database.ts";
 import type { ActorId, SavedState } from "../host/actors.ts";
-import { Host, type HostOptions, type Letter } from "../host/host.ts";
+import { type Envelope, Host, type HostOptions } from "../host/host.ts";
 import { type Lines, Trace } from "../host/trace.ts";
-import type { Bulletin } from "../host/worker.ts";
-import type { Connection } from "../net/connection.ts";
+import type { DirectoryUpdate } from "../host/worker.ts";
+import type { PeerConnection } from "../net/connection.ts";
 import type { Service } from "../net/network.ts";
 import { Registry } from "./registry.ts";
-import { Staffing } from "./staffing.ts";
+import { Supervisor } from "./staffing.ts";
 
 /** The host starts the instance of each epoch, so the failover machine knows of no reader to promote. */
 const ONE_INSTANCE = failover({ instances: { w: { az: "A", tier: 0, size: 1 } }, writer: "w" });
@@ -66,7 +66,7 @@ export interface Marks {
 export class ControlPlane extends Host {
   readonly database: Database;
   readonly registry: Registry;
-  readonly staffing: Staffing;
+  readonly supervisor: Supervisor;
   /** What each group has said last about its members, by `VOLUME/GROUP`. */
   readonly statuses = new Map<string, GroupStatus>();
   readonly #changed = new Map<string, ActorId>();
@@ -75,7 +75,7 @@ export class ControlPlane extends Host {
     super(options, new Trace(options, database.load("lines")));
     this.database = database;
     this.registry = new Registry(database.load("inventory"));
-    this.staffing = new Staffing(this);
+    this.supervisor = new Supervisor(this);
     this.directory = this.registry.directory;
     for (const name of database.names.filter((name) => name.includes("/"))) {
       const [volume, actor] = name.split("/") as [string, string];
@@ -87,7 +87,7 @@ export class ControlPlane extends Host {
   async start(service: Service): Promise<void> {
     await this.listen({
       ...service,
-      report: (report: Report, caller: Connection) => this.#onReport(report, caller),
+      report: (report: Heartbeat, caller: PeerConnection) => this.#onReport(report, caller),
     });
   }
 
@@ -108,7 +108,7 @@ export class ControlPlane extends Host {
     this.#changed.set(inVolume(id.volume, id.actor), id);
   }
 
-  #onReport(report: Report, caller: Connection): Bulletin {
+  #onReport(report: Heartbeat, caller: PeerConnection): DirectoryUpdate {
     if (report.version > this.directory.version) {
       this.options.fail(
         new Error(
@@ -117,7 +117,7 @@ export class ControlPlane extends Host {
       );
     }
     this.registry.onReport(report, caller);
-    this.staffing.tend();
+    this.supervisor.reconcile();
     this.flush();
     return {
       time: this.trace.time,
@@ -234,7 +234,7 @@ export class ControlPlane extends Host {
       case "deprovision":
         return this.#deprovision(volume);
       case "terminate":
-        return this.staffing.terminate(volume, message.instances);
+        return this.supervisor.terminate(volume, message.instances);
     }
   }
 
@@ -250,13 +250,13 @@ export class ControlPlane extends Host {
   }
 
   /** The first `start` of an epoch starts its instance. A `discard` waits for a node that is down. */
-  protected override post(letter: Letter): void {
-    const { volume, actor, event } = letter;
-    if (event.type === "start") this.staffing.startWriter(volume, event.epoch);
+  protected override post(envelope: Envelope): void {
+    const { volume, actor, event } = envelope;
+    if (event.type === "start") this.supervisor.startWriter(volume, event.epoch);
     if (event.type === "discard" && hasField(event, "membership")) {
       this.#noteDiscard({ volume, actor }, event.membership);
     }
-    super.post(letter);
+    super.post(envelope);
   }
 
   #noteDiscard({ volume, actor }: ActorId, membership: Epoch): void {
@@ -277,7 +277,7 @@ export class ControlPlane extends Host {
     this.endTurn();
   }
 
-  /** A new directory goes out before the letters of the turn, which may be for actors that it lists. */
+  /** A new directory goes out before the messages of the turn, which may be for actors that it lists. */
   protected override sync(lines: Lines): void {
     const isNew = this.registry.publish();
     if (isNew) this.database.save("inventory", this.registry.inventory);
@@ -293,9 +293,9 @@ export class ControlPlane extends Host {
     this.database.commit();
     this.trace.flush();
     if (!isNew) return;
-    const bulletin: Bulletin = { time: this.trace.time, directory: this.directory };
+    const update: DirectoryUpdate = { time: this.trace.time, directory: this.directory };
     for (const [name, { endpoint }] of Object.entries(this.directory.members)) {
-      if (this.registry.isUp(name)) this.network.post(endpoint, "bulletin", bulletin);
+      if (this.registry.isUp(name)) this.network.post(endpoint, "updateDirectory", update);
     }
   }
 }

@@ -18,12 +18,12 @@ import type { HostOptions } from "../host/host.ts";
 import type { MarkRequest } from "../instance/instance.ts";
 import { Refusal } from "../net/network.ts";
 import { ControlPlane } from "./control_plane.ts";
-import { OPERATION_MS, type Requests, type Target } from "./requests.ts";
+import { type BacktrackTarget, OPERATION_MS, type OperatorRequests } from "./requests.ts";
 import { type ClusterStatus, statusOf } from "./status.ts";
 import { type Moment, Timeline } from "./timeline.ts";
 
 const POLL_MS = 4;
-const TEND_MS = 100;
+const RECONCILE_MS = 100;
 
 /** How often a volume that changes gets a mark: the precision of a backtrack to a time. Unit: ms. */
 const MARK_MS = 1000;
@@ -45,7 +45,7 @@ export async function startControlPlane(
   settings: ControlSettings,
 ): Promise<void> {
   const control = new ControlPlane(options, new Database(options.dir, options));
-  const operator = new Operator(control, settings);
+  const operator = new ClusterOperator(control, settings);
   const requests = [
     "status",
     "marks",
@@ -60,12 +60,12 @@ export async function startControlPlane(
   await control.start(
     Object.fromEntries(requests.map((name) => [name, operator[name].bind(operator)])),
   );
-  setInterval(() => operator.tend(), TEND_MS);
+  setInterval(() => operator.reconcile(), RECONCILE_MS);
   setInterval(() => operator.keepMarks(), MARK_MS);
 }
 
 /** The requests. Each throws a {@link Refusal} if it has had no effect. */
-export class Operator {
+export class ClusterOperator {
   readonly #control: ControlPlane;
   readonly #settings: ControlSettings;
   readonly #timeline: Timeline;
@@ -77,14 +77,14 @@ export class Operator {
   }
 
   /** Creates the first volume once its nodes are there, and looks after all volumes. */
-  tend(): void {
-    const { registry, staffing } = this.#control;
+  reconcile(): void {
+    const { registry, supervisor } = this.#control;
     const isComplete = FIRST_NODES.every((node) => registry.isUp(node)) &&
       registry.upAmong("instances").length > 0;
     if (isComplete && registry.inventory.counts["v"] === undefined) {
       this.#control.create(this.#settings.firstVolume);
     }
-    staffing.tend();
+    supervisor.reconcile();
     this.#control.flush();
   }
 
@@ -116,7 +116,7 @@ export class Operator {
   }
 
   /** The moments that a backtrack can go to, oldest first. */
-  marks({ volume: name }: Requests["marks"]): (Moment & { readonly isUndone: boolean })[] {
+  marks({ volume: name }: OperatorRequests["marks"]): (Moment & { readonly isUndone: boolean })[] {
     const volume = this.#idOf(name);
     const { marks, undoneMarks } = this.#control.marksOf(volume);
     const [current, undone] = [new Set(marks), new Set(undoneMarks)];
@@ -125,7 +125,7 @@ export class Operator {
   }
 
   /** Replaces the writer. Returns the instance that has taken over. */
-  async failOver({ volume: name }: Requests["failOver"]): Promise<string> {
+  async failOver({ volume: name }: OperatorRequests["failOver"]): Promise<string> {
     const volume = this.#idOf(name);
     const before = this.#control.registry.inventory.started[volume] ?? 0;
     this.#control.actors.give({ volume, actor: FAILOVER_MONITOR }, { type: "failOver" });
@@ -133,7 +133,7 @@ export class Operator {
   }
 
   /** Names the present state of a volume. */
-  async mark({ volume: name, mark }: Requests["mark"]): Promise<Moment> {
+  async mark({ volume: name, mark }: OperatorRequests["mark"]): Promise<Moment> {
     return await this.#markNow(name, mark);
   }
 
@@ -176,7 +176,7 @@ export class Operator {
   }
 
   /** Takes a volume back or forward. Returns the moment that it has reached. */
-  async backtrack({ volume: name, to }: Requests["backtrack"]): Promise<Moment> {
+  async backtrack({ volume: name, to }: OperatorRequests["backtrack"]): Promise<Moment> {
     const volume = this.#idOf(name);
     this.#momentAt(name, to);
     // This mark is where a later backtrack can go forward to.
@@ -198,7 +198,7 @@ export class Operator {
     return moment;
   }
 
-  #momentAt(volume: string, target: Target): Moment & { readonly isUndone: boolean } {
+  #momentAt(volume: string, target: BacktrackTarget): Moment & { readonly isUndone: boolean } {
     const moments = this.marks({ volume });
     const moment = moments.findLast(({ name, time }) =>
       "mark" in target ? name === target.mark : time <= target.time
@@ -211,7 +211,7 @@ export class Operator {
   }
 
   /** Makes the volume `as` from the present state of a volume, or from an earlier one. */
-  async clone({ volume: name, as, at }: Requests["clone"]): Promise<void> {
+  async clone({ volume: name, as, at }: OperatorRequests["clone"]): Promise<void> {
     const source = this.#idOf(name);
     const { volumes } = this.#control.directory;
     if (Object.values(volumes).some((one) => one.name === as)) {
@@ -230,7 +230,7 @@ export class Operator {
   }
 
   /** Deletes a volume. Its clones stay. */
-  async delete({ volume: name }: Requests["delete"]): Promise<void> {
+  async delete({ volume: name }: OperatorRequests["delete"]): Promise<void> {
     const volume = this.#idOf(name);
     const { volumes } = this.#control.directory;
     // A clone that has not opened yet may still fail.
@@ -246,7 +246,7 @@ export class Operator {
   }
 
   /** Lets the window of a volume begin at its oldest named mark, or else now. Returns that LSN. */
-  async collect({ volume: name }: Requests["collect"]): Promise<Lsn | undefined> {
+  async collect({ volume: name }: OperatorRequests["collect"]): Promise<Lsn | undefined> {
     const volume = this.#idOf(name);
     await this.#markNow(name);
     return this.#narrowWindow(
@@ -256,7 +256,7 @@ export class Operator {
   }
 
   /** Says whether a storage node is to give up its segments, for which another node of its AZ must be up. */
-  drain({ node, isDrained }: Requests["drain"]): void {
+  drain({ node, isDrained }: OperatorRequests["drain"]): void {
     const { registry } = this.#control;
     const others = registry.inventory.drained.filter((one) => one !== node);
     registry.inventory.drained = isDrained ? [...others, node] : others;

@@ -14,17 +14,17 @@ import {
   type VolumeId,
 } from "../../../model/protocol/mod.ts";
 import {
+  type ActorPlace,
   type ActorReport,
   azOf,
   type Directory,
   FIRST_NODES,
   GROUPS,
+  type Heartbeat,
   type InstancePlace,
-  type Place,
-  type Report,
 } from "../directory.ts";
 import type { ActorId } from "../host/actors.ts";
-import type { Connection } from "../net/connection.ts";
+import type { PeerConnection } from "../net/connection.ts";
 
 /** A process counts as down once it has been silent for this long. Unit: milliseconds. */
 const SILENCE_MS = 1500;
@@ -41,16 +41,16 @@ export interface Inventory {
 }
 
 /** The last report of a process, with the time of its arrival by `performance.now()`. */
-interface Heard {
-  readonly report: Report;
+interface LastReport {
+  readonly report: Heartbeat;
   readonly at: number;
-  readonly connection: Connection;
+  readonly connection: PeerConnection;
 }
 
 /** The inventory, and the latest reports. */
 export class Registry {
   readonly inventory: Inventory;
-  readonly #heard = new Map<string, Heard>();
+  readonly #lastReports = new Map<string, LastReport>();
   #hasChanged = false;
 
   constructor(saved?: Inventory) {
@@ -86,23 +86,23 @@ export class Registry {
 
   // Processes.
 
-  onReport(report: Report, connection: Connection): void {
+  onReport(report: Heartbeat, connection: PeerConnection): void {
     const { name, endpoint, sql, life } = report;
     const member = { endpoint, ...sql && { sql }, life };
-    this.#heard.set(name, { report, at: performance.now(), connection });
+    this.#lastReports.set(name, { report, at: performance.now(), connection });
     if (JSON.stringify(member) === JSON.stringify(this.directory.members[name])) return;
     this.directory.members[name] = member;
     this.touch();
   }
 
-  heardFrom(name: string): Heard | undefined {
-    return this.#heard.get(name);
+  lastReportOf(name: string): LastReport | undefined {
+    return this.#lastReports.get(name);
   }
 
   isUp(name: string): boolean {
-    const heard = this.#heard.get(name);
-    return heard !== undefined && heard.connection.isOpen &&
-      performance.now() - heard.at < SILENCE_MS;
+    const lastReport = this.#lastReports.get(name);
+    return lastReport !== undefined && lastReport.connection.isOpen &&
+      performance.now() - lastReport.at < SILENCE_MS;
   }
 
   /** The storage nodes, or the instances, that are up. */
@@ -114,7 +114,7 @@ export class Registry {
   }
 
   /** Has the process of an actor lost the actor, with its disk or its memory? */
-  isGone({ process, life }: Place): boolean {
+  isGone({ process, life }: ActorPlace): boolean {
     return this.directory.members[process]?.life !== life;
   }
 
@@ -123,12 +123,12 @@ export class Registry {
     const entry = this.directory.volumes[volume];
     const place = entry?.segments[actor] ?? entry?.instances[actor];
     if (place === undefined || this.isGone(place) || !this.isUp(place.process)) return undefined;
-    return this.#heard.get(place.process)!.report.actors.find((one) =>
+    return this.#lastReports.get(place.process)!.report.actors.find((one) =>
       one.volume === volume && one.actor === actor
     );
   }
 
-  #placeOn(process: string): Place {
+  #placeOn(process: string): ActorPlace {
     return { process, life: this.directory.members[process]!.life };
   }
 
@@ -202,7 +202,7 @@ export class Registry {
 
   /** Is it certain that the instance of a writer or a replica no longer runs it? */
   hasEnded({ volume, actor }: ActorId, place: InstancePlace): boolean {
-    const report = this.#heard.get(place.process)?.report;
+    const report = this.#lastReports.get(place.process)?.report;
     return this.isGone(place) || report !== undefined && report.version >= place.since &&
         !report.actors.some((one) => one.volume === volume && one.actor === actor);
   }

@@ -8,7 +8,7 @@
 export const OPERATION_MS = 15_000;
 
 /** A mark by its name, or the last one before a time in milliseconds since 1970. */
-export type Target = { readonly mark: string } | { readonly time: number };
+export type BacktrackTarget = { readonly mark: string } | { readonly time: number };
 
 /** A request about one volume. */
 export interface OnVolume {
@@ -16,13 +16,13 @@ export interface OnVolume {
 }
 
 /** The fields of each request. */
-export interface Requests {
+export interface OperatorRequests {
   readonly status: object;
   readonly marks: OnVolume;
   readonly failOver: OnVolume;
   readonly mark: OnVolume & { readonly mark: string };
-  readonly backtrack: OnVolume & { readonly to: Target };
-  readonly clone: OnVolume & { readonly as: string; readonly at?: Target };
+  readonly backtrack: OnVolume & { readonly to: BacktrackTarget };
+  readonly clone: OnVolume & { readonly as: string; readonly at?: BacktrackTarget };
   readonly delete: OnVolume;
   readonly collect: OnVolume;
   readonly drain: { readonly node: string; readonly isDrained: boolean };
@@ -30,5 +30,5 @@ export interface Requests {
 
 /** A request with its name. */
 export type OperatorRequest = {
-  [Verb in keyof Requests]: { readonly verb: Verb } & Requests[Verb];
-}[keyof Requests];
+  [Verb in keyof OperatorRequests]: { readonly verb: Verb } & OperatorRequests[Verb];
+}[keyof OperatorRequests];

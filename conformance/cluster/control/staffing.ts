@@ -22,7 +22,7 @@ import type { ActorId, Actors } from "../host/actors.ts";
 import type { Trace } from "../host/trace.ts";
 import type { Registry } from "./registry.ts";
 
-/** The parts of the control plane that staffing uses. */
+/** The parts of the control plane that the supervisor uses. */
 interface Control {
   readonly registry: Registry;
   readonly actors: Actors;
@@ -32,7 +32,7 @@ interface Control {
 }
 
 /** A replica that the directory no longer lists, and that may still run. */
-interface Leaver extends ActorId {
+interface StoppingReplica extends ActorId {
   /** Absent if a restart of the control plane has forgotten it. */
   readonly place: InstancePlace | undefined;
   /** When its lease ends at the latest, by `performance.now()`. */
@@ -40,10 +40,10 @@ interface Leaver extends ActorId {
 }
 
 /** Places writers and replicas on instances, and notices which have ended. */
-export class Staffing {
+export class Supervisor {
   readonly #control: Control;
   readonly #registry: Registry;
-  readonly #leavers = new Map<string, Leaver>();
+  readonly #stoppingReplicas = new Map<string, StoppingReplica>();
   /** The volumes whose failover monitor has been told that the latest writer is dead. */
   readonly #withDeadWriter = new Set<VolumeId>();
 
@@ -66,48 +66,51 @@ export class Staffing {
     started[volume] = epoch;
     this.#withDeadWriter.delete(volume);
     for (const [actor, place] of Object.entries(instances)) {
-      if (place.process === process) this.#dismiss({ volume, actor });
+      if (place.process === process) this.#stop({ volume, actor });
     }
     this.#registry.placeInstance(volume, writerAddress(epoch), process, epoch);
   }
 
   /** Stops replicas that may still run. The metadata service hears when each has stopped. */
   terminate(volume: VolumeId, replicas: readonly string[]): void {
-    for (const actor of replicas) this.#dismiss({ volume, actor });
+    for (const actor of replicas) this.#stop({ volume, actor });
   }
 
-  #dismiss(id: ActorId): void {
+  #stop(id: ActorId): void {
     const { instances } = this.#registry.directory.volumes[id.volume]!;
     const place = instances[id.actor];
     const name = inVolume(id.volume, id.actor);
     delete instances[id.actor];
     this.#registry.touch();
-    if (place?.epoch !== undefined || this.#leavers.has(name)) return;
-    this.#leavers.set(name, { ...id, place, until: performance.now() + LEASE_MS });
+    if (place?.epoch !== undefined || this.#stoppingReplicas.has(name)) return;
+    this.#stoppingReplicas.set(name, { ...id, place, until: performance.now() + LEASE_MS });
   }
 
-  /** Looks after every volume. Called for each report, and at intervals. */
-  tend(): void {
+  /** Brings the processes of every volume in line with the directory. Called for each report, and at intervals. */
+  reconcile(): void {
     for (const [volume, entry] of Object.entries(this.#registry.directory.volumes)) {
-      this.#tendWriters(volume, entry);
-      this.#tendReplicas(volume, entry);
-      for (const pg of GROUPS) this.#tendGroup(volume, pg, entry);
+      this.#reconcileWriters(volume, entry);
+      this.#reconcileReplicas(volume, entry);
+      for (const pg of GROUPS) this.#reconcileGroup(volume, pg, entry);
     }
-    for (const [name, leaver] of this.#leavers) {
-      const { volume, actor, place, until } = leaver;
-      if (performance.now() < until && !(place && this.#registry.hasEnded(leaver, place))) continue;
-      this.#leavers.delete(name);
+    for (const [name, replica] of this.#stoppingReplicas) {
+      const { volume, actor, place, until } = replica;
+      if (performance.now() < until && !(place && this.#registry.hasEnded(replica, place))) {
+        continue;
+      }
+      this.#stoppingReplicas.delete(name);
       if (!this.#registry.directory.volumes[volume]) continue;
       this.#control.trace.add({ kind: "close", instance: actor, volume });
       this.#control.actors.give({ volume, actor: VOLUME }, { type: "exit", from: actor });
     }
   }
 
-  #tendWriters(volume: VolumeId, { instances }: VolumeEntry): void {
+  #reconcileWriters(volume: VolumeId, { instances }: VolumeEntry): void {
     const latest = this.#registry.latestWriter(volume);
     if (latest === undefined) return;
-    const heard = this.#registry.heardFrom(latest.process);
-    const isDead = this.#registry.hasEnded(latest, latest) || heard?.connection.isOpen === false;
+    const lastReport = this.#registry.lastReportOf(latest.process);
+    const isDead = this.#registry.hasEnded(latest, latest) ||
+      lastReport?.connection.isOpen === false;
     if (
       isDead && !this.#withDeadWriter.has(volume) && this.#registry.upAmong("instances").length > 0
     ) {
@@ -116,15 +119,15 @@ export class Staffing {
     }
     if (!this.#registry.reportOn(latest)?.isReady) return;
     for (const [actor, { epoch }] of Object.entries(instances)) {
-      if (epoch !== undefined && epoch < latest.epoch!) this.#dismiss({ volume, actor });
+      if (epoch !== undefined && epoch < latest.epoch!) this.#stop({ volume, actor });
     }
   }
 
   /** Every instance that does not write a volume is a replica of it. */
-  #tendReplicas(volume: VolumeId, { instances }: VolumeEntry): void {
+  #reconcileReplicas(volume: VolumeId, { instances }: VolumeEntry): void {
     for (const [actor, place] of Object.entries(instances)) {
       if (place.epoch === undefined && this.#registry.hasEnded({ volume, actor }, place)) {
-        this.#dismiss({ volume, actor });
+        this.#stop({ volume, actor });
       }
     }
     const writer = this.#registry.latestWriter(volume);
@@ -139,25 +142,23 @@ export class Staffing {
   }
 
   /** Asks for the replacement of members on lost disks and on drained nodes, once a node is free. */
-  #tendGroup(volume: VolumeId, pg: PgId, { segments }: VolumeEntry): void {
+  #reconcileGroup(volume: VolumeId, pg: PgId, { segments }: VolumeEntry): void {
     const status = this.#control.statuses.get(inVolume(volume, pg));
     if (status === undefined) return;
     this.#dropDiscarded(volume, pg);
     const { configuration, configuration: { memberships }, proposal } = status;
     const members = allMembers(configuration);
     const freeAzs = this.#registry.freeNodes(volume, members).map(azOf);
-    const isWanted = (one: SegmentId) => memberships.at(-1)![one] && freeAzs.includes(azOf(one));
+    const canReplace = (one: SegmentId) =>
+      one in memberships.at(-1)! && freeAzs.includes(azOf(one));
     const lost = Object.keys(members).filter((one) =>
       !segments[one] || this.#registry.isGone(segments[one])
     );
     const drained = Object.keys(members).filter((one) =>
       this.#registry.inventory.drained.includes(segments[one]?.process ?? "")
     );
-    const suspects = lost.some(isWanted)
-      ? lost
-      : memberships.length === 1
-      ? drained.filter(isWanted).slice(0, 1)
-      : [];
+    const isChanging = memberships.length > 1;
+    const suspects = membersToReplace({ lost, drained, isChanging, canReplace });
     if (suspects.length === 0 || proposal !== null) return;
     this.#control.actors.give({ volume, actor: controlPlaneAddress(pg) }, {
       type: "change",
@@ -178,4 +179,20 @@ export class Staffing {
       this.#registry.touch();
     }
   }
+}
+
+/** The members of a group that may need a replacement. */
+interface GroupHealth {
+  readonly lost: SegmentId[];
+  readonly drained: SegmentId[];
+  readonly isChanging: boolean;
+  /** Is a member still in the latest membership, and has its AZ a free node? */
+  readonly canReplace: (member: SegmentId) => boolean;
+}
+
+/** Lost members are replaced together. Drained ones go one at a time, while no change is under way. */
+function membersToReplace({ lost, drained, isChanging, canReplace }: GroupHealth): SegmentId[] {
+  if (lost.some(canReplace)) return lost;
+  if (isChanging) return [];
+  return drained.filter(canReplace).slice(0, 1);
 }

@@ -28,7 +28,7 @@ import { decode, encode } from "../encoding.ts";
 import { tryLock } from "./lock.ts";
 
 /** The disk holds something other than what was written to it. */
-export class Damage extends Error {
+export class DiskDamage extends Error {
   override readonly name = "Damage";
 }
 
@@ -38,7 +38,7 @@ const CODES_OF_DAMAGE = [11, 26, 1];
 /** Does an error mean that the disk is damaged, and not only full or failing? */
 export function isDamage(error: unknown): boolean {
   const { errcode = 0 } = error as { errcode?: number };
-  return error instanceof Damage || CODES_OF_DAMAGE.includes(errcode % 256);
+  return error instanceof DiskDamage || CODES_OF_DAMAGE.includes(errcode % 256);
 }
 
 const SQLITE_FULL = 13;
@@ -50,7 +50,7 @@ export function isFull(error: unknown): boolean {
 }
 
 /** What a process does when a write fails. No caller of the database may go on by a `catch`. */
-export interface Remedies {
+export interface WriteErrorHandlers {
   /** Blocks the process for a moment. `attempts` counts the failed attempts of one transaction. */
   readonly waitForSpace: (attempts: number) => void;
   /** Ends the process, with an error. */
@@ -82,7 +82,7 @@ export class Database {
    */
   readonly #counter: number;
   readonly #unlock: () => void;
-  readonly #remedies: Remedies;
+  readonly #handlers: WriteErrorHandlers;
   #commits = 0;
   /** The statements of the open transaction. */
   #updates: Update[] = [];
@@ -92,8 +92,8 @@ export class Database {
    *
    * @throws An error for which {@link isDamage} is true, if the database is damaged.
    */
-  constructor(dir: string, remedies: Remedies) {
-    this.#remedies = remedies;
+  constructor(dir: string, handlers: WriteErrorHandlers) {
+    this.#handlers = handlers;
     mkdirSync(dir, { recursive: true });
     const unlock = tryLock(dir);
     if (unlock === undefined) throw new Error(`another process uses ${dir}`);
@@ -117,18 +117,18 @@ export class Database {
     // Under Deno, the errors of `exec` lack their code.
     for (const sql of SET_UP) this.query(sql).all();
     const [problem] = Object.values(this.query("pragma integrity_check(1)").get()!);
-    if (problem !== "ok") throw new Damage(`${problem}`);
+    if (problem !== "ok") throw new DiskDamage(`${problem}`);
     for (const row of this.query("select * from saved").all()) {
       const { name, bytes, sum } = row as { name: string; bytes: Uint8Array; sum: number };
       if (!(bytes instanceof Uint8Array) || sum !== crc32(bytes, crc32(`${name}`))) {
-        throw new Damage(`${name} has a wrong checksum`);
+        throw new DiskDamage(`${name} has a wrong checksum`);
       }
       this.#saved.set(name, Buffer.from(bytes));
     }
     this.#commits = this.load<number>(COMMITS) ?? 0;
     const [count = "", sum] = readFileSync(this.#counter, "latin1").trim().split(" ");
     if (Number(sum) === crc32(count) && Number(count) > this.#commits) {
-      throw new Damage(`it has ${this.#commits} transactions, but ${count} were committed`);
+      throw new DiskDamage(`it has ${this.#commits} transactions, but ${count} were committed`);
     }
   }
 
@@ -144,7 +144,7 @@ export class Database {
     let due: readonly Update[] = this.hasChanges ? [update] : [["begin"], update];
     this.#updates.push(...due);
     for (let attempts = 1; !this.#tryToRun(due); attempts++) {
-      this.#remedies.waitForSpace(attempts);
+      this.#handlers.waitForSpace(attempts);
       // SQLite may have undone the last statement only, or the whole transaction.
       if (this.#sqlite.isTransaction) this.#tryToRun([["rollback"]]);
       due = this.#updates;
@@ -157,7 +157,7 @@ export class Database {
       for (const [sql, ...values] of updates) this.query(sql).run(...values);
       return true;
     } catch (error) {
-      return isFull(error) ? false : this.#remedies.fail(error);
+      return isFull(error) ? false : this.#handlers.fail(error);
     }
   }
 

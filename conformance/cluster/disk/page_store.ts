@@ -18,7 +18,7 @@ import {
 } from "../../../model/protocol/mod.ts";
 import { applyRedo, NO_PAGE, type Piece } from "../redo.ts";
 import { PAGE_SIZE } from "../sql/storage.ts";
-import { Damage, type Database } from "./database.ts";
+import { type Database, DiskDamage } from "./database.ts";
 
 const SCHEMA = [
   `create table if not exists redo(layer integer, lsn integer, page integer, bytes blob, sum integer,
@@ -61,7 +61,7 @@ export class PageStore {
   /** For each segment, how many changes each page has had since its last image. A restart forgets them. */
   readonly #chains = new Map<string, Map<number, number>>();
 
-  /** @throws {Damage} If any record or image has a wrong checksum. */
+  /** @throws {DiskDamage} If any record or image has a wrong checksum. */
   constructor(database: Database, retentionOf: (segment: string) => Retention) {
     this.#database = database;
     this.#retentionOf = retentionOf;
@@ -309,11 +309,11 @@ const byLsn = (a: Piece, b: Piece) => Number(a.lsn - b.lsn);
 const checksumOf = ({ layer, lsn, page, bytes }: Row) =>
   crc32(bytes, crc32(`${layer} ${lsn} ${page}`));
 
-/** Converts a row of SQLite, and throws a {@link Damage} if its checksum is wrong. */
+/** Converts a row of SQLite, and throws a {@link DiskDamage} if its checksum is wrong. */
 function checked(stored: Record<string, unknown>): Row {
   const { layer, lsn, page, bytes, sum } = stored;
   const row = Number.isInteger(lsn) && bytes instanceof Uint8Array &&
     { layer, lsn: BigInt(lsn as number), page, bytes } as Row;
   if (row && checksumOf(row) === sum) return row;
-  throw new Damage(`page ${page} at LSN ${lsn} has a wrong checksum`);
+  throw new DiskDamage(`page ${page} at LSN ${lsn} has a wrong checksum`);
 }

@@ -8,7 +8,7 @@ import { temporaryFolder } from "../../cli/file_system.ts";
 import { redoBetween } from "../redo.ts";
 import { PAGE_SIZE } from "../sql/storage.ts";
 import { openDatabase } from "./testing/database.ts";
-import { Damage, type Database } from "./database.ts";
+import { type Database, DiskDamage } from "./database.ts";
 import { PageStore, type Retention } from "./page_store.ts";
 
 /** A family of volumes with one segment each, in a page store and in the model's `pages`. */
@@ -138,5 +138,5 @@ it("a page with a damaged record is not served", () =>
   withFamily((family, database) => {
     family.write("v0", 1);
     database.update("update redo set bytes = x'0001000107'");
-    assertThrows(() => family.read("v0", 1), Damage, "page 1 at LSN 1");
+    assertThrows(() => family.read("v0", 1), DiskDamage, "page 1 at LSN 1");
   }));

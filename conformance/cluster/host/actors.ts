@@ -46,7 +46,7 @@ export interface ActorId {
 export type SavedState = Pick<LocalState, "value" | "context">;
 
 /** What a process does for its actors. */
-export interface Surroundings {
+export interface ActorEnvironment {
   /** Called for each step, before the step's messages are sent. */
   onStep(volume: VolumeId, step: ProtocolStep): void;
   /** Called for each message that is not to the actor itself. */
@@ -61,13 +61,13 @@ interface Running extends ActorId {
 /** The actors of one process. */
 export class Actors {
   readonly #running = new Map<string, Running>();
-  readonly #surroundings: Surroundings;
+  readonly #environment: ActorEnvironment;
   readonly #mutate: (machine: Machine) => Machine;
   #sent: Emitted[] = [];
 
   /** @param mutate Returns the machine to run in place of a correct machine. */
-  constructor(surroundings: Surroundings, mutate: (machine: Machine) => Machine) {
-    this.#surroundings = surroundings;
+  constructor(environment: ActorEnvironment, mutate: (machine: Machine) => Machine) {
+    this.#environment = environment;
     this.#mutate = mutate;
   }
 
@@ -111,10 +111,10 @@ export class Actors {
     if (after === before && sent.length === 0) return false;
     if (after.tags !== before.tags) this.#arm(running);
     const step = { actor: id.actor, machine: before.machine.id, event, before, after, sent };
-    this.#surroundings.onStep(id.volume, step);
+    this.#environment.onStep(id.volume, step);
     for (const { address, ...message } of sent) {
       if (address[0] === SELF) this.give(id, message);
-      else this.#surroundings.send(id, address, message);
+      else this.#environment.send(id, address, message);
     }
     return true;
   }

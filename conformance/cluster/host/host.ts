@@ -18,14 +18,14 @@ import {
 } from "../../../model/protocol/mod.ts";
 import { linesOf, type RecordedVolume } from "../../../spec/refinement/steps/mod.ts";
 import { CONTROL, type Directory, PLACEMENT } from "../directory.ts";
-import type { Remedies } from "../disk/database.ts";
-import { type Endpoint, Network, type Service } from "../net/network.ts";
+import type { WriteErrorHandlers } from "../disk/database.ts";
+import { type Endpoint, PeerNetwork, type Service } from "../net/network.ts";
 import type { Piece } from "../redo.ts";
 import { type ActorId, Actors } from "./actors.ts";
 import type { Lines, Trace } from "./trace.ts";
 
 /** How a process is started. */
-export interface HostOptions extends Remedies {
+export interface HostOptions extends WriteErrorHandlers {
   readonly name: string;
   /** Where to listen for the other processes. */
   readonly endpoint: Endpoint;
@@ -41,33 +41,33 @@ export interface HostOptions extends Remedies {
 }
 
 /** A message of a machine, with the bytes that it names. */
-export interface Parcel {
+export interface PackedMessage {
   readonly event: Message;
   readonly pieces?: readonly Piece[];
 }
 
-/** A parcel on its way to an actor. */
-export interface Letter extends ActorId, Parcel {
+/** A message on its way to an actor. */
+export interface Envelope extends ActorId, PackedMessage {
   /** The sender, as the receiver would address it. */
   readonly from: string;
 }
 
-/** The letters of one turn to one process, and the sender's logical time. */
-interface Mail {
+/** The messages of one turn to one process, and the sender's logical time. */
+interface Packet {
   /** The port of the sender's control plane. A copy of a cluster's folder has the same secret, but another port. */
   readonly cluster: number;
   readonly time: number;
-  readonly letters: readonly Letter[];
+  readonly envelopes: readonly Envelope[];
 }
 
-/** Mail whose pieces are larger than this is confirmed by its receiver. Unit: bytes. */
+/** A packet whose pieces are larger than this is confirmed by its receiver. Unit: bytes. */
 const BULK_BYTES = 2 ** 18;
 
 /** How long a confirmation may take. Unit: milliseconds. */
 const BULK_MS = 10_000;
 
-function isBulk(letters: readonly Letter[]): boolean {
-  const pieces = letters.flatMap((letter) => letter.pieces ?? []);
+function isBulk(envelopes: readonly Envelope[]): boolean {
+  const pieces = envelopes.flatMap((envelope) => envelope.pieces ?? []);
   return pieces.reduce((sum, { bytes }) => sum + bytes.length, 0) > BULK_BYTES;
 }
 
@@ -78,13 +78,13 @@ export const instanceOf = (actor: string): string => actor.replace(/^recovery/, 
 export abstract class Host {
   readonly name: string;
   readonly actors: Actors;
-  readonly network: Network;
+  readonly network: PeerNetwork;
   readonly trace: Trace;
   directory: Directory = { version: 0, members: {}, volumes: {} };
   protected readonly options: HostOptions;
-  #outbox: Letter[] = [];
+  #outbox: Envelope[] = [];
   /**
-   * The processes that are still taking in bulk mail from this one. Letters to them are dropped, as a full
+   * The processes that are still taking in a bulk packet from this one. Messages to them are dropped, as a full
    * link would drop them. Otherwise every `resend` and `poll` would queue the same megabytes again.
    */
   readonly #congested = new Set<string>();
@@ -94,7 +94,7 @@ export abstract class Host {
     this.name = options.name;
     this.options = options;
     this.trace = trace;
-    this.network = new Network(options.secret);
+    this.network = new PeerNetwork(options.secret);
     this.actors = new Actors({
       onStep: (volume, step) => this.#onStep(volume, step),
       send: (from, address, message) => this.#send(from, address, message),
@@ -108,7 +108,7 @@ export abstract class Host {
   protected abstract serve(from: ActorId, message: Message): void;
 
   /** Adds the bytes that a message to other actors names. */
-  protected pack(_from: ActorId, event: Message): Parcel {
+  protected pack(_from: ActorId, event: Message): PackedMessage {
     return { event };
   }
 
@@ -127,23 +127,23 @@ export abstract class Host {
     };
   }
 
-  /** Gives a letter to its actor. */
-  protected deliver(letter: Letter): void {
-    this.actors.give(letter, { ...letter.event, from: letter.from });
+  /** Gives a message to its actor. */
+  protected deliver(envelope: Envelope): void {
+    this.actors.give(envelope, { ...envelope.event, from: envelope.from });
   }
 
-  /** Listens for letters, and offers further functions. */
+  /** Listens for messages, and offers further functions. */
   protected listen(service: Service): Promise<Endpoint> {
-    const mail = ({ cluster, time, letters }: Mail) => {
+    const packet = ({ cluster, time, envelopes }: Packet) => {
       if (cluster !== this.options.control.port) return;
-      this.trace.hear(time);
-      for (const letter of letters) this.deliver(letter);
+      this.trace.observe(time);
+      for (const envelope of envelopes) this.deliver(envelope);
     };
-    const bulkMail = (bulk: Mail) => {
-      mail(bulk);
+    const bulkPacket = (bulk: Packet) => {
+      packet(bulk);
       this.flush();
     };
-    return this.network.serve(this.options.endpoint, { ...service, mail, bulkMail });
+    return this.network.serve(this.options.endpoint, { ...service, packet, bulkPacket });
   }
 
   #onStep(volume: VolumeId, step: ProtocolStep): void {
@@ -156,7 +156,7 @@ export abstract class Host {
   }
 
   #send(from: ActorId, address: readonly string[], message: Message): void {
-    let parcel: Parcel | undefined;
+    let packed: PackedMessage | undefined;
     for (const to of address) {
       if (to === HOST || to === CLIENT || to === DISK) {
         this.serve(from, message);
@@ -166,17 +166,17 @@ export abstract class Host {
         ? to.split("/") as [string, string]
         : [from.volume, to];
       if (this.#congested.has(this.#processOf({ volume, actor }))) continue;
-      parcel ??= this.pack(from, message);
+      packed ??= this.pack(from, message);
       const sender = volume === from.volume ? from.actor : inVolume(from.volume, from.actor);
-      const letter = { volume, actor, from: sender, ...parcel };
-      if (this.actors.stateOf(letter) === undefined) this.post(letter);
-      else this.deliver(letter);
+      const envelope = { volume, actor, from: sender, ...packed };
+      if (this.actors.stateOf(envelope) === undefined) this.post(envelope);
+      else this.deliver(envelope);
     }
   }
 
-  /** Sends a letter to an actor of another process, at the end of the turn. */
-  protected post(letter: Letter): void {
-    this.#outbox.push(letter);
+  /** Sends a message to an actor of another process, at the end of the turn. */
+  protected post(envelope: Envelope): void {
+    this.#outbox.push(envelope);
   }
 
   /** Has the turn end once the event loop has nothing more to read. */
@@ -195,23 +195,23 @@ export abstract class Host {
     } catch (error) {
       this.options.fail(error);
     }
-    const mails = Map.groupBy(this.#outbox, (letter) => this.#processOf(letter));
+    const byProcess = Map.groupBy(this.#outbox, (envelope) => this.#processOf(envelope));
     this.#outbox = [];
-    for (const [name, letters] of mails) this.#mailTo(name, letters);
+    for (const [name, envelopes] of byProcess) this.#sendPacket(name, envelopes);
   }
 
-  #mailTo(name: string, letters: readonly Letter[]): void {
+  #sendPacket(name: string, envelopes: readonly Envelope[]): void {
     const { control } = this.options;
     const to = name === CONTROL ? control : this.directory.members[name]?.endpoint;
     if (to === undefined || name === this.name) return;
-    const mail: Mail = { cluster: control.port, time: this.trace.time, letters };
-    if (!isBulk(letters)) return this.network.post(to, "mail", mail);
+    const packet: Packet = { cluster: control.port, time: this.trace.time, envelopes };
+    if (!isBulk(envelopes)) return this.network.post(to, "packet", packet);
     this.#congested.add(name);
     const resume = () => this.#congested.delete(name);
-    this.network.call(to, "bulkMail", mail, BULK_MS).then(resume, resume);
+    this.network.call(to, "bulkPacket", packet, BULK_MS).then(resume, resume);
   }
 
-  /** The process of an actor. The control plane drops the letters to actors that run nowhere. */
+  /** The process of an actor. The control plane drops the messages to actors that run nowhere. */
   #processOf({ volume, actor }: ActorId): string {
     const entry = this.directory.volumes[volume];
     return (entry?.segments[actor] ?? entry?.instances[instanceOf(actor)])?.process ?? CONTROL;

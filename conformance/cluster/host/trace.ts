@@ -76,7 +76,7 @@ export class Trace {
   }
 
   /** Takes the time that has come with a message. */
-  hear(time: number): void {
+  observe(time: number): void {
     this.#time = Math.max(this.#time, time);
   }
 

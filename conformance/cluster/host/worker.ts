@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { ActorReport, Directory, Member, Report } from "../directory.ts";
+import type { ActorReport, Directory, Heartbeat, KnownProcess } from "../directory.ts";
 import type { Endpoint, Service } from "../net/network.ts";
 import { Host } from "./host.ts";
 
@@ -11,7 +11,7 @@ import { Host } from "./host.ts";
 const REPORT_MS = 250;
 
 /** The directory, and the control plane's logical time. */
-export interface Bulletin {
+export interface DirectoryUpdate {
   readonly time: number;
   /** Absent if the receiver has the latest. */
   readonly directory?: Directory;
@@ -21,7 +21,7 @@ export interface Bulletin {
 export abstract class Worker extends Host {
   /** When the latest report that was answered was sent, by `performance.now()`. */
   protected confirmedAt = -Infinity;
-  #member: Member | undefined;
+  #member: KnownProcess | undefined;
 
   /** Starts the actors that the directory lists for this process, and stops the others. */
   protected abstract followDirectory(): void;
@@ -29,11 +29,14 @@ export abstract class Worker extends Host {
   protected abstract reportActors(): ActorReport[];
 
   /** Begins to listen and to report. */
-  protected async join(member: Omit<Member, "endpoint">, service: Service = {}): Promise<void> {
-    const bulletin = (news: Bulletin) => {
+  protected async join(
+    member: Omit<KnownProcess, "endpoint">,
+    service: Service = {},
+  ): Promise<void> {
+    const updateDirectory = (news: DirectoryUpdate) => {
       if (this.#read(news)) this.report();
     };
-    const endpoint: Endpoint = await this.listen({ ...service, bulletin });
+    const endpoint: Endpoint = await this.listen({ ...service, updateDirectory });
     this.#member = { ...member, endpoint };
     setInterval(() => this.report(), REPORT_MS);
     this.report();
@@ -43,20 +46,21 @@ export abstract class Worker extends Host {
   protected async report(): Promise<void> {
     const { name, directory: { version } } = this;
     this.flush();
-    const report: Report = { ...this.#member!, name, version, actors: this.reportActors() };
+    const report: Heartbeat = { ...this.#member!, name, version, actors: this.reportActors() };
     const sentAt = performance.now();
-    const news = await this.network.call<Bulletin>(this.options.control, "report", report).catch(
-      () => undefined,
-    );
+    const news = await this.network.call<DirectoryUpdate>(this.options.control, "report", report)
+      .catch(
+        () => undefined,
+      );
     if (news === undefined) return;
     const isNew = this.#read(news);
     this.confirmedAt = Math.max(this.confirmedAt, sentAt);
     if (isNew) await this.report();
   }
 
-  /** Returns whether a bulletin has a newer directory. */
-  #read({ time, directory }: Bulletin): boolean {
-    this.trace.hear(time);
+  /** Returns whether an update has a newer directory. */
+  #read({ time, directory }: DirectoryUpdate): boolean {
+    this.trace.observe(time);
     if (directory === undefined || directory.version <= this.directory.version) return false;
     this.directory = directory;
     this.followDirectory();

@@ -21,12 +21,12 @@ import {
 } from "../../../model/protocol/mod.ts";
 import { type ActorReport, configOf, GROUPS, LEASE_MS } from "../directory.ts";
 import type { ActorId } from "../host/actors.ts";
-import { type HostOptions, instanceOf, type Letter, type Parcel } from "../host/host.ts";
+import { type Envelope, type HostOptions, instanceOf, type PackedMessage } from "../host/host.ts";
 import { Trace } from "../host/trace.ts";
 import { Worker } from "../host/worker.ts";
 import { type Endpoint, listen, Refusal } from "../net/network.ts";
 import type { Piece } from "../redo.ts";
-import { Engine, warmUp } from "../sql/engine.ts";
+import { SqlEngine, warmUp } from "../sql/engine.ts";
 import { servePostgres } from "../sql/postgres.ts";
 import { ReplicaStorage } from "./replica_storage.ts";
 import { WriterStorage } from "./writer_storage.ts";
@@ -50,7 +50,7 @@ interface Tenant extends ActorId {
 interface Service {
   readonly storage: WriterStorage | ReplicaStorage;
   readonly closing: AbortController;
-  engine?: Promise<Engine>;
+  engine?: Promise<SqlEngine>;
 }
 
 /** Starts an instance that takes SQL at `sql`. */
@@ -63,7 +63,7 @@ class Instance extends Worker {
   readonly #tenants = new Map<string, Tenant>();
   /** The highest version of the directory whose actors were started. None is started twice. */
   #startedUpTo = 0;
-  /** The bytes of the letter that is being delivered. */
+  /** The bytes of the message that is being delivered. */
   #arriving: readonly Piece[] | undefined;
 
   async start(at: Endpoint): Promise<void> {
@@ -142,16 +142,16 @@ class Instance extends Worker {
     });
   }
 
-  protected override deliver(letter: Letter): void {
-    const tenant = this.#tenantOf(letter);
+  protected override deliver(envelope: Envelope): void {
+    const tenant = this.#tenantOf(envelope);
     if (tenant === undefined || !this.#hasLease(tenant)) return;
-    if (letter.actor !== tenant.actor && tenant.service === undefined) {
-      for (const [lsn, pieces] of Map.groupBy(letter.pieces ?? [], ({ lsn }) => lsn)) {
+    if (envelope.actor !== tenant.actor && tenant.service === undefined) {
+      for (const [lsn, pieces] of Map.groupBy(envelope.pieces ?? [], ({ lsn }) => lsn)) {
         tenant.recovered.set(lsn, pieces);
       }
     }
-    this.#arriving = letter.pieces;
-    super.deliver(letter);
+    this.#arriving = envelope.pieces;
+    super.deliver(envelope);
   }
 
   protected follow(volume: VolumeId, step: ProtocolStep): void {
@@ -204,7 +204,7 @@ class Instance extends Worker {
     setTimeout(() => this.report());
   }
 
-  protected override pack(from: ActorId, event: Message): Parcel {
+  protected override pack(from: ActorId, event: Message): PackedMessage {
     if (event.type !== "store" && event.type !== "receive" && event.type !== "writeBack") {
       return { event };
     }
@@ -226,7 +226,7 @@ class Instance extends Worker {
   }
 
   /** The engine of a volume: that of the newest writer here, or else that of a replica. */
-  async #engineOf(name: string): Promise<Engine> {
+  async #engineOf(name: string): Promise<SqlEngine> {
     const volume = Object.keys(this.directory.volumes).find((id) =>
       this.directory.volumes[id]!.name === name
     );
@@ -241,7 +241,7 @@ class Instance extends Worker {
       throw new Error(`${this.name} has not opened ${name} yet`);
     }
     const service = tenant.service!;
-    service.engine ??= Engine.open(service.storage);
+    service.engine ??= SqlEngine.open(service.storage);
     return await service.engine;
   }
 }

@@ -14,7 +14,7 @@ import {
   type ReplicaContext,
 } from "../../../model/protocol/mod.ts";
 import type { Piece } from "../redo.ts";
-import type { Storage, View } from "../sql/storage.ts";
+import type { PageSnapshot, Storage } from "../sql/storage.ts";
 import { PageCache } from "./page_cache.ts";
 import { PageReads } from "./page_reads.ts";
 
@@ -35,7 +35,7 @@ export class ReplicaStorage implements Storage {
     this.#reads = new PageReads(closed);
   }
 
-  begin(): View {
+  begin(): PageSnapshot {
     this.#views++;
     const view = `q${this.#views}`;
     this.#give({ type: "openView", view });

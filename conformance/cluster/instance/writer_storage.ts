@@ -17,7 +17,7 @@ import {
 } from "../../../model/protocol/mod.ts";
 import { groupOfPage, GROUPS } from "../directory.ts";
 import { NO_PAGE, type Piece, redoBetween } from "../redo.ts";
-import type { Storage, View } from "../sql/storage.ts";
+import type { PageSnapshot, Storage } from "../sql/storage.ts";
 import { PageCache } from "./page_cache.ts";
 import { PageReads, PATIENCE_MS } from "./page_reads.ts";
 
@@ -108,7 +108,7 @@ export class WriterStorage implements Storage {
     });
   }
 
-  begin(): View {
+  begin(): PageSnapshot {
     this.closed.throwIfAborted();
     let own: Batch | undefined;
     return {

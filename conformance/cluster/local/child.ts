@@ -62,8 +62,8 @@ export class Child {
     // The process is in a group of its own, so that Ctrl-C reaches only its parent.
     const child = spawn(program!, args, { stdio: ["pipe", "ignore", "pipe"], detached: true });
     this.#process = child;
-    child.on("error", ({ message }) => this.#hear(message));
-    createInterface({ input: child.stderr }).on("line", (line) => this.#hear(line));
+    child.on("error", ({ message }) => this.#onLine(message));
+    createInterface({ input: child.stderr }).on("line", (line) => this.#onLine(line));
     child.on("close", (_, signal) => {
       child.stdin.destroy();
       this.#process = undefined;
@@ -73,7 +73,7 @@ export class Child {
     });
   }
 
-  #hear(line: string): void {
+  #onLine(line: string): void {
     if (line !== this.lastWords) this.#say(line);
     this.lastWords = line;
   }

@@ -17,7 +17,7 @@ export function recordFault(
 ): void {
   const trace = new Trace({ trace: join(folder.path, "operator.trace"), secret: folder.secret });
   // The last lines of the processes may be of this millisecond.
-  trace.hear((Date.now() + 1) * 1000);
+  trace.observe((Date.now() + 1) * 1000);
   for (const { id: volume, writer, replicas, groups } of volumes) {
     const segments = groups.flatMap((group) => group.segments)
       .filter(({ node, state }) => processes.includes(node) && state !== "lost");

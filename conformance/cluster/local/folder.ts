@@ -34,7 +34,7 @@ const SETTINGS = z.object({
 });
 
 /** What outlasts a stop of the cluster, besides the disks. */
-export type Settings = z.infer<typeof SETTINGS>;
+export type ClusterSettings = z.infer<typeof SETTINGS>;
 
 /** One cluster's folder. */
 export class ClusterFolder {
@@ -96,7 +96,7 @@ export class ClusterFolder {
     return readFileSync(this.secretFile, "utf8").trim();
   }
 
-  load(): Settings | undefined {
+  load(): ClusterSettings | undefined {
     if (!this.hasCluster) return undefined;
     const text = readFileSync(this.#settingsFile, "utf8");
     try {
@@ -107,7 +107,7 @@ export class ClusterFolder {
     }
   }
 
-  save(settings: Settings): void {
+  save(settings: ClusterSettings): void {
     writeFileSync(`${this.#settingsFile}.new`, `${JSON.stringify(settings, null, 2)}\n`, {
       flush: true,
     });

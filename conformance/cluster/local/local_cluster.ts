@@ -11,11 +11,11 @@ import { OPERATION_MS, type OperatorRequest } from "../control/requests.ts";
 import type { ClusterStatus, VolumeStatus } from "../control/status.ts";
 import { azOf, CONTROL, FIRST_NODES, LEASE_MS } from "../directory.ts";
 import { tryLock } from "../disk/lock.ts";
-import { type Endpoint, listen, Network, Refusal } from "../net/network.ts";
-import type { Role } from "../process.ts";
+import { type Endpoint, listen, PeerNetwork, Refusal } from "../net/network.ts";
+import type { ProcessRole } from "../process.ts";
 import { Child, programFor } from "./child.ts";
 import { recordFault } from "./faults.ts";
-import { ClusterFolder, type EndpointKind, type Settings } from "./folder.ts";
+import { ClusterFolder, type ClusterSettings, type EndpointKind } from "./folder.ts";
 import { SqlEndpoint } from "./sql_endpoint.ts";
 
 /** The name of a new cluster's volume. */
@@ -73,9 +73,9 @@ export class LocalCluster {
   readonly stopped: Promise<void>;
   readonly #folder: ClusterFolder;
   readonly #options: LocalOptions;
-  readonly #settings: Settings;
+  readonly #settings: ClusterSettings;
   readonly #secret: string;
-  readonly #network: Network;
+  readonly #network: PeerNetwork;
   readonly #children = new Map<string, Child>();
   readonly #endpoints = new Map<string, Promise<Record<EndpointKind, SqlEndpoint>>>();
   readonly #stopping = Promise.withResolvers<void>();
@@ -92,7 +92,7 @@ export class LocalCluster {
     this.#settings.window = options.window ?? this.#settings.window;
     folder.makeSecret();
     this.#secret = folder.secret;
-    this.#network = new Network(this.#secret);
+    this.#network = new PeerNetwork(this.#secret);
     this.stopped = this.#stopping.promise.then(unlock);
   }
 
@@ -149,7 +149,7 @@ export class LocalCluster {
     this.#refreshing = setInterval(() => this.#refresh().catch(() => {}), REFRESH_MS);
   }
 
-  #add(name: string, role: Role): void {
+  #add(name: string, role: ProcessRole): void {
     const { mutant, say = () => {} } = this.#options;
     const endpoint = name === CONTROL ? this.#control : ANY_PORT;
     const place = {

@@ -30,7 +30,7 @@ export type Side = keyof typeof PATIENCE;
 const MAX_BACKLOG = 2 ** 25;
 
 /** One connection. */
-export class Connection {
+export class PeerConnection {
   /** Resolves with the reason once the connection has ended. */
   readonly closed: Promise<Error>;
   isOpen = true;

@@ -5,7 +5,7 @@
  */
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server } from "node:net";
-import { Connection } from "./connection.ts";
+import { PeerConnection } from "./connection.ts";
 
 /** Where a process listens. */
 export interface Endpoint {
@@ -19,7 +19,7 @@ export class Refusal extends Error {
 }
 
 /** The functions that a process offers, by name. Each takes one value, and the caller's connection. */
-export type Service = Record<string, (request: never, caller: Connection) => unknown>;
+export type Service = Record<string, (request: never, caller: PeerConnection) => unknown>;
 
 type Packet =
   | { readonly call: string; readonly request: unknown; readonly id?: number }
@@ -40,13 +40,13 @@ export async function listen(server: Server, { host, port }: Endpoint): Promise<
 }
 
 /** Dials other processes on demand, and answers their calls. */
-export class Network {
+export class PeerNetwork {
   readonly #secret: string;
-  readonly #dialed = new Map<string, Connection>();
-  readonly #accepted = new Set<Connection>();
+  readonly #dialed = new Map<string, PeerConnection>();
+  readonly #accepted = new Set<PeerConnection>();
   readonly #calls = new Map<
     number,
-    { connection: Connection; settle(packet: Packet | Error): void }
+    { connection: PeerConnection; settle(packet: Packet | Error): void }
   >();
   #server: Server | undefined;
   #lastCall = 0;
@@ -58,14 +58,19 @@ export class Network {
   /** Offers a service. Errors of a message without an answer are not caught. */
   serve(at: Endpoint, service: Service): Promise<Endpoint> {
     this.#server = createServer((socket) => {
-      const connection: Connection = new Connection(socket, this.#secret, "listener", (packet) => {
-        const { call, request, id } = packet as Extract<Packet, { call: string }>;
-        // Decoded bytes get their type here, also the messages of machines. A peer knows the
-        // cluster's secret, so its requests are not validated.
-        const work = () => service[call]!(request as never, connection);
-        if (id === undefined) work();
-        else answer(connection, id, work);
-      });
+      const connection: PeerConnection = new PeerConnection(
+        socket,
+        this.#secret,
+        "listener",
+        (packet) => {
+          const { call, request, id } = packet as Extract<Packet, { call: string }>;
+          // Decoded bytes get their type here, also the messages of machines. A peer knows the
+          // cluster's secret, so its requests are not validated.
+          const work = () => service[call]!(request as never, connection);
+          if (id === undefined) work();
+          else answer(connection, id, work);
+        },
+      );
       this.#accepted.add(connection);
       connection.closed.then(() => this.#accepted.delete(connection));
     });
@@ -102,13 +107,13 @@ export class Network {
     for (const connection of [...this.#dialed.values(), ...this.#accepted]) connection.close();
   }
 
-  #connectionTo({ host, port }: Endpoint): Connection {
+  #connectionTo({ host, port }: Endpoint): PeerConnection {
     const name = `${host}:${port}`;
     const known = this.#dialed.get(name);
     if (known?.isOpen) return known;
     const onAnswer = (packet: unknown) =>
       this.#calls.get((packet as Packet).id!)?.settle(packet as Packet);
-    const connection = new Connection(connect(port, host), this.#secret, "dialer", onAnswer);
+    const connection = new PeerConnection(connect(port, host), this.#secret, "dialer", onAnswer);
     this.#dialed.set(name, connection);
     connection.closed.then((error) => {
       if (this.#dialed.get(name) === connection) this.#dialed.delete(name);
@@ -120,7 +125,7 @@ export class Network {
   }
 }
 
-async function answer(connection: Connection, id: number, work: () => unknown): Promise<void> {
+async function answer(connection: PeerConnection, id: number, work: () => unknown): Promise<void> {
   try {
     connection.send({ id, result: await work() });
   } catch (error) {

@@ -9,12 +9,12 @@ import { fromSqlite, SqlError } from "./errors.ts";
 import { DONE, OK, ROW, type Wasm } from "./wasm.ts";
 
 /** A value of SQLite. An integer is always a bigint, and a real is always a number. */
-export type Value = null | bigint | number | string | Uint8Array;
+export type SqliteValue = null | bigint | number | string | Uint8Array;
 
 /** What a statement gave. */
 export interface Result {
   readonly columns: readonly string[];
-  readonly rows: readonly (readonly Value[])[];
+  readonly rows: readonly (readonly SqliteValue[])[];
   /** The number of rows that an INSERT, UPDATE or DELETE changed. */
   readonly changes: number;
 }
@@ -37,7 +37,7 @@ const VALUE_OVERHEAD = 100;
 const REFRESH_SCHEMA = "select 1 from sqlite_schema limit 0";
 
 /** A connection. Its methods must be called in a turn of its instance. */
-export class Connection {
+export class SqliteConnection {
   readonly #wasm: Wasm;
   /** The address of SQLite's connection. */
   handle = 0;
@@ -66,7 +66,7 @@ export class Connection {
   }
 
   /** Runs one statement to its end, where an autocommit statement commits. */
-  async execute(sql: string, parameters: readonly Value[] = []): Promise<Result> {
+  async execute(sql: string, parameters: readonly SqliteValue[] = []): Promise<Result> {
     return await this.#withStatement(sql, async (statement) => {
       this.#parameterNumbers(statement).forEach((number, index) => {
         const value = parameters[number - 1];
@@ -115,14 +115,14 @@ export class Connection {
     return address;
   }
 
-  async #rows(statement: number, sql: string): Promise<Value[][]> {
-    const rows: Value[][] = [];
+  async #rows(statement: number, sql: string): Promise<SqliteValue[][]> {
+    const rows: SqliteValue[][] = [];
     let size = 0;
     while (size <= MAX_RESULT_SIZE) {
       const code = await this.#call("sqlite3_step", statement);
       if (code === DONE) return rows;
       if (code !== ROW) throw this.#error(sql);
-      const row: Value[] = [];
+      const row: SqliteValue[] = [];
       const count = this.#wasm._sqlite3_column_count(statement);
       for (let column = 0; column < count; column++) {
         const value = this.#value(statement, column);
@@ -135,7 +135,7 @@ export class Connection {
     throw new SqlError("54000", "the result is too large", { hint: "Read it in parts." });
   }
 
-  #value(statement: number, column: number): Value {
+  #value(statement: number, column: number): SqliteValue {
     const wasm = this.#wasm;
     const type = wasm._sqlite3_column_type(statement, column);
     if (type === TYPE.null) return null;
@@ -167,7 +167,7 @@ export class Connection {
     });
   }
 
-  #bind(statement: number, index: number, value: Value): number {
+  #bind(statement: number, index: number, value: SqliteValue): number {
     const wasm = this.#wasm;
     if (value === null) return OK;
     if (typeof value === "number") return wasm._sqlite3_bind_double(statement, index, value);

@@ -5,10 +5,10 @@
  */
 
 import { fatal, messageOf, type SqlError } from "./errors.ts";
-import { Instance } from "./instance.ts";
-import { Session } from "./session.ts";
+import { SqliteInstance } from "./instance.ts";
+import { SqliteSession } from "./session.ts";
 import { splitStatements } from "./statements.ts";
-import { PAGE_SIZE, type Storage, type View } from "./storage.ts";
+import { PAGE_SIZE, type PageSnapshot, type Storage } from "./storage.ts";
 import { instantiate } from "./wasm.ts";
 import { WriteLock } from "./write_lock.ts";
 
@@ -19,11 +19,11 @@ const LOCK_TIMEOUT = 10_000;
  * An engine. It serves one history and ends with its storage: SQLite's caches cannot tell two
  * histories apart, so a backtrack or a failover needs a new engine.
  */
-export class Engine {
+export class SqlEngine {
   readonly #storage: Storage;
   readonly #lock = new WriteLock();
-  readonly #sessions = new Set<Session>();
-  #instance: Promise<Instance> | undefined;
+  readonly #sessions = new Set<SqliteSession>();
+  #instance: Promise<SqliteInstance> | undefined;
 
   private constructor(storage: Storage) {
     this.#storage = storage;
@@ -31,8 +31,8 @@ export class Engine {
   }
 
   /** Opens an engine. No page is read until the first session connects. */
-  static async open(storage: Storage): Promise<Engine> {
-    const engine = new Engine(storage);
+  static async open(storage: Storage): Promise<SqlEngine> {
+    const engine = new SqlEngine(storage);
     await engine.#liveInstance();
     return engine;
   }
@@ -42,10 +42,10 @@ export class Engine {
    *
    * @param lockTimeout The session's longest wait for the write lock. Unit: milliseconds.
    */
-  async connect(lockTimeout = LOCK_TIMEOUT): Promise<Session> {
+  async connect(lockTimeout = LOCK_TIMEOUT): Promise<SqliteSession> {
     const instance = await this.#liveInstance();
     if (this.#storage.closed.aborted) throw this.#shutdownError();
-    const session = new Session(this.#storage, instance, this.#lock, lockTimeout);
+    const session = new SqliteSession(this.#storage, instance, this.#lock, lockTimeout);
     this.#sessions.add(session);
     session.ended.addEventListener("abort", () => this.#sessions.delete(session));
     try {
@@ -58,12 +58,12 @@ export class Engine {
   }
 
   /** An instance that crashes takes its sessions with it. Later sessions get a new instance. */
-  #liveInstance(): Promise<Instance> {
+  #liveInstance(): Promise<SqliteInstance> {
     const onCrash = (error: SqlError) => {
       this.#instance = undefined;
       this.#endSessions(error);
     };
-    this.#instance ??= instantiate().then((wasm) => new Instance(wasm, onCrash));
+    this.#instance ??= instantiate().then((wasm) => new SqliteInstance(wasm, onCrash));
     return this.#instance;
   }
 
@@ -77,7 +77,7 @@ export class Engine {
 }
 
 /** A view of an empty volume that forgets what is written to it. */
-const SCRATCH_VIEW: View = {
+const SCRATCH_VIEW: PageSnapshot = {
   page: () => new Uint8Array(PAGE_SIZE),
   write: () => Promise.resolve(),
   durable: () => Promise.resolve(),
@@ -91,7 +91,7 @@ const SCRATCH_VIEW: View = {
  */
 export async function warmUp(): Promise<void> {
   const closed = new AbortController().signal;
-  const engine = await Engine.open({ isReadOnly: false, closed, begin: () => SCRATCH_VIEW });
+  const engine = await SqlEngine.open({ isReadOnly: false, closed, begin: () => SCRATCH_VIEW });
   const session = await engine.connect();
   const script = `begin; create table t (k integer primary key, v text unique);
     insert into t values (1, 'a'); update t set v = 'b' where k = 1; select * from t; commit`;

@@ -1,23 +1,27 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Value } from "./connection.ts";
-import { Engine, warmUp } from "./engine.ts";
+import type { SqliteValue } from "./connection.ts";
+import { SqlEngine, warmUp } from "./engine.ts";
 import { SqlError } from "./errors.ts";
-import type { Answer, Session } from "./session.ts";
+import type { SqliteSession, StatementResult } from "./session.ts";
 import { splitStatements } from "./statements.ts";
 import { MemoryStorage } from "./testing/memory_storage.ts";
 
 const NUMBERS = "with recursive n(i) as (select 1 union all select i + 1 from n)";
 
 /** Runs statements, and returns the answer to the last. */
-async function run(session: Session, sql: string, ...parameters: Value[]): Promise<Answer> {
-  let answer: Answer | undefined;
+async function run(
+  session: SqliteSession,
+  sql: string,
+  ...parameters: SqliteValue[]
+): Promise<StatementResult> {
+  let answer: StatementResult | undefined;
   for (const statement of splitStatements(sql)) answer = await session.run(statement, parameters);
   return answer!;
 }
 
-async function keys(session: Session): Promise<number[]> {
+async function keys(session: SqliteSession): Promise<number[]> {
   const { rows } = await run(session, "select k from t order by k");
   return rows.map(([k]) => Number(k));
 }
@@ -33,7 +37,7 @@ async function isPending(promise: Promise<unknown>): Promise<boolean> {
 /** An engine with the empty table `t`, and three sessions. */
 async function start() {
   const storage = new MemoryStorage();
-  const engine = await Engine.open(storage);
+  const engine = await SqlEngine.open(storage);
   const [a, b, c] = await Promise.all([engine.connect(), engine.connect(), engine.connect()]);
   await run(a, "create table t (k integer primary key, v)");
   return { storage, engine, a, b, c };
@@ -197,7 +201,7 @@ describe("the write lock", () => {
 describe("an engine", () => {
   it("on a replica keeps a read point for each transaction, and rejects writes", async () => {
     const { storage, a } = await start();
-    const replica = await Engine.open(new MemoryStorage(storage));
+    const replica = await SqlEngine.open(new MemoryStorage(storage));
     const [early, late] = await Promise.all([replica.connect(), replica.connect()]);
     await run(early, "begin; select * from sqlite_schema");
     await run(a, "insert into t (k) values (1)");

@@ -6,7 +6,7 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { fatal, messageOf, SqlError } from "./errors.ts";
-import { type Caller, type Host, registerVfs } from "./vfs.ts";
+import { type Caller, registerVfs, type VfsHost } from "./vfs.ts";
 import { OK, type Wasm } from "./wasm.ts";
 
 /** How long SQLite may keep the event loop from running. Unit: milliseconds. */
@@ -22,7 +22,7 @@ const FIXED_PRAGMAS =
   /^(encoding|journal_mode|locking_mode|page_size|temp_store|writable_schema|schema_version|hard_heap_limit)$/i;
 
 /** An instance is not re-entrant, so all calls into it are made inside `turn`. */
-export class Instance implements Host {
+export class SqliteInstance implements VfsHost {
   readonly wasm: Wasm;
   readonly #onCrash: (error: SqlError) => void;
   readonly #progressKey: number;

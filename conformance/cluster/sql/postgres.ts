@@ -7,12 +7,12 @@
 import { Buffer } from "node:buffer";
 import { randomBytes } from "node:crypto";
 import type { Socket } from "node:net";
-import type { Engine } from "./engine.ts";
+import type { SqlEngine } from "./engine.ts";
 import { fatal, messageOf, SqlError } from "./errors.ts";
 import { cString, errorMessage, int32, message } from "./messages.ts";
 import { Queries } from "./queries.ts";
 import { authenticate } from "./scram.ts";
-import type { Session } from "./session.ts";
+import type { SqliteSession } from "./session.ts";
 import { readStartup, withLoginTimeout } from "./startup.ts";
 import { Output, Reader } from "./streams.ts";
 
@@ -21,7 +21,7 @@ export interface PostgresOptions {
   /** The password of every user. */
   readonly password: string;
   /** Finds the engine for an authenticated client. An error's `code` may be a SQLSTATE. */
-  open(database: string): Promise<Engine>;
+  open(database: string): Promise<SqlEngine>;
 }
 
 /** The settings that clients expect to be told. */
@@ -39,7 +39,7 @@ const SETTINGS = {
 const LINGER = 2000;
 
 /** The sessions of this process by the secret, in hex, that lets a client cancel a statement. */
-const sessionsByKey = new Map<string, Session>();
+const sessionsByKey = new Map<string, SqliteSession>();
 
 /** Serves one connection until it ends. Never throws. */
 export function servePostgres(socket: Socket, options: PostgresOptions): void {
@@ -82,7 +82,7 @@ function lockTimeoutOf(text: string | undefined): number | undefined {
   throw fatal("22023", `lock_timeout must be a number of milliseconds above 0, not "${text}"`);
 }
 
-async function openEngine(options: PostgresOptions, database: string): Promise<Engine> {
+async function openEngine(options: PostgresOptions, database: string): Promise<SqlEngine> {
   try {
     return await options.open(database);
   } catch (error) {
@@ -92,7 +92,7 @@ async function openEngine(options: PostgresOptions, database: string): Promise<E
   }
 }
 
-async function serveSession(session: Session, reader: Reader, output: Output): Promise<void> {
+async function serveSession(session: SqliteSession, reader: Reader, output: Output): Promise<void> {
   const key = randomBytes(8);
   key[0]! &= 0x7f; // Clients take the first four bytes for a process id, which is positive.
   sessionsByKey.set(key.toString("hex"), session);

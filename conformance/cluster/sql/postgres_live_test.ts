@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import pg from "pg";
-import { Engine } from "./engine.ts";
+import { SqlEngine } from "./engine.ts";
 import { int32, message } from "./messages.ts";
 import { servePostgres } from "./postgres.ts";
 import { readStartup, startupMessage } from "./startup.ts";
@@ -67,7 +67,7 @@ async function startServer(): Promise<void> {
   servers = [];
   clients = [];
   storage = new MemoryStorage();
-  const engine = await Engine.open(storage);
+  const engine = await SqlEngine.open(storage);
   const open = (database: string) => {
     if (database === "main") return Promise.resolve(engine);
     const code = database === "missing" ? "3D000" : "EPIPE";

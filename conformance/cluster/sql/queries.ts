@@ -5,7 +5,7 @@
  */
 
 import { Buffer } from "node:buffer";
-import type { Value } from "./connection.ts";
+import type { SqliteValue } from "./connection.ts";
 import { SqlError } from "./errors.ts";
 import {
   cString,
@@ -17,10 +17,10 @@ import {
   violation,
 } from "./messages.ts";
 import { Script } from "./script.ts";
-import type { Answer, Session } from "./session.ts";
+import type { SqliteSession, StatementResult } from "./session.ts";
 import { splitStatements, type Statement } from "./statements.ts";
 import type { Output, Reader } from "./streams.ts";
-import { decode, encode, OID, typeOfColumn } from "./values.ts";
+import { decodeParameter, encodeColumn, OID, typeOfColumn } from "./values.ts";
 
 /** The longest message of an authenticated client. Unit: bytes. */
 const MAX_MESSAGE = 64 * 2 ** 20;
@@ -43,13 +43,13 @@ interface Prepared {
 /** A statement with its parameters, and later with its answer. */
 interface Portal {
   readonly statement: Statement | undefined;
-  readonly parameters: readonly Value[];
+  readonly parameters: readonly SqliteValue[];
   readonly formats: readonly number[];
   /** True if the client waits for a RowDescription, which is made from the rows. */
   needsDescription: boolean;
   /** The types that the client was told. A column without a type is sent as text. */
   types?: readonly number[];
-  answer?: Answer;
+  answer?: StatementResult;
   rowsSent: number;
 }
 
@@ -69,16 +69,16 @@ function rowDescription(columns: readonly string[], portal?: Portal): Buffer {
   return message("T", [int16(columns.length), ...fields]);
 }
 
-function dataRow(row: readonly Value[], { types, formats }: Portal): Buffer {
+function dataRow(row: readonly SqliteValue[], { types, formats }: Portal): Buffer {
   const fields = row.flatMap((value, index) => {
     if (value === null) return [int32(-1)];
-    const bytes = encode(value, types?.[index] ?? OID.text, isBinary(formats, index));
+    const bytes = encodeColumn(value, types?.[index] ?? OID.text, isBinary(formats, index));
     return [int32(bytes.length), bytes];
   });
   return message("D", [int16(row.length), ...fields]);
 }
 
-function commandTag({ command, changes, rows }: Answer): string {
+function commandTag({ command, changes, rows }: StatementResult): string {
   if (command === "INSERT") return `INSERT 0 ${changes}`;
   if (command === "UPDATE" || command === "DELETE") return `${command} ${changes}`;
   if (command === "SELECT") return `SELECT ${rows.length}`;
@@ -87,13 +87,13 @@ function commandTag({ command, changes, rows }: Answer): string {
 
 /** Answers the queries of one client. */
 export class Queries {
-  readonly #session: Session;
+  readonly #session: SqliteSession;
   readonly #reader: Reader;
   readonly #output: Output;
   readonly #prepared = new Map<string, Prepared>();
   readonly #portals = new Map<string, Portal>();
 
-  constructor(session: Session, reader: Reader, output: Output) {
+  constructor(session: SqliteSession, reader: Reader, output: Output) {
     this.#session = session;
     this.#reader = reader;
     this.#output = output;
@@ -174,7 +174,7 @@ export class Queries {
       const length = fields.int32();
       if (length === -1) return null;
       const type = types[index] ?? OID.unspecified;
-      return decode(fields.bytes(length), type, isBinary(parameterFormats, index));
+      return decodeParameter(fields.bytes(length), type, isBinary(parameterFormats, index));
     });
     const formats = fields.list(() => fields.int16());
     const portal = { statement, parameters, formats, needsDescription: false, rowsSent: 0 };

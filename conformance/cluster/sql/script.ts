@@ -6,7 +6,7 @@
  * @module
  */
 
-import type { Answer, Session } from "./session.ts";
+import type { SqliteSession, StatementResult } from "./session.ts";
 import type { Statement } from "./statements.ts";
 
 const BEGIN: Statement = { text: "begin", command: "BEGIN" };
@@ -15,17 +15,17 @@ const ROLLBACK: Statement = { text: "rollback", command: "ROLLBACK" };
 
 /** Runs the statements of one query. */
 export class Script {
-  readonly #session: Session;
+  readonly #session: SqliteSession;
   readonly #statements: readonly Statement[];
   #isImplicit = false;
 
-  constructor(session: Session, statements: readonly Statement[]) {
+  constructor(session: SqliteSession, statements: readonly Statement[]) {
     this.#session = session;
     this.#statements = statements;
   }
 
   /** Runs the next statement. The last one commits the implicit transaction before it is answered. */
-  async run(statement: Statement): Promise<Answer> {
+  async run(statement: Statement): Promise<StatementResult> {
     const session = this.#session;
     if (statement.command === "BEGIN") {
       if (!this.#isImplicit) return await session.run(statement);

@@ -8,9 +8,9 @@
  * @module
  */
 
-import { Connection, type Description, type Result, type Value } from "./connection.ts";
+import { type Description, type Result, SqliteConnection, type SqliteValue } from "./connection.ts";
 import { fatal, messageOf, SqlError } from "./errors.ts";
-import type { Instance } from "./instance.ts";
+import type { SqliteInstance } from "./instance.ts";
 import type { Statement } from "./statements.ts";
 import type { Storage } from "./storage.ts";
 import type { Caller } from "./vfs.ts";
@@ -19,7 +19,7 @@ import { BUSY, OK, READONLY } from "./wasm.ts";
 import type { WriteLock } from "./write_lock.ts";
 
 /** A result, and the command that really ran: the COMMIT of a failed transaction is a ROLLBACK. */
-export interface Answer extends Result {
+export interface StatementResult extends Result {
   readonly command: string;
 }
 
@@ -35,12 +35,12 @@ function outcomeUnknown(cause: unknown): SqlError {
 }
 
 /** A session. Its user must wait for one statement to end before starting the next. */
-export class Session {
+export class SqliteSession {
   readonly #storage: Storage;
-  readonly #instance: Instance;
+  readonly #instance: SqliteInstance;
   readonly #lock: WriteLock;
   readonly #lockTimeout: number;
-  readonly #connection: Connection;
+  readonly #connection: SqliteConnection;
   readonly #file: VolumeFile;
   readonly #caller: Caller;
   readonly #ended = new AbortController();
@@ -52,12 +52,12 @@ export class Session {
   #running: Promise<unknown> = Promise.resolve();
 
   /** @param lockTimeout The longest wait for the write lock. Unit: milliseconds. */
-  constructor(storage: Storage, instance: Instance, lock: WriteLock, lockTimeout: number) {
+  constructor(storage: Storage, instance: SqliteInstance, lock: WriteLock, lockTimeout: number) {
     this.#storage = storage;
     this.#instance = instance;
     this.#lock = lock;
     this.#lockTimeout = lockTimeout;
-    this.#connection = new Connection(instance.wasm);
+    this.#connection = new SqliteConnection(instance.wasm);
     this.#file = new VolumeFile(storage);
     this.#caller = {
       file: this.#file,
@@ -88,7 +88,10 @@ export class Session {
   }
 
   /** Runs a statement. Resolves, or rejects with a `SqlError`, when the client may hear of it. */
-  async run(statement: Statement, parameters: readonly Value[] = []): Promise<Answer> {
+  async run(
+    statement: Statement,
+    parameters: readonly SqliteValue[] = [],
+  ): Promise<StatementResult> {
     const isDoomed = this.#status === "failed" && statement.command === "COMMIT";
     const { text, command } = isDoomed ? { text: "rollback", command: "ROLLBACK" } : statement;
     const result = await this.#perform(command, async () => {

@@ -17,11 +17,11 @@ export interface Storage {
    * Begins a transaction. On a replica, its view keeps one read point. On the writer, every view
    * shows the latest pages, so the engine must not let one transaction commit while another reads.
    */
-  begin(): View;
+  begin(): PageSnapshot;
 }
 
 /** The pages that one transaction sees. Every promise rejects once the storage is closed. */
-export interface View {
+export interface PageSnapshot {
   /** A page, which the caller must not change. Pages count from 0. An unwritten page is zeros. */
   page(number: number): Uint8Array | Promise<Uint8Array>;
   /**

@@ -14,7 +14,7 @@ import { Fields, violation } from "./messages.ts";
 const BUFFER_SIZE = 2 ** 18;
 
 /** A received message. */
-export interface Message {
+export interface PgMessage {
   readonly type: string;
   readonly fields: Fields;
   /** Unit: bytes. */
@@ -59,7 +59,7 @@ export class Reader {
   }
 
   /** Reads a message of at most `limit` bytes. The type of a startup message takes no byte. */
-  async message(limit: number, typeLength = 1): Promise<Message> {
+  async message(limit: number, typeLength = 1): Promise<PgMessage> {
     const next = await this.peekMessage(limit, typeLength);
     this.#buffered -= next.size;
     this.#chunks[0] = this.#chunks[0]!.subarray(next.size);
@@ -68,7 +68,7 @@ export class Reader {
   }
 
   /** The next message, which stays unread. */
-  async peekMessage(limit: number, typeLength = 1): Promise<Message> {
+  async peekMessage(limit: number, typeLength = 1): Promise<PgMessage> {
     const length = (await this.#peek(typeLength + 4)).readInt32BE(typeLength);
     if (length < 4 || length > limit) throw violation(`a message has the length ${length}`);
     const size = typeLength + length;

@@ -8,7 +8,7 @@
  */
 
 import { Buffer } from "node:buffer";
-import type { Value } from "./connection.ts";
+import type { SqliteValue } from "./connection.ts";
 import { SqlError } from "./errors.ts";
 import { int32 } from "./messages.ts";
 
@@ -28,12 +28,12 @@ export const OID = {
   numeric: 1700,
 } as const;
 
-function fits(bits: number, value: Value): boolean {
+function fits(bits: number, value: SqliteValue): boolean {
   return typeof value === "bigint" && BigInt.asIntN(bits, value) === value;
 }
 
 /** The narrowest type that holds all the values of a column exactly. */
-export function typeOfColumn(column: readonly Value[]): number {
+export function typeOfColumn(column: readonly SqliteValue[]): number {
   const values = column.filter((value) => value !== null);
   if (values.length === 0) return OID.text;
   if (values.every((value) => fits(32, value))) return OID.int4;
@@ -43,7 +43,11 @@ export function typeOfColumn(column: readonly Value[]): number {
 }
 
 /** A value of a column that has the given type. */
-export function encode(value: NonNullable<Value>, type: number, isBinary: boolean): Uint8Array {
+export function encodeColumn(
+  value: NonNullable<SqliteValue>,
+  type: number,
+  isBinary: boolean,
+): Uint8Array {
   if (!isBinary || type === OID.text) {
     const isBlob = value instanceof Uint8Array;
     return Buffer.from(isBlob ? `\\x${Buffer.from(value).toString("hex")}` : String(value));
@@ -57,7 +61,7 @@ export function encode(value: NonNullable<Value>, type: number, isBinary: boolea
 }
 
 /** The value of a parameter. */
-export function decode(bytes: Buffer, type: number, isBinary: boolean): Value {
+export function decodeParameter(bytes: Buffer, type: number, isBinary: boolean): SqliteValue {
   try {
     return isBinary ? decodeBinary(bytes, type) : decodeText(bytes.toString(), type);
   } catch (error) {
@@ -66,7 +70,7 @@ export function decode(bytes: Buffer, type: number, isBinary: boolean): Value {
   }
 }
 
-function decodeBinary(bytes: Buffer, type: number): Value {
+function decodeBinary(bytes: Buffer, type: number): SqliteValue {
   switch (type) {
     case OID.unspecified: // `pg` sends a Buffer in this way.
     case OID.bytea:
@@ -90,7 +94,7 @@ function decodeBinary(bytes: Buffer, type: number): Value {
   }
 }
 
-function decodeText(text: string, type: number): Value {
+function decodeText(text: string, type: number): SqliteValue {
   switch (type) {
     case OID.bool:
       return /^(t|y|on|1)/i.test(text) ? 1n : 0n;
@@ -119,7 +123,7 @@ function decodeText(text: string, type: number): Value {
  * Most clients send numbers as text of no type, and in SQLite `count(*) > '5'` is always false. So
  * text becomes a number if SQLite would print that number as the same text: "5" does, "05" does not.
  */
-function guess(text: string): Value {
+function guess(text: string): SqliteValue {
   if (/^(0|-?[1-9]\d{0,18})$/.test(text) && fits(64, BigInt(text))) return BigInt(text);
   const isDecimal = text.length <= 15 && /^-?(0(?!\.0000)|[1-9]\d*)\.\d*[1-9]$/.test(text);
   return isDecimal ? Number(text) : text;

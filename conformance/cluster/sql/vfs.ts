@@ -22,7 +22,7 @@ export interface Caller {
 }
 
 /** What the VFS needs of the instance that it serves. */
-export interface Host {
+export interface VfsHost {
   readonly wasm: Wasm;
   readonly caller: Caller;
   /** Returns the result of `work` to SQLite, which is suspended only if `work` gives a promise. */
@@ -35,7 +35,7 @@ function join(low: number, high: number): number {
 }
 
 /** Calls `use` with a page of the caller's file, and returns a result code. */
-function withPage(host: Host, number: number, use: (page: Uint8Array) => void): number {
+function withPage(host: VfsHost, number: number, use: (page: Uint8Array) => void): number {
   const finish = (page: Uint8Array) => {
     use(page);
     return OK;
@@ -51,7 +51,7 @@ function withPage(host: Host, number: number, use: (page: Uint8Array) => void): 
 }
 
 /** The methods of an open file. Calls are queued, so the file is always that of the caller. */
-function fileMethods(host: Host) {
+function fileMethods(host: VfsHost) {
   const { wasm } = host;
   return {
     xRead(_file: number, into: number, length: number, low: number, high: number) {
@@ -94,7 +94,7 @@ function fileMethods(host: Host) {
 }
 
 /** Makes the volume the default file system of an instance. */
-export function registerVfs(host: Host): void {
+export function registerVfs(host: VfsHost): void {
   const { wasm } = host;
   const answer = (address: number, value: number) => {
     wasm.setValue(address, value, "i32");

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { PAGE_SIZE, type Storage, type View } from "./storage.ts";
+import { PAGE_SIZE, type PageSnapshot, type Storage } from "./storage.ts";
 
 /** Where SQLite's header, on page 0, has the number of pages. Unit: bytes. */
 const PAGE_COUNT_OFFSET = 28;
@@ -12,7 +12,7 @@ const PAGE_COUNT_OFFSET = 28;
 /** The file of one connection. Nothing goes to storage from here: the session sends it. */
 export class VolumeFile {
   readonly #storage: Storage;
-  #view: View | undefined;
+  #view: PageSnapshot | undefined;
   /** What SQLite has written in a transaction that may still roll back. */
   readonly #dirty = new Map<number, Uint8Array>();
   /** What SQLite has committed during the running statement. */
@@ -23,7 +23,7 @@ export class VolumeFile {
   }
 
   /** The view of the running transaction, if the transaction has read a page. */
-  get view(): View | undefined {
+  get view(): PageSnapshot | undefined {
     return this.#view;
   }
 
@@ -71,7 +71,7 @@ export class VolumeFile {
   }
 
   /** Hands over the view, for the caller to end. The next read begins a new view. */
-  takeView(): View | undefined {
+  takeView(): PageSnapshot | undefined {
     const view = this.#view;
     this.#view = undefined;
     return view;

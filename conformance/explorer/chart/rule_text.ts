@@ -6,10 +6,10 @@
 
 /** Describes a guard, for example as `isNew and not (isFull or isOld)`. */
 export function guardText(guard: unknown): string {
-  const { operator, parts } = partsOf(guard);
+  const { operator, parts } = guardPartsOf(guard);
   if (operator === undefined) return ruleText(guard);
   const texts = parts.map((part) =>
-    partsOf(part).parts.length > 1 ? `(${guardText(part)})` : guardText(part)
+    guardPartsOf(part).parts.length > 1 ? `(${guardText(part)})` : guardText(part)
   );
   return operator === "not" ? `not ${texts[0]}` : texts.join(` ${operator} `);
 }
@@ -23,7 +23,7 @@ export type GuardParts =
 
 /** Converts a guard to data, for example `{ and: ["isNew", { not: "isFull" }] }`. */
 export function guardParts(guard: unknown): GuardParts {
-  const { operator, parts } = partsOf(guard);
+  const { operator, parts } = guardPartsOf(guard);
   if (operator === undefined) return ruleText(guard);
   const operands = parts.map(guardParts);
   if (operator === "not") return { not: operands[0]! };
@@ -40,7 +40,7 @@ const OPERATORS: Readonly<Record<string, Operator>> = {
 };
 
 /** Splits a combined guard into its operator and operands. Any other guard has neither. */
-export function partsOf(guard: unknown): { operator: Operator | undefined; parts: unknown[] } {
+export function guardPartsOf(guard: unknown): { operator: Operator | undefined; parts: unknown[] } {
   const { check, guards = [] } = Object(guard);
   return { operator: OPERATORS[check?.name], parts: guards };
 }

@@ -22,14 +22,14 @@ import {
   cellsOf,
   CLIENTS,
   type Commit,
-  type Disk,
-  type Instance,
   latestOf,
   type LogEntry,
-  type Message,
   METADATA,
   SHOWN,
   type Stage,
+  type StageDisk,
+  type StageInstance,
+  type StageMessage,
 } from "../stage.ts";
 import { activeIn } from "./actor_frame.ts";
 import { ChartActivity, type Occupancy } from "./chart_activity.ts";
@@ -142,9 +142,9 @@ const RECOVERY_NOTES = {
 
 const contextOf = <Context>(cast: Cast, actor: string): Context => cast.local(actor)?.context;
 
-function instancesOf(cast: Cast, hasNames: boolean): Instance[] {
+function instancesOf(cast: Cast, hasNames: boolean): StageInstance[] {
   const { epoch: latest } = contextOf<VolumeContext>(cast, "volume");
-  const shown = (name: string, role: Instance["role"], ...notes: (string | false)[]) => ({
+  const shown = (name: string, role: StageInstance["role"], ...notes: (string | false)[]) => ({
     id: nodeOf(cast.volume, name),
     name: hasNames ? `${name} of ${cast.volume}` : name,
     role,
@@ -202,11 +202,16 @@ function occupanciesIn({ volume, actors, local }: Cast, hasNames: boolean): Occu
 export class ActorStage {
   readonly tree = new LogTree();
   readonly charts = new ChartActivity();
-  #messages: Message[] = [];
+  #messages: StageMessage[] = [];
   #read: string | undefined;
 
   /** Describes a message between two actors, naming its record as the log tree does. */
-  messageOf(volume: string, sender: string, receiver: string, event: ProtocolMessage): Message {
+  messageOf(
+    volume: string,
+    sender: string,
+    receiver: string,
+    event: ProtocolMessage,
+  ): StageMessage {
     const lsn = lsnOf(event);
     const { label: name = `${lsn}`, hue } = this.tree.find(volume, lsn) ?? {};
     const label = labelOfMessage(event).replace("#", name);
@@ -223,7 +228,7 @@ export class ActorStage {
   }
 
   /** Records a message for the next picture, whether it was delivered, rejected or lost. */
-  note(message: Message): void {
+  note(message: StageMessage): void {
     if (message.from !== message.to) this.#messages.push(message);
   }
 
@@ -266,12 +271,12 @@ export class ActorStage {
   }
 
   /** Returns and clears the messages recorded since the last call. */
-  takeMessages(): Message[] {
+  takeMessages(): StageMessage[] {
     return this.#messages.splice(0);
   }
 
   /** Returns the current picture. A read appears in only one picture. */
-  stage(all: readonly Cast[], waiting: readonly Message[]): Stage {
+  stage(all: readonly Cast[], waiting: readonly StageMessage[]): Stage {
     // A clone has nothing to draw until its fork point is pinned.
     const casts = all.filter(({ segments }) => segments.length > 0);
     const hasNames = casts.length > 1;
@@ -361,7 +366,7 @@ export class ActorStage {
     }));
   }
 
-  #disks(casts: readonly Cast[]): Disk[] {
+  #disks(casts: readonly Cast[]): StageDisk[] {
     const all = casts.flatMap((cast) =>
       cast.segments.map((segment) => ({ cast, ...segment, standing: standingOf(cast, segment) }))
     ).filter(({ cast, name, standing }) =>

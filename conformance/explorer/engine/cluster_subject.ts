@@ -26,7 +26,7 @@ import { type Chart, chartOf } from "../chart/chart.ts";
 import { seededRandom } from "../../cli/random.ts";
 import { LIVE, TICK } from "../address.ts";
 import type { Frame } from "../frame.ts";
-import { type Beat, CLIENTS, type Message } from "../stage.ts";
+import { type Beat, CLIENTS, type StageMessage } from "../stage.ts";
 import { actorFrameOf, lampOf } from "./actor_frame.ts";
 import { ActorStage, type Cast, nodeOf } from "./actor_stage.ts";
 import { actorsOf, openWritersOf } from "./cluster_actors.ts";
@@ -211,12 +211,12 @@ export class ClusterRun implements ClusterObserver {
     const picture = this.#picture;
     const waiting = this.#inFlight().map((
       [carrier, { volume, from, to, event, name }],
-    ): Message => ({
+    ): StageMessage => ({
       ...picture.messageOf(volume.name, from, to, event),
       move: formatStep({ do: "deliver", volume: carrier.name, message: name }),
     }));
     // In the live cluster, housekeeping would hide all other messages.
-    const isDrawn = ({ isRoutine }: Message) => !this.#isLive || !isRoutine;
+    const isDrawn = ({ isRoutine }: StageMessage) => !this.#isLive || !isRoutine;
     const stage = picture.stage(
       this.volumes.map((volume) => this.#castOf(volume)),
       waiting.filter(isDrawn),
@@ -231,7 +231,7 @@ export class ClusterRun implements ClusterObserver {
 
   loss(): Frame["loss"] {
     const { label } = this.beats.at(-1)!.stage.commits.find(({ state }) => state === "lost") ?? {};
-    const isTold = ({ to, label: text }: Message) => to === CLIENTS && text === `✓ ${label}`;
+    const isTold = ({ to, label: text }: StageMessage) => to === CLIENTS && text === `✓ ${label}`;
     if (label === undefined) return undefined;
     return {
       label,

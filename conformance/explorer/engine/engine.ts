@@ -37,7 +37,7 @@ import { ModelSubject, type SubjectSearch } from "./model_subject.ts";
 import { OpenTrace, runsAmong } from "./open_trace.ts";
 
 /** A system, or a mutant of one. */
-export type Variant = Omit<Trail, "path">;
+export type SystemVariant = Omit<Trail, "path">;
 
 /** A system that the user can choose, with the rules that can be weakened in it. */
 export interface CatalogueEntry {
@@ -55,7 +55,7 @@ function mutantNamed(variant: string | undefined): Mutant | undefined {
   return mutant;
 }
 
-export class Engine {
+export class ExplorerEngine {
   readonly #subjects = new Map<string, ModelSubject>();
   readonly #clusters = new Map<string, ClusterSubject>();
   #search: SubjectSearch | undefined;
@@ -87,7 +87,7 @@ export class Engine {
 
   readonly mechanisms = mechanismCharts;
 
-  chart(variant: Variant, key: string): Chart {
+  chart(variant: SystemVariant, key: string): Chart {
     return this.#walked(variant).chart(key);
   }
 
@@ -95,17 +95,17 @@ export class Engine {
    * Returns a shortest path on which a mutant violates its invariant, or undefined if there is
    * none.
    */
-  counterexample({ system, variant }: Variant): readonly string[] | undefined {
+  counterexample({ system, variant }: SystemVariant): readonly string[] | undefined {
     const mutant = mutantNamed(variant)!;
     const invariants = allInvariants.filter((one) => one.code === mutant.caughtBy);
     return verify(system, { mutant, invariants }).exploration.violation?.path;
   }
 
-  pathWhere(variant: Variant, condition: string): readonly string[] | undefined {
+  pathWhere(variant: SystemVariant, condition: string): readonly string[] | undefined {
     return this.#subject(variant).pathWhere(termsOf(condition));
   }
 
-  startSearch(variant: Variant): void {
+  startSearch(variant: SystemVariant): void {
     this.#search = this.#subject(variant).startSearch();
   }
 
@@ -160,7 +160,7 @@ export class Engine {
   }
 
   /** Returns the subject to step through: the simulated cluster, or a searchable system. */
-  #walked({ system, variant }: Variant): ModelSubject | ClusterSubject {
+  #walked({ system, variant }: SystemVariant): ModelSubject | ClusterSubject {
     if (system !== CLUSTER && system !== LIVE) {
       return this.#subject({ system, ...variant && { variant } });
     }
@@ -171,7 +171,7 @@ export class Engine {
     return this.#clusters.get(key)!;
   }
 
-  #subject({ system, variant }: Variant): ModelSubject {
+  #subject({ system, variant }: SystemVariant): ModelSubject {
     const key = `${system}/${variant ?? ""}`;
     if (this.#subjects.has(key)) return this.#subjects.get(key)!;
     const names = Object.keys(scopes);

@@ -2,17 +2,17 @@ import { assert, assertEquals, assertThrows } from "@std/assert";
 import { decodeTrail } from "../../../checker/mod.ts";
 import { recordedClaims } from "../../../spec/trial.ts";
 import { mutants, OBSERVER, scopes } from "../../../spec/verification.ts";
-import { addressOf, evidencePlace, placeOf, type WalkPlace } from "../address.ts";
+import { addressOf, evidencePlace, parseAddress, type WalkPlace } from "../address.ts";
 import type { TraceOverview } from "../frame.ts";
-import { Engine } from "./engine.ts";
+import { ExplorerEngine } from "./engine.ts";
 import { changesBy } from "./words.ts";
 
 Deno.test("the explorer can replay every example run that supports or refutes a claim about Aurora", () => {
-  const engine = new Engine();
+  const engine = new ExplorerEngine();
   for (const result of recordedClaims) {
     for (const [nth, { trail, found }] of result.findings.entries()) {
       if (trail === undefined) continue;
-      const place = placeOf(addressOf(evidencePlace(result, nth))) as WalkPlace;
+      const place = parseAddress(addressOf(evidencePlace(result, nth))) as WalkPlace;
       assertEquals(place.evidenceOf, { claim: result.id, nth });
       const { steps, lamps } = engine.frame(place.trail);
       assertEquals(steps.length, parseInt(found), trail);
@@ -24,7 +24,7 @@ Deno.test("the explorer can replay every example run that supports or refutes a 
 });
 
 Deno.test("the explorer omits Aurora's cluster diagram and an internal helper for other database models", () => {
-  const engine = new Engine();
+  const engine = new ExplorerEngine();
   for (const [system, { kind }] of Object.entries(scopes)) {
     if (!kind.startsWith("neighbour")) continue;
     const { beats, actors, example } = engine.frame({ system, path: [] });
@@ -34,7 +34,7 @@ Deno.test("the explorer omits Aurora's cluster diagram and an internal helper fo
 });
 
 Deno.test("the explorer describes a step of the PostgreSQL model by the WAL record that it wrote", () => {
-  assertEquals(new Engine().frame({ system: "postgres", path: ["T1.changes.x"] }).changes, [
+  assertEquals(new ExplorerEngine().frame({ system: "postgres", path: ["T1.changes.x"] }).changes, [
     "record 1 is in the log: T1 changes x, with the whole page",
   ]);
 });
@@ -42,7 +42,7 @@ Deno.test("the explorer describes a step of the PostgreSQL model by the WAL reco
 Deno.test("the explorer omits Aurora's cluster diagram and writer row for a trace of another database", async () => {
   const text = "trace version=2 clock=order profile=neighbours\ndeclares kinds=crash,page-torn\n" +
     "crash node=server\npage-torn page=x\n";
-  const { stages, lanes } = await new Engine().openTrace([{
+  const { stages, lanes } = await new ExplorerEngine().openTrace([{
     name: "torn.trace",
     text,
   }]) as TraceOverview;
@@ -50,7 +50,7 @@ Deno.test("the explorer omits Aurora's cluster diagram and writer row for a trac
 });
 
 Deno.test("the explorer lists each effect of a model step once, without repeating the step's name", () => {
-  const changes = (trail: string) => new Engine().frame(decodeTrail(trail)).changes;
+  const changes = (trail: string) => new ExplorerEngine().frame(decodeTrail(trail)).changes;
   assertEquals(changes("dsql/T2.begins,T2.asks.to.commit"), ["T2 is in state asking"]);
   assertEquals(changes("clone/v1.is.created,v1.is.deleted")[0], "v1 is in state deleted");
   assertEquals(
@@ -64,7 +64,7 @@ Deno.test("the explorer lists each effect of a model step once, without repeatin
 });
 
 Deno.test("the explorer replays a mutant's counterexample on the correct model up to the first impossible step", () => {
-  const engine = new Engine();
+  const engine = new ExplorerEngine();
   const { scope: system, name: variant } = mutants.find(({ name }) =>
     name === "promoted-without-recovery"
   )!;
@@ -75,12 +75,12 @@ Deno.test("the explorer replays a mutant's counterexample on the correct model u
 });
 
 Deno.test("the explorer shows the same frame for a path, whichever path it has shown before", () => {
-  const engine = new Engine();
+  const engine = new ExplorerEngine();
   const start = ["volume.creates", "writer.allocates"];
   const { choices } = engine.frame({ system: "tiny", path: start });
   assert(choices.length > 1);
   for (const { move } of choices) {
     const trail = { system: "tiny", path: [...start, move] };
-    assertEquals(engine.frame(trail), new Engine().frame(trail), move);
+    assertEquals(engine.frame(trail), new ExplorerEngine().frame(trail), move);
   }
 });

@@ -5,7 +5,7 @@
  * @module
  */
 import { and, type AnyEventObject, type AnyMachineSnapshot } from "xstate";
-import { guardText, partsOf } from "../chart/rule_text.ts";
+import { guardPartsOf, guardText } from "../chart/rule_text.ts";
 import type { RefusingGuard } from "../frame.ts";
 
 /** An event that a machine did not take. */
@@ -51,7 +51,7 @@ interface Combined {
  */
 function obstacles(guard: unknown, wanted: boolean, refused: RefusedEvent): string[] {
   if (valueOf(guard, refused) !== !wanted) return [];
-  const { operator, parts } = partsOf(guard);
+  const { operator, parts } = guardPartsOf(guard);
   if (operator === "not") return obstacles(parts[0], !wanted, refused);
   if (operator === undefined) return [`${wanted ? "" : "not "}${guardText(guard)}`];
   const stopsAtFirst = wanted === (operator === "and");

@@ -33,7 +33,7 @@ function inputOf({ name, text }: TextFile): InputTrace {
 }
 
 /** The logs of one run, with a verdict if the run is one of several. */
-export interface Run {
+export interface RunLogs {
   readonly name: string;
   readonly files: readonly TextFile[];
   readonly verdict?: Outcome;
@@ -49,7 +49,7 @@ const WORST_FIRST: readonly Outcome[] = ["violated", "unreadable", "unknown", "h
 export async function runsAmong(
   files: readonly TextFile[],
   isOneRun?: boolean,
-): Promise<Run[] | undefined> {
+): Promise<RunLogs[] | undefined> {
   const { name } = files[0]!;
   // The folder of a run of `drive` has a client history, and perhaps a trace of the same run.
   if (files.length === 1 || files.some(isHistory)) {
@@ -63,7 +63,7 @@ export async function runsAmong(
     throw error;
   }
   if (isOneRun) return [{ name: `${name} and ${files.length - 1} more`, files }];
-  const runs: Run[] = [];
+  const runs: RunLogs[] = [];
   for (const one of files) {
     const { name: file, open } = inputOf(one);
     const { verdict } = await checkBatches(readTrace(await open(), { file }), { file });

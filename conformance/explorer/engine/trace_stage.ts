@@ -20,13 +20,13 @@ import { hexOf, type Lsn, type TraceEvent } from "../../../traces/mod.ts";
 import {
   cellsOf,
   type Commit,
-  type Disk,
   EMPTY_STAGE,
-  type Instance,
   latestOf,
   type LogEntry,
   SHOWN,
   type Stage,
+  type StageDisk,
+  type StageInstance,
 } from "../stage.ts";
 
 type CommitState = Commit["state"];
@@ -228,7 +228,7 @@ function stageOf(sources: Sources): Stage {
   };
 }
 
-function instancesOf({ facts: { instances, faults }, recent }: Sources): Instance[] {
+function instancesOf({ facts: { instances, faults }, recent }: Sources): StageInstance[] {
   const { writers, candidate } = recent;
   const writer = [...writers].at(-1) ?? "writer";
   const replicas = [...instances.names()].filter((one) => instances.roleOf(one) === "replica");
@@ -267,7 +267,7 @@ function entryOf(sources: Sources, one: RecentRecord): LogEntry {
   };
 }
 
-function disksOf(sources: Sources, { pg, members }: GroupConfig): Disk[] {
+function disksOf(sources: Sources, { pg, members }: GroupConfig): StageDisk[] {
   const { facts, recent: { records } } = sources;
   return members.map(({ segment, az = "" }) => {
     const disk = facts.disk(segment);

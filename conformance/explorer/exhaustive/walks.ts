@@ -6,13 +6,13 @@
 import { assert, assertEquals } from "@std/assert";
 import { scopes } from "../../../spec/verification.ts";
 import { LIVE, TICK } from "../address.ts";
-import { Engine } from "../engine/engine.ts";
+import { ExplorerEngine } from "../engine/engine.ts";
 import { seededRandom } from "../../cli/random.ts";
 import type { ClusterStep } from "../../../model/simulation/mod.ts";
 
 for (const system of Object.keys(scopes)) {
   Deno.test(`random steps in the explorer violate no invariant in the scope ${system}`, () => {
-    const engine = new Engine();
+    const engine = new ExplorerEngine();
     const random = seededRandom(1);
     let path: string[] = [];
     for (let step = 0; step < 40; step++) {
@@ -29,7 +29,7 @@ const isDestroy = (move: string) => move.startsWith("destroy" satisfies ClusterS
 
 Deno.test("random faults in the explorer's cluster lose no commit if at most three disks are lost", () => {
   for (let seed = 1; seed <= 6; seed++) {
-    const engine = new Engine();
+    const engine = new ExplorerEngine();
     const random = seededRandom(seed);
     const path = [] as string[];
     for (let step = 0; step < 150; step++) {

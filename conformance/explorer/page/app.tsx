@@ -4,14 +4,14 @@
  * @module
  */
 import { render } from "preact";
-import { LIVE, type Place, placeOf } from "../address.ts";
+import { LIVE, type PageLocation, parseAddress } from "../address.ts";
 import { ClaimAtStake, Claims } from "./claims.tsx";
 import { Compare } from "./compare.tsx";
 import { useTraces } from "./files.tsx";
 import { engine, opening, useAddress, useAnswer } from "./hooks.ts";
 import { Mechanisms } from "./mechanisms.tsx";
 import { Problem, showTips } from "./parts.tsx";
-import { Report } from "./report.tsx";
+import { ReportPage } from "./report.tsx";
 import { TraceView } from "./trace.tsx";
 import { Walk } from "./walk.tsx";
 
@@ -53,7 +53,7 @@ function App() {
         )}
         {"trace" in place && <TraceView place={place} traces={traces} open={open} />}
         {"chart" in place && <Mechanisms name={place.chart} />}
-        {"report" in place && <Report sheet={opening.report} />}
+        {"report" in place && <ReportPage sheet={opening.report} />}
         {"compare" in place && <Compare />}
         {"claim" in place && <Claims claim={place.claim} />}
         {"evidenceOf" in place && <ClaimAtStake {...place} />}
@@ -63,7 +63,7 @@ function App() {
   );
 }
 
-function viewOf(place: Place | { problem: string }): string {
+function viewOf(place: PageLocation | { problem: string }): string {
   if ("report" in place) return "Report";
   if ("trace" in place) return "Traces";
   if ("claim" in place || "evidenceOf" in place) return "Claims";
@@ -73,9 +73,9 @@ function viewOf(place: Place | { problem: string }): string {
   return "story" in place ? "Stories" : "Model";
 }
 
-function placeOrProblem(address: string): Place | { problem: string } {
+function placeOrProblem(address: string): PageLocation | { problem: string } {
   try {
-    return placeOf(address);
+    return parseAddress(address);
   } catch (error) {
     return { problem: (error as Error).message };
   }

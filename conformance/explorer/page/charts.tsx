@@ -7,7 +7,7 @@ import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import type { Mechanism } from "../../../model/mod.ts";
 import type { ChartTransition } from "../chart/chart.ts";
-import type { Variant } from "../engine/engine.ts";
+import type { SystemVariant } from "../engine/engine.ts";
 import type { ActorFrame, Choice } from "../frame.ts";
 import type { Occupants } from "../stage.ts";
 import { engine, useAnswer } from "./hooks.ts";
@@ -79,7 +79,7 @@ function moved(actors: readonly ActorFrame[]): ActorFrame {
 }
 
 export function MachineChart(
-  props: ChartProps & { variant: Variant; actors: readonly ActorFrame[] },
+  props: ChartProps & { variant: SystemVariant; actors: readonly ActorFrame[] },
 ) {
   const { variant, actors, chooser } = props;
   const [pinned, pin] = useState("");

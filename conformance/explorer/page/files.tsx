@@ -6,13 +6,13 @@
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { addressOf } from "../address.ts";
-import type { Run } from "../engine/open_trace.ts";
+import type { RunLogs } from "../engine/open_trace.ts";
 import type { TextFile } from "../frame.ts";
 import { go, monitor, opening } from "./hooks.ts";
 import { Button, Problem } from "./parts.tsx";
 
 export function useTraces() {
-  const [traces, setTraces] = useState<readonly Run[]>(opening.traces);
+  const [traces, setTraces] = useState<readonly RunLogs[]>(opening.traces);
   const [notice, setNotice] = useState<ComponentChildren>();
   const latest = useRef<unknown>(null);
   /**
@@ -37,7 +37,7 @@ export function useTraces() {
     );
     if (!runs) return;
     // An address names a trace, so files from different folders must not share a name.
-    const named = new Map<string, Run>();
+    const named = new Map<string, RunLogs>();
     for (const run of runs) {
       let { name } = run;
       for (let nth = 2; named.has(name); nth++) name = `${run.name} ${nth}`;

@@ -5,28 +5,28 @@
  */
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { toSvg } from "../chart/svg.ts";
-import type { Engine } from "../engine/engine.ts";
+import type { ExplorerEngine } from "../engine/engine.ts";
 import type { Opening } from "../frame.ts";
 import { remote } from "../remote.ts";
 
 export const opening: Opening = JSON.parse(document.getElementById("opening")!.textContent);
 
-export const engine = remote<Engine>("engine");
+export const engine = remote<ExplorerEngine>("engine");
 /** A second engine worker, for long searches. */
-export const searcher = remote<Engine>("engine");
+export const searcher = remote<ExplorerEngine>("engine");
 /** A third engine worker, for traces, so that a long trace does not delay stepping. */
-export const monitor = remote<Engine>("engine");
+export const monitor = remote<ExplorerEngine>("engine");
 export const layout = remote<{ toSvg: typeof toSvg }>("layout");
 
 /** Starts an engine worker that is terminated when `key` changes or the component unmounts. */
 export function useOwnEngine(key?: unknown): typeof engine {
   const life = useMemo(() => new AbortController(), [key]);
   useLayoutEffect(() => () => life.abort(), [life]);
-  return useMemo(() => remote<Engine>("engine", life.signal), [life]);
+  return useMemo(() => remote<ExplorerEngine>("engine", life.signal), [life]);
 }
 
 /** The latest result of an asynchronous request, and the key of that request. */
-export interface Answer<T> {
+export interface AsyncResult<T> {
   readonly key?: unknown;
   readonly value?: T;
   readonly error?: string;
@@ -42,8 +42,8 @@ function countQuestions(more: number): void {
  * Calls `ask` whenever `key` changes. The old answer stays until the new one arrives, which avoids
  * flicker. Requests that are superseded while waiting are skipped.
  */
-export function useAnswer<T>(key: unknown, ask: () => Promise<T>): Answer<T> {
-  const [answer, setAnswer] = useState<Answer<T>>({});
+export function useAnswer<T>(key: unknown, ask: () => Promise<T>): AsyncResult<T> {
+  const [answer, setAnswer] = useState<AsyncResult<T>>({});
   const isAsking = useRef(false);
   useLayoutEffect(() => {
     if (isAsking.current || answer.key === key) return;

@@ -20,7 +20,7 @@ function Verdict({ word }: { word: string }) {
   return <b class={`verdict ${LOOKS[word] ?? "unsure"}`}>{word}</b>;
 }
 
-export function Report({ sheet }: { sheet: ReportSheet | undefined }) {
+export function ReportPage({ sheet }: { sheet: ReportSheet | undefined }) {
   if (!sheet) return <Problem>This page has no report. “drive --html” writes one.</Problem>;
   const { suite, notes, mechanisms, failures, notPassed, passed } = sheet;
   return (

@@ -4,13 +4,13 @@
  * @module
  */
 import { useRef, useState } from "preact/hooks";
-import type { Engine, Variant } from "../engine/engine.ts";
+import type { ExplorerEngine, SystemVariant } from "../engine/engine.ts";
 import type { Finding, SearchStatus } from "../frame.ts";
 import { addressNow, useOwnEngine } from "./hooks.ts";
 import { Button, count, explained, Panel, Problem } from "./parts.tsx";
 
 interface SearchProps {
-  readonly variant: Variant;
+  readonly variant: SystemVariant;
   /** An example of a search condition. */
   readonly example: string;
   readonly show: (path: readonly string[]) => void;
@@ -24,7 +24,7 @@ interface Run {
   readonly error?: string;
 }
 
-function useSearch(variant: Variant) {
+function useSearch(variant: SystemVariant) {
   const [run, setRun] = useState<Run>({ findings: [] });
   const isWanted = useRef(false);
   const stop = () => {
@@ -167,7 +167,7 @@ function Condition({ variant, show, example }: SearchProps) {
   );
 }
 
-type Found = ReturnType<Engine["foundState"]>;
+type Found = ReturnType<ExplorerEngine["foundState"]>;
 
 interface FoundProps extends Pick<SearchProps, "show"> {
   readonly states: number;

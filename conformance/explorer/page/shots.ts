@@ -5,10 +5,10 @@
  * @module
  */
 import { useLayoutEffect, useState } from "preact/hooks";
-import type { Beat, Message, Stage } from "../stage.ts";
+import type { Beat, Stage, StageMessage } from "../stage.ts";
 
 /** A message that moves during a shot. Positions run from 0 at the sender to 1 at the receiver. */
-export interface Flight extends Message {
+export interface Flight extends StageMessage {
   readonly start: number;
   readonly end: number;
 }
@@ -17,7 +17,7 @@ export interface Shot {
   readonly stage: Stage;
   readonly flights: readonly Flight[];
   /** In the last shot: the messages that have travelled during the step. */
-  readonly trails?: readonly Message[];
+  readonly trails?: readonly StageMessage[];
 }
 
 /** The position on a wire at which a message waits. */
@@ -25,9 +25,10 @@ export const WAITS_AT = 0.5;
 /** The position on a wire at which a lost message stops. */
 export const LOST_AT = 0.55;
 
-const isAmong = (all: readonly Message[], { id }: Message) => all.some((one) => one.id === id);
+const isAmong = (all: readonly StageMessage[], { id }: StageMessage) =>
+  all.some((one) => one.id === id);
 
-function flight(message: Message, before: readonly Message[], end?: number): Flight {
+function flight(message: StageMessage, before: readonly StageMessage[], end?: number): Flight {
   const start = isAmong(before, message) ? WAITS_AT : 0;
   return { ...message, start, end: end ?? (message.fate === "lost" ? LOST_AT : 1) };
 }
@@ -49,7 +50,7 @@ export function slowShotsOf(beats: readonly Beat[]): Shot[] {
       messages,
       ({ from }, at) => messages.slice(0, at).some(({ to }) => to === from) ? "answers" : "causes",
     );
-    const flying = (all: readonly Message[]) => all.map((one) => flight(one, before.waiting));
+    const flying = (all: readonly StageMessage[]) => all.map((one) => flight(one, before.waiting));
     const waiting = stage.waiting.map((one) => flight(one, before.waiting, WAITS_AT));
     const staying = waiting.filter(({ start }) => start > 0);
     return [

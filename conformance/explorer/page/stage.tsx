@@ -10,10 +10,10 @@ import {
   type Cell,
   CLIENTS,
   type Commit,
-  type Disk,
-  type Instance,
   type LogEntry,
   METADATA,
+  type StageDisk,
+  type StageInstance,
 } from "../stage.ts";
 import { hueOf } from "./parts.tsx";
 import type { Shot } from "./shots.ts";
@@ -182,7 +182,7 @@ function CommitChip(
 const ROLES = { writer: "Writer", recovery: "Recovery", replica: "Replica", stopped: "Stopped" };
 
 function InstanceBox(
-  { id, name, role, note, children }: Instance & { children: ComponentChildren },
+  { id, name, role, note, children }: StageInstance & { children: ComponentChildren },
 ) {
   return (
     <div class={`instance ${role}`} data-node={id} data-role={role}>
@@ -215,7 +215,7 @@ function CellTile({ label, hue, state, isComplete, isShared }: Cell) {
   );
 }
 
-interface DiskProps extends Disk {
+interface DiskProps extends StageDisk {
   /** The index of the disk's protection group; undefined if there is only one group. */
   readonly nthGroup: number | undefined;
   readonly children: ComponentChildren;

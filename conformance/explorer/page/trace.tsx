@@ -5,7 +5,7 @@
  */
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { addressOf, type TracePlace } from "../address.ts";
-import type { Run } from "../engine/open_trace.ts";
+import type { RunLogs } from "../engine/open_trace.ts";
 import type { TraceOverview } from "../frame.ts";
 import { addressNow, go, monitor, useAnswer, useKeptFocus, useStepKeys } from "./hooks.ts";
 import { Lamps, nameOf, violatedOf } from "./lamps.tsx";
@@ -16,7 +16,7 @@ import { HistoryPage } from "./timeline.tsx";
 
 interface TraceProps {
   readonly place: TracePlace;
-  readonly traces: readonly Run[];
+  readonly traces: readonly RunLogs[];
   readonly open: (files: readonly File[]) => void;
 }
 

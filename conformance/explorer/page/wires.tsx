@@ -5,7 +5,7 @@
  * @module
  */
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import type { Message } from "../stage.ts";
+import type { StageMessage } from "../stage.ts";
 import { hueOf } from "./parts.tsx";
 import { LOST_AT, type Shot, WAITS_AT } from "./shots.ts";
 
@@ -47,7 +47,7 @@ function withMiddleAt(middle: number, way: Way): Way {
 /**
  * Computes a message's curve. Labels rest near the disks, where wires fan out, one row per writer.
  */
-function wayOf({ from, to }: Message, boxes: ReadonlyMap<string, Box>): Way {
+function wayOf({ from, to }: StageMessage, boxes: ReadonlyMap<string, Box>): Way {
   const start = boxes.get(from)!;
   const end = boxes.get(to)!;
   const way = wayBetween(start, end);
@@ -79,14 +79,14 @@ function boxesIn(stage: Element): Map<string, Box> {
 const firstOfEach = <T,>(all: readonly T[], keyOf: (one: T) => string) =>
   Map.groupBy(all, keyOf).values().map(([first]) => first!).toArray();
 
-const directionOf = ({ from, to }: Message) => `${from}>${to}`;
-const pairOf = ({ from, to }: Message) => `${[from, to].sort()}`;
+const directionOf = ({ from, to }: StageMessage) => `${from}>${to}`;
+const pairOf = ({ from, to }: StageMessage) => `${[from, to].sort()}`;
 
 /** About the width of a letter of a label. Unit: pixels. */
 const LETTER = 7;
 
 /** Keeps only the first of any identical labels that would overlap. */
-function withoutOverlaps<T extends Message>(
+function withoutOverlaps<T extends StageMessage>(
   all: readonly T[],
   boxes: ReadonlyMap<string, Box>,
 ): T[] {
@@ -115,7 +115,7 @@ export function Wires({ shot: wanted, duration }: { shot: Shot; duration: number
     return () => observer.disconnect();
   }, [wanted]);
   const { shot, boxes } = laid ?? { shot: wanted, boxes: new Map<string, Box>() };
-  const drawn = <T extends Message>(all: readonly T[]) =>
+  const drawn = <T extends StageMessage>(all: readonly T[]) =>
     all.filter(({ from, to }) => boxes.has(from) && boxes.has(to));
   const flights = drawn(shot.flights);
   const trails = drawn(shot.trails ?? []);

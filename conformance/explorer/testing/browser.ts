@@ -23,7 +23,7 @@ import {
   sees,
   SIZES,
   type Tests,
-  textOf,
+  textIn,
   visit,
 } from "./chromium.ts";
 import { COMMANDS, LOOKS } from "./accessibility.ts";
@@ -92,16 +92,16 @@ const WALKS: Tests = {
     { open },
   ) {
     await visit(page, "tiny/volume.creates,writer.allocates");
-    const before = await textOf(page, ".stage");
+    const before = await textIn(page, ".stage");
     await click(page, "a1 stores LSN 1");
-    const after = await textOf(page, ".stage");
+    const after = await textIn(page, ".stage");
     assertNotEquals(after, before);
     await click(page, "Back");
-    assertEquals(await textOf(page, ".stage"), before);
+    assertEquals(await textIn(page, ".stage"), before);
     await click(page, "Next");
-    assertEquals(await textOf(page, ".stage"), after);
+    assertEquals(await textIn(page, ".stage"), after);
     await using other = await open(await addressIn(page));
-    assertEquals(await textOf(other, ".stage"), after);
+    assertEquals(await textIn(other, ".stage"), after);
   },
   async "the explorer can step through the model and through traces by keyboard alone"(page) {
     await visit(page, "tiny/volume.creates");
@@ -407,7 +407,7 @@ const TRACES: Tests = {
     await page.waitForURL(RegExp(`&${LAST}$`));
     await click(page, "Whole run");
     await page.locator("canvas").click();
-    assert(Math.abs(parseInt(await textOf(page, LIT)) - LAST / 2) <= 2);
+    assert(Math.abs(parseInt(await textIn(page, LIT)) - LAST / 2) <= 2);
     await page.keyboard.down("Control");
     const whole = await pixelsOf(page);
     await page.mouse.wheel(0, -100);

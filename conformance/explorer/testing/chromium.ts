@@ -154,7 +154,7 @@ export async function drop(page: Page, files: string[], awaited: string): Promis
 export type Explorer = Awaited<ReturnType<typeof launchExplorer>>;
 export type Tests = Record<string, (page: Page, explorer: Explorer) => Promise<void>>;
 
-export const textOf = (page: Page, selector: string) => page.locator(selector).first().innerText();
+export const textIn = (page: Page, selector: string) => page.locator(selector).first().innerText();
 export const addressIn = (page: Page) =>
   settled(page).then(() => page.evaluate(() => location.hash.slice(1)));
 

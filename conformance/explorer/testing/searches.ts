@@ -6,7 +6,7 @@
 import { assert, assertEquals } from "@std/assert";
 import type { Page } from "playwright-core";
 import { verify } from "../../../spec/verification.ts";
-import { addressIn, button, click, sees, type Tests, textOf, visit } from "./chromium.ts";
+import { addressIn, button, click, sees, type Tests, textIn, visit } from "./chromium.ts";
 import { VIEWS } from "./views.ts";
 
 const ENDLESS = "recovery-of-five-twice/";
@@ -31,7 +31,7 @@ export const SEARCHES: Tests = {
       await click(page, start);
       await click(page, "Stop");
       await sees(page, ".counts", "Stopped");
-      const now = Number((await textOf(page, ".counts b")).replace(/\D/g, ""));
+      const now = Number((await textIn(page, ".counts b")).replace(/\D/g, ""));
       assert(now > states);
       states = now;
     }
@@ -51,7 +51,7 @@ export const SEARCHES: Tests = {
   ) {
     await VIEWS.search!(page);
     const steps = (await addressIn(page)).split(",").length;
-    const parent = await textOf(page, ".neighbours > button");
+    const parent = await textIn(page, ".neighbours > button");
     await click(page, parent);
     await sees(page, ".neighbours b", RegExp(`${parent}$`));
     assertEquals((await addressIn(page)).split(",").length, steps - 1);

@@ -13,7 +13,7 @@ import {
   sees,
   settled,
   type Tests,
-  textOf,
+  textIn,
   visit,
 } from "./chromium.ts";
 import { LIVE_LOSS, VIEWS } from "./views.ts";
@@ -75,7 +75,7 @@ export const STAGED: Tests = {
     await page.locator("[data-moving=false]").waitFor();
     await using again = await open(await addressIn(page));
     await sees(again, ".zone.out", "AZ A");
-    assertEquals(await textOf(again, ".stage"), await textOf(page, ".stage"));
+    assertEquals(await textIn(again, ".stage"), await textIn(page, ".stage"));
   },
   async "the explorer's cluster recovers from a crash, disk loss, failover, backtrack and clone"(
     page,

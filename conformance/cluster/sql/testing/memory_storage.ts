@@ -4,7 +4,7 @@
  * @module
  */
 
-import { PAGE_SIZE, type Storage, type View } from "../storage.ts";
+import { PAGE_SIZE, type PageSnapshot, type Storage } from "../storage.ts";
 
 const ZEROS = new Uint8Array(PAGE_SIZE);
 
@@ -40,7 +40,7 @@ export class MemoryStorage implements Storage {
     this.release();
   }
 
-  begin(): View {
+  begin(): PageSnapshot {
     const pages = this.isReadOnly ? new Map(this.#pages) : this.#pages;
     const durable = async () => {
       await this.#held?.promise;

@@ -6,12 +6,12 @@
  */
 import { randomBytes } from "node:crypto";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
-import { OPERATION_MS, type Requests } from "../../../cluster/control/requests.ts";
+import { OPERATION_MS, type OperatorRequests } from "../../../cluster/control/requests.ts";
 import type { ClusterStatus, VolumeStatus } from "../../../cluster/control/status.ts";
 import { azOf, CONTROL, FIRST_NODES } from "../../../cluster/directory.ts";
 import { commandFor, programFor } from "../../../cluster/local/child.ts";
-import { type Endpoint, Network, Refusal } from "../../../cluster/net/network.ts";
-import type { Role } from "../../../cluster/process.ts";
+import { type Endpoint, PeerNetwork, Refusal } from "../../../cluster/net/network.ts";
+import type { ProcessRole } from "../../../cluster/process.ts";
 import { sleep } from "../../../cli/processes.ts";
 import { download } from "../../../cli/programs.ts";
 import {
@@ -36,7 +36,7 @@ const POLL_MS = 20;
 const WINDOW = 86_400;
 
 const SECRET = randomBytes(16).toString("hex");
-const network = new Network(SECRET);
+const network = new PeerNetwork(SECRET);
 
 /** Defines the store. `misconfig` names a mutant. */
 export async function open(
@@ -103,7 +103,7 @@ class Operator {
     const secretFile = `${logs}/secret`;
     if (!this.#nodes.has(node)) writeFileSync(secretFile, SECRET);
     this.#nodes.add(node);
-    const role: Role = name === CONTROL
+    const role: ProcessRole = name === CONTROL
       ? { role: "control", firstVolume: FIRST_VOLUME, window: WINDOW }
       : node.roles.includes("instance")
       ? { role: "instance", sql: sqlEndpointOf(node) }
@@ -135,7 +135,10 @@ class Operator {
     await this.client.run(writer!.sql, SCHEMA, { volume: FIRST_VOLUME, signal });
   }
 
-  async ask<Verb extends keyof Requests>(verb: Verb, request: Requests[Verb]): Promise<unknown> {
+  async ask<Verb extends keyof OperatorRequests>(
+    verb: Verb,
+    request: OperatorRequests[Verb],
+  ): Promise<unknown> {
     try {
       return await network.call(await this.#control(), verb, request, 2 * OPERATION_MS);
     } catch (error) {
@@ -183,7 +186,7 @@ class Operator {
   }
 
   /** An interrupted request may have made the clone already. */
-  async clone(request: Requests["clone"]): Promise<void> {
+  async clone(request: OperatorRequests["clone"]): Promise<void> {
     const isMeant = ({ name }: VolumeStatus) => name === request.as;
     const volumes = await this.#until(
       "the clone is not open",
@@ -192,7 +195,7 @@ class Operator {
     if (!volumes.some(isMeant)) await this.ask("clone", request);
   }
 
-  async delete(request: Requests["delete"]): Promise<void> {
+  async delete(request: OperatorRequests["delete"]): Promise<void> {
     if ((await this.volumes()).some(({ name }) => name === request.volume)) {
       await this.ask("delete", request);
     }
@@ -200,7 +203,7 @@ class Operator {
   }
 
   /** Narrows the window, and gives the segments the time to hear of it. */
-  async collect(request: Requests["collect"]): Promise<void> {
+  async collect(request: OperatorRequests["collect"]): Promise<void> {
     await this.ask("collect", request);
     await sleep(1200);
   }

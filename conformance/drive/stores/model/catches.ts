@@ -39,7 +39,7 @@ export const HARMLESS: Readonly<Record<string, string>> = {
 };
 
 /** Returns `caught` with the scenario, or `harmless` or `missed` with the reason. */
-export function resultOf({ name, rule }: Mutant): readonly [result: string, detail: string] {
+export function catchResultOf({ name, rule }: Mutant): readonly [result: string, detail: string] {
   const { scenario, rule: broken, runs } = CATCHES[name] ?? {};
   if (scenario) return ["caught", `by run ${runs} of ${scenario}: ${broken}`];
   if (name in HARMLESS) return ["harmless", HARMLESS[name]!];

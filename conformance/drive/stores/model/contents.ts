@@ -16,38 +16,38 @@ import {
 import { hasField } from "../../../../model/protocol/mod.ts";
 
 /** An appended value, with the SCN of its commit once the commit record has an LSN. */
-export interface Value {
+export interface AppendedValue {
   readonly value: number;
   scn: Lsn;
 }
 
 /** A record of the engine. A commit record and a compensation record have no value. */
-export type Entry = RedoRecord & { readonly redo?: Value };
+export type EngineRecord = RedoRecord & { readonly redo?: AppendedValue };
 
 /** What segments have on their disks, and instances in their memory. */
-export class Contents {
-  readonly #kept = new Map<string, Map<Lsn, Entry>>();
-  readonly #source: Contents | undefined;
+export class RecordContents {
+  readonly #kept = new Map<string, Map<Lsn, EngineRecord>>();
+  readonly #source: RecordContents | undefined;
 
   /** @param source The contents of the volume that this volume is a clone of. */
-  constructor(source?: Contents) {
+  constructor(source?: RecordContents) {
     this.#source = source;
   }
 
-  #of(actor: string): Map<Lsn, Entry> {
-    const kept = this.#kept.get(actor) ?? new Map<Lsn, Entry>();
+  #of(actor: string): Map<Lsn, EngineRecord> {
+    const kept = this.#kept.get(actor) ?? new Map<Lsn, EngineRecord>();
     this.#kept.set(actor, kept);
     return kept;
   }
 
   /** The records of a block, as far as an actor has them. */
-  entriesOf(actor: string, block: Block): Entry[] {
+  entriesOf(actor: string, block: Block): EngineRecord[] {
     return block.flatMap((lsn) => this.#of(actor).get(lsn) ?? []);
   }
 
   /** Gives an actor the records that it has taken in a step: singly, or inside a peer's blocks. */
   follow({ actor, machine, event, before, after, sent }: ProtocolStep): void {
-    const keep = (entries: readonly Entry[]) =>
+    const keep = (entries: readonly EngineRecord[]) =>
       entries.forEach((entry) => this.#of(actor).set(entry.lsn, entry));
     if (machine === "segment" && after.context === before.context) return;
     const blocks = blocksIn(event).flat();
@@ -66,7 +66,7 @@ function blocksIn(message: Message): Block[] {
 }
 
 /** The records that a message of an instance carries. */
-function recordsIn(message: Message): readonly Entry[] {
+function recordsIn(message: Message): readonly EngineRecord[] {
   switch (message.type) {
     case "allocated":
     case "stream":

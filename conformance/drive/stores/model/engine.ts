@@ -19,7 +19,7 @@ import {
   type VolumeState,
 } from "../../../../model/simulation/mod.ts";
 import type { ListOperation, Reply } from "../../api/adapter.ts";
-import { Contents, type Entry, type Value } from "./contents.ts";
+import { type AppendedValue, type EngineRecord, RecordContents } from "./contents.ts";
 import type { PageTable } from "./page_table.ts";
 
 /** A coroutine that runs over several ticks, and yields whenever it has to wait. */
@@ -30,11 +30,11 @@ interface Fetched {
   readonly block: Block;
   readonly at: Lsn;
   /** The records of a block that has come from the page table. */
-  readonly entries?: readonly Entry[];
+  readonly entries?: readonly EngineRecord[];
 }
 
 /** What all engines of a run share. */
-export interface Site {
+export interface EngineEnvironment {
   readonly cluster: SimulatedCluster;
   readonly hasUndo: boolean;
   readonly pageTable: PageTable | undefined;
@@ -46,11 +46,11 @@ export interface Site {
 const RETRY_TICKS = 3;
 
 /** Runs transactions on the instances of a volume. */
-export class Engine {
+export class ModelEngine {
   readonly volume: SimulatedVolume;
   readonly state: VolumeState;
-  readonly #site: Site;
-  readonly #contents: Contents;
+  readonly #site: EngineEnvironment;
+  readonly #contents: RecordContents;
   /** The LSNs that each writer has written to each page, by `WRITER PAGE`. */
   readonly #written = new Map<string, Lsn[]>();
   /** The last block that each instance has received of each page, by `INSTANCE PAGE`. */
@@ -62,11 +62,11 @@ export class Engine {
   /** The writers that have begun a transaction and not committed it yet. */
   readonly #holders = new Set<string>();
 
-  constructor(volume: SimulatedVolume, site: Site, source?: Engine) {
+  constructor(volume: SimulatedVolume, site: EngineEnvironment, source?: ModelEngine) {
     this.volume = volume;
     this.state = inspect(volume);
     this.#site = site;
-    this.#contents = new Contents(source ? source.#contents : undefined);
+    this.#contents = new RecordContents(source ? source.#contents : undefined);
   }
 
   /** The name of the latest volume epoch's writer, whether or not it is open. */
@@ -135,7 +135,7 @@ export class Engine {
   }
 
   /** Returns a page's values: those in the block, then those that `writer` added later. */
-  #valuesOnWriter(writer: string, page: PageId, { block, at, entries }: Fetched): Value[] {
+  #valuesOnWriter(writer: string, page: PageId, { block, at, entries }: Fetched): AppendedValue[] {
     const later = this.#written.get(`${writer} ${page}`)?.filter((lsn) => lsn > at) ?? [];
     const stored = entries ?? this.#contents.entriesOf(writer, block);
     return valuesOf(page, [...stored, ...this.#contents.entriesOf(writer, later)]);
@@ -253,8 +253,8 @@ export class Engine {
 }
 
 /** The values that some records leave on a page. */
-function valuesOf(page: PageId, entries: readonly Entry[]): Value[] {
-  let left: Entry[] = [];
+function valuesOf(page: PageId, entries: readonly EngineRecord[]): AppendedValue[] {
+  let left: EngineRecord[] = [];
   for (const entry of entries.filter((one) => one.page === page)) {
     left = entry.undoes === undefined
       ? [...left, entry]

@@ -37,7 +37,7 @@ function isChanging(volume: SimulatedVolume): boolean {
 }
 
 /** Applies faults to nodes and to the instances of the first volume. */
-export class Nodes {
+export class ModelNodes {
   readonly #cluster: SimulatedCluster;
   readonly #names: readonly string[];
   /** The node of each segment. */

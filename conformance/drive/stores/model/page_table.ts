@@ -6,7 +6,7 @@
 import { ActorNetwork, type Machine } from "../../../../checker/mod.ts";
 import type { Block, Lsn, PageId, VolumeId } from "../../../../model/basics.ts";
 import { pages, type PagesContext, type PagesEvent } from "../../../../model/mod.ts";
-import type { Entry } from "./contents.ts";
+import type { EngineRecord } from "./contents.ts";
 
 /** Aurora's limit of clones that share pages. */
 const SHARING = 15;
@@ -19,7 +19,7 @@ export class PageTable {
   /** The last record that is applied to each volume. */
   readonly #applied = new Map<VolumeId, Lsn>();
   /** The records that each volume has applied or inherited, by `PAGE LSN`. */
-  readonly #entries = new Map<VolumeId, Map<string, Entry>>();
+  readonly #entries = new Map<VolumeId, Map<string, EngineRecord>>();
 
   constructor(first: VolumeId, mutate: (machine: Machine) => Machine) {
     this.#actors.spawn("pages", mutate(pages(SHARING)));
@@ -37,7 +37,7 @@ export class PageTable {
   }
 
   /** Applies the records of a log up to a durable point. */
-  apply(from: VolumeId, log: readonly Entry[], vdl: Lsn): void {
+  apply(from: VolumeId, log: readonly EngineRecord[], vdl: Lsn): void {
     for (const entry of log) {
       const { lsn, page } = entry;
       if (lsn <= this.#applied.get(from)! || lsn > vdl) continue;
@@ -48,7 +48,7 @@ export class PageTable {
   }
 
   /** Returns a page's block with its records, and the LSN as of which the block is current. */
-  read(volume: VolumeId, page: PageId): { block: Block; at: Lsn; entries: Entry[] } {
+  read(volume: VolumeId, page: PageId): { block: Block; at: Lsn; entries: EngineRecord[] } {
     const { pointers, contents } = this.#context;
     const block = contents[pointers[volume]?.[page] ?? ""] ?? [];
     const entries = block.flatMap((lsn) => this.#entries.get(volume)!.get(`${page} ${lsn}`) ?? []);

@@ -19,11 +19,11 @@ import type { Mutant } from "../../../../spec/mod.ts";
 import { mutating, Recorder } from "../../../../spec/hosting.ts";
 import { print } from "../../../../traces/mod.ts";
 import type { Reply, Requests } from "../../api/adapter.ts";
-import { Engine, type Site, type Task } from "./engine.ts";
+import { type EngineEnvironment, ModelEngine, type Task } from "./engine.ts";
 import { Latencies } from "./latencies.ts";
-import { isSuspicion, Nodes } from "./nodes.ts";
+import { isSuspicion, ModelNodes } from "./nodes.ts";
 import { PageTable } from "./page_table.ts";
-import { weatherOf } from "./weather.ts";
+import { parametersOf } from "./weather.ts";
 
 const OK: Reply = { outcome: "ok" };
 const failed = (error: string): Reply => ({ outcome: "failed", error });
@@ -63,7 +63,7 @@ interface Running {
 
 /** A point in the log of an engine's volume. */
 interface Mark {
-  readonly engine: Engine;
+  readonly engine: ModelEngine;
   readonly scn: Lsn;
 }
 
@@ -73,20 +73,20 @@ export class SimulatedStore {
   readonly events: string[] = [];
   readonly #cluster: SimulatedCluster;
   readonly #scheduler: Scheduler;
-  readonly #site: Site;
-  readonly #nodes: Nodes;
+  readonly #site: EngineEnvironment;
+  readonly #nodes: ModelNodes;
   readonly #latencies: Latencies | undefined;
   /** The engines, by the name that `drive` gives to their volume. */
-  readonly #named = new Map<string, Engine>();
-  readonly #engines = new Map<SimulatedVolume, Engine>();
+  readonly #named = new Map<string, ModelEngine>();
+  readonly #engines = new Map<SimulatedVolume, ModelEngine>();
   readonly #marks = new Map<string, Mark>();
   /** The points that backtrack windows must keep for the marks and clones that are being made. */
   readonly #held = new Set<Mark>();
   /** For each engine, the start time of its latest committed transaction. */
-  readonly #lastCommits = new Map<Engine, number>();
+  readonly #lastCommits = new Map<ModelEngine, number>();
   /** When each repair of a wiped node, and each removal, began. */
   readonly #repairs = new Map<string, number>();
-  readonly #first: Engine;
+  readonly #first: ModelEngine;
   #running: Running[] = [];
   #now = 0;
   #wipesDue = 0;
@@ -94,8 +94,8 @@ export class SimulatedStore {
   #isOperatorDue = false;
 
   constructor({ volume: name, seed, events }: Requests["reset"], mutant: Mutant | undefined) {
-    const weather = weatherOf(seed);
-    const options = { ...clusterOptionsOf(weather), hasWindow: true };
+    const parameters = parametersOf(seed);
+    const options = { ...clusterOptionsOf(parameters), hasWindow: true };
     const mutate = mutant ? mutating(mutant, options) : (machine: Machine) => machine;
     const recorder = events ? new Recorder((event) => this.events.push(print(event))) : undefined;
     const cluster = new SimulatedCluster({ ...options, mutate }, {
@@ -110,14 +110,14 @@ export class SimulatedStore {
     const random = new Random(seed);
     this.#site = {
       cluster,
-      hasUndo: weather.hasUndo,
-      pageTable: weather.hasPageTable ? new PageTable(volume!.name, mutate) : undefined,
+      hasUndo: parameters.hasUndo,
+      pageTable: parameters.hasPageTable ? new PageTable(volume!.name, mutate) : undefined,
       pick: (items) => items[Math.floor(random.fraction() * items.length)]!,
     };
-    this.#nodes = new Nodes(cluster, volume!);
-    this.#latencies = weather.hasLatencies ? new Latencies(this.#site.pick) : undefined;
-    this.#scheduler = new Scheduler(cluster, weather, seed, (step) => this.#allows(step));
-    this.#first = new Engine(volume!, this.#site);
+    this.#nodes = new ModelNodes(cluster, volume!);
+    this.#latencies = parameters.hasLatencies ? new Latencies(this.#site.pick) : undefined;
+    this.#scheduler = new Scheduler(cluster, parameters, seed, (step) => this.#allows(step));
+    this.#first = new ModelEngine(volume!, this.#site);
     this.#engines.set(volume!, this.#first);
     this.#named.set(name, this.#first);
   }
@@ -146,7 +146,7 @@ export class SimulatedStore {
     const since = Math.min(...waits, ...this.#repairs.values());
     this.#scheduler.isSettling = this.#wipesDue > 0 || this.#now - since > LONGEST_STORM_MS;
     for (const volume of this.#cluster.volumes.values()) this.#nodes.holdMessages(volume);
-    for (const engine of this.#engines.values()) this.#tend(engine);
+    for (const engine of this.#engines.values()) this.#maintain(engine);
     this.#running = this.#running.filter((running) => this.#advance(running));
     this.#step(ms * this.#engines.size);
     return OK;
@@ -188,7 +188,7 @@ export class SimulatedStore {
   }
 
   /** Does an engine's upkeep for one tick: runs undo, and lets segments collect garbage. */
-  #tend(engine: Engine): void {
+  #maintain(engine: ModelEngine): void {
     if (!this.#cluster.volumes.has(engine.volume.name)) {
       this.#engines.delete(engine.volume);
       return;
@@ -198,7 +198,7 @@ export class SimulatedStore {
   }
 
   /** Moves the start of the backtrack window to the oldest mark, or to VDL if there is none. */
-  #narrowWindow(engine: Engine): void {
+  #narrowWindow(engine: ModelEngine): void {
     const { ready, volume } = engine;
     if (ready === undefined) return;
     const needed = [...this.#marks.values(), ...this.#held].filter((one) => one.engine === engine);
@@ -213,7 +213,7 @@ export class SimulatedStore {
   }
 
   /** Runs a task once the writer is ready, and meanwhile keeps the VDL of that time in the window. */
-  *#holdingVdl(engine: Engine, task: (vdl: Lsn) => Task): Task {
+  *#holdingVdl(engine: ModelEngine, task: (vdl: Lsn) => Task): Task {
     while (!engine.ready) yield;
     const held = { engine, scn: engine.ready.vdl };
     this.#held.add(held);
@@ -242,7 +242,7 @@ export class SimulatedStore {
    * for the latest writer to be ready. `outcome` gives the outcome to report if the writer stops.
    */
   *#onWriter(
-    engine: Engine,
+    engine: ModelEngine,
     node: string | undefined,
     begin: (writer: string) => Task,
     outcome: () => Reply["outcome"],
@@ -360,7 +360,7 @@ export class SimulatedStore {
     return this.#holdingVdl(engine, () => this.#onWriter(engine, undefined, begin, () => "failed"));
   }
 
-  *#setMark(engine: Engine, writer: string, name: string): Task {
+  *#setMark(engine: ModelEngine, writer: string, name: string): Task {
     const { volume } = engine;
     const { scn: own } = yield* engine.transact(writer, []);
     const previous = engine.state.writer(writer)?.log.find(({ lsn }) => lsn === own - 1n);
@@ -381,7 +381,7 @@ export class SimulatedStore {
   }
 
   /** Waits until a volume has released the fork points of its clones. */
-  *#unpinned({ state }: Engine): Task<void> {
+  *#unpinned({ state }: ModelEngine): Task<void> {
     while (Object.keys(state.context<VolumeContext>("volume").pins).length > 0) yield;
   }
 
@@ -408,7 +408,7 @@ export class SimulatedStore {
     });
   }
 
-  *#cloneAt(source: Engine, at: Lsn | Reply, name: string): Task {
+  *#cloneAt(source: ModelEngine, at: Lsn | Reply, name: string): Task {
     if (typeof at !== "bigint") return at;
     if (this.#nodes.down > SPARE_NODES) return failed("too many nodes are down");
     const began = this.#now;
@@ -426,9 +426,9 @@ export class SimulatedStore {
     return OK;
   }
 
-  #beginClone(source: Engine, at: Lsn, began: number): Engine {
+  #beginClone(source: ModelEngine, at: Lsn, began: number): ModelEngine {
     const volume = this.#cluster.clone(source.volume, at);
-    const engine = new Engine(volume, this.#site, source);
+    const engine = new ModelEngine(volume, this.#site, source);
     this.#engines.set(volume, engine);
     this.#lastCommits.set(engine, began);
     this.#site.pageTable?.clone(source.volume.name, volume.name, at);

@@ -9,7 +9,7 @@ import type { Message, Timer } from "../../../../model/mod.ts";
 import type { Plan } from "../../../../model/simulation/mod.ts";
 
 /** A plan for the scheduler, and the options of the database engine. */
-export interface Weather extends Plan {
+export interface RunParameters extends Plan {
   /** Whether the changes of a transaction precede its commit record, so that undo is needed. */
   readonly hasUndo: boolean;
   /** Whether writers read from the copy-on-write page table after a clone, not from segments. */
@@ -32,11 +32,11 @@ const LOSSY: readonly Message["type"][] = [
 ];
 
 /** Draws the parameters of a run from its seed. */
-export function weatherOf(seed: number): Weather {
+export function parametersOf(seed: number): RunParameters {
   const random = new Random(seed);
   const oneOf = <T>(...items: T[]) => items[Math.floor(random.fraction() * items.length)]!;
   const stores = oneOf(0, 30, 50, 60);
-  const weather: Weather = {
+  const parameters: RunParameters = {
     groups: oneOf(1, 2),
     copies: 6,
     lal: oneOf(5, 8, 20),
@@ -70,5 +70,5 @@ export function weatherOf(seed: number): Weather {
     hasLatencies: oneOf(false, true),
   };
   // With latencies, disable other faults, which would disturb the intended message order.
-  return weather.hasLatencies ? { ...weather, rates: {}, lossy: {}, slow: [] } : weather;
+  return parameters.hasLatencies ? { ...parameters, rates: {}, lossy: {}, slow: [] } : parameters;
 }

@@ -16,9 +16,9 @@ import {
   withNames,
   writerAddress,
 } from "../../../../../model/protocol/mod.ts";
-import type { Directory, Report } from "../../../../cluster/directory.ts";
-import type { Letter } from "../../../../cluster/host/host.ts";
-import { type Endpoint, Network } from "../../../../cluster/net/network.ts";
+import type { Directory, Heartbeat } from "../../../../cluster/directory.ts";
+import type { AddressedMessage } from "../../../../cluster/host/host.ts";
+import { type Endpoint, PeerNetwork } from "../../../../cluster/net/network.ts";
 import { type Piece, redoBetween } from "../../../../cluster/redo.ts";
 import { PAGE_SIZE } from "../../../../cluster/sql/storage.ts";
 import { startStorageNode } from "../../../../cluster/storage_node.ts";
@@ -32,7 +32,7 @@ const PG = "p1";
 
 /** Stands in for the control plane and the writer, towards one storage node. */
 class Peers {
-  readonly #network = new Network(SECRET);
+  readonly #network = new PeerNetwork(SECRET);
   readonly #heard = new EventEmitter();
   #control!: Endpoint;
   #node!: Endpoint;
@@ -40,8 +40,8 @@ class Peers {
 
   async open(dir: string): Promise<this> {
     this.#control = await this.#network.serve(LOOPBACK, {
-      report: (report: Report) => this.#answer(report),
-      mail: ({ letters }: { letters: Letter[] }) =>
+      report: (report: Heartbeat) => this.#answer(report),
+      mail: ({ letters }: { letters: AddressedMessage[] }) =>
         letters.forEach((letter) => this.#heard.emit(letter.event.type, letter)),
     });
     const reports = on(this.#heard, "report");
@@ -60,7 +60,7 @@ class Peers {
     }, (warning) => {
       throw new Error(warning);
     });
-    for await (const [{ endpoint, actors: [segment] }] of reports as AsyncIterable<[Report]>) {
+    for await (const [{ endpoint, actors: [segment] }] of reports as AsyncIterable<[Heartbeat]>) {
       if (segment === undefined) continue;
       this.#node = endpoint;
       this.#lsn = segment.lsn;
@@ -73,7 +73,7 @@ class Peers {
   }
 
   /** Places the segment on a node that lacks it. */
-  #answer(report: Report) {
+  #answer(report: Heartbeat) {
     const { name, life, version, actors } = report;
     this.#heard.emit("report", report);
     if (actors.length > 0) return { time: 0 };
@@ -94,7 +94,7 @@ class Peers {
     event: MessageTo<"segment">,
     answer: Message["type"],
     pieces?: readonly Piece[],
-  ): Promise<Letter> {
+  ): Promise<AddressedMessage> {
     const heard = once(this.#heard, answer);
     this.#tell(event, pieces);
     return (await heard)[0];
