@@ -45,7 +45,7 @@ import type { DirectoryUpdate } from "../host/worker.ts";
 import type { PeerConnection } from "../net/connection.ts";
 import type { Service } from "../net/network.ts";
 import { Registry } from "./registry.ts";
-import { Supervisor } from "./staffing.ts";
+import { Supervisor } from "./supervisor.ts";
 
 /** The host starts the instance of each epoch, so the failover machine knows of no reader to promote. */
 const ONE_INSTANCE = failover({ instances: { w: { az: "A", tier: 0, size: 1 } }, writer: "w" });

@@ -23,7 +23,7 @@ import { type EngineEnvironment, ModelEngine, type Task } from "./engine.ts";
 import { Latencies } from "./latencies.ts";
 import { isSuspicion, ModelNodes } from "./nodes.ts";
 import { PageTable } from "./page_table.ts";
-import { parametersOf } from "./weather.ts";
+import { parametersOf } from "./parameters.ts";
 
 const OK: Reply = { outcome: "ok" };
 const failed = (error: string): Reply => ({ outcome: "failed", error });
