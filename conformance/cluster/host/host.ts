@@ -53,7 +53,7 @@ export interface Envelope extends ActorId, PackedMessage {
 }
 
 /** The messages of one turn to one process, and the sender's logical time. */
-interface Packet {
+export interface Packet {
   /** The port of the sender's control plane. A copy of a cluster's folder has the same secret, but another port. */
   readonly cluster: number;
   readonly time: number;

@@ -17,7 +17,7 @@ import {
   writerAddress,
 } from "../../../../../model/protocol/mod.ts";
 import type { Directory, Heartbeat } from "../../../../cluster/directory.ts";
-import type { AddressedMessage } from "../../../../cluster/host/host.ts";
+import type { Envelope, Packet } from "../../../../cluster/host/host.ts";
 import { type Endpoint, PeerNetwork } from "../../../../cluster/net/network.ts";
 import { type Piece, redoBetween } from "../../../../cluster/redo.ts";
 import { PAGE_SIZE } from "../../../../cluster/sql/storage.ts";
@@ -41,8 +41,8 @@ class Peers {
   async open(dir: string): Promise<this> {
     this.#control = await this.#network.serve(LOOPBACK, {
       report: (report: Heartbeat) => this.#answer(report),
-      mail: ({ letters }: { letters: AddressedMessage[] }) =>
-        letters.forEach((letter) => this.#heard.emit(letter.event.type, letter)),
+      packet: ({ envelopes }: Packet) =>
+        envelopes.forEach((envelope) => this.#heard.emit(envelope.event.type, envelope)),
     });
     const reports = on(this.#heard, "report");
     await startStorageNode({
@@ -86,15 +86,15 @@ class Peers {
   }
 
   #tell(event: MessageTo<"segment">, pieces?: readonly Piece[]): void {
-    const letters = [{ ...SEGMENT, from: writerAddress(epoch), event, ...pieces && { pieces } }];
-    this.#network.post(this.#node, "mail", { cluster: this.#control.port, time: 0, letters });
+    const envelopes = [{ ...SEGMENT, from: writerAddress(epoch), event, ...pieces && { pieces } }];
+    this.#network.post(this.#node, "packet", { cluster: this.#control.port, time: 0, envelopes });
   }
 
   async #ask(
     event: MessageTo<"segment">,
     answer: Message["type"],
     pieces?: readonly Piece[],
-  ): Promise<AddressedMessage> {
+  ): Promise<Envelope> {
     const heard = once(this.#heard, answer);
     this.#tell(event, pieces);
     return (await heard)[0];
