@@ -16,10 +16,6 @@ export const ADAPTERS: ShippedAdapters = {
   },
   ...EMBEDDED,
   ...SERVERS,
-  qcow2: {
-    summary: "Disk images with overlays and snapshots (Debian's qemu-utils)",
-    load: () => import("./qcow2.ts"),
-  },
 };
 
 /** Opens a shipped adapter. A store for the testbed is only named, since another process runs it. */

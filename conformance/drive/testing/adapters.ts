@@ -7,26 +7,24 @@
 import { assert, assertEquals } from "@std/assert";
 import type { StoreSource } from "../host/task.ts";
 import { type JobOptions, runScenarios } from "../suite/jobs.ts";
-import type { Target } from "../protocol/connection.ts";
 import type { ScenarioResult } from "../suite/result.ts";
 import { replayScenario } from "../schedule/replay.ts";
 import { parseSchedule } from "../schedule/step_grammar.ts";
 import { selectScenarios } from "../schedule/select.ts";
 import { emptyTempFolder, leftovers } from "../../cli/testing/commands.ts";
 
-/** A store for the testbed, an adapter program, or a function that makes an adapter. */
-type Subject = StoreSource | readonly string[] | (() => Target | Promise<Target>);
+/** A store for the testbed, or an adapter program. */
+type Subject = StoreSource | readonly string[];
 
 /** Runs scenarios side by side, each random one once, and asserts that nothing is left behind. */
 export async function resultsOf(
   subject: Subject,
-  only?: readonly string[],
+  only: readonly string[],
   options: Partial<JobOptions> = {},
 ): Promise<readonly ScenarioResult[]> {
   await using temp = await emptyTempFolder();
-  const opened = typeof subject === "function" ? await subject() : subject;
   const how = { seed: 1, runs: 1, ...options };
-  const { results } = await runScenarios(opened, selectScenarios(only), how);
+  const { results } = await runScenarios(subject, selectScenarios(only), how);
   assertEquals(await leftovers(temp), []);
   return results;
 }
@@ -42,18 +40,14 @@ export async function resultOnTestbed(
   return results[0]!;
 }
 
-/**
- * Asserts in a step for each scenario that the store passes it, or fails it as it has announced.
- * Scenarios may be skipped only if `only` is absent, which selects all.
- */
+/** Asserts in a step for each scenario that the store passes it, or fails it as it has announced. */
 export async function assertPasses(
   t: Deno.TestContext,
   subject: Subject,
-  only?: readonly string[],
+  only: readonly string[],
 ): Promise<void> {
-  const all = await resultsOf(subject, only);
-  const results = all.filter(({ verdict }) => only !== undefined || verdict !== "skipped");
-  assert(results.length > 0, "every scenario is skipped");
+  const results = await resultsOf(subject, only);
+  assert(results.length > 0, "no scenario has run");
   for (const { name, store, verdict, reason, failure } of results) {
     await t.step(`${store} has no unexpected failure in the scenario ${name}`, () => {
       const why = failure?.values.invariants.flatMap(({ violation }) => violation ?? []);
