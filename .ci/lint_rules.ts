@@ -4,6 +4,7 @@
  *
  * @module
  */
+import manifest from "../deno.json" with { type: "json" };
 
 /** The packages in dependency order. Each may import only earlier packages. */
 const PACKAGES: readonly string[] = ["checker", "model", "traces", "spec", "conformance"];
@@ -29,6 +30,7 @@ const ALLOWED_IN_TESTS = /^(@std\/|fast-check$|node:(assert|util))/;
 /** Why a file at `path` may not import `specifier`, or undefined. */
 function importProblem(path: string, specifier: string): string | undefined {
   const here = packageOf(path);
+  if (isExampleStore(path)) return problemInExample(path, specifier);
   if (/^(npm|jsr|https?):/.test(specifier)) return `name ${specifier} in import_map.json`;
   if (!PACKAGES.includes(here)) return undefined;
   if (!specifier.startsWith(".")) {
@@ -43,8 +45,19 @@ function importProblem(path: string, specifier: string): string | undefined {
   if (PACKAGES.indexOf(there) > PACKAGES.indexOf(here)) return `${here}/ comes before ${there}/`;
   if (isTest(path)) return undefined;
   if (isTest(target)) return `${target} is for tests only`;
+  if (isExampleStore(target)) return `${target} is not in the published package`;
   const entersBeside = here !== there && target.endsWith(".ts") && !DOORS.test(target);
   return entersBeside ? `import ${there}/mod.ts, not ${target}` : undefined;
+}
+
+/** A user copies an example store, so it needs only the public API, packages and other examples. */
+function problemInExample(path: string, specifier: string): string | undefined {
+  if (specifier.startsWith(".")) {
+    const isExample = isExampleStore(resolve(specifier, path));
+    return isExample ? undefined : `an example imports Redoubt as ${manifest.name}/drive`;
+  }
+  const isPinned = /^npm:.+@\d+\.\d+\.\d+/.test(specifier);
+  return isPinned || !/^(npm|jsr|https?):/.test(specifier) ? undefined : `pin ${specifier} on npm`;
 }
 
 /** A package may import only the entry points of earlier packages, even for types or workers. */
@@ -307,6 +320,12 @@ function packageOf(path: string): string {
 /** Is this a test-only file: `*_test.ts`, or a file in `testing/` or `exhaustive/`? */
 export function isTest(path: string): boolean {
   return /(_test\.ts$|(^|\/)(testing|exhaustive)\/)/.test(path);
+}
+
+/** Is this a file of an example store: one in the folder of stores that is not published? */
+export function isExampleStore(path: string): boolean {
+  const entry = /^conformance\/drive\/stores\/[^/]+/.exec(path)?.[0];
+  return entry !== undefined && !isTest(path) && !manifest.publish.exclude.includes(`!${entry}`);
 }
 
 /** The path that `specifier` means in a file at `path`. */

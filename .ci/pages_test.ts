@@ -113,8 +113,9 @@ describe("the documentation check accepts only the command output that a page sh
 
 Deno.test("the example store code in docs/test_your_store.md matches the example source files", () => {
   const { text } = pages.find(({ path }) => path === "docs/test_your_store.md")!;
-  for (const name of ["valkey_store.ts", "log_file_store.ts"]) {
-    const file = new URL(`../docs/examples/${name}`, import.meta.url);
+  const paths = ["conformance/drive/stores/valkey/minimal.ts", "docs/examples/log_file_store.ts"];
+  for (const path of paths) {
+    const file = new URL(`../${path}`, import.meta.url);
     assertStringIncludes(text, Deno.readTextFileSync(file));
   }
 });

@@ -113,7 +113,7 @@ Deno.test("a store that declares its data as scratch gets the verdict unknown, a
 
 Deno.test("the crash states of Valkey show that it forgets the commits after a torn transaction", async () => {
   const { failure } = await resultOf(
-    storeIn("../../../docs/examples/stores/valkey.ts"),
+    storeIn("../stores/valkey/mod.ts"),
     "commits",
     40,
   );

@@ -2,7 +2,7 @@
 import { basename, dirname } from "node:path";
 import { DatabaseSync } from "npm:@dolthub/doltlite@0.50.12";
 import { defineSqlStore, type SqlDatabases } from "@redoubt/redoubt/drive";
-import { takingTurns } from "./turns.ts";
+import { takingTurns } from "./helpers/serialize_calls.ts";
 
 /** Turns the working set into a Dolt commit, which a tag or a branch can refer to. */
 const COMMIT = "SELECT dolt_commit('-A', '--allow-empty', '-m', 'commit')";

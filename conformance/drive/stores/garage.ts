@@ -1,7 +1,7 @@
 // Garage 2.2.0, whose program must be on the path. conda-forge has it as `garage`.
 import { writeFileSync } from "node:fs";
 import { defineStore, type Node } from "@redoubt/redoubt/drive";
-import { KEYS, OBJECTS } from "./s3.ts";
+import { KEYS, OBJECTS } from "./helpers/s3_client.ts";
 
 const GARAGE = ["garage", "-c", "garage.toml"];
 const garage = (node: Node, ...args: string[]) => node.run([...GARAGE, ...args]);

@@ -1,6 +1,6 @@
 import { open } from "npm:lmdb@3.5.9";
 import { defineStore } from "@redoubt/redoubt/drive";
-import { removeAll, volumesOf } from "./folder.ts";
+import { removeAll, volumesOf } from "./helpers/volume_files.ts";
 
 /** Each volume and each mark is a database file. `backup` makes the copies. */
 function openVolumes(dir: string) {

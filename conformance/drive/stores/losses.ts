@@ -18,7 +18,7 @@ export interface Loss {
   readonly cause: string;
   /** Where the loss was known before. Absent if a search has found no report. */
   readonly known?: string;
-  /** A shipped adapter, or a file of `docs/examples/stores/`. */
+  /** The name of a store that ships, or the path of an example in this folder. */
   readonly store: string;
   /** The options of `drive`. */
   readonly options: string;
@@ -53,7 +53,7 @@ export const LOSSES: readonly Loss[] = [
     cause:
       "The writer dies during a rollback. The rollback is run again and reports success, but " +
       "the image keeps data from after the snapshot.",
-    store: "ceph.ts",
+    store: "ceph/mod.ts",
     options: "--only crash-during-backtrack",
     rules: WRONG_BACKUP,
   },
@@ -66,7 +66,7 @@ export const LOSSES: readonly Loss[] = [
     cause: "The cluster rejects the write of a fenced client. The cache keeps that error for a " +
       "flush, but a flush that finds no write in flight ignores it. Few runs show this, " +
       "and `rbd_cache_policy = writethrough` prevents it.",
-    store: "ceph.ts",
+    store: "ceph/mod.ts",
     options: "--only healthy-writer-replaced,failovers-overtake-each-other",
     rules: LOST,
     script: "ceph_rbd_flush_succeeds_after_a_rejected_write",
@@ -241,7 +241,7 @@ export const LOSSES: readonly Loss[] = [
     breaks: "promise",
     cause: "The error of the last write to a data file is ignored, and the commit refers to the " +
       "incomplete file.",
-    store: "lancedb.ts",
+    store: "lancedb/mod.ts",
     options: "--only disk-full-for-moments",
     rules: UNREADABLE,
     script: "lancedb_commits_a_data_file_whose_write_failed",
@@ -255,7 +255,7 @@ export const LOSSES: readonly Loss[] = [
     cause: "Pruning the old versions of the source deletes files that the clone needs, and so " +
       "does dropping the source.",
     known: "[reported](https://github.com/lance-format/lance/issues/7514)",
-    store: "lancedb.ts",
+    store: "lancedb/mod.ts",
     options: "--only maintenance-of-a-source",
     rules: UNREADABLE,
     script: "lancedb_pruning_a_table_deletes_the_files_of_its_shallow_clone",
@@ -268,7 +268,7 @@ export const LOSSES: readonly Loss[] = [
     breaks: "promise",
     cause: "A write on a handle of a deleted branch succeeds, and leaves the new branch of that " +
       "name unreadable.",
-    store: "lancedb_branches.ts",
+    store: "lancedb/branches.ts",
     options: "--only stale-commit-after-a-name-is-reused",
     rules: UNREADABLE,
     script: "lancedb_stale_handle_corrupts_a_branch_that_took_its_name",
@@ -282,7 +282,7 @@ export const LOSSES: readonly Loss[] = [
     cause: "The match is made in the version that the handle last saw, and the commit does not " +
       "conflict with a later insert of the same key.",
     known: "[reported](https://github.com/lancedb/lancedb/issues/3377)",
-    store: "lancedb_upserts.ts",
+    store: "lancedb/upserts.ts",
     options: "--only stale-commit-after-commits",
     rules: ["values-appear-once"],
   },
@@ -294,7 +294,7 @@ export const LOSSES: readonly Loss[] = [
     breaks: "expectation",
     cause: "On a local disk, LanceDB makes no `fsync`.",
     known: "[by its users](https://github.com/tenequm/pond/issues/110)",
-    store: "lancedb.ts",
+    store: "lancedb/mod.ts",
     options: "--only power-cut-under-load",
     rules: [...LOST, ...UNREADABLE],
   },
@@ -308,7 +308,7 @@ export const LOSSES: readonly Loss[] = [
       "After a lost answer, the commit takes its own version for that of another writer, and " +
       "is made again.",
     known: "fixed by 0.40.0",
-    store: "lancedb_s3_0_37.ts",
+    store: "lancedb/s3_0_37.ts",
     options: "--only requests-of-commits",
     rules: ["values-appear-once"],
     script: "lancedb_appends_twice_after_a_lost_answer_from_s3",
@@ -568,7 +568,7 @@ export const LOSSES: readonly Loss[] = [
     breaks: "promise",
     cause: "Expiry protects only the heads that its own handle knows, and its commit does not " +
       "require them to be unchanged. It removes the branch with its head, also if that is `main`.",
-    store: "iceberg.ts",
+    store: "iceberg/mod.ts",
     options: "--only stale-maintenance-after-a-restore",
     rules: [...LOST, ...UNREADABLE, ...WRONG_BACKUP],
     script: "pyiceberg_expiry_on_a_stale_handle_empties_the_table",
@@ -626,7 +626,7 @@ export const LOSSES: readonly Loss[] = [
       "Recovery leaves the beginning of a torn `MULTI` in the log, and appends after it. The " +
       "next recovery takes the later writes for a part of that unfinished transaction.",
     known: "[reported](https://github.com/valkey-io/valkey/pull/4342)",
-    store: "valkey.ts",
+    store: "valkey/mod.ts",
     options: "--only crash-states-of-commits",
     rules: LOST,
   },
@@ -636,7 +636,7 @@ export const LOSSES: readonly Loss[] = [
     version: "9.1.0",
     title: "the log is corrupt after a failed sync and a power cut",
     claim: "`appendfsync always`",
-    store: "valkey.ts",
+    store: "valkey/mod.ts",
     rules: [...LOST, ...UNREADABLE],
     script: "valkey_log_is_corrupt_after_a_failed_sync_and_a_power_cut",
   },
@@ -644,7 +644,10 @@ export const LOSSES: readonly Loss[] = [
 
 /** The arguments of `drive` that find a loss, from the top of the repository. */
 export function argumentsOf({ store, options }: Loss): string[] {
-  return [store.includes(".ts") ? `docs/examples/stores/${store}` : store, ...options.split(" ")];
+  return [
+    store.includes(".ts") ? `conformance/drive/stores/${store}` : store,
+    ...options.split(" "),
+  ];
 }
 
 /** The heading of a loss, which no other has. */

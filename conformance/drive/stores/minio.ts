@@ -1,6 +1,6 @@
 // MinIO 2025-01-20, whose program must be on the path. conda-forge has it as `minio-server`.
 import { defineStore } from "@redoubt/redoubt/drive";
-import { KEYS, OBJECTS, send } from "./s3.ts";
+import { KEYS, OBJECTS, send } from "./helpers/s3_client.ts";
 
 /** Six nodes with one drive each. By default, a write needs four drives and a read needs three. */
 export default defineStore({

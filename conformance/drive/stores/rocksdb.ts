@@ -1,6 +1,6 @@
 import { backups, type RestoreMode, RocksDatabase } from "npm:@harperfast/rocksdb-js@2.15.0";
 import { defineStore, type Reads, Rejected } from "@redoubt/redoubt/drive";
-import { removeAll, volumesOf } from "./folder.ts";
+import { removeAll, volumesOf } from "./helpers/volume_files.ts";
 
 /** A volume is a database, a mark is a backup, and a clone is a checkpoint or a restored backup. */
 function open(dir: string) {

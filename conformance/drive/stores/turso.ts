@@ -1,7 +1,7 @@
 import { connect } from "npm:@tursodatabase/database@0.8.4";
 import { defineSqlStore, type SqlDatabases } from "@redoubt/redoubt/drive";
-import { removeAll } from "./folder.ts";
-import { takingTurns } from "./turns.ts";
+import { removeAll } from "./helpers/volume_files.ts";
+import { takingTurns } from "./helpers/serialize_calls.ts";
 
 async function copy({ dir, on }: SqlDatabases, from: string, to: string) {
   removeAll(dir, `${to}.db`);

@@ -9,7 +9,7 @@ type Ceph = Cluster<{ writer: string }>;
 
 const FSID = "00000000-0000-4000-8000-000000000001";
 const OSDS = ["a1", "a2", "b1", "b2", "c1", "c2"];
-const WRITER = ["/usr/bin/python3", `${import.meta.dirname}/ceph_writer.py`];
+const WRITER = ["/usr/bin/python3", `${import.meta.dirname}/writer.py`];
 const SETTINGS = readFileSync(`${import.meta.dirname}/ceph.conf`, "utf8");
 
 const placed = (names: string[]) => names.map((name) => ({ name, az: name[0]! }));

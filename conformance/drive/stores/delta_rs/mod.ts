@@ -1,10 +1,10 @@
 // Needs `python3` with conda-forge's deltalake=1.5.0.
 import { defineStore } from "@redoubt/redoubt/drive";
-import { method, python } from "./python.ts";
+import { method, python } from "../helpers/python.ts";
 
 export default defineStore({
   name: "delta-rs 1.5.0",
-  ...python(new URL("delta_rs.py", import.meta.url)),
+  ...python(new URL("connection.py", import.meta.url)),
   // On a local disk, delta-rs syncs nothing.
   survivesPowerCuts: false,
   mark: method("mark"),

@@ -1,10 +1,10 @@
 // Needs `python3` with conda-forge's pyiceberg=0.11.1, pyarrow and sqlalchemy.
 import { defineStore } from "@redoubt/redoubt/drive";
-import { method, python } from "./python.ts";
+import { method, python } from "../helpers/python.ts";
 
 export default defineStore({
   name: "PyIceberg 0.11.1",
-  ...python(new URL("iceberg.py", import.meta.url)),
+  ...python(new URL("connection.py", import.meta.url)),
   // On a local disk, only the catalog is synced.
   survivesPowerCuts: false,
   reusesNames: true,

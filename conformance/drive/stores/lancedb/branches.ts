@@ -1,7 +1,7 @@
 import { connect, type Table } from "npm:@lancedb/lancedb@0.40.0";
 import { defineStore, Unsupported } from "@redoubt/redoubt/drive";
-import { ON_TABLES, rejected } from "./lancedb.ts";
-import { takingTurns } from "./turns.ts";
+import { ON_TABLES, rejected } from "./mod.ts";
+import { takingTurns } from "../helpers/serialize_calls.ts";
 
 /** A volume is a branch of one table. By default, a handle is refreshed only on request. */
 async function open(dir: string) {
@@ -23,7 +23,7 @@ async function open(dir: string) {
 export default takingTurns(defineStore<Awaited<ReturnType<typeof open>>>({
   ...ON_TABLES,
   name: "LanceDB 0.40.0 with branches",
-  // `lancedb.ts` shows what a power cut does.
+  // `mod.ts` shows what a power cut does.
   survivesPowerCuts: false,
   open,
   async clone({ branches, tables, table, isParent }, { volume, as, mark }) {

@@ -1,6 +1,6 @@
 import { connect, type Table } from "npm:@lancedb/lancedb@0.40.0";
 import { defineStore, type EmbeddedStore, Rejected } from "@redoubt/redoubt/drive";
-import { takingTurns } from "./turns.ts";
+import { takingTurns } from "../helpers/serialize_calls.ts";
 
 /** A connection, which keeps a handle for each volume that it has used. */
 interface Handles {
@@ -21,8 +21,8 @@ function prune(deleteUnverified: boolean) {
 }
 
 /**
- * The requests on one volume, which `lancedb_branches.ts` shares. A mark is a tag. Values are numbers,
- * so that a data file takes a single write. `lancedb_upserts.ts` has large values.
+ * The requests on one volume, which `branches.ts` shares. A mark is a tag. Values are numbers,
+ * so that a data file takes a single write. `upserts.ts` has large values.
  */
 export const ON_TABLES: Omit<EmbeddedStore<Handles>, "name" | "open"> = {
   transactionSize: 1,

@@ -1,4 +1,4 @@
 import { connect } from "npm:@lancedb/lancedb@0.40.0";
-import { lanceOnS3 } from "./lance_on_s3.ts";
+import { lanceOnS3 } from "./on_s3.ts";
 
 export default lanceOnS3("0.40.0", connect);

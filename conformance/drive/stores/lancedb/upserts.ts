@@ -1,6 +1,6 @@
 import { connect } from "npm:@lancedb/lancedb@0.40.0";
 import { defineStore } from "@redoubt/redoubt/drive";
-import { takingTurns } from "./turns.ts";
+import { takingTurns } from "../helpers/serialize_calls.ts";
 
 /** A list is one row, which an upsert overwrites. By default, a handle is refreshed only on request. */
 export default takingTurns(defineStore({
@@ -8,7 +8,7 @@ export default takingTurns(defineStore({
   transactionSize: 1,
   overwrites: true,
   deletes: true,
-  // `lancedb.ts` shows what a power cut does.
+  // `mod.ts` shows what a power cut does.
   survivesPowerCuts: false,
   async open(dir) {
     const db = await connect(dir);
