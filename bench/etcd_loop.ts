@@ -5,7 +5,7 @@
  * @module
  */
 import { leaderOf, transact } from "../conformance/drive/stores/etcd/client.ts";
-import { open } from "../conformance/drive/stores/etcd/mod.ts";
+import etcd from "../conformance/drive/stores/etcd/mod.ts";
 import { MAX_VALUE_SIZE } from "../conformance/drive/schedule/plan.ts";
 import { Workload } from "../conformance/drive/run/workload/workload.ts";
 import type { Cluster } from "../conformance/drive/api/define_store.ts";
@@ -38,7 +38,7 @@ async function loop(cluster: Cluster, seconds: number): Promise<void> {
 }
 
 export default {
-  ...await open({}),
+  ...etcd,
   recoverySeconds: 2 * LENGTHS.long,
   maintenance: {
     short: (cluster: Cluster) => loop(cluster, LENGTHS.short),

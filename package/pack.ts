@@ -16,6 +16,7 @@ import { commands } from "../conformance/cli.ts";
 import { bundledParts } from "../conformance/explorer/bundle.ts";
 import { temporaryFolder } from "../conformance/cli/file_system.ts";
 import { PROGRAMS } from "../conformance/cli/programs.ts";
+import { STORE_BUNDLES } from "../conformance/drive/stores/mod.ts";
 import manifest from "../deno.json" with { type: "json" };
 import importMap from "../import_map.json" with { type: "json" };
 
@@ -72,6 +73,7 @@ async function bundle(outdir: string): Promise<void> {
       ...Object.entries(libraries).map(([entry, source]) => ({ in: source, out: bundleOf(entry) })),
       { in: command, out: "redoubt" },
       ...Object.entries(PROGRAMS).map(([out, source]) => ({ in: source, out })),
+      ...Object.entries(STORE_BUNDLES).map(([out, source]) => ({ in: source, out })),
       { in: "conformance/verify/simulate/swarm_worker.ts", out: "swarm_worker" },
     ],
     outdir,

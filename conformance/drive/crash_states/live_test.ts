@@ -2,6 +2,7 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { inTempFolder, runCli } from "../../cli/testing/commands.ts";
 import { resultsOf } from "../testing/adapters.ts";
+import { shippedStore } from "../stores/mod.ts";
 import type { StoreSource } from "../host/task.ts";
 import { sourceOf } from "../stores/import_store.ts";
 
@@ -62,7 +63,7 @@ for (const [bug, [subject, tier, cause]] of Object.entries(NOTES)) {
 
 const CORRECT = {
   "the log without a planted bug": storeIn("../host/testing/planted.ts#correct"),
-  "SQLite": { shipped: "sqlite" },
+  "SQLite": shippedStore("sqlite"),
   "a storage node of the cluster": storeIn("../stores/cluster/testing/storage_node.ts"),
 };
 

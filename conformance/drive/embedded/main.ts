@@ -1,11 +1,10 @@
 /**
  * The program that serves an embedded store on its node. It starts again after every crash and power
- * cut, so it imports neither the testbed nor the other adapters. On Deno it also does without the
+ * cut, so it imports no more than it needs. On Deno it also does without the
  * modules of Node.js, which would double the time of its start.
  *
  * @module
  */
-import { EMBEDDED } from "../stores/embedded.ts";
 import type { EmbedTask } from "./calls.ts";
 import { importStore } from "../stores/import_store.ts";
 import { serveEmbedded } from "./serve.ts";
@@ -16,7 +15,7 @@ import type { EmbeddedStore } from "../api/define_store.ts";
 const args = "Deno" in globalThis ? Deno.args : (await import("node:process")).argv;
 const { source, place }: EmbedTask = JSON.parse(args.at(-1)!);
 try {
-  const store = await importStore(source, EMBEDDED);
+  const store = await importStore(source);
   await setOwnUser(args);
   await serveEmbedded(store as EmbeddedStore<unknown>, place);
 } catch (error) {

@@ -8,8 +8,6 @@ import { Console } from "node:console";
 import { randomUUID } from "node:crypto";
 import process from "node:process";
 import { stripVTControlCharacters } from "node:util";
-import { EMBEDDED } from "../stores/embedded.ts";
-import { SERVERS } from "../stores/servers.ts";
 import type { HostTask, StoreSource } from "./task.ts";
 import { importStore, type StoreModule } from "../stores/import_store.ts";
 import { serveAdapter } from "../protocol/serve.ts";
@@ -26,12 +24,12 @@ async function load(source: StoreSource): Promise<ServerStore | EmbeddedStore<un
     const { programStore } = await import("./program.ts");
     return await programStore(source.program, (message) => ending.reject(new Error(message)));
   }
-  return await importStore(source, { ...EMBEDDED, ...SERVERS });
+  return await importStore(source);
 }
 
 /** Imports a server's file under a new URL, so that its variables start anew. */
-async function loadAgain({ url, ...rest }: StoreModule & { url: string }): Promise<ServerStore> {
-  return await importStore({ ...rest, url: `${url}?${randomUUID()}` }, {}) as ServerStore;
+async function loadAgain({ url, ...rest }: StoreModule): Promise<ServerStore> {
+  return await importStore({ ...rest, url: `${url}?${randomUUID()}` }) as ServerStore;
 }
 
 async function perform(task: HostTask, write: (text: string) => void): Promise<void> {
@@ -45,7 +43,8 @@ async function perform(task: HostTask, write: (text: string) => void): Promise<v
   const server = "open" in store
     ? asServer(store, (place) => [...embed, JSON.stringify({ source, place })])
     : store;
-  const hasClient = "url" in source && server === store;
+  // The testbed has no route to a remote file.
+  const hasClient = "url" in source && source.url.startsWith("file:") && server === store;
   const adapter = testbedAdapter(server, options, hasClient ? () => loadAgain(source) : undefined);
   try {
     await Promise.race([serveAdapter(adapter, write), ending.promise]);

@@ -3,13 +3,13 @@
  *
  * @module
  */
-import type { ShippedAdapters } from "./shipped.ts";
 import { isStoreDefinition, type StoreDefinition } from "../api/define_store.ts";
 
-/** A store from `defineStore`: an export of a file, or a store that ships. */
-export type StoreModule =
-  | { readonly url: string; readonly name?: string }
-  | { readonly shipped: string; readonly misconfig?: string };
+/** A store's file, and the name of one of the stores that the file exports. */
+export interface StoreModule {
+  readonly url: string;
+  readonly name?: string;
+}
 
 /** The store that a file's URL names. A fragment, as in `store.ts#unsafe`, selects an export. */
 export function sourceOf({ href }: URL): StoreModule {
@@ -21,22 +21,31 @@ export function sourceOf({ href }: URL): StoreModule {
 const READ_AS_COMMONJS = /Cannot use import statement|Unexpected token 'export'/;
 
 /**
- * Defines a store that ships, which must be one of `shipped`, or imports a store's file.
+ * Imports the stores of a file by name. An exported object of stores gives each the name of its key.
  *
- * @throws {Error} If the file cannot be imported, or exports no store.
+ * @throws {Error} If the file cannot be imported.
  */
-export async function importStore(
-  source: StoreModule,
-  shipped: ShippedAdapters,
-): Promise<StoreDefinition> {
-  if ("shipped" in source) {
-    const { open } = await shipped[source.shipped]!.load();
-    return await open(source) as StoreDefinition;
+export async function storesIn(url: string): Promise<ReadonlyMap<string, StoreDefinition>> {
+  const stores = new Map<string, StoreDefinition>();
+  for (const [name, value] of Object.entries(await importFile(url))) {
+    const isGroup = !isStoreDefinition(value) && value?.constructor === Object;
+    for (const [key, one] of Object.entries(isGroup ? value : { [name]: value })) {
+      if (isStoreDefinition(one)) stores.set(key, one);
+    }
   }
-  const exports = await importFile(source.url);
-  const names = Object.keys(exports).filter((name) => isStoreDefinition(exports[name]));
-  const name = source.name ?? (names.length === 1 ? names[0]! : "default");
-  if (names.includes(name)) return exports[name] as StoreDefinition;
+  return stores;
+}
+
+/**
+ * Imports a store.
+ *
+ * @throws {Error} If the file cannot be imported, or exports no such store.
+ */
+export async function importStore(source: StoreModule): Promise<StoreDefinition> {
+  const stores = await storesIn(source.url);
+  const names = [...stores.keys()];
+  const store = stores.get(source.name ?? (names.length === 1 ? names[0]! : "default"));
+  if (store !== undefined) return store;
   if (names.length === 0) {
     throw new Error("it must export a store: export default defineStore({ ... })");
   }
@@ -45,8 +54,9 @@ export async function importStore(
 
 async function importFile(url: string): Promise<Record<string, unknown>> {
   try {
-    // A literal `file://` prefix tells `deno publish` that this import needs no import map.
-    return await import(`file://${url.slice("file://".length)}`);
+    // A literal prefix tells `deno publish` that these imports need no import map.
+    const place = url.slice(url.indexOf("//") + 2);
+    return await (url.startsWith("file:") ? import(`file://${place}`) : import(`https://${place}`));
   } catch (error) {
     if (!READ_AS_COMMONJS.test(`${error}`)) throw error;
     throw new Error(

@@ -1,29 +1,56 @@
 /**
- * The adapters that ship, by name. Each is loaded only when it is used.
+ * The stores that ship, by name. Each is an ordinary store's file, which `drive NAME` finds here.
+ * The other stores in this folder are examples: they are not published, and `drive` takes their paths.
  *
  * @module
  */
-import type { Adapter } from "../api/adapter.ts";
-import { EMBEDDED } from "./embedded.ts";
-import { SERVERS } from "./servers.ts";
-import type { ShippedAdapters } from "./shipped.ts";
+import { ROOT } from "../../cli/installation.ts";
+import type { StoreModule } from "./import_store.ts";
 
-/** All adapters that ship. */
-export const ADAPTERS: ShippedAdapters = {
-  model: {
-    summary: "The simulated cluster of the model, in virtual time; needs nothing installed",
-    load: () => import("./model/mod.ts"),
+interface ShippedStore {
+  readonly summary: string;
+  /** The file whose default export is the store, and whose other stores are its misconfigurations. */
+  readonly file: string;
+  /** The file of the store's mutants, if it has any. They are slow to load. */
+  readonly mutants?: string;
+}
+
+/** The stores that ship. `deno.json` lists their folders as published. */
+export const SHIPPED_STORES: Readonly<Record<string, ShippedStore>> = {
+  sqlite: {
+    summary: "An embedded SQLite in WAL mode, with backups; needs nothing installed",
+    file: "sqlite/mod.ts",
   },
-  ...EMBEDDED,
-  ...SERVERS,
+  cluster: {
+    summary: "The reference cluster: the model's machines as real processes, with SQL on top",
+    file: "cluster/mod.ts",
+    mutants: "cluster/mutants.ts",
+  },
+  postgres: {
+    summary: "Six PostgreSQL servers with quorum commit and backups (Debian's postgresql)",
+    file: "postgres/mod.ts",
+  },
+  etcd: { summary: "Three etcd members (Debian's etcd-server)", file: "etcd/mod.ts" },
+  nats: {
+    summary: "A NATS JetStream stream on three servers (nats-server 2.10 or newer)",
+    file: "nats/mod.ts",
+  },
 };
 
-/** Opens a shipped adapter. A store for the testbed is only named, since another process runs it. */
-export async function openShipped(
-  shipped: string,
-  misconfig?: string,
-): Promise<Adapter | { readonly shipped: string; readonly misconfig?: string }> {
-  const setting = misconfig === undefined ? {} : { misconfig };
-  const opened = await (await ADAPTERS[shipped]!.load()).open(setting);
-  return "hello" in opened ? opened : { shipped, ...setting };
+const bundleOf = (file: string) => `store_${file.replace("/", "_").replace(".ts", "")}`;
+const pathOf = (file: string) => `conformance/drive/stores/${file}`;
+
+/** The source of each shipped file. In the package for npm, such a file is `dist/NAME.js`. */
+export const STORE_BUNDLES: Readonly<Record<string, string>> = Object.fromEntries(
+  Object.values(SHIPPED_STORES).flatMap(({ file, mutants }) => mutants ? [file, mutants] : [file])
+    .map((file) => [bundleOf(file), pathOf(file)]),
+);
+
+/** Finds a store that ships, or one of its misconfigurations or mutants, in this installation. */
+export function shippedStore(store: string, name?: string): StoreModule {
+  const { file: safe, mutants: unsafe = safe } = SHIPPED_STORES[store]!;
+  const file = name === undefined ? safe : unsafe;
+  const isBundled = import.meta.url.endsWith(".js");
+  const { href } = new URL(isBundled ? `dist/${bundleOf(file)}.js` : pathOf(file), ROOT);
+  return { url: href, ...name !== undefined && { name } };
 }

@@ -20,7 +20,8 @@ import {
 } from "../../cli/command.ts";
 import { redoubt, shipped } from "../../cli/installation.ts";
 import { type Io, pageFor, PLAIN_PAGE, shellQuoted, textOf } from "../../cli/terminal.ts";
-import { ADAPTERS, openShipped } from "../stores/mod.ts";
+import { storesIn } from "../stores/import_store.ts";
+import { SHIPPED_STORES, shippedStore } from "../stores/mod.ts";
 import type { StoreSource } from "../host/task.ts";
 import { runScenarios } from "./jobs.ts";
 import { printedProgress } from "./report/progress.ts";
@@ -190,6 +191,14 @@ const options = {
   campaign: { type: "boolean", summary: "Gives each shard all scenarios and a seed of its own" },
 } as const satisfies Options;
 
+/** What `drive` takes by name. */
+const ADAPTERS = {
+  model: {
+    summary: "The simulated cluster of the model, in virtual time; needs nothing installed",
+  },
+  ...SHIPPED_STORES,
+};
+
 const names: NamedArguments = {
   title: "Adapters",
   rows: Object.entries(ADAPTERS).map(([name, { summary }]) => [name, summary]),
@@ -337,16 +346,30 @@ async function chosenAdapter(
       `${message}\n  for your own store, name its file, or put its adapter after --`,
     );
   }
-  const { MISCONFIGURATIONS } = await ADAPTERS[name]!.load();
-  if (setting === undefined) return { open: () => openShipped(name), args: [...flags, name] };
-  const settings = name === "cluster"
-    ? (await import("../../cluster/mutants.ts")).CLUSTER_MUTANTS
-    : Object.keys(MISCONFIGURATIONS);
+  const { open, settings } = await namedAdapter(name, setting);
+  if (setting === undefined) return { open, args: [...flags, name] };
   if (!settings.includes(setting)) {
     throw unknownName(hasMachines ? "simulated mutant" : "misconfiguration", setting, settings);
   }
-  const args = [...flags, name, `--${option}`, setting];
-  return { open: () => openShipped(name, setting), args };
+  return { open, args: [...flags, name, `--${option}`, setting] };
+}
+
+/** Finds the model or a store that ships. With a `setting`, also lists the valid settings. */
+async function namedAdapter(
+  name: string,
+  setting: string | undefined,
+): Promise<Pick<Chosen, "open"> & { readonly settings: readonly string[] }> {
+  if (name === "model") {
+    const { MISCONFIGURATIONS, open } = await import("../stores/model/mod.ts");
+    return {
+      open: () => Promise.resolve(open(setting === undefined ? {} : { misconfig: setting })),
+      settings: Object.keys(MISCONFIGURATIONS),
+    };
+  }
+  const source = shippedStore(name, setting);
+  const stores = setting === undefined ? [] : (await storesIn(source.url)).keys();
+  const settings = [...stores].filter((one) => one !== "default");
+  return { open: () => Promise.resolve(source), settings };
 }
 
 /** Each attempt to shrink a soak is as long as the soak, and a saved run is mostly shrunk already. */

@@ -72,8 +72,12 @@ async function assertLoads(source: StoreSource, [program, ...args]: Command) {
   const task = JSON.stringify({ job: "load", source } satisfies HostTask);
   const { success, stderr } = await runToEnd(program!, [...args, task], { timeout: LOAD_MS });
   if (success) return;
-  const name = "url" in source ? fileURLToPath(source.url) : "the store";
-  throw new AdapterError(`cannot load ${name}: ${stderr.trim()}`);
+  throw new AdapterError(`cannot load ${localFileOf(source) ?? "the store"}: ${stderr.trim()}`);
+}
+
+/** The path of a store's file, unless the store is a program or ships in a remote package. */
+function localFileOf(source: StoreSource): string | undefined {
+  return "url" in source && source.url.startsWith("file:") ? fileURLToPath(source.url) : undefined;
 }
 
 /** Root takes no user namespace, in which the store would keep the file access of root. */
@@ -95,7 +99,8 @@ const MANIFESTS = ["package.json", "deno.json", "deno.jsonc"];
 function readableFor(source: StoreSource, config: string | undefined): Readable {
   const files = [process.execPath];
   if (config !== undefined) files.push(config);
-  if ("url" in source) files.push(fileURLToPath(source.url));
+  const file = localFileOf(source);
+  if (file !== undefined) files.push(file);
   const folders = files.map((file) => dirname(file));
   if (ROOT.protocol === "file:") folders.push(resolve(fileURLToPath(ROOT)));
   const projects = folders.flatMap(ancestorsOf).filter((folder) =>

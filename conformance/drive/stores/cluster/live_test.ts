@@ -1,5 +1,6 @@
 /** Drives the reference cluster on the testbed. Needs root, so only `deno task test:live` runs it. */
 import { assertCaught, assertPasses } from "../../testing/adapters.ts";
+import { shippedStore } from "../mod.ts";
 
 /** These have all five mechanisms, a repair, and the hardest faults of disks. */
 const SAMPLE = [
@@ -10,11 +11,11 @@ const SAMPLE = [
 ];
 
 Deno.test("the cluster passes a sample of the scenarios, by values and by protocol", (t) =>
-  assertPasses(t, { shipped: "cluster" }, SAMPLE));
+  assertPasses(t, shippedStore("cluster"), SAMPLE));
 
 Deno.test("the cluster undoes nothing when its recovery ignores the target of a backtrack", () =>
   assertCaught(
-    { shipped: "cluster", misconfig: "backtrack-cuts-nothing" },
+    shippedStore("cluster", "backtrack-cuts-nothing"),
     "backtrack-to-a-mark",
     "backtrack-restores-mark",
   ));

@@ -9,7 +9,7 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { OPERATION_MS, type OperatorRequests } from "../../../cluster/control/requests.ts";
 import type { ClusterStatus, VolumeStatus } from "../../../cluster/control/status.ts";
 import { azOf, CONTROL, FIRST_NODES } from "../../../cluster/directory.ts";
-import { commandFor, programFor } from "../../../cluster/local/child.ts";
+import { commandFor } from "../../../cluster/local/child.ts";
 import { type Endpoint, PeerNetwork, Refusal } from "../../../cluster/net/network.ts";
 import type { ProcessRole } from "../../../cluster/process.ts";
 import { sleep } from "../../../cli/processes.ts";
@@ -25,9 +25,6 @@ import {
 } from "../../api/define_store.ts";
 import { SCHEMA, SqlClient } from "./client.ts";
 
-/** The cluster has no unsafe settings. `--mutant` selects a bug of its machines instead. */
-export const MISCONFIGURATIONS: Readonly<Record<string, string>> = {};
-
 const FIRST_VOLUME = "v1";
 const INSTANCES = ["A", "B", "C"].map((az, nth) => ({ name: `i${nth + 1}`, az }));
 const POLL_MS = 20;
@@ -38,12 +35,13 @@ const WINDOW = 86_400;
 const SECRET = randomBytes(16).toString("hex");
 const network = new PeerNetwork(SECRET);
 
-/** Defines the store. `misconfig` names a mutant. */
-export async function open(
-  { misconfig: mutant }: { misconfig?: string },
-): Promise<StoreDefinition> {
-  // A store is opened once outside the testbed, whose nodes cannot download their packages.
-  await download([programFor(mutant)]);
+// A store's file is loaded once outside the testbed, whose nodes cannot download their packages.
+await download(["node"]);
+
+export default referenceCluster();
+
+/** Defines the cluster, or the cluster with a mutant of its machines. */
+export function referenceCluster(mutant?: string): StoreDefinition {
   const start = (node: Node, { state }: Cluster<Operator>) => state.command(node, mutant);
   return defineStore({
     name: mutant ? `cluster with ${mutant}` : "cluster",

@@ -1,5 +1,6 @@
 /** Drives a live etcd on the testbed. Needs etcd and root, so only `deno task test:live` runs it. */
 import { assertCaught, assertPasses } from "../../testing/adapters.ts";
+import { shippedStore } from "../mod.ts";
 
 /** These send every request, and inject every fault that is on by default. */
 const SAMPLE = [
@@ -27,18 +28,18 @@ const SAMPLE = [
 ];
 
 Deno.test("etcd passes a sample of the scenarios when it is operated safely", (t) =>
-  assertPasses(t, { shipped: "etcd" }, SAMPLE));
+  assertPasses(t, shippedStore("etcd"), SAMPLE));
 
 Deno.test("etcd loses commits when --force-new-cluster is used on a lagging member", () =>
   assertCaught(
-    { shipped: "etcd", misconfig: "force-new-cluster" },
+    shippedStore("etcd", "force-new-cluster"),
     "lagging-node-returns-alone",
     "commit-is-never-lost",
   ));
 
 Deno.test("etcd with --unsafe-no-fsync loses its commits or its members in a power cut", () =>
   assertCaught(
-    { shipped: "etcd", misconfig: "no-fsync" },
+    shippedStore("etcd", "no-fsync"),
     "power-cut-under-load",
     "commit-is-never-lost",
     "store-makes-progress",

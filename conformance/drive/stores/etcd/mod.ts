@@ -14,13 +14,6 @@ import {
 } from "../../api/define_store.ts";
 import { call, compact, defragment, leaderOf, type Member, membersOf, transact } from "./client.ts";
 
-/** The unsafe settings that `--misconfig` can select. */
-export const MISCONFIGURATIONS: Readonly<Record<string, string>> = {
-  "force-new-cluster":
-    "A failover without a majority uses --force-new-cluster on a member that may lag.",
-  "no-fsync": "With --unsafe-no-fsync, no member syncs its log.",
-};
-
 /** The flags that differ from etcd's defaults. They shorten waits, and do not affect safety. */
 const FLAGS = [
   "--heartbeat-interval=30",
@@ -47,14 +40,26 @@ const OPERATOR_MS = 3000;
 const clientUrl = ({ host, port }: Node) => `http://${host}:${port}`;
 const peerUrl = ({ host, port }: Node) => `http://${host}:${port + 1}`;
 
-/** Defines the store. Throws an {@link AdapterError} if etcd is missing. */
-export async function open({ misconfig }: { misconfig?: string }): Promise<StoreDefinition> {
-  const version = /^etcd Version: (\S+)/.exec((await runToEnd("etcd", ["--version"])).stdout)?.[1];
-  if (version === undefined) {
-    throw new AdapterError("found no etcd: install it (on Debian: apt-get install etcd-server)");
-  }
+const VERSION = /^etcd Version: (\S+)/.exec((await runToEnd("etcd", ["--version"])).stdout)?.[1];
+if (VERSION === undefined) {
+  throw new AdapterError("found no etcd: install it (on Debian: apt-get install etcd-server)");
+}
+
+export default etcd();
+
+/** The stores that `--misconfig` selects. */
+export const UNSAFE_ETCD = {
+  /** A failover without a majority uses `--force-new-cluster` on a member that may lag. */
+  "force-new-cluster": etcd("force-new-cluster"),
+  /** With `--unsafe-no-fsync`, no member syncs its log. */
+  "no-fsync": etcd("no-fsync"),
+};
+
+type Misconfiguration = "force-new-cluster" | "no-fsync";
+
+function etcd(misconfig?: Misconfiguration): StoreDefinition {
   return defineStore({
-    name: `etcd ${version}`,
+    name: `etcd ${VERSION}`,
     nodes: 3,
     tolerates: { down: "az", wiped: "az" },
     // An unsafe setting loses commits for its own reason, which must not pass as the known one.
@@ -95,11 +100,11 @@ async function removeMember(node: Node, { nodes }: Cluster): Promise<void> {
 
 /** What an operator of etcd does. */
 class Operator {
-  readonly #misconfig: string | undefined;
+  readonly #misconfig: Misconfiguration | undefined;
   /** The members that a forced new cluster has left out. */
   readonly #excluded = new Set<Node>();
 
-  constructor(misconfig: string | undefined) {
+  constructor(misconfig: Misconfiguration | undefined) {
     this.#misconfig = misconfig;
   }
 

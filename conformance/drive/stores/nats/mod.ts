@@ -10,12 +10,6 @@ import { AdapterError } from "../../api/adapter.ts";
 import { defineStore, type Node, type StoreDefinition } from "../../api/define_store.ts";
 import { Client } from "./client.ts";
 
-/** The unsafe settings that `--misconfig` can select. */
-export const MISCONFIGURATIONS: Readonly<Record<string, string>> = {
-  "default-sync": "Without `sync_interval: always`, a server syncs only every two minutes.",
-  "memory-stream": "The stream is kept in memory, so it is lost when all servers stop.",
-};
-
 /** `findings/nats_loses_messages_acknowledged_after_a_failed_sync.sh` shows this loss. */
 const AFTER_FAILED_SYNC =
   "After a failed sync, a restarted server reads its Raft log from the kernel's cache, and appends " +
@@ -37,13 +31,23 @@ const KNOWN_FAILURES = [
   { kind: "stall", after: ["fill-disk"], cause: WITHOUT_LEADER },
 ] as const;
 
-/** Defines the store. Throws an {@link AdapterError} if nats-server is missing or too old. */
-export async function open({ misconfig }: { misconfig?: string }): Promise<StoreDefinition> {
-  const version = await serverVersion();
+const VERSION = await serverVersion();
+
+export default nats();
+
+/** The stores that `--misconfig` selects. */
+export const UNSAFE_NATS = {
+  /** Without `sync_interval: always`, a server syncs only every two minutes. */
+  "default-sync": nats("default-sync"),
+  /** The stream is kept in memory, so it is lost when all servers stop. */
+  "memory-stream": nats("memory-stream"),
+};
+
+function nats(misconfig?: "default-sync" | "memory-stream"): StoreDefinition {
   const syncsAlways = misconfig !== "default-sync";
   const storage = misconfig === "memory-stream" ? "memory" : "file";
   return defineStore({
-    name: `NATS ${version}`,
+    name: `NATS ${VERSION}`,
     nodes: 3,
     // NATS reports a wiped server as current too early, so the end of a repair cannot be known.
     tolerates: { down: "az", wiped: "none" },

@@ -4,8 +4,9 @@
  */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { assertCaught, assertPasses, resultOnTestbed } from "../../testing/adapters.ts";
+import { shippedStore } from "../mod.ts";
 import { inTempFolder } from "../../../cli/testing/commands.ts";
-import { MISCONFIGURATIONS } from "./mod.ts";
+import { UNSAFE_POSTGRES } from "./mod.ts";
 
 /** With the next test, these send every request, and inject every fault that is on by default. */
 const SAMPLE = [
@@ -23,22 +24,22 @@ const SAMPLE = [
 ];
 
 Deno.test("PostgreSQL passes a sample of the scenarios when it is configured safely", (t) =>
-  assertPasses(t, { shipped: "postgres" }, SAMPLE));
+  assertPasses(t, shippedStore("postgres"), SAMPLE));
 
 Deno.test("a cloned PostgreSQL database keeps committing if its source is deleted while a node is down", async () => {
   const schedule = "commit 3; clone v1 v2; wipe node2; delete v1; commit 3";
-  assertEquals((await resultOnTestbed({ shipped: "postgres" }, schedule)).verdict, "passed");
+  assertEquals((await resultOnTestbed(shippedStore("postgres"), schedule)).verdict, "passed");
 });
 
 Deno.test("PostgreSQL's nodes return after a crash while a backtrack replaces their data", async () => {
   const schedule = "commit 2; mark v1 m1; backtrack v1 m1; during backtrack v1 m1 at 65% crash all";
-  assertEquals((await resultOnTestbed({ shipped: "postgres" }, schedule)).verdict, "passed");
+  assertEquals((await resultOnTestbed(shippedStore("postgres"), schedule)).verdict, "passed");
 });
 
 Deno.test("a former PostgreSQL primary is rewound without a new backup, and survives a power cut", () =>
   inTempFolder(async (out) => {
     const schedule = "commit 3; isolate writer; commit 3; heal all; cut-power all";
-    const result = await resultOnTestbed({ shipped: "postgres" }, schedule, { out, keep: true });
+    const result = await resultOnTestbed(shippedStore("postgres"), schedule, { out, keep: true });
     assertEquals(result.verdict, "passed");
     const log = Deno.readTextFileSync(`${result.folder}/logs/a1.log`);
     assertStringIncludes(log, "pg_rewind");
@@ -56,8 +57,8 @@ const CAUGHT_BY: Readonly<Record<string, readonly [scenario: string, ...rules: s
   "latest-timeline": ["backtrack-forward", "backtrack-restores-mark", "store-makes-progress"],
 };
 
-for (const misconfig of Object.keys(MISCONFIGURATIONS)) {
+for (const misconfig of Object.keys(UNSAFE_POSTGRES)) {
   const [name, ...rules] = CAUGHT_BY[misconfig]!;
   Deno.test(`PostgreSQL misconfigured as ${misconfig} violates ${rules.join(" or ")} in the scenario ${name}`, () =>
-    assertCaught({ shipped: "postgres", misconfig }, name, ...rules));
+    assertCaught(shippedStore("postgres", misconfig), name, ...rules));
 }

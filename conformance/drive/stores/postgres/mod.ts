@@ -18,31 +18,12 @@ import { transact } from "./clients.ts";
 import { dataOf, erase, initialize, load, untilReady } from "./server.ts";
 import { type Configuration, Volume } from "./volume.ts";
 
-/** The unsafe configurations, by name. */
-export const MISCONFIGURATIONS: Readonly<Record<string, string>> = {
-  "three-copies": "A commit waits until three of six nodes hold it, instead of four.",
-  "local-commit": "With synchronous_commit = local, a commit waits for no standby.",
-  "async-commit": "With synchronous_commit = off, a commit waits for no standby and no disk.",
-  "no-fsync": "With fsync = off, no server syncs its files.",
-  "promote-lagging": "A failover promotes the standby that lags most.",
-  "latest-timeline": "Point-in-time recovery uses the default recovery_target_timeline = latest.",
-};
-
 const SAFE: Configuration = {
   copies: 4,
   commit: "on",
   fsync: "on",
   promote: "most advanced",
   timeline: "of the mark",
-};
-
-const CHANGES: Readonly<Record<string, Partial<Configuration>>> = {
-  "three-copies": { copies: 3 },
-  "local-commit": { commit: "local" },
-  "async-commit": { commit: "off" },
-  "no-fsync": { fsync: "off" },
-  "promote-lagging": { promote: "least advanced" },
-  "latest-timeline": { timeline: "latest" },
 };
 
 const AFTER_FAILED_SYNC =
@@ -59,13 +40,29 @@ const NODES = ["a1", "a2", "b1", "b2", "c1", "c2"];
 /** The volume on the six nodes. */
 const FIRST = "v1";
 
-/** Defines the store. Throws an {@link AdapterError} if PostgreSQL is missing or too old. */
-export async function open({ misconfig }: { misconfig?: string }): Promise<StoreDefinition> {
-  const change = misconfig === undefined ? {} : CHANGES[misconfig];
-  if (change === undefined) throw new AdapterError(`there is no misconfiguration ${misconfig}`);
-  const binaries = await findBinaries().catch(({ message }: Error) => {
-    throw new AdapterError(message);
-  });
+const binaries = await findBinaries().catch(({ message }: Error) => {
+  throw new AdapterError(message);
+});
+
+export default postgres({});
+
+/** The stores that `--misconfig` selects. */
+export const UNSAFE_POSTGRES = {
+  /** A commit waits until three of six nodes hold it, instead of four. */
+  "three-copies": postgres({ copies: 3 }),
+  /** A commit waits for no standby. */
+  "local-commit": postgres({ commit: "local" }),
+  /** A commit waits for no standby and no disk. */
+  "async-commit": postgres({ commit: "off" }),
+  /** No server syncs its files. */
+  "no-fsync": postgres({ fsync: "off" }),
+  /** A failover promotes the standby that lags most. */
+  "promote-lagging": postgres({ promote: "least advanced" }),
+  /** Point-in-time recovery uses the default `recovery_target_timeline = latest`. */
+  "latest-timeline": postgres({ timeline: "latest" }),
+};
+
+function postgres(change: Partial<Configuration>): StoreDefinition {
   const running = (sql: string) =>
     onVolumes((volumes, { volume }: Requests["maintain"]) => volumes.named(volume).maintain(sql));
   return defineStore({

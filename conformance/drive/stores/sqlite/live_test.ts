@@ -1,8 +1,9 @@
 /** Drives SQLite on the testbed. Needs root, so only `deno task test:live` runs it. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { assertCaught, assertPasses, resultsOf } from "../../testing/adapters.ts";
+import { shippedStore } from "../mod.ts";
 
-const SQLITE = { shipped: "sqlite" };
+const SQLITE = shippedStore("sqlite");
 
 const CUTS_AFTER_BACKUPS = ["mark", "backtrack", "clone", "restore", "delete"].map((operation) =>
   `power-cut-after-${operation}`
@@ -33,7 +34,7 @@ Deno.test("commits that SQLite loses after a failed fsync and a restart are repo
 
 Deno.test("SQLite with synchronous=NORMAL loses commits in a power cut", () =>
   assertCaught(
-    { ...SQLITE, misconfig: "synchronous-normal" },
+    shippedStore("sqlite", "synchronous-normal"),
     "power-cut-under-load",
     "commit-is-never-lost",
   ));

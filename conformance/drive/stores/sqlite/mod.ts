@@ -8,13 +8,6 @@ import { backup, DatabaseSync } from "node:sqlite";
 import { defineSqlStore, type SqlDatabases } from "../../api/sql/mod.ts";
 import { Rejected, type StoreDefinition } from "../../api/define_store.ts";
 
-/** The unsafe settings that `--misconfig` can select. */
-export const MISCONFIGURATIONS: Readonly<Record<string, string>> = {
-  "synchronous-normal": "With synchronous=NORMAL, a commit does not sync the write-ahead log.",
-  "synchronous-full":
-    "With synchronous=FULL, VACUUM INTO does not sync the deletion of its journal.",
-};
-
 /** `findings/sqlite_loses_commits_made_after_a_failed_sync_and_a_restart.sh` shows this loss. */
 const AFTER_FAILED_SYNC =
   "After a failed sync, a new process recovers the log from the kernel's cache, and appends after " +
@@ -27,14 +20,24 @@ const KNOWN_FAILURES = [
 /** How long a connection waits for a lock of the other process. */
 const BUSY_MS = 1000;
 
-/** Defines the store. */
-export function open({ misconfig }: { misconfig?: string }): StoreDefinition {
-  const synchronous = misconfig?.replace("synchronous-", "") ?? "extra";
+const VERSION = version();
+
+export default sqlite("extra");
+
+/** The stores that `--misconfig` selects. */
+export const UNSAFE_SQLITE = {
+  /** A commit does not sync the write-ahead log. */
+  "synchronous-normal": sqlite("normal"),
+  /** `VACUUM INTO` does not sync the deletion of its journal. */
+  "synchronous-full": sqlite("full"),
+};
+
+function sqlite(synchronous: "normal" | "full" | "extra"): StoreDefinition {
   const settings = `PRAGMA busy_timeout = ${BUSY_MS}; PRAGMA synchronous = ${synchronous}`;
   return defineSqlStore({
-    name: `SQLite ${version()}`,
+    name: `SQLite ${VERSION}`,
     // An unsafe setting loses commits for its own reason, which must not pass as the known one.
-    knownFailures: misconfig ? [] : KNOWN_FAILURES,
+    knownFailures: synchronous === "extra" ? KNOWN_FAILURES : [],
     connections: true,
     scratch: ["*-shm"],
     connect(path) {

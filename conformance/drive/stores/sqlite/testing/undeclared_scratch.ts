@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { open } from "../mod.ts";
+import sqlite from "../mod.ts";
 import type { StoreDefinition } from "../../../api/define_store.ts";
 
-export const undeclared: StoreDefinition = { ...open({}), scratch: [] };
+export const undeclared: StoreDefinition = { ...sqlite, scratch: [] };
