@@ -68,14 +68,19 @@ export const LAYOUTS = {
 /** The name of a layout. */
 export type LayoutName = keyof typeof LAYOUTS;
 
-/** Creates the table of a layout and its indexes, unless they exist. `text` is the SQL type of `v`. */
+/** The statement that creates the table, unless it exists. `text` is the SQL type of `v`. */
+export function tableStatement(text = "TEXT"): string {
+  const columns = `id INTEGER PRIMARY KEY, k INTEGER NOT NULL, v ${text} NOT NULL`;
+  return `CREATE TABLE IF NOT EXISTS lists (${columns})`;
+}
+
+/** Creates the table of a layout and its indexes, unless they exist. */
 export async function createTable(
   session: SqlSession,
   layout: Layout,
-  text: string,
+  text?: string,
 ): Promise<void> {
-  const columns = `id INTEGER PRIMARY KEY, k INTEGER NOT NULL, v ${text} NOT NULL`;
-  await session.query(`CREATE TABLE IF NOT EXISTS lists (${columns})`);
+  await session.query(tableStatement(text));
   for (const index of layout.indexes) {
     try {
       await session.query(`CREATE INDEX IF NOT EXISTS ${index}`);

@@ -41,11 +41,21 @@ export class Lists {
    */
   async create(): Promise<void> {
     await columnOf(this.session, "SELECT 1 AS v");
-    await createTable(this.session, this.#layout, this.#dialect.text ?? "TEXT");
+    await createTable(this.session, this.#layout, this.#dialect.text);
   }
 
   async #runAll(statements: readonly string[]): Promise<void> {
     for (const sql of statements) await this.session.query(sql);
+  }
+
+  /** Begins a transaction, by default one that will write. Throws a {@link Rejected} if that fails. */
+  async #begin(statements: readonly string[] = [this.#dialect.beginWrite ?? "BEGIN"]) {
+    try {
+      await this.#runAll(statements);
+    } catch (error) {
+      await attempt(this.session, "ROLLBACK");
+      throw new Rejected((error as Error).message);
+    }
   }
 
   /**
@@ -53,29 +63,34 @@ export class Lists {
    *
    * @throws {Rejected} If the transaction has not begun, or was rolled back after an error.
    */
-  async #inTransaction<T>(isWrite: boolean, work: () => Promise<T>, end: string): Promise<T> {
+  async #inTransaction<T>(work: () => Promise<T>, end: string, begin?: readonly string[]) {
     const { session } = this;
-    let hasBegun = false;
+    await this.#begin(begin);
     let isEnding = false;
     try {
-      await session.query(isWrite && this.#dialect.beginWrite || "BEGIN");
-      hasBegun = true;
       const result = await work();
       isEnding = true;
       await session.query(end);
       return result;
     } catch (error) {
       // After a disk error, the store may have rolled back by itself.
-      const isUndone = await attempt(session, "ROLLBACK") || !hasBegun;
+      const isUndone = await attempt(session, "ROLLBACK");
       throw isUndone && !isEnding ? new Rejected((error as Error).message) : error;
     }
   }
 
+  /** The statements that begin a client's transaction, unless they are those of any write. */
+  #beginningOf(operations: readonly ListOperation[], replica: boolean) {
+    const keys = [...new Set(operations.map(([, key]) => key))].sort((a, b) => a - b);
+    const isRead = operations.every(([kind]) => kind === "read");
+    return this.#dialect.begin?.({ keys, replica }) ?? (isRead ? ["BEGIN"] : undefined);
+  }
+
   /** Runs operations as one transaction. Deletes come last in theirs, and become one statement. */
-  transact(operations: readonly ListOperation[]): Promise<Reads> {
+  transact(operations: readonly ListOperation[], replica = false): Promise<Reads> {
     const { session } = this;
     const layout = this.#layout;
-    return this.#inTransaction(operations.some(([kind]) => kind !== "read"), async () => {
+    const work = async () => {
       const reads = [];
       const doomed = [];
       for (const [kind, key, value, padded] of operations) {
@@ -87,12 +102,13 @@ export class Lists {
         await session.query(`DELETE FROM lists WHERE ${layout.rowsOf(doomed)}`);
       }
       return reads;
-    }, "COMMIT");
+    };
+    return this.#inTransaction(work, "COMMIT", this.#beginningOf(operations, replica));
   }
 
   /** Changes the whole table in a transaction, and rolls that back. */
   rollBack(): Promise<void> {
-    return this.#inTransaction(true, () => this.#runAll(CHANGES), "ROLLBACK");
+    return this.#inTransaction(() => this.#runAll(CHANGES), "ROLLBACK");
   }
 
   /**
@@ -102,7 +118,7 @@ export class Lists {
    */
   async rollBackToSavepoint(): Promise<void> {
     const statements = ["SAVEPOINT undone", ...CHANGES, "ROLLBACK TO SAVEPOINT undone"];
-    await this.#inTransaction(true, () => this.#runAll(statements), "COMMIT")
+    await this.#inTransaction(() => this.#runAll(statements), "COMMIT")
       .catch(({ message }) => Promise.reject(new Rejected(message)));
   }
 
@@ -116,7 +132,7 @@ export class Lists {
         `INSERT INTO lists (id, k, v) SELECT -1 - id, -1, ${spoiled} FROM lists`,
       ]
     ) {
-      await this.session.query(this.#dialect.beginWrite ?? "BEGIN");
+      await this.#begin();
       // The statement succeeds if another transaction has just deleted the last row.
       const end = await attempt(this.session, sql) ? "ROLLBACK" : "COMMIT";
       // Some stores end the whole transaction at the error.

@@ -11,9 +11,11 @@ import {
   type EmbeddedStore,
   type Eventually,
   type Node,
+  type Reads,
   Rejected,
   type ServerStore,
   type StoreDefinition,
+  type TransactionOptions,
 } from "../define_store.ts";
 import { type LayoutName, LAYOUTS } from "./layouts.ts";
 import { Lists, undoneWorkOf } from "./lists.ts";
@@ -49,6 +51,19 @@ export interface ServerSqlStore<State = unknown>
   extends Omit<ServerStore<State>, "transact" | "maintenance"> {
   /** Connects to the database of a volume on a node. The session is used again until it fails. */
   connect(node: Node, volume: string, cluster: Cluster<NoInfer<State>>): Eventually<SqlSession>;
+  /**
+   * For a store whose volumes have different writers: returns the node for a volume's maintenance, and
+   * for its transactions other than replica reads. If it throws, the request is rejected.
+   *
+   * @param node The node that would be used otherwise.
+   */
+  route?(node: Node, volume: string, cluster: Cluster<NoInfer<State>>): Eventually<Node>;
+  /** Replaces a read on a replica, for a store that must confirm it. `read` runs the transaction. */
+  readReplica?(
+    node: Node,
+    read: () => Promise<Reads>,
+    options: TransactionOptions & { readonly cluster: Cluster<NoInfer<State>> },
+  ): Promise<Reads>;
   /** Where the store's SQL differs from the common core. */
   readonly dialect?: SqlDialect;
   /** The store's own maintenance. The module adds the undone work. */
@@ -194,6 +209,10 @@ async function despiteConflicts(work: () => unknown): Promise<unknown> {
   return await work();
 }
 
+type SessionOptions =
+  & Pick<TransactionOptions, "volume" | "connection">
+  & { readonly signal?: AbortSignal };
+
 /** The sessions of one run on a SQL server. */
 class Sessions {
   /** The node that has last committed a write to each volume. */
@@ -205,29 +224,43 @@ class Sessions {
     this.#connect = connect;
   }
 
-  /** Runs work on a session that nothing else uses. After an error, all idle sessions are closed too. */
-  async use<T>(node: Node, volume: string, work: (lists: Lists) => Eventually<T>): Promise<T> {
-    const pool = poolOf(node, volume);
-    const lists = this.#idle.get(pool)?.pop() ??
+  /**
+   * Runs work on a session that nothing else uses. The signal closes that session. After an error,
+   * the idle sessions of the same name are closed too.
+   */
+  async use<T>(node: Node, options: SessionOptions, work: (lists: Lists) => Eventually<T>) {
+    const { volume, signal } = options;
+    const lists = this.#idleOn(node, options).pop() ??
       await this.#connect(node, volume).catch(asRejected);
+    const hangUp = () => discard(lists);
+    signal?.addEventListener("abort", hangUp);
     try {
+      signal?.throwIfAborted();
       const result = await work(lists);
-      this.#idle.set(pool, [...this.#idle.get(pool) ?? [], lists]);
+      if (!signal?.aborted) this.#idleOn(node, options).push(lists);
       return result;
     } catch (error) {
-      discard(lists);
-      this.closeIdle(node, volume);
+      hangUp();
+      this.closeIdle(node, options);
       throw error;
+    } finally {
+      signal?.removeEventListener("abort", hangUp);
     }
   }
 
   /** Closes the idle sessions on a node's volume, so that the next work gets a new one. */
-  closeIdle(node: Node, volume: string): void {
-    this.#idle.get(poolOf(node, volume))?.splice(0).forEach(discard);
+  closeIdle(node: Node, options: SessionOptions): void {
+    this.#idleOn(node, options).splice(0).forEach(discard);
+  }
+
+  /** The idle sessions that are still open. Each named connection has its own. */
+  #idleOn(node: Node, { volume, connection = "" }: SessionOptions): Lists[] {
+    const pool = `${node.name} ${volume} ${connection}`;
+    const open = this.#idle.get(pool)?.filter(({ session }) => session.isOpen?.() ?? true) ?? [];
+    this.#idle.set(pool, open);
+    return open;
   }
 }
-
-const poolOf = (node: Node, volume: string) => `${node.name} ${volume}`;
 
 /** Closes a session that may be broken, and does not wait for that. */
 function discard({ session }: Lists): void {
@@ -244,7 +277,11 @@ async function writerAfter(last: Node, store: Pick<ServerStore, "writer">, clust
   }
 }
 
-function asServer({ connect, dialect = {}, maintenance, ...store }: ServerSqlStore): ServerStore {
+function asServer(
+  { connect, route, readReplica, dialect = {}, maintenance, ...store }: ServerSqlStore,
+): ServerStore {
+  const routed = async (node: Node, volume: string, cluster: Cluster) =>
+    await route?.(node, volume, cluster) ?? node;
   const runs = new WeakMap<Cluster, Sessions>();
   const sessionsOf = (cluster: Cluster) => {
     const open = async (node: Node, volume: string) =>
@@ -256,21 +293,28 @@ function asServer({ connect, dialect = {}, maintenance, ...store }: ServerSqlSto
     ...store,
     async create(node, cluster) {
       await store.create?.(node, cluster);
-      await sessionsOf(cluster).use(node, "v1", (lists) => lists.create());
+      const writer = await writerAfter(node, store, cluster);
+      await sessionsOf(cluster).use(writer, { volume: "v1" }, (lists) => lists.create());
     },
-    async transact(node, operations, { cluster, volume }) {
+    async transact(node, operations, options) {
+      const { cluster, volume, replica } = options;
       const sessions = sessionsOf(cluster);
-      const reads = await sessions.use(node, volume, (lists) => lists.transact(operations));
-      if (reads.length < operations.length) sessions.writers.set(volume, node);
+      const runOn = (one: Node) =>
+        sessions.use(one, options, (lists) => lists.transact(operations, replica));
+      if (replica) return await (readReplica?.(node, () => runOn(node), options) ?? runOn(node));
+      const writer = await routed(node, volume, cluster).catch(asRejected);
+      const reads = await runOn(writer);
+      if (reads.length < operations.length) sessions.writers.set(volume, writer);
       return reads;
     },
     maintenance: maintenanceOf<Cluster>(maintenance, dialect, async (cluster, volume, work) => {
       const sessions = sessionsOf(cluster);
       const last = sessions.writers.get(volume) ?? cluster.nodes[0]!;
-      const node = await cluster.findSpare(volume) ?? await writerAfter(last, store, cluster);
+      const usual = await cluster.findSpare(volume) ?? await writerAfter(last, store, cluster);
+      const node = await routed(usual, volume, cluster).catch(asRejected);
       // A restart may have broken the idle sessions, and maintenance that throws is not repeated.
-      sessions.closeIdle(node, volume);
-      return await sessions.use(node, volume, (lists) => despiteConflicts(() => work(lists)));
+      sessions.closeIdle(node, { volume });
+      return await sessions.use(node, { volume }, (lists) => despiteConflicts(() => work(lists)));
     }),
   };
 }

@@ -1,7 +1,8 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
+import type { ListOperation } from "../adapter.ts";
 import { type Cluster, type Node, Rejected, type ServerStore } from "../define_store.ts";
-import { defineSqlStore } from "./mod.ts";
+import { defineSqlStore, type ServerSqlStore } from "./mod.ts";
 
 /** A SQL server of one node that answers every statement with no rows. A restart breaks its sessions. */
 function server() {
@@ -77,6 +78,80 @@ it("maintenance on a SQL server follows a failover, although nothing was committ
   writer = "n2";
   await store.maintenance!.rollback!(cluster, request);
   assertEquals(connected, ["n1", "n2"]);
+});
+
+describe("a SQL server chooses the session and the statements of each transaction", () => {
+  /** Two nodes that log each session and statement, and never answer a `DELETE` until closed. */
+  function logging(fields: Partial<ServerSqlStore> = {}) {
+    const log: string[] = [];
+    const state = { isOpen: true };
+    const store = defineSqlStore({
+      name: "logging",
+      start: () => ["true"],
+      connect({ name }) {
+        log.push(`connect ${name}`);
+        const closed = Promise.withResolvers<never>();
+        closed.promise.catch(() => {});
+        return {
+          query(sql) {
+            log.push(sql);
+            return /^(DELETE|ROLLBACK)/.test(sql) ? closed.promise : [];
+          },
+          close: () => closed.reject(new Error("closed")),
+          isOpen: () => state.isOpen,
+        };
+      },
+      ...fields,
+    }) as unknown as ServerStore;
+    const nodes = ["n1", "n2"].map((name) => ({ name } as Node));
+    const cluster = { nodes, variant: { layout: "rows" } };
+    const transact = async (options = {}, operations: ListOperation[] = [["read", 0]]) =>
+      await store.transact(nodes[0]!, operations, { cluster, volume: "v1", ...options } as never);
+    const connected = () => log.filter((line) => line.startsWith("connect"));
+    return { log, state, transact, connected };
+  }
+
+  it("each named connection to a SQL server has sessions of its own", async () => {
+    const { transact, connected } = logging();
+    for (const connection of ["a", "b", "a"]) await transact({ connection });
+    assertEquals(connected().length, 2);
+  });
+
+  it("a session that is known to be lost is not used again", async () => {
+    const { state, transact, connected } = logging();
+    await transact();
+    state.isOpen = false;
+    await transact();
+    assertEquals(connected().length, 2);
+  });
+
+  it("a transaction that is given up closes its session", async () => {
+    const { transact } = logging();
+    const signal = AbortSignal.timeout(10);
+    await assertRejects(() => transact({ signal }, [["delete", 0]]), Error, "closed");
+  });
+
+  it("`route` chooses the node of a transaction, but not of a replica read", async () => {
+    const { transact, connected } = logging({ route: (_, __, { nodes }) => nodes[1]! });
+    await transact();
+    await transact({ replica: true });
+    assertEquals(connected(), ["connect n2", "connect n1"]);
+  });
+
+  it("`readReplica` may reject a replica read after it has run", async () => {
+    const { transact, log } = logging({
+      readReplica: (_, read) => read().then(() => Promise.reject(new Rejected("not durable"))),
+    });
+    await transact();
+    await assertRejects(() => transact({ replica: true }), Rejected, "not durable");
+    assertEquals(log.filter((line) => line === "COMMIT").length, 2);
+  });
+
+  it("a dialect's `begin` gets each key of a transaction once, in ascending order", async () => {
+    const { transact, log } = logging({ dialect: { begin: ({ keys }) => [`LOCK ${keys}`] } });
+    await transact({}, [["read", 10], ["read", 9], ["read", 10]]);
+    assertEquals(log[1], "LOCK 9,10");
+  });
 });
 
 describe("undone work on a SQL server is repeated after a conflict", () => {

@@ -7,16 +7,28 @@ import type { Eventually } from "../define_store.ts";
 
 /** One connection to a SQL database. Its statements come one at a time. */
 export interface SqlSession {
-  /** Runs one statement without parameters, and returns its rows as objects, if it has any. */
+  /**
+   * Runs one statement without parameters, and returns its rows as objects, if it has any. A `COMMIT`
+   * that throws has an unknown outcome, unless it throws a `Rejected`.
+   */
   query(sql: string): Eventually<unknown>;
-  /** Closes the connection cleanly. It may return a promise. */
+  /** Closes the connection cleanly. It may return a promise. Also ends a statement that is given up. */
   close(): unknown;
+  /** False once the connection to a server is known to be lost. The session is then not used again. */
+  isOpen?(): boolean;
 }
 
 /** Where a store's SQL differs from the common core. */
 export interface SqlDialect {
   /** The statement that begins a transaction which will write. Default: `BEGIN`. */
   readonly beginWrite?: string;
+  /**
+   * Returns the statements that begin a client's transaction, for a store that keeps its claims only
+   * with locks, or with other statements on a replica. Default: `beginWrite` for a write, else `BEGIN`.
+   *
+   * @param transaction Its keys in ascending order, and whether it is a read on a replica.
+   */
+  begin?(transaction: { keys: readonly number[]; replica: boolean }): readonly string[];
   /** The type of a column for up to a megabyte of text. Default: `TEXT`. */
   readonly text?: string;
   /** False if the store has no savepoints. Default: true. */

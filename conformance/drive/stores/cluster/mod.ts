@@ -17,13 +17,13 @@ import { download } from "../../../cli/programs.ts";
 import {
   type Cluster,
   type Command,
-  defineStore,
   type Node,
   Rejected,
   type StoreDefinition,
   Unsupported,
 } from "../../api/define_store.ts";
-import { SCHEMA, SqlClient } from "./client.ts";
+import { defineSqlStore, type SqlSession } from "../../api/sql/mod.ts";
+import { openPgSession } from "../postgres/sessions.ts";
 
 const FIRST_VOLUME = "v1";
 const INSTANCES = ["A", "B", "C"].map((az, nth) => ({ name: `i${nth + 1}`, az }));
@@ -31,6 +31,9 @@ const POLL_MS = 20;
 
 /** Longer than any run. Unit: seconds. */
 const WINDOW = 86_400;
+
+/** A replica cannot write, and a transaction has not got the lock. Nothing has begun in either case. */
+const CODES_OF_REJECTION = ["25006", "55P03"];
 
 const SECRET = randomBytes(16).toString("hex");
 const network = new PeerNetwork(SECRET);
@@ -43,7 +46,7 @@ export default referenceCluster();
 /** Defines the cluster, or the cluster with a mutant of its machines. */
 export function referenceCluster(mutant?: string): StoreDefinition {
   const start = (node: Node, { state }: Cluster<Operator>) => state.command(node, mutant);
-  return defineStore({
+  return defineSqlStore({
     name: mutant ? `cluster with ${mutant}` : "cluster",
     nodes: FIRST_NODES.map((name) => ({ name, az: azOf(name) })),
     tolerates: { down: "az", wiped: "az+1" },
@@ -56,12 +59,13 @@ export function referenceCluster(mutant?: string): StoreDefinition {
     state: (cluster) => new Operator(cluster),
     start,
     create: (_, { state }) => state.create(),
-    transact: (node, operations, { cluster: { state }, ...options }) =>
-      state.onInstance(
-        node,
-        options.replica ? undefined : options.volume,
-        (at) => state.client.transact(at, operations, options),
-      ),
+    connect,
+    route: (node, volume, { state }) => state.writerOf(volume, node),
+    // Only the writer takes `BEGIN IMMEDIATE`, so a replica cannot answer a read that is meant for it.
+    dialect: {
+      beginWrite: "BEGIN IMMEDIATE",
+      begin: ({ replica }) => [replica ? "BEGIN" : "BEGIN IMMEDIATE"],
+    },
     writer: async (_, { state }) => (await state.volumes())[0]?.writer?.instance,
     failover: async ({ state }) =>
       await state.ask("failOver", { volume: (await state.volumes())[0]!.name }),
@@ -78,7 +82,14 @@ export function referenceCluster(mutant?: string): StoreDefinition {
   });
 }
 
-const sqlEndpointOf = ({ host, port }: Node): Endpoint => ({ host, port });
+function connect({ host, port }: Node, database: string): Promise<SqlSession> {
+  return openPgSession(
+    { host, port, database, user: "redoubt", password: SECRET, connectionTimeoutMillis: 2000 },
+    OPERATION_MS,
+    ({ code = "" }) => CODES_OF_REJECTION.includes(code),
+  );
+}
+
 const traceOf = ({ logs, name }: Node) => `${logs}/${name}.trace`;
 
 /** The node that takes the segments of a removed node: `a1` has `a1-stand-in`. */
@@ -86,7 +97,6 @@ const standInOf = ({ name }: Node) => `${name}-stand-in`;
 
 /** What an operator of the cluster does. */
 class Operator {
-  readonly client = new SqlClient(SECRET);
   readonly #cluster: Cluster;
   readonly #nodes = new Set<Node>();
   /** The volumes as the control plane has described them last. */
@@ -104,7 +114,7 @@ class Operator {
     const role: ProcessRole = name === CONTROL
       ? { role: "control", firstVolume: FIRST_VOLUME, window: WINDOW }
       : node.roles.includes("instance")
-      ? { role: "instance", sql: sqlEndpointOf(node) }
+      ? { role: "instance", sql: { host, port } }
       : { role: "storage" };
     const endpoint = { host, port: role.role === "instance" ? port + 1 : port };
     const place = {
@@ -125,12 +135,7 @@ class Operator {
 
   async create(): Promise<void> {
     await (await this.#cluster.spare(CONTROL)).start();
-    const [{ writer }] = await this.#until(
-      "the volume has no writer",
-      ([first]) => first?.writer,
-    ) as [VolumeStatus];
-    const signal = AbortSignal.timeout(OPERATION_MS);
-    await this.client.run(writer!.sql, SCHEMA, { volume: FIRST_VOLUME, signal });
+    await this.#until("the volume has no writer", ([first]) => first?.writer);
   }
 
   async ask<Verb extends keyof OperatorRequests>(
@@ -166,21 +171,13 @@ class Operator {
     throw new Error(failure);
   }
 
-  /** Runs work on a node. `drive` knows only the oldest volume's writer, so another volume's is looked up. */
-  async onInstance<Result>(
-    node: Node,
-    volume: string | undefined,
-    work: (at: Endpoint) => Promise<Result>,
-  ): Promise<Result> {
-    if (volume === undefined || volume === this.#volumes[0]?.name) {
-      return await work(sqlEndpointOf(node));
-    }
-    const volumes = await this.volumes().catch(({ message }: Error) =>
-      Promise.reject(new Rejected(message))
-    );
-    const writer = volumes.find(({ name }) => name === volume)?.writer;
-    if (writer === undefined) throw new Rejected(`${volume} has no writer`);
-    return await work(writer.sql);
+  /** `drive` knows only the writer of the oldest volume, so the writer of any other is looked up. */
+  async writerOf(volume: string, known: Node): Promise<Node> {
+    if (volume === this.#volumes[0]?.name) return known;
+    const { writer } = (await this.volumes()).find(({ name }) => name === volume) ?? {};
+    const node = this.#cluster.nodes.find(({ name }) => name === writer?.instance);
+    if (node === undefined) throw new Error(`${volume} has no writer`);
+    return node;
   }
 
   /** An interrupted request may have made the clone already. */

@@ -7,7 +7,7 @@
 import { readdirSync } from "node:fs";
 import type { Binaries } from "./binaries.ts";
 import { type Cluster, type Node, Rejected } from "../../api/define_store.ts";
-import { query } from "./clients.ts";
+import { runStatement } from "./sessions.ts";
 import {
   addressOf,
   copyTo,
@@ -87,7 +87,7 @@ export class Backups {
       await untilReady(spare);
       // Switch WAL segments, so that the new timeline soon passes the LSNs of the abandoned one.
       // Recovery along the wrong timeline then gives wrong data instead of an error.
-      await query(spare, "SELECT pg_switch_wal()");
+      await runStatement(spare, "SELECT pg_switch_wal()");
       await shutDown(this.#binaries, spare);
       return dataOf(spare);
     } finally {
@@ -138,7 +138,7 @@ export class Backups {
 }
 
 async function commitMark(writer: Node): Promise<Mark> {
-  const [lsn, timeline] = (await query(writer, MARK))!.split(" ");
+  const [lsn, timeline] = (await runStatement(writer, MARK))!.split(" ");
   return { lsn: lsn!, timeline: parseInt(timeline!, 16) };
 }
 

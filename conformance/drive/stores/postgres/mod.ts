@@ -6,17 +6,12 @@
  */
 import { type Binaries, findBinaries } from "./binaries.ts";
 import { AdapterError, type Requests } from "../../api/adapter.ts";
-import {
-  type Cluster,
-  defineStore,
-  type Node,
-  Rejected,
-  type StoreDefinition,
-} from "../../api/define_store.ts";
+import { type Cluster, type Node, Rejected, type StoreDefinition } from "../../api/define_store.ts";
+import { defineSqlStore } from "../../api/sql/mod.ts";
 import { Backups } from "./backups.ts";
-import { transact } from "./clients.ts";
 import { dataOf, erase, initialize, load, untilReady } from "./server.ts";
-import { type Configuration, Volume } from "./volume.ts";
+import { sessionOn } from "./sessions.ts";
+import { type Configuration, Volume, WAL_RECORD } from "./volume.ts";
 
 const SAFE: Configuration = {
   copies: 4,
@@ -63,9 +58,7 @@ export const UNSAFE_POSTGRES = {
 };
 
 function postgres(change: Partial<Configuration>): StoreDefinition {
-  const running = (sql: string) =>
-    onVolumes((volumes, { volume }: Requests["maintain"]) => volumes.named(volume).maintain(sql));
-  return defineStore({
+  return defineSqlStore({
     name: `PostgreSQL ${binaries.major}`,
     nodes: NODES.map((name) => ({ name, az: name[0]! })),
     tolerates: { down: "az", wiped: "az+1" },
@@ -75,10 +68,10 @@ function postgres(change: Partial<Configuration>): StoreDefinition {
     install: (node, { nodes: [first] }) =>
       node === first ? initialize(binaries, node) : load(node, dataOf(first!)),
     start: (node, { state }) => state.on(node)?.command(node),
-    transact: (node, operations, { cluster, volume, replica, signal }) =>
-      replica
-        ? cluster.state.named(volume).readReplica(node, operations, signal)
-        : transact(node, operations, signal),
+    connect: sessionOn,
+    dialect: { begin },
+    readReplica: (node, read, { cluster, volume }) =>
+      cluster.state.named(volume).readReplica(node, read),
     writer: (_, { state }) => state.named(FIRST).writer.name,
     failover: ({ state, inTurn }, to) => inTurn(() => state.named(FIRST).failOver(to)),
     // A node that was out of service when its volume was deleted is erased on its return.
@@ -89,11 +82,21 @@ function postgres(change: Partial<Configuration>): StoreDefinition {
     clone: onVolumes((volumes, request) => volumes.clone(request)),
     delete: onVolumes((volumes, { volume }) => volumes.delete(volume)),
     maintenance: {
-      vacuum: running("VACUUM list"),
-      "vacuum-full": running("VACUUM FULL list"),
-      checkpoint: running("CHECKPOINT"),
+      vacuum: "VACUUM lists",
+      "vacuum-full": "VACUUM FULL lists",
+      checkpoint: "CHECKPOINT",
     },
   });
+}
+
+/**
+ * A transaction on the primary locks its keys in order, so transactions are serializable and never
+ * deadlock. A transaction on a standby reads one snapshot.
+ */
+function begin({ keys, replica }: { keys: readonly number[]; replica: boolean }): string[] {
+  if (replica) return ["BEGIN ISOLATION LEVEL REPEATABLE READ"];
+  const locks = keys.map((key) => `pg_advisory_xact_lock(${key})`);
+  return ["BEGIN", `SELECT ${[...locks, WAL_RECORD].join(", ")}`];
 }
 
 /** Makes a request take turns with the operator's other calls, which a volume needs. */

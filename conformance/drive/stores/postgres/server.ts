@@ -5,10 +5,10 @@
  */
 import { rmSync, writeFileSync } from "node:fs";
 import { type Binaries, INITDB_OPTIONS } from "./binaries.ts";
-import { USER } from "./connections.ts";
 import { runToEnd, sleep } from "../../../cli/processes.ts";
 import type { Command, Node } from "../../api/define_store.ts";
-import { query, SCHEMA } from "./clients.ts";
+import { tableStatement } from "../../api/sql/layouts.ts";
+import { runStatement, USER } from "./sessions.ts";
 
 /** Settings of a server, by name. */
 export type Settings = Readonly<Record<string, string>>;
@@ -64,7 +64,10 @@ export async function copyTo(node: Node, script: string, ...args: string[]): Pro
   await node.run(["sync", "-f", "."]);
 }
 
-/** Creates a data folder with the schema. Dropping the templates makes it two thirds smaller. */
+/**
+ * Creates a data folder. It has the table already, so that an unsafe setting loses commits and not the
+ * table. Dropping the templates makes the folder two thirds smaller.
+ */
 export async function initialize(binaries: Binaries, node: Node): Promise<void> {
   const data = dataOf(node);
   await node.run([binaries.path("initdb"), "-D", data, ...INITDB_OPTIONS]);
@@ -74,12 +77,12 @@ export async function initialize(binaries: Binaries, node: Node): Promise<void> 
   await node.start(prepareStart(binaries, node, "primary", { fsync: "off", wal_keep_size: "0" }));
   await untilReady(node);
   const statements = [
-    SCHEMA,
+    tableStatement(),
     "UPDATE pg_database SET datistemplate = false",
     "DROP DATABASE template0",
     "DROP DATABASE template1",
   ];
-  for (const sql of statements) await query(node, sql, [], AbortSignal.timeout(WAIT_MS));
+  for (const sql of statements) await runStatement(node, sql, WAIT_MS);
   await shutDown(binaries, node);
 }
 
@@ -119,7 +122,7 @@ export async function load(node: Node, source: string): Promise<void> {
 export async function rewind(binaries: Binaries, node: Node, primary: Node): Promise<string> {
   await shutDown(binaries, node);
   // Before version 16, pg_rewind sees a new timeline only after a checkpoint.
-  await query(primary, "CHECKPOINT");
+  await runStatement(primary, "CHECKPOINT");
   const source = `--source-server=${addressOf(primary)} dbname=postgres`;
   await node.run([binaries.path("pg_rewind"), "-D", dataOf(node), source, "--no-sync"]);
   // If the node has nothing to undo, pg_rewind copies no file, not even the history of the timeline.
@@ -142,7 +145,7 @@ export async function untilReady(node: Node): Promise<void> {
 export async function waitFor(node: Node, sql: string): Promise<string> {
   const end = performance.now() + WAIT_MS;
   for (;;) {
-    const answer = await query(node, sql).catch((error: Error) => error);
+    const answer = await runStatement(node, sql).catch((error: Error) => error);
     if (typeof answer === "string") return answer;
     if (!node.isRunning) throw new Error(`the server of ${node.name} has exited`);
     if (performance.now() > end) throw new Error(`${node.name} is not ready`, { cause: answer });

@@ -10,10 +10,9 @@
  * @module
  */
 import type { Binaries } from "./binaries.ts";
-import type { ListOperation } from "../../api/adapter.ts";
 import { type Command, type Node, type Reads, Rejected } from "../../api/define_store.ts";
 import type { Backups, Timeline } from "./backups.ts";
-import { query, readSnapshot, rethrowAsRejected, transact } from "./clients.ts";
+import { rethrowAsRejected, runStatement } from "./sessions.ts";
 import { addressOf, erase, load, prepareStart, rewind, untilReady, waitFor } from "./server.ts";
 
 /** The choices on which the safety of a volume depends. */
@@ -28,6 +27,13 @@ export interface Configuration {
   readonly promote: "most advanced" | "least advanced";
   readonly timeline: Timeline;
 }
+
+/**
+ * An expression that writes a WAL record. PostgreSQL lets a commit without one skip the wait for the
+ * standbys. A former primary would then answer with stale lists, and a restarted primary with commits
+ * that a failover can still lose.
+ */
+export const WAL_RECORD = "pg_logical_emit_message(true, 'transact', '')";
 
 /** Any three of six nodes include one of the four that hold a commit. */
 const READ_QUORUM = 3;
@@ -95,13 +101,12 @@ export class Volume {
    */
   async readReplica(
     node: Node,
-    operations: readonly ListOperation[],
-    signal: AbortSignal,
+    read: () => Promise<Reads>,
   ): Promise<Reads> {
     const term = this.#term;
     if (!this.#isCurrent(node)) throw new Rejected("the standby is outdated");
-    const reads = await readSnapshot(node, operations, signal);
-    await transact(this.writer, [], signal).catch(rethrowAsRejected);
+    const reads = await read();
+    await runStatement(this.writer, `SELECT ${WAL_RECORD}`).catch(rethrowAsRejected);
     if (term !== this.#term) throw new Rejected("the read may not be durable");
     return reads;
   }
@@ -128,7 +133,7 @@ export class Volume {
     const safe = eligible.find((one) => one.node === to) ?? best;
     const { node } = this.#configuration.promote === "most advanced" ? safe : ranked.at(-1)!;
     await this.#backups.shareTimelines(node);
-    await query(node, "SELECT pg_promote(wait => false)");
+    await runStatement(node, "SELECT pg_promote(wait => false)");
     await waitFor(node, "SELECT true AS result WHERE NOT pg_is_in_recovery()");
     // After other failovers, two nodes may have different timelines of the same number.
     const isDirect = this.#terms.get(node) === this.#terms.get(this.writer);
@@ -162,11 +167,6 @@ export class Volume {
 
   async mark(name: string): Promise<void> {
     await this.#backups.mark(this.#requireWriter(), name).catch(rethrowAsRejected);
-  }
-
-  /** Runs a statement of maintenance on the primary. The standbys follow through the log. */
-  async maintain(sql: string): Promise<void> {
-    await query(this.#requireWriter(), sql);
   }
 
   async backtrack(mark: string): Promise<void> {
