@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { leaderOf, transact } from "../conformance/drive/stores/etcd/client.ts";
+import { leaderOf, transactOnMember } from "../conformance/drive/stores/etcd/client.ts";
 import etcd from "../conformance/drive/stores/etcd/mod.ts";
 import { MAX_VALUE_SIZE } from "../conformance/drive/schedule/plan.ts";
 import { Workload } from "../conformance/drive/run/workload/workload.ts";
@@ -29,7 +29,7 @@ async function loop(cluster: Cluster, seconds: number): Promise<void> {
       const operations = isOnReplica ? workload.reads("v1") : workload.mixed("v1");
       const begun = workload.begin("v1", operations);
       const node = isOnReplica ? followers[client % followers.length]! : leader;
-      await transact(node, operations, isOnReplica, new AbortController().signal);
+      await transactOnMember(node, operations, isOnReplica, new AbortController().signal);
       begun.end("ok");
       if (operations.some(([kind]) => kind === "append")) commits++;
     }

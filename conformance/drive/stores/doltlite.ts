@@ -2,7 +2,7 @@
 import { basename, dirname } from "node:path";
 import { DatabaseSync } from "npm:@dolthub/doltlite@0.50.12";
 import { defineSqlStore, type SqlDatabases } from "@redoubt/redoubt/drive";
-import { takingTurns } from "./helpers/serialize_calls.ts";
+import { withSerializedCalls } from "./helpers/serialize_calls.ts";
 
 /** Turns the working set into a Dolt commit, which a tag or a branch can refer to. */
 const COMMIT = "SELECT dolt_commit('-A', '--allow-empty', '-m', 'commit')";
@@ -12,7 +12,7 @@ async function run({ on }: SqlDatabases, branch: string, ...statements: string[]
 }
 
 /** A volume is a branch of one file, and a mark is a tag. */
-export default takingTurns(defineSqlStore({
+export default withSerializedCalls(defineSqlStore({
   name: "DoltLite 0.50.12",
   inheritsMarks: true,
   connect(path) {

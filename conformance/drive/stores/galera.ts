@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Cluster, defineSqlStore, type Node } from "@redoubt/redoubt/drive";
-import { connect } from "./mariadb.ts";
+import { connectToMariaDb } from "./mariadb.ts";
 
 /** The time that the nodes get to form a cluster by themselves, before the operator steps in. */
 const PATIENCE_MS = 20_000;
@@ -38,7 +38,7 @@ async function positionOf(node: Node, cluster: Cluster): Promise<string> {
 async function isSynced(node: Node): Promise<boolean> {
   const sql = `SELECT variable_value AS state FROM information_schema.global_status
     WHERE variable_name = 'wsrep_local_state_comment' AND EXISTS (SELECT * FROM mysql.wsrep_cluster)`;
-  const session = await connect(node).catch(() => undefined);
+  const session = await connectToMariaDb(node).catch(() => undefined);
   const answer = Promise.race([session?.query(sql), sleep(1000)]).catch(() => undefined);
   const rows = await answer as { state: string }[] | undefined;
   session?.close();
@@ -106,7 +106,7 @@ export default defineSqlStore({
     for (const node of cluster.nodes) if (!await isSynced(node)) throw new Error("not synced");
     cluster.state.isCreated = true;
   },
-  connect,
+  connect: connectToMariaDb,
   async writer(_, { nodes }) {
     for (const node of nodes) if (node.isHealthy && await isSynced(node)) return node.name;
   },

@@ -10,7 +10,7 @@ import {
 } from "@redoubt/redoubt/drive";
 
 /** Connects to the MariaDB of a node. */
-export async function connect({ host, port }: Node): Promise<SqlSession> {
+export async function connectToMariaDb({ host, port }: Node): Promise<SqlSession> {
   const client = await mysql.createConnection({
     host,
     port,
@@ -121,7 +121,7 @@ function mariaDb(kinds: string[]) {
       // Only a timeout ends a deadlock of row locks and metadata locks. The default is 50 s.
       "--innodb-lock-wait-timeout=5",
     ],
-    connect,
+    connect: connectToMariaDb,
     close: (node) => node.signal("SIGTERM"),
     mark: ofEachKind(({ save }) => async (cluster, { volume, mark }) =>
       save(await nodeOf(cluster, volume), mark)

@@ -3,7 +3,7 @@
 import { rmSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Cluster, defineSqlStore, type Node } from "@redoubt/redoubt/drive";
-import { connect } from "./postgresql.ts";
+import { connectToPostgres } from "./postgresql.ts";
 
 const PORTS = { postgres: 0, patroni: 1, etcd: 2, peers: 3 };
 const address = ({ host, port }: Node, of: keyof typeof PORTS) => `${host}:${port + PORTS[of]}`;
@@ -108,7 +108,7 @@ export default defineSqlStore({
   },
   create: (_, { nodes }) => Promise.all([allRun(nodes), nodeThatIs("sync", nodes)]),
   async connect(node) {
-    const session = await connect(node);
+    const session = await connectToPostgres(node);
     await session.query("SET default_transaction_isolation = serializable");
     return session;
   },

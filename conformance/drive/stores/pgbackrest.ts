@@ -3,7 +3,7 @@
 import { rmSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Cluster, defineSqlStore, type Node, Rejected } from "@redoubt/redoubt/drive";
-import { connect } from "./postgresql.ts";
+import { connectToPostgres } from "./postgresql.ts";
 
 const configuration = ({ dir, port }: Node) => `
 [global]
@@ -93,7 +93,7 @@ export default defineSqlStore({
     ];
   },
   create: (node) => pgbackrest(node, "stanza-create"),
-  connect,
+  connect: connectToPostgres,
   close: (node) => node.signal("SIGINT"),
   mark: { full: markBy("full"), incremental: markBy("incr") },
   backtrack: { delta: backtrackBy("delta"), copy: backtrackBy("copy") },

@@ -4,7 +4,7 @@ import pg from "pg";
 import { defineSqlStore, type Node, type SqlSession } from "@redoubt/redoubt/drive";
 
 /** Connects to the PostgreSQL of a node. */
-export async function connect({ host, port }: Node): Promise<SqlSession> {
+export async function connectToPostgres({ host, port }: Node): Promise<SqlSession> {
   const client = new pg.Client({ host, port, user: "redoubt", database: "postgres" });
   await client.on("error", () => {}).connect();
   return { query: async (sql) => (await client.query(sql)).rows, close: () => client.end() };
@@ -31,7 +31,7 @@ export default defineSqlStore({
     rmSync(`${dir}/db/postmaster.pid`, { force: true });
     return ["postgres", "-D", "db", "-h", host, "-p", `${port}`, ...SETTINGS];
   },
-  connect,
+  connect: connectToPostgres,
   close: (node) => node.signal("SIGINT"),
   maintenance: { checkpoint: "CHECKPOINT", "vacuum-full": "VACUUM FULL lists" },
 });

@@ -4,7 +4,7 @@
 import { rmSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Cluster, defineSqlStore, type Node, Rejected } from "@redoubt/redoubt/drive";
-import { connect } from "./postgresql.ts";
+import { connectToPostgres } from "./postgresql.ts";
 
 /** `canFailOver` is false until the synchronous standby has caught up with a new primary. */
 type State = { primary: Node; canFailOver: boolean };
@@ -13,7 +13,7 @@ type State = { primary: Node; canFailOver: boolean };
 const standbyOf = (node: Node, { nodes }: Cluster) => nodes[(nodes.indexOf(node) + 1) % 3]!;
 
 async function query(node: Node, sql: string) {
-  const session = await connect(node);
+  const session = await connectToPostgres(node);
   try {
     // A standby rejects serializable transactions.
     await session.query("SET default_transaction_isolation = 'read committed'");
@@ -85,7 +85,7 @@ export default defineSqlStore({
       ...["--shared_buffers=1MB", "--recovery_init_sync_method=syncfs"],
     ];
   },
-  connect,
+  connect: connectToPostgres,
   writer: (_, { state }) => state.primary.name,
   // Only the synchronous standby is eligible, so the suite's wish for a node changes nothing.
   failover: (cluster) =>

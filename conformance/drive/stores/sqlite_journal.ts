@@ -15,4 +15,4 @@ const withSynchronous = (synchronous: string) =>
   });
 
 export default withSynchronous("EXTRA");
-export const full = withSynchronous("FULL");
+export const synchronousFull = withSynchronous("FULL");

@@ -1,7 +1,7 @@
 import { connect } from "npm:@tursodatabase/database@0.8.4";
 import { defineSqlStore, type SqlDatabases } from "@redoubt/redoubt/drive";
 import { removeAll } from "./helpers/volume_files.ts";
-import { takingTurns } from "./helpers/serialize_calls.ts";
+import { withSerializedCalls } from "./helpers/serialize_calls.ts";
 
 async function copy({ dir, on }: SqlDatabases, from: string, to: string) {
   removeAll(dir, `${to}.db`);
@@ -9,7 +9,7 @@ async function copy({ dir, on }: SqlDatabases, from: string, to: string) {
 }
 
 /** Each volume and each mark is a database file. `VACUUM INTO` makes the copies. */
-export default takingTurns(defineSqlStore({
+export default withSerializedCalls(defineSqlStore({
   name: "Turso 0.8.4",
   async connect(path) {
     const db = await connect(`${path}.db`);

@@ -12,7 +12,7 @@ import type { ListOperation } from "../../api/adapter.ts";
 import type { Cluster, Node, Reads } from "../../api/define_store.ts";
 
 /** A member of the cluster. It has no name until it has started. */
-export interface Member {
+export interface EtcdMember {
   readonly ID: string;
   readonly name?: string;
   readonly peerURLs: readonly string[];
@@ -81,8 +81,8 @@ export function leaderOf({ nodes }: Cluster): Promise<Node> {
 }
 
 /** Lists the members that a member knows. */
-export async function membersOf(node: Node): Promise<readonly Member[]> {
-  return (await call<{ members: Member[] }>(node, "cluster/member/list")).members;
+export async function membersOf(node: Node): Promise<readonly EtcdMember[]> {
+  return (await call<{ members: EtcdMember[] }>(node, "cluster/member/list")).members;
 }
 
 /** Discards the history below the current revision, on all members. */
@@ -99,7 +99,7 @@ export function defragment(node: Node): Promise<unknown> {
 }
 
 /** Runs a transaction. With `serializable`, the member reads its own state, which may lag. */
-export async function transact(
+export async function transactOnMember(
   node: Node,
   operations: readonly ListOperation[],
   serializable: boolean,

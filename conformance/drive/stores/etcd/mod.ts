@@ -12,7 +12,15 @@ import {
   Rejected,
   type StoreDefinition,
 } from "../../api/define_store.ts";
-import { call, compact, defragment, leaderOf, type Member, membersOf, transact } from "./client.ts";
+import {
+  call,
+  compact,
+  defragment,
+  type EtcdMember,
+  leaderOf,
+  membersOf,
+  transactOnMember,
+} from "./client.ts";
 
 /** The flags that differ from etcd's defaults. They shorten waits, and do not affect safety. */
 const FLAGS = [
@@ -69,7 +77,7 @@ function etcd(misconfig?: Misconfiguration): StoreDefinition {
     start: (node, { nodes, state }) => state.command(node, nodes),
     create: (_, { nodes }) => Promise.all(nodes.map(catchUp)),
     transact: (node, operations, { replica, signal }) =>
-      transact(node, operations, replica, signal),
+      transactOnMember(node, operations, replica, signal),
     writer: async (_, cluster) => (await leaderOf(cluster)).name,
     failover: (cluster) => cluster.state.failOver(cluster),
     rejoin: (node, cluster) => cluster.state.rejoin(node, cluster),
@@ -185,7 +193,7 @@ class Operator {
   }
 }
 
-function memberOf(node: Node, members: readonly Member[]): Member | undefined {
+function memberOf(node: Node, members: readonly EtcdMember[]): EtcdMember | undefined {
   return members.find(({ peerURLs }) => peerURLs.includes(peerUrl(node)));
 }
 

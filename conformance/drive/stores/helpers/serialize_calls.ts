@@ -1,19 +1,19 @@
 /** A helper for the embedded stores whose glue, in these examples, allows no overlapping calls. */
 import type { StoreDefinition } from "@redoubt/redoubt/drive";
 
-/** Keeps all connections in one process, where their calls take turns. They still become stale. */
-export function takingTurns(store: StoreDefinition): StoreDefinition {
+/** Keeps all connections in one process, and runs one call at a time. Connections still become stale. */
+export function withSerializedCalls(store: StoreDefinition): StoreDefinition {
   let last: Promise<unknown> = Promise.resolve();
-  function inTurns(field: unknown): unknown {
+  function serialized(field: unknown): unknown {
     if (field instanceof Function) {
       return (...args: unknown[]) => {
-        const turn = last.then(() => field(...args));
-        last = turn.catch(() => {});
-        return turn;
+        const call = last.then(() => field(...args));
+        last = call.catch(() => {});
+        return call;
       };
     }
     if (field?.constructor !== Object) return field;
-    return Object.fromEntries(Object.entries(field).map(([key, one]) => [key, inTurns(one)]));
+    return Object.fromEntries(Object.entries(field).map(([key, one]) => [key, serialized(one)]));
   }
-  return { ...inTurns(store) as StoreDefinition, connections: "one-process" } as StoreDefinition;
+  return { ...serialized(store) as StoreDefinition, connections: "one-process" } as StoreDefinition;
 }

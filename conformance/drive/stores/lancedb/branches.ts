@@ -1,7 +1,7 @@
 import { connect, type Table } from "npm:@lancedb/lancedb@0.40.0";
 import { defineStore, Unsupported } from "@redoubt/redoubt/drive";
 import { ON_TABLES, rejected } from "./mod.ts";
-import { takingTurns } from "../helpers/serialize_calls.ts";
+import { withSerializedCalls } from "../helpers/serialize_calls.ts";
 
 /** A volume is a branch of one table. By default, a handle is refreshed only on request. */
 async function open(dir: string) {
@@ -20,7 +20,7 @@ async function open(dir: string) {
   return { branches, tables, table, isParent };
 }
 
-export default takingTurns(defineStore<Awaited<ReturnType<typeof open>>>({
+export default withSerializedCalls(defineStore<Awaited<ReturnType<typeof open>>>({
   ...ON_TABLES,
   name: "LanceDB 0.40.0 with branches",
   // `mod.ts` shows what a power cut does.

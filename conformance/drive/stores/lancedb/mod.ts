@@ -1,6 +1,6 @@
 import { connect, type Table } from "npm:@lancedb/lancedb@0.40.0";
 import { defineStore, type EmbeddedStore, Rejected } from "@redoubt/redoubt/drive";
-import { takingTurns } from "../helpers/serialize_calls.ts";
+import { withSerializedCalls } from "../helpers/serialize_calls.ts";
 
 /** A connection, which keeps a handle for each volume that it has used. */
 interface Handles {
@@ -71,7 +71,7 @@ async function open(dir: string) {
   return { db, dir, tables, table };
 }
 
-export default takingTurns(defineStore<Awaited<ReturnType<typeof open>>>({
+export default withSerializedCalls(defineStore<Awaited<ReturnType<typeof open>>>({
   ...ON_TABLES,
   name: "LanceDB 0.40.0",
   open,

@@ -1,9 +1,9 @@
 import { connect } from "npm:@lancedb/lancedb@0.40.0";
 import { defineStore } from "@redoubt/redoubt/drive";
-import { takingTurns } from "../helpers/serialize_calls.ts";
+import { withSerializedCalls } from "../helpers/serialize_calls.ts";
 
 /** A list is one row, which an upsert overwrites. By default, a handle is refreshed only on request. */
-export default takingTurns(defineStore({
+export default withSerializedCalls(defineStore({
   name: "LanceDB 0.40.0 with upserts",
   transactionSize: 1,
   overwrites: true,

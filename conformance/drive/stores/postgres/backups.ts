@@ -9,18 +9,18 @@ import type { Binaries } from "./binaries.ts";
 import { type Cluster, type Node, Rejected } from "../../api/define_store.ts";
 import { runStatement } from "./sessions.ts";
 import {
-  addressOf,
+  connectionStringOf,
   copyTo,
   dataOf,
   load,
   prepareStart,
   runScript,
-  shutDown,
+  stopCleanly,
   untilReady,
 } from "./server.ts";
 
 /** The timeline that a point-in-time recovery follows. */
-export type Timeline = "of the mark" | "latest";
+export type TargetTimeline = "of the mark" | "latest";
 
 /** A point in the WAL. An LSN alone is ambiguous, because timelines reuse LSNs. */
 interface Mark {
@@ -70,7 +70,7 @@ export class Backups {
   }
 
   /** Recovers to a mark on the spare node, and returns the data folder after a clean shutdown. */
-  async restore(name: string, timeline: Timeline): Promise<string> {
+  async restore(name: string, timeline: TargetTimeline): Promise<string> {
     const mark = this.#marks.get(name);
     if (mark === undefined) throw new Rejected(`there is no mark ${name}`);
     const { spare, folder } = await this.#place();
@@ -88,7 +88,7 @@ export class Backups {
       // Switch WAL segments, so that the new timeline soon passes the LSNs of the abandoned one.
       // Recovery along the wrong timeline then gives wrong data instead of an error.
       await runStatement(spare, "SELECT pg_switch_wal()");
-      await shutDown(this.#binaries, spare);
+      await stopCleanly(this.#binaries, spare);
       return dataOf(spare);
     } finally {
       await spare.stop();
@@ -125,7 +125,13 @@ export class Backups {
       --checkpoint=fast --wal-method=fetch --no-sync --no-manifest`;
     const data = `${folder}/${name}`;
     await untilReady(writer);
-    await runScript(spare, script, this.#binaries.path("pg_basebackup"), data, addressOf(writer));
+    await runScript(
+      spare,
+      script,
+      this.#binaries.path("pg_basebackup"),
+      data,
+      connectionStringOf(writer),
+    );
     return data;
   }
 

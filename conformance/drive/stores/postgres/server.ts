@@ -11,7 +11,7 @@ import { tableStatement } from "../../api/sql/layouts.ts";
 import { runStatement, USER } from "./sessions.ts";
 
 /** Settings of a server, by name. */
-export type Settings = Readonly<Record<string, string>>;
+type Settings = Readonly<Record<string, string>>;
 
 /** The settings that all servers share. They save time, and do not affect a commit's durability. */
 const SETTINGS: Settings = {
@@ -45,7 +45,7 @@ export function dataOf(node: Node): string {
 }
 
 /** The connection string of a node's server. */
-export function addressOf({ host, port }: Node): string {
+export function connectionStringOf({ host, port }: Node): string {
   return `host=${host} port=${port} user=${USER} sslmode=disable gssencmode=disable`;
 }
 
@@ -83,7 +83,7 @@ export async function initialize(binaries: Binaries, node: Node): Promise<void> 
     "DROP DATABASE template1",
   ];
   for (const sql of statements) await runStatement(node, sql, WAIT_MS);
-  await shutDown(binaries, node);
+  await stopCleanly(binaries, node);
 }
 
 /** Prepares the data folder of a stopped server for a role, and returns the server's command. */
@@ -104,7 +104,7 @@ export function prepareStart(
 }
 
 /** Shuts a server down cleanly, so that its data folder needs no recovery. */
-export async function shutDown(binaries: Binaries, node: Node): Promise<void> {
+export async function stopCleanly(binaries: Binaries, node: Node): Promise<void> {
   await node.run([binaries.path("pg_ctl"), "stop", "-D", dataOf(node)]);
   await node.stop();
 }
@@ -120,10 +120,10 @@ export async function load(node: Node, source: string): Promise<void> {
  * forked off. Returns that timeline, which the node must then follow as a standby.
  */
 export async function rewind(binaries: Binaries, node: Node, primary: Node): Promise<string> {
-  await shutDown(binaries, node);
+  await stopCleanly(binaries, node);
   // Before version 16, pg_rewind sees a new timeline only after a checkpoint.
   await runStatement(primary, "CHECKPOINT");
-  const source = `--source-server=${addressOf(primary)} dbname=postgres`;
+  const source = `--source-server=${connectionStringOf(primary)} dbname=postgres`;
   await node.run([binaries.path("pg_rewind"), "-D", dataOf(node), source, "--no-sync"]);
   // If the node has nothing to undo, pg_rewind copies no file, not even the history of the timeline.
   await copyTo(node, 'cp "$1"/pg_wal/*.history "$2/pg_wal"', dataOf(primary), dataOf(node));

@@ -11,9 +11,17 @@
  */
 import type { Binaries } from "./binaries.ts";
 import { type Command, type Node, type Reads, Rejected } from "../../api/define_store.ts";
-import type { Backups, Timeline } from "./backups.ts";
+import type { Backups, TargetTimeline } from "./backups.ts";
 import { rethrowAsRejected, runStatement } from "./sessions.ts";
-import { addressOf, erase, load, prepareStart, rewind, untilReady, waitFor } from "./server.ts";
+import {
+  connectionStringOf,
+  erase,
+  load,
+  prepareStart,
+  rewind,
+  untilReady,
+  waitFor,
+} from "./server.ts";
 
 /** The choices on which the safety of a volume depends. */
 export interface Configuration {
@@ -25,7 +33,7 @@ export interface Configuration {
   readonly fsync: "on" | "off";
   /** Which standby a failover promotes. */
   readonly promote: "most advanced" | "least advanced";
-  readonly timeline: Timeline;
+  readonly timeline: TargetTimeline;
 }
 
 /**
@@ -85,7 +93,7 @@ export class Volume {
     const nameOf = ({ name }: Node) => `${name}_${this.#term}`;
     const isPrimary = node === this.writer && this.#isCurrent(node);
     const follows = !isPrimary && this.#isCurrent(node);
-    const source = `${addressOf(this.writer)} application_name=${nameOf(node)}`;
+    const source = `${connectionStringOf(this.writer)} application_name=${nameOf(node)}`;
     return prepareStart(this.#binaries, node, isPrimary ? "primary" : "standby", {
       fsync,
       synchronous_commit: commit,
