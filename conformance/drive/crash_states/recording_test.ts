@@ -2,7 +2,7 @@ import { assert, assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { Buffer } from "node:buffer";
 import fc from "fast-check";
-import { open, recordingOf, sync, write } from "./testing/recordings.ts";
+import { openCall, recordingOf, sync, write } from "./testing/recordings.ts";
 import { FileContents } from "./contents.ts";
 import { DiskState, type Tree } from "./disk.ts";
 import { treeOf } from "./tester.ts";
@@ -22,7 +22,7 @@ function foldersAfter(script: readonly string[], tier: Tier): string[] {
   return [...new Set(own.map((state) => textOf(treeOf(state))))].sort();
 }
 
-const SYNCED_LOG = [open("log", 3), write("log", 3, "ab"), sync("log", 3)];
+const SYNCED_LOG = [openCall("log", 3), write("log", 3, "ab"), sync("log", 3)];
 
 Deno.test("the contents of a file equal a plain buffer after any writes and truncations", () => {
   const place = fc.nat(10_000);
@@ -50,7 +50,12 @@ Deno.test("the contents of a file equal a plain buffer after any writes and trun
 describe("a recording follows a store's system calls to the files that they make", () => {
   it("descriptors share an offset after dup and fork, and a read moves that offset", () => {
     const script = [
-      ...[open("a", 3), write("a", 3, "one"), "dup2(3</d/a>, 7) = 7</d/a>", write("a", 7, "two")],
+      ...[
+        openCall("a", 3),
+        write("a", 3, "one"),
+        "dup2(3</d/a>, 7) = 7</d/a>",
+        write("a", 7, "two"),
+      ],
       ...["vfork() = 2", `2 ${write("a", 3, "x")}`, "lseek(3</d/a>, 0, SEEK_SET) = 0"],
       ...["read(0x3, 0x7ffd, 0x2) = 0x2", write("a", 3, "E")],
     ];
@@ -59,14 +64,14 @@ describe("a recording follows a store's system calls to the files that they make
 
   it("a file keeps its contents under a new name, and a failed call changes nothing", () => {
     const script = [
-      ...['mkdir("sub", 0777) = 0', open("a", 3), 'rename("a", "sub/b") = 0'],
+      ...['mkdir("sub", 0777) = 0', openCall("a", 3), 'rename("a", "sub/b") = 0'],
       ...[write("sub/b", 3, "x"), 'unlink("sub/b") = -1 EPERM (Operation not permitted)'],
     ];
     assertEquals(foldersAfter(script, "kill"), ["sub/ sub/b=x"]);
   });
 
   it("a recording that does not explain a file names that file", () => {
-    const other = recordingOf([open("log", 3), write("log", 3, "xy")]);
+    const other = recordingOf([openCall("log", 3), write("log", 3, "xy")]);
     const end = other.acts.reduce((disk, act) => disk.after(act), DiskState.EMPTY);
     assertMatch(recordingOf(SYNCED_LOG, [], end).doubt!, /do not explain the file log/);
     assertEquals(recordingOf(SYNCED_LOG, ["l*"], end).doubt, undefined);
@@ -74,7 +79,7 @@ describe("a recording follows a store's system calls to the files that they make
 
   it("a file that is mapped for writing makes a recording doubtful, unless it is a scratch file", () => {
     const script = [
-      open("db-shm", 3),
+      openCall("db-shm", 3),
       "mmap(NULL, 8, PROT_READ|PROT_WRITE, MAP_SHARED, 3</d/db-shm>, 0) = 0x7f",
     ];
     assertMatch(recordingOf(script).doubt!, /writes db-shm through mmap/);
@@ -82,7 +87,12 @@ describe("a recording follows a store's system calls to the files that they make
   });
 
   it("an acknowledgement is a point of its own, after the calls that had ended before it", () => {
-    const { points } = recordingOf([open("log", 3), write("log", 3, "ab"), "ACK", sync("log", 3)]);
+    const { points } = recordingOf([
+      openCall("log", 3),
+      write("log", 3, "ab"),
+      "ACK",
+      sync("log", 3),
+    ]);
     assertEquals(
       points.map(({ text, events }) => `${text} ${events}`),
       ["create(log) 0", "write(log, 0-1) 0", "T1 was acknowledged 1", "fsync(log) 1"],
@@ -103,7 +113,7 @@ describe("the persistence model loses only what a store has not synced", () => {
   });
 
   it("a rename can be durable before the data of its file", () => {
-    const script = [open("draft", 3), write("draft", 3, "x"), 'rename("draft", "db") = 0'];
+    const script = [openCall("draft", 3), write("draft", 3, "x"), 'rename("draft", "db") = 0'];
     assertEquals(foldersAfter(script, "lost"), ["", "db=", "draft=x"]);
   });
 
@@ -121,20 +131,23 @@ describe("the persistence model loses only what a store has not synced", () => {
   });
 
   it("a write with O_DSYNC can be torn before it returns", () => {
-    const script = [open("log", 3, "O_WRONLY|O_CREAT|O_DSYNC"), write("log", 3, "x".repeat(5000))];
+    const script = [
+      openCall("log", 3, "O_WRONLY|O_CREAT|O_DSYNC"),
+      write("log", 3, "x".repeat(5000)),
+    ];
     const texts = recordingOf(script).points.at(-2)!.states.map(({ damage }) => damage.text);
     assert(texts.includes("write(log, 0-4999) was cut short at byte 4096"));
   });
 
   it("a write with O_DSYNC needs no sync", () => {
-    const script = [open("log", 3, "O_WRONLY|O_CREAT|O_DSYNC"), write("log", 3, "ab")];
+    const script = [openCall("log", 3, "O_WRONLY|O_CREAT|O_DSYNC"), write("log", 3, "ab")];
     assertEquals([foldersAfter(script, "lost"), foldersAfter(script, "torn")], [[], []]);
   });
 
   it("an overwrite is torn at a sector", () => {
     const [old, fresh] = ["o", "n"].map((letter) => letter.repeat(512));
     const script = [
-      ...[open("db", 3), write("db", 3, old! + old), sync("db", 3)],
+      ...[openCall("db", 3), write("db", 3, old! + old), sync("db", 3)],
       `pwrite64(3</d/db>, "${fresh}${fresh}", 1024, 0) = 1024`,
     ];
     assertEquals(foldersAfter(script, "torn"), [

@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { open, recordingOf, write } from "./testing/recordings.ts";
+import { openCall, recordingOf, write } from "./testing/recordings.ts";
 import type { CrashTester } from "./tester.ts";
 import type { CrashState } from "./recording.ts";
 import { Search } from "./search.ts";
@@ -9,8 +9,8 @@ import { Search } from "./search.ts";
 const DISTANCE = 50;
 
 const RECORDING = recordingOf([
-  open("messages", 3),
-  open("log", 4),
+  openCall("messages", 3),
+  openCall("log", 4),
   write("messages", 3, "a"),
   write("log", 4, "b"),
   ...Array.from({ length: DISTANCE }, () => write("messages", 3, "c")),

@@ -43,7 +43,7 @@ export function recordingOf(
   return new Recording(DiskState.EMPTY, { dir: "/d", calls, events, positions, end, scratch });
 }
 
-export const open = (name: string, fd: number, flags = "O_RDWR|O_CREAT") =>
+export const openCall = (name: string, fd: number, flags = "O_RDWR|O_CREAT") =>
   `openat(AT_FDCWD</d>, "${name}", ${flags}, 0644) = ${fd}</d/${name}>`;
 export const write = (name: string, fd: number, text: string) =>
   `write(${fd}</d/${name}>, "${text}", ${text.length}) = ${text.length}`;
