@@ -64,6 +64,13 @@ export function codeBlocks(markdown: string): CodeBlock[] {
   return found;
 }
 
+/** Returns the section of a Markdown text below a heading of the second level. Throws if there is none. */
+export function sectionOf(markdown: string, heading: string): string {
+  const section = markdown.split(/^## /m).find((part) => part.startsWith(`${heading}\n`));
+  if (section === undefined) throw new Error(`no section has the heading ${heading}`);
+  return section;
+}
+
 /** Returns the console blocks of a Markdown text. Throws for a malformed block. */
 export function consoleBlocks(markdown: string): ConsoleBlock[] {
   const blocks = codeBlocks(markdown).filter(({ words }) => words[0] === "console");

@@ -11,18 +11,21 @@ import {
   type ConsoleBlock,
   consoleBlocks,
   pages,
+  sectionOf,
 } from "./console_blocks.ts";
 import { ROOT } from "./text_rules.ts";
 
-/** For each how-to, the folder with its mapping and its shipped logs. */
-const PAGES = {
-  "docs/check_redis.md": "docs/examples/redis/",
-  "docs/check_zookeeper.md": "docs/examples/zookeeper_ensemble/",
+const IMPORT_PAGE = "docs/check_any_log.md";
+
+/** For each section of that page on a real server, the folder with its mapping and its shipped logs. */
+const SECTIONS = {
+  Redis: "docs/examples/redis/",
+  ZooKeeper: "docs/examples/zookeeper_ensemble/",
 };
 
-for (const [page, examples] of Object.entries(PAGES)) {
-  Deno.test(`the steps of the how-to ${page} work with a live server`, () =>
-    follow(page, examples));
+for (const [section, examples] of Object.entries(SECTIONS)) {
+  Deno.test(`the steps for ${section} in ${IMPORT_PAGE} work with a live server`, () =>
+    follow(section, examples));
 }
 
 Deno.test("the steps of the tutorial docs/cluster.md work with psql", async () => {
@@ -45,8 +48,8 @@ for (const { path, text } of pages) {
   });
 }
 
-async function follow(page: string, examples: string): Promise<void> {
-  const { text } = pages.find(({ path }) => path === page)!;
+async function follow(section: string, examples: string): Promise<void> {
+  const text = sectionOf(pages.find(({ path }) => path === IMPORT_PAGE)!.text, section);
   await inTempFolder(async (folder) => {
     await runShell(codeBlocks(text).filter(({ words }) => words[0] === "sh"), folder);
     await Deno.copyFile(new URL(`${examples}mapping.sql`, ROOT), `${folder}/mapping.sql`);

@@ -1,5 +1,5 @@
 /**
- * A model checker for systems of XState 5 machines. See `docs/library/checker.md`.
+ * A model checker for systems of XState 5 machines. See `docs/library.md`.
  *
  * @module
  */

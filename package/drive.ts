@@ -1,6 +1,6 @@
 /**
  * The conformance suite: runs your store through workloads and faults, and checks what its clients
- * read. See `docs/library/drive.md`.
+ * read. See `docs/library.md`.
  *
  * @module
  */

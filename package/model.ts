@@ -1,5 +1,5 @@
 /**
- * The model of the storage, with its scopes and mutants. See `docs/library/model.md`.
+ * The model of the storage, with its scopes and mutants. See `docs/library.md`.
  *
  * @module
  */

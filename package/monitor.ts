@@ -1,6 +1,6 @@
 /**
  * The monitor: checks invariants, built in or your own, on a recorded run of a store. See
- * `docs/library/monitor.md`.
+ * `docs/library.md`.
  *
  * @module
  */

@@ -16,12 +16,10 @@ Deno.test("the package's exports match public_names.json, so that no API change 
   assertEquals(Object.fromEntries(found), recorded);
 });
 
-Deno.test("every export of the npm package is mentioned on the documentation page of its module", () => {
-  for (const [entry, names] of Object.entries(recorded)) {
-    const page = `docs/library/${entry.slice(2) || "monitor"}.md`;
-    for (const name of names) {
-      assert(Deno.readTextFileSync(page).includes(`\`${name}\``), `${page} lacks ${name}`);
-    }
+Deno.test("every export of the npm package is in the reference of the library", () => {
+  const page = Deno.readTextFileSync("docs/reference/library.md");
+  for (const name of Object.values(recorded).flat()) {
+    assert(page.includes(`\`${name}\``), `the reference lacks ${name}`);
   }
 });
 

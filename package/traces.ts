@@ -1,5 +1,5 @@
 /**
- * The language of traces: typed events, and their lines. See `docs/library/traces.md`.
+ * The language of traces: typed events, and their lines. See `docs/library.md`.
  *
  * @module
  */

@@ -48,8 +48,8 @@ describe("a user-defined invariant is checked against a trace like a built-in on
     await assertRejects(() => conforms(trace("order", ""), { invariants }), Error, unknown);
   });
 
-  it("the custom invariant shown in docs/library/monitor.md matches its example file", () => {
-    const page = Deno.readTextFileSync("docs/library/monitor.md");
+  it("the custom invariant shown in docs/add_an_invariant.md matches its example file", () => {
+    const page = Deno.readTextFileSync("docs/add_an_invariant.md");
     assertStringIncludes(page, Deno.readTextFileSync(EXAMPLE));
   });
 });

@@ -112,8 +112,8 @@ for (const [name, [mutantName, path]] of Object.entries(RUNS)) {
   });
 }
 
-it("docs/neighbours.md lists every kind of trace event used by the models of databases other than Aurora", async () => {
-  const page = await Deno.readTextFile(new URL("../../docs/neighbours.md", import.meta.url));
+it("docs/reference/events.md lists every kind of event of the neighbours", async () => {
+  const page = await Deno.readTextFile(new URL("../../docs/reference/events.md", import.meta.url));
   const withoutPadding = (text: string) => text.replace(/[ -]+/g, "").trim();
   assertStringIncludes(withoutPadding(page), withoutPadding(neighbourKindsTable()));
 });

@@ -4,12 +4,12 @@ import { checkTrace } from "./check_trace.ts";
 import { inTempFolder, runCli } from "../cli/testing/commands.ts";
 
 /**
- * Tests the table in `docs/recorded_systems.md`. A run is a trace, or a folder of logs with a
+ * Tests the table in `docs/check_any_log.md`. A run is a trace, or a folder of logs with a
  * mapping.
  */
 
 const ROOT = new URL("../../", import.meta.url);
-const PAGE = new URL("docs/recorded_systems.md", ROOT);
+const PAGE = new URL("docs/check_any_log.md", ROOT);
 
 /** The folders of hand-written or generated examples. Their sibling folders contain recordings. */
 const WRITTEN_BY_HAND = [
@@ -24,12 +24,12 @@ const rows = Array.from(
 );
 
 for (const { run, verdict } of rows) {
-  Deno.test(`checking the logs of the real-system run ${run} gives the verdict in docs/recorded_systems.md`, async () => {
+  Deno.test(`checking the logs of the real-system run ${run} gives the verdict in docs/check_any_log.md`, async () => {
     assertEquals(await verdictOf(await traceOf(run)), verdict);
   });
 }
 
-Deno.test("every stored recording of a real database has one row in docs/recorded_systems.md", () => {
+Deno.test("every stored recording of a real database has one row in docs/check_any_log.md", () => {
   const runs = ["traces/", "docs/examples/"].flatMap(list)
     .filter((path) => path.endsWith("/") && !WRITTEN_BY_HAND.includes(path))
     .flatMap((system) => {

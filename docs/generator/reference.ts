@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { basename } from "node:path";
 import { decodeTrail } from "../../checker/mod.ts";
 import { storageScopes } from "../../model/mod.ts";
 import { allInvariants, invariantsFor } from "../../spec/mod.ts";
@@ -31,7 +32,7 @@ import {
   publishedRows,
   recordedClaims,
 } from "../../spec/trial.ts";
-import { kindsTable } from "../../traces/mod.ts";
+import { kindsTable, neighbourKindsTable } from "../../traces/mod.ts";
 import { toMermaid } from "../../conformance/explorer/chart/mermaid.ts";
 import { mechanismCharts } from "../../conformance/explorer/chart/mechanisms.ts";
 import { toSvg } from "../../conformance/explorer/chart/svg.ts";
@@ -47,9 +48,12 @@ import { formatCount, styleFor } from "../../conformance/cli/terminal.ts";
 import type { Effect } from "../../spec/history/mod.ts";
 import { catchResultOf } from "../../conformance/drive/stores/model/catches.ts";
 import { FAULTS } from "../../conformance/drive/testbed/faults/mod.ts";
+import { REQUEST_FAULTS } from "../../conformance/drive/testbed/faults/of_requests.ts";
 import { page, table } from "./markdown.ts";
 import { protocolFiles } from "./protocol/mod.ts";
-import { withCurrentLosses } from "./real_bugs.ts";
+import { historyEventsPage, libraryPage } from "./library.ts";
+import { lossesPage } from "./losses.ts";
+import { stepsPage } from "./steps.ts";
 
 /** The root of the repository. */
 const root = new URL("../../", import.meta.url);
@@ -57,14 +61,15 @@ const root = new URL("../../", import.meta.url);
 /** The pages with diagrams in their text. */
 const PAGES_WITH_DIAGRAMS: readonly string[] = ["docs/read_a_counterexample.md"];
 
-/** The page with a table of the losses in real stores. */
-const REAL_BUGS = "docs/real_bugs.md";
-
 /** The pages of `docs/reference/`, by file name. */
 const PAGES: Readonly<Record<string, () => string | Promise<string>>> = {
   "commands.md": commandsPage,
+  "library.md": libraryPage,
   "events.md": eventsPage,
+  "history_events.md": historyEventsPage,
   "faults.md": faultsPage,
+  "steps.md": stepsPage,
+  "losses.md": lossesPage,
   "invariants.md": invariantsPage,
   "liveness.md": livenessPage,
   "scopes.md": scopesPage,
@@ -87,11 +92,22 @@ export async function currentPages(): Promise<ReadonlyMap<string, string>> {
   for (const [name, page] of Object.entries(PAGES)) {
     pages.set(`docs/reference/${name}`, `${(await page()).trim()}\n`);
   }
+  pages.set("docs/reference/README.md", `${indexPage(pages)}\n`);
   for (const path of PAGES_WITH_DIAGRAMS) {
     pages.set(path, withCurrentDiagrams(await Deno.readTextFile(new URL(path, root))));
   }
-  pages.set(REAL_BUGS, withCurrentLosses(await Deno.readTextFile(new URL(REAL_BUGS, root))));
   return pages;
+}
+
+function indexPage(pages: ReadonlyMap<string, string>): string {
+  const links = [...pages].filter(([path]) => path.endsWith(".md")).map(([path, text]) =>
+    `- [${/^# (.+)/.exec(text)![1]}](${basename(path)})`
+  );
+  return page(
+    "Reference",
+    "`deno task docs` generates these pages from the code.",
+    links.join("\n"),
+  );
 }
 
 async function commandsPage(): Promise<string> {
@@ -121,6 +137,9 @@ function eventsPage(): string {
     "How a line of each kind is written, and what it says. The words in capitals, and the rules for " +
       "names and order, are explained [beside the grammar](../../traces/README.md).",
     kindsTable(),
+    "## The events of the neighbours",
+    "A trace with `profile=neighbours` may also have the events of [other designs](../neighbours.md).",
+    neighbourKindsTable(),
   );
 }
 
@@ -242,6 +261,12 @@ function faultsPage(): string {
         { name, group, summary, effect },
       ) => [`\`${name}\``, group, summary, effect, REQUIREMENTS[effect]]),
     ),
+    "## Faults of requests",
+    "The faults of one write to [object storage](../faults_at_every_write.md#object-storage).",
+    table(
+      ["Fault", "What happens", "What a store does against it"],
+      REQUEST_FAULTS.map(({ name, summary, fix }) => [`\`${name}\``, summary, fix]),
+    ),
   );
 }
 
@@ -302,7 +327,7 @@ function claimsPage(): string {
   return page(
     "Claims on trial",
     "Published claims about this storage design, and the verdicts that `deno task claims` computes. " +
-      "[How a claim is tried](../neighbours.md#claims-on-trial) explains the words.",
+      "[How a claim is tried](../surprising_claims.md#claims-on-trial) explains the words.",
     ...[...parts].flatMap(([title, same]) => [
       `## ${title}`,
       table(["", "Says", "Verdict", "Evidence", "Readings"], same.map(row)),

@@ -5,7 +5,7 @@
  */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { dirname, join } from "node:path";
-import { codeBlocks } from "../../.ci/console_blocks.ts";
+import { codeBlocks, sectionOf } from "../../.ci/console_blocks.ts";
 import { temporaryFolder } from "../../conformance/cli/file_system.ts";
 import manifest from "../../deno.json" with { type: "json" };
 
@@ -15,8 +15,19 @@ const INSTALLED = `node_modules/${manifest.name}`;
 const NPX = "npx redoubt";
 const DENO_RUN = `deno run -A npm:${manifest.name}`;
 
-const examples = ["monitor", "checker", "model", "traces", "charts"].flatMap((page) => {
-  const example = codeBlocks(Deno.readTextFileSync(`docs/library/${page}.md`))[0]!.lines.join("\n");
+const LIBRARY_PAGE = Deno.readTextFileSync("docs/library.md");
+
+/** The sections of that page whose example needs no permission but to read. */
+const SECTIONS = {
+  monitor: "The monitor",
+  checker: "The model checker",
+  model: "The model",
+  traces: "Traces",
+  charts: "Charts",
+};
+
+const examples = Object.entries(SECTIONS).flatMap(([page, heading]) => {
+  const example = codeBlocks(sectionOf(LIBRARY_PAGE, heading))[0]!.lines.join("\n");
   return [
     [`test/${page}.test.mts`, example],
     [`vitest/${page}.test.mts`, example.replace("node:test", "vitest")],

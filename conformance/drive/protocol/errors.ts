@@ -12,7 +12,7 @@ export function messageWithCauses(error: unknown): string {
 }
 
 const ON_FILES = "A node can write only to `dir`, to `logs` and to temporary folders of its own, " +
-  "which start empty: keep the store's data in `dir`. See docs/test_your_store.md for what it can read.";
+  "which start empty: keep the store's data in `dir`. See docs/testbed.md for what it can read.";
 
 /** Adds advice to the message of a store that was denied a file or could not find one. */
 export function withAdviceOnFiles(message: string): string {

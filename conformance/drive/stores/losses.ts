@@ -5,7 +5,7 @@
  * @module
  */
 
-/** One loss. Its texts are Markdown, with links from the folder `docs/`. */
+/** One loss. Its texts are Markdown, with links from the folder `docs/reference/`. */
 export interface Loss {
   readonly system: string;
   readonly version: string;
@@ -36,7 +36,8 @@ const WRONG_BACKUP = ["backtrack-restores-mark", "clone-keeps-fork-state"];
 const AFTER_A_FAILED_SYNC = {
   title: "commits after a failed sync are lost in a power cut",
   breaks: "expectation",
-  cause: "A new process recovers its log from pages that [never reach the disk](#failed-syncs), " +
+  cause:
+    "A new process recovers its log from pages that [never reach the disk](../real_bugs.md#failed-syncs), " +
     "and appends after them.",
   options: "--only sync-fails-then-restart-and-power-cut",
   rules: LOST,
@@ -578,7 +579,7 @@ export const LOSSES: readonly Loss[] = [
     system: "SQLite",
     version: "3.53.2",
     claim: "WAL mode with `synchronous = EXTRA`",
-    known: "[in part](#failed-syncs)",
+    known: "[in part](../real_bugs.md#failed-syncs)",
     store: "sqlite",
     script: "sqlite_loses_commits_made_after_a_failed_sync_and_a_restart",
   },

@@ -1,6 +1,6 @@
 /**
  * PostgreSQL on the testbed: a primary and five standbys in three availability zones.
- * `docs/drive_postgresql.md` explains it.
+ * `docs/shipped_stores.md` explains it.
  *
  * @module
  */

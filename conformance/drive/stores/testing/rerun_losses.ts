@@ -1,5 +1,5 @@
 /**
- * Runs the command of each row of `docs/real_bugs.md` with new seeds, until one finds the loss. Words
+ * Runs the command of each row of `docs/reference/losses.md` with new seeds, until one finds the loss. Words
  * select the rows whose headings have one of them. Exits with 1 unless every loss is found. Needs root,
  * and the programs that the page lists.
  *
