@@ -5,6 +5,7 @@
  */
 import { type Step, stepText } from "../../conformance/drive/schedule/step.ts";
 import { parseStep } from "../../conformance/drive/schedule/step_grammar.ts";
+import * as simulation from "../../model/simulation/mod.ts";
 import { page, table } from "./markdown.ts";
 
 type Examples<Verb extends string> = Readonly<Record<Verb, [example: string, meaning: string]>>;
@@ -45,6 +46,42 @@ const OF_DRIVE: Examples<Step["do"]> = {
   ],
 };
 
+const OF_THE_SIMULATOR: Examples<simulation.ClusterStep["do"]> = {
+  commit: ["commit v1 w1 p1.0,p2.3", "a transaction changes two pages"],
+  read: ["read v1 w1 p1.0 a1", "an instance reads a page from a segment, or from `any`"],
+  evict: ["evict v1 r1 p1.0", "a page leaves the cache of a replica"],
+  deliver: ["deliver v1 w1>a1:store5", "a message arrives"],
+  drop: ["drop v1 w1>a1:store5", "a message is lost"],
+  duplicate: ["duplicate v1 w1>a1:store5", "a message is doubled"],
+  delay: ["delay v1 w1>a1:store5", "a message is stuck"],
+  resume: ["resume v1 w1>a1:store5", "a stuck message goes on"],
+  fire: ["fire v1 w1 resend", "a timer fires: `resend`, `poll`, `compact`, `probe` or `timeout`"],
+  poll: ["poll v1 a1 b1", "a segment asks this peer for what it lacks"],
+  crash: ["crash a1", "a node or an availability zone (AZ) goes down"],
+  restart: ["restart A", "a node or an AZ comes back"],
+  destroy: ["destroy b2,c1,c2", "disks are lost permanently"],
+  cut: ["cut w1>a1", "messages on a link wait"],
+  heal: ["heal w1>a1", "a link carries messages again"],
+  kill: ["kill v1 w1", "an instance dies"],
+  "fail-over": ["fail-over v1", "the operator asks for a new instance"],
+  "add-replica": ["add-replica v1", "a replica starts"],
+  replace: ["replace v1 p1 c1", "a newcomer replaces a member; several at once are a repair"],
+  complete: ["complete v1 p1 c3", "the change that brings this newcomer is completed"],
+  reverse: ["reverse v1 p1", "a change of members is reversed"],
+  reseal: ["reseal v1 p1", "the old members report again, in a new epoch"],
+  "give-up-az": ["give-up-az v1 p1 C", "a group goes on without an AZ"],
+  "take-az-back": ["take-az-back v1 p1 C", "a group takes an AZ back"],
+  mark: ["mark v1 w1", "the writer's durable point becomes a target for backtracks"],
+  "narrow-window": ["narrow-window v1 w1 5", "the backtrack window starts at LSN 5"],
+  backtrack: [
+    "backtrack v1 5",
+    "a volume goes back to its mark at LSN 5, or forward if that is undone",
+  ],
+  clone: ["clone v1", "a volume is cloned as it is"],
+  "clone-at": ["clone-at v1 5", "a volume is cloned as of LSN 5"],
+  delete: ["delete v1", "a volume is deleted"],
+};
+
 function stepsTable<Verb extends string>(
   examples: Examples<Verb>,
   reformat: (example: string) => string,
@@ -66,5 +103,12 @@ export function stepsPage(): string {
       "the third node after it), `losable2` or `revertible2` (the second of the largest sets that " +
       "may be wiped, or reverted). The numbered sets take the prefix `all-but-`. Nodes and zones are " +
       "numbered starting at the first writer.",
+    "## The steps of the simulator",
+    "LSN is a log sequence number, `v1` a volume, `p1` a group, `a1` a node, and `w2` the instance " +
+      "of volume epoch 2.",
+    stepsTable(
+      OF_THE_SIMULATOR,
+      (example) => simulation.formatStep(simulation.parseStep(example, simulation.FULL)),
+    ),
   );
 }
