@@ -8,7 +8,7 @@ import { type Act, actText } from "./interpreter.ts";
 import type { Trial } from "./tester.ts";
 import type { Tier } from "./persistence.ts";
 import { type CrashState, operationText, type Recording } from "./recording.ts";
-import { situationAfter } from "./situation.ts";
+import { expectedAfter } from "./situation.ts";
 
 /** Why a crash state violates a rule. */
 export interface CrashCause {
@@ -61,7 +61,7 @@ function momentOf({ point: { recording, events, isAcknowledgement } }: CrashStat
   // A store may put its recovery off until its first request.
   const hasAnswered = sinceStart.some(({ type }) => type === "ok");
   if (!hasAnswered) return recording.after === undefined ? "during creation" : "during recovery";
-  const { interrupted } = situationAfter(past);
+  const { interrupted } = expectedAfter(past);
   const last = interrupted ?? past.findLast(({ type }) => type === "invoke")!;
   const isOver = isAcknowledgement && interrupted === undefined;
   return `${isOver ? "after" : "during"} ${last.value ? "a transaction" : operationText(last)}`;

@@ -11,7 +11,7 @@ import type { AdapterConnection } from "../protocol/connection.ts";
 import { kindsFor } from "../api/kinds.ts";
 import { completionOf, invocationOf, type Values } from "../run/workload/values.ts";
 import { operationText } from "./recording.ts";
-import type { Situation } from "./situation.ts";
+import type { ExpectedState } from "./situation.ts";
 
 /** How often a store that gives up is started. */
 const STARTS = 3;
@@ -55,7 +55,7 @@ export class Recovery {
   /** The path of the store's folder, as the store sees it. */
   dir = "";
   readonly #connection: AdapterConnection;
-  readonly #situation: Situation;
+  readonly #expected: ExpectedState;
   readonly #options: RecoveryOptions;
   readonly #node: string;
   readonly #volumes: string[];
@@ -63,12 +63,12 @@ export class Recovery {
   readonly #lists = new Map<string, Map<number, readonly Scalar[]>>();
   #starts = 0;
 
-  constructor(connection: AdapterConnection, situation: Situation, options: RecoveryOptions) {
+  constructor(connection: AdapterConnection, expected: ExpectedState, options: RecoveryOptions) {
     this.#connection = connection;
-    this.#situation = situation;
+    this.#expected = expected;
     this.#options = options;
     this.#node = connection.store.nodes[0]!.name;
-    this.#volumes = Object.keys(situation.volumes);
+    this.#volumes = Object.keys(expected.volumes);
   }
 
   get hasStalled(): boolean {
@@ -82,7 +82,7 @@ export class Recovery {
    * @param reads False to leave out the reads, which may show commits that were never synced.
    */
   async resume(load: Loader | undefined, reads = true): Promise<void> {
-    const { interrupted } = this.#situation;
+    const { interrupted } = this.#expected;
     const halfDone = interrupted?.f === "backtrack" ? backtrackOf(interrupted) : undefined;
     await this.#untilStall(async () => {
       await this.#start(load, halfDone);
@@ -100,9 +100,9 @@ export class Recovery {
       await this.#start();
       await this.#readAll();
       if (!this.#connection.can("backtrack")) return;
-      for (const [volume, marks] of Object.entries(this.#situation.volumes)) {
+      for (const [volume, marks] of Object.entries(this.#expected.volumes)) {
         for (const mark of marks.toReversed()) {
-          const [kind] = kindsFor("backtrack", this.#situation.kinds[mark], this.#connection.store);
+          const [kind] = kindsFor("backtrack", this.#expected.kinds[mark], this.#connection.store);
           if (await this.#restore({ volume, mark, ...kind && { kind } })) await this.#read(volume);
         }
       }
@@ -144,7 +144,7 @@ export class Recovery {
       if (load === undefined || this.#starts > 1) return await this.#send("restart", { node });
       const request = { process: "recovery", f: "restart", node };
       this.#record({ type: "invoke", ...request });
-      const reply = await load(!this.#situation.isCreated);
+      const reply = await load(!this.#expected.isCreated);
       this.dir = reply.dir ?? "";
       this.#record({ ...request, ...endOf(reply) });
       return reply;
@@ -254,7 +254,7 @@ export class Recovery {
     const { keys, values } = this.#options.context;
     const { overwrites } = this.#connection.store;
     const known = this.#listsOn(volume);
-    const torn = this.#situation.openKeys.filter((key) => !overwrites || known.has(key));
+    const torn = this.#expected.openKeys.filter((key) => !overwrites || known.has(key));
     for (const key of torn.length > 0 ? torn : [keys - 1]) {
       await this.#insist({ awaited: "commit", volume }, async () => {
         // After a failed attempt, an overwrite must first learn what it replaces.

@@ -4,9 +4,9 @@ import type { Adapter } from "../api/adapter.ts";
 import { AdapterConnection } from "../protocol/connection.ts";
 import { Values } from "../run/workload/values.ts";
 import { Recovery } from "./recovery.ts";
-import { situationAfter } from "./situation.ts";
+import { expectedAfter } from "./situation.ts";
 
-const IN_A_BACKTRACK = situationAfter([
+const IN_A_BACKTRACK = expectedAfter([
   { type: "ok", f: "mark", volume: "v1", mark: "m1" },
   { type: "invoke", f: "backtrack", volume: "v1", mark: "m1", kind: "copy" },
 ]);

@@ -84,11 +84,11 @@ export class Search {
   #seeds({ points }: Recording): CrashState[] {
     const tester = this.#tester;
     const passed = [...this.#passed.values()].filter((state) =>
-      isBinding(state.damage.tier) && tester.situationOf(state).hasCommitted
+      isBinding(state.damage.tier) && tester.expectedFor(state).hasCommitted
     );
     const kinds = Map.groupBy(
       passed,
-      (state) => `${state.damage.manner} ${tester.situationOf(state).interrupted?.f}`,
+      (state) => `${state.damage.manner} ${tester.expectedFor(state).interrupted?.f}`,
     );
     const seeds = [points.at(-1)!.states[0]!, ...inTurns([...kinds.values()].reverse())];
     const distinct = new Map(seeds.map((state) => [tester.keyOf(state), state]));
@@ -97,7 +97,7 @@ export class Search {
 
   #groupOf(state: CrashState): string {
     const { point: { shape, recording }, damage: { tier, manner, act } } = state;
-    const { hasCommitted, interrupted } = this.#tester.situationOf(state);
+    const { hasCommitted, interrupted } = this.#tester.expectedFor(state);
     const activity = [interrupted?.f, interrupted?.operation, recording.after !== undefined];
     return JSON.stringify([tier, manner, act && shapeOf(act), shape, hasCommitted, activity]);
   }
@@ -116,7 +116,7 @@ export class Search {
     const mixed = (some: CrashState[][]) => inTurns([...Map.groupBy(some, kindOfGroup).values()]);
     const { early = [], late = [] } = Object.groupBy(
       groups,
-      ([state]) => this.#tester.situationOf(state!).hasCommitted ? "late" : "early",
+      ([state]) => this.#tester.expectedFor(state!).hasCommitted ? "late" : "early",
     );
     return [...mixed(late), ...mixed(early)];
   }
@@ -150,7 +150,7 @@ export class Search {
 
   /** Would a state only repeat what is known? */
   #isSettled(state: CrashState): boolean {
-    const isInCreation = !this.#tester.situationOf(state).hasCommitted;
+    const isInCreation = !this.#tester.expectedFor(state).hasCommitted;
     return isInCreation && this.#causes.has("creation") || this.#settled.has(this.#groupOf(state));
   }
 
@@ -201,7 +201,7 @@ export class Search {
 
   /** A store that has acknowledged nothing may refuse a half-made folder. */
   #isNote({ state, rules }: Trial): boolean {
-    const isEarlyStall = !this.#tester.situationOf(state).hasCommitted &&
+    const isEarlyStall = !this.#tester.expectedFor(state).hasCommitted &&
       rules.every((rule) => kindOf(rule) === "stall");
     return isEarlyStall || !isBinding(state.damage.tier);
   }
@@ -210,7 +210,7 @@ export class Search {
   #causeOf(trial: Trial): string {
     const { point, damage: { tier, act } } = trial.state;
     const isNote = this.#isNote(trial);
-    if (isNote && !this.#tester.situationOf(trial.state).hasCommitted) return "creation";
+    if (isNote && !this.#tester.expectedFor(trial.state).hasCommitted) return "creation";
     // A store may refuse one kind of tear and misread another, for two different reasons.
     const harm = tier === "torn" ? kindOf(trial.rules[0]!) : "";
     return `${isNote} ${tier} ${act === undefined ? point.shape : shapeOf(act)} ${harm}`;

@@ -31,7 +31,7 @@ async function searched() {
     check,
     checkAlone: check,
     isOpened: (state: CrashState) => folders.has(state),
-    situationOf: () => ({ hasCommitted: true }),
+    expectedFor: () => ({ hasCommitted: true }),
   } as unknown as CrashTester;
   const progress = new Set<string>();
   const search = new Search(tester, {

@@ -6,7 +6,7 @@
 import { FIRST_VOLUME, type HistoryEvent, isWrite } from "../../../spec/history/mod.ts";
 
 /** What a store should have after a crash. */
-export interface Situation {
+export interface ExpectedState {
   /** False if the crash came before the end of the store's `create`. */
   readonly isCreated: boolean;
   /** False if the store had acknowledged no commit, so that it had nothing to lose. */
@@ -31,8 +31,8 @@ function openIn(events: readonly HistoryEvent[]): HistoryEvent[] {
   return [...open.values()];
 }
 
-/** The situation after some events. */
-export function situationAfter(events: readonly HistoryEvent[]): Situation {
+/** The expected after some events. */
+export function expectedAfter(events: readonly HistoryEvent[]): ExpectedState {
   const volumes: Record<string, readonly string[]> = { [FIRST_VOLUME]: [] };
   const kinds: Record<string, string> = {};
   let hasCommitted = false;

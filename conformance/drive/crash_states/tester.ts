@@ -19,7 +19,7 @@ import { hashOfTree, type Tree } from "./disk.ts";
 import { readDisk, StagingFolder } from "./real_folders.ts";
 import { type CrashState, readCalls, Recording } from "./recording.ts";
 import { type Loader, Recovery, type RecoveryContext } from "./recovery.ts";
-import { endingInCrash, type Situation, situationAfter } from "./situation.ts";
+import { endingInCrash, expectedAfter, type ExpectedState } from "./situation.ts";
 
 /** A batch ends after this time, because a slow store is often large, and all its folders stay open. */
 const BATCH_MS = 10_000;
@@ -67,7 +67,7 @@ export class CrashTester {
   readonly #turns = new SerialQueue();
   readonly #openings = new Map<string, Opening>();
   readonly #hashes = new Map<CrashState, string>();
-  readonly #situations = new Map<CrashState["point"], Situation>();
+  readonly #expectedStates = new Map<CrashState["point"], ExpectedState>();
 
   /** @param scratch A temporary folder, which the adapter can reach too. */
   constructor(
@@ -83,16 +83,16 @@ export class CrashTester {
     this.mayBatch = mayBatch;
   }
 
-  situationOf({ point }: CrashState): Situation {
-    if (!this.#situations.has(point)) {
-      this.#situations.set(point, situationAfter(point.recording.events.slice(0, point.events)));
+  expectedFor({ point }: CrashState): ExpectedState {
+    if (!this.#expectedStates.has(point)) {
+      this.#expectedStates.set(point, expectedAfter(point.recording.events.slice(0, point.events)));
     }
-    return this.#situations.get(point)!;
+    return this.#expectedStates.get(point)!;
   }
 
   /** The same for all states that need only one recovery between them. */
   keyOf(state: CrashState): string {
-    const { isCreated, volumes, interrupted } = this.situationOf(state);
+    const { isCreated, volumes, interrupted } = this.expectedFor(state);
     return `${this.#hashOf(state)} ${JSON.stringify([isCreated, volumes, interrupted])}`;
   }
 
@@ -127,16 +127,16 @@ export class CrashTester {
   /** Checks a state by a recovery that has had the store to itself, and its whole time to recover. */
   async checkAlone(state: CrashState): Promise<Trial> {
     if (this.#openings.get(this.keyOf(state))?.alone === undefined) {
-      const opening = await this.open(treeOf(state), this.situationOf(state));
+      const opening = await this.open(treeOf(state), this.expectedFor(state));
       this.#note(state, opening);
     }
     return await this.check(state);
   }
 
   /** Recovers from a folder alone. Without a folder, recovers from the disk that the node has. */
-  async open(tree: Tree | undefined, situation: Situation): Promise<Required<Opening>> {
+  async open(tree: Tree | undefined, expected: ExpectedState): Promise<Required<Opening>> {
     const options = { context: this.#context, isPatient: true };
-    const recovery = new Recovery(this.#connection, situation, options);
+    const recovery = new Recovery(this.#connection, expected, options);
     const logs = this.#newFolder();
     await recovery.resume(tree && this.#loader(this.#connection, () => tree, { logs }));
     await recovery.restart();
@@ -210,7 +210,7 @@ export class CrashTester {
     const recoveries: Recovery[] = [];
     await this.#overlapping(states, performance.now() + BATCH_MS, async (state, slot) => {
       const connection = this.mayBatch ? this.#connection.inSlot(slot) : this.#connection;
-      const recovery = new Recovery(connection, this.situationOf(state), {
+      const recovery = new Recovery(connection, this.expectedFor(state), {
         context: this.#context,
         isPatient: !this.mayBatch,
         onEvent: () => onEvent?.(slot),

@@ -4,7 +4,7 @@ import { existsSync, writeFileSync } from "node:fs";
 import { sleep } from "../../cli/processes.ts";
 import { AdapterError } from "../api/adapter.ts";
 import { type Cluster, type Node, type ServerStore, Unsupported } from "../api/define_store.ts";
-import { listenerCommand, openBed } from "./testing/bed.ts";
+import { listenerCommand, openLocalTestbed } from "./testing/bed.ts";
 
 const READ = { volume: "v1", operations: [["read", 0]] } as const;
 const N1 = { node: "n1" };
@@ -12,7 +12,7 @@ const N1 = { node: "n1" };
 /** Starts a store of two nodes that only listen, with some fields replaced. */
 async function openStore(fields: Partial<ServerStore>) {
   let cluster!: Cluster;
-  const bed = await openBed({
+  const bed = await openLocalTestbed({
     name: "listeners",
     nodes: 2,
     tolerates: { down: "node", wiped: "node" },

@@ -5,7 +5,7 @@ import { fileURLToPath } from "node:url";
 import { assertCaught, assertPasses, resultsOf } from "../testing/adapters.ts";
 import { AdapterError } from "../api/adapter.ts";
 import { programStore } from "./program.ts";
-import { openBed } from "./testing/bed.ts";
+import { openLocalTestbed } from "./testing/bed.ts";
 
 const ADAPTER = fileURLToPath(new URL("../../../docs/examples/redis_adapter.py", import.meta.url));
 const SCENARIOS = ["power-cut-under-load", "power-cut-after-first-commit"];
@@ -60,7 +60,9 @@ for line in sys.stdin:
 
 Deno.test("an adapter program on the testbed has roles, a set-up, calls on nodes, spares and `unsupported`", async () => {
   const ended = Promise.withResolvers<string>();
-  await using bed = await openBed(await programStore(["python3", "-c", DIARIST], ended.resolve));
+  await using bed = await openLocalTestbed(
+    await programStore(["python3", "-c", DIARIST], ended.resolve),
+  );
   await bed.crash({ node: "sql1" });
   await bed.restart({ node: "sql1" });
   await bed["remove-member"]({ node: "n1" });

@@ -1,5 +1,5 @@
 /**
- * The phrases of random schedules: a few steps that belong together, with blanks that are drawn.
+ * The templates of random schedules: a few steps that belong together, with values that are drawn.
  *
  * @module
  */
@@ -14,8 +14,8 @@ export function pick<T>(random: Random, items: readonly T[]): T | undefined {
   return items[Math.floor(random.fraction() * items.length)];
 }
 
-/** Draws a value for each blank. Each set of nodes that a claim covers can be drawn. */
-export function drawBlanks(state: ScheduleState, random: Random) {
+/** Draws the values for a template. Each set of nodes that a claim covers can be drawn. */
+export function drawValues(state: ScheduleState, random: Random) {
   const { layout, volumes, store: { tolerates, maintenance } } = state;
   const upTo = (limit: number) => 1 + Math.floor(random.fraction() * limit);
   const setOf = (tolerance: "node" | "az" | "az+1") =>
@@ -38,85 +38,86 @@ export function drawBlanks(state: ScheduleState, random: Random) {
   };
 }
 
-/** The values of the blanks of one phrase. */
-export type Blanks = ReturnType<typeof drawBlanks>;
+/** The values that fill one template. */
+export type TemplateValues = ReturnType<typeof drawValues>;
 
 /** The text of some steps, separated by semicolons. */
-export type Phrase = (blanks: Blanks) => string;
+export type StepTemplate = (values: TemplateValues) => string;
 
-const MARK: Phrase = (b) => `mark ${b.volume} ${b.newMark}`;
-const BACKTRACK: Phrase = (b) => `backtrack ${b.volume} ${b.mark}`;
-const CLONE: Phrase = (b) => `clone ${b.volume} ${b.newVolume}`;
-const DELETE: Phrase = (b) => `delete ${b.volume}`;
-const MAINTAIN: Phrase = (b) => `maintain ${b.volume} ${b.maintenance}`;
-const COMMIT: Phrase = (b) => `commit ${b.count}`;
+const MARK: StepTemplate = (v) => `mark ${v.volume} ${v.newMark}`;
+const BACKTRACK: StepTemplate = (v) => `backtrack ${v.volume} ${v.mark}`;
+const CLONE: StepTemplate = (v) => `clone ${v.volume} ${v.newVolume}`;
+const DELETE: StepTemplate = (v) => `delete ${v.volume}`;
+const MAINTAIN: StepTemplate = (v) => `maintain ${v.volume} ${v.maintenance}`;
+const COMMIT: StepTemplate = (v) => `commit ${v.count}`;
 
-/** The steps that may separate two phrases. */
-export const PAUSES: readonly Phrase[] = [
+/** The steps that may separate two templates. */
+export const PAUSES: readonly StepTemplate[] = [
   COMMIT,
   COMMIT,
-  (b) => `wait ${b.count}`,
-  (b) => `wait ${10 * b.count}`,
+  (v) => `wait ${v.count}`,
+  (v) => `wait ${10 * v.count}`,
   () => "heal all",
-  (b) => `heal all; commit ${b.count}`,
-  (b) => `heal ${b.node}`,
-  (b) => `heal ${b.az}`,
+  (v) => `heal all; commit ${v.count}`,
+  (v) => `heal ${v.node}`,
+  (v) => `heal ${v.az}`,
   () => "clients 0",
-  (b) => `clients ${b.count}`,
-  (b) => `bulk-insert ${8 * b.count}`,
+  (v) => `clients ${v.count}`,
+  (v) => `bulk-insert ${8 * v.count}`,
   () => "bulk-delete",
-  (b) => `client-on ${b.node}; heal ${b.node}`,
+  (v) => `client-on ${v.node}; heal ${v.node}`,
 ];
 
 /** The operations that the death of all nodes may follow directly. */
-const BEFORE_DEATH: readonly Phrase[] = [
+const BEFORE_DEATH: readonly StepTemplate[] = [
   () => "commit 1",
   () => "crash all; heal all; commit 1",
   () => "failover",
-  (b) => `wipe ${b.losable}; heal all`,
+  (v) => `wipe ${v.losable}; heal all`,
   MARK,
   BACKTRACK,
   CLONE,
   DELETE,
 ];
 
-function dataLosses({ name, effect, precededBy }: Fault): Phrase[] {
-  const on = (b: Blanks) => effect === "rollback" ? b.revertible : b.losable;
-  const before = (b: Blanks) => precededBy ? `${precededBy.name} ${on(b)}; ${COMMIT(b)};` : "";
+function dataLosses({ name, effect, precededBy }: Fault): StepTemplate[] {
+  const on = (v: TemplateValues) => effect === "rollback" ? v.revertible : v.losable;
+  const before = (v: TemplateValues) =>
+    precededBy ? `${precededBy.name} ${on(v)}; ${COMMIT(v)};` : "";
   return [
-    (b) => `${before(b)} ${name} ${on(b)}`,
-    (b) => `${before(b)} crash all; ${name} ${on(b)}; heal all`,
-    ...precededBy ? [] : [(b: Blanks) => `${name} ${b.node}`],
+    (v) => `${before(v)} ${name} ${on(v)}`,
+    (v) => `${before(v)} crash all; ${name} ${on(v)}; heal all`,
+    ...precededBy ? [] : [(v: TemplateValues) => `${name} ${v.node}`],
   ];
 }
 
 /** A disk fault often does its harm only after a restart, more commits and a power cut. */
-function diskFaults({ name }: Fault): Phrase[] {
-  const sets: Phrase[] = [() => "all", (b) => b.node, () => "writer"];
-  const ending: Phrase = (b) => `heal all; ${COMMIT(b)}; cut-power all; heal all`;
-  return sets.flatMap((set): Phrase[] => [
-    (b) => `${name} ${set(b)}`,
-    (b) => `${name} ${set(b)}; ${COMMIT(b)}; ${ending(b)}`,
-    (b) => `${name} ${set(b)}; ${COMMIT(b)}; crash all; ${ending(b)}`,
+function diskFaults({ name }: Fault): StepTemplate[] {
+  const sets: StepTemplate[] = [() => "all", (v) => v.node, () => "writer"];
+  const ending: StepTemplate = (v) => `heal all; ${COMMIT(v)}; cut-power all; heal all`;
+  return sets.flatMap((set): StepTemplate[] => [
+    (v) => `${name} ${set(v)}`,
+    (v) => `${name} ${set(v)}; ${COMMIT(v)}; ${ending(v)}`,
+    (v) => `${name} ${set(v)}; ${COMMIT(v)}; crash all; ${ending(v)}`,
   ]);
 }
 
-/** The phrases of a fault, which follow from its effect. */
-export function phrasesOf(fault: Fault): Phrase[] {
+/** The templates of a fault, which follow from its effect. */
+export function templatesOf(fault: Fault): StepTemplate[] {
   const { name, effect, isOnDisk } = fault;
   if (effect === "none") return [];
   if (effect === "disk") return diskFaults(fault);
   if (losesData(effect)) return dataLosses(fault);
-  const outages: Phrase[] = [
-    (b) => `${name} ${b.node}`,
-    (b) => `${name} ${b.az}`,
-    (b) => `${name} ${b.azAndNode}`,
-    (b) => `${name} all-but-${b.az}`,
+  const outages: StepTemplate[] = [
+    (v) => `${name} ${v.node}`,
+    (v) => `${name} ${v.az}`,
+    (v) => `${name} ${v.azAndNode}`,
+    (v) => `${name} all-but-${v.az}`,
     () => `${name} writer`,
   ];
   if (effect !== "death") return outages;
-  const afterOperations = BEFORE_DEATH.map((operation): Phrase => (b) =>
-    `clients 0; ${operation(b)}; ${name} all; heal all; clients ${b.count}`
+  const afterOperations = BEFORE_DEATH.map((operation): StepTemplate => (v) =>
+    `clients 0; ${operation(v)}; ${name} all; heal all; clients ${v.count}`
   );
   return [() => `${name} all; heal all`, ...outages, ...isOnDisk ? afterOperations : []];
 }
@@ -126,80 +127,82 @@ const OUTAGES = FAULTS.filter(({ effect, isClean }) =>
   effect !== "none" && !losesData(effect) && !isClean
 );
 
-export const FAILOVERS: readonly Phrase[] = [
+export const FAILOVERS: readonly StepTemplate[] = [
   () => "crash writer",
   () => "pause writer",
   () => "isolate writer",
   () => "failover",
   () => "crash writer; failover",
-  (b) =>
-    `isolate ${b.node}; wait ${10 * b.count}; crash writer; heal ${b.node}; failover ${b.node}`,
+  (v) =>
+    `isolate ${v.node}; wait ${10 * v.count}; crash writer; heal ${v.node}; failover ${v.node}`,
 ];
 
-export const BACKTRACKS: readonly Phrase[] = [
-  (b) => `${MARK(b)}; ${COMMIT(b)}; backtrack ${b.volume} ${b.newMark}`,
+export const BACKTRACKS: readonly StepTemplate[] = [
+  (v) => `${MARK(v)}; ${COMMIT(v)}; backtrack ${v.volume} ${v.newMark}`,
   MARK,
   BACKTRACK,
-  (b) => `${BACKTRACK(b)}; ${COMMIT(b)}; ${MARK(b)}`,
-  (b) => `${MARK(b)}; expire ${b.volume} ${b.mark}`,
+  (v) => `${BACKTRACK(v)}; ${COMMIT(v)}; ${MARK(v)}`,
+  (v) => `${MARK(v)}; expire ${v.volume} ${v.mark}`,
 ];
 
-export const CLONES: readonly Phrase[] = [
+export const CLONES: readonly StepTemplate[] = [
   CLONE,
-  (b) => `${CLONE(b)} ${b.mark}`,
+  (v) => `${CLONE(v)} ${v.mark}`,
   DELETE,
-  (b) => `${CLONE(b)}; ${COMMIT(b)}; ${DELETE(b)}`,
+  (v) => `${CLONE(v)}; ${COMMIT(v)}; ${DELETE(v)}`,
 ];
 
-export const MAINTENANCE: readonly Phrase[] = [
+export const MAINTENANCE: readonly StepTemplate[] = [
   MAINTAIN,
-  (b) => `commit ${10 * b.count}; ${MAINTAIN(b)}`,
-  (b) => `${MARK(b)}; ${COMMIT(b)}; ${MAINTAIN(b)}; ${BACKTRACK(b)}`,
-  (b) => `${CLONE(b)}; ${COMMIT(b)}; ${MAINTAIN(b)}`,
-  (b) => `clients 0; ${MAINTAIN(b)}; cut-power all; heal all; clients ${b.count}`,
-  ...FAULTS.filter(({ effect }) => effect === "disk").map(({ name }): Phrase => (b) =>
-    `${name} all; ${MAINTAIN(b)}; heal all`
+  (v) => `commit ${10 * v.count}; ${MAINTAIN(v)}`,
+  (v) => `${MARK(v)}; ${COMMIT(v)}; ${MAINTAIN(v)}; ${BACKTRACK(v)}`,
+  (v) => `${CLONE(v)}; ${COMMIT(v)}; ${MAINTAIN(v)}`,
+  (v) => `clients 0; ${MAINTAIN(v)}; cut-power all; heal all; clients ${v.count}`,
+  ...FAULTS.filter(({ effect }) => effect === "disk").map(({ name }): StepTemplate => (v) =>
+    `${name} all; ${MAINTAIN(v)}; heal all`
   ),
 ];
 
-export const STALE_CONNECTIONS: readonly Phrase[] = [
+export const STALE_CONNECTIONS: readonly StepTemplate[] = [
   () => "use c2",
   () => "use c1",
   () => "use any",
-  ...[COMMIT, MAINTAIN, MARK, BACKTRACK, CLONE, DELETE].flatMap((step): Phrase[] => [
-    (b) => `use c1; ${step(b)}; use c2`,
-    (b) => `use c2; ${step(b)}; use c1`,
+  ...[COMMIT, MAINTAIN, MARK, BACKTRACK, CLONE, DELETE].flatMap((step): StepTemplate[] => [
+    (v) => `use c1; ${step(v)}; use c2`,
+    (v) => `use c2; ${step(v)}; use c1`,
   ]),
 ];
 
-export const MEMBERS: readonly Phrase[] = [
-  (b) => `remove-member ${b.node}`,
-  (b) => `remove-member ${b.losable}`,
-  (b) => `remove-member ${b.node}; add-member all`,
-  (b) => `remove-member ${b.node}; ${COMMIT(b)}; add-member all`,
-  (b) => `remove-member ${b.node}; failover; add-member all`,
+export const MEMBERS: readonly StepTemplate[] = [
+  (v) => `remove-member ${v.node}`,
+  (v) => `remove-member ${v.losable}`,
+  (v) => `remove-member ${v.node}; add-member all`,
+  (v) => `remove-member ${v.node}; ${COMMIT(v)}; add-member all`,
+  (v) => `remove-member ${v.node}; failover; add-member all`,
   ...["crash", "pause", "isolate", "block-in"].flatMap((fault) =>
-    [(b: Blanks) => `${fault} ${b.otherNode}`, () => `${fault} writer`].flatMap((hit): Phrase[] => [
-      (b) => `${hit(b)}; remove-member ${b.node}; ${COMMIT(b)}; heal all; add-member all`,
-      (b) => `remove-member ${b.node}; ${hit(b)}; add-member all; ${COMMIT(b)}; heal all`,
+    [(v: TemplateValues) => `${fault} ${v.otherNode}`, () => `${fault} writer`].flatMap((
+      hit,
+    ): StepTemplate[] => [
+      (v) => `${hit(v)}; remove-member ${v.node}; ${COMMIT(v)}; heal all; add-member all`,
+      (v) => `remove-member ${v.node}; ${hit(v)}; add-member all; ${COMMIT(v)}; heal all`,
     ])
   ),
 ];
 
 /** An operation runs once without the fault, which shows how long it takes. */
-export const INTERRUPTIONS: readonly Phrase[] = OUTAGES.flatMap(({ name, effect }) => {
-  const sets: Phrase[] = [() => "writer", (b) => b.az];
+export const INTERRUPTIONS: readonly StepTemplate[] = OUTAGES.flatMap(({ name, effect }) => {
+  const sets: StepTemplate[] = [() => "writer", (v) => v.az];
   if (effect === "death" || effect === "disk") sets.unshift(() => "all");
-  return sets.flatMap((set): Phrase[] => {
-    const during = (operation: string, b: Blanks) =>
-      `${COMMIT(b)}; during ${operation} at ${b.moment}% ${name} ${set(b)}`;
-    const back: Phrase = (b) => `backtrack ${b.volume} ${b.newMark}`;
+  return sets.flatMap((set): StepTemplate[] => {
+    const during = (operation: string, v: TemplateValues) =>
+      `${COMMIT(v)}; during ${operation} at ${v.moment}% ${name} ${set(v)}`;
+    const back: StepTemplate = (v) => `backtrack ${v.volume} ${v.newMark}`;
     return [
-      (b) => `${MAINTAIN(b)}; ${during(MAINTAIN(b), b)}`,
-      (b) => `${MARK(b)}; ${COMMIT(b)}; ${back(b)}; ${during(back(b), b)}`,
-      (b) => `${during(MARK(b), b)}; ${COMMIT(b)}; ${back(b)}`,
-      (b) => during(CLONE(b), b),
-      (b) => `failover; ${during("failover", b)}`,
+      (v) => `${MAINTAIN(v)}; ${during(MAINTAIN(v), v)}`,
+      (v) => `${MARK(v)}; ${COMMIT(v)}; ${back(v)}; ${during(back(v), v)}`,
+      (v) => `${during(MARK(v), v)}; ${COMMIT(v)}; ${back(v)}`,
+      (v) => during(CLONE(v), v),
+      (v) => `failover; ${during("failover", v)}`,
     ];
   });
 });

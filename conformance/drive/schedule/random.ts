@@ -1,5 +1,5 @@
 /**
- * Random scenarios. Each schedule uses only a few kinds of phrase, so that some schedules repeat one
+ * Random scenarios. Each schedule uses only a few kinds of template, so that some schedules repeat one
  * fault many times. Source: Groce et al., "Swarm Testing", ISSTA 2012.
  *
  * @module
@@ -8,8 +8,8 @@ import { crc32 } from "node:zlib";
 import { Random } from "../../../checker/mod.ts";
 import { FAULTS } from "../testbed/faults/mod.ts";
 import type { Store } from "../api/adapter.ts";
-import * as phrases from "./phrases.ts";
-import { drawBlanks, type Phrase, pick } from "./phrases.ts";
+import * as templates from "./phrases.ts";
+import { drawValues, pick, type StepTemplate } from "./phrases.ts";
 import {
   hasVirtualTime,
   type Mechanism,
@@ -31,7 +31,7 @@ interface Topic {
   /** Completes "Random schedules with ...". */
   readonly subject: string;
   readonly about: readonly string[];
-  readonly phrases: readonly Phrase[];
+  readonly templates: readonly StepTemplate[];
 }
 
 function topic(
@@ -39,9 +39,9 @@ function topic(
   mechanism: Mechanism,
   subject: string,
   about: readonly string[],
-  phrases: readonly Phrase[],
+  templates: readonly StepTemplate[],
 ): Topic {
-  return { name, mechanism, subject, about, phrases };
+  return { name, mechanism, subject, about, templates };
 }
 
 const [NODE_FAULTS, ...OTHER_FAULTS] = [...Map.groupBy(FAULTS, ({ group }) => group)].map(
@@ -55,12 +55,12 @@ const [NODE_FAULTS, ...OTHER_FAULTS] = [...Map.groupBy(FAULTS, ({ group }) => gr
       isOnOneDisk ? ORDER : QUORUM,
       `these faults: ${[...new Set(faults.map(({ title }) => title))].join(", ")}`,
       faults.map(({ name }) => name),
-      faults.flatMap(phrases.phrasesOf),
+      faults.flatMap(templates.templatesOf),
     );
   },
 );
 
-/** The schedules of a topic also have phrases of the topics before it. */
+/** The schedules of a topic also have templates of the topics before it. */
 const TOPICS: readonly Topic[] = [
   NODE_FAULTS!,
   topic(
@@ -68,20 +68,20 @@ const TOPICS: readonly Topic[] = [
     FAILOVER,
     "new writers",
     ["failover", "crash", "pause", "isolate"],
-    phrases.FAILOVERS,
+    templates.FAILOVERS,
   ),
-  topic("backtracks", BACKTRACK, "marks and backtracks", ["backtrack"], phrases.BACKTRACKS),
-  topic("clones", CLONES, "clones and deletions", ["clone"], phrases.CLONES),
+  topic("backtracks", BACKTRACK, "marks and backtracks", ["backtrack"], templates.BACKTRACKS),
+  topic("clones", CLONES, "clones and deletions", ["clone"], templates.CLONES),
   ...OTHER_FAULTS,
-  topic("maintenance", ORDER, "maintenance", ["maintain"], phrases.MAINTENANCE),
-  topic("stale-connections", ORDER, "two connections", ["use"], phrases.STALE_CONNECTIONS),
-  topic("members", QUORUM, "changes of members", ["remove-member"], phrases.MEMBERS),
-  topic("interruptions", ORDER, "faults inside operations", ["interrupt"], phrases.INTERRUPTIONS),
+  topic("maintenance", ORDER, "maintenance", ["maintain"], templates.MAINTENANCE),
+  topic("stale-connections", ORDER, "two connections", ["use"], templates.STALE_CONNECTIONS),
+  topic("members", QUORUM, "changes of members", ["remove-member"], templates.MEMBERS),
+  topic("interruptions", ORDER, "faults inside operations", ["interrupt"], templates.INTERRUPTIONS),
 ];
 
-/** The maximum number of phrases in a schedule. */
-const MAX_PHRASES = 12;
-/** The maximum number of kinds of phrase that a schedule takes from one list. */
+/** The maximum number of templates in a schedule. */
+const MAX_TEMPLATES = 12;
+/** The maximum number of kinds of template that a schedule takes from one list. */
 const MAX_KINDS = 4;
 
 /** The default number of runs of a random scenario in virtual time. */
@@ -95,29 +95,29 @@ function defaultRuns(store: Store): number {
   return hasVirtualTime(store) ? RUNS : Math.ceil(RUNS / Math.max(3, store.nodes.length));
 }
 
-/** The steps of a phrase at the start of a run. */
-function exampleOf(phrase: Phrase, store: Store): Schedule {
-  return parseSchedule(phrase(drawBlanks(new ScheduleState(store), new Random(1))));
+/** The steps of a template at the start of a run. */
+function exampleOf(template: StepTemplate, store: Store): Schedule {
+  return parseSchedule(template(drawValues(new ScheduleState(store), new Random(1))));
 }
 
-function usable(all: readonly Phrase[], store: Store): Phrase[] {
-  return all.filter((phrase) => whyUnsupported(exampleOf(phrase, store), store) === undefined);
+function usable(all: readonly StepTemplate[], store: Store): StepTemplate[] {
+  return all.filter((template) => whyUnsupported(exampleOf(template, store), store) === undefined);
 }
 
-/** The phrases that a store supports, for the schedules of one topic. */
+/** The templates that a store supports, for the schedules of one topic. */
 interface Vocabulary {
-  /** The topic's phrases that have one of its actions. */
-  readonly leading: readonly Phrase[];
-  readonly own: readonly Phrase[];
-  readonly others: readonly Phrase[];
+  /** The topic's templates that have one of its actions. */
+  readonly leading: readonly StepTemplate[];
+  readonly own: readonly StepTemplate[];
+  readonly others: readonly StepTemplate[];
 }
 
 function vocabularyOf(own: Topic, store: Store): Vocabulary {
-  const earlier = TOPICS.slice(0, TOPICS.indexOf(own)).flatMap((one) => one.phrases);
-  const supported = usable(own.phrases, store);
-  const isLeading = (phrase: Phrase) => {
+  const earlier = TOPICS.slice(0, TOPICS.indexOf(own)).flatMap((one) => one.templates);
+  const supported = usable(own.templates, store);
+  const isLeading = (template: StepTemplate) => {
     const state = new ScheduleState(store);
-    for (const step of exampleOf(phrase, store)) state.offer(step);
+    for (const step of exampleOf(template, store)) state.offer(step);
     return actionsIn(state.steps).some((action) => own.about.includes(action));
   };
   return { leading: supported.filter(isLeading), own: supported, others: usable(earlier, store) };
@@ -130,19 +130,19 @@ function drawSchedule(
 ): Schedule {
   const between = (least: number, most: number) =>
     least + Math.floor(random.fraction() * (most - least + 1));
-  const some = (all: readonly Phrase[], least: number, most: number) =>
+  const some = (all: readonly StepTemplate[], least: number, most: number) =>
     Array.from({ length: between(least, most) }).flatMap(() => pick(random, all) ?? []);
   const first = pick(random, leading)!;
   const ownKinds = [first, ...some(own, 0, MAX_KINDS - 1)];
   const kinds = [...ownKinds, ...ownKinds, ...some(others, 0, MAX_KINDS)];
-  const pauses = some(phrases.PAUSES, 2, phrases.PAUSES.length);
+  const pauses = some(templates.PAUSES, 2, templates.PAUSES.length);
   const state = new ScheduleState(store);
-  const add = (phrase: Phrase) => {
-    for (const step of parseSchedule(phrase(drawBlanks(state, random)))) state.offer(step);
+  const add = (template: StepTemplate) => {
+    for (const step of parseSchedule(template(drawValues(state, random)))) state.offer(step);
   };
   add(() => "commit 3");
-  for (const phrase of [first, ...some(kinds, 1, MAX_PHRASES - 1)]) {
-    add(phrase);
+  for (const template of [first, ...some(kinds, 1, MAX_TEMPLATES - 1)]) {
+    add(template);
     add(pick(random, pauses)!);
   }
   return state.steps;
@@ -158,7 +158,7 @@ export const RANDOM: readonly Scenario[] = TOPICS.map((own) => ({
   plans(store, { seed, runs = defaultRuns(store) }) {
     const vocabulary = vocabularyOf(own, store);
     const reason = vocabulary.leading.length === 0
-      ? whyUnsupported(exampleOf(own.phrases[0]!, store), store) ?? "the store has too few nodes"
+      ? whyUnsupported(exampleOf(own.templates[0]!, store), store) ?? "the store has too few nodes"
       : whyNoMechanism(store, [own.mechanism]);
     if (reason !== undefined) return reason;
     // The name, and not the place in the list, keeps the schedules the same when a topic is added.

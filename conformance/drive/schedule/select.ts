@@ -16,13 +16,13 @@ import { ON_DISKS } from "./stories/disks.ts";
 import { WITH_MAINTENANCE } from "./stories/maintenance.ts";
 import { OF_MECHANISMS } from "./stories/mechanisms.ts";
 import { WITH_MEMBER_CHANGES } from "./stories/members.ts";
-import { OF_MOMENTS } from "./stories/moments.ts";
+import { OF_RACES } from "./stories/moments.ts";
 
 /** Every scenario, in the order in which they run. */
 export const SCENARIOS: readonly Scenario[] = [
   ...CRASH_STATES,
   ...OF_MECHANISMS,
-  ...OF_MOMENTS,
+  ...OF_RACES,
   ...OF_BACKUPS,
   ...ON_DISKS,
   ...WITH_MAINTENANCE,

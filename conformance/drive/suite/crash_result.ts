@@ -16,7 +16,7 @@ import { readDisk, StagingFolder } from "../crash_states/real_folders.ts";
 import { type CrashState, readCalls, Recording } from "../crash_states/recording.ts";
 import type { RecoveryContext } from "../crash_states/recovery.ts";
 import { type Limits, Search } from "../crash_states/search.ts";
-import { situationAfter } from "../crash_states/situation.ts";
+import { expectedAfter } from "../crash_states/situation.ts";
 import type { KnownFailure, NodeReport, Store } from "../api/adapter.ts";
 import type { CrashStates, Failure, ScenarioResult } from "./result.ts";
 import { DISKS } from "../run/folder.ts";
@@ -128,7 +128,7 @@ async function doubtAboutCopies(
   const { report, rules } = await runner.withCpuShare(() => tester.checkAlone(last));
   if (rules.length === 0) return undefined;
   const again = [...(await runner.run(scenario, { ...plan, isRecorded: false })).history];
-  const { events } = await runner.withCpuShare(() => tester.open(undefined, situationAfter(again)));
+  const { events } = await runner.withCpuShare(() => tester.open(undefined, expectedAfter(again)));
   if (violatedIn(reportOn([...again, ...events])).length > 0) return undefined;
   const { why } = violatedIn(report)[0]!.violation!;
   return `the store works after a restart, but not on a copy of its folder (${why}). Keep all ` +
@@ -252,7 +252,7 @@ export async function openSaved(
   const context = recoveryContextOf(before, plan);
   const tester = new CrashTester(runner.connection, context, runner.newFolder(), false);
   const { events, alone } = await runner.withCpuShare(() =>
-    tester.open(tree, situationAfter(before))
+    tester.open(tree, expectedAfter(before))
   );
   const history = [...before, ...events];
   const failure = failureOf(plan, history, line, alone.node, crash);

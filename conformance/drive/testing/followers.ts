@@ -10,7 +10,7 @@ import { diskStore } from "./stores.ts";
 const FOLLOWER = "c";
 
 /** How the follower of a {@link followerStore} behaves. By default it is correct. */
-export interface Following {
+export interface FollowerOptions {
   /** The number of the commit, counted from 1, whose values the follower never shows. */
   readonly skips?: number;
   /**
@@ -30,7 +30,7 @@ export interface Following {
 
 /** A {@link diskStore} for one run, which can be read on every node. */
 export function followerStore(
-  { skips, onSkip, lags = 0, delay = 0, copiesLists, rejects = 0 }: Following,
+  { skips, onSkip, lags = 0, delay = 0, copiesLists, rejects = 0 }: FollowerOptions,
   hello: Partial<Hello> = {},
 ): Adapter {
   const store = diskStore({}, { replicas: true, readsOnEveryNode: true, ...hello });

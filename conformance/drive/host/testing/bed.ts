@@ -21,7 +21,7 @@ export function listenerCommand({ host, port }: Node): Command {
 type Bed = Required<Adapter> & AsyncDisposable & { nextRun(): Promise<void> };
 
 /** Makes the adapter of a store, and begins its first run. */
-export async function openBed(store: ServerStore): Promise<Bed> {
+export async function openLocalTestbed(store: ServerStore): Promise<Bed> {
   const logs = await temporaryFolder();
   const options = {
     isolation: "none",

@@ -62,4 +62,4 @@ const AFTER_FAILOVER = [
   ),
 ];
 
-export const OF_MOMENTS: readonly Scenario[] = [...RETURNS, ...WITHOUT_QUORUM, ...AFTER_FAILOVER];
+export const OF_RACES: readonly Scenario[] = [...RETURNS, ...WITHOUT_QUORUM, ...AFTER_FAILOVER];
