@@ -8,7 +8,7 @@ import { type Act, actText } from "./interpreter.ts";
 import type { Trial } from "./tester.ts";
 import type { Tier } from "./persistence.ts";
 import { type CrashState, operationText, type Recording } from "./recording.ts";
-import { expectedAfter } from "./situation.ts";
+import { expectedAfter } from "./expected_state.ts";
 
 /** Why a crash state violates a rule. */
 export interface CrashCause {

@@ -11,7 +11,7 @@ import type { AdapterConnection } from "../protocol/connection.ts";
 import { kindsFor } from "../api/kinds.ts";
 import { completionOf, invocationOf, type Values } from "../run/workload/values.ts";
 import { operationText } from "./recording.ts";
-import type { ExpectedState } from "./situation.ts";
+import type { ExpectedState } from "./expected_state.ts";
 
 /** How often a store that gives up is started. */
 const STARTS = 3;

@@ -4,7 +4,7 @@ import type { Adapter } from "../api/adapter.ts";
 import { AdapterConnection } from "../protocol/connection.ts";
 import { Values } from "../run/workload/values.ts";
 import { Recovery } from "./recovery.ts";
-import { expectedAfter } from "./situation.ts";
+import { expectedAfter } from "./expected_state.ts";
 
 const IN_A_BACKTRACK = expectedAfter([
   { type: "ok", f: "mark", volume: "v1", mark: "m1" },

@@ -19,7 +19,7 @@ import { hashOfTree, type Tree } from "./disk.ts";
 import { readDisk, StagingFolder } from "./real_folders.ts";
 import { type CrashState, readCalls, Recording } from "./recording.ts";
 import { type Loader, Recovery, type RecoveryContext } from "./recovery.ts";
-import { endingInCrash, expectedAfter, type ExpectedState } from "./situation.ts";
+import { endingInCrash, expectedAfter, type ExpectedState } from "./expected_state.ts";
 
 /** A batch ends after this time, because a slow store is often large, and all its folders stay open. */
 const BATCH_MS = 10_000;

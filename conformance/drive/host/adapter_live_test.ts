@@ -4,7 +4,7 @@ import { existsSync, writeFileSync } from "node:fs";
 import { sleep } from "../../cli/processes.ts";
 import { AdapterError } from "../api/adapter.ts";
 import { type Cluster, type Node, type ServerStore, Unsupported } from "../api/define_store.ts";
-import { listenerCommand, openLocalTestbed } from "./testing/bed.ts";
+import { listenerCommand, openLocalTestbed } from "./testing/local_testbed.ts";
 
 const READ = { volume: "v1", operations: [["read", 0]] } as const;
 const N1 = { node: "n1" };

@@ -5,7 +5,7 @@ import { fileURLToPath } from "node:url";
 import { assertCaught, assertPasses, resultsOf } from "../testing/adapters.ts";
 import { AdapterError } from "../api/adapter.ts";
 import { programStore } from "./program.ts";
-import { openLocalTestbed } from "./testing/bed.ts";
+import { openLocalTestbed } from "./testing/local_testbed.ts";
 
 const ADAPTER = fileURLToPath(new URL("../../../docs/examples/redis_adapter.py", import.meta.url));
 const SCENARIOS = ["power-cut-under-load", "power-cut-after-first-commit"];

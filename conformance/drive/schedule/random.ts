@@ -8,8 +8,8 @@ import { crc32 } from "node:zlib";
 import { Random } from "../../../checker/mod.ts";
 import { FAULTS } from "../testbed/faults/mod.ts";
 import type { Store } from "../api/adapter.ts";
-import * as templates from "./phrases.ts";
-import { drawValues, pick, type StepTemplate } from "./phrases.ts";
+import * as templates from "./templates.ts";
+import { drawValues, pick, type StepTemplate } from "./templates.ts";
 import {
   hasVirtualTime,
   type Mechanism,

@@ -16,7 +16,7 @@ import { ON_DISKS } from "./stories/disks.ts";
 import { WITH_MAINTENANCE } from "./stories/maintenance.ts";
 import { OF_MECHANISMS } from "./stories/mechanisms.ts";
 import { WITH_MEMBER_CHANGES } from "./stories/members.ts";
-import { OF_RACES } from "./stories/moments.ts";
+import { OF_RACES } from "./stories/races.ts";
 
 /** Every scenario, in the order in which they run. */
 export const SCENARIOS: readonly Scenario[] = [

@@ -9,7 +9,7 @@ import { FAULTS } from "../testbed/faults/mod.ts";
 import type { Store } from "../api/adapter.ts";
 import { chainOf } from "./known_failures.ts";
 import { NodeLayout, nodeSetText } from "./node_sets.ts";
-import { pick } from "./phrases.ts";
+import { pick } from "./templates.ts";
 import { MECHANISMS, type Scenario } from "./scenario.ts";
 import type { Schedule } from "./step.ts";
 import { parseSchedule } from "./step_grammar.ts";

@@ -16,7 +16,7 @@ import { readDisk, StagingFolder } from "../crash_states/real_folders.ts";
 import { type CrashState, readCalls, Recording } from "../crash_states/recording.ts";
 import type { RecoveryContext } from "../crash_states/recovery.ts";
 import { type Limits, Search } from "../crash_states/search.ts";
-import { expectedAfter } from "../crash_states/situation.ts";
+import { expectedAfter } from "../crash_states/expected_state.ts";
 import type { KnownFailure, NodeReport, Store } from "../api/adapter.ts";
 import type { CrashStates, Failure, ScenarioResult } from "./result.ts";
 import { DISKS } from "../run/folder.ts";

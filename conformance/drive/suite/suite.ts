@@ -20,7 +20,7 @@ import { type Budget, hasVirtualTime, type Scenario } from "../schedule/scenario
 import { shrunk } from "../schedule/shrink.ts";
 import { stepText } from "../schedule/step.ts";
 import { untestableIn } from "../schedule/support.ts";
-import { assertListed, varied } from "../schedule/variety.ts";
+import { assertListed, varied } from "../schedule/variants.ts";
 import type { Target } from "../protocol/connection.ts";
 import { Tally } from "./tally.ts";
 import type { FileSystem } from "../testbed/disk.ts";

@@ -10,7 +10,7 @@ import { hasChain } from "../schedule/known_failures.ts";
 import type { Plan } from "../schedule/plan.ts";
 import type { Mechanism, Scenario } from "../schedule/scenario.ts";
 import { hasCrashStates, lackFor, untestableIn } from "../schedule/support.ts";
-import { variantText } from "../schedule/variety.ts";
+import { variantText } from "../schedule/variants.ts";
 import { type RunVerdict, testable } from "./verdict.ts";
 
 /** Of the verdicts on the runs without a violation, the one that comes first here stands. */

@@ -28,13 +28,13 @@ import {
 } from "./chromium.ts";
 import { COMMANDS, LOOKS } from "./accessibility.ts";
 import { CHARTED } from "./charts.ts";
-import { IMPATIENT } from "./impatience.ts";
+import { IMPATIENT } from "./input_while_busy.ts";
 import { LEGIBLE } from "./legibility.ts";
 import { REPORTED } from "./report.ts";
 import { SEARCHES } from "./searches.ts";
 import { STAGED } from "./stage.ts";
-import { TRIAL } from "./trial.ts";
-import { TRUE } from "./truth.ts";
+import { TRIAL } from "./claims.ts";
+import { TRUE } from "./picture_matches_model.ts";
 
 const HEADER = `trace version=2 clock=order
 declares kinds=write,store,commit-acked

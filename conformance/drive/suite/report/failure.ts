@@ -27,7 +27,7 @@ import type { ChangedFile, NodeReport } from "../../api/adapter.ts";
 import type { Failure, ScenarioResult } from "../result.ts";
 import { DISKS } from "../../run/folder.ts";
 import type { Recurrence, ShrunkSchedule } from "../../schedule/shrink.ts";
-import { variantText } from "../../schedule/variety.ts";
+import { variantText } from "../../schedule/variants.ts";
 import { causeRows } from "./crash_states.ts";
 import { faultNamed } from "../../testbed/faults/mod.ts";
 

@@ -8,7 +8,7 @@ import type { Plan } from "./plan.ts";
 import { selectScenarios } from "./select.ts";
 import { soak } from "./soak.ts";
 import { hasKinds } from "./step.ts";
-import { varied } from "./variety.ts";
+import { varied } from "./variants.ts";
 
 /** A correct store with some kinds. `marks` gets the kinds of the marks of each run, after its variant. */
 function recordingStore(kinds: Kinds, marks: string[][] = []): Adapter {
