@@ -22,10 +22,10 @@ export {
   mayServe,
 } from "./protocol/failover_candidates.ts";
 export { faultsIn } from "./search/fault_moves.ts";
-export { emit } from "./protocol/chart.ts";
 export {
   CLIENT,
   type Emitted,
+  hasField,
   HOST,
   isBlockReply,
   type Message,

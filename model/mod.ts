@@ -7,6 +7,7 @@
  */
 
 export * from "./basics.ts";
+export { emit } from "./protocol/chart.ts";
 export type { Scopes } from "./search/bounded_system.ts";
 export { branch, type BranchContext, forked } from "./service/clones/branch.ts";
 export {
@@ -25,7 +26,6 @@ export { controlPlane } from "./protocol/control_plane.ts";
 export { type Mechanism } from "./protocol/chart.ts";
 export { failover } from "./protocol/failover.ts";
 export { clusterIn } from "./search/cluster_moves.ts";
-export { protocolStepsOf } from "./search/deliveries.ts";
 export { destroyedIn } from "./search/fault_moves.ts";
 export * from "./search/fork_system.ts";
 export { faults } from "./search/faults.ts";
@@ -66,6 +66,7 @@ export { segmentLocations } from "./search/segment_locations.ts";
 export {
   membershipConfig,
   newWriterConfig,
+  protocolStepsOf,
   type StorageMachines,
   storageMachines,
   type StorageSystem,

@@ -3,11 +3,8 @@
  *
  * @module
  */
-import { actorStepsOf, type Delivery } from "../../checker/mod.ts";
-import type { Emitted, Exact, Message } from "../protocol/messages.ts";
-
-/** The actors' steps within a transition of a system of the protocol's machines. */
-export const protocolStepsOf = actorStepsOf<Message, Emitted>;
+import type { Delivery } from "../../checker/mod.ts";
+import type { Exact, Message } from "../protocol/messages.ts";
 
 /** The receivers of the messages that follow from an event, by message type. */
 export type Routes = { readonly [Type in Message["type"]]?: string | readonly string[] };

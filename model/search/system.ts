@@ -3,7 +3,13 @@
  *
  * @module
  */
-import { type Machine, ModelError, type Renaming, type System } from "../../checker/mod.ts";
+import {
+  actorStepsOf,
+  type Machine,
+  ModelError,
+  type Renaming,
+  type System,
+} from "../../checker/mod.ts";
 import { failover } from "../protocol/failover.ts";
 import { faults } from "./faults.ts";
 import { membership, type MembershipConfig } from "../protocol/membership.ts";
@@ -28,6 +34,7 @@ import { replicaMoves, replicasOf } from "./replica_moves.ts";
 import { type SegmentLocation, segmentLocations } from "./segment_locations.ts";
 import { backgroundMoves, pipelineMoves, scrubMoves } from "./segment_moves.ts";
 import { newWriterMoves, writerMoves } from "./writer_moves.ts";
+import type { Emitted, Message } from "../protocol/messages.ts";
 
 /** The machines of a storage system. A mutant changes one of these machines. */
 export interface StorageMachines {
@@ -288,3 +295,6 @@ function haveSameSegments(
   return some.length === others.length &&
     some.every(({ pg, kind }, i) => pg === others[i]!.pg && kind === others[i]!.kind);
 }
+
+/** The actors' steps within a transition of a system of the protocol's machines. */
+export const protocolStepsOf = actorStepsOf<Message, Emitted>;

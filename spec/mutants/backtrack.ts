@@ -6,7 +6,6 @@
 import { assign } from "xstate";
 import {
   annulmentsAfter,
-  emit,
   fullMembers,
   type Lsn,
   maxLsn,
@@ -18,7 +17,7 @@ import {
   rewound,
   withLsns,
 } from "../../model/basics.ts";
-import { newWriterConfig } from "../../model/mod.ts";
+import { emit, newWriterConfig } from "../../model/mod.ts";
 import { configOf, type Replacement, type StorageMutant } from "./mutant.ts";
 
 /** Builds a rule that truncates the log at a point other than the target. */

@@ -4,8 +4,8 @@
  * @module
  */
 import { assign } from "xstate";
-import { emit, fullMembers, meets, type MessageOf, pgmrplOf } from "../../model/basics.ts";
-import type { CloneContext } from "../../model/mod.ts";
+import { fullMembers, meets, type MessageOf, pgmrplOf } from "../../model/basics.ts";
+import { type CloneContext, emit } from "../../model/mod.ts";
 import { configOf, type StorageMutant } from "./mutant.ts";
 
 export const forkMutants: readonly StorageMutant[] = [

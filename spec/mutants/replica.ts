@@ -6,7 +6,6 @@
 import { assign } from "xstate";
 import {
   CLIENT,
-  emit,
   type MessageOf,
   pageLsn,
   pageOfRecord,
@@ -14,6 +13,7 @@ import {
 } from "../../model/basics.ts";
 import {
   applicableRecords,
+  emit,
   NEW_REPLICA,
   readPointOf,
   withRecordsInCache,

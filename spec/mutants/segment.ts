@@ -10,7 +10,6 @@ import {
   blockAt,
   blockReply,
   durableRecords,
-  emit,
   FIRST_EPOCH,
   holds,
   lastApplied,
@@ -28,6 +27,7 @@ import {
   withoutAnnulled,
   withoutCollected,
 } from "../../model/basics.ts";
+import { emit } from "../../model/mod.ts";
 import type { Replacement, StorageMutant } from "./mutant.ts";
 
 /**

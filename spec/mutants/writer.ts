@@ -7,7 +7,6 @@ import { assign, enqueueActions } from "xstate";
 import {
   type Bounds,
   CLIENT,
-  emit,
   type Emitted,
   fullMembers,
   hasQuorum,
@@ -27,7 +26,7 @@ import {
   vdlOf,
   type WriterContext,
 } from "../../model/basics.ts";
-import { newWriterConfig, writerConfig } from "../../model/mod.ts";
+import { emit, newWriterConfig, writerConfig } from "../../model/mod.ts";
 import { configOf, type Replacement, type Rule, type StorageMutant } from "./mutant.ts";
 
 const committed = ({ txn, scn }: PendingCommit): Emitted => (

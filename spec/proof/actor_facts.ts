@@ -10,6 +10,7 @@ import {
   durableRecords,
   type Epoch,
   FIRST_EPOCH,
+  hasField,
   isBlockReply,
   knownEpoch,
   type KnownMembers,
@@ -31,7 +32,6 @@ import {
   type Span,
   type WriterContext,
 } from "../../model/mod.ts";
-import { hasField } from "../../model/protocol/mod.ts";
 import { bit, type Bits, bitsFromTo, bitsOf, bitsOfRanges, lsnsOf } from "./bits.ts";
 import { FactSet } from "./fact_set.ts";
 import { hasComputed, type VolumeHistory } from "./volume_history.ts";

@@ -5,8 +5,7 @@
  */
 import type { LocalState } from "../../../checker/mod.ts";
 import { FIRST_EPOCH, type RecoveryContext } from "../../../model/basics.ts";
-import type { VolumeContext } from "../../../model/mod.ts";
-import { hasField } from "../../../model/protocol/mod.ts";
+import { hasField, type VolumeContext } from "../../../model/mod.ts";
 import type { TraceEvent } from "../../../traces/mod.ts";
 import type { RecordedVolume, Step } from "./step.ts";
 

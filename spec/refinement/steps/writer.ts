@@ -11,7 +11,7 @@ import {
 } from "../../../model/basics.ts";
 import type { EventOf, TraceEvent } from "../../../traces/mod.ts";
 import type { RecordedVolume, Step } from "./step.ts";
-import { hasField } from "../../../model/protocol/mod.ts";
+import { hasField } from "../../../model/mod.ts";
 
 export function writerLines(
   { actor, event, old, now, sent }: Step<WriterContext>,
