@@ -67,8 +67,9 @@ export const AWAITED = [
 /** The invocation or completion of an operation, or a note of the operator. Events are listed in real-time order. */
 export interface HistoryEvent {
   /**
-   * `fail` and `info` are Jepsen's words for `failed` and `unknown`. `claims` may be the first event.
-   * `timeout` says that the operator has waited in vain for the store's time to recover.
+   * `invoke` begins an operation, and `ok`, `failed` or `unknown` ends it (Jepsen: `fail` and `info`).
+   * `claims` may be the first event. `timeout` says that the operator has waited in vain for the
+   * store's time to recover.
    */
   readonly type: "invoke" | Outcome | "fail" | "info" | "claims" | "timeout";
   /** For `claims`: what the store claims. */
@@ -92,7 +93,7 @@ export interface HistoryEvent {
   readonly f?: string;
   /** The operations of a transaction. */
   readonly value?: readonly Step[];
-  /** The volume that the operation runs on. Default: {@link FIRST_VOLUME}. */
+  /** The volume that the operation runs on. Default: `v1`. */
   readonly volume?: string;
   /** True for a transaction on a replica, which may lag. */
   readonly replica?: boolean;

@@ -1,6 +1,6 @@
 // deno-fmt-ignore-file
 /**
- * The messages of the adapter protocol. `deno task docs` writes this file from `../schema/`.
+ * The messages of the adapter protocol. `deno task docs` writes this file from `../protocol/schema/`.
  *
  * @module
  */

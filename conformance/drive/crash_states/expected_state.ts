@@ -31,7 +31,7 @@ function openIn(events: readonly HistoryEvent[]): HistoryEvent[] {
   return [...open.values()];
 }
 
-/** The expected after some events. */
+/** The expected state after some events. */
 export function expectedAfter(events: readonly HistoryEvent[]): ExpectedState {
   const volumes: Record<string, readonly string[]> = { [FIRST_VOLUME]: [] };
   const kinds: Record<string, string> = {};

@@ -17,7 +17,7 @@ import { jsonSchemaOf, type Schema } from "./json_schema.ts";
 
 const HEADER = `// deno-fmt-ignore-file
 /**
- * The messages of the adapter protocol. \`deno task docs\` writes this file from \`../schema/\`.
+ * The messages of the adapter protocol. \`deno task docs\` writes this file from \`../protocol/schema/\`.
  *
  * @module
  */`;

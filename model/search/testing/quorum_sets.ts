@@ -1,5 +1,5 @@
 /**
- * Enumerates quorums, as a simple reference implementation for the tests of `quorum/overlap.ts`.
+ * Enumerates quorums, as a simple reference implementation for the tests of `../quorum_overlap.ts`.
  * Visits every subset, and so suits only small groups.
  *
  * @module

@@ -1,6 +1,6 @@
 /**
  * The size of the model's property tests. A test file runs a small sample, unless
- * `exhaustive/properties.ts` has loaded the file.
+ * `.ci/exhaustive/model_properties.ts` has loaded the file.
  *
  * @module
  */
