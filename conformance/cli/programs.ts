@@ -41,12 +41,17 @@ export function commandOf(program: Program, v8Flags: readonly string[] = []): st
 }
 
 /**
- * Fills Deno's cache with some programs and their packages, so that they can start without a network.
- * A failure is left for the start of a program to report.
+ * Fills Deno's cache with some programs and their packages, also those that they import on demand, so
+ * that they can run without a network. A failure is left for the start of a program to report.
+ *
+ * @param modules The URLs of further modules that the programs will import.
  */
-export async function download(programs: readonly Program[]): Promise<void> {
+export async function download(
+  programs: readonly Program[],
+  modules: readonly string[] = [],
+): Promise<void> {
   if (!process.versions.deno) return;
-  const urls = programs.map((program) => urlOf(program).href);
+  const urls = [...programs.map((program) => urlOf(program).href), ...modules];
   await runToEnd(process.execPath, ["cache", ...denoFlags(), ...urls], { timeout: DOWNLOAD_MS });
 }
 

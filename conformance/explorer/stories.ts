@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { ClusterStep } from "../../model/simulation/mod.ts";
 import type { Mechanism } from "../../model/mod.ts";
 
 /** A step of a story: its moves, separated by semicolons, and its caption. */
@@ -53,7 +54,10 @@ export function tellingOf(story: Story, variant?: string): Pick<Story, "steps"> 
   return { steps: steps.with(0, [[...storyPath(story, after), moves].join(";"), sentence]) };
 }
 
-const commit = (writer: string, volume = "v1") => `commit ${volume} ${writer} p1.0`;
+/** The text of a step of the simulated cluster, with a verb that the type check sees. */
+const step = (verb: ClusterStep["do"], rest: string) => `${verb} ${rest}`;
+
+const commit = (writer: string, volume = "v1") => step("commit", `${volume} ${writer} p1.0`);
 
 /** Moves that deliver an instance's requests to some disks, and deliver the replies. */
 const ask = (instance: string, disks = "*") => `${instance}>${disks}; ${disks}>${instance}`;
@@ -68,13 +72,16 @@ const onEach = (disks: string, move: string) =>
 
 /** Some disks tell a peer what they have, and get the records that they lack. */
 const gossip = (from: string, to: string) =>
-  `${onEach(to, `poll v1 # ${from}`)}; ${to}>${from}; ${from}>${to}`;
+  `${onEach(to, step("poll", `v1 # ${from}`))}; ${to}>${from}; ${from}>${to}`;
 
 /** A writer notes its durable point as a target for backtracks. */
-const mark = (writer: string) => `mark v1 ${writer}; ${writer}>volume`;
+const mark = (writer: string) => step("mark", `v1 ${writer}; ${writer}>volume`);
 
 /** The operator asks for a failover, and an instance starts. */
-const failOver = (instance: string) => `fail-over v1; volume>${instance}`;
+const failOver = (instance: string) => step("fail-over", `v1; volume>${instance}`);
+
+/** The operator asks for the replacement of some members. */
+const replace = (members: string) => step("replace", `v1 p1 ${members}`);
 
 /** The failure detector's timer runs out. */
 const TIMEOUT = "fire v1 failover timeout";
@@ -124,7 +131,7 @@ export const stories: readonly Story[] = [
       ["destroy b1", "One more disk fails, as some disk always does in a large fleet. One copy of T1 is left."],
       [`${commit("w1")}; ${ask("w1")}`, "Writes stop: T2 needs four acknowledgements, and only three disks can answer. Two of them note a hole where T1 belongs."],
       [gossip("b2", "c1,c2"), "But nothing is lost: any three disks include one of the four that had T1. Here, b2 passes it on."],
-      [`replace v1 p1 a1,a2,b1; ${ask("p1-control")}; ${ask("p1")}`,
+      [`${replace("a1,a2,b1")}; ${ask("p1-control")}; ${ask("p1")}`,
         "The control plane adds three empty disks, two of them in a rebuilt AZ A."],
       [`${GROUP_ASKS}; *>*; ${gossip("b2", "a5,a6,b5")}`, "The new disks copy the log from a survivor."],
       [`${GROUP_ASKS}; ${GROUP_ASKS}; ${LEARN_MEMBERS}`,
@@ -133,7 +140,7 @@ export const stories: readonly Story[] = [
       [`kill v1 w1; ${failOver("w2")}; ${ask("w2")}; ${ask("w2")}; ${ask("w2")}`,
         "Even if the writer now crashes, a new one learns the whole log from the disks."],
       [`${ask("w2")}; ${ask("w2")}; w2>*`, "It finishes its recovery, and opens the volume."],
-      ["read v1 w2 p1.0 a5; w2>a5; a5>w2", "It reads the page back from a disk that did not exist when the AZ burned."],
+      [step("read", "v1 w2 p1.0 a5; w2>a5; a5>w2"), "It reads the page back from a disk that did not exist when the AZ burned."],
     ],
     weakening: {
       question: "Three disks were still running. Why not commit on those?",
@@ -314,7 +321,7 @@ export const stories: readonly Story[] = [
     mechanism: "quorum-write",
     steps: [
       [`${commit("w1")}; ${askOnly("w1", "a1,a2,b1,c1")}`, "T1 is committed on four disks, and c1 seems to be failing."],
-      [`replace v1 p1 c1; ${ask("p1-control")}; ${ask("p1")}; ${LEARN_MEMBERS}`,
+      [`${replace("c1")}; ${ask("p1-control")}; ${ask("p1")}; ${LEARN_MEMBERS}`,
         "The empty disk c5 joins at once. c1 stays too, so the change can still be taken back."],
       [`${commit("w1")}; ${ask("w1")}`, "Writes go on. T2 commits on four of the old six, and on four of the new six."],
       [`${GROUP_ASKS}; *>*`, "c5 copies the older records from a peer."],
@@ -374,7 +381,7 @@ export const stories: readonly Story[] = [
       [`${ask("w2")}; ${ask("w2")}; ${ask("w2")}; w2>*`, "The clone is open. Both volumes still share every page."],
       [`${commit("w2", "v2")}; ${ask("w2")}`, "T3 commits in the clone. Only now is its page copied, and v1 does not see the change."],
       [`${commit("w1")}; ${ask("w1")}`, "T4 commits in v1, and the clone does not see it. The two logs are branches of one tree."],
-      ["read v2 w2 p1.0 b1; w2>b1; b1>w2", "The same page now differs: the clone reads it as T3 left it."],
+      [step("read", "v2 w2 p1.0 b1; w2>b1; b1>w2"), "The same page now differs: the clone reads it as T3 left it."],
       ["delete v1", "v1 is deleted, and the clone keeps all that they shared."],
     ],
   },

@@ -1,4 +1,4 @@
-// Needs a glibc above 2.36. `../../real_bugs.md` says how to give Deno a newer one.
+// Needs a glibc above 2.36. `docs/real_bugs.md` says how to give Deno a newer one.
 import { Buffer } from "node:buffer";
 import { Repository, Storage } from "npm:@earthmover/icechunk@2.2.2";
 import { defineStore } from "@redoubt/redoubt/drive";

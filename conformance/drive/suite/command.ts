@@ -367,9 +367,16 @@ async function namedAdapter(
     };
   }
   const source = shippedStore(name, setting);
-  const stores = setting === undefined ? [] : (await storesIn(source.url)).keys();
-  const settings = [...stores].filter((one) => one !== "default");
-  return { open: () => Promise.resolve(source), settings };
+  const open = () => Promise.resolve(source);
+  if (setting === undefined) return { open, settings: [] };
+  try {
+    const stores = await storesIn(source.url);
+    return { open, settings: [...stores.keys()].filter((one) => one !== "default") };
+  } catch (error) {
+    if (!(error instanceof AdapterError)) throw error;
+    // A missing server is an error of the suite, which `--json` and `--junit` must report.
+    return { open: () => Promise.reject(error), settings: [setting] };
+  }
 }
 
 /** Each attempt to shrink a soak is as long as the soak, and a saved run is mostly shrunk already. */

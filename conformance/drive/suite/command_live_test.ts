@@ -60,3 +60,29 @@ Deno.test("SQLite's known loss is expected in a replayed schedule, and is blamed
   const [{ verdict, mechanisms }] = JSON.parse(out).scenarios;
   assertEquals([code, verdict, mechanisms], [0, "expected", ["ordered commit"]]);
 });
+
+Deno.test("`drive --misconfig --json` reports a server that is not installed", async () => {
+  const drive = ["drive", "nats", "--misconfig", "default-sync", "--json"];
+  const args = ["run", "-A", pathOf("../../cli.ts"), ...drive];
+  const { code, stdout } = await new Deno.Command(Deno.execPath(), {
+    args,
+    env: { PATH: "/nowhere" },
+  }).output();
+  assertMatch(new TextDecoder().decode(stdout), /"verdict": "error"[^]*found no nats-server/);
+  assertEquals(code, 3);
+});
+
+Deno.test("a store may import a package on demand, although the testbed has no route out", async () => {
+  await using folder = await temporaryFolder();
+  await Deno.chmod(folder.path, 0o755);
+  // Nothing else in the repository has this package, so the empty cache of CI lacks it.
+  const store = `import { correct } from "${import.meta.resolve("../host/testing/planted.ts")}";
+    export default { ...correct, async open(...args) {
+      await import("npm:is-number@7.0.0");
+      return correct.open(...args);
+    } };`;
+  Deno.writeTextFileSync(`${folder.path}/store.mjs`, store);
+  const options = ["--only", "concurrent-commits", "--out", folder.path];
+  const { code, err } = await runCli("drive", `${folder.path}/store.mjs`, ...options);
+  assertEquals(code, 0, err);
+});

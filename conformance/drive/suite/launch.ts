@@ -54,8 +54,8 @@ export async function testbedCommand(
   const [lack] = await Promise.all([
     whyNoStrace(),
     assertLoads(source, command),
-    // The testbed has no route out, and its programs import some packages on demand.
-    download(["host", "embed"]),
+    // The testbed has no route out, and its programs and the store may import packages on demand.
+    download(["host", "embed"], "url" in source ? [source.url] : []),
   ]);
   const isRoot = process.getuid?.() === 0;
   const isolation = await bestIsolation(isRoot);

@@ -1,7 +1,7 @@
 /**
  * The simulated cluster in the explorer: the stories and the live mode.
  *
- * A move is a step of the simulation, such as `crash a1`; a wave of messages, such as `w1>a1,a2` or
+ * A move is a step of the simulation, such as `crash a1`; a group of messages, such as `w1>a1,a2` or
  * `lose *>c2`, where `*` is any node; or `tick`, in which the cluster runs by itself. ` & ` joins
  * moves that happen at once. A message between two actors in one box of the picture, such as from a
  * recovery to its writer, arrives within the move that sends it.
@@ -51,7 +51,7 @@ const PUNCTUAL = 85;
 /** The number of moves for which a writer that has stopped by itself stays in the picture. */
 const DEPOSED_SHOWN = 12;
 
-const WAVE = /^(lose )?([\w,*-]+)>([\w,*-]+)$/;
+const MESSAGE_GROUP = /^(lose )?([\w,*-]+)>([\w,*-]+)$/;
 
 /** A run of the simulated cluster along one path. */
 export class ClusterRun implements ClusterObserver {
@@ -127,15 +127,15 @@ export class ClusterRun implements ClusterObserver {
 
   #takePart(part: string, inFlight: readonly [SimulatedVolume, Envelope][]): boolean {
     if (part === TICK) return this.#tick(inFlight);
-    const [, lose, senders, receivers] = WAVE.exec(part) ?? [];
+    const [, lose, senders, receivers] = MESSAGE_GROUP.exec(part) ?? [];
     if (senders === undefined) return this.#takeStep(this.checked.parse(part), inFlight);
     const isAmong = (names: string, actor: string) =>
       names === "*" || names.split(",").includes(instanceOf(actor));
-    const wave = inFlight.filter(([, { from, to }]) =>
+    const group = inFlight.filter(([, { from, to }]) =>
       isAmong(senders, from) && isAmong(receivers!, to)
     );
-    for (const [volume, one] of wave) this.#carry(volume, one, lose !== undefined);
-    return wave.length > 0;
+    for (const [volume, one] of group) this.#carry(volume, one, lose !== undefined);
+    return group.length > 0;
   }
 
   #takeStep(step: ClusterStep, inFlight: readonly [SimulatedVolume, Envelope][]): boolean {
