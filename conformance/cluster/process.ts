@@ -36,11 +36,13 @@ export type ProcessTask =
 /** How often a process with a full disk tries again. Unit: milliseconds. */
 const RETRY_MS = 50;
 
-/** Runs the process that the program's argument describes. */
+/** Runs the process that the program's argument describes. Without an argument, does nothing. */
 export async function runProcess(
   mutationOf: (task: ProcessTask) => (machine: Machine) => Machine,
 ): Promise<void> {
-  const task: ProcessTask = JSON.parse(process.argv[2]!);
+  const [, , argument] = process.argv;
+  if (argument === undefined) return;
+  const task: ProcessTask = JSON.parse(argument);
   const warn = (line: string) => process.stderr.write(`${line}\n`);
   const fail = (error: unknown): never => {
     warn(reasonOf(error));

@@ -5,9 +5,11 @@
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
+import process from "node:process";
 import { createInterface } from "node:readline";
 import { commandOf, type Program } from "../../cli/programs.ts";
 import type { ProcessTask } from "../process.ts";
+import { runToEnd } from "../../cli/processes.ts";
 
 /** The wait before a process that has ended is started again. Unit: milliseconds. */
 const RESTART_MS = 1000;
@@ -19,13 +21,27 @@ const RESTART_MS = 1000;
 const V8_FLAGS = ["--wasm-tiering-budget=1000000000"];
 
 /** The program of a cluster's processes. Only that of a mutant loads the mutants. */
-export function programFor(mutant: string | undefined): Program {
+function programFor(mutant: string | undefined): Program {
   return mutant === undefined ? "node" : "mutated_node";
 }
 
 /** The command of a process. */
 export function commandFor(task: ProcessTask): string[] {
   return [...commandOf(programFor(task.mutant), V8_FLAGS), JSON.stringify(task)];
+}
+
+/** The time that a program has to download and compile its modules. */
+const WARM_UP_MS = 300_000;
+
+/**
+ * Runs the program once without a task, to fill Deno's caches. Otherwise each of nine processes would
+ * download and compile the same modules, and write a copy of its own to the code cache. A failure is
+ * left for the start of a process to report.
+ */
+export async function warmUp(mutant: string | undefined): Promise<void> {
+  if (!process.versions.deno) return;
+  const [program, ...args] = commandOf(programFor(mutant), V8_FLAGS);
+  await runToEnd(program!, args, { timeout: WARM_UP_MS });
 }
 
 /** A supervised process. */

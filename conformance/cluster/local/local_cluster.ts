@@ -6,14 +6,13 @@
 import { rmSync } from "node:fs";
 import { createServer } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import { download } from "../../cli/programs.ts";
 import { OPERATION_MS, type OperatorRequest } from "../control/requests.ts";
 import type { ClusterStatus, VolumeStatus } from "../control/status.ts";
 import { azOf, CONTROL, FIRST_NODES, LEASE_MS } from "../directory.ts";
 import { tryLock } from "../disk/lock.ts";
 import { type Endpoint, listen, PeerNetwork, Refusal } from "../net/network.ts";
 import type { ProcessRole } from "../process.ts";
-import { Child, programFor } from "./child.ts";
+import { Child, warmUp } from "./child.ts";
 import { recordFault } from "./faults.ts";
 import { ClusterFolder, type ClusterSettings, type EndpointKind } from "./folder.ts";
 import { SqlEndpoint } from "./sql_endpoint.ts";
@@ -113,8 +112,7 @@ export class LocalCluster {
   }
 
   async #start(): Promise<void> {
-    // Otherwise each of nine processes would download and compile the same modules.
-    await download([programFor(this.#options.mutant)]);
+    await warmUp(this.#options.mutant);
     const probe = createServer();
     this.#control = await listen(probe, ANY_PORT);
     probe.close();
