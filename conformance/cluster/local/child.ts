@@ -31,17 +31,17 @@ export function commandFor(task: ProcessTask): string[] {
 }
 
 /** The time that a program has to download and compile its modules. */
-const WARM_UP_MS = 300_000;
+const LOAD_MS = 300_000;
 
 /**
  * Runs the program once without a task, to fill Deno's caches. Otherwise each of nine processes would
  * download and compile the same modules, and write a copy of its own to the code cache. A failure is
  * left for the start of a process to report.
  */
-export async function warmUp(mutant: string | undefined): Promise<void> {
+export async function fillCaches(mutant: string | undefined): Promise<void> {
   if (!process.versions.deno) return;
   const [program, ...args] = commandOf(programFor(mutant), V8_FLAGS);
-  await runToEnd(program!, args, { timeout: WARM_UP_MS });
+  await runToEnd(program!, args, { timeout: LOAD_MS });
 }
 
 /** A supervised process. */

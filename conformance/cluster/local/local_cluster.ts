@@ -12,7 +12,7 @@ import { azOf, CONTROL, FIRST_NODES, LEASE_MS } from "../directory.ts";
 import { tryLock } from "../disk/lock.ts";
 import { type Endpoint, listen, PeerNetwork, Refusal } from "../net/network.ts";
 import type { ProcessRole } from "../process.ts";
-import { Child, warmUp } from "./child.ts";
+import { Child, fillCaches } from "./child.ts";
 import { recordFault } from "./faults.ts";
 import { ClusterFolder, type ClusterSettings, type EndpointKind } from "./folder.ts";
 import { SqlEndpoint } from "./sql_endpoint.ts";
@@ -112,7 +112,7 @@ export class LocalCluster {
   }
 
   async #start(): Promise<void> {
-    await warmUp(this.#options.mutant);
+    await fillCaches(this.#options.mutant);
     const probe = createServer();
     this.#control = await listen(probe, ANY_PORT);
     probe.close();
