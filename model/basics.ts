@@ -100,6 +100,7 @@ export {
 } from "./protocol/segment_messages.ts";
 export {
   type Block,
+  blockAsOf,
   blockAt,
   type Blocks,
   durableRecords,

@@ -41,14 +41,7 @@ export { segmentIn, type WriterRole } from "./search/network.ts";
 export { type GroupLayout, groupOf, layoutOf, mapGroups } from "./protocol/layout.ts";
 export { volume } from "./protocol/volume.ts";
 export { type VolumeContext } from "./protocol/volume_state.ts";
-export {
-  blockAsOf,
-  cachedLsn,
-  reader,
-  type ReaderContext,
-  type ReadView,
-  withSeen,
-} from "./protocol/reader.ts";
+export { cachedLsn, reader, type ReaderContext, type ReadView, withSeen } from "./search/reader.ts";
 export { lowestReadPoint, readerIn, readingWriter } from "./search/reader_moves.ts";
 export { recovery } from "./protocol/recovery.ts";
 export { recoveryIn } from "./search/recovery_moves.ts";

@@ -111,7 +111,6 @@ interface Receivers {
   readonly writer: WriterEvent;
   readonly recovery: RecoveryEvent;
   readonly replica: ReplicaEvent;
-  readonly reader: ReaderEvent;
   readonly volume: VolumeEvent;
   readonly failover: FailoverEvent;
   readonly clone: CloneEvent;
@@ -512,19 +511,6 @@ export type ReplicaEvent =
   | { readonly type: "promote"; readonly records: readonly RedoRecord[] }
   /** `close`: a backtrack ends the replica's sessions, or its writer has given it up. */
   | { readonly type: "crash" | "close" };
-
-/** The events of a reader. `vdl` is the VDL that the instance knows at that moment. */
-export type ReaderEvent =
-  | { readonly type: "open"; readonly cache: Readonly<Record<PageId, Block>> }
-  | { readonly type: "reopen"; readonly vdl: Lsn }
-  | { readonly type: "openView"; readonly vdl: Lsn; readonly pages: readonly PageId[] }
-  | { readonly type: "ask"; readonly page: PageId; readonly vdl: Lsn; readonly needs: Lsn }
-  | { readonly type: "tellRequest"; readonly page: PageId; readonly epoch: Epoch } & MembershipStamp
-  | BlockReply
-  | { readonly type: "look" | "evict"; readonly page: PageId; readonly vdl: Lsn }
-  | { readonly type: "apply"; readonly records: readonly RedoRecord[] }
-  | { readonly type: "announce"; readonly vdl: Lsn }
-  | { readonly type: "closeView" | "close" };
 
 /** The events of a volume. */
 export type VolumeEvent =

@@ -19,8 +19,7 @@ import {
   VOLUME,
   writerAddress,
 } from "./messages.ts";
-import { blockAsOf } from "./reader.ts";
-import { type Block, pageLsn, pageOfRecord } from "./segment_state.ts";
+import { type Block, blockAsOf, pageLsn, pageOfRecord } from "./segment_state.ts";
 import {
   type Epoch,
   FIRST_EPOCH,

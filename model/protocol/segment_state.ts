@@ -172,6 +172,11 @@ export function pageOfRecord({ pg, page }: Pick<RedoRecord, "pg" | "page">): Pag
   return page ?? `${pg}-block`;
 }
 
+/** A block as of an earlier LSN, with all later records undone. */
+export function blockAsOf(block: Block, at: Lsn): Block {
+  return block.filter((lsn) => lsn <= at);
+}
+
 /** Page LSN: the last record applied to a block. */
 export function pageLsn(block: Block): Lsn {
   return block.at(-1) ?? NO_LSN;

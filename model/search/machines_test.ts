@@ -18,7 +18,7 @@ import { CLUSTER_TASKS, lifecycle } from "../service/lifecycle/lifecycle.ts";
 import { store } from "../service/lifecycle/store.ts";
 import { firstStatus, membership } from "../protocol/membership.ts";
 import { volume } from "../protocol/volume.ts";
-import { reader } from "../protocol/reader.ts";
+import { reader } from "./reader.ts";
 import { recovery } from "../protocol/recovery.ts";
 import { replica } from "../protocol/replica.ts";
 import { segment } from "../protocol/segment.ts";

@@ -4,10 +4,8 @@
  * @module
  */
 import type { Delivery, GlobalState, LocalState } from "../../checker/mod.ts";
-import type { ReaderEvent } from "../protocol/messages.ts";
 import { move } from "./bounded_system.ts";
 import { knownEpoch } from "../protocol/configuration.ts";
-import type { ReaderContext } from "../protocol/reader.ts";
 import {
   type Lsn,
   membershipStamp,
@@ -22,9 +20,10 @@ import {
   type WriterStart,
 } from "../protocol/writer_state.ts";
 import type { Bounds, ReadBounds } from "./bounds.ts";
-import { give, type Routes } from "./deliveries.ts";
+import type { Routes } from "./deliveries.ts";
 import type { ActionLabel, StorageMove } from "./labels.ts";
 import { epochOfWriter, type WriterRole } from "./network.ts";
+import type { ReaderContext, ReaderEvent } from "./reader.ts";
 import type { SegmentLocation } from "./segment_locations.ts";
 
 export function readerIn(state: GlobalState): ReaderContext {
@@ -138,13 +137,13 @@ function serveMoves(
       const epoch = state.part(writer, epochOfWriter);
       const stamp = membershipStamp(knownEpoch(state.part(writer, membersOf), pg));
       const routes: Routes = { serve: segment, answer: "reader" };
-      return [give("reader", { type: "tellRequest", page, epoch, ...stamp }, routes)];
+      return toReader({ type: "tellRequest", page, epoch, ...stamp }, routes);
     },
   }));
 }
 
-function toReader(event: ReaderEvent): Delivery[] {
-  return [give("reader", event)];
+function toReader(event: ReaderEvent, routes?: Routes): Delivery[] {
+  return [{ to: "reader", event: { ...event }, ...routes && { routes } }];
 }
 
 function vdlIn(state: GlobalState, bounds: Bounds): Lsn {

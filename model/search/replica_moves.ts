@@ -173,9 +173,7 @@ function pageMoves(
         label(replica, { step: "arrive", page, segment }),
         (state) => {
           if (!(page in replicaIn(state, replica).fetching)) return undefined;
-          return [
-            give(replica, { type: "tellRequest", page }, { serve: segment, answer: replica }),
-          ];
+          return [give(replica, { type: "tellRequest" }, { serve: segment, answer: replica })];
         },
       )
     ),

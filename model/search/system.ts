@@ -15,7 +15,7 @@ import { faults } from "./faults.ts";
 import { membership, type MembershipConfig } from "../protocol/membership.ts";
 import { groupOf, layoutOf, mapGroups } from "../protocol/layout.ts";
 import { volume } from "../protocol/volume.ts";
-import { reader } from "../protocol/reader.ts";
+import { reader } from "./reader.ts";
 import { recovery } from "../protocol/recovery.ts";
 import { replica } from "../protocol/replica.ts";
 import type { AzId } from "../protocol/terms.ts";

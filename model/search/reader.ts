@@ -1,15 +1,25 @@
 /**
  * The reader: an instance's buffer cache, pending page request and read view. A read goes to a
  * single segment, not to a quorum. An evicted page is never written back. Source: S17 §4.2.3, S18
- * §3.1.
+ * §3.1. Only a search runs this machine, so its events are not messages of the protocol.
  *
  * @module
  */
 import { and, assign, setup } from "xstate";
-import { emit, guardsSay, ignoring } from "./chart.ts";
-import type { Emitted, ReaderEvent } from "./messages.ts";
-import { type Block, pageLsn } from "./segment_state.ts";
-import { type Lsn, maxLsn, minLsn, NO_LSN, omit, type PageId, type RedoRecord } from "./terms.ts";
+import { emit, guardsSay, ignoring } from "../protocol/chart.ts";
+import type { BlockReply, Emitted } from "../protocol/messages.ts";
+import { type Block, blockAsOf, pageLsn } from "../protocol/segment_state.ts";
+import {
+  type Epoch,
+  type Lsn,
+  maxLsn,
+  type MembershipStamp,
+  minLsn,
+  NO_LSN,
+  omit,
+  type PageId,
+  type RedoRecord,
+} from "../protocol/terms.ts";
 
 const NEW_READER: ReaderContext = { cache: {}, request: null, view: null, lowest: NO_LSN };
 
@@ -58,6 +68,19 @@ export const reader = rules().createMachine({
       "The lowest read point is announced only while it is below VDL (a choice of the model).",
   }),
 });
+
+/** The events of a reader. `vdl` is the VDL that the instance knows at that moment. */
+export type ReaderEvent =
+  | { readonly type: "open"; readonly cache: Readonly<Record<PageId, Block>> }
+  | { readonly type: "reopen"; readonly vdl: Lsn }
+  | { readonly type: "openView"; readonly vdl: Lsn; readonly pages: readonly PageId[] }
+  | { readonly type: "ask"; readonly page: PageId; readonly vdl: Lsn; readonly needs: Lsn }
+  | { readonly type: "tellRequest"; readonly page: PageId; readonly epoch: Epoch } & MembershipStamp
+  | BlockReply
+  | { readonly type: "look" | "evict"; readonly page: PageId; readonly vdl: Lsn }
+  | { readonly type: "apply"; readonly records: readonly RedoRecord[] }
+  | { readonly type: "announce"; readonly vdl: Lsn }
+  | { readonly type: "closeView" | "close" };
 
 /** A page request to storage. */
 export interface PageRequest {
@@ -142,7 +165,7 @@ function rules() {
         type: "serve",
         at: request!.at,
         needs: request!.needs,
-        // Only a search runs a reader, and its moves name the segment.
+        // The move names the segment.
         address: [],
       })),
       keepPage: assign(({ context: { cache, request }, event }) =>
@@ -200,11 +223,6 @@ function withLater(request: PageRequest, records: readonly RedoRecord[]): PageRe
 /** Page LSN of a page in the cache. */
 export function cachedLsn({ cache }: Pick<ReaderContext, "cache">, page: PageId): Lsn {
   return pageLsn(cache[page] ?? []);
-}
-
-/** A block as of an earlier LSN, with all later records undone. */
-export function blockAsOf(block: Block, at: Lsn): Block {
-  return block.filter((lsn) => lsn <= at);
 }
 
 /** Applies records to the cached pages. */

@@ -1,9 +1,8 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import type { ReaderEvent } from "./messages.ts";
-import type { RedoRecord } from "./terms.ts";
-import { play } from "../search/testing/machines.ts";
-import { reader, type ReaderContext } from "./reader.ts";
+import type { RedoRecord } from "../protocol/terms.ts";
+import { play } from "./testing/machines.ts";
+import { reader, type ReaderContext, type ReaderEvent } from "./reader.ts";
 
 const ofX = (lsn: bigint): RedoRecord => ({ lsn, prev: lsn - 1n, pg: "1", cpl: true, page: "x" });
 
