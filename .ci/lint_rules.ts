@@ -1,6 +1,6 @@
 /**
  * Custom rules for `deno lint`: the imports allowed between packages, purity of the model, named
- * guards and actions, and which files may run XState transitions.
+ * guards and actions, which files may run XState transitions, and the platform of the cluster's hosts.
  *
  * @module
  */
@@ -135,20 +135,60 @@ const purity: Deno.lint.Rule = {
   create(context) {
     const path = pathOf(context.filename);
     if (!PURE_PACKAGES.includes(packageOf(path)) || WATCHES_IMPURITY.test(path)) return {};
+    const isAllowed = ({ name }: Deno.lint.Identifier) => name === "Deno" && isTest(path);
+    return withoutImpurity(context, `${packageOf(path)}/`, isAllowed);
+  },
+};
+
+/** Reports each use of an impure global or member. `who` begins the message. */
+function withoutImpurity(
+  context: Deno.lint.RuleContext,
+  who: string,
+  isAllowed: (node: Deno.lint.Identifier) => boolean,
+): Deno.lint.LintVisitor {
+  return {
+    Identifier(node) {
+      if (!IMPURE_GLOBALS.has(node.name) || isPropertyName(node) || isAllowed(node)) return;
+      if (node.parent.type === "BinaryExpression" && node.parent.operator === "instanceof") return;
+      context.report({ node, message: `${who} does without ${node.name}` });
+    },
+    MemberExpression({ object, property }) {
+      if (object.type !== "Identifier" || property.type !== "Identifier") return;
+      const name = `${object.name}.${property.name}`;
+      if (!IMPURE_MEMBERS.has(name)) return;
+      context.report({ node: object, message: `${who} does without ${name}` });
+    },
+  };
+}
+
+/** The files of the cluster's hosts, which also run in virtual time. */
+const HOSTS =
+  /^conformance\/cluster\/((host|net|disk|control|instance|sql)\/|(storage_node|contract|directory|encoding|redo)\.ts)/;
+
+/** PostgreSQL's wire protocol, which only a real process serves, and the loader of SQLite's code. */
+const BESIDE_HOSTS = /^conformance\/cluster\/sql\/(postgres|scram|startup|streams|wasm)\.ts$/;
+
+/** What a host may import from `node:` modules: computations that depend only on their arguments. */
+const PURE_IN_NODE = ["Buffer", "crc32", "createHash", "createHmac", "timingSafeEqual"];
+
+/** A host gets clocks, timers, randomness, sockets and files only from its `Platform`. */
+const hostsUsePlatform: Deno.lint.Rule = {
+  create(context) {
+    const path = pathOf(context.filename);
+    if (!HOSTS.test(path) || BESIDE_HOSTS.test(path) || isTest(path)) return {};
+    const formatsTime = ({ name, parent }: Deno.lint.Identifier) =>
+      name === "Date" && parent.type === "NewExpression" && parent.arguments.length > 0;
+    // The hosts have a class `Worker` of their own.
+    const isAllowed = (node: Deno.lint.Identifier) => node.name === "Worker" || formatsTime(node);
     return {
-      Identifier(node) {
-        if (!IMPURE_GLOBALS.has(node.name) || isPropertyName(node)) return;
-        if (node.parent.type === "BinaryExpression" && node.parent.operator === "instanceof") {
-          return;
+      ...withoutImpurity(context, "a host", isAllowed),
+      ImportDeclaration({ source, specifiers, importKind }) {
+        if (importKind === "type" || !/^node:|\/platform\//.test(source.value)) return;
+        for (const node of specifiers) {
+          const name = nameOf(node);
+          if (name === undefined || PURE_IN_NODE.includes(name)) continue;
+          context.report({ node, message: `a host does without ${name} of ${source.value}` });
         }
-        if (node.name === "Deno" && isTest(path)) return;
-        context.report({ node, message: `${packageOf(path)}/ does without ${node.name}` });
-      },
-      MemberExpression({ object, property }) {
-        if (object.type !== "Identifier" || property.type !== "Identifier") return;
-        const name = `${object.name}.${property.name}`;
-        if (!IMPURE_MEMBERS.has(name)) return;
-        context.report({ node: object, message: `${packageOf(path)}/ does without ${name}` });
       },
     };
   },
@@ -298,6 +338,7 @@ const plugin: Deno.lint.Plugin = {
   rules: {
     "package-imports": packageImports,
     purity,
+    "hosts-use-platform": hostsUsePlatform,
     "named-rules": rulesAreNamed,
     "no-other-steps": noOtherSteps,
   },

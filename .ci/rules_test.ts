@@ -137,6 +137,24 @@ const EXAMPLES: Readonly<Record<string, { rejects: Example[]; accepts: Example[]
       ["conformance/z.ts", "const now = Date.now();"],
     ],
   },
+  "hosts-use-platform": {
+    rejects: [
+      ["conformance/cluster/host/z.ts", "setTimeout(run, 1);", "a host does without setTimeout"],
+      ["conformance/cluster/control/z.ts", "const now = Date.now();"],
+      ["conformance/cluster/control/z.ts", "const now = new Date();"],
+      ["conformance/cluster/instance/z.ts", "const x = Math.random();"],
+      ["conformance/cluster/storage_node.ts", `import { randomUUID } from "node:crypto";`],
+      ["conformance/cluster/disk/z.ts", `import * as fs from "node:fs";`],
+      ["conformance/cluster/net/z.ts", `import { REAL_CLOCK } from "../platform/real.ts";`],
+    ],
+    accepts: [
+      ["conformance/cluster/control/z.ts", "const text = new Date(time).toISOString();"],
+      ["conformance/cluster/net/z.ts", `import { createHmac, type Hash } from "node:crypto";`],
+      ["conformance/cluster/net/z.ts", `import type { Clock } from "../platform/platform.ts";`],
+      ["conformance/cluster/host/z_test.ts", "setTimeout(run, 1);"],
+      ["conformance/cluster/local/z.ts", `import "node:fs"; const now = Date.now();`],
+    ],
+  },
   "no-other-steps": {
     rejects: [
       ["model/writer.ts", `import { setup, transition } from "xstate";`],

@@ -20,6 +20,7 @@ import {
 } from "./local/local_cluster.ts";
 import { query } from "./local/query.ts";
 import { PeerNetwork, Refusal } from "./net/network.ts";
+import { REAL_PLATFORM } from "./platform/real.ts";
 import { randomStatement } from "./testing/random_sql.ts";
 
 async function started(dir: string, options?: LocalOptions) {
@@ -233,7 +234,7 @@ Deno.test("a cluster on one machine", LIVE, async (t) => {
         text(connect(port, "127.0.0.1").end(Buffer.alloc(64, "garbage")));
       assertMatch(await answerOf(supervisor.port), /error: this port is for/);
       assertMatch(await answerOf(Number(new URL(cluster.writer).port)), /FATAL/);
-      const stranger = new PeerNetwork("guess");
+      const stranger = new PeerNetwork("guess", REAL_PLATFORM);
       await assertRejects(() => stranger.call(supervisor, "stop", {}), Error, "different secrets");
       await assertRejects(
         () => query(cluster.writer.replace(/:\w+@/, ":guess@"), "select 1"),

@@ -22,6 +22,7 @@ import type { Moment } from "./control/timeline.ts";
 import { ClusterFolder } from "./local/folder.ts";
 import { FIRST_VOLUME, LocalCluster, type LocalStatus, WINDOW } from "./local/local_cluster.ts";
 import { PeerNetwork, Refusal } from "./net/network.ts";
+import { REAL_PLATFORM } from "./platform/real.ts";
 import { endpointLines, markLines, momentText, mutantLines, statusLines } from "./report.ts";
 import { untilInterrupted } from "../cli/interrupts.ts";
 
@@ -348,7 +349,7 @@ async function operate(
     `no cluster runs in ${dir}; start one with ${redoubt(`cluster start ${shellQuoted(dir)}`)}`,
   );
   if (supervisor === undefined) throw notRunning;
-  const network = new PeerNetwork(folder.secret);
+  const network = new PeerNetwork(folder.secret, REAL_PLATFORM);
   const tell = <Result>(method: string, request?: unknown) =>
     network.call<Result>(supervisor, method, request, 3 * OPERATION_MS);
   try {

@@ -29,8 +29,18 @@ export const FIRST_NODES: readonly string[] = ["a1", "a2", "b1", "b2", "c1", "c2
 /** The name of the control plane's process. */
 export const CONTROL = "control";
 
-/** LSN Allocation Limit. Unit: records. */
-export const LAL: Lsn = 128n;
+/** The sizes with which a cluster runs. A simulation draws small ones, so that little data reaches them. */
+export interface ClusterLimits {
+  /** LSN Allocation Limit. Unit: records. */
+  readonly lal: Lsn;
+  /** About the most pieces in one message of gossip. */
+  readonly gossipPieces: number;
+  /** The most pages in one cache of an instance. */
+  readonly cachePages: number;
+}
+
+/** The limits of a real cluster. A cache has 32 MiB. */
+export const CLUSTER_LIMITS: ClusterLimits = { lal: 128n, gossipPieces: 2000, cachePages: 8192 };
 
 /**
  * How long a replica may serve after it has sent a report that was answered. The control plane cannot
@@ -50,8 +60,8 @@ export const PLACEMENT: Placement = new Proxy({}, {
 });
 
 /** The configuration of the writers and recoveries of a volume that was created with some groups. */
-export function configOf(groups: Readonly<Record<PgId, Group>>): WriterConfig {
-  return { groups, lal: LAL, placement: PLACEMENT, hasColdLog: true, workload: [] };
+export function configOf(groups: Readonly<Record<PgId, Group>>, lal: Lsn): WriterConfig {
+  return { groups, lal, placement: PLACEMENT, hasColdLog: true, workload: [] };
 }
 
 /** A process that has reported. */

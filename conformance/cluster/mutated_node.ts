@@ -5,10 +5,13 @@
  * @module
  */
 import { mutating } from "../../spec/hosting.ts";
-import { LAL, LAYOUT } from "./directory.ts";
+import { CLUSTER_LIMITS, LAYOUT } from "./directory.ts";
 import { MUTANTS } from "./mutants.ts";
 import { runProcess } from "./process.ts";
 
 await runProcess(({ mutant }) =>
-  mutating(MUTANTS.find(({ name }) => name === mutant)!, { volume: LAYOUT, lal: LAL })
+  mutating(MUTANTS.find(({ name }) => name === mutant)!, {
+    volume: LAYOUT,
+    lal: CLUSTER_LIMITS.lal,
+  })
 );

@@ -5,13 +5,19 @@
  * @module
  */
 import { readFileSync } from "node:fs";
+import { createServer } from "node:net";
 import process from "node:process";
 import type { Machine } from "../../checker/mod.ts";
+import { HOST_CONTRACT } from "./contract.ts";
 import { type ControlSettings, startControlPlane } from "./control/operator.ts";
-import { isDamage, isFull, type WriteErrorHandlers } from "./disk/database.ts";
+import { CLUSTER_LIMITS } from "./directory.ts";
+import { isDamage, isFull } from "./disk/database.ts";
 import type { HostOptions } from "./host/host.ts";
 import { startInstance } from "./instance/instance.ts";
 import type { Endpoint } from "./net/network.ts";
+import { listen, REAL_PLATFORM } from "./platform/real.ts";
+import { warmUp } from "./sql/engine.ts";
+import { servePostgres } from "./sql/postgres.ts";
 import { startStorageNode } from "./storage_node.ts";
 
 /** The kind of a process, with the settings of that kind. */
@@ -23,7 +29,7 @@ export type ProcessRole =
 /** The one argument of a process, as JSON. */
 export type ProcessTask =
   & ProcessRole
-  & Omit<HostOptions, "secret" | "mutate" | keyof WriteErrorHandlers>
+  & Pick<HostOptions, "name" | "endpoint" | "control" | "dir" | "trace">
   & {
     /** The file with the cluster's secret. */
     readonly secretFile: string;
@@ -60,16 +66,30 @@ export async function runProcess(
     const options = {
       ...task,
       secret: readFileSync(task.secretFile, "utf8").trim(),
+      platform: REAL_PLATFORM,
+      limits: CLUSTER_LIMITS,
+      contract: HOST_CONTRACT,
       mutate: mutationOf(task),
       fail,
       waitForSpace,
     };
     if (options.role === "storage") await startStorageNode(options, warn);
-    if (options.role === "instance") await startInstance(options, options.sql);
+    if (options.role === "instance") await startPostgresInstance(options, options.sql);
     if (options.role === "control") await startControlPlane(options, options);
   } catch (error) {
     fail(error);
   }
+}
+
+/** Starts an instance that speaks PostgreSQL's protocol at an endpoint. */
+async function startPostgresInstance(options: HostOptions, at: Endpoint): Promise<void> {
+  await warmUp(options.platform.clock);
+  await startInstance(options, (open) => {
+    const server = createServer((socket) =>
+      servePostgres(socket, { password: options.secret, open })
+    );
+    return listen(server, at);
+  });
 }
 
 function reasonOf(error: unknown): string {

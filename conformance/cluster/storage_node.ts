@@ -7,14 +7,11 @@
  *
  * @module
  */
-import { randomUUID } from "node:crypto";
-import { renameSync, rmSync } from "node:fs";
 import {
   inVolume,
   isBlockReply,
   maxLsn,
   type Message,
-  NEW_SEGMENT,
   pageOfRecord,
   type ProtocolStep,
   type RedoRecord,
@@ -26,23 +23,11 @@ import type { RecordedVolume } from "../../spec/refinement/steps/mod.ts";
 import type { ActorReport } from "./directory.ts";
 import { Database, isDamage } from "./disk/database.ts";
 import { PageStore } from "./disk/page_store.ts";
-import type { ActorId, SavedState } from "./host/actors.ts";
+import type { ActorId } from "./host/actors.ts";
 import type { Envelope, HostOptions, PackedMessage } from "./host/host.ts";
 import { type Lines, Trace } from "./host/trace.ts";
 import { Worker } from "./host/worker.ts";
 import type { Piece } from "./redo.ts";
-
-/** About the most pieces in one message of gossip. */
-const MOST_PIECES = 2000;
-
-/** What a segment need not keep: its messages in flight, whom it has polled, and how far it has built. */
-const VOLATILE: Partial<SegmentContext> = {
-  sentAcks: [],
-  sentRecords: [],
-  polled: NEW_SEGMENT.polled,
-  applied: [],
-  staged: NEW_SEGMENT.staged,
-};
 
 const nameOf = ({ volume, actor }: ActorId) => inVolume(volume, actor);
 
@@ -56,15 +41,14 @@ export async function startStorageNode(
   options: HostOptions,
   warn: (line: string) => void,
 ): Promise<void> {
-  const open = () => new StorageNode(options, new Database(options.dir, options));
+  const open = () => new StorageNode(options, new Database(options));
   let node: StorageNode;
   try {
     node = open();
   } catch (error) {
     if (!isDamage(error)) throw error;
     const aside = `${options.dir}.damaged`;
-    rmSync(aside, { recursive: true, force: true });
-    renameSync(options.dir, aside);
+    options.platform.moveFolder(options.dir, aside);
     warn(
       `the disk is damaged (${
         (error as Error).message
@@ -88,7 +72,7 @@ class StorageNode extends Worker {
     super(options, new Trace(options, database.load("lines")));
     this.#database = database;
     this.#pages = new PageStore(database, (name) => this.#contextOf(idOf(name)));
-    this.#life = database.load<string>("life") ?? randomUUID();
+    this.#life = database.load<string>("life") ?? options.platform.randomBytes(16).toString("hex");
     database.save("life", this.#life);
     // The segments must not be removed by an older directory than the one that has listed them.
     this.directory = database.load("directory") ?? this.directory;
@@ -178,8 +162,10 @@ class StorageNode extends Worker {
       case "hide":
         return { event, pieces: redoOf(event.record) };
       case "gossipRun": {
-        const pieces = this.#pages.redoIn(name, event.run, MOST_PIECES);
-        return { event: { ...event, run: { ...event.run, last: pieces.at(-1)!.lsn } }, pieces };
+        const { limits, contract } = this.options;
+        const pieces = this.#pages.redoIn(name, event.run, limits.gossipPieces);
+        const last = contract.endOfRun({ wanted: event.run.last, packed: pieces.at(-1)!.lsn });
+        return { event: { ...event, run: { ...event.run, last } }, pieces };
       }
       case "hydrate":
         return { event, pieces: this.#pages.pages(name, event.spans!) };
@@ -209,13 +195,7 @@ class StorageNode extends Worker {
   }
 
   protected override sync(lines: Lines): void {
-    for (const name of this.#changed) {
-      const { value, context } = this.actors.stateOf(idOf(name))!;
-      this.#database.save(
-        name,
-        { value, context: { ...context, ...VOLATILE } } satisfies SavedState,
-      );
-    }
+    for (const name of this.#changed) this.#database.save(name, this.savedStateOf(idOf(name)));
     this.#changed.clear();
     if (this.#database.hasChanges) this.#database.save("lines", lines);
     this.#database.commit();

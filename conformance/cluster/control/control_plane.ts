@@ -4,7 +4,6 @@
  *
  * @module
  */
-import type { AnyMachineSnapshot } from "xstate";
 import type { Machine } from "../../../checker/mod.ts";
 import {
   clone,
@@ -36,9 +35,9 @@ import {
   type VolumeId,
   writerAddress,
 } from "../../../model/protocol/mod.ts";
-import { GROUPS, type Heartbeat, LAL, LAYOUT, PLACEMENT } from "../directory.ts";
+import { GROUPS, type Heartbeat, LAYOUT, PLACEMENT } from "../directory.ts";
 import type { Database } from "../disk/database.ts";
-import type { ActorId, SavedState } from "../host/actors.ts";
+import type { ActorId } from "../host/actors.ts";
 import { type Envelope, Host, type HostOptions } from "../host/host.ts";
 import { type Lines, Trace } from "../host/trace.ts";
 import type { DirectoryUpdate } from "../host/worker.ts";
@@ -49,12 +48,6 @@ import { Supervisor } from "./supervisor.ts";
 
 /** The host starts the instance of each epoch, so the failover machine knows of no reader to promote. */
 const ONE_INSTANCE = failover({ instances: { w: { az: "A", tier: 0, size: 1 } }, writer: "w" });
-
-/** What each failure detector need not keep: who has answered in the present round. */
-const VOLATILE: Readonly<Record<string, object>> = {
-  controlPlane: { silent: {} },
-  failover: { isHeard: true },
-};
 
 /** The marks of a volume, as its metadata service has told them. */
 export interface Marks {
@@ -74,7 +67,7 @@ export class ControlPlane extends Host {
   constructor(options: HostOptions, database: Database) {
     super(options, new Trace(options, database.load("lines")));
     this.database = database;
-    this.registry = new Registry(database.load("inventory"));
+    this.registry = new Registry(this.clock, database.load("inventory"));
     this.supervisor = new Supervisor(this);
     this.directory = this.registry.directory;
     for (const name of database.names.filter((name) => name.includes("/"))) {
@@ -160,7 +153,7 @@ export class ControlPlane extends Host {
   #provision(volume: VolumeId, groups: Readonly<Record<PgId, Group>>): void {
     this.directory.volumes[volume]!.groups = groups;
     this.registry.touch();
-    this.trace.add({ kind: "lal", records: LAL, volume });
+    this.trace.add({ kind: "lal", records: this.options.limits.lal, volume });
     for (const [pg, group] of Object.entries(groups)) {
       this.trace.add({ kind: "membership-epoch", pg, mepoch: FIRST_EPOCH, volume });
       this.trace.add({ kind: "group", pg, ...group, volume });
@@ -281,13 +274,7 @@ export class ControlPlane extends Host {
   protected override sync(lines: Lines): void {
     const isNew = this.registry.publish();
     if (isNew) this.database.save("inventory", this.registry.inventory);
-    for (const [name, id] of this.#changed) {
-      const { value, context, machine } = this.actors.stateOf(id)! as AnyMachineSnapshot;
-      this.database.save(
-        name,
-        { value, context: { ...context, ...VOLATILE[machine.id] } } satisfies SavedState,
-      );
-    }
+    for (const [name, id] of this.#changed) this.database.save(name, this.savedStateOf(id));
     this.#changed.clear();
     if (this.database.hasChanges) this.database.save("lines", lines);
     this.database.commit();

@@ -4,7 +4,6 @@
  *
  * @module
  */
-import { setTimeout as sleep } from "node:timers/promises";
 import {
   FAILOVER_MONITOR,
   type Lsn,
@@ -17,6 +16,7 @@ import { Database } from "../disk/database.ts";
 import type { HostOptions } from "../host/host.ts";
 import type { MarkRequest } from "../instance/instance.ts";
 import { Refusal } from "../net/network.ts";
+import type { Clock } from "../platform/platform.ts";
 import { ControlPlane } from "./control_plane.ts";
 import { type BacktrackTarget, OPERATION_MS, type OperatorRequests } from "./requests.ts";
 import { type ClusterStatus, statusOf } from "./status.ts";
@@ -44,13 +44,14 @@ export async function startControlPlane(
   options: HostOptions,
   settings: ControlSettings,
 ): Promise<void> {
-  const control = new ControlPlane(options, new Database(options.dir, options));
+  const control = new ControlPlane(options, new Database(options));
   const operator = new ClusterOperator(control, settings);
   const requests = [
     "status",
     "marks",
     "failOver",
     "mark",
+    "expire",
     "backtrack",
     "clone",
     "delete",
@@ -60,18 +61,20 @@ export async function startControlPlane(
   await control.start(
     Object.fromEntries(requests.map((name) => [name, operator[name].bind(operator)])),
   );
-  setInterval(() => operator.reconcile(), RECONCILE_MS);
-  setInterval(() => operator.keepMarks(), MARK_MS);
+  control.clock.every(RECONCILE_MS, () => operator.reconcile());
+  control.clock.every(MARK_MS, () => operator.keepMarks());
 }
 
 /** The requests. Each throws a {@link Refusal} if it has had no effect. */
 export class ClusterOperator {
   readonly #control: ControlPlane;
+  readonly #clock: Clock;
   readonly #settings: ControlSettings;
   readonly #timeline: Timeline;
 
   constructor(control: ControlPlane, settings: ControlSettings) {
     this.#control = control;
+    this.#clock = control.clock;
     this.#settings = settings;
     this.#timeline = new Timeline(control.database);
   }
@@ -90,7 +93,7 @@ export class ClusterOperator {
 
   /** Marks each volume that has changed, and lets its window begin at the last mark before the window's time. */
   keepMarks(): void {
-    const start = Date.now() - 1000 * this.#settings.window;
+    const start = this.#clock.wallTime() - 1000 * this.#settings.window;
     for (const volume of Object.keys(this.#control.directory.volumes)) {
       if (!this.#writerOf(volume)) continue;
       const { marks, undoneMarks } = this.#control.marksOf(volume);
@@ -137,6 +140,12 @@ export class ClusterOperator {
     return await this.#markNow(name, mark);
   }
 
+  /** Takes its name from a mark, so that `collect` no longer keeps the mark. */
+  expire({ volume: name, mark }: OperatorRequests["expire"]): void {
+    this.#timeline.unname(this.#idOf(name), mark);
+    this.#control.flush();
+  }
+
   /** Sets a mark, as soon as the volume has a writer. */
   #markNow(volumeName: string, name?: string): Promise<Moment> {
     const volume = this.#idOf(volumeName);
@@ -154,7 +163,7 @@ export class ClusterOperator {
     const { network, directory } = this.#control;
     const writer = this.#writerOf(volume);
     if (writer === undefined) return undefined;
-    const time = Date.now();
+    const time = this.#clock.wallTime();
     const request: MarkRequest = { volume, actor: writer.actor, unlessAsAt };
     const lsn = await network.call<Lsn | undefined>(
       directory.members[writer.process]!.endpoint,
@@ -192,7 +201,7 @@ export class ClusterOperator {
       ask,
       () => new Refusal(`a clone or another backtrack of ${name} is still under way`),
     );
-    this.#timeline.add(volume, { lsn: moment.lsn, time: Date.now() });
+    this.#timeline.add(volume, { lsn: moment.lsn, time: this.#clock.wallTime() });
     await this.#untilWriter(volume, before, "the backtrack");
     await this.#trySetMark(volume, {});
     return moment;
@@ -206,7 +215,9 @@ export class ClusterOperator {
     if (moment !== undefined) return moment;
     if ("mark" in target) throw new Refusal(`${volume} has no mark ${target.mark} within reach`);
     throw new Refusal(
-      `${volume} cannot go back before ${new Date(moments[0]?.time ?? Date.now()).toISOString()}`,
+      `${volume} cannot go back before ${
+        new Date(moments[0]?.time ?? this.#clock.wallTime()).toISOString()
+      }`,
     );
   }
 
@@ -302,12 +313,12 @@ export class ClusterOperator {
     failure: () => Error,
     ms = OPERATION_MS,
   ): Promise<NonNullable<Result>> {
-    const end = performance.now() + ms;
+    const end = this.#clock.now() + ms;
     for (;;) {
       const result = await attempt();
       if (result) return result;
-      if (performance.now() > end) throw failure();
-      await sleep(POLL_MS);
+      if (this.#clock.now() > end) throw failure();
+      await this.#clock.sleep(POLL_MS);
     }
   }
 }

@@ -25,6 +25,7 @@ import {
 } from "../directory.ts";
 import type { ActorId } from "../host/actors.ts";
 import type { PeerConnection } from "../net/connection.ts";
+import type { Clock } from "../platform/platform.ts";
 
 /** A process counts as down once it has been silent for this long. Unit: milliseconds. */
 const SILENCE_MS = 1500;
@@ -40,7 +41,7 @@ export interface Inventory {
   drained: string[];
 }
 
-/** The last report of a process, with the time of its arrival by `performance.now()`. */
+/** The last report of a process, with the time of its arrival by `clock.now()`. */
 interface LastReport {
   readonly report: Heartbeat;
   readonly at: number;
@@ -50,10 +51,12 @@ interface LastReport {
 /** The inventory, and the latest reports. */
 export class Registry {
   readonly inventory: Inventory;
+  readonly #clock: Clock;
   readonly #lastReports = new Map<string, LastReport>();
   #hasChanged = false;
 
-  constructor(saved?: Inventory) {
+  constructor(clock: Clock, saved?: Inventory) {
+    this.#clock = clock;
     const directory = { version: 0, members: {}, volumes: {} };
     this.inventory = saved ?? { directory, counts: {}, started: {}, drained: [] };
   }
@@ -89,7 +92,7 @@ export class Registry {
   onReport(report: Heartbeat, connection: PeerConnection): void {
     const { name, endpoint, sql, life } = report;
     const member = { endpoint, ...sql && { sql }, life };
-    this.#lastReports.set(name, { report, at: performance.now(), connection });
+    this.#lastReports.set(name, { report, at: this.#clock.now(), connection });
     if (JSON.stringify(member) === JSON.stringify(this.directory.members[name])) return;
     this.directory.members[name] = member;
     this.touch();
@@ -102,7 +105,7 @@ export class Registry {
   isUp(name: string): boolean {
     const lastReport = this.#lastReports.get(name);
     return lastReport !== undefined && lastReport.connection.isOpen &&
-      performance.now() - lastReport.at < SILENCE_MS;
+      this.#clock.now() - lastReport.at < SILENCE_MS;
   }
 
   /** The storage nodes, or the instances, that are up. */

@@ -21,6 +21,7 @@ export interface OperatorRequests {
   readonly marks: OnVolume;
   readonly failOver: OnVolume;
   readonly mark: OnVolume & { readonly mark: string };
+  readonly expire: OnVolume & { readonly mark: string };
   readonly backtrack: OnVolume & { readonly to: BacktrackTarget };
   readonly clone: OnVolume & { readonly as: string; readonly at?: BacktrackTarget };
   readonly delete: OnVolume;

@@ -20,10 +20,12 @@ import {
 import { azOf, GROUPS, type InstancePlace, LEASE_MS, type VolumeEntry } from "../directory.ts";
 import type { ActorId, Actors } from "../host/actors.ts";
 import type { Trace } from "../host/trace.ts";
+import type { Clock } from "../platform/platform.ts";
 import type { Registry } from "./registry.ts";
 
 /** The parts of the control plane that the supervisor uses. */
 interface Control {
+  readonly clock: Clock;
   readonly registry: Registry;
   readonly actors: Actors;
   readonly trace: Trace;
@@ -35,7 +37,7 @@ interface Control {
 interface StoppingReplica extends ActorId {
   /** Absent if a restart of the control plane has forgotten it. */
   readonly place: InstancePlace | undefined;
-  /** When its lease ends at the latest, by `performance.now()`. */
+  /** When its lease ends at the latest, by `clock.now()`. */
   readonly until: number;
 }
 
@@ -83,7 +85,7 @@ export class Supervisor {
     delete instances[id.actor];
     this.#registry.touch();
     if (place?.epoch !== undefined || this.#stoppingReplicas.has(name)) return;
-    this.#stoppingReplicas.set(name, { ...id, place, until: performance.now() + LEASE_MS });
+    this.#stoppingReplicas.set(name, { ...id, place, until: this.#control.clock.now() + LEASE_MS });
   }
 
   /** Brings the processes of every volume in line with the directory. Called for each report, and at intervals. */
@@ -95,7 +97,9 @@ export class Supervisor {
     }
     for (const [name, replica] of this.#stoppingReplicas) {
       const { volume, actor, place, until } = replica;
-      if (performance.now() < until && !(place && this.#registry.hasEnded(replica, place))) {
+      if (
+        this.#control.clock.now() < until && !(place && this.#registry.hasEnded(replica, place))
+      ) {
         continue;
       }
       this.#stoppingReplicas.delete(name);

@@ -32,10 +32,16 @@ export class Timeline {
 
   /** Adds a moment. An older moment of the same name keeps only its time. */
   add(volume: VolumeId, moment: Moment): void {
-    const others = this.of(volume).map((one) =>
-      one.name === moment.name ? { lsn: one.lsn, time: one.time } : one
+    if (moment.name !== undefined) this.unname(volume, moment.name);
+    this.#set(volume, [...this.of(volume), moment].sort((a, b) => a.time - b.time));
+  }
+
+  /** Leaves the moment of a name only its time. */
+  unname(volume: VolumeId, name: string): void {
+    const moments = this.of(volume).map((one) =>
+      one.name === name ? { lsn: one.lsn, time: one.time } : one
     );
-    this.#set(volume, [...others, moment].sort((a, b) => a.time - b.time));
+    this.#set(volume, moments);
   }
 
   /** Forgets the moments that no backtrack can reach any more. */

@@ -7,7 +7,6 @@
  *
  * @module
  */
-import { crc32 } from "node:zlib";
 import {
   type Lsn,
   minLsn,
@@ -68,7 +67,7 @@ export class PageStore {
     this.#layers = database.load(LAYERS) ?? new Map();
     if (this.#layers.size === 0) { for (const sql of SCHEMA) database.update(sql); }
     for (const table of ["redo", "images"]) {
-      for (const row of database.query(`select * from ${table}`).iterate()) checked(row);
+      for (const row of database.query(`select * from ${table}`).iterate()) this.#checked(row);
     }
   }
 
@@ -131,7 +130,9 @@ export class PageStore {
       "select * from redo where layer = ? and lsn between ? and ?",
     );
     const pieces = new Map(
-      rows.map(checked).map(({ layer: _, ...piece }) => [`${piece.lsn} ${piece.page}`, piece]),
+      rows.map(this.#checked).map((
+        { layer: _, ...piece },
+      ) => [`${piece.lsn} ${piece.page}`, piece]),
     );
     return [...pieces.values()].sort(byLsn);
   }
@@ -166,7 +167,7 @@ export class PageStore {
       .flatMap(({ first, last }) =>
         this.#inLayers(segment, { first: first > from ? first : from, last }, sql, page)
       )
-      .map(checked).sort(byLsn);
+      .map(this.#checked).sort(byLsn);
     for (const piece of redo) applyRedo(bytes, piece.bytes);
     const { lsn = NO_LSN, layer = 0 } = redo.at(-1) ?? image ?? {};
     return { page, lsn, layer, bytes };
@@ -268,7 +269,7 @@ export class PageStore {
     const sql =
       "select * from images where layer = ? and lsn between ? and ? and page = ? order by lsn desc limit 1";
     for (const span of spans.toReversed()) {
-      const image = this.#inLayers(segment, span, sql, page).map(checked).sort(byLsn).at(-1);
+      const image = this.#inLayers(segment, span, sql, page).map(this.#checked).sort(byLsn).at(-1);
       if (image !== undefined) return image;
     }
     return undefined;
@@ -299,21 +300,22 @@ export class PageStore {
       lsn,
       page,
       bytes,
-      checksumOf(row),
+      this.#checksumOf(row),
     );
   }
+
+  #checksumOf({ layer, lsn, page, bytes }: Row): number {
+    return this.#database.checksumOf(`${layer} ${lsn} ${page}`, bytes);
+  }
+
+  /** Converts a row of SQLite, and throws a {@link DiskDamage} if its checksum is wrong. */
+  readonly #checked = (stored: Record<string, unknown>): Row => {
+    const { layer, lsn, page, bytes, sum } = stored;
+    const row = Number.isInteger(lsn) && bytes instanceof Uint8Array &&
+      { layer, lsn: BigInt(lsn as number), page, bytes } as Row;
+    if (row && this.#checksumOf(row) === sum) return row;
+    throw new DiskDamage(`page ${page} at LSN ${lsn} has a wrong checksum`);
+  };
 }
 
 const byLsn = (a: Piece, b: Piece) => Number(a.lsn - b.lsn);
-
-const checksumOf = ({ layer, lsn, page, bytes }: Row) =>
-  crc32(bytes, crc32(`${layer} ${lsn} ${page}`));
-
-/** Converts a row of SQLite, and throws a {@link DiskDamage} if its checksum is wrong. */
-function checked(stored: Record<string, unknown>): Row {
-  const { layer, lsn, page, bytes, sum } = stored;
-  const row = Number.isInteger(lsn) && bytes instanceof Uint8Array &&
-    { layer, lsn: BigInt(lsn as number), page, bytes } as Row;
-  if (row && checksumOf(row) === sum) return row;
-  throw new DiskDamage(`page ${page} at LSN ${lsn} has a wrong checksum`);
-}

@@ -1,5 +1,5 @@
 /**
- * Runs the actors of one process, and fires their timers on the real clock.
+ * Runs the actors of one process, and fires their timers.
  *
  * @module
  */
@@ -16,6 +16,7 @@ import {
   TIMERS,
   type VolumeId,
 } from "../../../model/protocol/mod.ts";
+import type { CancelTimer, Clock } from "../platform/platform.ts";
 
 /** The period of each timer. Unit: milliseconds. */
 const PERIODS: Readonly<Record<Timer, number>> = {
@@ -47,6 +48,7 @@ export type SavedState = Pick<LocalState, "value" | "context">;
 
 /** What a process does for its actors. */
 export interface ActorEnvironment {
+  readonly clock: Clock;
   /** Called for each step, before the step's messages are sent. */
   onStep(volume: VolumeId, step: ProtocolStep): void;
   /** Called for each message that is not to the actor itself. */
@@ -55,7 +57,7 @@ export interface ActorEnvironment {
 
 interface Running extends ActorId {
   readonly ref: AnyActorRef;
-  readonly timers: Map<Timer, ReturnType<typeof setTimeout>>;
+  readonly timers: Map<Timer, CancelTimer>;
 }
 
 /** The actors of one process. */
@@ -85,7 +87,7 @@ export class Actors {
   }
 
   stop({ volume, actor }: ActorId): void {
-    this.#running.get(inVolume(volume, actor))?.timers.forEach(clearTimeout);
+    this.#running.get(inVolume(volume, actor))?.timers.forEach((cancel) => cancel());
     this.#running.delete(inVolume(volume, actor));
   }
 
@@ -127,7 +129,7 @@ export class Actors {
       if (tags.has(timer)) {
         this.#schedule(running, timer, OWN_PERIODS[machine.id]?.[timer] ?? PERIODS[timer]);
       } else {
-        clearTimeout(running.timers.get(timer));
+        running.timers.get(timer)!();
         running.timers.delete(timer);
       }
     }
@@ -142,6 +144,6 @@ export class Actors {
       );
       this.give(running, { type: timer });
     };
-    running.timers.set(timer, setTimeout(fire, period));
+    running.timers.set(timer, this.#environment.clock.after(period, fire));
   }
 }

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { setImmediate } from "node:timers";
+import type { AnyMachineSnapshot } from "xstate";
 import type { Machine } from "../../../checker/mod.ts";
 import {
   CLIENT,
@@ -17,23 +17,23 @@ import {
   writerAddress,
 } from "../../../model/protocol/mod.ts";
 import { linesOf, type RecordedVolume } from "../../../spec/refinement/steps/mod.ts";
-import { CONTROL, type Directory, PLACEMENT } from "../directory.ts";
-import type { WriteErrorHandlers } from "../disk/database.ts";
+import { type ClusterLimits, CONTROL, type Directory, PLACEMENT } from "../directory.ts";
+import type { DatabaseOptions } from "../disk/database.ts";
 import { type Endpoint, PeerNetwork, type Service } from "../net/network.ts";
+import type { Clock } from "../platform/platform.ts";
 import type { Piece } from "../redo.ts";
-import { type ActorId, Actors } from "./actors.ts";
+import { type ActorId, Actors, type SavedState } from "./actors.ts";
 import type { Lines, Trace } from "./trace.ts";
 
-/** How a process is started. */
-export interface HostOptions extends WriteErrorHandlers {
+/** How a process is started. An instance makes no use of its `dir`. */
+export interface HostOptions extends DatabaseOptions {
   readonly name: string;
   /** Where to listen for the other processes. */
   readonly endpoint: Endpoint;
   /** Where the control plane listens. */
   readonly control: Endpoint;
   readonly secret: string;
-  /** The folder of the process's database. An instance has none. */
-  readonly dir: string;
+  readonly limits: ClusterLimits;
   /** The file of the process's trace. */
   readonly trace: string;
   /** Returns the machine to run in place of a correct machine. */
@@ -77,6 +77,7 @@ export const instanceOf = (actor: string): string => actor.replace(/^recovery/, 
 /** The host of some actors. Each kind of process extends it. */
 export abstract class Host {
   readonly name: string;
+  readonly clock: Clock;
   readonly actors: Actors;
   readonly network: PeerNetwork;
   readonly trace: Trace;
@@ -94,8 +95,10 @@ export abstract class Host {
     this.name = options.name;
     this.options = options;
     this.trace = trace;
-    this.network = new PeerNetwork(options.secret);
+    this.network = new PeerNetwork(options.secret, options.platform);
+    this.clock = options.platform.clock;
     this.actors = new Actors({
+      clock: this.clock,
       onStep: (volume, step) => this.#onStep(volume, step),
       send: (from, address, message) => this.#send(from, address, message),
     }, options.mutate);
@@ -114,6 +117,12 @@ export abstract class Host {
 
   /** Makes the steps of a turn durable, together with their lines. */
   protected sync(_lines: Lines): void {}
+
+  /** What is to be saved of an actor. */
+  protected savedStateOf(id: ActorId): SavedState {
+    const { value, context, machine } = this.actors.stateOf(id)! as AnyMachineSnapshot;
+    return { value, context: { ...context, ...this.options.contract.volatile[machine.id] } };
+  }
 
   /** What the recorder needs to know of a volume beyond one step. */
   protected recorded(volume: VolumeId): RecordedVolume {
@@ -183,18 +192,25 @@ export abstract class Host {
   protected endTurn(): void {
     if (this.#isTurnEnding) return;
     this.#isTurnEnding = true;
-    setImmediate(() => this.flush());
+    this.clock.soon(() => this.flush());
   }
 
   /** Ends the turn. No message leaves before the steps that caused it are on the disk and in the trace. */
   flush(): void {
     this.#isTurnEnding = false;
+    this.options.contract.endTurn({ sync: () => this.#persist(), send: () => this.#sendOutbox() });
+  }
+
+  #persist(): void {
     try {
       this.sync(this.trace.pending);
       this.trace.flush();
     } catch (error) {
       this.options.fail(error);
     }
+  }
+
+  #sendOutbox(): void {
     const byProcess = Map.groupBy(this.#outbox, (envelope) => this.#processOf(envelope));
     this.#outbox = [];
     for (const [name, envelopes] of byProcess) this.#sendPacket(name, envelopes);

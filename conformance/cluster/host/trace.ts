@@ -5,8 +5,8 @@
  */
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
-import { closeSync, fstatSync, ftruncateSync, openSync, readSync, writeFileSync } from "node:fs";
 import { type EventKind, print, type TraceEvent, VERSION } from "../../../traces/mod.ts";
+import type { AppendFile, Clock, Platform } from "../platform/platform.ts";
 
 /** The kinds that are complete in the traces of a cluster. No process can record its own crash. */
 const KINDS =
@@ -39,22 +39,31 @@ export interface Lines {
   readonly text: string;
 }
 
+/** Where a trace is, and of which cluster. */
+interface TraceOptions {
+  readonly trace: string;
+  readonly secret: string;
+  readonly platform: Platform;
+}
+
 /** A trace file, which goes on after a restart. It is not synced. */
 export class Trace {
   /** A hybrid logical clock: the wall clock, but later than every cause. Unit: microseconds. */
   #time = 0;
-  readonly #file: number;
+  readonly #clock: Clock;
+  readonly #file: AppendFile;
   #size: number;
   #text = "";
 
   /** @param saved The lines of the last steps on the process's disk, which a crash may have cut off. */
-  constructor({ trace, secret }: { trace: string; secret: string }, saved?: Lines) {
-    this.#file = openSync(trace, "a+");
+  constructor({ trace, secret, platform }: TraceOptions, saved?: Lines) {
+    this.#clock = platform.clock;
+    this.#file = platform.openFile(trace);
     this.#size = this.#endOfLastLine();
     const isCutOff = saved !== undefined && this.#size >= saved.offset &&
       this.#size < saved.offset + Buffer.byteLength(saved.text);
     if (isCutOff) this.#size = saved.offset;
-    ftruncateSync(this.#file, this.#size);
+    this.#file.truncate(this.#size);
     if (this.#size === 0) this.#text = headerOf(secret);
     if (isCutOff) this.#text += saved.text;
     this.flush();
@@ -62,9 +71,8 @@ export class Trace {
 
   /** Finds the end of the last whole line, and sets the clock to the time of that line. */
   #endOfLastLine(): number {
-    const { size } = fstatSync(this.#file);
-    const tail = Buffer.alloc(Math.min(size, TAIL_BYTES));
-    readSync(this.#file, tail, 0, tail.length, size - tail.length);
+    const size = this.#file.size();
+    const tail = this.#file.tail(Math.min(size, TAIL_BYTES));
     const end = tail.lastIndexOf("\n") + 1;
     this.#time = Number(/ t=(\d+)\n$/.exec(tail.toString("utf8", 0, end))?.[1] ?? 0);
     return size - tail.length + end;
@@ -83,7 +91,7 @@ export class Trace {
   /** Adds a line, if its kind is recorded. It is written by the next {@link flush}. */
   add(line: TraceEvent): void {
     if (!WRITTEN.has(line.kind) && !line.kind.startsWith("x-")) return;
-    this.#time = Math.max(this.#time + 1, Date.now() * 1000);
+    this.#time = Math.max(this.#time + 1, this.#clock.wallTime() * 1000);
     this.#text += `${print(line)} t=${this.#time}\n`;
   }
 
@@ -95,13 +103,13 @@ export class Trace {
   flush(): void {
     if (this.#text === "") return;
     const bytes = Buffer.from(this.#text);
-    writeFileSync(this.#file, bytes);
+    this.#file.append(bytes);
     this.#size += bytes.length;
     this.#text = "";
   }
 
   close(): void {
     this.flush();
-    closeSync(this.#file);
+    this.#file.close();
   }
 }

@@ -19,7 +19,7 @@ export interface DirectoryUpdate {
 
 /** A host that follows the directory, and reports to the control plane. */
 export abstract class Worker extends Host {
-  /** When the latest report that was answered was sent, by `performance.now()`. */
+  /** When the latest report that was answered was sent, by `clock.now()`. */
   protected confirmedAt = -Infinity;
   #member: KnownProcess | undefined;
 
@@ -38,16 +38,20 @@ export abstract class Worker extends Host {
     };
     const endpoint: Endpoint = await this.listen({ ...service, updateDirectory });
     this.#member = { ...member, endpoint };
-    setInterval(() => this.report(), REPORT_MS);
+    this.clock.every(REPORT_MS, () => this.report());
     this.report();
   }
 
   /** Reports at once. A report that is lost needs no repeat, because the next one follows. */
-  protected async report(): Promise<void> {
+  protected report(): void {
+    this.options.platform.detach(this.#report());
+  }
+
+  async #report(): Promise<void> {
     const { name, directory: { version } } = this;
     this.flush();
     const report: Heartbeat = { ...this.#member!, name, version, actors: this.reportActors() };
-    const sentAt = performance.now();
+    const sentAt = this.clock.now();
     const news = await this.network.call<DirectoryUpdate>(this.options.control, "report", report)
       .catch(
         () => undefined,
@@ -55,7 +59,7 @@ export abstract class Worker extends Host {
     if (news === undefined) return;
     const isNew = this.#read(news);
     this.confirmedAt = Math.max(this.confirmedAt, sentAt);
-    if (isNew) await this.report();
+    if (isNew) await this.#report();
   }
 
   /** Returns whether an update has a newer directory. */

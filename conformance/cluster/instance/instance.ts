@@ -4,8 +4,6 @@
  *
  * @module
  */
-import { randomUUID } from "node:crypto";
-import { createServer } from "node:net";
 import {
   type Epoch,
   FIRST_EPOCH,
@@ -24,10 +22,9 @@ import type { ActorId } from "../host/actors.ts";
 import { type Envelope, type HostOptions, instanceOf, type PackedMessage } from "../host/host.ts";
 import { Trace } from "../host/trace.ts";
 import { Worker } from "../host/worker.ts";
-import { type Endpoint, listen, Refusal } from "../net/network.ts";
+import { type Endpoint, Refusal } from "../net/network.ts";
 import type { Piece } from "../redo.ts";
-import { SqlEngine, warmUp } from "../sql/engine.ts";
-import { servePostgres } from "../sql/postgres.ts";
+import { SqlEngine } from "../sql/engine.ts";
 import { ReplicaStorage } from "./replica_storage.ts";
 import { WriterStorage } from "./writer_storage.ts";
 
@@ -53,26 +50,27 @@ interface Service {
   engine?: Promise<SqlEngine>;
 }
 
-/** Starts an instance that takes SQL at `sql`. */
-export async function startInstance(options: HostOptions, sql: Endpoint): Promise<void> {
-  await new Instance(options, new Trace(options)).start(sql);
+/** Finds the engine of a volume by the volume's name. An error's `code` may be a SQLSTATE. */
+export type EngineOf = (volume: string) => Promise<SqlEngine>;
+
+/** Begins to take the SQL of clients, and returns where. */
+type ListenForSql = (engineOf: EngineOf) => Promise<Endpoint>;
+
+/** Starts an instance. */
+export async function startInstance(options: HostOptions, listen: ListenForSql): Promise<void> {
+  await new Instance(options, new Trace(options)).start(listen);
 }
 
 class Instance extends Worker {
-  readonly #life = randomUUID();
+  readonly #life = this.options.platform.randomBytes(16).toString("hex");
   readonly #tenants = new Map<string, Tenant>();
   /** The highest version of the directory whose actors were started. None is started twice. */
   #startedUpTo = 0;
   /** The bytes of the message that is being delivered. */
   #arriving: readonly Piece[] | undefined;
 
-  async start(at: Endpoint): Promise<void> {
-    const { secret: password } = this.options;
-    const server = createServer((socket) =>
-      servePostgres(socket, { password, open: (name) => this.#engineOf(name) })
-    );
-    await warmUp();
-    const sql = await listen(server, at);
+  async start(listen: ListenForSql): Promise<void> {
+    const sql = await listen((name) => this.#engineOf(name));
     await this.join({ life: this.#life, sql }, {
       mark: (request: MarkRequest) => this.#mark(request),
     });
@@ -100,7 +98,7 @@ class Instance extends Worker {
     const { volume, actor, epoch } = tenant;
     this.#tenants.set(inVolume(volume, actor), tenant);
     if (epoch === undefined) return this.actors.start(tenant, replica);
-    const config = configOf(this.directory.volumes[volume]!.groups);
+    const config = configOf(this.directory.volumes[volume]!.groups, this.options.limits.lal);
     this.actors.start(tenant, writer(config));
     this.actors.start({ volume, actor: recoveryAddress(epoch) }, recovery(config));
   }
@@ -119,7 +117,7 @@ class Instance extends Worker {
 
   /** Stops a replica whose lease has ended: a backtrack may have taken it for dead. */
   #hasLease(tenant: Tenant): boolean {
-    if (tenant.epoch !== undefined || performance.now() < this.confirmedAt + LEASE_MS) return true;
+    if (tenant.epoch !== undefined || this.clock.now() < this.confirmedAt + LEASE_MS) return true;
     this.#stop(tenant, "the replica has lost touch with the control plane");
     return false;
   }
@@ -186,11 +184,12 @@ class Instance extends Worker {
     tenant.recovered.clear();
     const closing = new AbortController();
     const give = (event: Message) => this.#hasLease(tenant) && this.actors.give(tenant, event);
+    const site = { clock: this.clock, cachePages: this.options.limits.cachePages };
     const storage = tenant.epoch === undefined
-      ? new ReplicaStorage(give, closing.signal)
-      : new WriterStorage(`${tenant.volume}.${tenant.actor}`, give, closing.signal);
+      ? new ReplicaStorage(give, closing.signal, site)
+      : new WriterStorage(`${tenant.volume}.${tenant.actor}`, give, closing.signal, site);
     tenant.service = { storage, closing };
-    setTimeout(() => this.report());
+    this.clock.after(0, () => this.report());
   }
 
   protected serve(from: ActorId, message: Message): void {
@@ -201,7 +200,7 @@ class Instance extends Worker {
       tenant,
       tenant.epoch === undefined ? "the replica was closed" : "another writer has taken over",
     );
-    setTimeout(() => this.report());
+    this.clock.after(0, () => this.report());
   }
 
   protected override pack(from: ActorId, event: Message): PackedMessage {
@@ -241,7 +240,7 @@ class Instance extends Worker {
       throw new Error(`${this.name} has not opened ${name} yet`);
     }
     const service = tenant.service!;
-    service.engine ??= SqlEngine.open(service.storage);
+    service.engine ??= SqlEngine.open(service.storage, this.clock);
     return await service.engine;
   }
 }

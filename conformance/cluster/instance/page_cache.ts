@@ -4,12 +4,15 @@
  * @module
  */
 
-/** The most pages in one cache: 32 MiB. */
-const CAPACITY = 8192;
-
 /** Pages by number. The page that was used longest ago is evicted first. */
 export class PageCache {
   readonly #pages = new Map<number, Uint8Array>();
+  readonly #capacity: number;
+
+  /** @param capacity Unit: pages. */
+  constructor(capacity: number) {
+    this.#capacity = capacity;
+  }
 
   get(number: number): Uint8Array | undefined {
     const page = this.#pages.get(number);
@@ -20,6 +23,6 @@ export class PageCache {
   set(number: number, page: Uint8Array): void {
     this.#pages.delete(number);
     this.#pages.set(number, page);
-    if (this.#pages.size > CAPACITY) this.#pages.delete(this.#pages.keys().next().value!);
+    if (this.#pages.size > this.#capacity) this.#pages.delete(this.#pages.keys().next().value!);
   }
 }

@@ -6,6 +6,7 @@
  */
 import type { Lsn, MessageOf, MessageTo, PgId, SegmentId } from "../../../model/protocol/mod.ts";
 import { groupOfPage } from "../directory.ts";
+import type { CancelTimer, Clock } from "../platform/platform.ts";
 
 /** The bounds on the wait before a read is repeated, which doubles each time. Unit: milliseconds. */
 const WAIT_MS = { least: 20, most: 640 };
@@ -22,6 +23,13 @@ const SMOOTHING = 1 / 4;
 /** How long a client waits for storage. Unit: milliseconds. */
 export const PATIENCE_MS = 10_000;
 
+/** What the storage of a writer or a replica needs of its instance. */
+export interface StorageSite {
+  readonly clock: Clock;
+  /** The most pages in one cache. */
+  readonly cachePages: number;
+}
+
 type ReadRequest = MessageTo<"writer"> & { readonly type: "tellRead" };
 
 interface Read {
@@ -35,10 +43,12 @@ export class PageReads {
   readonly #reads = new Set<Read>();
   readonly #fastest = new Map<PgId, SegmentId>();
   readonly #closed: AbortSignal;
+  readonly #clock: Clock;
   /** The moving average of the time from a request to its answer. Unit: milliseconds. */
   #latency = 0;
 
-  constructor(closed: AbortSignal) {
+  constructor(closed: AbortSignal, clock: Clock) {
+    this.#clock = clock;
     this.#closed = closed;
     closed.addEventListener("abort", () => this.#reads.forEach(({ end }) => end(closed.reason)));
   }
@@ -58,21 +68,21 @@ export class PageReads {
     const request: ReadRequest = { type: "tellRead", page: `${page}`, pg };
     return new Promise((resolve, reject) => {
       this.#closed.throwIfAborted();
-      let timer: ReturnType<typeof setTimeout>;
-      const began = performance.now();
+      let cancelTimer: CancelTimer;
+      const began = this.#clock.now();
       const end = (result: Uint8Array | Error) => {
-        clearTimeout(timer);
+        cancelTimer();
         this.#reads.delete(read);
         if (result instanceof Error) return reject(result);
-        this.#latency += SMOOTHING * (performance.now() - began - this.#latency);
+        this.#latency += SMOOTHING * (this.#clock.now() - began - this.#latency);
         resolve(result);
       };
       const repeatAfter = (ms: number, waited: number) => {
-        timer = setTimeout(() => {
+        cancelTimer = this.#clock.after(ms, () => {
           if (waited >= PATIENCE_MS) return end(new Error(`no storage node serves page ${page}`));
           repeatAfter(Math.min(2 * ms, WAIT_MS.most), waited + ms);
           ask({ ...request, isRepeated: true });
-        }, ms);
+        });
       };
       const read = { page, isAnswer, end };
       this.#reads.add(read);

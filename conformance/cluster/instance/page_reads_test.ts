@@ -1,9 +1,10 @@
 import { assertEquals } from "@std/assert";
 import { sleep } from "../../cli/processes.ts";
+import { REAL_CLOCK } from "../platform/real.ts";
 import { PageReads } from "./page_reads.ts";
 
 Deno.test("an instance stops asking all segments for each page once it has seen that reads are slow", async () => {
-  const reads = new PageReads(new AbortController().signal);
+  const reads = new PageReads(new AbortController().signal, REAL_CLOCK);
   const requestsFor = async (page: number, ms: number) => {
     let requests = 0;
     const read = reads.read(page, () => requests++, () => true);

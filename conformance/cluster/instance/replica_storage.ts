@@ -16,7 +16,7 @@ import {
 import type { Piece } from "../redo.ts";
 import type { PageSnapshot, Storage } from "../sql/storage.ts";
 import { PageCache } from "./page_cache.ts";
-import { PageReads } from "./page_reads.ts";
+import { PageReads, type StorageSite } from "./page_reads.ts";
 
 /** The storage of a replica while it follows one writer. */
 export class ReplicaStorage implements Storage {
@@ -24,15 +24,22 @@ export class ReplicaStorage implements Storage {
   readonly closed: AbortSignal;
   readonly #give: (event: MessageTo<"replica">) => boolean;
   readonly #reads: PageReads;
+  readonly #cachePages: number;
   /** The read point of the latest view, and the pages that were read there. */
-  #latest = { at: NO_LSN, cache: new PageCache() };
+  #latest: { readonly at: Lsn; readonly cache: PageCache };
   #views = 0;
 
   /** @param give Closes the storage, instead of giving the event, once the replica's lease has ended. */
-  constructor(give: (event: MessageTo<"replica">) => boolean, closed: AbortSignal) {
+  constructor(
+    give: (event: MessageTo<"replica">) => boolean,
+    closed: AbortSignal,
+    site: StorageSite,
+  ) {
     this.#give = give;
     this.closed = closed;
-    this.#reads = new PageReads(closed);
+    this.#reads = new PageReads(closed, site.clock);
+    this.#cachePages = site.cachePages;
+    this.#latest = { at: NO_LSN, cache: new PageCache(site.cachePages) };
   }
 
   begin(): PageSnapshot {
@@ -41,7 +48,7 @@ export class ReplicaStorage implements Storage {
     this.#give({ type: "openView", view });
     this.closed.throwIfAborted();
     const { at, cache } = this.#latest;
-    const fetch = async (number: number) => {
+    const load = async (number: number) => {
       const page = await this.#reads.read(
         number,
         (event) => this.#give({ ...event, view }),
@@ -56,7 +63,7 @@ export class ReplicaStorage implements Storage {
     const confirm = () =>
       this.closed.aborted ? Promise.reject(this.closed.reason) : Promise.resolve();
     return {
-      page: (number) => cache.get(number) ?? fetch(number),
+      page: (number) => cache.get(number) ?? load(number),
       write: () => Promise.reject(new Error("a replica cannot write")),
       durable: confirm,
       commit() {
@@ -71,7 +78,7 @@ export class ReplicaStorage implements Storage {
   follow({ event, after }: ProtocolStep): void {
     if (event.type !== "openView" || !hasField(event, "view")) return;
     const at: Lsn = (after.context as ReplicaContext).views[event.view]!;
-    if (at !== this.#latest.at) this.#latest = { at, cache: new PageCache() };
+    if (at !== this.#latest.at) this.#latest = { at, cache: new PageCache(this.#cachePages) };
   }
 
   /** Takes a message of the replica to its client. */

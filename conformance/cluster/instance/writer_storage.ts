@@ -4,7 +4,6 @@
  *
  * @module
  */
-import { setImmediate } from "node:timers";
 import {
   type Lsn,
   type Message,
@@ -16,10 +15,11 @@ import {
   type WorkloadRecord,
 } from "../../../model/protocol/mod.ts";
 import { groupOfPage, GROUPS } from "../directory.ts";
+import type { CancelTimer, Clock } from "../platform/platform.ts";
 import { NO_PAGE, type Piece, redoBetween } from "../redo.ts";
 import type { PageSnapshot, Storage } from "../sql/storage.ts";
 import { PageCache } from "./page_cache.ts";
-import { PageReads, PATIENCE_MS } from "./page_reads.ts";
+import { PageReads, PATIENCE_MS, type StorageSite } from "./page_reads.ts";
 
 /** The next batch stays open, and grows, while this many wait for their quorums. */
 const MOST_IN_FLIGHT = 2;
@@ -35,15 +35,15 @@ class Batch {
   readonly redo = new Map<Lsn, readonly Piece[]>();
   readonly txn: TxnId;
   readonly #durability = Promise.withResolvers<void>();
-  readonly #timer: ReturnType<typeof setTimeout>;
+  readonly #cancelTimer: CancelTimer;
 
-  constructor(txn: TxnId) {
+  constructor(txn: TxnId, clock: Clock) {
     this.txn = txn;
     // Nobody may be waiting when the batch fails.
     this.durable.catch(() => {});
     const giveUp = () =>
       this.end(new Error(`no write quorum has answered for ${PATIENCE_MS / 1000} s`));
-    this.#timer = setTimeout(giveUp, PATIENCE_MS);
+    this.#cancelTimer = clock.after(PATIENCE_MS, giveUp);
   }
 
   /** Rejects if the clients are to stop waiting. The batch may still commit. */
@@ -72,7 +72,7 @@ class Batch {
   }
 
   end(error?: Error): void {
-    clearTimeout(this.#timer);
+    this.#cancelTimer();
     if (error) this.#durability.reject(error);
     else this.#durability.resolve();
   }
@@ -86,7 +86,8 @@ export class WriterStorage implements Storage {
   currentMark: Lsn | undefined;
   readonly #name: string;
   readonly #give: (event: MessageTo<"writer">) => boolean;
-  readonly #cache = new PageCache();
+  readonly #clock: Clock;
+  readonly #cache: PageCache;
   readonly #reads: PageReads;
   /** The batch that takes the next transaction, unless it is empty. */
   #open: Batch | undefined;
@@ -98,11 +99,18 @@ export class WriterStorage implements Storage {
   #durable = NO_LSN;
 
   /** @param name Distinguishes this writer's batches from those of all other writers. */
-  constructor(name: string, give: (event: MessageTo<"writer">) => boolean, closed: AbortSignal) {
+  constructor(
+    name: string,
+    give: (event: MessageTo<"writer">) => boolean,
+    closed: AbortSignal,
+    site: StorageSite,
+  ) {
     this.#name = name;
     this.#give = give;
     this.closed = closed;
-    this.#reads = new PageReads(closed);
+    this.#clock = site.clock;
+    this.#cache = new PageCache(site.cachePages);
+    this.#reads = new PageReads(closed, site.clock);
     closed.addEventListener("abort", () => {
       for (const batch of [...this.#inFlight, this.#open]) batch?.end(closed.reason);
     });
@@ -150,7 +158,7 @@ export class WriterStorage implements Storage {
   #openBatch(): Batch {
     this.closed.throwIfAborted();
     if (this.#open === undefined) this.#batches++;
-    this.#open ??= new Batch(`${this.#name}.${this.#batches}`);
+    this.#open ??= new Batch(`${this.#name}.${this.#batches}`, this.#clock);
     this.#submitSoon();
     return this.#open;
   }
@@ -161,7 +169,7 @@ export class WriterStorage implements Storage {
       this.#isSubmissionDue || this.#open === undefined || this.#inFlight.length >= MOST_IN_FLIGHT
     ) return;
     this.#isSubmissionDue = true;
-    setImmediate(() => {
+    this.#clock.soon(() => {
       if (!this.closed.aborted) this.#give({ type: "submit", mtr: this.#open!.mtr });
       this.#isSubmissionDue = false;
     });

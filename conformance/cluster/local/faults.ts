@@ -6,6 +6,7 @@
 import { join } from "node:path";
 import type { VolumeStatus } from "../control/status.ts";
 import { Trace } from "../host/trace.ts";
+import { REAL_PLATFORM } from "../platform/real.ts";
 import type { ClusterFolder } from "./folder.ts";
 
 /** Records a fault of every actor that some processes had. The processes must have ended. */
@@ -15,7 +16,11 @@ export function recordFault(
   processes: readonly string[],
   volumes: readonly VolumeStatus[],
 ): void {
-  const trace = new Trace({ trace: join(folder.path, "operator.trace"), secret: folder.secret });
+  const trace = new Trace({
+    trace: join(folder.path, "operator.trace"),
+    secret: folder.secret,
+    platform: REAL_PLATFORM,
+  });
   // The last lines of the processes may be of this millisecond.
   trace.observe((Date.now() + 1) * 1000);
   for (const { id: volume, writer, replicas, groups } of volumes) {

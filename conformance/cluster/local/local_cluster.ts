@@ -9,8 +9,9 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { OPERATION_MS, type OperatorRequest } from "../control/requests.ts";
 import type { ClusterStatus, VolumeStatus } from "../control/status.ts";
 import { azOf, CONTROL, FIRST_NODES, LEASE_MS } from "../directory.ts";
-import { tryLock } from "../disk/lock.ts";
-import { type Endpoint, listen, PeerNetwork, Refusal } from "../net/network.ts";
+import { type Endpoint, PeerNetwork, Refusal } from "../net/network.ts";
+import { tryLock } from "../platform/lock.ts";
+import { listen, REAL_PLATFORM } from "../platform/real.ts";
 import type { ProcessRole } from "../process.ts";
 import { Child, fillCaches } from "./child.ts";
 import { recordFault } from "./faults.ts";
@@ -91,7 +92,7 @@ export class LocalCluster {
     this.#settings.window = options.window ?? this.#settings.window;
     folder.makeSecret();
     this.#secret = folder.secret;
-    this.#network = new PeerNetwork(this.#secret);
+    this.#network = new PeerNetwork(this.#secret, REAL_PLATFORM);
     this.stopped = this.#stopping.promise.then(unlock);
   }
 

@@ -7,7 +7,8 @@
 import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Endpoint, listen } from "../net/network.ts";
+import type { Endpoint } from "../platform/platform.ts";
+import { listen } from "../platform/real.ts";
 import { fatal } from "../sql/errors.ts";
 import { fatalMessage, readStartup, startupMessage } from "../sql/startup.ts";
 

@@ -5,9 +5,9 @@
  * @module
  */
 import { Buffer } from "node:buffer";
-import { createHmac, randomBytes, timingSafeEqual } from "node:crypto";
-import type { Socket } from "node:net";
+import { createHmac, timingSafeEqual } from "node:crypto";
 import { decode, encode } from "../encoding.ts";
+import type { PeerSocket, Platform } from "../platform/platform.ts";
 
 const GREETING = Buffer.from("redoubt cluster\n");
 const NONCE_BYTES = 16;
@@ -29,16 +29,31 @@ export type Side = keyof typeof PATIENCE;
 /** Values are dropped while this many bytes wait to be sent. The machines send them again. */
 const MAX_BACKLOG = 2 ** 25;
 
+/** The frame of some bytes. */
+export function frameOf(body: Uint8Array): Buffer {
+  const frame = Buffer.allocUnsafe(LENGTH_BYTES + body.length);
+  frame.writeUInt32BE(body.length);
+  frame.set(body, LENGTH_BYTES);
+  return frame;
+}
+
+/** What a connection needs of its process. */
+interface ConnectionOptions {
+  readonly platform: Platform;
+  readonly secret: string;
+  readonly side: Side;
+}
+
 /** One connection. */
 export class PeerConnection {
   /** Resolves with the reason once the connection has ended. */
   readonly closed: Promise<Error>;
   isOpen = true;
-  readonly #socket: Socket;
+  readonly #socket: PeerSocket;
   readonly #secret: string;
   readonly #side: Side;
   readonly #onValue: (value: unknown) => void;
-  readonly #nonce = randomBytes(NONCE_BYTES);
+  readonly #nonce: Buffer;
   /** The frames that wait for the end of the handshake. Absent afterwards. */
   #held: Buffer[] | undefined = [];
   #received: Buffer[] = [];
@@ -49,20 +64,24 @@ export class PeerConnection {
   #hasSent = false;
   #error = new Error("the connection has ended");
 
-  constructor(socket: Socket, secret: string, side: Side, onValue: (value: unknown) => void) {
+  constructor(
+    socket: PeerSocket,
+    { platform, secret, side }: ConnectionOptions,
+    onValue: (value: unknown) => void,
+  ) {
     this.#socket = socket;
     this.#secret = secret;
     this.#side = side;
     this.#onValue = onValue;
-    const ticker = setInterval(() => this.#tick(), TICK_MS);
+    this.#nonce = platform.randomBytes(NONCE_BYTES);
+    const stopTicks = platform.clock.every(TICK_MS, () => this.#tick());
     this.closed = new Promise((resolve) =>
-      socket.once("close", () => {
+      socket.on("close", () => {
         this.isOpen = false;
-        clearInterval(ticker);
+        stopTicks();
         resolve(this.#error);
       })
     );
-    socket.setNoDelay(true);
     socket.on("error", (error) => this.#error = error);
     socket.on("data", (chunk: Buffer) => this.#read(chunk));
     socket.write(Buffer.concat([GREETING, this.#nonce]));
@@ -80,9 +99,7 @@ export class PeerConnection {
   }
 
   #sendFrame(body: Uint8Array): void {
-    const frame = Buffer.allocUnsafe(LENGTH_BYTES + body.length);
-    frame.writeUInt32BE(body.length);
-    frame.set(body, LENGTH_BYTES);
+    const frame = frameOf(body);
     this.#hasSent = true;
     if (this.#held) this.#held.push(frame);
     else this.#socket.write(frame);

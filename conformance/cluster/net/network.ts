@@ -3,15 +3,10 @@
  *
  * @module
  */
-import { once } from "node:events";
-import { type AddressInfo, connect, createServer, type Server } from "node:net";
-import { PeerConnection } from "./connection.ts";
+import type { Endpoint, OpenPort, PeerSocket, Platform } from "../platform/platform.ts";
+import { PeerConnection, type Side } from "./connection.ts";
 
-/** Where a process listens. */
-export interface Endpoint {
-  readonly host: string;
-  readonly port: number;
-}
+export type { Endpoint };
 
 /** A request that was not carried out and will not be. Any other error leaves that open. */
 export class Refusal extends Error {
@@ -33,34 +28,29 @@ type Packet =
 /** How long a call may take, unless the caller says otherwise. Unit: milliseconds. */
 const CALL_MS = 2000;
 
-/** Starts a server, and returns where it listens. Port 0 stands for any free port. */
-export async function listen(server: Server, { host, port }: Endpoint): Promise<Endpoint> {
-  await once(server.listen(port, host), "listening");
-  return { host, port: (server.address() as AddressInfo).port };
-}
-
 /** Dials other processes on demand, and answers their calls. */
 export class PeerNetwork {
   readonly #secret: string;
+  readonly #platform: Platform;
   readonly #dialed = new Map<string, PeerConnection>();
   readonly #accepted = new Set<PeerConnection>();
   readonly #calls = new Map<
     number,
     { connection: PeerConnection; settle(packet: Packet | Error): void }
   >();
-  #server: Server | undefined;
+  #port: OpenPort | undefined;
   #lastCall = 0;
 
-  constructor(secret: string) {
+  constructor(secret: string, platform: Platform) {
     this.#secret = secret;
+    this.#platform = platform;
   }
 
   /** Offers a service. Errors of a message without an answer are not caught. */
-  serve(at: Endpoint, service: Service): Promise<Endpoint> {
-    this.#server = createServer((socket) => {
-      const connection: PeerConnection = new PeerConnection(
+  async serve(at: Endpoint, service: Service): Promise<Endpoint> {
+    this.#port = await this.#platform.listen(at, (socket) => {
+      const connection: PeerConnection = this.#open(
         socket,
-        this.#secret,
         "listener",
         (packet) => {
           const { call, request, id } = packet as Extract<Packet, { call: string }>;
@@ -74,7 +64,12 @@ export class PeerNetwork {
       this.#accepted.add(connection);
       connection.closed.then(() => this.#accepted.delete(connection));
     });
-    return listen(this.#server, at);
+    return this.#port.endpoint;
+  }
+
+  #open(socket: PeerSocket, side: Side, onValue: (value: unknown) => void): PeerConnection {
+    const options = { platform: this.#platform, secret: this.#secret, side };
+    return new PeerConnection(socket, options, onValue);
   }
 
   /** Sends a message, which may be lost. */
@@ -88,9 +83,10 @@ export class PeerNetwork {
     const id = this.#lastCall;
     const connection = this.#connectionTo(to);
     return new Promise((resolve, reject) => {
-      const timer = setTimeout(() => settle(new Error(`no answer in ${ms / 1000} s`)), ms);
+      const giveUp = () => settle(new Error(`no answer in ${ms / 1000} s`));
+      const cancelTimer = this.#platform.clock.after(ms, giveUp);
       const settle = (packet: Packet | Error) => {
-        clearTimeout(timer);
+        cancelTimer();
         this.#calls.delete(id);
         if (packet instanceof Error) return reject(packet);
         const { result, error, isRefusal } = packet as Exclude<Packet, { call: string }>;
@@ -103,7 +99,7 @@ export class PeerNetwork {
   }
 
   close(): void {
-    this.#server?.close();
+    this.#port?.close();
     for (const connection of [...this.#dialed.values(), ...this.#accepted]) connection.close();
   }
 
@@ -113,7 +109,7 @@ export class PeerNetwork {
     if (known?.isOpen) return known;
     const onAnswer = (packet: unknown) =>
       this.#calls.get((packet as Packet).id!)?.settle(packet as Packet);
-    const connection = new PeerConnection(connect(port, host), this.#secret, "dialer", onAnswer);
+    const connection = this.#open(this.#platform.connect({ host, port }), "dialer", onAnswer);
     this.#dialed.set(name, connection);
     connection.closed.then((error) => {
       if (this.#dialed.get(name) === connection) this.#dialed.delete(name);

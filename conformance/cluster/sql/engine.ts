@@ -4,6 +4,7 @@
  * @module
  */
 
+import type { Clock } from "../platform/platform.ts";
 import { fatal, messageOf, type SqlError } from "./errors.ts";
 import { SqliteInstance } from "./instance.ts";
 import { SqliteSession } from "./session.ts";
@@ -21,18 +22,21 @@ const LOCK_TIMEOUT = 10_000;
  */
 export class SqlEngine {
   readonly #storage: Storage;
-  readonly #lock = new WriteLock();
+  readonly #clock: Clock;
+  readonly #lock: WriteLock;
   readonly #sessions = new Set<SqliteSession>();
   #instance: Promise<SqliteInstance> | undefined;
 
-  private constructor(storage: Storage) {
+  private constructor(storage: Storage, clock: Clock) {
+    this.#clock = clock;
+    this.#lock = new WriteLock(clock);
     this.#storage = storage;
     storage.closed.addEventListener("abort", () => this.#endSessions(this.#shutdownError()));
   }
 
   /** Opens an engine. No page is read until the first session connects. */
-  static async open(storage: Storage): Promise<SqlEngine> {
-    const engine = new SqlEngine(storage);
+  static async open(storage: Storage, clock: Clock): Promise<SqlEngine> {
+    const engine = new SqlEngine(storage, clock);
     await engine.#liveInstance();
     return engine;
   }
@@ -63,7 +67,7 @@ export class SqlEngine {
       this.#instance = undefined;
       this.#endSessions(error);
     };
-    this.#instance ??= instantiate().then((wasm) => new SqliteInstance(wasm, onCrash));
+    this.#instance ??= instantiate().then((wasm) => new SqliteInstance(wasm, this.#clock, onCrash));
     return this.#instance;
   }
 
@@ -89,9 +93,12 @@ const SCRATCH_VIEW: PageSnapshot = {
  * Compiles SQLite ahead of time, so that a failover does not wait for it. V8 compiles a function at
  * its first call, so this also runs a transaction.
  */
-export async function warmUp(): Promise<void> {
+export async function warmUp(clock: Clock): Promise<void> {
   const closed = new AbortController().signal;
-  const engine = await SqlEngine.open({ isReadOnly: false, closed, begin: () => SCRATCH_VIEW });
+  const engine = await SqlEngine.open(
+    { isReadOnly: false, closed, begin: () => SCRATCH_VIEW },
+    clock,
+  );
   const session = await engine.connect();
   const script = `begin; create table t (k integer primary key, v text unique);
     insert into t values (1, 'a'); update t set v = 'b' where k = 1; select * from t; commit`;

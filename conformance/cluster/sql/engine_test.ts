@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { setTimeout as sleep } from "node:timers/promises";
+import { REAL_CLOCK } from "../platform/real.ts";
 import type { SqliteValue } from "./connection.ts";
 import { SqlEngine, warmUp } from "./engine.ts";
 import { SqlError } from "./errors.ts";
@@ -37,7 +38,7 @@ async function isPending(promise: Promise<unknown>): Promise<boolean> {
 /** An engine with the empty table `t`, and three sessions. */
 async function start() {
   const storage = new MemoryStorage();
-  const engine = await SqlEngine.open(storage);
+  const engine = await SqlEngine.open(storage, REAL_CLOCK);
   const [a, b, c] = await Promise.all([engine.connect(), engine.connect(), engine.connect()]);
   await run(a, "create table t (k integer primary key, v)");
   return { storage, engine, a, b, c };
@@ -55,7 +56,7 @@ describe("splitStatements", () => {
 
 describe("a session", () => {
   it("binds parameters by number, and returns every value unchanged", async () => {
-    await warmUp();
+    await warmUp(REAL_CLOCK);
     const { a } = await start();
     const values = [2n ** 63n - 1n, -(2n ** 53n) - 1n, 1.5, "é\0x", "", new Uint8Array(), null];
     const { rows } = await run(a, "select $7, $6, $5, $4, $3, $2, $1", ...values);
@@ -201,7 +202,7 @@ describe("the write lock", () => {
 describe("an engine", () => {
   it("on a replica keeps a read point for each transaction, and rejects writes", async () => {
     const { storage, a } = await start();
-    const replica = await SqlEngine.open(new MemoryStorage(storage));
+    const replica = await SqlEngine.open(new MemoryStorage(storage), REAL_CLOCK);
     const [early, late] = await Promise.all([replica.connect(), replica.connect()]);
     await run(early, "begin; select * from sqlite_schema");
     await run(a, "insert into t (k) values (1)");

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { setTimeout as sleep } from "node:timers/promises";
+import type { Clock } from "../platform/platform.ts";
 import { fatal, messageOf, SqlError } from "./errors.ts";
 import { type Caller, registerVfs, type VfsHost } from "./vfs.ts";
 import { OK, type Wasm } from "./wasm.ts";
@@ -13,6 +13,8 @@ import { OK, type Wasm } from "./wasm.ts";
 const TIME_SLICE = 20;
 /** How often SQLite calls the progress handler. Unit: instructions of its virtual machine. */
 const PROGRESS_INTERVAL = 1000;
+/** About how long those instructions take. Unit: milliseconds. */
+const PROGRESS_MS = 0.05;
 
 const ACTION_PRAGMA = 19;
 const ACTION_ATTACH = 24;
@@ -24,6 +26,7 @@ const FIXED_PRAGMAS =
 /** An instance is not re-entrant, so all calls into it are made inside `turn`. */
 export class SqliteInstance implements VfsHost {
   readonly wasm: Wasm;
+  readonly #clock: Clock;
   readonly #onCrash: (error: SqlError) => void;
   readonly #progressKey: number;
   readonly #authorizerKey: number;
@@ -36,8 +39,9 @@ export class SqliteInstance implements VfsHost {
   #lastTurnEnd = 0;
 
   /** `onCrash` is called if the instance traps, for example on a stack overflow. */
-  constructor(wasm: Wasm, onCrash: (error: SqlError) => void) {
+  constructor(wasm: Wasm, clock: Clock, onCrash: (error: SqlError) => void) {
     this.wasm = wasm;
+    this.#clock = clock;
     this.#onCrash = onCrash;
     registerVfs(this);
     this.#progressKey = this.#register(() => this.suspendFor(() => this.#progress()));
@@ -53,8 +57,8 @@ export class SqliteInstance implements VfsHost {
   /** Runs `work` when all earlier turns have ended. `work` must throw only `SqlError`s. */
   turn<T>(caller: Caller, work: () => Promise<T>): Promise<T> {
     const result = this.#queue.then(async () => {
-      this.#sliceEnd += performance.now() - this.#lastTurnEnd;
-      if (performance.now() > this.#sliceEnd) await this.#yield();
+      this.#sliceEnd += this.#clock.now() - this.#lastTurnEnd;
+      if (this.#clock.now() > this.#sliceEnd) await this.#yield();
       if (this.#crash) throw this.#crash;
       this.#caller = caller;
       try {
@@ -65,7 +69,7 @@ export class SqliteInstance implements VfsHost {
         this.#onCrash(this.#crash);
         throw this.#crash;
       } finally {
-        this.#lastTurnEnd = performance.now();
+        this.#lastTurnEnd = this.#clock.now();
       }
     });
     this.#queue = result.catch(() => {});
@@ -99,14 +103,15 @@ export class SqliteInstance implements VfsHost {
 
   /** Waits on a timer, because Deno runs some 60 `setImmediate`s in a row before it polls sockets. */
   async #yield(): Promise<void> {
-    await sleep(0);
-    this.#sliceEnd = performance.now() + TIME_SLICE;
+    await this.#clock.sleep(0);
+    this.#sliceEnd = this.#clock.now() + TIME_SLICE;
   }
 
   /** Returns 1 to interrupt the statement. SQLite also asks after a commit, when it is too late. */
   #progress(): number | Promise<number> {
+    this.#clock.spend(PROGRESS_MS);
     const answer = () => this.caller.isInterrupted() && !this.caller.file.hasCommitted ? 1 : 0;
-    return performance.now() > this.#sliceEnd ? this.#yield().then(answer) : answer();
+    return this.#clock.now() > this.#sliceEnd ? this.#yield().then(answer) : answer();
   }
 
   #isAllowed(action: number, name: number, value: number): boolean {

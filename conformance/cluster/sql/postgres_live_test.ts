@@ -5,6 +5,7 @@ import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import pg from "pg";
+import { REAL_CLOCK } from "../platform/real.ts";
 import { SqlEngine } from "./engine.ts";
 import { int32, message } from "./messages.ts";
 import { servePostgres } from "./postgres.ts";
@@ -67,7 +68,7 @@ async function startServer(): Promise<void> {
   servers = [];
   clients = [];
   storage = new MemoryStorage();
-  const engine = await SqlEngine.open(storage);
+  const engine = await SqlEngine.open(storage, REAL_CLOCK);
   const open = (database: string) => {
     if (database === "main") return Promise.resolve(engine);
     const code = database === "missing" ? "3D000" : "EPIPE";

@@ -4,6 +4,7 @@
  * @module
  */
 
+import type { Clock } from "../platform/platform.ts";
 import { SqlError } from "./errors.ts";
 
 /** A lock that is granted in the order of the requests. An owner is any object. */
@@ -11,6 +12,11 @@ export class WriteLock {
   #holder: object | undefined;
   /** For each owner that waits, oldest first, the function that ends its wait. */
   readonly #waiting = new Map<object, (error?: Error) => void>();
+  readonly #clock: Clock;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
 
   /** Takes the lock if it is free. Returns whether `owner` holds the lock. */
   tryAcquire(owner: object): boolean {
@@ -22,12 +28,12 @@ export class WriteLock {
   acquire(owner: object, timeout: number): Promise<void> {
     if (this.tryAcquire(owner)) return Promise.resolve();
     return new Promise((resolve, reject) => {
-      const timer = setTimeout(() => {
+      const cancelTimer = this.#clock.after(timeout, () => {
         const message = `another transaction held the write lock for ${timeout} ms`;
         this.stopWaiting(owner, new SqlError("55P03", message));
-      }, timeout);
+      });
       this.#waiting.set(owner, (error) => {
-        clearTimeout(timer);
+        cancelTimer();
         this.#waiting.delete(owner);
         if (error) reject(error);
         else resolve();

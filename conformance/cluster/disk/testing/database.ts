@@ -3,6 +3,8 @@
  *
  * @module
  */
+import { HOST_CONTRACT } from "../../contract.ts";
+import { REAL_PLATFORM } from "../../platform/real.ts";
 import { Database } from "../database.ts";
 
 function fail(error: unknown): never {
@@ -14,5 +16,11 @@ export function openDatabase(
   dir: string,
   waitForSpace: () => void = () => fail(new Error("the disk is full")),
 ): Database {
-  return new Database(dir, { fail, waitForSpace });
+  return new Database({
+    dir,
+    platform: REAL_PLATFORM,
+    contract: HOST_CONTRACT,
+    fail,
+    waitForSpace,
+  });
 }

@@ -11,6 +11,7 @@ import type { ClusterStatus, VolumeStatus } from "../../../cluster/control/statu
 import { azOf, CONTROL, FIRST_NODES } from "../../../cluster/directory.ts";
 import { commandFor } from "../../../cluster/local/child.ts";
 import { type Endpoint, PeerNetwork, Refusal } from "../../../cluster/net/network.ts";
+import { REAL_PLATFORM } from "../../../cluster/platform/real.ts";
 import type { ProcessRole } from "../../../cluster/process.ts";
 import { sleep } from "../../../cli/processes.ts";
 import { download } from "../../../cli/programs.ts";
@@ -36,7 +37,7 @@ const WINDOW = 86_400;
 const CODES_OF_REJECTION = ["25006", "55P03"];
 
 const SECRET = randomBytes(16).toString("hex");
-const network = new PeerNetwork(SECRET);
+const network = new PeerNetwork(SECRET, REAL_PLATFORM);
 
 // A store's file is loaded once outside the testbed, whose nodes cannot download their packages.
 await download(["node"]);

@@ -16,9 +16,11 @@ import {
   withNames,
   writerAddress,
 } from "../../../../../model/protocol/mod.ts";
-import type { Directory, Heartbeat } from "../../../../cluster/directory.ts";
+import { HOST_CONTRACT } from "../../../../cluster/contract.ts";
+import { CLUSTER_LIMITS, type Directory, type Heartbeat } from "../../../../cluster/directory.ts";
 import type { Envelope, Packet } from "../../../../cluster/host/host.ts";
 import { type Endpoint, PeerNetwork } from "../../../../cluster/net/network.ts";
+import { REAL_PLATFORM } from "../../../../cluster/platform/real.ts";
 import { type Piece, redoBetween } from "../../../../cluster/redo.ts";
 import { PAGE_SIZE } from "../../../../cluster/sql/storage.ts";
 import { startStorageNode } from "../../../../cluster/storage_node.ts";
@@ -32,7 +34,7 @@ const PG = "p1";
 
 /** Stands in for the control plane and the writer, towards one storage node. */
 class Peers {
-  readonly #network = new PeerNetwork(SECRET);
+  readonly #network = new PeerNetwork(SECRET, REAL_PLATFORM);
   readonly #heard = new EventEmitter();
   #control!: Endpoint;
   #node!: Endpoint;
@@ -52,6 +54,9 @@ class Peers {
       secret: SECRET,
       dir: `${dir}/disk`,
       trace: `${tmpdir()}/${randomUUID()}.trace`,
+      platform: REAL_PLATFORM,
+      limits: CLUSTER_LIMITS,
+      contract: HOST_CONTRACT,
       mutate: (machine) => machine,
       waitForSpace: () => {},
       fail(error) {
