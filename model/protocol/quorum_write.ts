@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { and } from "xstate";
+import { and, not } from "xstate";
 import { QUORUM_WRITE as meta } from "./chart.ts";
 import { knownEpoch, knownGroup } from "./configuration.ts";
 import { vclOf, vdlOf } from "./log_points.ts";
@@ -32,20 +32,12 @@ import {
   type WriterContext,
 } from "./writer_state.ts";
 
-const DEPOSED = {
-  description: "a newer epoch",
-  guard: "isOfNewerEpoch",
-  target: "#writer.deposed",
-  actions: ["loseAcks", "exit"],
-  meta,
-} as const;
-
 const LEARN = ["learnMembership", "forgetAcks", "sendUnacknowledged"] as const;
 
 /** What a writer does while it knows the members. */
 const WRITING = {
   allocate: {
-    description: "send a record to all six",
+    description: "send a record to all six segments",
     guard: and(["hasBatch", "isWithinLal"]),
     target: "awaitingQuorum",
     actions: ["allocateBatch", "queueCommits", "sendBatch", "cutBatch"],
@@ -57,16 +49,12 @@ const WRITING = {
     actions: ["allocateCompensation", "sendCompensation", "cutBatch"],
   },
   learn: { guard: "isNewMembership", actions: LEARN },
-  rejected: [
-    DEPOSED,
-    {
-      description: "newer members",
-      guard: "isOfNewerMembership",
-      target: "learningMembers",
-      actions: "requestMembers",
-      meta,
-    },
-  ],
+  // A state's transitions precede those of its region, so this one must let a newer epoch pass.
+  rejected: {
+    guard: and(["isOfNewerMembership", not("isOfNewerEpoch")]),
+    target: "learningMembers",
+    actions: "requestMembers",
+  },
 } as const;
 
 /** The region `quorumWrite` of an open writer. */
@@ -79,10 +67,17 @@ export const quorumWrite = {
       actions: ["countAck", "advancePgcl", "advanceVcl", "advanceVdl"],
       meta,
     },
+    rejected: {
+      description: "a segment knows a newer writer",
+      guard: "isOfNewerEpoch",
+      target: "#writer.deposed",
+      actions: ["loseAcks", "exit"],
+      meta,
+    },
   },
   states: {
     idle: {
-      description: "Every record is on four segments.",
+      description: "Every record is on four of six segments.",
       on: WRITING,
     },
     awaitingQuorum: {
@@ -93,24 +88,17 @@ export const quorumWrite = {
         resend: { description: "ask the silent again", actions: "sendUnacknowledged", meta },
       },
       always: {
-        description: "four of six have every record",
+        description: "4 of 6 have acked each record",
         guard: "isAllOnQuorum",
         target: "idle",
-        meta,
+        meta: { ...meta, isMain: true },
       },
     },
     learningMembers: {
       description: "Asks who the members are.",
       tags: "resend",
       on: {
-        learn: {
-          description: "send again",
-          guard: "isNewMembership",
-          target: "awaitingQuorum",
-          actions: LEARN,
-          meta,
-        },
-        rejected: DEPOSED,
+        learn: { guard: "isNewMembership", target: "awaitingQuorum", actions: LEARN },
         resend: { actions: "requestMembers" },
       },
     },

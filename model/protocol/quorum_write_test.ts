@@ -57,6 +57,10 @@ describe("the writer sends a record to all six segments, and waits for four", ()
     assertEquals(play(machine, ...WROTE_ONE, rejected(2, 1)).value, "deposed");
     assertEquals(play(machine, ...WROTE_ONE, rejected(1, 2), rejected(2, 2)).value, "deposed");
   });
+
+  it("a rejection with both a newer volume epoch and newer members deposes the writer", () => {
+    assertEquals(play(machine, ...WROTE_ONE, rejected(2, 2)).value, "deposed");
+  });
 });
 
 describe("the writer tells a client of its commit only when all earlier records are durable too", () => {

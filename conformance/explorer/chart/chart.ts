@@ -189,13 +189,16 @@ export interface Label {
   readonly actions: readonly string[];
   /** The description of the transition. */
   readonly description?: string | undefined;
+  /** True if the description is the point of the chart, and is set in large type. */
+  readonly isMain?: boolean;
   /** `again` exits and re-enters the state; `quiet` changes nothing. */
   readonly manner: "plain" | "again" | "quiet";
 }
 
 /**
  * The label of a transition. In a brief chart, a described transition shows only its description
- * and its trigger: the event or, if the transition has no event, the guard.
+ * and its trigger: the event or, if the transition has no event, the guard. `isMain` in a
+ * transition's `meta` makes its description stand out.
  */
 export function labelOf(transition: ChartTransition, { isBrief }: Chart): Label {
   const { id, event, guard, actions, description, always, internal } = transition;
@@ -203,8 +206,9 @@ export function labelOf(transition: ChartTransition, { isBrief }: Chart): Label 
   if (!isBrief || description === undefined) {
     return { transition: id, event, guard, actions, manner };
   }
+  const isMain = Object(transition.meta).isMain === true;
   const trigger = always ? { event: "", guard } : { event };
-  return { transition: id, ...trigger, actions: [], description, manner };
+  return { transition: id, ...trigger, actions: [], description, isMain, manner };
 }
 
 /** The rows of a state's box, in order: entry, exit, self-transitions, ignored events. */

@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { it } from "@std/testing/bdd";
-import { statesWithin } from "./chart.ts";
+import { outgoingArrows, statesWithin } from "./chart.ts";
 import { layoutChart } from "./layout.ts";
 import { mechanismCharts } from "./mechanisms.ts";
 import { toMermaid } from "./mermaid.ts";
@@ -28,6 +28,16 @@ for (const [name, chart] of Object.entries(charts)) {
     assert(0.9 * width <= PANEL.width && 0.9 * height <= PANEL.height, `${width} by ${height}`);
   });
 }
+
+it("the chart of the quorum write has one arrow for a rejection, which leaves the whole region", () => {
+  const arrows = statesWithin(charts["quorum-write"].root).flatMap(outgoingArrows);
+  const rejections = arrows.filter(({ event }) => event === "rejected");
+  assertEquals(rejections.map(({ source }) => source), ["writer.open.quorumWrite"]);
+});
+
+it("the SVG chart of the quorum write sets four of six in large type", async () => {
+  assertStringIncludes(await toSvg(charts["quorum-write"]), '<tspan class="main">4 of 6');
+});
 
 it("the charts of backtrack and clone label their views, as Mermaid and as SVG", async () => {
   for (const draw of [toMermaid, toSvg]) {

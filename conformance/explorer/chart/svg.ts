@@ -257,6 +257,7 @@ const DARK: Palette = {
 export const CHART_STYLE: string = [
   ".chart{font-family:'Helvetica Neue',Helvetica,Arial,'Liberation Sans',sans-serif;font-size:12px}",
   ".chart .name{font-size:14px;font-weight:700}",
+  ".chart .main{font-size:20px;font-weight:700}",
   ".chart .event{font-weight:700}",
   ".chart .plate{fill:none;stroke:none}",
   ".chart .region{stroke-dasharray:5 4}",
@@ -277,7 +278,7 @@ function colourRules(palette: Palette): string[] {
     `.chart .rule{stroke:${rule}}`,
     `.chart .wire{stroke:${wire}}`,
     `.chart .solid{fill:${wire}}`,
-    `.chart .name,.chart .prose{fill:${name}}`,
+    `.chart .name,.chart .prose,.chart .main{fill:${name}}`,
     `.chart .event{fill:${event}}`,
     `.chart .guard{fill:${guard}}`,
     `.chart .action{fill:${action}}`,

@@ -6,7 +6,7 @@
 import type { ChartState, Label } from "./chart.ts";
 
 /** The role of a piece of text, which determines its colour and font weight. */
-export type TextRole = "name" | "event" | "guard" | "action" | "prose" | "note" | "quiet";
+export type TextRole = "name" | "event" | "guard" | "action" | "prose" | "main" | "note" | "quiet";
 
 /** Words of one role. */
 export interface TextSpan {
@@ -31,12 +31,13 @@ export interface TextLine {
 
 /** The font size of a role, in pixels. */
 function fontSize(role: TextRole): number {
+  if (role === "main") return 20;
   return role === "name" ? 14 : 12;
 }
 
 /** Is the role set in bold? */
 export function isBold(role: TextRole): boolean {
-  return role === "name" || role === "event";
+  return role === "name" || role === "event" || role === "main";
 }
 
 const INDENT = 14;
@@ -56,15 +57,21 @@ export function boxLines(state: ChartState, rows: readonly Label[], limit: numbe
 /** Lays out the text on an arrow, which may stand for several transitions. */
 export function arrowLines(labels: readonly Label[], limit: number): TextLine[] {
   return labels.flatMap((label, nth) => {
-    const { event, guard, actions, description } = label;
-    const paragraphs = description === undefined
-      ? [eventSpans(event), guardSpans(guard), actionSpans(actions)]
-      : [rowSpans(label)];
-    const lines = linesFor(label, paragraphs.flatMap((spans) => breakLines(spans, limit)));
+    const lines = linesFor(label, paragraphsOf(label).flatMap((spans) => breakLines(spans, limit)));
     const last = lines.at(-1);
     if (last === undefined || nth === labels.length - 1) return lines;
     return lines.with(-1, { ...last, height: last.height + LABEL_GAP });
   });
+}
+
+/** The parts of an arrow's label that each start on a new line. */
+function paragraphsOf(label: Label): TextSpan[][] {
+  const { event, guard, actions, description, isMain } = label;
+  if (description === undefined) {
+    return [eventSpans(event), guardSpans(guard), actionSpans(actions)];
+  }
+  if (isMain) return [wordSpans("main", description), eventSpans(event), guardSpans(guard)];
+  return [rowSpans(label)];
 }
 
 function linesFor({ transition }: Label, lines: readonly TextLine[]): TextLine[] {
@@ -139,10 +146,11 @@ function breakLines(spans: readonly TextSpan[], limit: number, indent = 0): Text
 }
 
 function textLine(spans: readonly TextSpan[], indent: number): TextLine {
-  const space = textWidth(" ", fontSize("note"));
+  const size = fontSize(spans[0]!.role);
+  const space = textWidth(" ", size);
   const widths = spans.map(({ role, text }) => textWidth(text, fontSize(role), isBold(role)));
   const width = widths.reduce((sum, width) => sum + width + space, indent - space);
-  return { spans, indent, width, height: spans[0]!.role === "name" ? 24 : 16 };
+  return { spans, indent, width, height: size > fontSize("note") ? 24 : 16 };
 }
 
 // Text measurement without a browser. Charts use Helvetica or a font with the same metrics, and
