@@ -10,7 +10,10 @@ import type { Opening } from "./frame.ts";
 /** The bundled sources of the page. */
 export type Parts = Readonly<Record<"page" | "style" | "engine" | "layout", string>>;
 
-/** Returns the HTML file. Its content security policy allows only its own script and style. */
+/**
+ * Returns the HTML file. Its content security policy allows only its own script and style. The notice
+ * that the page is loading precedes the scripts, so that a browser shows it while they arrive.
+ */
 export function explorerHtml({ page, style, engine, layout }: Parts, opening: Opening): string {
   const css = CHART_STYLE + style;
   const policy = `default-src 'none'; script-src ${hashOf(page)}; style-src ${hashOf(css)}; ` +
@@ -24,7 +27,10 @@ export function explorerHtml({ page, style, engine, layout }: Parts, opening: Op
 <!-- With Redoubt, XState, Ohm and Preact (MIT), D3 (ISC), and ELK (EPL-2.0, eclipse.dev/elk). -->
 <link rel="icon" href="data:,">
 <style>${css}</style>
-<div id="app"><noscript>The explorer needs JavaScript.</noscript></div>
+<div id="app">
+<p class="loading" role="status">Loading the explorer…</p>
+<noscript>The explorer needs JavaScript.</noscript>
+</div>
 ${
     Object.entries({ opening, engine, layout }).map(([id, value]) => dataElement(id, value)).join(
       "\n",

@@ -81,5 +81,8 @@ function placeOrProblem(address: string): PageLocation | { problem: string } {
   }
 }
 
-render(<App />, document.getElementById("app")!);
+const app = document.getElementById("app")!;
+// Preact would leave the notice that the page is loading.
+app.replaceChildren();
+render(<App />, app);
 showTips();

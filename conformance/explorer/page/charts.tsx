@@ -11,7 +11,7 @@ import type { SystemVariant } from "../engine/engine.ts";
 import type { ActorFrame, Choice } from "../frame.ts";
 import type { Occupants } from "../stage.ts";
 import { engine, useAnswer } from "./hooks.ts";
-import { MECHANISM_TITLES, useMechanismCharts, withoutSummary } from "./mechanisms.tsx";
+import { MECHANISM_TITLES, withoutSummary } from "./mechanisms.tsx";
 import { explained, Panel } from "./parts.tsx";
 import { type Offer, Sheet } from "./sheet.tsx";
 
@@ -59,7 +59,7 @@ export function MechanismChart(
   props: ChartProps & { mechanism: Mechanism; occupants: Occupants; taken: readonly string[] },
 ) {
   const { mechanism, occupants, taken, chooser } = props;
-  const chart = useMechanismCharts()?.[mechanism];
+  const chart = useAnswer("once", engine.mechanisms).value?.[mechanism];
   return (
     <Panel name="charts" title="State chart" tools={<div class="choosers">{chooser}</div>}>
       <Sheet

@@ -14,7 +14,7 @@ import {
 } from "../../../spec/trial.ts";
 import { addressOf, evidencePlace, type WalkPlace } from "../address.ts";
 import { engine, go, useAnswer } from "./hooks.ts";
-import { explained, Panel, Problem } from "./parts.tsx";
+import { explained, Loading, Panel, Problem } from "./parts.tsx";
 
 const LOOKS: Readonly<Record<ClaimVerdict, string>> = {
   "true": "good",
@@ -30,7 +30,7 @@ function Verdict({ word }: { word: ClaimVerdict }) {
 
 /** Lists the claims. `claim` is the id of the claim to expand; empty for none. */
 export function Claims({ claim }: { claim: string }) {
-  const { value: all } = useAnswer("once", engine.claims);
+  const { value: all, error } = useAnswer("once", engine.claims);
   const [filter, setFilter] = useState("");
   useLayoutEffect(() => {
     const details = document.getElementById(`claim-${claim}`) as HTMLDetailsElement | null;
@@ -39,7 +39,8 @@ export function Claims({ claim }: { claim: string }) {
     details.scrollIntoView();
     details.querySelector("summary")!.focus();
   }, [claim, all]);
-  if (!all) return null;
+  if (error) return <Problem>{error}</Problem>;
+  if (!all) return <Loading>Loading the claims…</Loading>;
   const shown = all.filter(({ id, verdict }) => !filter || verdict === filter || id === claim);
   return (
     <>

@@ -10,7 +10,7 @@ import { activeAfter } from "../chart/walk.ts";
 import { addressOf, storyPlace } from "../address.ts";
 import { stories } from "../stories.ts";
 import { engine, useAnswer, useKeptFocus } from "./hooks.ts";
-import { Button, explained, Panel, Problem } from "./parts.tsx";
+import { Button, explained, Loading, Panel, Problem } from "./parts.tsx";
 import { Sheet } from "./sheet.tsx";
 
 export const MECHANISM_TITLES: Readonly<Record<Mechanism, string>> = {
@@ -21,11 +21,6 @@ export const MECHANISM_TITLES: Readonly<Record<Mechanism, string>> = {
   clone: "Clone",
 };
 
-/** Returns the five charts, once they have loaded. */
-export function useMechanismCharts(): Readonly<Record<Mechanism, Chart>> | undefined {
-  return useAnswer("once", engine.mechanisms).value;
-}
-
 /** The chart without its summary, which the page shows as text or leaves out. */
 export function withoutSummary(chart: Chart): Chart {
   const { description: _, ...root } = chart.root;
@@ -33,7 +28,8 @@ export function withoutSummary(chart: Chart): Chart {
 }
 
 export function Mechanisms({ name }: { name: string }) {
-  const charts = useMechanismCharts();
+  const { value: charts, error } = useAnswer("once", engine.mechanisms);
+  if (error) return <Problem>{error}</Problem>;
   if (!Object.hasOwn(MECHANISM_TITLES, name)) {
     return (
       <Problem>
@@ -52,7 +48,9 @@ export function Mechanisms({ name }: { name: string }) {
           </li>
         ))}
       </ol>
-      {charts && <SteppedChart key={name} mechanism={mechanism} chart={charts[mechanism]} />}
+      {charts
+        ? <SteppedChart key={name} mechanism={mechanism} chart={charts[mechanism]} />
+        : <Loading>Loading the charts…</Loading>}
     </div>
   );
 }

@@ -92,6 +92,11 @@ export function Problem({ children }: Parent) {
   return <pre class="problem" role="alert">{children}</pre>;
 }
 
+/** Says what the page is waiting for, over the middle of the window or of a chart. */
+export function Loading({ children }: Parent) {
+  return <p class="loading" role="status">{children}</p>;
+}
+
 const NUMBERS = new Intl.NumberFormat("en");
 
 export function count(number: number, noun = ""): string {

@@ -10,7 +10,7 @@ import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
 import { type Chart, type ChartTransition, statesWithin } from "../chart/chart.ts";
 import type { Occupants } from "../stage.ts";
 import { layout, useAnswer } from "./hooks.ts";
-import { Button, Problem } from "./parts.tsx";
+import { Button, Loading, Problem } from "./parts.tsx";
 
 /** What a click on a transition does. */
 export interface Offer {
@@ -52,6 +52,14 @@ function drawingOf(chart: Chart): Promise<HTMLElement> {
 /** The least scale at which the text of a chart is easy to read and to click. */
 const READABLE = 0.85;
 
+/**
+ * The least scale at which a chart opens. A narrow window would show too small a part of a readable
+ * chart, so there a chart opens whole.
+ */
+function openingScale(): number {
+  return matchMedia("(width < 1000px)").matches ? 0 : READABLE;
+}
+
 const PANS: Readonly<Record<string, [x: number, y: number]>> = {
   ArrowUp: [0, 60],
   ArrowDown: [0, -60],
@@ -75,10 +83,10 @@ export function Sheet({ chart, occupants, taken, refusing = [], offerFor }: Shee
     if (isAnother) sheet.current!.replaceChildren(drawing);
     showOccupants(drawing, occupants);
     showTransitions(drawing, taken, offers, refusing);
-    if (isAnother) fit(READABLE);
+    if (isAnother) fit(openingScale());
   });
   useLayoutEffect(() => {
-    const observer = new ResizeObserver(() => fit(READABLE));
+    const observer = new ResizeObserver(() => fit(openingScale()));
     observer.observe(sheet.current!);
     return () => observer.disconnect();
   }, []);
@@ -96,6 +104,7 @@ export function Sheet({ chart, occupants, taken, refusing = [], offerFor }: Shee
   return (
     <>
       {error && <Problem>{error}</Problem>}
+      {!isDrawn && <Loading>Drawing the chart…</Loading>}
       <div class="zoom">
         <Button label="Zoom in" action={() => scaleBy(1.5)}>+</Button>
         <Button label="Zoom out" action={() => scaleBy(1 / 1.5)}>−</Button>

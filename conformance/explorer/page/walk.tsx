@@ -14,7 +14,7 @@ import { Choices, Steps } from "./choices.tsx";
 import { engine, useAnswer, useKeptFocus, useStepKeys } from "./hooks.ts";
 import { Lamps, violatedOf } from "./lamps.tsx";
 import { Choosers, Narration } from "./narration.tsx";
-import { Button, Problem } from "./parts.tsx";
+import { Button, Loading, Problem } from "./parts.tsx";
 import { SearchPanel } from "./search.tsx";
 import { prefersStill, quickShotsOf, slowShotsOf, stillOf, useFilm } from "./shots.ts";
 import { StageView } from "./stage.tsx";
@@ -178,6 +178,7 @@ export function Walk(
           explain={() => choose("Invariants")}
         />
       </section>
+      {!frame && <Loading>Running the model…</Loading>}
       <div class="scene" inert={isStale}>
         {shown && (
           <Scene

@@ -30,6 +30,7 @@ import { COMMANDS, LOOKS } from "./accessibility.ts";
 import { CHARTED } from "./charts.ts";
 import { IMPATIENT } from "./input_while_busy.ts";
 import { LEGIBLE } from "./legibility.ts";
+import { LOADING } from "./loading.ts";
 import { REPORTED } from "./report.ts";
 import { SEARCHES } from "./searches.ts";
 import { STAGED } from "./stage.ts";
@@ -445,6 +446,7 @@ Deno.test("the explorer works in Chromium without errors or network requests", a
       ...CHARTED,
       ...IMPATIENT,
       ...LEGIBLE,
+      ...LOADING,
       ...TRACES,
       ...SEARCHES,
       ...TRIAL,

@@ -23,7 +23,40 @@ async function activeStates(page: Page): Promise<string[]> {
 
 const boxOf = async (page: Page, selector: string) => (await page.locator(selector).boundingBox())!;
 
+type Area = Awaited<ReturnType<typeof boxOf>>;
+
+/** Is one area within another, give or take a pixel? */
+function isWithin(inner: Area, outer: Area): boolean {
+  return inner.x >= outer.x - 1 && inner.x + inner.width <= outer.x + outer.width + 1 &&
+    inner.y >= outer.y - 1 && inner.y + inner.height <= outer.y + outer.height + 1;
+}
+
 export const CHARTED: Tests = {
+  async "on a phone, each of the five charts opens whole within the window, and can be zoomed"(
+    page,
+  ) {
+    for (const size of [SIZES.phone, { width: 390, height: 844 }]) {
+      await page.setViewportSize(size);
+      for (const name of Object.keys(mechanismCharts())) {
+        await visit(page, addressOf({ chart: name }));
+        await activeStates(page);
+        const chart = await boxOf(page, ".sheet svg");
+        assert(isWithin(chart, await boxOf(page, ".sheet")), `${name} is cut off`);
+        assert(isWithin(chart, { x: 0, y: 0, ...size }), `${name} needs scrolling`);
+      }
+    }
+    const whole = await boxOf(page, ".sheet svg");
+    await click(page, "Zoom in");
+    assert((await boxOf(page, ".sheet svg")).width > whole.width);
+  },
+  async "on a phone, the chart of a story and the chart of a whole machine open whole"(page) {
+    await page.setViewportSize(SIZES.phone);
+    for (const address of ["story=quorum&3", "postgres/T1.changes.x"]) {
+      await visit(page, address);
+      await activeStates(page);
+      assert(isWithin(await boxOf(page, ".sheet svg"), await boxOf(page, ".sheet")), address);
+    }
+  },
   async "every story of the explorer shows its whole chart beside the picture, in legible text"(
     page,
   ) {
