@@ -12,6 +12,7 @@ export {
   mutants,
   mutantsOfFiveMechanisms,
 } from "./mutants/catalogue.ts";
+export { simulatedMutants } from "./mutants/simulated.ts";
 export { allInvariants as checkableInvariants } from "./invariants/catalogue.ts";
 export { headerOf } from "./refinement/observable_system.ts";
 export { findDisagreement, stateQuestionsOnly, withoutShortcuts } from "./search/own_invariants.ts";

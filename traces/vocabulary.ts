@@ -324,6 +324,7 @@ export const EVENTS = {
     instance: ["name?", "The instance that read."],
     view: ["name?", "The read view of that instance through which it was read."],
     txn: ["name?", "The transaction that read."],
+    current: ["flag", "The client got the result as current, and not as an older snapshot."],
     lsn: ["lsn?", "The page LSN: the last record applied to the page that was read, or 0."],
     value: ["text?", "The value that was read, or its checksum. An unwritten page is empty."],
     vepoch: ["number?", "The volume epoch of the request."],

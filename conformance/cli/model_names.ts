@@ -4,7 +4,13 @@
  * @module
  */
 import type { Mutant } from "../../spec/mod.ts";
-import { livenessMutants, mutants, scopes, smallScopes } from "../../spec/verification.ts";
+import {
+  livenessMutants,
+  mutants,
+  scopes,
+  simulatedMutants,
+  smallScopes,
+} from "../../spec/verification.ts";
 import { type NamedArguments, suggestion, unknownName, UsageError } from "./command.ts";
 import { redoubt, shipped } from "./installation.ts";
 
@@ -28,14 +34,23 @@ export const scopeNames: NamedArguments = {
   more: `All scopes are listed in ${shipped("docs/reference/scopes.md")}.`,
 };
 
-/** Looks up a mutant. Throws a {@link UsageError} if the name is unknown. */
-export function mutantNamed(name: string): Mutant {
-  const found = allMutants.find((mutant) => mutant.name === name);
+/** Looks up a mutant for a simulation. Throws a {@link UsageError} if the name is unknown. */
+export function mutantToSimulate(name: string): Mutant {
+  const all = [...allMutants, ...simulatedMutants];
+  const found = all.find((mutant) => mutant.name === name);
   if (found) return found;
-  const near = suggestion(name, allMutants.map((mutant) => mutant.name));
+  const near = suggestion(name, all.map((mutant) => mutant.name));
   throw new UsageError(
     `there is no mutant ${name}${near || `; ${redoubt("mutants")} --help lists them`}`,
   );
+}
+
+/** Looks up a mutant for a search. Throws a {@link UsageError} if no scope has it. */
+export function mutantNamed(name: string): Mutant {
+  const found = mutantToSimulate(name);
+  if (allMutants.includes(found)) return found;
+  const instead = redoubt(`simulate --swarm --mutant ${name}`);
+  throw new UsageError(`${name} needs timers or clients, which no scope has; try ${instead}`);
 }
 
 /** Returns the named scopes. Default: the mutant's scope, or all scopes except the large ones. */

@@ -8,24 +8,31 @@
  */
 import { and } from "xstate";
 import { BACKTRACK as meta, ignoring } from "./chart.ts";
-import { CLIENT, HOST, senderOf } from "./messages.ts";
-import { type Lsn, NO_LSN } from "./terms.ts";
+import { CLIENT, HOST, type MessageOf, senderOf, writerAddress } from "./messages.ts";
+import { LEASE_TERMS, type Lsn, NO_LSN } from "./terms.ts";
 import { endsAtMark, send, update, type VolumeContext, type VolumeStep } from "./volume_state.ts";
 
 const REWIND = {
   target: "closing",
-  actions: ["raiseEpoch", "noteRewind", "switchBranch", "closeSessions", "sendMarks"],
+  actions: [
+    "raiseEpoch",
+    "noteRewind",
+    "switchBranch",
+    "suspendClients",
+    "closeSessions",
+    "sendMarks",
+  ],
   meta,
 } as const;
 
 const BACK = {
   description: "go back",
-  guard: and(["isMarked", "isInWindow", "keepsPins"]),
+  guard: and(["isNewRequest", "isMarked", "isInWindow", "keepsPins"]),
   ...REWIND,
 } as const;
 const FORWARD = {
   description: "go forward",
-  guard: and(["isUndoneMark", "isInWindow", "hasNoPins"]),
+  guard: and(["isNewRequest", "isUndoneMark", "isInWindow", "hasNoPins"]),
   ...REWIND,
 } as const;
 
@@ -33,7 +40,11 @@ const FORWARD = {
 export const backtrack = {
   initial: "live",
   on: {
-    mark: { guard: "isOnCurrentBranch", actions: ["noteMark", "noteMarkEnds", "sendMarks"] },
+    mark: {
+      guard: and(["hasWindow", "isMarkOfCurrentWriter"]),
+      actions: ["noteMark", "noteMarkEnds", "sendMarks", "sendMarked"],
+    },
+    retain: { actions: "requestWindow" },
     narrowWindow: {
       guard: and(["isCurrentWriter", "isLater"]),
       actions: ["moveWindow", "sendWindow", "sendMarks"],
@@ -46,18 +57,18 @@ export const backtrack = {
     },
     // A replica that has not heard of the backtrack would go on serving undone records.
     closing: {
-      description: "Closes the replicas.",
-      tags: ["resend", "timeout"],
+      description: "Closes the replicas, or waits until their leases have ended.",
+      tags: ["resend", "lease"],
       on: {
         ...ignoring("locate raiseEpoch forked"),
         resend: { actions: "closeSessions" },
-        timeout: { actions: "terminateSessions" },
+        lease: [{ guard: "haveLeasesEnded", actions: "dropSessions" }, { actions: "countTerm" }],
       },
       always: {
         description: "every replica has stopped",
         guard: "hasNoSessions",
         target: "rewinding",
-        actions: "sendEpoch",
+        actions: ["launch", "sendEpoch"],
         meta,
       },
     },
@@ -66,11 +77,12 @@ export const backtrack = {
       description: "The old writer is fenced. A recovery cuts the log at the target.",
       tags: "resend",
       on: {
-        resend: { actions: "sendEpoch" },
+        resend: { actions: "repeatEpoch" },
         opened: {
           description: "the recovery is done",
           guard: "isSinceRewind",
           target: "rewound",
+          actions: "resumeClients",
           meta,
         },
       },
@@ -90,6 +102,8 @@ export const backtrack = {
 
 /** The rule behind each guard of a backtrack. */
 export const BACKTRACK_GUARDS = {
+  isNewRequest:
+    "A request from before the last backtrack is a repetition, and would undo later commits (a choice of the model).",
   isMarked: "A backtrack goes to a durable point of the current branch (derived from S17 §4.1).",
   isUndoneMark:
     "A backtrack goes forward only to what the last backtrack has undone: any other target would merge two branches (a choice of the model).",
@@ -101,8 +115,11 @@ export const BACKTRACK_GUARDS = {
     "Every recovery since a backtrack has cut the log at its target (a choice of the model).",
   hasNoUndoneMarks:
     "Undone records are out of reach once the window has passed them (User Guide: Backtracking).",
-  isOnCurrentBranch:
-    "The mark of a writer that a backtrack has replaced may be undone (a choice of the model).",
+  haveLeasesEnded:
+    "A replica that cannot be reached stops by itself when its lease ends. One more period allows for clocks of different rates (a choice of the model).",
+  hasWindow: "Only a volume with a backtrack window has marks (User Guide: Backtracking).",
+  isMarkOfCurrentWriter:
+    "The VDL of a replaced writer may lack later commits, or be undone, so its mark is void (a choice of the model).",
   isLater:
     "The window only shrinks, because segments may have garbage-collected older records (derived from S18 §3.4).",
 };
@@ -111,6 +128,8 @@ const targetOf = ({ event }: VolumeStep): Lsn => event.type === "backtrack" ? ev
 
 /** The guards of a backtrack. */
 export const backtrackGuards = {
+  isNewRequest: ({ context: { rewind }, event }: VolumeStep) =>
+    event.type === "backtrack" && event.seenEpoch >= (rewind?.epoch ?? 0),
   isMarked: (step: VolumeStep) => step.context.marks.includes(targetOf(step)),
   isUndoneMark: (step: VolumeStep) => step.context.undoneMarks.includes(targetOf(step)),
   isInWindow: (step: VolumeStep) => targetOf(step) >= (step.context.keepFrom ?? Infinity),
@@ -120,8 +139,10 @@ export const backtrackGuards = {
   isSinceRewind: ({ context, event }: VolumeStep) =>
     event.type === "opened" && event.epoch >= context.rewind!.epoch,
   hasNoUndoneMarks: ({ context }: VolumeStep) => context.undoneMarks.length === 0,
-  isOnCurrentBranch: ({ context: { keepFrom, rewind }, event }: VolumeStep) =>
-    event.type === "mark" && keepFrom !== undefined && event.epoch >= (rewind?.epoch ?? 0),
+  haveLeasesEnded: ({ context }: VolumeStep) => context.waitedTerms >= LEASE_TERMS,
+  hasWindow: ({ context }: VolumeStep) => context.keepFrom !== undefined,
+  isMarkOfCurrentWriter: ({ context, event }: VolumeStep) =>
+    event.type === "mark" && event.epoch === context.epoch,
   isLater: ({ context: { keepFrom }, event }: VolumeStep) =>
     event.type === "narrowWindow" && keepFrom !== undefined && event.point > keepFrom,
 };
@@ -145,7 +166,8 @@ export const backtrackActions = {
   noteRewind: update((step) => {
     const { epoch, markEnds } = step.context;
     const target = targetOf(step);
-    return { rewind: { epoch, target, ...markEnds && { groupEnds: markEnds[`${target}`]! } } };
+    const ends = markEnds && { groupEnds: markEnds[`${target}`]! };
+    return { rewind: { epoch, target, ...ends }, waitedTerms: 0 };
   }),
   switchBranch: update((step) => {
     const target = targetOf(step);
@@ -156,9 +178,22 @@ export const backtrackActions = {
     };
   }),
   closeSessions: send(({ context }) => [{ type: "close", address: Object.keys(context.sessions) }]),
-  terminateSessions: send(({ context }) => [
-    { type: "terminate", instances: Object.keys(context.sessions), address: [HOST] },
+  countTerm: update(({ context }) => ({ waitedTerms: context.waitedTerms + 1 })),
+  dropSessions: update({ sessions: {} }),
+  suspendClients: send(() => [{ type: "suspendClients", address: [HOST] }]),
+  resumeClients: send(({ context }) => [
+    { type: "resumeClients", target: context.rewind!.target, address: [HOST] },
   ]),
+  sendMarked: send(({ event }) => {
+    const { point, epoch, label } = event as MessageOf<"mark">;
+    return [{ type: "marked", point, epoch, ...label && { label }, address: [CLIENT] }];
+  }),
+  // The window must begin on the current branch, and below the undone marks that are retained.
+  requestWindow: send(({ context: { marks, epoch }, event }) => {
+    const { marks: retained } = event as MessageOf<"retain">;
+    const vdl = marks.findLast((mark) => retained.every((other) => mark <= other));
+    return vdl === undefined ? [] : [{ type: "tellWindow", vdl, address: [writerAddress(epoch)] }];
+  }),
   moveWindow: update(({ context: { marks, undoneMarks }, event }) => {
     if (event.type !== "narrowWindow") return {};
     const isKept = (mark: Lsn) => mark >= event.point;
@@ -171,11 +206,12 @@ export const backtrackActions = {
   sendWindow: send(({ context, context: { keepFrom }, event }) => [
     { type: "keep", point: keepFrom!, ...endsAtMark(context, keepFrom), address: senderOf(event) },
   ]),
-  sendMarks: send(({ context: { marks, undoneMarks, keepFrom = NO_LSN } }) => [
+  sendMarks: send(({ context: { marks, undoneMarks, epoch, keepFrom = NO_LSN } }) => [
     {
       type: "marks",
       marks: marks.filter((mark) => mark >= keepFrom),
       undoneMarks,
+      epoch,
       address: [CLIENT],
     },
   ]),

@@ -15,15 +15,16 @@ import {
   planChange,
 } from "./changes.ts";
 import { emit, emitAll, guardsSay, ignoring } from "./chart.ts";
-import { allMembers, segmentSet } from "./configuration.ts";
+import { allMembers, isSameSet, segmentSet } from "./configuration.ts";
 import { firstStatus, type MembershipConfig } from "./membership.ts";
 import { type ControlPlaneEvent, type Emitted, HOST } from "./messages.ts";
-import { type SegmentId, type SegmentSet, withNames, withoutNames } from "./terms.ts";
+import { type DiskId, type SegmentId, type SegmentSet, withNames, withoutNames } from "./terms.ts";
 
 /** What a control plane does whether or not it suspects a segment. */
 const LISTENING = {
   heartbeat: { actions: "noteAlive" },
   exit: { actions: "noteRetired" },
+  diskLost: { guard: "hadDisk", target: "gathering", actions: "noteDiskLost" },
   status: { guard: "isNoOlderStatus", actions: ["greetNewcomers", "noteStatus"] },
 } as const;
 
@@ -35,13 +36,24 @@ const CHANGE = {
 
 const NEXT_ROUND = ["awaitAll", "probeSilent", "requestStatus"] as const;
 
+/** The probes go on, because a drained member may wait long for a free node. */
+const DRAIN = {
+  guard: and(["isAdopted", "isUnchanging", "hasDrainedMember"]),
+  target: "replacing",
+  actions: [...NEXT_ROUND, "requestSpareForDrained", "rotateDrained"],
+} as const;
+
 /** The control plane machine of a group. */
 export const controlPlane = (config: MembershipConfig) =>
   rules(config).createMachine({
     id: "controlPlane",
     initial: "waiting",
-    context: { status: firstStatus(config), silent: {}, lost: {} },
-    on: ignoring("raised heartbeat exit status change spares probe timeout"),
+    context: { status: firstStatus(config), silent: {}, lost: {}, disks: {}, drained: [] },
+    on: {
+      ...ignoring("raised heartbeat exit diskLost status change spares resend probe timeout"),
+      placed: { actions: "noteDisks" },
+      drain: { guard: "isOtherDrain", actions: "noteDrained" },
+    },
     states: {
       // A probe makes an empty segment, so the segments of a clone must have forked before.
       waiting: { on: { raised: { target: "watching", actions: NEXT_ROUND } } },
@@ -52,6 +64,7 @@ export const controlPlane = (config: MembershipConfig) =>
           change: CHANGE,
           probe: [
             { guard: "hasSilent", target: "suspecting", actions: "probeSilent" },
+            DRAIN,
             { actions: NEXT_ROUND },
           ],
         },
@@ -66,9 +79,12 @@ export const controlPlane = (config: MembershipConfig) =>
         },
         always: { guard: not("hasSilent"), target: "watching" },
       },
+      // A lost disk needs no timeout. Other answers to the same probes may report more such disks.
+      gathering: { tags: "resend", on: { ...LISTENING, resend: "deciding" } },
       deciding: {
         always: [
           { guard: "needsReplacement", target: "replacing", actions: "requestSpares" },
+          DRAIN,
           { target: "watching", actions: NEXT_ROUND },
         ],
       },
@@ -85,6 +101,11 @@ export const controlPlane = (config: MembershipConfig) =>
       hasSilent: "A segment that has missed a probe is suspected (derived from S18 §4.1).",
       needsReplacement:
         "Lost members are replaced while a read quorum is left, unless a change under way replaces them (S17 §2.1, S18 §4.1).",
+      hadDisk: "The loss of a disk is acted on once (a choice of the model).",
+      isOtherDrain: "A repeated request to drain changes nothing (a choice of the model).",
+      isUnchanging:
+        "Drained members go one at a time, while no change is under way (a choice of the model).",
+      hasDrainedMember: "A member on a drained node is replaced, though it lives (S17 §2.3).",
       isNoOlderStatus: "A late status does not replace a newer one (a choice of the model).",
       isAdopted:
         "An operator's change waits until the last one is adopted (a choice of the model).",
@@ -100,6 +121,10 @@ export interface ControlPlaneContext {
   readonly silent: SegmentSet;
   /** The segments that have not answered for a whole timeout, or have retired. */
   readonly lost: SegmentSet;
+  /** The disk on which each segment was placed, or `null` once that disk is known to be lost. */
+  readonly disks: Readonly<Record<SegmentId, DiskId | null>>;
+  /** The segments that are to leave their nodes, in the order in which spares are asked for. */
+  readonly drained: readonly SegmentId[];
 }
 
 /** The change that replaces the lost members. */
@@ -108,14 +133,25 @@ const REPLACE_LOST: Change = { kind: "replace", suspects: [] };
 function rules({ pg, placement, hasColdLog }: MembershipConfig) {
   const plan = ({ status, lost, change }: ChangeRequest) =>
     planChange({ status, lost, placement }, change);
-  const probes = ({ epoch, configuration }: GroupStatus, segments: readonly SegmentId[]) =>
-    segments.map((name): Emitted => ({
+  const probes = (
+    { disks }: ControlPlaneContext,
+    { epoch, configuration }: GroupStatus,
+    segments: readonly SegmentId[],
+  ) =>
+    segments.filter((name) => disks[name]).map((name): Emitted => ({
       type: "probe",
       home: { name, pg, kind: placement[name]!.kind, ...hasColdLog && { hasColdLog } },
+      disk: disks[name]!,
       since: epoch,
       members: allMembers(configuration),
       address: [name],
     }));
+  const sparesFor = ({ status, lost }: ControlPlaneContext, change: Change): Emitted => {
+    const request = { status, lost, change };
+    const planned = plan(request)!;
+    const { spares } = planned;
+    return { type: "requestSpares", pg, spares, kept: keptBy(planned), request, address: [HOST] };
+  };
   return setup({
     types: {
       context: {} as ControlPlaneContext,
@@ -129,6 +165,15 @@ function rules({ pg, placement, hasColdLog }: MembershipConfig) {
         plan({ ...context, change: REPLACE_LOST }) !== undefined,
       isNoOlderStatus: ({ context: { status: known }, event }) =>
         event.type === "status" && progressOf(event.status) >= progressOf(known),
+      hadDisk: ({ context, event }) => event.type === "diskLost" && !!context.disks[event.from],
+      isOtherDrain: ({ context, event }) =>
+        event.type === "drain" &&
+        !isSameSet(segmentSet(event.segments), segmentSet(context.drained)),
+      isUnchanging: ({ context }) => context.status.configuration.memberships.length === 1,
+      hasDrainedMember: ({ context }) => {
+        const change = replacementOfDrained(context);
+        return change !== undefined && plan({ ...context, change })?.isRepair === false;
+      },
       isAdopted: ({ context }) => context.status.proposal === null,
       isPossible: ({ context, event }) =>
         event.type === "change" && plan({ ...context, change: event.change }) !== undefined,
@@ -136,7 +181,9 @@ function rules({ pg, placement, hasColdLog }: MembershipConfig) {
     actions: {
       awaitAll: assign(({ context }) => ({ silent: watched(context.status) })),
       endRound: assign({ silent: {} }),
-      probeSilent: emitAll(({ context }) => probes(context.status, Object.keys(context.silent))),
+      probeSilent: emitAll(({ context }) =>
+        probes(context, context.status, Object.keys(context.silent))
+      ),
       requestStatus: emit({ type: "tellStatus", address: [pg] }),
       noteAlive: assign(({ context: { silent, lost }, event }) =>
         event.type === "heartbeat"
@@ -146,27 +193,37 @@ function rules({ pg, placement, hasColdLog }: MembershipConfig) {
       noteRetired: assign(({ context: { lost }, event }) =>
         event.type === "exit" ? { lost: withNames(lost, event.from) } : {}
       ),
+      // A segment keeps its first disk, whatever the host says later.
+      noteDisks: assign(({ context, event }) =>
+        event.type === "placed" ? { disks: { ...event.disks, ...context.disks } } : {}
+      ),
+      noteDiskLost: assign(({ context: { disks, lost }, event }) =>
+        event.type === "diskLost"
+          ? { disks: { ...disks, [event.from]: null }, lost: withNames(lost, event.from) }
+          : {}
+      ),
+      noteDrained: assign(({ event }) => event.type === "drain" ? { drained: event.segments } : {}),
+      // A member whose AZ has no free node must not keep the others waiting.
+      rotateDrained: assign(({ context: { drained } }) => ({
+        drained: [...drained.slice(1), ...drained.slice(0, 1)],
+      })),
       declareLost: assign(({ context: { silent, lost } }) => ({ lost: { ...lost, ...silent } })),
       greetNewcomers: emitAll(({ context, event }) => {
         if (event.type !== "status") return [];
         const known = watched(context.status);
         return probes(
+          context,
           event.status,
           Object.keys(watched(event.status)).filter((one) => !known[one]),
         );
       }),
       noteStatus: assign(({ event }) => event.type === "status" ? { status: event.status } : {}),
-      requestSpares: emit(({ context: { status, lost }, event }) => {
-        const request = { status, lost, change: "change" in event ? event.change : REPLACE_LOST };
-        return {
-          type: "requestSpares",
-          pg,
-          spares: plan(request)!.spares,
-          kept: keptBy(plan(request)!),
-          request,
-          address: [HOST],
-        };
-      }),
+      requestSpares: emit(({ context, event }) =>
+        sparesFor(context, event.type === "change" ? event.change : REPLACE_LOST)
+      ),
+      requestSpareForDrained: emit(({ context }) =>
+        sparesFor(context, replacementOfDrained(context)!)
+      ),
       sendProposal: emitAll(({ event }) => {
         if (event.type !== "spares") return [];
         const { to, isRepair = false } = plan(event.request)!;
@@ -175,6 +232,12 @@ function rules({ pg, placement, hasColdLog }: MembershipConfig) {
       }),
     },
   });
+}
+
+/** The change that replaces the first drained member, if there is one. */
+function replacementOfDrained({ status, drained }: ControlPlaneContext): Change | undefined {
+  const member = drained.find((one) => status.configuration.memberships[0]![one]);
+  return member === undefined ? undefined : { kind: "replace", suspects: [member] };
 }
 
 /** The members of a group, and the segments that are proposed as members. */

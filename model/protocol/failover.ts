@@ -6,7 +6,7 @@
  *
  * @module
  */
-import { and, assign, setup } from "xstate";
+import { and, assign, not, setup } from "xstate";
 import { emit, emitAll, FAILOVER as meta, guardsSay, ignoring } from "./chart.ts";
 import { type Emitted, type FailoverEvent, toSelf, VOLUME } from "./messages.ts";
 import { FIRST_EPOCH, type InstanceId, withNames, withoutNames } from "./terms.ts";
@@ -19,6 +19,7 @@ import {
   isFirstBySize,
   isFirstByTier,
   readerEndpointTargets,
+  withoutSilentReaders,
 } from "./failover_candidates.ts";
 
 const GIVE_UP_WRITER = {
@@ -44,8 +45,14 @@ const SERVING = {
 const HEARD = ["noteEpoch", "noteOpenWriter", "noteHeard"] as const;
 const CHOOSE_AGAIN = ["loseTargets", "giveUpEpoch", "startChoice"] as const;
 
+/** A cluster that starts with its writer alone, as in the simulator and the real cluster. */
+const WRITER_ALONE: ClusterConfig = {
+  instances: { w: { az: "A", tier: 0, size: 1 } },
+  writer: "w",
+};
+
 /** The failover machine of a cluster. */
-export const failover = (config: ClusterConfig) =>
+export const failover = (config: ClusterConfig = WRITER_ALONE) =>
   rules(config).createMachine({
     id: "failover",
     initial: "creating",
@@ -53,12 +60,16 @@ export const failover = (config: ClusterConfig) =>
       tiers: Object.fromEntries(
         Object.entries(config.instances).map(([name, { tier }]) => [name, tier]),
       ),
+      sizes: Object.fromEntries(
+        Object.entries(config.instances).map(([name, { size }]) => [name, size]),
+      ),
       writer: "",
       epoch: FIRST_EPOCH,
       latestEpoch: FIRST_EPOCH,
       givenUp: FIRST_EPOCH,
       isHeard: true,
       readers: {},
+      silentReaders: {},
       missing: {},
       targets: [],
       writerEndpoint: [],
@@ -66,10 +77,17 @@ export const failover = (config: ClusterConfig) =>
       customEndpoints: {},
       instanceEndpoints: {},
     },
-    on: ignoring(
-      "create lose attach retier choose recreate promote abandon",
-      "pointWriter pointReader pointCustom failOver raised heartbeat resend timeout",
-    ),
+    on: {
+      ...ignoring(
+        "create lose attach retier choose recreate promote abandon",
+        "pointWriter pointReader pointCustom failOver raised heartbeat resend timeout",
+      ),
+      ready: [
+        { guard: "isReader", actions: "noteReaderHeard" },
+        { guard: not("isWriter"), actions: ["addReader", "startPointing"] },
+      ],
+      exit: { guard: "isReader", actions: ["dropReader", "startPointing"] },
+    },
     states: {
       creating: {
         on: {
@@ -86,9 +104,7 @@ export const failover = (config: ClusterConfig) =>
           heartbeat: { guard: "isOfLatestEpoch", actions: HEARD },
           timeout: [
             { description: "no heartbeat", guard: "isSilent", target: "suspecting", meta },
-            {
-              actions: "expectHeartbeat",
-            },
+            { actions: ["expectHeartbeat", "dropSilentReaders", "startPointing"] },
           ],
         },
       },
@@ -186,7 +202,7 @@ function rules(config: ClusterConfig) {
         event.type === "retier" && context.tiers[event.instance] !== event.tier,
       isUnchosen: ({ context }) => context.targets.length === 0,
       isLowestTier: ({ context, event }) => isFirstByTier(context, instanceOf(event)),
-      isLargest: ({ context, event }) => isFirstBySize(context, config, instanceOf(event)),
+      isLargest: ({ context, event }) => isFirstBySize(context, instanceOf(event)),
       hasNoReader: ({ context }) => candidates(context).length === 0,
       isOfNewEpoch: ({ context: { epoch, givenUp }, event }) =>
         "epoch" in event && event.epoch > Math.max(epoch, givenUp),
@@ -252,9 +268,10 @@ function rules(config: ClusterConfig) {
         ...candidates(context).map((instance) => toSelf({ type: "choose", instance })),
         toSelf({ type: "recreate", instance: context.writer }),
       ]),
-      requestEpoch: emit(({ context: { givenUp: seenEpoch } }) => (
-        { type: "raiseEpoch", seenEpoch, address: [VOLUME] }
-      )),
+      requestEpoch: emit(({ context: { givenUp: seenEpoch, targets: [target], writer } }) => {
+        const promoted = target !== undefined && target !== writer && { replica: target };
+        return { type: "raiseEpoch", seenEpoch, ...promoted, address: [VOLUME] };
+      }),
       startPointing: emitAll(() => [
         toSelf({ type: "pointWriter" }),
         toSelf({ type: "pointReader" }),
@@ -266,6 +283,23 @@ function rules(config: ClusterConfig) {
         missing: withoutNames(context.missing, instanceOf(event)),
         readers: withNames(context.readers, instanceOf(event)),
       })),
+      addReader: assign(({ context: { readers, missing, tiers, sizes }, event }) => {
+        if (event.type !== "ready") return {};
+        const { from, priority: { tier, size } } = event;
+        return {
+          readers: withNames(readers, from),
+          missing: withoutNames(missing, from),
+          tiers: { ...tiers, [from]: tier },
+          sizes: { ...sizes, [from]: size },
+        };
+      }),
+      noteReaderHeard: assign(({ context, event }) => ({
+        silentReaders: withoutNames(context.silentReaders, instanceOf(event)),
+      })),
+      dropReader: assign(({ context, event }) => ({
+        readers: withoutNames(context.readers, instanceOf(event)),
+      })),
+      dropSilentReaders: assign(({ context }) => withoutSilentReaders(context)),
       setTier: assign(({ context, event }) =>
         event.type === "retier" ? { tiers: { ...context.tiers, [event.instance]: event.tier } } : {}
       ),
@@ -299,6 +333,8 @@ function rules(config: ClusterConfig) {
   });
 }
 
+/** The instance that an event is about. */
 function instanceOf(event: FailoverEvent): InstanceId {
+  if (event.type === "ready" || event.type === "exit") return event.from;
   return "instance" in event ? event.instance : "";
 }

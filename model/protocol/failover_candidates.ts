@@ -4,15 +4,20 @@
  *
  * @module
  */
-import type { AzId, Epoch, InstanceId, NameSet } from "./terms.ts";
+import { type AzId, type Epoch, type InstanceId, type NameSet, withoutNames } from "./terms.ts";
 
-export interface InstanceShape {
-  /** The AZ in which the instance runs. */
-  readonly az: AzId;
+/** How much an instance is preferred in a failover. */
+export interface Priority {
   /** The promotion tier, 0 to 15. The lowest tier is promoted first. */
   readonly tier: number;
   /** The instance size, in any unit. Within a tier, the largest instance is promoted first. */
   readonly size: number;
+}
+
+/** An instance that a cluster is created with. */
+export interface InstanceShape extends Priority {
+  /** The AZ in which the instance runs. */
+  readonly az: AzId;
 }
 
 /**
@@ -29,7 +34,7 @@ export interface CustomEndpoint {
 
 /** The instances of a cluster. */
 export interface ClusterConfig {
-  /** Each instance by its name. */
+  /** Each first instance by its name. Replicas that start later announce themselves. */
   readonly instances: Readonly<Record<InstanceId, InstanceShape>>;
   /** The first writer. */
   readonly writer: InstanceId;
@@ -43,6 +48,8 @@ export interface ClusterConfig {
 export interface ClusterContext {
   /** The current promotion tier of each instance. */
   readonly tiers: Readonly<Record<InstanceId, number>>;
+  /** The size of each instance. */
+  readonly sizes: Readonly<Record<InstanceId, number>>;
   /** The writer. During a failover, this is the failed writer. */
   readonly writer: InstanceId;
   /** The volume epoch in which the writer opened the volume. */
@@ -54,6 +61,8 @@ export interface ClusterContext {
   /** Whether the instance of the latest epoch has been heard since the last timeout. */
   readonly isHeard: boolean;
   readonly readers: NameSet;
+  /** The readers that have not announced themselves since the last timeout. */
+  readonly silentReaders: NameSet;
   /** The unreachable instances. */
   readonly missing: NameSet;
   /** The instance selected to take over, if any. */
@@ -117,15 +126,26 @@ export function isFirstByTier(cluster: ClusterContext, instance: InstanceId): bo
 }
 
 /** Checks that no failover candidate in the same tier is larger than the given instance. */
-export function isFirstBySize(
-  cluster: ClusterContext,
-  { instances }: ClusterConfig,
-  instance: InstanceId,
-): boolean {
-  const { tiers } = cluster;
+export function isFirstBySize(cluster: ClusterContext, instance: InstanceId): boolean {
+  const { tiers, sizes } = cluster;
   return candidates(cluster).every((other) =>
-    tiers[other] !== tiers[instance] || instances[other]!.size <= instances[instance]!.size
+    tiers[other] !== tiers[instance] || sizes[other]! <= sizes[instance]!
   );
+}
+
+/** Drops the silent readers, and all that is known of instances that are gone. */
+export function withoutSilentReaders(cluster: ClusterContext): Partial<ClusterContext> {
+  const { writer, tiers, sizes, missing, silentReaders } = cluster;
+  const readers = withoutNames(cluster.readers, ...Object.keys(silentReaders));
+  const ofPresent = <T>(known: Readonly<Record<InstanceId, T>>) =>
+    Object.fromEntries(Object.entries(known).filter(([one]) => one === writer || readers[one]));
+  return {
+    readers,
+    silentReaders: readers,
+    tiers: ofPresent(tiers),
+    sizes: ofPresent(sizes),
+    missing: ofPresent(missing),
+  };
 }
 
 /**

@@ -1,9 +1,8 @@
 /**
  * The contract between the machines and a host. A machine emits messages that name their receivers,
  * and arms timers by the tags of its states. The host delivers each message with the name of its
- * sender as `from`, late, twice or never, and fires the timers. The host decides nothing, and
- * keeps two promises: it starts the instance of a volume epoch only once, and it keeps the `clone`
- * actor of a deleted clone, which may still have to release its pin.
+ * sender as `from`, late, twice or never, and fires the timers. The host decides nothing, and keeps
+ * the few promises that `model/README.md` lists.
  *
  * Every event that a machine takes or emits is declared here, once, under its receiver.
  *
@@ -19,12 +18,14 @@ import type {
   SegmentReport,
   SharedContents,
 } from "./segment_state.ts";
+import type { Priority } from "./failover_candidates.ts";
 import type { Run, Span } from "./runs.ts";
 import type { VolumeLayout } from "./layout.ts";
 import type { EpochQuorumConfig, KnownMembers } from "./configuration.ts";
 import type { ActorStep } from "../../checker/mod.ts";
 import type { Change, ChangeRequest, GroupStatus, Newcomers, Spare } from "./changes.ts";
 import type {
+  DiskId,
   Epoch,
   GroupEnds,
   InstanceId,
@@ -58,8 +59,10 @@ export type Address = string;
  * - `compact` applies and garbage-collects the log.
  * - `probe` exchanges signs of life.
  * - `timeout` outlasts two probes, and gives up. It may hit an actor that is only slow.
+ * - `lease` is the only timer on which safety depends. It has one period for all actors, and never
+ *   fires early on a volume. A replica gets every tick that is due before any other event.
  */
-export const TIMERS = ["resend", "poll", "compact", "probe", "timeout"] as const;
+export const TIMERS = ["resend", "poll", "compact", "probe", "timeout", "lease"] as const;
 
 /** One of the {@link TIMERS}. */
 export type Timer = typeof TIMERS[number];
@@ -203,10 +206,31 @@ type ClientMessage =
   /** A writer has given LSNs to a mini-transaction. */
   | { readonly type: "allocated"; readonly records: readonly RedoRecord[] }
   | { readonly type: "committed"; readonly txn: TxnId; readonly scn: Lsn }
-  /** An instance returns a page. A page from a replica's cache has its page LSN as `lsn`. */
-  | Omit<BlockReply, "type"> & { readonly type: "page"; readonly lsn?: Lsn }
-  /** The targets of a backtrack and of a forward backtrack, oldest first. */
-  | { readonly type: "marks"; readonly marks: readonly Lsn[]; readonly undoneMarks: readonly Lsn[] }
+  /**
+   * An instance returns a page. A page from a replica's cache has its page LSN as `lsn`, and one from
+   * storage names the read views that it is for. A writer returns a page only as current, to `txn`.
+   */
+  | PageVersion & {
+    readonly type: "page";
+    readonly lsn?: Lsn;
+    readonly views?: readonly string[];
+    readonly txn?: TxnId;
+  }
+  /** A writer has a page for its engine's cache. No client may see the page before `confirm`. */
+  | PageVersion & { readonly type: "fetched"; readonly txn?: TxnId }
+  /** What a transaction has read on a writer was the current state, which ends at `at`. */
+  | { readonly type: "confirmed"; readonly txn: TxnId; readonly at: Lsn }
+  /** A replica has given a read view its read point. */
+  | { readonly type: "viewOpened"; readonly view: string; readonly at: Lsn }
+  /** The targets of a backtrack and of a forward backtrack, oldest first, and the volume epoch. */
+  | {
+    readonly type: "marks";
+    readonly marks: readonly Lsn[];
+    readonly undoneMarks: readonly Lsn[];
+    readonly epoch: Epoch;
+  }
+  /** The mark has every commit that was acknowledged before the request with this label. */
+  | { readonly type: "marked"; readonly point: Lsn; readonly epoch: Epoch; readonly label?: string }
   | StatusReport;
 
 /** What machines ask of their host. */
@@ -215,8 +239,14 @@ type HostMessage =
   | { readonly type: "exit" | "deprovision" }
   /** A clone needs segments on the nodes of its source. */
   | { readonly type: "provision"; readonly source: VolumeId; readonly point: ForkPoint }
-  /** The host is to stop some instances, and to confirm each with `exit`. */
-  | { readonly type: "terminate"; readonly instances: readonly InstanceId[] }
+  /** The recovery and the writer of a new epoch are to start: beside `replica`, if that still runs. */
+  | { readonly type: "launch"; readonly epoch: Epoch; readonly replica?: InstanceId }
+  /** A replica has become the writer. `pages` is the part of its cache that the writer may use. */
+  | { readonly type: "promoted"; readonly at: Lsn; readonly pages: Readonly<Record<PageId, Block>> }
+  /** A backtrack has begun, and the volume takes no new connections. */
+  | { readonly type: "suspendClients" }
+  /** The backtrack to `target` is done. */
+  | { readonly type: "resumeClients"; readonly target: Lsn }
   /** A change of members needs new segments, on other nodes than those of `kept`. */
   | {
     readonly type: "requestSpares";
@@ -261,8 +291,12 @@ export type SegmentEvent =
   | { readonly type: "enter"; readonly membership: Epoch }
   /** The group's membership machine requests a report of the segment's contents. */
   | ({ readonly type: "describe" } & Partial<Roster>)
-  /** The control plane asks for a sign of life. The first probe makes a new segment. */
-  | ({ readonly type: "probe"; readonly home: Home } & Partial<Roster>)
+  /** The host names the disk on which a new segment runs. */
+  | { readonly type: "mount"; readonly disk: DiskId }
+  /** The control plane asks for a sign of life. An empty segment on the named disk goes online. */
+  | ({ readonly type: "probe"; readonly home: Home; readonly disk: DiskId } & Partial<Roster>)
+  /** A writer asks whether its epoch is still the segment's. */
+  | ({ readonly type: "checkEpoch" } & EpochCheck)
   /** The timer that asks a peer for what the segment lacks. Default: each peer in turn. */
   | (TimerEvent<"poll"> & { readonly peer?: SegmentId })
   | TimerEvent<"compact">
@@ -334,6 +368,15 @@ export interface BlockReply {
   readonly spans?: readonly Span[];
 }
 
+/** A page as of a read point. */
+export type PageVersion = Omit<BlockReply, "type">;
+
+/** One round in which a writer checks that it has not been replaced. */
+interface EpochCheck extends MembershipStamp {
+  readonly epoch: Epoch;
+  readonly round: number;
+}
+
 /** A reply of a segment to a recovery, with the membership epoch of the request. */
 export type RecoveryReply =
   & { readonly epoch: Epoch }
@@ -378,8 +421,24 @@ export type WriterEvent =
   | { readonly type: "miss"; readonly replica: InstanceId }
   /** A segment that wants a baseline as of `upto` asks for the lowest read point of its group. */
   | { readonly type: "fetchPgmrpl"; readonly pg: PgId; readonly upto: Lsn }
+  | ReadRequest
+  /** A transaction has only read, and may not answer its client yet. `read` is what it returns. */
+  | { readonly type: "confirm"; readonly txn: TxnId; readonly read?: PageVersion }
+  | ({ readonly type: "epochChecked"; readonly from: SegmentId } & EpochCheck)
   | TimerEvent<"resend" | "compact" | "probe" | "timeout">
   | SendEvent;
+
+/** Asks for the latest version of a page. Without `segment`, the writer chooses whom to ask. */
+export interface ReadRequest {
+  readonly type: "tellRead";
+  readonly page: PageId;
+  readonly pg: PgId;
+  readonly segment?: SegmentId;
+  /** True if an earlier request got no answer. All full members are then asked. */
+  readonly isRepeated?: boolean;
+  /** The transaction that begins with this read. */
+  readonly txn?: TxnId;
+}
 
 /** An event that only makes the writer send. A search models a late message as a late send. */
 type SendEvent =
@@ -396,19 +455,10 @@ type SendEvent =
     /** The lowest read point of this instance. Default: VDL. */
     readonly readPoint?: Lsn;
   }
-  /** Asks for a page as of VDL. Without `segment`, the writer chooses whom to ask. */
-  | {
-    readonly type: "tellRead";
-    readonly page: PageId;
-    readonly pg: PgId;
-    readonly segment?: SegmentId;
-    /** True if an earlier request got no answer. All full members are then asked. */
-    readonly isRepeated?: boolean;
-  }
   /** Asks the metadata service to let the backtrack window start at a durable point. */
   | { readonly type: "tellWindow"; readonly vdl: Lsn }
   /** Asks the metadata service to note a target for backtracks: `at`, or else VDL. */
-  | { readonly type: "tellMark"; readonly at?: Lsn }
+  | { readonly type: "tellMark"; readonly at?: Lsn; readonly label?: string }
   /** Sends a replica the first MTR after the replica's last LSN. */
   | { readonly type: "tellMtr"; readonly after: Lsn }
   | { readonly type: "tellVdl"; readonly vdl: Lsn }
@@ -453,6 +503,8 @@ export type RecoveryEvent =
 export interface RecoveryOrder
   extends Pick<WriterStart, "keepFrom" | "pins" | "windowEnds" | "pinEnds"> {
   readonly rewind?: Rewind;
+  /** The replica that becomes the writer, if a replica is promoted. */
+  readonly replica?: InstanceId;
 }
 
 /** The events of a replica. */
@@ -465,10 +517,12 @@ export type ReplicaEvent =
     readonly members: KnownMembers;
     readonly firstMembers: Readonly<Record<PgId, SegmentSet>>;
   }
-  /** The metadata service names the latest volume epoch. */
-  | { readonly type: "located"; readonly epoch: Epoch }
+  /** The operator says how much the replica is preferred in a failover. */
+  | { readonly type: "configure"; readonly priority: Priority }
+  /** The metadata service names the latest volume epoch, and renews the lease as of `term`. */
+  | { readonly type: "located"; readonly epoch: Epoch; readonly term: number }
   | Rejection
-  | TimerEvent<"resend" | "poll" | "probe" | "timeout">
+  | TimerEvent<"resend" | "poll" | "probe" | "timeout" | "lease">
   /** The records of one mini-transaction arrive. */
   | LogChunk & { readonly type: "stream" }
   /** A control record announces a new VDL. */
@@ -505,10 +559,8 @@ export type ReplicaEvent =
   | { readonly type: "open" | "report" }
   | { readonly type: "openView" | "closeView"; readonly view: string }
   | { readonly type: "read"; readonly view: string; readonly page: PageId }
-  /**
-   * The replica has recovered the volume and becomes the writer. `records` is the log up to VDL.
-   */
-  | { readonly type: "promote"; readonly records: readonly RedoRecord[] }
+  /** The replica's instance has recovered the volume, and becomes the writer. */
+  | { readonly type: "promote" } & Pick<WriterStart, "vdl" | "records" | "collected">
   /** `close`: a backtrack ends the replica's sessions, or its writer has given it up. */
   | { readonly type: "crash" | "close" };
 
@@ -518,17 +570,23 @@ export type VolumeEvent =
   /** The segments of a clone have forked. */
   | { readonly type: "forked"; readonly source: VolumeId; readonly point: ForkPoint }
   /** A new instance is to recover the volume. A request from an older `seenEpoch` is a repetition. */
-  | { readonly type: "raiseEpoch"; readonly seenEpoch?: Epoch }
+  | { readonly type: "raiseEpoch"; readonly seenEpoch?: Epoch; readonly replica?: InstanceId }
   | { readonly type: "opened"; readonly epoch: Epoch }
-  /** A replica asks for the writer, or has stopped. */
-  | { readonly type: "locate" | "exit"; readonly from: InstanceId }
-  | { readonly type: "backtrack"; readonly target: Lsn }
+  /** A replica asks for the writer and for a lease. `term` counts the replica's `lease` ticks. */
+  | { readonly type: "locate"; readonly from: InstanceId; readonly term: number }
+  /** A replica has stopped. */
+  | { readonly type: "exit"; readonly from: InstanceId }
+  /** `seenEpoch` is the volume epoch in which the operator has chosen the target. */
+  | { readonly type: "backtrack"; readonly target: Lsn; readonly seenEpoch: Epoch }
+  /** The operator needs no other marks than these, which may be undone marks too. */
+  | { readonly type: "retain"; readonly marks: readonly Lsn[] }
   /** The writer of an epoch names a durable point: a new mark, or the start of the window. */
   | {
     readonly type: "mark" | "narrowWindow";
     readonly point: Lsn;
     readonly epoch: Epoch;
     readonly groupEnds?: GroupEnds;
+    readonly label?: string;
   }
   /** A clone asks for a fork point: `at`, or else the writer's VDL. */
   | { readonly type: "pin"; readonly clone: VolumeId; readonly at?: Lsn }
@@ -536,7 +594,7 @@ export type VolumeEvent =
   | { readonly type: "held"; readonly clone: VolumeId; readonly point: ForkPoint }
   | { readonly type: "unpin"; readonly clone: VolumeId }
   | { readonly type: "delete" }
-  | TimerEvent<"resend" | "probe" | "timeout">;
+  | TimerEvent<"resend" | "probe" | "lease">;
 
 /**
  * A backtrack: a recovery to a chosen LSN. It goes forward if an earlier backtrack has undone that
@@ -564,6 +622,10 @@ export type FailoverEvent =
     readonly type: "lose" | "attach" | "choose" | "recreate";
     readonly instance: InstanceId;
   }
+  /** A replica serves, and could take over. */
+  | { readonly type: "ready"; readonly from: InstanceId; readonly priority: Priority }
+  /** A replica has stopped. */
+  | { readonly type: "exit"; readonly from: InstanceId }
   | { readonly type: "pointCustom"; readonly endpoint: string }
   | { readonly type: "retier"; readonly instance: InstanceId; readonly tier: number }
   /** `epoch`: the volume epoch with which the chosen instance opens the volume. */
@@ -624,11 +686,15 @@ interface StatusReport {
 export type ControlPlaneEvent =
   /** The volume exists. */
   | { readonly type: "raised"; readonly epoch: Epoch }
-  /** A segment is alive, or has been discarded. */
-  | { readonly type: "heartbeat" | "exit"; readonly from: SegmentId }
+  /** The host names the disk that it has chosen for each of some new segments. */
+  | { readonly type: "placed"; readonly disks: Readonly<Record<SegmentId, DiskId>> }
+  /** A segment is alive, has been discarded, or has returned on an empty disk. */
+  | { readonly type: "heartbeat" | "exit" | "diskLost"; readonly from: SegmentId }
+  /** The operator wants these segments moved off their nodes, and no others. */
+  | { readonly type: "drain"; readonly segments: readonly SegmentId[] }
   | StatusReport
   /** The operator asks for a change. */
   | { readonly type: "change"; readonly change: Change }
   /** The host has started segments for the spares that were asked for, and returns the request. */
   | { readonly type: "spares"; readonly newcomers: Newcomers; readonly request: ChangeRequest }
-  | TimerEvent<"probe" | "timeout">;
+  | TimerEvent<"resend" | "probe" | "timeout">;

@@ -271,11 +271,12 @@ function rules(config: RecoveryConfig) {
     actions: {
       enterEpoch: assign(({ event }) => {
         if (event.type !== "start") return {};
-        const { epoch, rewind, keepFrom, pins, windowEnds, pinEnds } = event;
+        const { epoch, rewind, replica, keepFrom, pins, windowEnds, pinEnds } = event;
         const window = keepFrom !== undefined && { keepFrom };
         const ends = config.hasColdLog &&
           { ...windowEnds && { windowEnds }, ...pinEnds && { pinEnds } };
-        const order = { ...rewind && { rewind }, ...window, ...pins && { pins }, ...ends };
+        const retained = { ...window, ...pins && { pins }, ...ends };
+        const order = { ...rewind && { rewind }, ...replica && { replica }, ...retained };
         return { epoch, lastEpochAsked: epoch, order };
       }),
       learnMembers: assign(({ context, event }) => {
@@ -382,9 +383,10 @@ function rules(config: RecoveryConfig) {
       openWriter: emit(({ context }) => (
         { type: "open", start: newWriterStart(context), address: [writerAddress(context.epoch)] }
       )),
-      promote: emit(({ context: { epoch, recovered: { records } } }) => (
-        { type: "promote", epoch, records, address: [FAILOVER_MONITOR] }
-      )),
+      promote: emit(({ context: { epoch, order, recovered: { vdl, records, collected } } }) => {
+        const address = [FAILOVER_MONITOR, ...order.replica ? [order.replica] : []];
+        return { type: "promote", epoch, vdl, records, collected, address };
+      }),
       sendOpened: emit(({ context: { epoch } }) => ({ type: "opened", epoch, address: [VOLUME] })),
       exit: emit({ type: "exit", address: [HOST] }),
       forget: assign(() => AFTER_CRASH),

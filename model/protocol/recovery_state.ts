@@ -301,8 +301,8 @@ export function annulmentsAfter(
 
 /** The initial state of the writer that opens after a recovery. */
 export function newWriterStart(context: RecoveryContext): WriterStart {
-  const { epoch, recovered, sentTruncations, inFlight, order: { rewind: _, ...retained } } =
-    context;
+  const { epoch, recovered, sentTruncations, inFlight, order } = context;
+  const { rewind: _rewind, replica: _replica, ...retained } = order;
   const { vdl, records, collected, inBlocks } = recovered;
   const annulled = sentTruncations.at(-1)!.ranges;
   return {

@@ -7,13 +7,16 @@
 import { and, assign, setup } from "xstate";
 import { emit, emitAll, guardsSay, ignoring } from "./chart.ts";
 import { allMembers, knownEpoch, type KnownMembers } from "./configuration.ts";
+import type { Priority } from "./failover_candidates.ts";
 import {
   type BlockReply,
   CLIENT,
   type Emitted,
+  FAILOVER_MONITOR,
   HOST,
   type MembersReply,
   membersRequests,
+  type MessageOf,
   type ReplicaEvent,
   toSelf,
   VOLUME,
@@ -24,6 +27,7 @@ import {
   type Epoch,
   FIRST_EPOCH,
   type GroupEnds,
+  LEASE_TERMS,
   type Lsn,
   maxLsn,
   membershipStamp,
@@ -37,6 +41,9 @@ import {
 
 /** The context of a replica that has not opened the volume yet, or has crashed. */
 export const NEW_REPLICA: ReplicaContext = {
+  priority: { tier: 1, size: 1 },
+  term: 0,
+  grantedTerm: 0,
   epoch: FIRST_EPOCH,
   members: {},
   firstMembers: {},
@@ -59,10 +66,10 @@ const DETACHED = {
   tags: "resend",
   on: {
     resend: { actions: "locateWriter" },
-    located: { actions: "sendJoin" },
+    located: { actions: ["renewLease", "sendJoin"] },
     close: { actions: "exit" },
     open: { actions: "sendJoin" },
-    attach: { target: "attached", actions: "startAtVdl" },
+    attach: { target: "attached", actions: ["startAtVdl", "sendReady"] },
   },
 } as const;
 
@@ -71,11 +78,20 @@ export const replica = rules().createMachine({
   id: "replica",
   initial: "detached",
   context: NEW_REPLICA,
-  on: ignoring(
-    "open attach stream skip learn note promote crash",
-    "fetch tellRead tellRequest answer evict openView closeView read report",
-    "located rejected close resend poll probe timeout",
-  ),
+  tags: "lease",
+  on: {
+    ...ignoring(
+      "open attach stream skip learn note promote crash",
+      "fetch tellRead tellRequest answer evict openView closeView read report",
+      "located rejected close resend poll probe timeout",
+    ),
+    configure: { actions: "takePriority" },
+    // No fence stops a replica, so a backtrack relies on the end of its lease.
+    lease: [
+      { guard: "isLeaseOver", target: ".crashed", actions: ["loseMemory", "exit"] },
+      { actions: ["countTerm", "locateWriter"] },
+    ],
+  },
   states: {
     detached: DETACHED,
     crashed: DETACHED,
@@ -84,9 +100,12 @@ export const replica = rules().createMachine({
       tags: ["poll", "probe"],
       on: {
         poll: { actions: ["sendPoll", "sendReadPoint"] },
-        probe: { actions: ["locateWriter", "requestMembers", "forgetClosedViews"] },
+        probe: { actions: ["locateWriter", "requestMembers", "sendReady", "forgetClosedViews"] },
         rejected: { actions: ["locateWriter", "requestMembers"] },
-        located: { guard: "isOfANewerWriter", actions: "sendJoin" },
+        located: [
+          { guard: "isOfANewerWriter", actions: ["renewLease", "sendJoin"] },
+          { actions: "renewLease" },
+        ],
         close: { target: "crashed", actions: ["loseMemory", "exit"] },
         // After a failover the replica asks the new writer for admission, and keeps its cache.
         open: { actions: "sendJoin" },
@@ -112,14 +131,21 @@ export const replica = rules().createMachine({
           },
         ],
         note: { guard: and(["isOfItsWriter", "isVisible"]), actions: "noteCommit" },
-        openView: { guard: "isNew", actions: "anchorView" },
+        openView: { guard: "isNew", actions: ["anchorView", "sendViewOpened"] },
         closeView: { guard: "isOpen", actions: "dropView" },
         read: { guard: "isReadable", actions: "answerRead" },
         // A read may also go past the cache, straight to storage at the view's read point.
         tellRead: { guard: "isOpen", actions: "sendRead" },
         answer: { guard: "isForView", actions: "sendPage" },
         report: { actions: "sendReadPoint" },
-        promote: { target: "promoted", actions: ["applyRecovered", "keepWholePages"] },
+        promote: [
+          {
+            guard: "reachesRecoveredLog",
+            target: "promoted",
+            actions: ["applyRecovered", "keepWholePages", "handOver"],
+          },
+          { target: "promoted", actions: ["loseMemory", "handOver"] },
+        ],
         crash: { target: "crashed", actions: "loseMemory" },
       },
       states: {
@@ -150,11 +176,15 @@ export const replica = rules().createMachine({
         },
       },
     },
-    // The replica is now the writer, and keeps its cache.
+    // The replica's instance is now the writer.
     promoted: {},
   },
   meta: guardsSay({
     isOfANewerWriter: "A replica never goes back to an older writer (derived from S18 §2.4).",
+    isLeaseOver:
+      "A replica that the metadata service has not answered for a whole lease stops, because a backtrack may take it for dead (a choice of the model).",
+    reachesRecoveredLog:
+      "A recovery finds only the records above the GC point, so the cache of a replica that lags behind that point may be stale anywhere (derived from S17 §4.2.4).",
     isOfItsWriter:
       "The stream of a replaced writer is rejected: it may have annulled records (derived from S18 §2.4).",
     isNext: "The stream is taken in the order of the log, without a gap (S18 §3.3).",
@@ -191,6 +221,11 @@ export interface PageFetch {
 
 /** The state of a replica, held entirely in memory. */
 export interface ReplicaContext {
+  readonly priority: Priority;
+  /** How many `lease` ticks the replica has had. */
+  readonly term: number;
+  /** The term in which the replica sent the latest request that the metadata service has answered. */
+  readonly grantedTerm: number;
   /** The volume epoch of the writer that the replica follows. */
   readonly epoch: Epoch;
   /** The members of the groups that have changed, as far as the replica knows. */
@@ -228,6 +263,10 @@ function rules() {
     },
     guards: {
       isOfANewerWriter: ({ context, event }) => "epoch" in event && event.epoch > context.epoch,
+      isLeaseOver: ({ context: { term, grantedTerm } }) => term + 1 >= grantedTerm + LEASE_TERMS,
+      reachesRecoveredLog: ({ context: { groupEnds }, event }) =>
+        event.type === "promote" &&
+        Object.entries(event.collected).every(([pg, lsn]) => lsn <= (groupEnds[pg] ?? NO_LSN)),
       isOfItsWriter: ({ context, event }) => "epoch" in event && event.epoch === context.epoch,
       isNext: ({ context, event }) => event.type === "stream" && event.prev === context.received,
       isNewMembership: ({ context, event }) =>
@@ -311,7 +350,17 @@ function rules() {
         const needs = groupEnds[pg] ?? NO_LSN;
         return { fetching: { ...fetching, [page]: { pg, at: vdl, needs, held: [] } } };
       }),
-      locateWriter: emit({ type: "locate", address: [VOLUME] }),
+      takePriority: assign(({ event }) =>
+        event.type === "configure" ? { priority: event.priority } : {}
+      ),
+      countTerm: assign(({ context }) => ({ term: context.term + 1 })),
+      renewLease: assign(({ context, event }) =>
+        event.type === "located" ? { grantedTerm: Math.max(context.grantedTerm, event.term) } : {}
+      ),
+      locateWriter: emit(({ context: { term } }) => ({ type: "locate", term, address: [VOLUME] })),
+      sendReady: emit(({ context: { priority } }) => (
+        { type: "ready", priority, address: [FAILOVER_MONITOR] }
+      )),
       requestMembers: emitAll(({ context }) => membersRequests(context.firstMembers)),
       sendJoin: emit(({ context: { pages, vdl, epoch }, event }) => ({
         type: "join",
@@ -337,9 +386,24 @@ function rules() {
           needs: groupEnds[pg] ?? NO_LSN,
         });
       }),
-      sendPage: emit(({ event }) => ({ ...event as BlockReply, type: "page", address: [CLIENT] })),
+      sendPage: emit(({ context, event }) => {
+        const reply = event as BlockReply;
+        const views = Object.keys(context.views).filter((view) => context.views[view] === reply.at);
+        return { ...reply, type: "page", views, address: [CLIENT] };
+      }),
+      sendViewOpened: emit(({ context: { views }, event }) => {
+        const { view } = event as Extract<ReplicaEvent, { readonly view: string }>;
+        return { type: "viewOpened", view, at: views[view]!, address: [CLIENT] };
+      }),
       abandonFetch: assign({ fetching: {} }),
-      exit: emit({ type: "exit", address: [VOLUME, HOST] }),
+      exit: emit({ type: "exit", address: [VOLUME, FAILOVER_MONITOR, HOST] }),
+      handOver: emitAll(({ context: { pages }, event }) => {
+        const { vdl: at } = event as Extract<MessageOf<"promote">, { readonly vdl: Lsn }>;
+        return [
+          { type: "exit", address: [VOLUME] },
+          { type: "promoted", at, pages, address: [HOST] },
+        ];
+      }),
       keepPage: assign(({ context: { pages }, event }) =>
         event.type === "answer" ? { pages: { ...pages, [event.page]: event.block } } : {}
       ),

@@ -172,6 +172,13 @@ const BLOCKS = {
     },
     REJECT,
   ],
+  checkEpoch: [
+    {
+      guard: and(["isOfCurrentWriter", "isOfThisMembership"]),
+      actions: ["enterMembership", "sendEpochChecked"],
+    },
+    REJECT,
+  ],
   damage: { guard: and(["hasBlock", "isUndamaged"]), actions: "damageBlock" },
   scrub: { guard: and(["hasBlock", "isUnsuspected"]), actions: "checkBlock" },
   askForBlock: { guard: "isSuspected", actions: "requestBlock" },
@@ -188,16 +195,25 @@ export const segment = rules().createMachine({
   context: NEW_SEGMENT,
   on: ignoring(
     "receive persist sort store gossip askForBaseline fetchBaseline askForBlock fetchBlock hydrate",
-    "pgmrpl coalesce stage collect serve damage scrub repair gossipRun build",
+    "pgmrpl coalesce stage collect serve damage scrub repair gossipRun build checkEpoch mount",
     "writeBack report fence truncate enter describe discard crash destroy",
     "tellTruncation hide fork inherit expire probe poll compact digest restart truncated rejected",
   ),
   states: {
     empty: {
       on: {
-        probe: { target: "online", actions: ["takeHome", "learnRoster", "sendHeartbeat"] },
+        mount: { actions: "startOnDisk" },
+        probe: [
+          {
+            guard: "isOnPlacedDisk",
+            target: "online",
+            actions: ["takeHome", "learnRoster", "sendHeartbeat"],
+          },
+          { actions: "sendDiskLost" },
+        ],
         inherit: {
           description: "the clone's segment shares the offered log",
+          guard: "isOnSourceDisk",
           target: "online",
           actions: ["takeShared", "offerToPeers", "sendForked"],
           meta: CLONE,
@@ -245,8 +261,8 @@ export const segment = rules().createMachine({
         destroy: DESTROY,
       },
     },
-    // The segment's disk is permanently lost.
-    destroyed: {},
+    // The segment's disk is permanently lost. Its node may return with another disk.
+    destroyed: { on: { mount: { target: "empty", actions: "startOnDisk" } } },
     // Another segment has replaced this segment.
     retired: {},
   },
@@ -257,6 +273,12 @@ export const segment = rules().createMachine({
     isOutdated:
       "A request of an older volume epoch or membership epoch is rejected (S18 §2.4, §4.1).",
     isDuplicate: "A record that arrives again is acknowledged again (a choice of the model).",
+    isOnPlacedDisk:
+      "An empty disk is not its predecessor: it lacks what the segment has acknowledged, so it must not count in a quorum (derived from S17 §2.1).",
+    isOnSourceDisk:
+      "A clone shares stored data, so its segment starts only on the disk of its source's (derived from the User Guide: Cloning a volume).",
+    isOfCurrentWriter:
+      "A segment vouches only for the writer whose records it would take (derived from S18 §2.4).",
     isFull: "Only a full segment has blocks (S18 §4.2).",
     hasPeers: "Only a member asks its peers for records (a choice of the model).",
     isOfNewerMembership:
@@ -340,6 +362,12 @@ function rules() {
       isDuplicate: ({ context, event }) =>
         "record" in event && hasReceived(context, event.record.lsn),
       isFull: ({ context }) => context.home.kind === "full",
+      isOnPlacedDisk: ({ context, event }) => event.type === "probe" && event.disk === context.disk,
+      isOnSourceDisk: ({ context, event }) =>
+        event.type === "inherit" && event.contents.disk === context.disk,
+      isOfCurrentWriter: ({ context, event }) =>
+        event.type === "checkEpoch" && event.epoch === context.epoch &&
+        context.truncationEpoch === event.epoch,
       hasPeers: ({ context }) => peersOf(context).length > 0,
       isOfNewerMembership: ({ context, event }) =>
         event.type === "digest" && (event.membership ?? FIRST_EPOCH) > context.membership,
@@ -469,6 +497,17 @@ function rules() {
       sendRejection: emit(({ context: { home: { pg }, epoch, membership }, event }) => (
         { type: "rejected", pg, epoch, membership, address: senderOf(event) }
       )),
+      // What the segment has sent from its earlier disk may still arrive.
+      startOnDisk: assign(({ context: { sentAcks, annulledRecords, lastStateByEpoch }, event }) =>
+        event.type === "mount"
+          ? { ...NEW_SEGMENT, disk: event.disk, sentAcks, annulledRecords, lastStateByEpoch }
+          : {}
+      ),
+      sendDiskLost: emit(({ event }) => replyTo(event, { type: "diskLost" })),
+      sendEpochChecked: emit(({ event }) => {
+        const { epoch, round } = event as MessageOf<"checkEpoch">;
+        return replyTo(event, { type: "epochChecked", epoch, round, ...stampOf(event) });
+      }),
       takeHome: assign(({ event }) => event.type === "probe" ? { home: event.home } : {}),
       learnRoster: assign(({ context: { roster }, event }) => {
         const { since = FIRST_EPOCH, members } = event as Partial<Roster>;

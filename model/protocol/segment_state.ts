@@ -7,6 +7,7 @@ import { type ColdReport, isCold, sclOf, withRuns } from "./cold_log.ts";
 import type { Run, Span } from "./runs.ts";
 import {
   type Annulment,
+  type DiskId,
   type Epoch,
   FIRST_EPOCH,
   isAnnulled,
@@ -244,6 +245,8 @@ export interface SentRecord extends MembershipStamp {
  */
 export interface SegmentContext extends Blocks {
   readonly home: Home;
+  /** The disk that the segment runs on, once the host has named it. */
+  readonly disk: DiskId | null;
   readonly roster: Roster;
   /** The peer that was polled last. */
   readonly polled: SegmentId;
@@ -300,6 +303,7 @@ export interface SegmentContext extends Blocks {
 /** A new segment. */
 export const NEW_SEGMENT: SegmentContext = {
   home: { name: "", pg: "", kind: "full" },
+  disk: null,
   roster: { since: FIRST_EPOCH, members: {} },
   polled: "",
   incoming: [],
@@ -507,6 +511,7 @@ export function sharedUpTo(
   };
   return {
     home: copy.home,
+    disk: copy.disk,
     roster: { since: FIRST_EPOCH, members },
     updateQueue,
     hotLog,

@@ -62,6 +62,9 @@ export type VolumeId = string;
 /** Name of a physical page in storage. Several volumes may share one physical page. */
 export type PhysicalId = string;
 
+/** Name of a disk. A disk that has lost its contents has a new name, also on the same node. */
+export type DiskId = string;
+
 /** Name of a transaction. */
 export type TxnId = string;
 
@@ -114,6 +117,9 @@ export interface PageAnswer {
 
 /** How many replicas a volume may have. Source: S17 §4.2.4. */
 export const MAX_REPLICAS = 15;
+
+/** How many `lease` periods a replica may serve after it has sent a request that was answered. */
+export const LEASE_TERMS = 4;
 
 // Volume epochs, and what a recovery annuls. Source: S18 §2.4, S17 §4.3.
 

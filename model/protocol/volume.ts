@@ -31,10 +31,18 @@ import { endsAtMark, send, update, type VolumeContext } from "./volume_state.ts"
 export const volume = rules().createMachine({
   id: "volume",
   initial: "absent",
-  context: { groups: {}, epoch: FIRST_EPOCH, marks: [], undoneMarks: [], pins: {}, sessions: {} },
+  context: {
+    groups: {},
+    epoch: FIRST_EPOCH,
+    marks: [],
+    undoneMarks: [],
+    pins: {},
+    sessions: {},
+    waitedTerms: 0,
+  },
   on: ignoring(
-    "create forked raiseEpoch opened locate backtrack mark narrowWindow",
-    "pin held unpin delete exit resend probe timeout",
+    "create forked raiseEpoch opened locate backtrack mark retain narrowWindow",
+    "pin held unpin delete exit resend probe lease",
   ),
   states: {
     absent: {
@@ -42,7 +50,7 @@ export const volume = rules().createMachine({
         create: { target: "available", actions: "placeGroups" },
         forked: {
           target: "available",
-          actions: ["takeForkPoint", "raiseEpoch", "sendEpoch", "announceEpoch"],
+          actions: ["takeForkPoint", "raiseEpoch", "launch", "sendEpoch", "announceEpoch"],
         },
       },
     },
@@ -52,10 +60,10 @@ export const volume = rules().createMachine({
       on: {
         ...backtrack.on,
         raiseEpoch: [
-          { guard: "hasSeenEpoch", actions: ["raiseEpoch", "sendEpoch"] },
-          { actions: "sendEpoch" },
+          { guard: "hasSeenEpoch", actions: ["raiseEpoch", "launch", "sendEpoch"] },
+          { actions: "repeatEpoch" },
         ],
-        forked: { actions: "sendEpoch" },
+        forked: { actions: "repeatEpoch" },
         opened: { guard: "isClone", actions: "tellCloner" },
         probe: { actions: ["announceEpoch", "sendPinned"] },
         locate: { actions: ["noteSession", "sendLocated"] },
@@ -110,11 +118,16 @@ function rules() {
         const window = hasWindow && { keepFrom: at };
         return { source, groups: Object.fromEntries(layouts), epoch, ...window };
       }),
-      raiseEpoch: update(({ context }) => ({ epoch: context.epoch + 1 })),
-      sendEpoch: send(({ context }) => [
-        startRequest(context),
-        { type: "raised", epoch: context.epoch, address: [FAILOVER_MONITOR] },
+      raiseEpoch: update(({ context, event }) => {
+        const promoted = event.type === "raiseEpoch" ? event.replica : undefined;
+        return { epoch: context.epoch + 1, ...promoted !== context.promoted && { promoted } };
+      }),
+      // A second instance of an epoch would give out the same LSNs again, so only `start` is repeated.
+      launch: send(({ context: { epoch, promoted } }) => [
+        { type: "launch", epoch, ...promoted && { replica: promoted }, address: [HOST] },
       ]),
+      sendEpoch: send(({ context }) => epochMessages(context)),
+      repeatEpoch: send(({ context }) => epochMessages(context)),
       announceEpoch: send(({ context: { epoch, groups } }) => {
         const address = [FAILOVER_MONITOR, ...Object.keys(groups).map(controlPlaneAddress)];
         return [{ type: "raised", epoch, address }];
@@ -126,9 +139,10 @@ function rules() {
       dropSession: update(({ context, event }) => ({
         sessions: withoutNames(context.sessions, ...senderOf(event)),
       })),
-      sendLocated: send(({ context: { epoch }, event }) => [
-        { type: "located", epoch, address: senderOf(event) },
-      ]),
+      sendLocated: send(({ context: { epoch }, event }) => {
+        const { term } = event as MessageOf<"locate">;
+        return [{ type: "located", epoch, term, address: senderOf(event) }];
+      }),
       requestHold: send(({ context, event }) => {
         const pin = event as MessageOf<"pin">;
         const ends = endsAtMark(context, pin.at);
@@ -157,9 +171,15 @@ function rules() {
   });
 }
 
+/** The messages that name the latest epoch to its recovery and to the failover machine. */
+function epochMessages(context: VolumeContext): Emitted[] {
+  const { epoch } = context;
+  return [startRequest(context), { type: "raised", epoch, address: [FAILOVER_MONITOR] }];
+}
+
 /** The request that starts the recovery of the latest epoch. */
 function startRequest(context: VolumeContext): Emitted {
-  const { epoch, keepFrom, rewind, pins } = context;
+  const { epoch, keepFrom, rewind, pins, promoted } = context;
   const points = Object.entries(pins).map(([clone, { at }]) => [clone, at]);
   const pinEnds = Object.entries(pins).map(([clone, { groupEnds }]) => [clone, groupEnds]);
   const windowEnds = endsAtMark(context, keepFrom).groupEnds;
@@ -168,6 +188,7 @@ function startRequest(context: VolumeContext): Emitted {
     epoch,
     ...keepFrom !== undefined && { keepFrom },
     ...rewind && { rewind },
+    ...promoted && { replica: promoted },
     ...windowEnds && { windowEnds },
     ...points.length > 0 &&
       { pins: Object.fromEntries(points), pinEnds: Object.fromEntries(pinEnds) },

@@ -7,7 +7,7 @@ import { assign } from "xstate";
 import type { GroupLayout } from "./layout.ts";
 import { emitAll } from "./chart.ts";
 import type { Emitted, Exact, Rewind, VolumeEvent } from "./messages.ts";
-import type { Epoch, GroupEnds, Lsn, NameSet, PgId, VolumeId } from "./terms.ts";
+import type { Epoch, GroupEnds, InstanceId, Lsn, NameSet, PgId, VolumeId } from "./terms.ts";
 import type { ForkPoint } from "./writer_state.ts";
 
 /** The state of a volume. */
@@ -16,6 +16,8 @@ export interface VolumeContext {
   readonly groups: Readonly<Record<PgId, GroupLayout>>;
   /** The volume epoch, as the metadata service keeps it. Source: S18 §2.4. */
   readonly epoch: Epoch;
+  /** The replica that is promoted in that epoch, if any. */
+  readonly promoted?: InstanceId | undefined;
   /** The volume that this volume is a clone of. */
   readonly source?: VolumeId;
   /** The earliest allowed backtrack target. Absent if the volume has no backtrack window. */
@@ -32,6 +34,8 @@ export interface VolumeContext {
   readonly pins: Readonly<Record<VolumeId, ForkPoint>>;
   /** The replicas that have asked for the writer, and are not known to have stopped. */
   readonly sessions: NameSet;
+  /** How many `lease` ticks the last backtrack has waited for its replicas. */
+  readonly waitedTerms: number;
 }
 
 /** Where the groups end at a mark of the current branch, as a field of a message. Empty if unknown. */

@@ -1,17 +1,15 @@
 /**
  * The writer: the one instance that allocates LSNs, learns what is durable, and acknowledges
- * commits. Its two regions are `quorum_write.ts` and `ordered_commit.ts`. This file has the rest:
- * replicas, reads, and the points that hold back garbage collection. Source: S17 §4.1-4.2, S18
- * §2.2-2.3.
+ * commits. Its regions are `quorum_write.ts`, `ordered_commit.ts` and `writer_reads.ts`. This file
+ * has the rest: replicas, and the points that hold back garbage collection. Source: S17 §4.1-4.2,
+ * S18 §2.2-2.3.
  *
  * @module
  */
 import { setup } from "xstate";
 import { guardsSay, ignoring } from "./chart.ts";
-import { knownEpoch, knownGroup, segmentSet } from "./configuration.ts";
+import { knownGroup, segmentSet } from "./configuration.ts";
 import {
-  type BlockReply,
-  CLIENT,
   type Emitted,
   FAILOVER_MONITOR,
   type JoinRequest,
@@ -33,17 +31,9 @@ import {
   quorumWriteActions,
   quorumWriteGuards,
 } from "./quorum_write.ts";
-import {
-  MAX_REPLICAS,
-  maxLsn,
-  membershipStamp,
-  minLsn,
-  NO_LSN,
-  omit,
-  withNames,
-  withoutNames,
-} from "./terms.ts";
+import { MAX_REPLICAS, maxLsn, minLsn, NO_LSN, omit, withNames, withoutNames } from "./terms.ts";
 import { send, update, type WriterEventOf, type WriterStep } from "./writer_events.ts";
+import { READ_GUARDS, readActions, readGuards, writerReads } from "./writer_reads.ts";
 import {
   chunkAfter,
   forkPointAt,
@@ -79,6 +69,9 @@ export const writer = (config: WriterConfig) =>
       vdl: NO_LSN,
       commitQueue: [],
       acknowledged: [],
+      fetches: [],
+      waitingReads: [],
+      check: { round: 0, reads: [], vouchers: {} },
       replicaReadPoints: {},
       silentReplicas: {},
       members: {},
@@ -87,7 +80,7 @@ export const writer = (config: WriterConfig) =>
     on: {
       ...ignoring(
         "open allocate undo ack learn rejected depose submit keep hold release trim answer",
-        "join poll hear miss tellRead resend compact probe timeout",
+        "join poll hear miss tellRead confirm epochChecked resend compact probe timeout",
       ),
       // These messages may arrive long after they were sent, even when another writer is open.
       tellRecord: { guard: "hasRecord", actions: "sendRecord" },
@@ -104,13 +97,11 @@ export const writer = (config: WriterConfig) =>
       open: {
         type: "parallel",
         tags: ["compact", "probe", "timeout"],
-        states: { quorumWrite, orderedCommit },
+        states: { quorumWrite, orderedCommit, reads: writerReads },
         on: {
           // The instance crashed and recovered the volume again.
           open: { guard: "isRecovered", target: "open", reenter: true, actions: OPEN },
           submit: { actions: ["takeBatch", "startAllocation"] },
-          tellRead: { actions: "sendRead" },
-          answer: { actions: "sendPage" },
           probe: { actions: ["sendHeartbeat", "requestMembers"] },
           compact: { actions: ["startCollection", "sendForkPoints"] },
           trim: { guard: "isOnFullSegments", actions: "trimLog" },
@@ -135,6 +126,7 @@ export const writer = (config: WriterConfig) =>
     meta: guardsSay({
       ...QUORUM_WRITE_GUARDS,
       ...ORDERED_COMMIT_GUARDS,
+      ...READ_GUARDS,
       isRecovered: "The volume is opened again by a later recovery (a choice of the model).",
       hasRoom: "A volume has at most 15 replicas (S17 §4.2.4).",
       canStream:
@@ -164,6 +156,7 @@ function rules(config: WriterConfig) {
     guards: {
       ...quorumWriteGuards(config),
       ...orderedCommitGuards(config),
+      ...readGuards(config),
       ...replicaGuards,
       maySkip: ({ context, event }) =>
         config.hasColdLog === true && event.type === "poll" &&
@@ -179,6 +172,7 @@ function rules(config: WriterConfig) {
     actions: {
       ...quorumWriteActions(config),
       ...orderedCommitActions,
+      ...readActions(config),
       ...replicaActions(config),
       ...retentionActions(config),
       startFrom: update(({ context, event }) =>
@@ -202,29 +196,8 @@ function rules(config: WriterConfig) {
         const address = members.map(({ segment }) => segment);
         return [{ type: asked.as, ...recordRequest(context, asked)!, address }];
       }),
-      sendRead: send(({ context, event }) => [
-        readRequest(context, config, event as WriterEventOf<"tellRead">),
-      ]),
-      sendPage: send(({ event }) => [{ ...event as BlockReply, type: "page", address: [CLIENT] }]),
     },
   });
-}
-
-/** A read goes to one full segment that is known to be complete, or else to all. S17 §4.2.3. */
-function readRequest(
-  context: WriterContext,
-  config: WriterConfig,
-  { page, pg, segment, isRepeated }: WriterEventOf<"tellRead">,
-): Emitted {
-  const { vdl: at, start: { epoch }, members, acks } = context;
-  const needs = groupEndsAt(context, at)[pg] ?? NO_LSN;
-  const needed = context.log.filter((record) => record.pg === pg && record.lsn <= at);
-  const full = fullMembers(context, config, pg);
-  const chosen = segment ??
-    full.find((one) => one in acks && needed.every(({ lsn }) => acks[one]!.includes(lsn)));
-  const stamp = membershipStamp(knownEpoch(members, pg));
-  const address = chosen && !isRepeated ? [chosen] : full;
-  return { type: "serve", page, at, needs, epoch, ...stamp, address };
 }
 
 // Replicas. Source: S17 §4.2.4, S18 §3.3-3.4.
@@ -344,9 +317,9 @@ const retentionActions = (config: WriterConfig) => ({
   }),
   trimLog: update(({ context }) => config.hasColdLog ? withoutDurable(context) : trimmed(context)),
   sendMark: send(({ context, context: { vdl, start: { epoch } }, event }) => {
-    const { at: point = vdl } = event as WriterEventOf<"tellMark">;
+    const { at: point = vdl, label } = event as WriterEventOf<"tellMark">;
     const ends = config.hasColdLog && { groupEnds: groupEndsAt(context, point) };
-    return [{ type: "mark", point, epoch, ...ends, address: [VOLUME] }];
+    return [{ type: "mark", point, epoch, ...ends, ...label && { label }, address: [VOLUME] }];
   }),
   sendWindow: send(({ context: { start: { epoch } }, event }) => {
     const { vdl: point } = event as WriterEventOf<"tellWindow">;

@@ -12,6 +12,7 @@ import {
   oldGroup,
   type Placement,
 } from "./configuration.ts";
+import type { PageVersion, ReadRequest } from "./messages.ts";
 import { type Group, meets } from "./quorum.ts";
 import { transactionRecords } from "./segment_state.ts";
 import {
@@ -70,6 +71,30 @@ export interface PendingCommit {
   readonly txn: TxnId;
   /** The LSN of the commit record. */
   readonly scn: Lsn;
+}
+
+/** A page that the engine waits for. */
+export interface PendingFetch extends Omit<ReadRequest, "type"> {
+  /** The lowest read point at which the page has every change from before the request. */
+  readonly since: Lsn;
+  readonly isSent: boolean;
+}
+
+/** A transaction that has only read, and waits to answer its client. */
+export interface PendingRead {
+  readonly txn: TxnId;
+  /** The last record that the transaction may have seen. */
+  readonly seen: Lsn;
+  readonly read?: PageVersion;
+}
+
+/** The latest check that a writer has not been replaced. */
+export interface WriterCheck {
+  readonly round: number;
+  /** The reads that began before the check. */
+  readonly reads: readonly PendingRead[];
+  /** The segments that have vouched for the writer, each with the membership epoch of its answer. */
+  readonly vouchers: Readonly<Record<SegmentId, Epoch>>;
 }
 
 /** The state of the volume from which a writer starts. */
@@ -156,6 +181,10 @@ export interface WriterContext {
   readonly commitQueue: readonly PendingCommit[];
   /** The transactions whose commits were acknowledged to clients, in order. */
   readonly acknowledged: readonly TxnId[];
+  readonly fetches: readonly PendingFetch[];
+  /** The reads that wait for the next check. */
+  readonly waitingReads: readonly PendingRead[];
+  readonly check: WriterCheck;
   /** The lowest read point of each replica, as last reported. Source: S17 §4.2.3. */
   readonly replicaReadPoints: Readonly<Record<InstanceId, Lsn>>;
   /** The replicas that have not polled since the last timeout. */

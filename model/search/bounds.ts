@@ -30,6 +30,8 @@ export interface Bounds {
    * membership epoch. A later loss is one for the members of that epoch to tolerate.
    */
   readonly destroyedBefore?: Epoch;
+  /** Whether the nodes of destroyed disks may return with empty disks. Default: no. */
+  readonly emptyDisks?: true;
   /** Segments that never respond, and so add no states. Default: none. */
   readonly silent?: readonly SegmentId[];
   /**
@@ -180,6 +182,7 @@ export function describeBounds(bounds: Bounds): string {
       : `down at once: ${faults.azs} AZ and ${faults.copies} copy besides`,
     ...(destroyed ?? []).map((disks) => `the disks of ${disks.join(", ")} are destroyed`),
     ...bounds.destroyedBefore ? [`only before they enter epoch ${bounds.destroyedBefore}`] : [],
+    ...bounds.emptyDisks ? ["their nodes may return with empty disks"] : [],
     ...silent ? [`nothing is heard of ${silent.join(" and ")}`] : [],
     steps === "merged"
       ? "receive, persist and sort in one step"

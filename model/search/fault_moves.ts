@@ -60,7 +60,9 @@ export function faultMoves(
   ];
 }
 
-const isDestroyed = (segment: LocalState): boolean => segment.matches("destroyed");
+/** In a scope, only a segment whose node has returned has been told the name of a disk. */
+const isDestroyed = (segment: LocalState): boolean =>
+  segment.matches("destroyed") || segment.context.disk !== null;
 const isAvailable = (volume: LocalState): boolean => volume.matches("available");
 
 /** The segments whose disks are destroyed. */
@@ -74,6 +76,18 @@ export function hasLostDisks(
   { destroyed: [first = []] = [], destroyedBefore }: Bounds,
 ): boolean {
   return destroyedBefore !== undefined || first.every((one) => state.part(one, isDestroyed));
+}
+
+/**
+ * A node returns with an empty disk, and the control plane probes its segment. Faults count the
+ * segment as down, because it must not take part again.
+ */
+export function returnEmpty({ segment, pg, kind }: SegmentLocation): StorageMove {
+  const deliveries = [
+    give(segment, { type: "mount", disk: "second" }),
+    give(segment, { type: "probe", home: { name: segment, pg, kind }, disk: "first" }),
+  ];
+  return fault(`${segment}.returns.empty`, { action: "probe", segment }, () => deliveries);
 }
 
 /** Permanently destroys the disks of some segments. */

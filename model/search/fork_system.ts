@@ -96,9 +96,13 @@ function onlyIf(isDue: (state: GlobalState) => boolean, { name, plan }: Move): M
   return { name, plan: (state) => isDue(state) ? plan(state) : undefined };
 }
 
-/** The first probe of the control plane, which makes an empty segment. */
+/** The segments of the source and of the clone that have one name are on one disk. */
+const mount = (actor: string, { segment: disk }: SegmentLocation) =>
+  give(actor, { type: "mount", disk });
+
+/** The first probe of the control plane, which takes an empty segment online. */
 function probe(actor: string, { segment: name, pg, kind }: SegmentLocation) {
-  return give(actor, { type: "probe", home: { name, pg, kind } });
+  return give(actor, { type: "probe", home: { name, pg, kind }, disk: name });
 }
 
 function store(by: WriterRole, { segment, pg }: SegmentLocation, lsn: Lsn): Move {
@@ -113,7 +117,10 @@ function sourceMoves(locations: readonly SegmentLocation[], bounds: ForkBounds):
   const creation = [
     give(SOURCE_METADATA, { type: "create", plan: bounds.volume }),
     give("writer", { type: "open" }),
-    ...locations.map((location) => probe(inVolume(FORK_SOURCE, location.segment), location)),
+    ...locations.flatMap((location) => {
+      const source = inVolume(FORK_SOURCE, location.segment);
+      return [mount(location.segment, location), mount(source, location), probe(source, location)];
+    }),
   ];
   const own = locations.map((one) => ({ ...one, segment: inVolume(FORK_SOURCE, one.segment) }));
   return [

@@ -28,7 +28,7 @@ export type ActionLabel =
     readonly lsn: Lsn;
   }
   | {
-    readonly action: "persist" | "sort" | "coalesce" | "stage" | "crash" | "restart";
+    readonly action: "persist" | "sort" | "coalesce" | "stage" | "crash" | "restart" | "probe";
     readonly segment: SegmentId;
   }
   | { readonly action: "collect"; readonly segment: SegmentId; readonly pg: PgId }

@@ -112,7 +112,8 @@ function startMoves(
   const backtracks = targets.map((target, nth) =>
     move(`volume.${nth === 0 ? "backtracks" : "goes.forward"}.to.${target}`, label, (state) => {
       const isDue = state.part("volume", backtracksOnly) === nth;
-      const request = isDue && start(state, { type: "backtrack", target });
+      const seenEpoch = FIRST_EPOCH + nth;
+      const request = isDue && start(state, { type: "backtrack", target, seenEpoch });
       return request
         ? [...marks(state, nth === 0 ? "writer" : "newWriter"), ...request]
         : undefined;

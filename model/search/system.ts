@@ -23,7 +23,7 @@ import { writer } from "../protocol/writer.ts";
 import type { WriterConfig } from "../protocol/writer_state.ts";
 import { type Bounds, replacementsIn } from "./bounds.ts";
 import { withCluster } from "./cluster_moves.ts";
-import { destroyDisks, faultMoves } from "./fault_moves.ts";
+import { destroyDisks, faultMoves, returnEmpty } from "./fault_moves.ts";
 import type { StorageMove } from "./labels.ts";
 import { hasBaselines, hydrationMoves } from "./member_network.ts";
 import { interchangeableSegments, membershipMoves, placementOf } from "./membership_moves.ts";
@@ -167,6 +167,9 @@ function storageMoves(locations: readonly SegmentLocation[], bounds: Bounds): St
     ...background ? reachable.flatMap((location) => backgroundMoves(location, bounds)) : [],
     ...bounds.faults.azs + bounds.faults.copies > 0 ? faultMoves(reachable, bounds) : [],
     ...(bounds.destroyed ?? []).map((disks) => destroyDisks(disks, bounds)),
+    ...locations.filter(({ segment }) =>
+      bounds.emptyDisks && bounds.destroyed?.flat().includes(segment)
+    ).map(returnEmpty),
     ...recovery ? recoveryMoves(reachable, bounds, recovery) : [],
     ...recovery ? newWriterMoves(reachable, bounds) : [],
     ...reads ? readMoves(reachable, bounds, reads) : [],

@@ -6,7 +6,15 @@
 import type { GroupStatus } from "../protocol/changes.ts";
 import { allMembers } from "../protocol/configuration.ts";
 import type { Address, Message } from "../protocol/messages.ts";
-import type { InstanceId, Lsn, PgId, RedoRecord, SegmentId } from "../protocol/terms.ts";
+import {
+  type Epoch,
+  FIRST_EPOCH,
+  type InstanceId,
+  type Lsn,
+  type PgId,
+  type RedoRecord,
+  type SegmentId,
+} from "../protocol/terms.ts";
 
 /** The clients and the operator of one volume. */
 export class Clients {
@@ -20,6 +28,10 @@ export class Clients {
   marks: readonly Lsn[] = [];
   /** The targets of a forward backtrack, oldest first. */
   undoneMarks: readonly Lsn[] = [];
+  /** The volume epoch in which those marks were listed. */
+  epoch: Epoch = FIRST_EPOCH;
+  /** The volume epoch in which a mark was set last. */
+  epochOfLastMark: Epoch = FIRST_EPOCH;
   /** Every mark that the volume has ever had. */
   readonly everMarked = new Set<Lsn>();
   /** The read view that is open on each replica. */
@@ -40,7 +52,11 @@ export class Clients {
         this.commits++;
         this.busy.delete(from);
         break;
+      case "marked":
+        this.epochOfLastMark = message.epoch;
+        break;
       case "marks":
+        this.epoch = message.epoch;
         this.marks = message.marks;
         this.undoneMarks = message.undoneMarks;
         for (const mark of this.marks) this.everMarked.add(mark);

@@ -9,6 +9,7 @@
  */
 import type { Machine } from "../../checker/mod.ts";
 import { clone } from "../protocol/clone.ts";
+import type { Priority } from "../protocol/failover_candidates.ts";
 import { groupOf, type VolumeLayout } from "../protocol/layout.ts";
 import {
   CLIENT,
@@ -31,6 +32,7 @@ import type { Group } from "../protocol/quorum.ts";
 import { replica } from "../protocol/replica.ts";
 import {
   type AzId,
+  type Epoch,
   FIRST_EPOCH,
   type Lsn,
   NO_LSN,
@@ -77,6 +79,12 @@ export interface ClusterOptions
 
 /** The group of a page: the pages of group `p1` are `p1.0`, `p1.1` and so on. */
 export const groupOfPage = (page: PageId): PgId => page.split(".")[0]!;
+
+/** The priority of a replica. It follows from the replica's number, and neighbours differ. */
+export function priorityOf(replica: string): Priority {
+  const number = Number(replica.slice(1));
+  return { tier: number % 3 === 0 ? 0 : 1, size: 1 + (number + 1) % 2 };
+}
 
 /** The number of the first spare node in each AZ. Lower numbers are for the first volume. */
 const FIRST_SPARE = 5;
@@ -170,6 +178,7 @@ export class SimulatedCluster {
     } else if (to === CLIENT) {
       if (message.type === "committed") this.commits++;
       volume.clients.onMessage(from, message);
+      if (message.type === "fetched") this.#confirm(volume, from, message);
     } else if (to === HOST) {
       this.#serve(volume, from, message);
     } else if (to.includes("/")) {
@@ -177,6 +186,12 @@ export class SimulatedCluster {
     } else {
       volume.post({ from, to: to === DISK ? from : to, volume, event: { ...message, from } });
     }
+  }
+
+  /** A transaction that has got its page on a writer ends. */
+  #confirm(volume: SimulatedVolume, writer: string, fetched: MessageOf<"fetched">): void {
+    const { txn, page, at, block } = fetched;
+    if (txn) this.give(volume, writer, { type: "confirm", txn, read: { page, at, block } });
   }
 
   /** A message to another volume travels with that volume's messages, unless that is deleted. */
@@ -187,9 +202,8 @@ export class SimulatedCluster {
     carrier.post({ from, to, volume, event: { ...message, from } });
   }
 
-  /** Delivers a message that has left the network. The first `start` of an epoch boots its instance. */
+  /** Delivers a message that has left the network. */
   deliver({ volume, to, event }: Envelope): void {
-    if (event.type === "start" && !volume.started.has(event.epoch)) volume.addInstance(event.epoch);
     if (this.down.size > 0 && to in placement && this.#isDown(to)) return;
     this.give(volume, to, event);
   }
@@ -202,9 +216,16 @@ export class SimulatedCluster {
     return ![one, other, `${one}>${other}`].some((name) => this.cuts.has(name));
   }
 
-  /** Fires a timer of an actor, if the timer is armed. */
+  /**
+   * Fires a timer of an actor, if the timer is armed. Any timer may fire early, so the clocks of the
+   * replicas are kept at least as fast as the clock by which their volume waits for leases.
+   */
   fire(volume: SimulatedVolume, actor: string, timer: Timer): boolean {
-    return volume.timers.isArmed(actor, timer) && this.give(volume, actor, { type: timer });
+    if (!volume.timers.isArmed(actor, timer)) return false;
+    if (actor === VOLUME && timer === "lease") {
+      for (const one of volume.replicas) this.give(volume, one, { type: timer });
+    }
+    return this.give(volume, actor, { type: timer });
   }
 
   /** Fires the `poll` timer of a segment, and chooses the peer that the segment asks. */
@@ -223,8 +244,9 @@ export class SimulatedCluster {
         return this.#provisionClone(volume, request);
       case "deprovision":
         return this.#deprovision(volume);
-      case "terminate":
-        return this.#terminate(volume, actor, request.instances);
+      case "launch":
+        return this.#launch(volume, request.epoch);
+      case "promoted":
       case "exit":
         return this.#exit(volume, actor);
     }
@@ -240,12 +262,9 @@ export class SimulatedCluster {
     }
   }
 
-  /** Stops instances that may still run, and confirms for each that it has stopped. */
-  #terminate(volume: SimulatedVolume, actor: string, instances: readonly string[]): void {
-    for (const instance of instances) {
-      this.kill(volume, instance);
-      this.give(volume, actor, { type: "exit", from: instance });
-    }
+  /** A writer has no cache here, so it makes no difference on which replica's instance it starts. */
+  #launch(volume: SimulatedVolume, epoch: Epoch): void {
+    if (!volume.instances.includes(epoch)) volume.addInstance(epoch);
   }
 
   /** True if every AZ has enough unused nodes for the repairs that may be needed. */
@@ -324,13 +343,16 @@ export class SimulatedCluster {
   }
 
   /**
-   * A writer reads a page from storage. A replica fetches the page, or else reads it from its cache.
+   * A transaction on a writer reads a page from storage. A replica fetches the page, or else reads it from its cache.
    * Without `segment`, the instance chooses whom to ask.
    */
   read(volume: SimulatedVolume, instance: string, page: PageId, segment?: SegmentId): boolean {
     const request = { page, pg: groupOfPage(page), ...segment && { segment } };
     if (!volume.replicas.includes(instance)) {
-      return this.give(volume, instance, { type: "tellRead", ...request });
+      const txn = `R${this.#counts.get("R") ?? 1}`;
+      if (!this.give(volume, instance, { type: "tellRead", ...request, txn })) return false;
+      this.#next("R");
+      return true;
     }
     if (this.give(volume, instance, { type: "fetch", ...request })) return true;
     return this.#readInView(volume, instance, page);
@@ -361,6 +383,7 @@ export class SimulatedCluster {
     const name = this.#next("r");
     volume.replicas.push(name);
     volume.start(name, this.#options.mutate(replica));
+    this.give(volume, name, { type: "configure", priority: priorityOf(name) });
     return this.fire(volume, name, "resend");
   }
 
@@ -426,6 +449,20 @@ export class SimulatedCluster {
       this.down.delete(node);
       for (const volume of this.volumes.values()) this.give(volume, node, { type: "destroy" });
       this.#observer.onEvent({ type: "destroy", node });
+    }
+    return fresh.length > 0;
+  }
+
+  /** Destroys the disks of some nodes, which then return with empty disks. */
+  wipe(nodes: readonly SegmentId[]): boolean {
+    const fresh = nodes.filter((node) => !this.destroyed.has(node));
+    this.destroy(fresh);
+    for (const node of fresh) {
+      for (const volume of this.volumes.values()) {
+        const pg = volume.segments.get(node);
+        if (pg !== undefined) volume.addSegment(node, pg);
+      }
+      this.#observer.onEvent({ type: "restart", node });
     }
     return fresh.length > 0;
   }

@@ -10,6 +10,7 @@ export {
   type ClusterOptions,
   groupOfPage,
   placedGroups,
+  priorityOf,
   SimulatedCluster,
 } from "./cluster.ts";
 export { placement, placementFor } from "./nodes.ts";

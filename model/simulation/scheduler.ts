@@ -324,10 +324,10 @@ export class Scheduler {
 
   /** An operator who has seen the newest instance or a disk die asks for its replacement. */
   #replaceDead(volume: SimulatedVolume): Proposal {
-    const { name, groups, instances, started, clients } = volume;
+    const { name, groups, instances, lastLaunched, clients } = volume;
     // The last request may still be on its way.
     if (volume.inFlight.some(({ event }) => REPLACING.has(event.type))) return false;
-    const isDown = started.size > 0 && instances.at(-1) !== Math.max(...started);
+    const isDown = instances.at(-1) !== lastLaunched;
     if (isDown) return { do: "fail-over", volume: name };
     const pg = this.#pick(groups);
     const next = pg && clients.statusOf(pg)?.configuration.memberships.at(-1);
@@ -393,10 +393,11 @@ export class Scheduler {
   }
 
   /** The operator goes back, goes forward, or asks for any mark that the volume has ever had. */
-  #backtrack({ name, clients: { marks, undoneMarks, everMarked } }: SimulatedVolume): Proposal {
+  #backtrack({ name, clients }: SimulatedVolume): Proposal {
+    const { marks, undoneMarks, everMarked, epoch } = clients;
     const targets = this.#pick([marks, undoneMarks, undoneMarks, [...everMarked]])!;
     const target = this.#pick(targets) ?? this.#pick(marks);
-    return target !== undefined && { do: "backtrack", volume: name, lsn: target };
+    return target !== undefined && { do: "backtrack", volume: name, lsn: target, epoch };
   }
 
   /** Proposes to replace a member that may be healthy, or to interfere with a change. */

@@ -25,6 +25,7 @@ const FORMS: { readonly [Each in Verb]: readonly ArgumentOf<Each>[] } = {
   crash: ["place"],
   restart: ["place"],
   destroy: ["nodes"],
+  wipe: ["nodes"],
   cut: ["link"],
   heal: ["link"],
   deliver: ["volume", "message"],
@@ -36,6 +37,7 @@ const FORMS: { readonly [Each in Verb]: readonly ArgumentOf<Each>[] } = {
   poll: ["volume", "node", "peer"],
   commit: ["volume", "instance", "pages"],
   read: ["volume", "instance", "page", "source"],
+  fetch: ["volume", "instance", "page", "source"],
   evict: ["volume", "instance", "page"],
   kill: ["volume", "instance"],
   mark: ["volume", "instance"],
@@ -43,10 +45,12 @@ const FORMS: { readonly [Each in Verb]: readonly ArgumentOf<Each>[] } = {
   "add-replica": ["volume"],
   clone: ["volume"],
   delete: ["volume"],
-  backtrack: ["volume", "lsn"],
+  backtrack: ["volume", "lsn", "epoch"],
+  retain: ["volume", "marks"],
   "clone-at": ["volume", "lsn"],
   "narrow-window": ["volume", "instance", "lsn"],
   replace: ["volume", "group", "nodes"],
+  drain: ["volume", "group", "nodes"],
   complete: ["volume", "group", "node"],
   "give-up-az": ["volume", "group", "az"],
   "take-az-back": ["volume", "group", "az"],
@@ -57,10 +61,14 @@ const FORMS: { readonly [Each in Verb]: readonly ArgumentOf<Each>[] } = {
 /** The word for a read without a source. */
 const ANY = "any";
 
+/** The argument that may be left out, at the end of a step. */
+const OPTIONAL: Argument = "epoch";
+
 /** The text of a step. A list is joined by commas. */
 export function formatStep(step: ClusterStep): string {
   const values: { readonly do: Verb } & { readonly [Name in Argument]?: unknown } = step;
-  return [step.do, ...FORMS[step.do].map((name) => values[name] ?? ANY)].join(" ");
+  const names = FORMS[step.do].filter((name) => name !== OPTIONAL || values[name] !== undefined);
+  return [step.do, ...names.map((name) => values[name] ?? ANY)].join(" ");
 }
 
 const HOST = /([abcpwr]\d+|p\d+-control|volume|failover|clone)/.source;
@@ -90,11 +98,15 @@ const IS_VALID: Readonly<Record<Argument, (word: string, groups: readonly PgId[]
   page: isPage,
   pages: (word, groups) => word.split(",").every((page) => isPage(page, groups)),
   lsn: (word) => /^\d+$/.test(word),
+  marks: (word) => /^\d+(,\d+)*$/.test(word),
+  epoch: (word) => /^\d+$/.test(word),
 };
 
 function valueOf(name: Argument, word: string): unknown {
   if (name === "nodes" || name === "pages") return word.split(",");
   if (name === "lsn") return BigInt(word);
+  if (name === "marks") return word.split(",").map(BigInt);
+  if (name === "epoch") return Number(word);
   return name === "source" && word === ANY ? undefined : word;
 }
 
@@ -110,7 +122,8 @@ export function parseStep(text: string, plan: Plan): ClusterStep {
   const groups = Object.keys(clusterOptionsOf(plan).volume.groups);
   const [verb = "", ...words] = text.split(" ");
   if (!isVerb(verb)) throw new RangeError(`"${text}" is not a step of the simulated cluster`);
-  const names: readonly Argument[] = FORMS[verb];
+  const all: readonly Argument[] = FORMS[verb];
+  const names = all.filter((name, nth) => name !== OPTIONAL || nth < words.length);
   const wrong = words.find((word, nth) => !names[nth] || !IS_VALID[names[nth]](word, groups));
   if (wrong !== undefined || words.length !== names.length) {
     const form = names.map((name) => name === "peer" ? "node" : name).join(" ").toUpperCase();

@@ -4,9 +4,16 @@
  * @module
  */
 import type { Change } from "../protocol/changes.ts";
-import { controlPlaneAddress, FAILOVER_MONITOR, type Timer, VOLUME } from "../protocol/messages.ts";
+import {
+  controlPlaneAddress,
+  FAILOVER_MONITOR,
+  type Timer,
+  VOLUME,
+  writerAddress,
+} from "../protocol/messages.ts";
 import type {
   AzId,
+  Epoch,
   InstanceId,
   Lsn,
   PageId,
@@ -14,13 +21,14 @@ import type {
   SegmentId,
   VolumeId,
 } from "../protocol/terms.ts";
-import type { SimulatedCluster } from "./cluster.ts";
+import { groupOfPage, type SimulatedCluster } from "./cluster.ts";
 import type { Envelope, SimulatedVolume } from "./volume.ts";
 
 /** One step of a simulated cluster. */
 export type ClusterStep =
   | { readonly do: "crash" | "restart"; readonly place: SegmentId | AzId }
-  | { readonly do: "destroy"; readonly nodes: readonly SegmentId[] }
+  /** After `wipe`, the nodes return with empty disks. */
+  | { readonly do: "destroy" | "wipe"; readonly nodes: readonly SegmentId[] }
   /** `link` is one name, or `SENDER>RECEIVER`. */
   | { readonly do: "cut" | "heal"; readonly link: string }
   | VolumeStep;
@@ -37,9 +45,9 @@ type VolumeStep =
     | { readonly do: "fire"; readonly actor: string; readonly timer: Timer }
     | { readonly do: "poll"; readonly node: SegmentId; readonly peer: SegmentId }
     | { readonly do: "commit"; readonly instance: InstanceId; readonly pages: readonly PageId[] }
-    /** Without a source, the instance chooses a segment. */
+    /** Without a source, the instance chooses a segment. `fetch` is a writer's read for no client. */
     | {
-      readonly do: "read";
+      readonly do: "read" | "fetch";
       readonly instance: InstanceId;
       readonly page: PageId;
       readonly source?: SegmentId | undefined;
@@ -47,7 +55,11 @@ type VolumeStep =
     | { readonly do: "evict"; readonly instance: InstanceId; readonly page: PageId }
     | { readonly do: "kill" | "mark"; readonly instance: InstanceId }
     | { readonly do: "fail-over" | "add-replica" | "clone" | "delete" }
-    | { readonly do: "backtrack" | "clone-at"; readonly lsn: Lsn }
+    /** `epoch` is the volume epoch that the operator has seen. Default: that of the last mark. */
+    | { readonly do: "backtrack"; readonly lsn: Lsn; readonly epoch?: Epoch | undefined }
+    | { readonly do: "clone-at"; readonly lsn: Lsn }
+    | { readonly do: "retain"; readonly marks: readonly Lsn[] }
+    | { readonly do: "drain"; readonly group: PgId; readonly nodes: readonly SegmentId[] }
     | { readonly do: "narrow-window"; readonly instance: InstanceId; readonly lsn: Lsn }
     | ChangeStep
   );
@@ -70,6 +82,8 @@ export function takeStep(cluster: SimulatedCluster, step: ClusterStep): boolean 
       return cluster.setDown(step.place, step.do === "crash");
     case "destroy":
       return cluster.destroy(step.nodes);
+    case "wipe":
+      return cluster.wipe(step.nodes);
     case "cut":
       if (cluster.cuts.has(step.link)) return false;
       cluster.cuts.add(step.link);
@@ -112,6 +126,12 @@ function takeInVolume(
       return cluster.commit(volume, step.instance, step.pages);
     case "read":
       return cluster.read(volume, step.instance, step.page, step.source);
+    case "fetch": {
+      const { instance, page, source: segment } = step;
+      const request = { page, pg: groupOfPage(page), ...segment && { segment } };
+      return volume.instances.some((epoch) => writerAddress(epoch) === instance) &&
+        cluster.give(volume, instance, { type: "tellRead", ...request });
+    }
     case "evict":
       return cluster.give(volume, step.instance, { type: "evict", page: step.page });
     case "add-replica":
@@ -124,8 +144,17 @@ function takeInVolume(
       return cluster.give(volume, step.instance, { type: "tellMark" });
     case "narrow-window":
       return cluster.give(volume, step.instance, { type: "tellWindow", vdl: step.lsn });
-    case "backtrack":
-      return cluster.give(volume, VOLUME, { type: "backtrack", target: step.lsn });
+    case "retain":
+      return cluster.give(volume, VOLUME, { type: "retain", marks: step.marks });
+    case "backtrack": {
+      const { lsn: target, epoch: seenEpoch = volume.clients.epochOfLastMark } = step;
+      return cluster.give(volume, VOLUME, { type: "backtrack", target, seenEpoch });
+    }
+    case "drain":
+      return cluster.give(volume, controlPlaneAddress(step.group), {
+        type: "drain",
+        segments: step.nodes,
+      });
     case "clone":
       cluster.clone(volume);
       return true;

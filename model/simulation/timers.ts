@@ -12,6 +12,7 @@ const PERIODS: Readonly<Record<Timer, number>> = {
   compact: 20,
   probe: 80,
   timeout: 176,
+  lease: 48,
 };
 
 /** A `resend` timer doubles its period each time, up to this limit. Unit: ticks. */

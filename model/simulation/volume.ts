@@ -72,9 +72,6 @@ export function instanceOf(actor: string): string {
   return actor.slice(actor.indexOf("/") + 1).replace("recovery", "w");
 }
 
-/** Each failover starts a new instance, so the failover machine knows of no reader to promote. */
-const ONE_INSTANCE = failover({ instances: { w: { az: "A", tier: 0, size: 1 } }, writer: "w" });
-
 /** The actors of one volume, and the messages in flight to them. */
 export class SimulatedVolume {
   readonly name: VolumeId;
@@ -94,8 +91,8 @@ export class SimulatedVolume {
   origin: Origin | undefined;
   /** The volume epochs of the instances that run, oldest first. */
   instances: Epoch[] = [];
-  /** Every volume epoch for which an instance was started. An instance is never started again. */
-  readonly started = new Set<Epoch>();
+  /** The volume epoch of the instance that was launched last. */
+  lastLaunched: Epoch | undefined;
   /** The replicas that run. */
   replicas: string[] = [];
   /** The segments that exist, each with its group. */
@@ -122,7 +119,7 @@ export class SimulatedVolume {
     this.#machines.set("writer", mutate(writer(config)));
     this.#machines.set("recovery", mutate(recovery(config)));
     this.start(VOLUME, mutate(volume));
-    this.start(FAILOVER_MONITOR, mutate(ONE_INSTANCE));
+    this.start(FAILOVER_MONITOR, mutate(failover()));
     for (const [pg, group] of Object.entries(groups)) {
       const members = group.members.map((member) => member.segment);
       this.start(pg, mutate(membership({ pg, members, placement })));
@@ -146,13 +143,17 @@ export class SimulatedVolume {
     this.timers.arm(actor, new Set());
   }
 
+  /** Starts an empty segment. A node that has had the segment before has a new disk now. */
   addSegment(name: SegmentId, pg: PgId): void {
+    const disk = this.segments.has(name) ? `second disk of ${name}` : `disk of ${name}`;
     this.segments.set(name, pg);
     this.start(name, this.#machines.get("segment")!);
+    this.actors.give(name, { type: "mount", disk });
+    this.actors.give(controlPlaneAddress(pg), { type: "placed", disks: { [name]: disk } });
   }
 
   addInstance(epoch: Epoch): void {
-    this.started.add(epoch);
+    this.lastLaunched = epoch;
     this.instances = [...this.instances, epoch].sort((a, b) => a - b);
     this.start(writerAddress(epoch), this.#machines.get("writer")!);
     this.start(recoveryAddress(epoch), this.#machines.get("recovery")!);
@@ -186,6 +187,9 @@ function detailOf(message: Message): Lsn | Epoch | string | undefined {
     case "writtenBack":
     case "undone":
       return message.lsn;
+    case "checkEpoch":
+    case "epochChecked":
+      return message.round;
     case "serve":
     case "fetchBlock":
     case "repair":

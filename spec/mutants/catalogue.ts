@@ -20,6 +20,7 @@ import { readMutants } from "./reads.ts";
 import { recoveryMutants } from "./recovery.ts";
 import { replicaMutants } from "./replica.ts";
 import { segmentMutants } from "./segment.ts";
+import { simulatedMutants } from "./simulated.ts";
 import { writerMutants } from "./writer.ts";
 
 const all: readonly Mutant[] = [
@@ -48,7 +49,7 @@ export const livenessMutants: readonly Mutant[] = all.filter(({ liveness }) => l
 
 /** The mutant with a name. */
 export function mutantNamed(name: string): Mutant {
-  const found = all.find((mutant) => mutant.name === name);
+  const found = [...all, ...simulatedMutants].find((mutant) => mutant.name === name);
   if (found === undefined) throw new RangeError(`no mutant is named ${name}`);
   return found;
 }

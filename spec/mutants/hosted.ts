@@ -14,6 +14,7 @@ import { quorumMutants } from "./quorum.ts";
 import { recoveryMutants } from "./recovery.ts";
 import { replicaMutants } from "./replica.ts";
 import { segmentMutants } from "./segment.ts";
+import { simulatedMutants } from "./simulated.ts";
 import { writerMutants } from "./writer.ts";
 
 /** The mutants of the protocol's machines and of the pages of clones. */
@@ -27,5 +28,6 @@ export const hostedMutants: readonly Mutant[] = [
   ...replicaMutants,
   ...backtrackMutants,
   ...forkMutants,
+  ...simulatedMutants,
   ...cloneMutants,
 ];

@@ -32,7 +32,7 @@ export interface Mutant extends Rule {
   readonly number?: number;
   /** The bug, in one sentence. */
   readonly summary: string;
-  /** The smallest scope in which the bug is caught. */
+  /** The smallest scope in which the bug is caught, or `swarm` if only a simulation catches it. */
   readonly scope: string;
   /** The code of the invariant or liveness requirement that must catch the mutant. */
   readonly caughtBy: string;

@@ -70,6 +70,15 @@ export const servesOutdatedRecovery: StorageMutant = {
 };
 
 export const segmentMutants: readonly StorageMutant[] = [
+  {
+    name: "empty-disk-counts",
+    summary:
+      "A node that returns with an empty disk is a full member again, and answers recoveries.",
+    scope: "empty-disk",
+    caughtBy: "D1a",
+    rule: "segment.isOnPlacedDisk",
+    replacement: () => true,
+  },
   // Records, acknowledgements and SCL.
   {
     name: "ack-from-the-incoming-queue",

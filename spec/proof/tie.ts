@@ -63,7 +63,11 @@ export const PRESUPPOSITIONS = {
   },
   backtrack: {
     name: "backtrack-only-on-request",
-    says: "A volume notes a backtrack, with its epoch and target, only as an operator asks for it.",
+    says: "A volume notes a backtrack, with its epoch and target, once for each request.",
+  },
+  disk: {
+    name: "lost-disk-stays-lost",
+    says: "A segment whose disk is destroyed takes no further part, also on a new, empty disk.",
   },
 } as const;
 
@@ -143,12 +147,27 @@ function strayBacktrack({ machine, event, before, after }: ProtocolStep): Broken
   if (machine !== "volume") return undefined;
   const textOf = (rewind: VolumeContext["rewind"]) =>
     rewind ? `a backtrack to LSN ${rewind.target} in epoch ${rewind.epoch}` : "no backtrack";
-  const asked = event.type === "backtrack"
+  const isNew = event.type === "backtrack" &&
+    event.seenEpoch >= (before.context.rewind?.epoch ?? 0);
+  const asked = isNew
     ? textOf({ epoch: before.context.epoch + 1, target: event.target })
     : textOf(before.context.rewind);
   const noted = textOf(after.context.rewind);
   const why = `it notes ${noted}, but the operator has asked for ${asked}`;
   return noted === asked ? undefined : { property: PRESUPPOSITIONS.backtrack.name, why };
+}
+
+/** Detects a segment that goes online on another disk than the one that its group counts on. */
+function returnedDisk({ machine, event, before, after }: ProtocolStep): BrokenRule | undefined {
+  if (machine !== "segment" || !before.matches("empty") || after.matches("empty")) return undefined;
+  const { disk } = before.context;
+  const placed = event.type === "inherit"
+    ? event.contents.disk
+    : "disk" in event
+    ? event.disk
+    : disk;
+  const why = `it goes online on the empty disk "${disk}", in place of "${placed}"`;
+  return placed === disk ? undefined : { property: PRESUPPOSITIONS.disk.name, why };
 }
 
 /** Caches the quorum axiom, which depends only on the shape of the memberships. */
@@ -261,13 +280,18 @@ function checkChange(step: ProtocolStep, history: VolumeHistory): StepResult {
   return broken ? { triggered, broken } : { triggered };
 }
 
+/** A segment that stays empty, or whose node returns, is destroyed or unused as far as the proof goes. */
+const isWithoutDisk = ({ machine, after }: ProtocolStep) =>
+  machine === "segment" && after.matches("empty");
+
 /** Checks one step of an actor, and adds its decisions to the history. */
 export function checkStep(history: VolumeHistory, step: ProtocolStep): StepResult {
   // Most steps only send a request, which is no fact of the proof.
-  const isIdle = step.after === step.before && factsMadeBy(step, history).isEmpty;
+  const isIdle = step.after === step.before && factsMadeBy(step, history).isEmpty ||
+    isWithoutDisk(step);
   const result: StepResult = isIdle ? { triggered: ON_EVERY_STEP } : checkChange(step, history);
   const { conflict } = history;
-  const broken = strayBacktrack(step) ?? result.broken ??
+  const broken = strayBacktrack(step) ?? returnedDisk(step) ?? result.broken ??
     (conflict && { property: PRESUPPOSITIONS[conflict.of].name, why: conflict.why });
   if (broken === undefined) return result;
   const why = `${step.actor} takes "${step.event.type}": ${broken.why}`;

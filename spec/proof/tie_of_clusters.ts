@@ -50,6 +50,7 @@ export class ClusterTie implements ClusterObserver {
 
   onStep(volume: SimulatedVolume, step: ProtocolStep): void {
     if (goesForward(step)) this.#uncovered.add(volume);
+    if (step.event.type === "mount") return;
     if (WITHOUT_FACTS.has(step.machine) || this.#uncovered.has(volume)) return;
     const history = getOrAdd(this.#histories, volume, () => new VolumeHistory(settingOf(volume)));
     const inherited = this.#inherited.get(volume);

@@ -196,7 +196,7 @@ export class Audit {
     const state = inspect(volume);
     if (!volume.replicas.includes(source)) {
       this.#run.take({
-        do: "read",
+        do: "fetch",
         volume: volume.name,
         instance: state.latestWriter,
         page,
@@ -225,8 +225,9 @@ export class Audit {
     let hasBegun = false;
     const isThere = ({ vdl }: WriterContext) =>
       hasBegun && vdl === mark && isHealthy(this.#cluster, volume);
-    return this.#insist(volume, `does not go to its mark at LSN ${mark}`, isThere, () => {
-      hasBegun ||= this.#run.take({ do: "backtrack", volume: volume.name, lsn: mark });
+    return this.#insist(volume, `does not go to its mark at LSN ${mark}`, isThere, ({ start }) => {
+      const { epoch } = start;
+      hasBegun ||= this.#run.take({ do: "backtrack", volume: volume.name, lsn: mark, epoch });
     });
   }
 }

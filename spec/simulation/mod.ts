@@ -4,6 +4,7 @@
  * @module
  */
 export { type Draw } from "./draws.ts";
+export { RIGHT_WRITER, WHOLE_MARKS } from "./operator_check.ts";
 export { WHOLE_PAGES } from "./page_check.ts";
 export { Recorder } from "./recorder.ts";
 export {

@@ -5,11 +5,13 @@
  * @module
  */
 import {
+  blockAsOf,
   type Lsn,
   maxLsn,
   type MessageOf,
   NO_LSN,
   type PageId,
+  type PageVersion,
   type ProtocolStep,
   type RedoRecord,
   type WriterContext,
@@ -54,7 +56,8 @@ export class PageCheck implements ClusterObserver {
   onStep(volume: SimulatedVolume, step: ProtocolStep): void {
     for (const message of step.sent) {
       if (message.type === "allocated") this.#append(volume, step.before.context, message);
-      if (message.type === "page") this.#check(volume, step, message);
+      if (message.type === "page" || message.type === "fetched") this.#check(volume, step, message);
+      if (message.type === "promoted") this.#checkCache(volume, step, message);
     }
   }
 
@@ -83,10 +86,17 @@ export class PageCheck implements ClusterObserver {
     return lsn === NO_LSN || this.#ancestors(volume, tip).some(({ record }) => record.lsn === lsn);
   }
 
+  /** The cache that a promoted replica hands over must be current at least up to the recovered VDL. */
+  #checkCache(volume: SimulatedVolume, step: ProtocolStep, { at, pages }: MessageOf<"promoted">) {
+    for (const [page, block] of Object.entries(pages)) {
+      this.#check(volume, step, { page, at, block: blockAsOf(block, at) });
+    }
+  }
+
   #check(
     volume: SimulatedVolume,
     { actor, event }: ProtocolStep,
-    { page, at, block }: MessageOf<"page">,
+    { page, at, block }: PageVersion,
   ): void {
     const source = event.type === "answer" ? event.from! : actor;
     const expected = this.#ancestors(volume, at).filter(({ record }) => record.page === page)

@@ -30,7 +30,7 @@ import {
 } from "../refinement/steps/mod.ts";
 
 const KINDS = `write store gossip baseline ack scl pgcl vcl vdl coalesce stage collect
-  commit-requested commit-acked volume-epoch membership-epoch truncate start recovery open discard
+  begin commit-requested commit-acked volume-epoch membership-epoch truncate start recovery open discard
   close backtrack clone inherit delete-volume read replica-vdl crash restart az-down az-up disk-loss`;
 
 /** The kinds that the machines record. With cold logs, they do not apply single records to blocks. */

@@ -32,6 +32,7 @@ import { type Invariant, Monitor, type Verdict } from "../monitor/mod.ts";
 import { type Mutant, type Rule, withMutant } from "../mutants/mutant.ts";
 import { ClusterTie } from "../proof/tie_of_clusters.ts";
 import { Audit } from "./audit.ts";
+import { OperatorCheck } from "./operator_check.ts";
 import { PageCheck } from "./page_check.ts";
 import { Recorder } from "./recorder.ts";
 
@@ -52,8 +53,8 @@ export interface RunOptions {
 /** What went wrong in a run. */
 export interface Failure {
   /**
-   * The code of the violated invariant, the name of a rule of the proof,
-   * `WHOLE_PAGES` or {@link STALLED}.
+   * The code of the violated invariant, the name of a rule of the proof, or a property of the
+   * simulator, such as {@link STALLED}.
    */
   readonly property: string;
   /** What is wrong, in one sentence. */
@@ -121,6 +122,7 @@ export class CheckedRun {
   readonly #volumes: SimulatedVolume[] = [];
   readonly #tie = new ClusterTie();
   readonly #pages = new PageCheck();
+  readonly #operator = new OperatorCheck();
   #scheduler: Scheduler | undefined;
   #stall: Failure | undefined;
 
@@ -138,7 +140,7 @@ export class CheckedRun {
     const options = clusterOptionsOf(plan);
     const mutate = mutant && mutating(mutant, options);
     this.#plan = plan;
-    const observers: ClusterObserver[] = [recorder, this.#pages];
+    const observers: ClusterObserver[] = [recorder, this.#pages, this.#operator];
     if (rules) observers.push(this.#tie);
     if (observer) observers.push(observer);
     this.cluster = new SimulatedCluster({ ...options, ...mutate && { mutate } }, {
@@ -156,9 +158,9 @@ export class CheckedRun {
     return first ? { property: first.invariant.code, why: first.violation.why } : this.otherFailure;
   }
 
-  /** A failure that no trace shows: a broken rule of the proof, a wrong page, or a stall. */
+  /** A failure that no trace shows: a broken rule of the proof, a wrong result, or a stall. */
   get otherFailure(): Failure | undefined {
-    return this.#tie.broken ?? this.#pages.wrong ?? this.#stall;
+    return this.#tie.broken ?? this.#pages.wrong ?? this.#operator.wrong ?? this.#stall;
   }
 
   /** How often each invariant was triggered, by its code. */

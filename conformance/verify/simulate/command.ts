@@ -24,7 +24,7 @@ import { hasChecks } from "../report/safety.ts";
 import { savedRunText, simulationText, simulationToJson } from "./report.ts";
 import { reportWritten, writeOutput } from "../../cli/files.ts";
 import { type JobResult, openShard, verdictOfJobs } from "../../cli/shards.ts";
-import { mutantNamed } from "../../cli/model_names.ts";
+import { mutantToSimulate } from "../../cli/model_names.ts";
 import { loadOwnInvariants } from "../search/own_invariants.ts";
 import {
   assertIsSimulated,
@@ -101,7 +101,7 @@ async function run(args: string[], io: Io): Promise<ExitCode> {
   const { seed = 1, seconds = Infinity, swarm = false, only, json } = values;
   const own = await loadOwnInvariants(values.invariants, only);
   if (values.replay !== undefined) return await replayFile(values.replay, own, values, io);
-  const mutant = values.mutant === undefined ? undefined : mutantNamed(values.mutant);
+  const mutant = values.mutant === undefined ? undefined : mutantToSimulate(values.mutant);
   const how = { mutant, own, only };
   assertIsSimulated(how, swarm);
   assertRepeatable(own.invariants);

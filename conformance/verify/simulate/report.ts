@@ -11,8 +11,10 @@ import {
   type Draw,
   type Failure,
   type Outcome,
+  RIGHT_WRITER,
   type RunOptions,
   STALLED,
+  WHOLE_MARKS,
   WHOLE_PAGES,
 } from "../../../spec/simulation/mod.ts";
 import { type FileReport, violatedIn } from "../../check/report/report.ts";
@@ -79,7 +81,7 @@ const MAX_STEPS_SHOWN = 40;
 
 // deno-fmt-ignore
 const FAULT_VERBS: readonly ClusterStep["do"][] = [
-  "drop", "duplicate", "delay", "cut", "crash", "destroy", "kill", "fail-over", "replace",
+  "drop", "duplicate", "delay", "cut", "crash", "destroy", "wipe", "kill", "fail-over", "replace",
   "reverse", "complete", "give-up-az", "take-az-back", "backtrack", "clone", "delete",
 ];
 
@@ -88,6 +90,9 @@ const OTHER_PROPERTIES: Readonly<Record<string, string>> = {
   [STALLED]: "Once all faults have ended, every volume finishes its changes, commits again, " +
     "serves every page, and can be cloned, backtracked and garbage-collected.",
   [WHOLE_PAGES]: "A page that is read has exactly the records of the log up to its read point.",
+  [WHOLE_MARKS]: "A mark has every commit that was acknowledged before the mark was asked for.",
+  [RIGHT_WRITER]: "A failover promotes one replica of the highest priority in a new epoch, and " +
+    "the endpoints follow.",
 };
 
 const TITLES = {

@@ -29,7 +29,7 @@ import {
   type TriedSeed,
 } from "./report.ts";
 import { readable, reportWritten, writeOutput } from "../../cli/files.ts";
-import { mutantNamed } from "../../cli/model_names.ts";
+import { mutantToSimulate } from "../../cli/model_names.ts";
 import { watchInvariants } from "../search/own_invariants.ts";
 import { runOnAllCores, runOptionsOf, type Seeds } from "./swarm_threads.ts";
 
@@ -161,7 +161,7 @@ export async function replaySavedRun(
     }
     const { run } = runOptionsOf({
       ...checked,
-      mutant: saved.mutant === undefined ? undefined : mutantNamed(saved.mutant),
+      mutant: saved.mutant === undefined ? undefined : mutantToSimulate(saved.mutant),
     });
     return { saved, ...replayDraw(simulation, path, run) };
   } catch (cause) {

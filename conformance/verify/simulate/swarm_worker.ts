@@ -5,7 +5,7 @@
  */
 import { parentPort, workerData } from "node:worker_threads";
 import { UsageError } from "../../cli/command.ts";
-import { mutantNamed } from "../../cli/model_names.ts";
+import { mutantToSimulate } from "../../cli/model_names.ts";
 import { loadOwnInvariants } from "../search/own_invariants.ts";
 import { runSeeds, type SwarmMessage, type SwarmTask } from "./swarm_threads.ts";
 
@@ -13,7 +13,7 @@ const task: SwarmTask = workerData;
 const send = (message: SwarmMessage) => parentPort!.postMessage(message);
 // Once a user's file is loaded, an uncaught error is only a warning, so errors are sent as messages.
 try {
-  const mutant = task.mutant === undefined ? undefined : mutantNamed(task.mutant);
+  const mutant = task.mutant === undefined ? undefined : mutantToSimulate(task.mutant);
   const { files, only } = task;
   const own = await loadOwnInvariants(files, only);
   for (const run of runSeeds(task, { mutant, own, only })) send(run);

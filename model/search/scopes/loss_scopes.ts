@@ -171,6 +171,10 @@ export const lossScopes: Scopes<Bounds> = {
       ],
     },
   },
+  "empty-disk": {
+    summary: "A node returns with an empty disk, and the volume is recovered.",
+    bounds: { ...one, destroyed: [["a1"]], emptyDisks: true, recovery: ONCE },
+  },
   "repair-by-halves": {
     summary: "A partition leaves two read quorums, and each tries to repair the group.",
     bounds: {

@@ -209,6 +209,48 @@ export const writerReadsAreFresh = defineInvariant({
   },
 });
 
+/** Checks that the version which a read returns had not left the log when the read began. */
+function checkNotAbandoned({ readers, pages }: Facts, read: Read): Finding {
+  const check = (version: Version, { end, rank }: Branch) =>
+    must(version.branch.rank >= rank || contains(end, version), () =>
+      violation("at")`
+        Page ${read.page} is read as current with ${version}, which had left the log
+        given: a backtrack or a recovery had continued the log without ${version} before the read began
+        so: the reader returns a change that was undone`);
+  return given(readers.pointOf(read), (point) =>
+    point && given(
+      pages.versionAt(read.page, point),
+      (version) => given(readers.leaderBefore(read), (leader) => check(version, leader)),
+    ));
+}
+
+/** Unlike writer-reads-are-fresh (P1c), this covers a writer that does not know it is replaced. */
+export const currentReadIsNotStale = defineInvariant({
+  id: "current-read-is-not-stale",
+  code: "P1e",
+  statement: "A read that a client gets as current shows every commit that was acknowledged " +
+    "before its transaction began, and no change that had been undone, also on a replaced writer.",
+  source: "S18 §2.4 (derived)",
+}, {
+  read(facts, read) {
+    if (!read.current) return undefined;
+    let missed: Promised;
+    const isNotStale = facts.readers.withAckedBefore(read, (acked) => {
+      if (acked === undefined) return true;
+      missed = acked;
+      return isFresh(facts, read, acked);
+    });
+    const finding = must(isNotStale, () =>
+      violation("current")`
+        ${read.instance ?? "An instance"} returns page ${read.page} with ${
+        describe(read)
+      } as current
+        given: ${describePromise(missed)} before the read began
+        so: the reader misses a change that was acknowledged as committed`);
+    return ifSomeVersion(facts, read, and(finding, checkNotAbandoned(facts, read)));
+  },
+});
+
 /** A replica may lag by any amount, but shows the log in order. */
 export const readsShowAConsistentPrefix = defineInvariant({
   id: "reads-show-a-consistent-prefix",

@@ -87,6 +87,12 @@ export class Readers extends Part {
     return this.gap("begin") ?? given(this.#beginnings.recorded(txn), isBefore);
   }
 
+  /** The log that had taken over when the reader's transaction began, or else before the read. */
+  leaderBefore({ txn }: Read): Known<Branch> {
+    if (txn === undefined) return this.part(Promises).certainLeader;
+    return derive(this.#beginnings.recorded(txn), (beginning) => beginning?.leader ?? NO_BEGIN);
+  }
+
   /**
    * Tests the highest commit that was acknowledged before the reader's transaction began or,
    * outside a transaction, before the read.

@@ -14,6 +14,11 @@ export function metadataLines(
   volume: RecordedVolume,
 ): TraceEvent[] {
   if (type === "narrowWindow" && now !== old) return [{ kind: "rewindable", at: now.keepFrom! }];
+  // A replica whose lease has ended may be frozen, and write its own line only later.
+  if (type === "lease") {
+    return Object.keys(old.sessions).filter((one) => !now.sessions[one])
+      .map((instance) => ({ kind: "close", instance }));
+  }
   if (type !== "raiseEpoch" && type !== "backtrack" || now.epoch === old.epoch) return [];
   return [
     type === "backtrack"

@@ -14,6 +14,8 @@ export function replicaLines(step: ReplicaStep): TraceEvent[] {
   const { actor: instance, event, old, now, sent } = step;
   switch (event.type) {
     case "crash":
+    case "close":
+    case "lease":
       return [];
     case "attach":
       return [

@@ -30,7 +30,7 @@ type SegmentStep = Step<SegmentContext>;
 
 export function segmentLines(step: SegmentStep, volume: RecordedVolume): TraceEvent[] {
   const { actor: seg, event, old, now } = step;
-  if (event.type === "destroy") return [];
+  if (event.type === "destroy" || event.type === "mount") return [];
   if (event.type === "discard") return [{ kind: "discard", seg }];
   const lines: TraceEvent[] = [];
   if (now.membership !== old.membership) {

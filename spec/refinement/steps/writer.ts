@@ -5,8 +5,11 @@
  */
 import {
   FIRST_EPOCH,
+  type Message,
+  pageLsn,
   pageOfRecord,
   type RedoRecord,
+  type TxnId,
   type WriterContext,
 } from "../../../model/basics.ts";
 import type { EventOf, TraceEvent } from "../../../traces/mod.ts";
@@ -21,7 +24,8 @@ export function writerLines(
   const by = volume.instanceOf(actor);
   const vepoch = now.start.epoch;
   if (event.type === "open") return [{ kind: "open", instance: by, role: "writer", vepoch }];
-  const lines: TraceEvent[] = [];
+  const reader = readerBegunBy(event);
+  const lines: TraceEvent[] = reader ? [{ kind: "begin", txn: reader }] : [];
   if (event.type === "learn" && hasField(event, "pg")) {
     lines.push({ kind: "membership-epoch", pg: event.pg, mepoch: event.membership, instance: by });
   }
@@ -43,8 +47,26 @@ export function writerLines(
   if (now.vdl !== old.vdl) lines.push({ kind: "vdl", lsn: now.vdl, by });
   for (const message of sent) {
     if (message.type === "committed") lines.push({ kind: "commit-acked", txn: message.txn, by });
+    lines.push(...currentReadLines(message, now, by));
   }
   return lines;
+}
+
+/** The transaction that only reads, and that begins with an event. */
+function readerBegunBy(event: Message): TxnId | undefined {
+  if (event.type === "tellRead") return hasField(event, "txn") ? event.txn : undefined;
+  return event.type === "confirm" && event.read === undefined ? event.txn : undefined;
+}
+
+/** The reads that a writer gives to a client as current. One without a page has read every group. */
+function currentReadLines(message: Message, writer: WriterContext, instance: string): TraceEvent[] {
+  if (message.type !== "page" && message.type !== "confirmed") return [];
+  const { at, txn } = message;
+  const read = { kind: "read", at, instance, txn: txn!, vepoch: writer.start.epoch } as const;
+  const versions = message.type === "page"
+    ? [{ page: message.page, lsn: pageLsn(message.block) }]
+    : Object.keys(writer.pgcl).map((pg) => ({ page: pageOfRecord({ pg }) }));
+  return versions.map((version) => ({ ...read, ...version, current: true }));
 }
 
 /** A transaction begins with its first record in the writer's log. */

@@ -1,0 +1,88 @@
+/**
+ * Mutants of the rules that need timers or clients, which no scope has. The swarm catches them.
+ *
+ * @module
+ */
+import { enqueueActions } from "xstate";
+import { HOST, type MessageOf } from "../../model/basics.ts";
+import type { VolumeContext } from "../../model/mod.ts";
+import type { StorageMutant } from "./mutant.ts";
+
+/** The `scope` of a mutant that only a host of the protocol can run. */
+export const SWARM = "swarm";
+
+export const simulatedMutants: readonly StorageMutant[] = [
+  {
+    name: "replaced-writer-reads",
+    summary: "A writer answers a read without asking a quorum whether it is still the writer.",
+    scope: SWARM,
+    caughtBy: "P1e",
+    rule: "writer.isStillWriter",
+    replacement: () => true,
+  },
+  {
+    name: "late-page-taken",
+    summary: "A writer takes any answer for a page, also the late one to an earlier request.",
+    scope: SWARM,
+    caughtBy: "P1c",
+    rule: "writer.noteFetch",
+    replacement: enqueueActions(({ context: { fetches }, event, enqueue }) => {
+      const { type: _, ...request } = event as MessageOf<"tellRead">;
+      const others = fetches.filter(({ page }) => page !== request.page);
+      enqueue.assign({ fetches: [...others, { ...request, since: 0n, isSent: false }] });
+    }),
+  },
+  {
+    name: "backtrack-repeated",
+    summary: "A request to backtrack that arrives twice is carried out twice.",
+    scope: SWARM,
+    caughtBy: "backtrack-only-on-request",
+    rule: "volume.isNewRequest",
+    replacement: () => true,
+  },
+  {
+    name: "promoted-with-a-stale-cache",
+    summary: "A replica that lags behind the GC point takes over with its cache.",
+    scope: SWARM,
+    caughtBy: "whole-pages",
+    rule: "replica.reachesRecoveredLog",
+    replacement: () => true,
+  },
+  {
+    name: "lease-never-ends",
+    summary: "A replica goes on serving when the metadata service no longer answers.",
+    scope: SWARM,
+    caughtBy: "P1a",
+    rule: "replica.isLeaseOver",
+    replacement: () => false,
+  },
+  {
+    name: "backtrack-leaves-replicas-open",
+    summary: "A backtrack does not wait until the replicas have stopped.",
+    scope: SWARM,
+    caughtBy: "P1a",
+    rule: "volume.hasNoSessions",
+    replacement: () => true,
+  },
+  {
+    name: "mark-of-a-replaced-writer",
+    summary: "A volume takes the VDL of a writer that a failover has replaced for a mark.",
+    scope: SWARM,
+    caughtBy: "whole-marks",
+    rule: "volume.isMarkOfCurrentWriter",
+    replacement: ({ context: { rewind }, event }) =>
+      event.type === "mark" && event.epoch >= (rewind?.epoch ?? 0),
+  },
+  {
+    name: "epoch-launched-twice",
+    summary: "A repeated request for an epoch starts that epoch's instance again.",
+    scope: SWARM,
+    caughtBy: "one-truncation-per-epoch",
+    rule: "volume.repeatEpoch",
+    replacement: enqueueActions(({ context, enqueue }) => {
+      const { epoch }: VolumeContext = context;
+      enqueue.emit({ type: "launch", epoch, address: [HOST] });
+      enqueue("sendEpoch" as never);
+    }),
+  },
+];

@@ -1,0 +1,104 @@
+/**
+ * Checks what the machines promise to an operator, and what no trace of the simulator shows: the
+ * contents of a mark, and the result of a failover.
+ *
+ * @module
+ */
+import {
+  type ClusterContext,
+  type Epoch,
+  FIRST_EPOCH,
+  type Lsn,
+  maxLsn,
+  NO_LSN,
+  type ProtocolStep,
+} from "../../model/basics.ts";
+import {
+  type ClusterObserver,
+  priorityOf,
+  type SimulatedVolume,
+} from "../../model/simulation/mod.ts";
+import { getOrAdd } from "../monitor/collections.ts";
+
+/** The property that fails if a mark lacks a commit from before its request. */
+export const WHOLE_MARKS = "whole-marks";
+
+/** The property that fails if a failover ends with the wrong writer, epoch or endpoints. */
+export const RIGHT_WRITER = "right-writer";
+
+/** What a volume has acknowledged since its last backtrack. */
+interface Acknowledged {
+  /** The volume epoch of that backtrack. */
+  readonly since: Epoch;
+  last: Lsn;
+  /** What `last` was when each mark was first asked for, by the mark's epoch and LSN. */
+  readonly beforeMarks: Map<string, Lsn>;
+}
+
+const nothingSince = (since: Epoch): Acknowledged => (
+  { since, last: NO_LSN, beforeMarks: new Map() }
+);
+
+/** Follows the marks and the failovers of all volumes. */
+export class OperatorCheck implements ClusterObserver {
+  /** The first broken promise. */
+  wrong: { readonly property: string; readonly why: string } | undefined;
+  readonly #acknowledged = new WeakMap<SimulatedVolume, Acknowledged>();
+
+  onEvent(): void {}
+
+  onStep(volume: SimulatedVolume, step: ProtocolStep): void {
+    const isFailover = step.machine === "failover";
+    const why = isFailover ? flawOfFailover(step) : this.#flawOfMark(volume, step);
+    if (why === undefined) return;
+    const property = isFailover ? RIGHT_WRITER : WHOLE_MARKS;
+    this.wrong ??= { property, why: `in ${volume.name}, ${why}` };
+  }
+
+  #flawOfMark(volume: SimulatedVolume, { event, after, sent }: ProtocolStep): string | undefined {
+    if (event.type === "backtrack") {
+      this.#acknowledged.set(volume, nothingSince(after.context.epoch));
+    }
+    const known = getOrAdd(this.#acknowledged, volume, () => nothingSince(FIRST_EPOCH));
+    for (const message of sent) {
+      if (message.type === "committed" && after.context.start.epoch >= known.since) {
+        known.last = maxLsn(known.last, message.scn);
+      }
+      if (message.type !== "mark" && message.type !== "marked") continue;
+      const { epoch, point } = message;
+      const needed = getOrAdd(known.beforeMarks, `${epoch} ${point}`, () => known.last);
+      if (message.type === "marked" && point < needed) {
+        return `the mark at LSN ${point} lacks the earlier commit at LSN ${needed}`;
+      }
+    }
+    return undefined;
+  }
+}
+
+function flawOfFailover({ event, before, after }: ProtocolStep): string | undefined {
+  const old: ClusterContext = before.context;
+  const now: ClusterContext = after.context;
+  if (event.type === "choose") return flawOfChoice(now, event.instance);
+  if (event.type === "promote" && now.epoch <= old.givenUp) {
+    return `${now.writer} takes over in epoch ${now.epoch}, which fences no writer`;
+  }
+  // The endpoints move in the steps that the machine gives itself, so they are right at a timeout.
+  return event.type === "timeout" && before.matches("available") ? flawOfEndpoints(old) : undefined;
+}
+
+function flawOfChoice({ readers, targets }: ClusterContext, chosen: string): string | undefined {
+  if (targets.length > 1) return `both ${targets.join(" and ")} are chosen to take over`;
+  const own = priorityOf(chosen);
+  const better = Object.keys(readers).find((one) => {
+    const { tier, size } = priorityOf(one);
+    return tier === own.tier ? size > own.size : tier < own.tier;
+  });
+  return better && `${chosen} is chosen to take over, although ${better} has a higher priority`;
+}
+
+function flawOfEndpoints(cluster: ClusterContext): string | undefined {
+  const { writer, readers, writerEndpoint, readerEndpoint } = cluster;
+  if (writerEndpoint.join() !== writer) return `the writer endpoint does not lead to ${writer}`;
+  const isMisled = Object.keys(readers).length > 0 && readerEndpoint.includes(writer);
+  return isMisled ? `the reader endpoint leads to the writer ${writer}` : undefined;
+}
