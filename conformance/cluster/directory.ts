@@ -42,10 +42,7 @@ export interface ClusterLimits {
 /** The limits of a real cluster. A cache has 32 MiB. */
 export const CLUSTER_LIMITS: ClusterLimits = { lal: 128n, gossipPieces: 2000, cachePages: 8192 };
 
-/**
- * How long a replica may serve after it has sent a report that was answered. The control plane cannot
- * kill a replica that is cut off, so it waits this long instead. Unit: milliseconds.
- */
+/** How long a replica serves without an answer from the control plane. Unit: milliseconds. */
 export const LEASE_MS = 2000;
 
 /** The AZ of a node or of a segment. */
@@ -69,10 +66,7 @@ export interface KnownProcess {
   readonly endpoint: Endpoint;
   /** Where an instance takes SQL. Absent for a storage node. */
   readonly sql?: Endpoint;
-  /**
-   * Changes whenever the process has lost its actors: with the disk of a storage node, and with each
-   * start of an instance. So nobody takes an empty successor for the actor that it replaces.
-   */
+  /** Names the disk of a storage node, or this start of an instance. No name is used twice. */
   readonly life: string;
 }
 

@@ -95,7 +95,7 @@ class StorageNode extends Worker {
 
   protected followDirectory(): void {
     const listed = Object.entries(this.directory.volumes).flatMap(([volume, { segments }]) =>
-      Object.entries(segments).filter(([, { life }]) => life === this.#life)
+      Object.entries(segments).filter(([, { process }]) => process === this.name)
         .map(([actor, { discardedIn }]) => ({ volume, actor, discardedIn }))
     );
     const names = listed.map(nameOf);
@@ -109,7 +109,7 @@ class StorageNode extends Worker {
       if (this.actors.stateOf(id) === undefined) {
         this.actors.start(id, segment);
         this.#pages.create(nameOf(id));
-        this.#changed.add(nameOf(id));
+        this.actors.give(id, { type: "mount", disk: this.#life });
       }
       if (discardedIn !== undefined) {
         this.actors.give(id, { type: "discard", membership: discardedIn });

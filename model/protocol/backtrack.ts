@@ -44,6 +44,7 @@ export const backtrack = {
       guard: and(["hasWindow", "isMarkOfCurrentWriter"]),
       actions: ["noteMark", "noteMarkEnds", "sendMarks", "sendMarked"],
     },
+    tellMarks: { actions: "sendMarks" },
     retain: { actions: "requestWindow" },
     narrowWindow: {
       guard: and(["isCurrentWriter", "isLater"]),

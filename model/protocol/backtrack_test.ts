@@ -6,7 +6,7 @@ import { volume } from "./volume.ts";
 import { reportOf } from "./segment_messages.ts";
 import { runningSegment as segment } from "../search/network.ts";
 import type { RecoveryAnswer, SegmentContext } from "./segment_state.ts";
-import type { Annulment, Lsn, RedoRecord } from "./terms.ts";
+import { type Annulment, LEASE_TERMS, type Lsn, type RedoRecord } from "./terms.ts";
 import { answers, mail, play } from "../search/testing/machines.ts";
 import { acks, commit, configOf } from "../search/testing/small_volumes.ts";
 import { writer } from "./writer.ts";
@@ -24,7 +24,7 @@ const record = (lsn: Lsn, prev = lsn - 1n): RedoRecord => ({
 
 const create = { type: "create", plan: { groups: { "1": "threeCopies" } }, keepFrom: 1n };
 const mark = (point: Lsn, epoch = 1) => ({ type: "mark", point, epoch });
-const backtrack = (target: Lsn) => ({ type: "backtrack", target });
+const backtrack = (target: Lsn, seenEpoch = 9) => ({ type: "backtrack", target, seenEpoch });
 const opened = (epoch: number) => ({ type: "opened", epoch });
 const narrowWindow = (point: Lsn, epoch: number) => ({ type: "narrowWindow", point, epoch });
 
@@ -48,10 +48,38 @@ describe("the metadata service starts a backtrack only to a mark that it can rea
   it("a backtrack starts its recovery only once every replica has stopped", () => {
     const withReplica = [...MARKED, { type: "locate", from: "r1" }];
     const closing = [...withReplica, backtrack(1n)];
-    assertEquals(mail(volume, withReplica, backtrack(1n)), ["close to r1", "marks to client"]);
+    const launch = ["launch to host", "start to recovery2", "raised to failover"];
+    assertEquals(
+      mail(volume, withReplica, backtrack(1n)),
+      ["suspendClients to host", "close to r1", "marks to client"],
+    );
     assertEquals(mail(volume, closing, { type: "raiseEpoch" }), []);
-    assertEquals(mail(volume, closing, { type: "timeout" }), ["terminate to host"]);
-    assertEquals(mail(volume, closing, { type: "exit", from: "r1" })[0], "start to recovery2");
+    assertEquals(mail(volume, closing, { type: "locate", from: "r1", term: 1 }), []);
+    assertEquals(mail(volume, closing, { type: "exit", from: "r1" }), launch);
+  });
+
+  it("a backtrack waits longer than a lease for a replica that does not answer", () => {
+    const closing = [...MARKED, { type: "locate", from: "r1" }, backtrack(1n)];
+    const stateAfter = (ticks: number) =>
+      play(volume, ...closing, ...Array(ticks).fill({ type: "lease" })).value;
+    assertEquals(stateAfter(LEASE_TERMS), { available: "closing" });
+    assertEquals(stateAfter(LEASE_TERMS + 1), { available: "rewinding" });
+  });
+
+  it("a repeated request to backtrack changes nothing, and a failover voids no request", () => {
+    const request = backtrack(1n, 1);
+    assertEquals(play(volume, ...MARKED, request, opened(2)).can(request), false);
+    assertEquals(play(volume, ...MARKED, { type: "raiseEpoch" }).can(request), true);
+  });
+
+  it("the mark of a writer that a failover has replaced is void", () => {
+    assertEquals(targets(...MARKED, { type: "raiseEpoch" }, mark(4n, 1)), [1n, 2n, 3n]);
+  });
+
+  it("the window begins on the current branch, at or below every mark that the operator retains", () => {
+    const windowFor = (...marks: Lsn[]) => answers(volume, BRANCHED, { type: "retain", marks });
+    assertEquals(windowFor(8n, 3n), [{ type: "tellWindow", vdl: 1n }]);
+    assertEquals(windowFor(), [{ type: "tellWindow", vdl: 8n }]);
   });
 
   it("a second backtrack waits until a recovery since the first has opened the volume", () => {
@@ -61,7 +89,7 @@ describe("the metadata service starts a backtrack only to a mark that it can rea
   });
 
   it("the metadata service tells a later recovery about the last backtrack", () => {
-    const [start] = answers(volume, [...MARKED, backtrack(1n)], { type: "raiseEpoch" });
+    const [_launch, start] = answers(volume, [...MARKED, backtrack(1n)], { type: "raiseEpoch" });
     const rewind = { epoch: 2, target: 1n };
     assertEquals(start, { type: "start", epoch: 3, keepFrom: 1n, rewind });
   });

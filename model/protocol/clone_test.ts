@@ -83,7 +83,7 @@ describe("the pin of a clone holds back the garbage collection of its source", (
 
   it("the metadata service hands a pin to the next writer, and takes none from a replaced writer", () => {
     const pinsAfter = (...events: Events) =>
-      (answers(volume, [create, ...events], raiseEpoch)[0] as { pins?: object }).pins;
+      (answers(volume, [create, ...events], raiseEpoch)[1] as { pins?: object }).pins;
     assertEquals(pinsAfter(held), { v2: 1n });
     assertEquals(pinsAfter(raiseEpoch, held), undefined);
   });
@@ -97,26 +97,32 @@ describe("the pin of a clone holds back the garbage collection of its source", (
 });
 
 describe("a segment shares its log and blocks up to the fork point with a segment of the clone", () => {
-  const probe = { type: "probe", home: { name: "a1", pg: "1", kind: "full" } };
+  const mount = { type: "mount", disk: "d1" };
+  const probe = { type: "probe", home: { name: "a1", pg: "1", kind: "full" }, disk: "d1" };
   const record = (lsn: Lsn) => ({ lsn, prev: lsn - 1n, pg: "1", cpl: true, page: "x" });
   const store = (lsn: Lsn) => ({ type: "store", record: record(lsn), epoch: 1 });
-  const written = [probe, store(1n), store(2n), { type: "coalesce" }, { type: "coalesce" }];
+  const written = [mount, probe, store(1n), store(2n), { type: "coalesce" }, { type: "coalesce" }];
   const fork = { type: "fork", clone: "v2", at: 1n, needs: 1n, epoch: 1, ranges: [], members: {} };
   const inherit = () => answers(segment, written, fork)[0] as Events[number];
 
   it("a segment of a clone inherits the data up to the fork point, but no acknowledgements", () => {
-    const { hotLog, scl, blocks, sentAcks }: SegmentContext = play(segment, inherit()).context;
+    const { hotLog, scl, blocks, sentAcks }: SegmentContext =
+      play(segment, mount, inherit()).context;
     assertEquals([hotLog, scl, blocks, sentAcks], [[record(1n)], 1n, { x: [1n] }, []]);
+  });
+
+  it("a segment of a clone on a new disk does not inherit from its source's old disk", () => {
+    assertEquals(play(segment, { ...mount, disk: "d2" }, inherit()).value, "empty");
   });
 
   it("a block that is damaged in the source is damaged in the clone too", () => {
     const [shared] = answers(segment, [...written, { type: "damage", page: "x" }], fork) as Events;
-    assertEquals(play(segment, shared!).context.damaged, ["x"]);
+    assertEquals(play(segment, mount, shared!).context.damaged, ["x"]);
   });
 
   it("a segment does not fork while it lacks a record or a truncation of the fork point", () => {
     assertEquals(mail(segment, written, fork), ["inherit to v2/a1"]);
-    assertEquals(mail(segment, [probe, store(2n)], fork), []);
+    assertEquals(mail(segment, [mount, probe, store(2n)], fork), []);
     assertEquals(answers(segment, written, { ...fork, epoch: 2 }), []);
   });
 
@@ -128,7 +134,7 @@ describe("a segment shares its log and blocks up to the fork point with a segmen
   });
 
   it("a running segment of a clone answers a repeated fork, and keeps its own records", () => {
-    const running = [inherit(), store(2n)];
+    const running = [mount, inherit(), store(2n)];
     assertEquals(mail(segment, running, inherit()), ["forked to clone"]);
     assertEquals(play(segment, ...running, inherit()).context.scl, 2n);
   });

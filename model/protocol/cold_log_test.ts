@@ -6,7 +6,10 @@ import { reportOf } from "./segment_messages.ts";
 import type { SegmentContext } from "./segment_state.ts";
 
 const home = { name: "a1", pg: "p1", kind: "full", hasColdLog: true };
-const probe = { type: "probe", home, since: 1, members: { a1: true, a2: true } };
+const online = [
+  { type: "mount", disk: "d1" },
+  { type: "probe", home, disk: "d1", since: 1, members: { a1: true, a2: true } },
+];
 
 /** The records of a group that has every second LSN. Each comes with the VDL before it. */
 function stores(count: number) {
@@ -32,7 +35,7 @@ const forward = {
   ranges: [{ from: 18n, to: 199n, hidden: true, groupEnds: { p1: 18n } }],
 };
 const after = (...events: readonly { type: string }[]): SegmentContext =>
-  play(segment, probe, ...events).context;
+  play(segment, ...online, ...events).context;
 
 it("the state of a segment with a cold log does not grow with the log", () => {
   const sizeOf = (context: SegmentContext) =>
@@ -48,7 +51,7 @@ it("a backtrack hides a part of the cold log, and a forward backtrack brings it 
 
 it("a segment with a cold log tells its disk which records a page is made of", () => {
   const serve = { type: "serve", page: "x", at: 150n, needs: 4n, epoch: 2, from: "w2" };
-  const [answer] = answers(segment, [probe, ...stores(10), back], serve) as [
+  const [answer] = answers(segment, [...online, ...stores(10), back], serve) as [
     Record<string, unknown>,
   ];
   assertEquals(answer["spans"], [{ first: 2n, last: 4n }]);
@@ -57,7 +60,7 @@ it("a segment with a cold log tells its disk which records a page is made of", (
 it("a segment sends a peer the run that the peer lacks, and the peer becomes complete with it", () => {
   const lagging = stores(10).toSpliced(2, 5);
   const digest = { type: "digest", report: reportOf(after(...lagging)), from: "a2" };
-  const [gossip] = answers(segment, [probe, ...stores(10)], digest) as [
+  const [gossip] = answers(segment, [...online, ...stores(10)], digest) as [
     { type: string; run: unknown },
   ];
   assertEquals(gossip.run, { prev: 4n, first: 5n, last: 14n });

@@ -11,16 +11,18 @@ const probe = { type: "probe" };
 const timeout = { type: "timeout" };
 const heartbeat = (from: string) => ({ type: "heartbeat", from });
 
+const placed = { type: "placed", disks: Object.fromEntries(members.map((one) => [one, "d1"])) };
+
 /** A round of probes that some members miss, and the start of the next round. */
 function missedBy(...silent: string[]) {
   const answering = members.filter((one) => !silent.includes(one));
-  return [{ type: "raised" }, ...answering.map(heartbeat), probe];
+  return [placed, { type: "raised" }, ...answering.map(heartbeat), probe];
 }
 
 describe("the control plane suspects a segment that misses a probe, and replaces it after a timeout", () => {
   it("the control plane probes no segment before the volume exists", () => {
-    assertEquals(mail(machine, [], probe), []);
-    assertEquals(mail(machine, [], { type: "raised" }).length, members.length + 1);
+    assertEquals(mail(machine, [placed], probe), []);
+    assertEquals(mail(machine, [placed], { type: "raised" }).length, members.length + 1);
   });
 
   it("the control plane probes a suspected segment again, and trusts it after a late heartbeat", () => {
@@ -80,5 +82,41 @@ describe("the control plane suspects a segment that misses a probe, and replaces
       play(machine, ...missedBy(...silent), timeout).value;
     assertEquals(stateAfter("a1", "a2", "b1"), "replacing");
     assertEquals(stateAfter("a1", "a2", "b1", "b2"), "watching");
+  });
+});
+
+describe("the control plane chooses the members to replace", () => {
+  const diskLost = (from: string) => ({ type: "diskLost", from });
+  const drain = { type: "drain", segments: ["a1", "b1"] };
+
+  /** The members whose replacement the control plane asks for at an event. */
+  function replacedAt(events: readonly { type: string }[], event: { type: string }) {
+    const sent = answers(machine, events, event) as { spares?: { replaces: string }[] }[];
+    return sent.flatMap(({ spares = [] }) => spares.map(({ replaces }) => replaces));
+  }
+
+  it("the control plane names a segment's first disk in its probes, whatever the host says later", () => {
+    const moved = { type: "placed", disks: { a1: "d2" } };
+    const [first] = answers(machine, [placed, moved], { type: "raised" }) as [{ disk: string }];
+    assertEquals(first.disk, "d1");
+  });
+
+  it("the members that have lost their disks are replaced together, without a timeout", () => {
+    const events = [...missedBy(), diskLost("a1"), diskLost("b2")];
+    assertEquals(replacedAt(events, { type: "resend" }), ["a1", "b2"]);
+  });
+
+  it("a repeated report of a lost disk does not keep a silent member from being declared lost", () => {
+    const declined = [...missedBy(), diskLost("a1"), { type: "resend" }, timeout];
+    const round = [...["a2", "b1", "b2", "c1"].map(heartbeat), probe, diskLost("a1")];
+    assertEquals(replacedAt([...declined, ...round], timeout), ["a1", "c2"]);
+  });
+
+  it("drained members go one at a time, and one without a spare does not keep the next waiting", () => {
+    const healthy = [...missedBy(), ...members.map(heartbeat), drain];
+    assertEquals(replacedAt(healthy, probe), ["a1"]);
+    assertEquals(replacedAt([...healthy, probe, ...members.map(heartbeat), timeout], probe), [
+      "b1",
+    ]);
   });
 });

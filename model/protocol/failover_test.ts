@@ -233,3 +233,32 @@ describe("a failover begins when the writer has been silent for two timeouts", (
     assertEquals(answers(machine, promoting, heartbeat(2, false)), []);
   });
 });
+
+describe("the failover machine knows the replicas that announce themselves", () => {
+  const ready = (from: string, tier: number) => ({
+    type: "ready",
+    from,
+    priority: { tier, size: 1 },
+  });
+  const announced = [{ type: "create" }, ready("r1", 1), ready("r2", 0)];
+  const alive = { type: "heartbeat", epoch: 1, isOpen: true };
+  const timeout = { type: "timeout" };
+
+  function candidatesAfter(...events: { type: string }[]): string[] {
+    const promoting = play(failover(), ...announced, ...events, { type: "failOver" });
+    return ["r1", "r2"].filter((instance) => promoting.can({ type: "choose", instance }));
+  }
+
+  it("a failover asks for an epoch for the announced replica of the lowest tier", () => {
+    assertEquals(candidatesAfter(), ["r2"]);
+    const choose = { type: "choose", instance: "r2" };
+    assertEquals(answers(failover(), [...announced, { type: "failOver" }], choose), [
+      { type: "raiseEpoch", seenEpoch: 1, replica: "r2" },
+    ]);
+  });
+
+  it("a replica that has stopped, or was silent for a whole timeout, is no candidate", () => {
+    assertEquals(candidatesAfter({ type: "exit", from: "r2" } as { type: string }), ["r1"]);
+    assertEquals(candidatesAfter(timeout, alive, ready("r1", 1), timeout), ["r1"]);
+  });
+});

@@ -578,6 +578,8 @@ export type VolumeEvent =
   | { readonly type: "exit"; readonly from: InstanceId }
   /** `seenEpoch` is the volume epoch in which the operator has chosen the target. */
   | { readonly type: "backtrack"; readonly target: Lsn; readonly seenEpoch: Epoch }
+  /** The operator has forgotten the marks. */
+  | { readonly type: "tellMarks" }
   /** The operator needs no other marks than these, which may be undone marks too. */
   | { readonly type: "retain"; readonly marks: readonly Lsn[] }
   /** The writer of an epoch names a durable point: a new mark, or the start of the window. */

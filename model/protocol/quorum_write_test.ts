@@ -90,19 +90,29 @@ const store = (lsn: Lsn, epoch = 1) => ({ type: "store", record: record(lsn), ep
 const fence = { type: "fence", epoch: 2 };
 const truncate = { type: "truncate", epoch: 2, ranges: [{ from: 1n, to: 9n }] };
 
-/** The first probe of the control plane, which makes a segment of a group of three. */
-function probe(name: string, kind: SegmentKind = "full") {
+/** The events that take a segment of a group of three online. */
+function online(name: string, kind: SegmentKind = "full") {
   const home = { name, pg: "1", kind };
-  return { type: "probe", home, since: 1, members: segmentSet(["a1", "b1", "c1"]) };
+  return [
+    { type: "mount", disk: "d1" },
+    { type: "probe", home, disk: "d1", since: 1, members: segmentSet(["a1", "b1", "c1"]) },
+  ] as const;
 }
 
 describe("a segment takes the records of a writer only while it is current", () => {
   const replies = (events: Events, event: { type: string }) =>
-    mail(segment, [probe("a1"), ...events], event);
+    mail(segment, [...online("a1"), ...events], event);
 
   it("an empty segment takes no record before the control plane has probed it", () => {
     assertEquals(mail(segment, [], store(1n)), []);
     assertEquals(replies([], store(1n)), ["ack to w1"]);
+  });
+
+  it("a segment on another disk than the probe names stays empty, and reports the loss", () => {
+    const [mount, probe] = online("a1");
+    const wiped = [{ ...mount, disk: "d2" }];
+    assertEquals(answers(segment, wiped, probe), [{ type: "diskLost" }]);
+    assertEquals(mail(segment, [...wiped, probe], fence), []);
   });
 
   it("a segment acknowledges a repeated record again, but only once the record is on disk", () => {
@@ -113,24 +123,26 @@ describe("a segment takes the records of a writer only while it is current", () 
   });
 
   it("a fenced segment answers the old writer with its epochs, also for a record that it has", () => {
-    assertEquals(answers(segment, [probe("a1"), store(1n), fence], store(1n)), [rejected(2, 1)]);
+    assertEquals(answers(segment, [...online("a1"), store(1n), fence], store(1n)), [
+      rejected(2, 1),
+    ]);
     assertEquals(replies([store(1n), fence, truncate], store(1n)), ["rejected to w1"]);
   });
 
   it("a segment answers a write of an older membership epoch with its epochs", () => {
-    const events = [probe("a1"), store(1n), { type: "enter", membership: 2 }];
+    const events = [...online("a1"), store(1n), { type: "enter", membership: 2 }];
     assertEquals(answers(segment, events, store(1n)), [rejected(1, 2)]);
   });
 
   it("a segment that crashes while it is fenced is still fenced after its restart", () => {
     const stateAfter = (...events: Events) =>
-      play(segment, probe("a1"), ...events, { type: "crash" }, { type: "restart" }).value;
+      play(segment, ...online("a1"), ...events, { type: "crash" }, { type: "restart" }).value;
     assertEquals(stateAfter(fence), { online: "fenced" });
     assertEquals(stateAfter(fence, truncate), { online: "current" });
   });
 
   it("a segment ignores a discard from before the membership epoch that it is in", () => {
-    const entered = play(segment, probe("a1"), { type: "enter", membership: 3 });
+    const entered = play(segment, ...online("a1"), { type: "enter", membership: 3 });
     assertEquals([2, 3].filter((membership) => entered.can({ type: "discard", membership })), [3]);
   });
 });
@@ -146,36 +158,38 @@ describe("a segment sends its peers a digest, and they send what it lacks", () =
     const digest = { type: "digest", report: reportOf(play(segment, ...asker).context) };
     return answers(segment, peer, digest) as Events;
   }
-  const a1 = probe("a1");
-  const b1 = probe("b1");
+  const a1 = online("a1");
+  const b1 = online("b1");
 
   it("a segment polls each of its peers in turn", () => {
     const poll = { type: "poll" };
-    const polled = [[], [poll], [poll, poll]].flatMap((past) => mail(segment, [b1, ...past], poll));
+    const polled = [[], [poll], [poll, poll]].flatMap((past) =>
+      mail(segment, [...b1, ...past], poll)
+    );
     assertEquals(polled, ["digest to c1", "digest to a1", "digest to c1"]);
   });
 
   it("a peer sends the records in a gap and those after the end of the log, and no others", () => {
-    const replies = gossip([a1, store(2n)], [b1, store(1n), store(2n), store(3n)]);
+    const replies = gossip([...a1, store(2n)], [...b1, store(1n), store(2n), store(3n)]);
     const offer = (lsn: Lsn) => ({ type: "gossip", record: record(lsn), truncationEpoch: 1 });
     assertEquals(replies, [offer(1n), offer(3n)]);
   });
 
   it("a peer sends only its truncation to a segment that has missed a recovery", () => {
-    assertEquals(gossip([a1], [b1, store(1n), truncate]), [truncate]);
+    assertEquals(gossip([...a1], [...b1, store(1n), truncate]), [truncate]);
   });
 
   it("a full peer sends a baseline in place of the records that it has collected", () => {
-    const { scl, blocks } = play(segment, a1, ...gossip([a1], [b1, ...COLLECTED])).context;
+    const { scl, blocks } = play(segment, ...a1, ...gossip([...a1], [...b1, ...COLLECTED])).context;
     assertEquals([scl, blocks], [1n, { x: [1n] }]);
   });
 
   it("a tail segment skips the records of a baseline, and gives no baseline to a peer", () => {
-    const tail = probe("c1", "tail");
-    const skipped = [tail, ...gossip([tail], [b1, ...COLLECTED])];
+    const tail = online("c1", "tail");
+    const skipped = [...tail, ...gossip([...tail], [...b1, ...COLLECTED])];
     const { scl, blocks } = play(segment, ...skipped).context;
     assertEquals([scl, blocks], [1n, {}]);
-    assertEquals(gossip([a1], skipped), []);
+    assertEquals(gossip([...a1], skipped), []);
   });
 });
 

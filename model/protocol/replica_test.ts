@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import type { ReplicaEvent } from "./messages.ts";
-import type { Lsn, RedoRecord } from "./terms.ts";
+import { LEASE_TERMS, type Lsn, type RedoRecord } from "./terms.ts";
 import { answers, play } from "../search/testing/machines.ts";
 import { readPointOf, replica } from "./replica.ts";
 
@@ -145,9 +145,13 @@ describe("a replica follows the new writer after a failover", () => {
 
 const streamOneByOne = (...records: readonly RedoRecord[]) => records.map((one) => stream(one));
 
+function promote(records: readonly RedoRecord[], collected = {}): ReplicaEvent {
+  return { type: "promote", vdl: records.at(-1)?.lsn ?? 0n, records, collected };
+}
+
 /** The cache of a replica that receives `before`, and is then promoted with recovered `records`. */
 function cacheOf(records: readonly RedoRecord[], ...before: readonly ReplicaEvent[]) {
-  const { value, context } = after(...before, { type: "promote", records });
+  const { value, context } = after(...before, promote(records));
   assertEquals([value, context.pending, context.views], ["promoted", [], {}]);
   return context.pages;
 }
@@ -171,7 +175,19 @@ describe("a promoted replica keeps only cached pages that agree with the recover
     assertEquals(cacheOf([one, two], ...other, ...streamOneByOne(one)), { y: [] });
   });
 
+  it("a promoted replica that lags behind the GC point drops its whole cache", () => {
+    const recovered = promote([record(3n, "y")], { "1": 2n });
+    assertEquals(after(...cached("x"), recovered).context.pages, {});
+  });
+
   it("a promoted replica abandons a page fetch that is in progress", () => {
     assertEquals(cacheOf([one], ask("x"), ...streamOneByOne(one)), {});
   });
+});
+
+it("a replica stops a whole lease after it sent the last request that was answered, however late the answer", () => {
+  const ticks = (count: number): ReplicaEvent[] => Array(count).fill({ type: "lease" });
+  const stateAfter = (term: number) =>
+    after(...ticks(LEASE_TERMS - 1), { type: "located", epoch: 1, term }, ...ticks(1)).value;
+  assertEquals([stateAfter(0), stateAfter(1)], ["crashed", { attached: "serving" }]);
 });

@@ -41,7 +41,7 @@ export const volume = rules().createMachine({
     waitedTerms: 0,
   },
   on: ignoring(
-    "create forked raiseEpoch opened locate backtrack mark retain narrowWindow",
+    "create forked raiseEpoch opened locate backtrack mark tellMarks retain narrowWindow",
     "pin held unpin delete exit resend probe lease",
   ),
   states: {

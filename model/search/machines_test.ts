@@ -57,6 +57,7 @@ describe("the state machines that model a storage volume are deterministic and h
     eventsOf("answer", { page: ["x"], at: [0n], block: [[]] }),
     eventsOf("submit keep", { mtr: workload, point: lsns }),
     eventsOf("tellRead tellWindow", { page: ["x"], pg: ["1"], vdl: [0n, 1n] }),
+    eventsOf("confirm epochChecked", { txn: ["R1"], from: ["a1", "a2", "b1", "b2"], round: [1] }),
     eventsOf("learn", members),
     eventsOf("join miss hear", { replica: ["r1"], from: ["r1"], readPoint: [1n] }),
     eventsOf("tellRecord tellPgmrpl fetchPgmrpl", {
@@ -94,10 +95,11 @@ describe("the state machines that model a storage volume are deterministic and h
       plan: [{ groups: { "1": "sixCopies" } }, { groups: {} }],
       keepFrom: [0n],
     }),
-    eventsOf("raiseEpoch backtrack", { target: lsns }),
+    eventsOf("raiseEpoch backtrack", { target: lsns, seenEpoch: [1] }),
+    eventsOf("retain tellMarks", { marks: [lsns] }),
     eventsOf("mark narrowWindow opened", { point: lsns, epoch: [1, 2] }),
     eventsOf("forked pin held unpin", { source: ["v0"], clone: ["v2"], point: [point] }),
-    eventsOf("locate exit delete resend probe timeout", { from: ["r1"] }),
+    eventsOf("locate exit delete resend probe lease", { from: ["r1"], term: [0] }),
   );
 
   machineLaws(
@@ -133,8 +135,10 @@ describe("the state machines that model a storage volume are deterministic and h
         pg: "1",
         ...own,
       })),
+      disk: ["d1"],
       members: [{ a1: true, b1: true }],
     }),
+    eventsOf("mount checkEpoch", { disk: ["d1"], epoch: [1], round: [1] }),
     eventsOf("digest", { from: ["b1"], report: [report] }),
     eventsOf("truncate fork", {
       clone: ["v2"],
@@ -153,7 +157,7 @@ describe("the state machines that model a storage volume are deterministic and h
     eventsOf("build", { upto: [1n] }),
     eventsOf("hide", { record: records.slice(1) }),
     eventsOf("persist sort coalesce stage crash restart describe poll compact"),
-    eventsOf("destroy expire tellTruncation inherit", { contents: [{ epoch: 2 }] }),
+    eventsOf("destroy expire tellTruncation inherit", { contents: [{ epoch: 2, disk: "d1" }] }),
     eventsOf("collect pgmrpl fetchBaseline askForBaseline", { pgmrpl: [1n], upto: lsns }),
     eventsOf("serve fetchBlock", { page: ["x"], at: [1n], needs: [1n], epoch: [1] }),
     eventsOf("damage scrub repair askForBlock", { page: ["x"], block: [[1n]], isGood: [true] }),
@@ -165,8 +169,9 @@ describe("the state machines that model a storage volume are deterministic and h
   machineLaws(
     "controlPlane",
     controlPlane(group),
-    eventsOf("raised probe timeout"),
-    eventsOf("heartbeat exit", { from: group.members }),
+    eventsOf("raised resend probe timeout"),
+    eventsOf("placed drain", { disks: [{ c1: "d1" }], segments: [["c1"]] }),
+    eventsOf("heartbeat exit diskLost", { from: group.members }),
     eventsOf("status change", { status: [status], change: [change] }),
     eventsOf("spares", { newcomers: [["c2"]], request: [{ status, change, lost: {} }] }),
   );
@@ -239,7 +244,7 @@ describe("the state machines of instances and clusters are deterministic and cov
       firstMembers: [{}],
       ...chunks,
     }),
-    eventsOf("stream promote", { ...chunks, records: lists }),
+    eventsOf("stream promote", { ...chunks, records: lists, vdl: lsns, collected: [{}] }),
     eventsOf("learn", { vdl: lsns, epoch: [1, 2] }),
     eventsOf("note", { scn: lsns, epoch: [1, 2] }),
     eventsOf("skip", { vdl: lsns, groupEnds: [{}], epoch: [1, 2] }),
@@ -251,7 +256,8 @@ describe("the state machines of instances and clusters are deterministic and cov
       block: [[]],
     }),
     eventsOf("openView closeView read", { view: ["q1"], page: ["1-block"] }),
-    eventsOf("located rejected", { epoch: [1, 2] }),
+    eventsOf("located rejected lease", { epoch: [1, 2], term: [0] }),
+    eventsOf("configure", { priority: [{ tier: 0, size: 1 }] }),
     eventsOf("open report crash close resend poll probe timeout"),
   );
 
@@ -270,6 +276,7 @@ describe("the state machines of instances and clusters are deterministic and cov
     eventsOf("retier", { instance: ["w", "r1", "r2"], tier: [0, 1] }),
     eventsOf("promote raised heartbeat", { epoch: [1, 2], isOpen: [true, false] }),
     eventsOf("create abandon pointWriter pointReader failOver resend timeout"),
+    eventsOf("ready exit", { from: ["r1", "r3"], priority: [{ tier: 0, size: 1 }] }),
     eventsOf("pointCustom", { endpoint: ["one", "rest"] }),
   );
 

@@ -33,7 +33,7 @@ export const simulatedMutants: readonly StorageMutant[] = [
     }),
   },
   {
-    name: "backtrack-repeated",
+    name: "backtrack-request-repeated",
     summary: "A request to backtrack that arrives twice is carried out twice.",
     scope: SWARM,
     caughtBy: "backtrack-only-on-request",

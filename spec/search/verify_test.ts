@@ -5,6 +5,7 @@ import { randomWalk, walkPath } from "../../checker/mod.ts";
 import { parseLine, print } from "../../traces/mod.ts";
 import { allInvariants } from "../invariants/catalogue.ts";
 import { counterexampleLengths, livenessMutants, mutants } from "../mutants/catalogue.ts";
+import { simulatedMutants } from "../mutants/simulated.ts";
 import { stateFactsOf } from "../refinement/observable_system.ts";
 import { neighbourScopes } from "./neighbour_scopes.ts";
 import { modelProperties } from "./properties.ts";
@@ -130,10 +131,10 @@ describe("each mutant is caught by the expected invariant, and nearly every inva
   }
 
   it("every invariant catches a mutant, except a list that only recorded traces can violate", () => {
-    const by = new Set(mutants.map(({ caughtBy }) => caughtBy));
+    const by = new Set([...mutants, ...simulatedMutants].map(({ caughtBy }) => caughtBy));
     assertEquals(
       allInvariants.map(({ code }) => code).filter((code) => !by.has(code)).join(" "),
-      "Q4a L5c C6 C7 C8 R7b U1a P1b P1c P1d P3b P4c P6b P7 V4 V5a T4",
+      "Q4a L5c C6 C7 C8 R7b U1a P1b P1d P3b P4c P6b P7 V4 V5a T4",
     );
   });
 

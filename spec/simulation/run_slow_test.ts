@@ -4,6 +4,7 @@ import { emit } from "xstate";
 import {
   blockReply,
   CLIENT,
+  LEASE_TERMS,
   replyTo,
   type SegmentContext,
   type SegmentEvent,
@@ -119,7 +120,8 @@ describe("the simulated cluster keeps its data through scripted faults, clones a
       const failover = ["commit v1 w1 p1.9", "fail-over v1", "fire v1 r1 probe"];
       const inOneView = [read, "commit v1 w2 p1.9", poll, poll, read];
       for (const step of ["add-replica v1", read, ...failover, ...inOneView]) {
-        if (run.failure === undefined) takeWithMessages(run, step);
+        // The replica is no candidate, because its announcements are lost.
+        if (run.failure === undefined) takeWithMessages(run, step, /:ready/);
       }
       return run.failure?.property;
     };
@@ -129,7 +131,7 @@ describe("the simulated cluster keeps its data through scripted faults, clones a
     }
   });
 
-  it("a backtrack waits until the host has stopped a replica that cannot be reached", () => {
+  it("a backtrack waits until the lease of a replica that cannot be reached has ended", () => {
     const run = new CheckedRun({ ...SCRIPTED, groups: 1 });
     for (const step of ["mark v1 w1", "commit v1 w1 p1.0", "add-replica v1"]) {
       takeWithMessages(run, step);
@@ -137,7 +139,9 @@ describe("the simulated cluster keeps its data through scripted faults, clones a
     const state = inspect(volumeOf(run));
     takeWithMessages(run, "backtrack v1 0", />r1:/);
     assert(state.is("volume", { available: "closing" }));
-    takeWithMessages(run, "fire v1 volume timeout");
+    for (let tick = 0; tick <= LEASE_TERMS; tick++) {
+      takeWithMessages(run, "fire v1 volume lease", /r1/);
+    }
     assertEquals([volumeOf(run).replicas, state.writer("w2")?.vdl], [[], 0n]);
   });
 

@@ -24,7 +24,7 @@ const ENVIRONMENT: Readonly<Record<string, string>> = {
   volume: "create raiseEpoch backtrack",
   // `ack` and `gossip` messages are queued in the state of the sending segment: see `network.ts`.
   writer: "open allocate undo depose miss ack",
-  segment: "persist sort coalesce stage damage scrub crash restart destroy gossip",
+  segment: "persist sort coalesce stage damage scrub crash restart destroy mount probe gossip",
   recovery: "compute open crash",
   membership: "propose adopt discard",
   faults: "crash restart loseAz regainAz",

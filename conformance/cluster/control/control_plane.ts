@@ -26,14 +26,12 @@ import {
   membership,
   type Message,
   type MessageOf,
-  type MessageTo,
   NO_LSN,
   type PgId,
   type ProtocolStep,
   VOLUME,
   volume as volumeMachine,
   type VolumeId,
-  writerAddress,
 } from "../../../model/protocol/mod.ts";
 import { GROUPS, type Heartbeat, LAYOUT, PLACEMENT } from "../directory.ts";
 import type { Database } from "../disk/database.ts";
@@ -46,14 +44,14 @@ import type { Service } from "../net/network.ts";
 import { Registry } from "./registry.ts";
 import { Supervisor } from "./supervisor.ts";
 
-/** The host starts the instance of each epoch, so the failover machine knows of no reader to promote. */
-const ONE_INSTANCE = failover({ instances: { w: { az: "A", tier: 0, size: 1 } }, writer: "w" });
-
 /** The marks of a volume, as its metadata service has told them. */
 export interface Marks {
   readonly marks: readonly Lsn[];
   readonly undoneMarks: readonly Lsn[];
 }
+
+/** The metadata service's answer to a request for a mark, and its wall time in milliseconds. */
+type MarkAnswer = MessageOf<"marked"> & { readonly time: number };
 
 /** The control plane's process. */
 export class ControlPlane extends Host {
@@ -62,6 +60,9 @@ export class ControlPlane extends Host {
   readonly supervisor: Supervisor;
   /** What each group has said last about its members, by `VOLUME/GROUP`. */
   readonly statuses = new Map<string, GroupStatus>();
+  /** The requests for marks that the operator waits for, by label, each with its answer so far. */
+  readonly markAnswers = new Map<string, MarkAnswer | undefined>();
+  readonly #marks = new Map<VolumeId, Marks>();
   readonly #changed = new Map<string, ActorId>();
 
   constructor(options: HostOptions, database: Database) {
@@ -78,6 +79,9 @@ export class ControlPlane extends Host {
 
   /** Begins to listen. `service` has the operator's requests. */
   async start(service: Service): Promise<void> {
+    for (const volume of Object.keys(this.directory.volumes)) {
+      this.actors.give({ volume, actor: VOLUME }, { type: "tellMarks" });
+    }
     await this.listen({
       ...service,
       report: (report: Heartbeat, caller: PeerConnection) => this.#onReport(report, caller),
@@ -87,7 +91,7 @@ export class ControlPlane extends Host {
   #machineOf({ volume, actor }: ActorId): Machine {
     if (actor === VOLUME) return volumeMachine;
     if (actor === CLONER) return clone;
-    if (actor === FAILOVER_MONITOR) return ONE_INSTANCE;
+    if (actor === FAILOVER_MONITOR) return failover();
     const pg = GROUPS.find((one) => actor === one || actor === controlPlaneAddress(one))!;
     const members = this.directory.volumes[volume]!.groups[pg]!.members.map(({ segment }) =>
       segment
@@ -161,6 +165,15 @@ export class ControlPlane extends Host {
     for (const actor of [VOLUME, FAILOVER_MONITOR, ...GROUPS, ...GROUPS.map(controlPlaneAddress)]) {
       this.#startActor({ volume, actor });
     }
+    for (const pg of GROUPS) this.#announceDisks(volume, pg);
+  }
+
+  /** Tells a group's control plane on which disks its segments were placed. */
+  #announceDisks(volume: VolumeId, pg: PgId): void {
+    const disks = Object.entries(this.directory.volumes[volume]!.segments)
+      .filter(([, place]) => place.pg === pg).map(([segment, { life }]) => [segment, life]);
+    const placed = { type: "placed", disks: Object.fromEntries(disks) } as const;
+    this.actors.give({ volume, actor: controlPlaneAddress(pg) }, placed);
   }
 
   /** The segments of a clone are on the disks of their sources. */
@@ -188,30 +201,29 @@ export class ControlPlane extends Host {
       this.database.remove(inVolume(volume, id.actor));
     }
     delete this.directory.volumes[volume];
+    this.#marks.delete(volume);
     this.registry.touch();
   }
 
   /** The targets of a backtrack, for the operator. */
   marksOf(volume: VolumeId): Marks {
-    return this.actors.stateOf({ volume, actor: VOLUME })?.context ??
-      { marks: [], undoneMarks: [] };
+    return this.#marks.get(volume) ?? { marks: [], undoneMarks: [] };
+  }
+
+  /** A name for a request for a mark, which no earlier start of this process has used. */
+  newLabel(): string {
+    return this.options.platform.randomBytes(8).toString("hex");
   }
 
   // What the machines ask of their host.
 
   protected follow(volume: VolumeId, { actor, before, after }: ProtocolStep): void {
     if (after !== before) this.#changed.set(inVolume(volume, actor), { volume, actor });
-    if (actor !== VOLUME) return;
-    const entry = this.directory.volumes[volume]!;
-    const isBacktracking = ["closing", "rewinding"].some((available) =>
-      after.matches({ available })
-    );
-    if (isBacktracking === (entry.isBacktracking ?? false)) return;
-    entry.isBacktracking = isBacktracking;
+  }
+
+  #setBacktracking(volume: VolumeId, isBacktracking: boolean): void {
+    this.directory.volumes[volume]!.isBacktracking = isBacktracking;
     this.registry.touch();
-    // No recovery can know whether it is the first to open after a backtrack, so the line is written here.
-    const { target } = after.context.rewind;
-    if (!isBacktracking) this.trace.add({ kind: "backtrack", target, actual: target, volume });
   }
 
   protected serve(from: ActorId, message: Message): void {
@@ -226,9 +238,31 @@ export class ControlPlane extends Host {
         return this.#provisionClone(volume, message.source, message.point);
       case "deprovision":
         return this.#deprovision(volume);
-      case "terminate":
-        return this.supervisor.terminate(volume, message.instances);
+      case "launch":
+        return this.supervisor.launchWriter(volume, message.epoch, message.replica);
+      case "suspendClients":
+        return this.#setBacktracking(volume, true);
+      case "resumeClients":
+        // No recovery can know whether it is the first to open after a backtrack, so the line is written here.
+        this.trace.add({
+          kind: "backtrack",
+          target: message.target,
+          actual: message.target,
+          volume,
+        });
+        return this.#setBacktracking(volume, false);
+      case "marks":
+        this.#marks.set(volume, message);
+        return;
+      case "marked":
+        return this.#noteMarked(message);
     }
+  }
+
+  #noteMarked(answer: MessageOf<"marked">): void {
+    const { label = "" } = answer;
+    if (!this.markAnswers.has(label)) return;
+    this.markAnswers.set(label, { ...answer, time: this.clock.wallTime() });
   }
 
   #provideSpares(from: ActorId, { pg, spares, kept, request }: MessageOf<"requestSpares">): void {
@@ -239,13 +273,13 @@ export class ControlPlane extends Host {
       const line = { kind: "membership-epoch", pg, mepoch: FIRST_EPOCH, seg } as const;
       this.trace.add({ ...line, volume: from.volume });
     }
+    this.#announceDisks(from.volume, pg);
     this.actors.give(from, { type: "spares", newcomers, request });
   }
 
-  /** The first `start` of an epoch starts its instance. A `discard` waits for a node that is down. */
+  /** A `discard` waits for a node that is down. */
   protected override post(envelope: Envelope): void {
     const { volume, actor, event } = envelope;
-    if (event.type === "start") this.supervisor.startWriter(volume, event.epoch);
     if (event.type === "discard" && hasField(event, "membership")) {
       this.#noteDiscard({ volume, actor }, event.membership);
     }
@@ -257,17 +291,6 @@ export class ControlPlane extends Host {
     if (place === undefined) return;
     place.discardedIn = membership;
     this.registry.touch();
-  }
-
-  /** Sends an event of the operator to a volume's writer. */
-  tellWriter(volume: VolumeId, event: MessageTo<"writer">): void {
-    this.post({
-      volume,
-      actor: writerAddress(this.registry.inventory.started[volume]!),
-      from: VOLUME,
-      event,
-    });
-    this.endTurn();
   }
 
   /** A new directory goes out before the messages of the turn, which may be for actors that it lists. */

@@ -5,9 +5,9 @@
  * @module
  */
 import {
+  type Epoch,
   FAILOVER_MONITOR,
   type Lsn,
-  minLsn,
   VOLUME,
   type VolumeId,
 } from "../../../model/protocol/mod.ts";
@@ -30,6 +30,9 @@ const MARK_MS = 1000;
 
 /** The name of a mark, and when it is not needed. */
 type MarkOptions = Pick<MarkRequest, "unlessAsAt"> & { readonly name?: string | undefined };
+
+/** A new mark, and the volume epoch in which it was set. */
+type NewMark = Moment & { readonly epoch: Epoch };
 
 /** The settings of the control plane. */
 export interface ControlSettings {
@@ -100,18 +103,15 @@ export class ClusterOperator {
       this.#timeline.keepOnly(volume, [...marks, ...undoneMarks]);
       const moments = this.#timeline.of(volume);
       const first = moments.findLastIndex(({ time }) => time < start);
-      if (first >= 0) this.#narrowWindow(volume, moments.slice(first));
+      if (first >= 0) this.#retain(volume, moments.slice(first));
       this.#trySetMark(volume, { unlessAsAt: moments.at(-1)?.lsn });
     }
   }
 
-  /** Lets the window begin at the last mark that keeps some moments. Returns that mark. */
-  #narrowWindow(volume: VolumeId, kept: readonly Moment[]): Lsn | undefined {
-    // After a backtrack, a later moment may have a lower LSN.
-    const lowest = kept.length > 0 ? minLsn(...kept.map(({ lsn }) => lsn)) : Infinity;
-    const vdl = this.#control.marksOf(volume).marks.findLast((mark) => mark <= lowest);
-    if (vdl !== undefined) this.#control.tellWriter(volume, { type: "tellWindow", vdl });
-    return vdl;
+  /** Lets the window of a volume shrink as far as it can without losing some moments. */
+  #retain(volume: VolumeId, kept: readonly Moment[]): void {
+    const marks = kept.map(({ lsn }) => lsn);
+    this.#control.actors.give({ volume, actor: VOLUME }, { type: "retain", marks });
   }
 
   status(): ClusterStatus {
@@ -147,7 +147,7 @@ export class ClusterOperator {
   }
 
   /** Sets a mark, as soon as the volume has a writer. */
-  #markNow(volumeName: string, name?: string): Promise<Moment> {
+  #markNow(volumeName: string, name?: string): Promise<NewMark> {
     const volume = this.#idOf(volumeName);
     return this.#until(
       () => this.#trySetMark(volume, { name }),
@@ -155,56 +155,60 @@ export class ClusterOperator {
     );
   }
 
-  #trySetMark(volume: VolumeId, options: MarkOptions): Promise<Moment | undefined> {
+  #trySetMark(volume: VolumeId, options: MarkOptions): Promise<NewMark | undefined> {
     return this.#setMark(volume, options).catch(() => undefined);
   }
 
-  async #setMark(volume: VolumeId, { unlessAsAt, name }: MarkOptions): Promise<Moment | undefined> {
-    const { network, directory } = this.#control;
+  async #setMark(
+    volume: VolumeId,
+    { unlessAsAt, name }: MarkOptions,
+  ): Promise<NewMark | undefined> {
+    const { network, directory, markAnswers } = this.#control;
     const writer = this.#writerOf(volume);
     if (writer === undefined) return undefined;
-    const time = this.#clock.wallTime();
-    const request: MarkRequest = { volume, actor: writer.actor, unlessAsAt };
-    const lsn = await network.call<Lsn | undefined>(
-      directory.members[writer.process]!.endpoint,
-      "mark",
-      request,
-    );
-    if (lsn === undefined) return undefined;
-    await this.#until(
-      () => this.#control.marksOf(volume).marks.includes(lsn),
-      () => new Error("the mark is lost"),
+    const label = this.#control.newLabel();
+    const request: MarkRequest = { volume, actor: writer.actor, label, unlessAsAt };
+    markAnswers.set(label, undefined);
+    using _ = { [Symbol.dispose]: () => markAnswers.delete(label) };
+    const { endpoint } = directory.members[writer.process]!;
+    if (!await network.call<boolean>(endpoint, "mark", request)) return undefined;
+    const { point: lsn, time, epoch } = await this.#until(
+      () => markAnswers.get(label),
+      () => new Error("the mark is lost, or void"),
       MARK_MS,
     );
-    // The VDL of a writer that has been replaced meanwhile may lack commits of its successor.
-    if (this.#writerOf(volume)?.actor !== writer.actor) return undefined;
     const moment = { lsn, time, ...name !== undefined && { name } };
     this.#timeline.add(volume, moment);
     this.#control.flush();
-    return moment;
+    return { ...moment, epoch };
   }
 
   /** Takes a volume back or forward. Returns the moment that it has reached. */
   async backtrack({ volume: name, to }: OperatorRequests["backtrack"]): Promise<Moment> {
     const volume = this.#idOf(name);
     this.#momentAt(name, to);
-    // This mark is where a later backtrack can go forward to.
-    await this.#markNow(name);
-    const moment = this.#momentAt(name, to);
     const before = this.#control.registry.inventory.started[volume]!;
-    const ask = () =>
-      this.#control.actors.give({ volume, actor: VOLUME }, {
-        type: "backtrack",
-        target: moment.lsn,
-      });
-    await this.#until(
-      ask,
+    const moment = await this.#until(
+      () => this.#tryToBacktrack(name, to),
       () => new Refusal(`a clone or another backtrack of ${name} is still under way`),
     );
     this.#timeline.add(volume, { lsn: moment.lsn, time: this.#clock.wallTime() });
     await this.#untilWriter(volume, before, "the backtrack");
     await this.#trySetMark(volume, {});
     return moment;
+  }
+
+  /** Returns the moment that a backtrack has begun to go to, unless the volume declines for now. */
+  async #tryToBacktrack(name: string, to: BacktrackTarget): Promise<Moment | undefined> {
+    // This mark is where a later backtrack can go forward to.
+    const { epoch: seenEpoch } = await this.#markNow(name);
+    const moment = this.#momentAt(name, to);
+    const request = { type: "backtrack", target: moment.lsn, seenEpoch } as const;
+    if (this.#control.actors.give({ volume: this.#idOf(name), actor: VOLUME }, request)) {
+      return moment;
+    }
+    await this.#clock.sleep(RECONCILE_MS);
+    return undefined;
   }
 
   #momentAt(volume: string, target: BacktrackTarget): Moment & { readonly isUndone: boolean } {
@@ -256,14 +260,11 @@ export class ClusterOperator {
     this.#control.flush();
   }
 
-  /** Lets the window of a volume begin at its oldest named mark, or else now. Returns that LSN. */
-  async collect({ volume: name }: OperatorRequests["collect"]): Promise<Lsn | undefined> {
-    const volume = this.#idOf(name);
+  /** Lets the window of a volume begin at its oldest named mark, or else now. */
+  async collect({ volume: name }: OperatorRequests["collect"]): Promise<void> {
     await this.#markNow(name);
-    return this.#narrowWindow(
-      volume,
-      this.marks({ volume: name }).filter((one) => one.name !== undefined),
-    );
+    const named = this.marks({ volume: name }).filter((one) => one.name !== undefined);
+    this.#retain(this.#idOf(name), named);
   }
 
   /** Says whether a storage node is to give up its segments, for which another node of its AZ must be up. */

@@ -161,7 +161,7 @@ export class Registry {
     kept: SegmentSet,
   ): (SegmentId | null)[] {
     const { segments } = this.directory.volumes[volume]!;
-    const free = new Set(this.freeNodes(volume, kept));
+    const free = new Set(this.#freeNodes(volume, kept));
     const take = (node: string | undefined) =>
       node !== undefined && free.delete(node) ? node : undefined;
     const own = spares.map(({ replaces }) => take(segments[replaces ?? ""]?.process));
@@ -175,7 +175,7 @@ export class Registry {
   }
 
   /** The nodes that could take a new segment of a group, beside some that it has. */
-  freeNodes(volume: VolumeId, kept: SegmentSet): string[] {
+  #freeNodes(volume: VolumeId, kept: SegmentSet): string[] {
     const { segments } = this.directory.volumes[volume]!;
     const taken = Object.keys(kept).flatMap((one) => segments[one] ?? []).filter((place) =>
       !this.isGone(place)

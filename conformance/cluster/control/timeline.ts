@@ -9,7 +9,7 @@ import type { Database } from "../disk/database.ts";
 /** A state of a volume that a backtrack or a clone can go to. */
 export interface Moment {
   readonly lsn: Lsn;
-  /** The state has every commit that was acknowledged before this time. Unit: milliseconds since 1970. */
+  /** When the mark was set. The state has no later commit. Unit: milliseconds since 1970. */
   readonly time: number;
   readonly name?: string;
 }

@@ -9,6 +9,7 @@ import {
   type Emitted,
   type Exact,
   inVolume,
+  LEASE_TERMS,
   type Message,
   type ProtocolStep,
   SELF,
@@ -16,6 +17,7 @@ import {
   TIMERS,
   type VolumeId,
 } from "../../../model/protocol/mod.ts";
+import { LEASE_MS } from "../directory.ts";
 import type { CancelTimer, Clock } from "../platform/platform.ts";
 
 /** The period of each timer. Unit: milliseconds. */
@@ -25,6 +27,7 @@ const PERIODS: Readonly<Record<Timer, number>> = {
   compact: 500,
   probe: 200,
   timeout: 1000,
+  lease: LEASE_MS / LEASE_TERMS,
 };
 
 /** The machines with periods of their own. A replica lags by its `poll`. */
@@ -58,6 +61,8 @@ export interface ActorEnvironment {
 interface Running extends ActorId {
   readonly ref: AnyActorRef;
   readonly timers: Map<Timer, CancelTimer>;
+  /** When the next `lease` tick is due, by `clock.now()`. Infinite while that timer does not run. */
+  leaseDue: number;
 }
 
 /** The actors of one process. */
@@ -81,7 +86,7 @@ export class Actors {
     ref.on("*", (message) => this.#sent.push(message));
     // Without a subscriber XState would report an error later, outside of the step.
     ref.subscribe({ error() {} });
-    const running = { volume, actor, ref: ref.start(), timers: new Map() };
+    const running = { volume, actor, ref: ref.start(), timers: new Map(), leaseDue: Infinity };
     this.#running.set(inVolume(volume, actor), running);
     this.#arm(running);
   }
@@ -102,6 +107,20 @@ export class Actors {
 
   /** Gives an event to an actor, and sends what the actor emits. False if the actor ignores it. */
   give<const Given extends Message>(id: ActorId, event: Exact<Given>): boolean {
+    this.fireDueLeases(id);
+    return this.#step(id, event);
+  }
+
+  /** Gives an actor every `lease` tick that is due. A process that was frozen has missed several. */
+  fireDueLeases(id: ActorId): void {
+    const running = this.#running.get(inVolume(id.volume, id.actor));
+    while (running !== undefined && running.leaseDue <= this.#environment.clock.now()) {
+      running.leaseDue += PERIODS.lease;
+      if (!this.#step(id, { type: "lease" })) return;
+    }
+  }
+
+  #step(id: ActorId, event: Message): boolean {
     const running = this.#running.get(inVolume(id.volume, id.actor));
     if (running === undefined) return false;
     const before = running.ref.getSnapshot();
@@ -115,7 +134,7 @@ export class Actors {
     const step = { actor: id.actor, machine: before.machine.id, event, before, after, sent };
     this.#environment.onStep(id.volume, step);
     for (const { address, ...message } of sent) {
-      if (address[0] === SELF) this.give(id, message);
+      if (address[0] === SELF) this.#step(id, message);
       else this.#environment.send(id, address, message);
     }
     return true;
@@ -126,6 +145,11 @@ export class Actors {
     const { tags, machine } = running.ref.getSnapshot();
     for (const timer of TIMERS) {
       if (tags.has(timer) === running.timers.has(timer)) continue;
+      if (timer === "lease") {
+        running.leaseDue = tags.has(timer)
+          ? this.#environment.clock.now() + PERIODS.lease
+          : Infinity;
+      }
       if (tags.has(timer)) {
         this.#schedule(running, timer, OWN_PERIODS[machine.id]?.[timer] ?? PERIODS[timer]);
       } else {
@@ -142,7 +166,8 @@ export class Actors {
         timer,
         timer === "resend" ? Math.min(2 * period, LONGEST_RESEND) : period,
       );
-      this.give(running, { type: timer });
+      if (timer === "lease") this.fireDueLeases(running);
+      else this.give(running, { type: timer });
     };
     running.timers.set(timer, this.#environment.clock.after(period, fire));
   }

@@ -19,8 +19,6 @@ export interface DirectoryUpdate {
 
 /** A host that follows the directory, and reports to the control plane. */
 export abstract class Worker extends Host {
-  /** When the latest report that was answered was sent, by `clock.now()`. */
-  protected confirmedAt = -Infinity;
   #member: KnownProcess | undefined;
 
   /** Starts the actors that the directory lists for this process, and stops the others. */
@@ -51,15 +49,12 @@ export abstract class Worker extends Host {
     const { name, directory: { version } } = this;
     this.flush();
     const report: Heartbeat = { ...this.#member!, name, version, actors: this.reportActors() };
-    const sentAt = this.clock.now();
     const news = await this.network.call<DirectoryUpdate>(this.options.control, "report", report)
       .catch(
         () => undefined,
       );
     if (news === undefined) return;
-    const isNew = this.#read(news);
-    this.confirmedAt = Math.max(this.confirmedAt, sentAt);
-    if (isNew) await this.#report();
+    if (this.#read(news)) await this.#report();
   }
 
   /** Returns whether an update has a newer directory. */

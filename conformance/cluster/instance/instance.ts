@@ -17,7 +17,7 @@ import {
   type VolumeId,
   writer,
 } from "../../../model/protocol/mod.ts";
-import { type ActorReport, configOf, GROUPS, LEASE_MS } from "../directory.ts";
+import { type ActorReport, configOf, GROUPS } from "../directory.ts";
 import type { ActorId } from "../host/actors.ts";
 import { type Envelope, type HostOptions, instanceOf, type PackedMessage } from "../host/host.ts";
 import { Trace } from "../host/trace.ts";
@@ -30,6 +30,8 @@ import { WriterStorage } from "./writer_storage.ts";
 
 /** A request for a mark at the VDL of a writer. */
 export interface MarkRequest extends ActorId {
+  /** Names the request in the answer of the metadata service. */
+  readonly label: string;
   /** The control plane's latest mark. No mark is set if that still has the present pages. */
   readonly unlessAsAt?: Lsn | undefined;
 }
@@ -64,8 +66,10 @@ export async function startInstance(options: HostOptions, listen: ListenForSql):
 class Instance extends Worker {
   readonly #life = this.options.platform.randomBytes(16).toString("hex");
   readonly #tenants = new Map<string, Tenant>();
-  /** The highest version of the directory whose actors were started. None is started twice. */
+  /** The highest version of the directory whose actors were started. Each listing starts one actor. */
   #startedUpTo = 0;
+  /** How often a writer has opened or a replica has attached here. */
+  #services = 0;
   /** The bytes of the message that is being delivered. */
   #arriving: readonly Piece[] | undefined;
 
@@ -115,20 +119,14 @@ class Instance extends Worker {
     return this.#tenants.get(inVolume(volume, instanceOf(actor)));
   }
 
-  /** Stops a replica whose lease has ended: a backtrack may have taken it for dead. */
-  #hasLease(tenant: Tenant): boolean {
-    if (tenant.epoch !== undefined || this.clock.now() < this.confirmedAt + LEASE_MS) return true;
-    this.#stop(tenant, "the replica has lost touch with the control plane");
-    return false;
-  }
-
   #isReady({ volume, service }: Tenant): boolean {
     return service !== undefined && !this.directory.volumes[volume]?.isBacktracking;
   }
 
   /** A process that was frozen must not report a replica that its next message would stop. */
   protected reportActors(): ActorReport[] {
-    return [...this.#tenants.values()].filter((tenant) => this.#hasLease(tenant)).map((tenant) => {
+    for (const tenant of this.#tenants.values()) this.actors.fireDueLeases(tenant);
+    return [...this.#tenants.values()].map((tenant) => {
       const { vdl: lsn, pgcl } = this.actors.stateOf(tenant)!.context;
       return {
         volume: tenant.volume,
@@ -142,7 +140,7 @@ class Instance extends Worker {
 
   protected override deliver(envelope: Envelope): void {
     const tenant = this.#tenantOf(envelope);
-    if (tenant === undefined || !this.#hasLease(tenant)) return;
+    if (tenant === undefined) return;
     if (envelope.actor !== tenant.actor && tenant.service === undefined) {
       for (const [lsn, pieces] of Map.groupBy(envelope.pieces ?? [], ({ lsn }) => lsn)) {
         tenant.recovered.set(lsn, pieces);
@@ -159,8 +157,8 @@ class Instance extends Worker {
       if (event.type === "open") this.#recordFirstMembers(tenant, after.context.members);
     } else if (event.type === "attach" || machine === "writer" && event.type === "open") {
       this.#open(tenant);
-    } else {
-      tenant.service?.storage.follow(step);
+    } else if (tenant.service?.storage instanceof WriterStorage) {
+      tenant.service.storage.follow(step);
     }
   }
 
@@ -183,23 +181,39 @@ class Instance extends Worker {
     tenant.service?.closing.abort(new Error("the volume has a new writer"));
     tenant.recovered.clear();
     const closing = new AbortController();
-    const give = (event: Message) => this.#hasLease(tenant) && this.actors.give(tenant, event);
+    const give = (event: Message) => this.actors.give(tenant, event);
+    this.#services++;
     const site = { clock: this.clock, cachePages: this.options.limits.cachePages };
     const storage = tenant.epoch === undefined
-      ? new ReplicaStorage(give, closing.signal, site)
+      ? new ReplicaStorage(`q${this.#services}`, give, closing.signal, site)
       : new WriterStorage(`${tenant.volume}.${tenant.actor}`, give, closing.signal, site);
     tenant.service = { storage, closing };
-    this.clock.after(0, () => this.report());
+    this.clock.after(0, () => {
+      if (tenant.epoch !== undefined) this.#closeReplicaOf(tenant.volume);
+      this.report();
+    });
+  }
+
+  /** An instance that writes a volume needs no replica of it. One that was promoted is gone already. */
+  #closeReplicaOf(volume: VolumeId): void {
+    for (const tenant of this.#tenants.values()) {
+      if (tenant.volume !== volume || tenant.epoch !== undefined) continue;
+      this.actors.give(tenant, { type: "close" });
+    }
   }
 
   protected serve(from: ActorId, message: Message): void {
     const tenant = this.#tenantOf(from);
     if (tenant === undefined) return;
-    if (message.type !== "exit") return tenant.service?.storage.onMessage(message, this.#arriving);
-    this.#stop(
-      tenant,
-      tenant.epoch === undefined ? "the replica was closed" : "another writer has taken over",
-    );
+    if (message.type === "promoted") {
+      // SQLite gets a new engine, so the cache that the replica offers is not used.
+      this.#stop(tenant, "the instance has a new role");
+    } else if (message.type === "exit") {
+      const isReplica = tenant.epoch === undefined;
+      this.#stop(tenant, isReplica ? "the replica was closed" : "another writer has taken over");
+    } else {
+      return tenant.service?.storage.onMessage(message, this.#arriving);
+    }
     this.clock.after(0, () => this.report());
   }
 
@@ -214,14 +228,12 @@ class Instance extends Worker {
     return { event, ...pieces && { pieces } };
   }
 
-  /** Has a writer send a mark, and returns the mark's point. */
-  #mark({ unlessAsAt, ...id }: MarkRequest): Lsn | undefined {
+  /** Has a writer send a mark. Returns false if no mark is needed. */
+  #mark({ unlessAsAt, label, ...id }: MarkRequest): boolean {
     const storage = this.#tenantOf(id)?.service?.storage;
     if (!(storage instanceof WriterStorage)) throw new Refusal("the writer is not open");
-    if (unlessAsAt !== undefined && unlessAsAt === storage.currentMark) return undefined;
-    this.actors.give(id, { type: "tellMark" });
-    this.flush();
-    return storage.currentMark;
+    if (unlessAsAt !== undefined && unlessAsAt === storage.currentMark) return false;
+    return this.actors.give(id, { type: "tellMark", label });
   }
 
   /** The engine of a volume: that of the newest writer here, or else that of a replica. */
@@ -232,13 +244,10 @@ class Instance extends Worker {
     if (volume === undefined && this.directory.version > 0) {
       throw Object.assign(new Error(`there is no volume ${name}`), { code: "3D000" });
     }
-    const [tenant] = [...this.#tenants.values()].filter((one) => one.volume === volume).sort((
-      a,
-      b,
-    ) => (b.epoch ?? 0) - (a.epoch ?? 0));
-    if (tenant === undefined || !this.#isReady(tenant)) {
-      throw new Error(`${this.name} has not opened ${name} yet`);
-    }
+    const [tenant] = [...this.#tenants.values()]
+      .filter((one) => one.volume === volume && this.#isReady(one))
+      .sort((a, b) => (b.epoch ?? 0) - (a.epoch ?? 0));
+    if (tenant === undefined) throw new Error(`${this.name} has not opened ${name} yet`);
     const service = tenant.service!;
     service.engine ??= SqlEngine.open(service.storage, this.clock);
     return await service.engine;

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Lsn, MessageOf, MessageTo, PgId, SegmentId } from "../../../model/protocol/mod.ts";
+import type { PgId, ReadRequest, SegmentId } from "../../../model/protocol/mod.ts";
 import { groupOfPage } from "../directory.ts";
 import type { CancelTimer, Clock } from "../platform/platform.ts";
 
@@ -30,11 +30,9 @@ export interface StorageSite {
   readonly cachePages: number;
 }
 
-type ReadRequest = MessageTo<"writer"> & { readonly type: "tellRead" };
-
 interface Read {
   readonly page: number;
-  readonly isAnswer: (at: Lsn) => boolean;
+  readonly view: string | undefined;
   readonly end: (result: Uint8Array | Error) => void;
 }
 
@@ -57,12 +55,12 @@ export class PageReads {
    * Asks for a page until it arrives.
    *
    * @param ask Gives a `tellRead` event to the actor.
-   * @param isAnswer Is a page as of this read point the one that is wanted?
+   * @param view The read view, on a replica.
    */
   read(
     page: number,
     ask: (event: ReadRequest) => void,
-    isAnswer: Read["isAnswer"],
+    view?: string,
   ): Promise<Uint8Array> {
     const pg = groupOfPage(page);
     const request: ReadRequest = { type: "tellRead", page: `${page}`, pg };
@@ -84,7 +82,7 @@ export class PageReads {
           ask({ ...request, isRepeated: true });
         });
       };
-      const read = { page, isAnswer, end };
+      const read = { page, view, end };
       this.#reads.add(read);
       repeatAfter(Math.min(Math.max(WAIT_FACTOR * this.#latency, WAIT_MS.least), WAIT_MS.most), 0);
       const segment = this.#fastest.get(pg);
@@ -92,13 +90,13 @@ export class PageReads {
     });
   }
 
-  /** Takes the `page` message of the actor, with the bytes that came with the segment's answer. */
+  /** Takes a page that the actor has accepted, with the bytes that came with the segment's answer. */
   take(
-    { page, at, from }: Pick<MessageOf<"page">, "page" | "at" | "from">,
+    { page, views, from }: { page: string; views?: readonly string[]; from?: SegmentId },
     bytes: Uint8Array,
   ): void {
     for (const read of this.#reads) {
-      if (`${read.page}` !== page || !read.isAnswer(at)) continue;
+      if (`${read.page}` !== page || read.view && !views?.includes(read.view)) continue;
       this.#fastest.set(groupOfPage(read.page), from!);
       read.end(bytes);
     }

@@ -4,15 +4,7 @@
  *
  * @module
  */
-import {
-  hasField,
-  type Lsn,
-  type Message,
-  type MessageTo,
-  NO_LSN,
-  type ProtocolStep,
-  type ReplicaContext,
-} from "../../../model/protocol/mod.ts";
+import { type Message, type MessageTo, NO_LSN } from "../../../model/protocol/mod.ts";
 import type { Piece } from "../redo.ts";
 import type { PageSnapshot, Storage } from "../sql/storage.ts";
 import { PageCache } from "./page_cache.ts";
@@ -22,6 +14,7 @@ import { PageReads, type StorageSite } from "./page_reads.ts";
 export class ReplicaStorage implements Storage {
   readonly isReadOnly = true;
   readonly closed: AbortSignal;
+  readonly #name: string;
   readonly #give: (event: MessageTo<"replica">) => boolean;
   readonly #reads: PageReads;
   readonly #cachePages: number;
@@ -29,12 +22,14 @@ export class ReplicaStorage implements Storage {
   #latest: { readonly at: Lsn; readonly cache: PageCache };
   #views = 0;
 
-  /** @param give Closes the storage, instead of giving the event, once the replica's lease has ended. */
+  /** @param name Distinguishes these read views from those that the replica has had before. */
   constructor(
+    name: string,
     give: (event: MessageTo<"replica">) => boolean,
     closed: AbortSignal,
     site: StorageSite,
   ) {
+    this.#name = name;
     this.#give = give;
     this.closed = closed;
     this.#reads = new PageReads(closed, site.clock);
@@ -44,15 +39,15 @@ export class ReplicaStorage implements Storage {
 
   begin(): PageSnapshot {
     this.#views++;
-    const view = `q${this.#views}`;
+    const view = `${this.#name}.${this.#views}`;
     this.#give({ type: "openView", view });
     this.closed.throwIfAborted();
-    const { at, cache } = this.#latest;
+    const { cache } = this.#latest;
     const load = async (number: number) => {
       const page = await this.#reads.read(
         number,
         (event) => this.#give({ ...event, view }),
-        (point) => point === at,
+        view,
       );
       cache.set(number, page);
       return page;
@@ -74,15 +69,11 @@ export class ReplicaStorage implements Storage {
     };
   }
 
-  /** Notes the read point that the replica has given to a new view. */
-  follow({ event, after }: ProtocolStep): void {
-    if (event.type !== "openView" || !hasField(event, "view")) return;
-    const at: Lsn = (after.context as ReplicaContext).views[event.view]!;
-    if (at !== this.#latest.at) this.#latest = { at, cache: new PageCache(this.#cachePages) };
-  }
-
   /** Takes a message of the replica to its client. */
   onMessage(message: Message, pieces?: readonly Piece[]): void {
     if (message.type === "page") this.#reads.take(message, pieces![0]!.bytes);
+    if (message.type === "viewOpened" && message.at !== this.#latest.at) {
+      this.#latest = { at: message.at, cache: new PageCache(this.#cachePages) };
+    }
   }
 }

@@ -8,7 +8,6 @@ import {
   type Lsn,
   type Message,
   type MessageTo,
-  NO_LSN,
   type ProtocolStep,
   type RedoRecord,
   type TxnId,
@@ -16,7 +15,7 @@ import {
 } from "../../../model/protocol/mod.ts";
 import { groupOfPage, GROUPS } from "../directory.ts";
 import type { CancelTimer, Clock } from "../platform/platform.ts";
-import { NO_PAGE, type Piece, redoBetween } from "../redo.ts";
+import { type Piece, redoBetween } from "../redo.ts";
 import type { PageSnapshot, Storage } from "../sql/storage.ts";
 import { PageCache } from "./page_cache.ts";
 import { PageReads, PATIENCE_MS, type StorageSite } from "./page_reads.ts";
@@ -24,7 +23,7 @@ import { PageReads, PATIENCE_MS, type StorageSite } from "./page_reads.ts";
 /** The next batch stays open, and grows, while this many wait for their quorums. */
 const MOST_IN_FLIGHT = 2;
 
-/** Some transactions, from their first write until they are durable. */
+/** Some transactions, until they are durable. Those that have only read wait to be confirmed. */
 class Batch {
   /** The pages that the batch changes, each before and after. A page that was not cached has no `before`. */
   readonly pages = new Map<
@@ -51,12 +50,11 @@ class Batch {
     return this.#durability.promise;
   }
 
-  /** A batch without a change still has a record, which shows that the writer can commit. */
   get mtr(): WorkloadRecord[] {
     const changed = GROUPS.filter((pg) =>
       this.pages.keys().some((page) => groupOfPage(page) === pg)
     );
-    const last = changed.pop() ?? GROUPS[0]!;
+    const last = changed.pop()!;
     return [...changed.map((pg) => ({ pg })), { pg: last, commits: this.txn }];
   }
 
@@ -64,10 +62,7 @@ class Batch {
     for (const { lsn, pg } of records) {
       const pieces = [...this.pages].filter(([page]) => groupOfPage(page) === pg)
         .map(([page, { before, after }]) => ({ lsn, page, bytes: redoBetween(before, after) }));
-      this.redo.set(
-        lsn,
-        pieces.length > 0 ? pieces : [{ lsn, page: NO_PAGE, bytes: new Uint8Array() }],
-      );
+      this.redo.set(lsn, pieces);
     }
   }
 
@@ -95,8 +90,10 @@ export class WriterStorage implements Storage {
   #inFlight: Batch[] = [];
   #batches = 0;
   #isSubmissionDue = false;
-  /** The last record of the last durable batch. */
-  #durable = NO_LSN;
+  /** The batch that takes the next transaction that has only read. */
+  #reading: Batch | undefined;
+  /** The batches of reads that the writer has not confirmed yet. */
+  readonly #unconfirmed = new Set<Batch>();
 
   /** @param name Distinguishes this writer's batches from those of all other writers. */
   constructor(
@@ -112,13 +109,21 @@ export class WriterStorage implements Storage {
     this.#cache = new PageCache(site.cachePages);
     this.#reads = new PageReads(closed, site.clock);
     closed.addEventListener("abort", () => {
-      for (const batch of [...this.#inFlight, this.#open]) batch?.end(closed.reason);
+      for (const batch of [...this.#inFlight, this.#open, ...this.#unconfirmed]) {
+        batch?.end(closed.reason);
+      }
     });
   }
 
   begin(): PageSnapshot {
     this.closed.throwIfAborted();
     let own: Batch | undefined;
+    // No other transaction commits while a view is open, so one confirmation covers all its reads.
+    let confirmation: Promise<void> | undefined;
+    const confirm = () => {
+      confirmation ??= this.#confirm();
+      return confirmation;
+    };
     return {
       page: (number) => this.#cached(number) ?? this.#fetch(number),
       write: (pages) => {
@@ -130,9 +135,8 @@ export class WriterStorage implements Storage {
         }
         return Promise.resolve();
       },
-      durable: () => this.#allDurable(),
-      // A replaced writer must not answer a read from its cache, so a read too waits for a batch.
-      commit: async () => await (own ?? this.#openBatch()).durable,
+      durable: confirm,
+      commit: () => own?.durable ?? confirm(),
       abandon() {},
     };
   }
@@ -141,24 +145,38 @@ export class WriterStorage implements Storage {
     return this.#cache.get(number) ?? this.#open?.pages.get(number)?.after;
   }
 
-  async #allDurable(): Promise<void> {
+  /** A read of changes that the writer does not have yet ends with the commit of those changes. */
+  async #confirm(): Promise<void> {
     this.closed.throwIfAborted();
-    await (this.#open ?? this.#inFlight.at(-1))?.durable;
+    await (this.#open ?? this.#readingBatch()).durable;
   }
 
-  /** Storage has a page as of VDL, so the read waits until no change of the page is above VDL. */
+  #readingBatch(): Batch {
+    if (this.#reading !== undefined) return this.#reading;
+    const batch = this.#newBatch();
+    this.#reading = batch;
+    this.#unconfirmed.add(batch);
+    this.#clock.soon(() => {
+      this.#reading = undefined;
+      if (!this.closed.aborted) this.#give({ type: "confirm", txn: batch.txn });
+    });
+    return batch;
+  }
+
+  #newBatch(): Batch {
+    this.#batches++;
+    return new Batch(`${this.#name}.${this.#batches}`, this.#clock);
+  }
+
   async #fetch(number: number): Promise<Uint8Array> {
-    await this.#inFlight.findLast(({ pages }) => pages.has(number))?.durable;
-    const durable = this.#durable;
-    const page = await this.#reads.read(number, this.#give, (at) => at >= durable);
+    const page = await this.#reads.read(number, this.#give);
     this.#cache.set(number, page);
     return page;
   }
 
   #openBatch(): Batch {
     this.closed.throwIfAborted();
-    if (this.#open === undefined) this.#batches++;
-    this.#open ??= new Batch(`${this.#name}.${this.#batches}`, this.#clock);
+    this.#open ??= this.#newBatch();
     this.#submitSoon();
     return this.#open;
   }
@@ -192,12 +210,21 @@ export class WriterStorage implements Storage {
 
   /** Takes a message of the writer to its client. */
   onMessage(message: Message, pieces?: readonly Piece[]): void {
-    if (message.type === "page") this.#reads.take(message, pieces![0]!.bytes);
-    if (message.type !== "committed") return;
-    const batch = this.#inFlight.find(({ txn }) => txn === message.txn)!;
+    if (message.type === "fetched") this.#reads.take(message, pieces![0]!.bytes);
+    if (message.type === "confirmed") this.#onConfirmed(message.txn);
+    if (message.type === "committed") this.#onCommitted(message.txn);
+  }
+
+  #onConfirmed(txn: TxnId): void {
+    const batch = this.#unconfirmed.values().find((one) => one.txn === txn)!;
+    this.#unconfirmed.delete(batch);
+    batch.end();
+  }
+
+  #onCommitted(txn: TxnId): void {
+    const batch = this.#inFlight.find((one) => one.txn === txn)!;
     this.#inFlight = this.#inFlight.filter((one) => one !== batch);
-    this.#durable = message.scn;
-    if (batch.pages.size > 0) this.currentMark = undefined;
+    this.currentMark = undefined;
     batch.end();
     this.#submitSoon();
   }

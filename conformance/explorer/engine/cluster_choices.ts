@@ -86,8 +86,9 @@ function operationsOn(volume: SimulatedVolume, { volumes }: SimulatedCluster): C
   }
   for (const [what, target] of Object.entries(targets)) {
     if (!mayRewind || target === undefined) continue;
-    const step = { do: "backtrack", volume: name, lsn: target } as const;
-    offer(what, step, "volume", { type: "backtrack", target });
+    const { epoch } = volume.clients;
+    const step = { do: "backtrack", volume: name, lsn: target, epoch } as const;
+    offer(what, step, "volume", { type: "backtrack", target, seenEpoch: epoch });
   }
   if (volumes.size < MAX_VOLUMES && currentWriterOf(volume)) {
     offer("Clone", { do: "clone", volume: name });

@@ -137,6 +137,25 @@ testCases(KINDS, [], [
     ...LOG, onReplica('y=""', "view=v"), onReplica("x=c", "view=v")],
 ]);
 
+const OLD_WRITER = "open instance=w1 role=writer vepoch=1";
+const onOldWriter = (fields: string) => `read page=x ${fields} instance=w1 vepoch=1 txn=t`;
+const NEW_COMMIT = [write(9, "x=c", "txn=t3 commit vepoch=2", 2), "commit-acked txn=t3 scn=9"];
+const REPLACED = [OLD_WRITER, ...ACKED, ACK, "recovery vepoch=2 from=2 to=8", FAILOVER[1]!];
+
+// deno-fmt-ignore
+testCases(KINDS, [], [
+  ["P1e", "violated", "a replaced writer gives a read as current that lacks its successor's commit",
+    ...REPLACED, ...NEW_COMMIT, "begin txn=t", onOldWriter("at=2 lsn=2 current")],
+  ["P1e", "holds", "a replaced writer misses a commit acknowledged after the read began",
+    ...REPLACED, "begin txn=t", ...NEW_COMMIT, onOldWriter("at=2 lsn=2 current")],
+  ["P1e", "not-applicable", "a replaced writer's read is not given as current",
+    ...REPLACED, ...NEW_COMMIT, "begin txn=t", onOldWriter("at=2 lsn=2")],
+  ["P1e", "violated", "a replaced writer gives an undone change as current",
+    OLD_WRITER, ...ACKED, ACK, "backtrack actual=1", "begin txn=t", onOldWriter("at=2 lsn=2 current")],
+  ["P1e", "holds", "a writer's read began before the backtrack that has undone its change",
+    OLD_WRITER, ...ACKED, ACK, "begin txn=t", "backtrack actual=1", onOldWriter("at=2 lsn=2 current")],
+]);
+
 const READ = [...ACKED, "read page=x value=b"];
 
 // deno-fmt-ignore
