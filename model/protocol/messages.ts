@@ -219,7 +219,12 @@ type ClientMessage =
   /** A writer has a page for its engine's cache. No client may see the page before `confirm`. */
   | PageVersion & { readonly type: "fetched"; readonly txn?: TxnId }
   /** What a transaction has read on a writer was the current state, which ends at `at`. */
-  | { readonly type: "confirmed"; readonly txn: TxnId; readonly at: Lsn }
+  | {
+    readonly type: "confirmed";
+    readonly txn: TxnId;
+    readonly at: Lsn;
+    readonly groupEnds: GroupEnds;
+  }
   /** A replica has given a read view its read point. */
   | { readonly type: "viewOpened"; readonly view: string; readonly at: Lsn }
   /** The targets of a backtrack and of a forward backtrack, oldest first, and the volume epoch. */

@@ -124,10 +124,11 @@ export const readActions = (config: WriterConfig) => ({
   endFetches: update(({ context, event }) => ({
     fetches: context.fetches.filter((one) => !isAnswerTo(one, event as BlockReply)),
   })),
-  queueRead: update(({ context: { waitingReads, log, vdl }, event }) => {
+  queueRead: update(({ context, context: { waitingReads, log, vdl }, event }) => {
     const { txn, read } = event as WriterEventOf<"confirm">;
     const seen = maxLsn(vdl, log.at(-1)?.lsn ?? NO_LSN);
-    return { waitingReads: [...waitingReads, { txn, seen, ...read && { read } }] };
+    const groupEnds = groupEndsAt(context, seen);
+    return { waitingReads: [...waitingReads, { txn, seen, groupEnds, ...read && { read } }] };
   }),
   beginRound: update(({ context: { check, waitingReads } }) => ({
     check: { round: check.round + 1, reads: waitingReads, vouchers: {} },
@@ -145,10 +146,10 @@ export const readActions = (config: WriterConfig) => ({
     return { check: { ...check, vouchers: { ...check.vouchers, [from]: membership } } };
   }),
   confirmReads: send(({ context }) =>
-    context.check.reads.map(({ txn, seen, read }): Emitted =>
+    context.check.reads.map(({ txn, seen, groupEnds, read }): Emitted =>
       read
         ? { ...read, type: "page", txn, address: [CLIENT] }
-        : { type: "confirmed", txn, at: seen, address: [CLIENT] }
+        : { type: "confirmed", txn, at: seen, groupEnds, address: [CLIENT] }
     )
   ),
   endRound: update(({ context: { check } }) => ({ check: { ...check, reads: [], vouchers: {} } })),

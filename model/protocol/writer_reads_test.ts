@@ -34,7 +34,7 @@ describe("a writer confirms a read only as the current writer, and only what is 
   it("a read is confirmed once four of six segments have vouched for the writer", () => {
     assertEquals(answers(machine, [open, confirm("R1"), ...three], vouch("a1")), []);
     assertEquals(answers(machine, [open, confirm("R1"), ...three], vouch("b2")), [
-      { type: "confirmed", txn: "R1", at: 0n },
+      { type: "confirmed", txn: "R1", at: 0n, groupEnds: {} },
     ]);
   });
 

@@ -85,6 +85,8 @@ export interface PendingRead {
   readonly txn: TxnId;
   /** The last record that the transaction may have seen. */
   readonly seen: Lsn;
+  /** Where the groups end at that record. */
+  readonly groupEnds: GroupEnds;
   readonly read?: PageVersion;
 }
 

@@ -100,7 +100,8 @@ export function destroyDisks(
     `disks.${segments.join(".")}.are.destroyed`,
     { action: "destroy", segments },
     (state) =>
-      state.part("volume", isAvailable) && !segments.some((one) => state.part(one, hasEntered))
+      state.part("volume", isAvailable) &&
+        !segments.some((one) => state.part(one, hasEntered) || state.part(one, isDestroyed))
         ? segments.map((one) => give(one, { type: "destroy" }))
         : undefined,
   );

@@ -140,6 +140,12 @@ testCases(KINDS, [], [
 const OLD_WRITER = "open instance=w1 role=writer vepoch=1";
 const onOldWriter = (fields: string) => `read page=x ${fields} instance=w1 vepoch=1 txn=t`;
 const NEW_COMMIT = [write(9, "x=c", "txn=t3 commit vepoch=2", 2), "commit-acked txn=t3 scn=9"];
+const REWOUND = [
+  "start op=backtrack keeps=1",
+  "recovery vepoch=2 from=1 to=8",
+  "backtrack actual=1",
+  FAILOVER[1]!,
+];
 const REPLACED = [OLD_WRITER, ...ACKED, ACK, "recovery vepoch=2 from=2 to=8", FAILOVER[1]!];
 
 // deno-fmt-ignore
@@ -151,9 +157,9 @@ testCases(KINDS, [], [
   ["P1e", "not-applicable", "a replaced writer's read is not given as current",
     ...REPLACED, ...NEW_COMMIT, "begin txn=t", onOldWriter("at=2 lsn=2")],
   ["P1e", "violated", "a replaced writer gives an undone change as current",
-    OLD_WRITER, ...ACKED, ACK, "backtrack actual=1", "begin txn=t", onOldWriter("at=2 lsn=2 current")],
+    OLD_WRITER, ...ACKED, ACK, ...REWOUND, "begin txn=t", onOldWriter("at=2 lsn=2 current")],
   ["P1e", "holds", "a writer's read began before the backtrack that has undone its change",
-    OLD_WRITER, ...ACKED, ACK, "begin txn=t", "backtrack actual=1", onOldWriter("at=2 lsn=2 current")],
+    OLD_WRITER, ...ACKED, ACK, "begin txn=t", ...REWOUND, onOldWriter("at=2 lsn=2 current")],
 ]);
 
 const READ = [...ACKED, "read page=x value=b"];

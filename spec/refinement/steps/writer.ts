@@ -6,6 +6,7 @@
 import {
   FIRST_EPOCH,
   type Message,
+  NO_LSN,
   pageLsn,
   pageOfRecord,
   type RedoRecord,
@@ -65,7 +66,10 @@ function currentReadLines(message: Message, writer: WriterContext, instance: str
   const read = { kind: "read", at, instance, txn: txn!, vepoch: writer.start.epoch } as const;
   const versions = message.type === "page"
     ? [{ page: message.page, lsn: pageLsn(message.block) }]
-    : Object.keys(writer.pgcl).map((pg) => ({ page: pageOfRecord({ pg }) }));
+    : Object.keys(writer.pgcl).map((pg) => ({
+      page: pageOfRecord({ pg }),
+      lsn: message.groupEnds[pg] ?? NO_LSN,
+    }));
   return versions.map((version) => ({ ...read, ...version, current: true }));
 }
 
