@@ -54,8 +54,8 @@ async function best(act: () => unknown): Promise<number> {
 
 async function checkFile(file: string): Promise<void> {
   const { io, written } = capturedIo();
-  const code = await checkPath(file, io);
-  if (code !== 0) throw new Error(`the generated trace does not conform: ${written.out}`);
+  const { verdict } = await checkPath(file, io);
+  if (verdict !== "holds") throw new Error(`the generated trace does not conform: ${written.out}`);
 }
 
 async function read(file: string): Promise<void> {

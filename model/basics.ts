@@ -23,7 +23,9 @@ export {
 } from "./protocol/failover_candidates.ts";
 export { faultsIn } from "./search/fault_moves.ts";
 export {
+  type Address,
   CLIENT,
+  DISK,
   type Emitted,
   hasField,
   HOST,
@@ -38,6 +40,7 @@ export {
   TIMERS,
   writerAddress,
 } from "./protocol/messages.ts";
+export * from "./protocol/layers_state.ts";
 export { completeUpto, pgclByRecord, vclOf, vdlOf } from "./protocol/log_points.ts";
 export {
   groupFor,

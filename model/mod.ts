@@ -1,7 +1,7 @@
 /**
  * The storage model: XState machines as pure data, composed into systems that can be explored
  * exhaustively. The neighbours and the services have entry points of their own, so that a host of
- * the storage machines does not load them. Only the pages of clones, which hosts run, are here.
+ * the storage machines does not load them.
  *
  * @module
  */
@@ -9,18 +9,8 @@
 export * from "./basics.ts";
 export { emit } from "./protocol/chart.ts";
 export type { Scopes } from "./search/bounded_system.ts";
-export { branch, type BranchContext, forked } from "./service/clones/branch.ts";
-export {
-  pages,
-  type PagesContext,
-  type PagesEvent,
-  pagesInUse,
-  physicalName,
-  rewoundPages,
-  rootOf,
-  volumesPointingAt,
-} from "./service/clones/pages.ts";
-export * from "./service/clones/system.ts";
+export * from "./search/clone_system.ts";
+export * from "./protocol/layers.ts";
 export { clone, type CloneContext } from "./protocol/clone.ts";
 export { controlPlane } from "./protocol/control_plane.ts";
 export { type Mechanism } from "./protocol/chart.ts";

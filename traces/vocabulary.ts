@@ -541,6 +541,10 @@ export const EVENTS = {
     page: ["name", "The page."],
     physical: ["name", "The physical page, which volumes may share."],
     lsn: ["lsn?", "The last record applied to the page, or 0. Default: the last one written."],
+    seg: [
+      "name?",
+      "The segment, if each has physical pages of its own. It then uses only the pages that its own lines name, also in a clone and after a backtrack.",
+    ],
   }],
   free: [
     "A physical page was freed; its contents are gone.",
@@ -548,7 +552,11 @@ export const EVENTS = {
   ],
   usage: [
     "How many physical pages a family of volumes is charged for in total.",
-    { of: ["name", "A volume of the family."], pages: ["number", "How many physical pages."] },
+    {
+      of: ["name", "A volume of the family."],
+      pages: ["number", "How many physical pages."],
+      seg: ["name?", "Counts only the pages of the segments of this name."],
+    },
   ],
   "delete-volume": ["A volume or a snapshot was deleted.", { name: ["name", "Its name."] }],
   restorable: [

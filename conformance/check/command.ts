@@ -128,11 +128,11 @@ export function checkCommand(preparePage: PrepareTracePage): CommandModule {
 }
 
 /** Checks the traces at a path as `check` does without options, and prints the result. */
-export async function checkPath(path: string, io: Io): Promise<ExitCode> {
+export async function checkPath(path: string, io: Io): Promise<Report> {
   const traces = await mergedIfOneRun(await findTraces([path], io), {}, io);
   const report = reportOf(await checkEach(traces, {}, {}, io));
   io.out(summaryText(report, shrinkCommand(report, [path], {}), pageFor(io), {}));
-  return EXIT[report.verdict];
+  return report;
 }
 
 /** Checks the traces that `args` name. Throws a {@link UsageError} for wrong arguments. */

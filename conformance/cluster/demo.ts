@@ -3,6 +3,9 @@
  *
  * @module
  */
+import { appendFileSync, readdirSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import {
   type CommandModule,
@@ -19,6 +22,7 @@ import { temporaryFolder } from "../cli/file_system.ts";
 import { untilInterrupted } from "../cli/interrupts.ts";
 import { Interrupted } from "../cli/processes.ts";
 import { checkPath } from "../check/command.ts";
+import type { Report } from "../check/report/report.ts";
 
 const options: Options = {};
 
@@ -47,12 +51,30 @@ async function run(args: string[], io: Io): Promise<number> {
       io.out(`${error.message}\n`);
       return EXIT.violated;
     }
+    endTraces(folder.path);
     tour.title("Check the traces of the nine processes against the invariants");
-    const verdict = await checkPath(folder.path, io);
+    const report = await checkPath(folder.path, io);
+    io.out(sharingText(report));
     const next = ["cluster start data", "explore", "drive sqlite"];
     io.out(`\nNext  ${next.map(redoubt).join("\n      ")}\n`);
-    return verdict;
+    return EXIT[report.verdict];
   });
+}
+
+/** Says how many of the invariants on clones and their pages the run has triggered. */
+function sharingText({ files }: Report): string {
+  const all = files.flatMap(({ invariants }) => invariants).filter(({ code }) =>
+    code.startsWith("K")
+  );
+  const triggered = all.filter(({ checks }) => checks > 0);
+  return `The run has triggered ${triggered.length} of the ${all.length} invariants of copy-on-write.\n`;
+}
+
+/** Says in each trace that the cluster had come to rest, so that every unused page must be freed. */
+function endTraces(dir: string): void {
+  for (const file of readdirSync(dir, { recursive: true, encoding: "utf8" })) {
+    if (file.endsWith(".trace")) appendFileSync(join(dir, file), "end\n");
+  }
 }
 
 /** The steps on a running cluster. */
@@ -103,6 +125,24 @@ class Tour {
     await query(copy, "delete from accounts where id > 500");
     await this.#expect("copy", copy, 500, 50_000);
     await this.#expect("main", main, 1000, 100_000);
+
+    this.title("Collect the clone's log, which copies the pages that it shared, and delete main");
+    await this.#collect(cluster, "copy");
+    await cluster.ask({ verb: "delete", volume });
+    await cluster.ask({ verb: "failOver", volume: "copy" });
+    await this.#expect("copy", copy, 500, 50_000);
+  }
+
+  /** Gives up the past of a volume, and waits until a segment has collected its whole log. */
+  async #collect(cluster: LocalCluster, name: string): Promise<void> {
+    await cluster.ask({ verb: "collect", volume: name });
+    for (let tries = 0; tries < 100 && !this.#signal.aborted; tries++) {
+      const { groups } = (await cluster.status()).volumes.find((one) => one.name === name)!;
+      if (
+        groups.some(({ segments }) => segments.some((one) => one.scl && one.collected === one.scl))
+      ) return;
+      await sleep(50);
+    }
   }
 
   async #expect(name: string, url: string, rows: number, balance: number): Promise<void> {

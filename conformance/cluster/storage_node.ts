@@ -1,6 +1,6 @@
 /**
- * A storage node: the host of segments. Its disk follows their steps, and adds the bytes to their
- * messages.
+ * A storage node: the host of segments and of their layers. Its disk stores the bytes that a segment
+ * takes, adds the bytes to a segment's messages, and frees what the layers say.
  *
  * A node that finds any damage sets its disk aside, and starts with an empty one. The control plane
  * then replaces its segments from their peers, as after the loss of a disk.
@@ -10,8 +10,10 @@
 import {
   inVolume,
   isBlockReply,
+  layers,
   maxLsn,
   type Message,
+  NODE,
   pageOfRecord,
   type ProtocolStep,
   type RedoRecord,
@@ -19,7 +21,7 @@ import {
   type SegmentContext,
   type VolumeId,
 } from "../../model/protocol/mod.ts";
-import type { RecordedVolume } from "../../spec/refinement/steps/mod.ts";
+import { layersLines, type PagesIn, type RecordedVolume } from "../../spec/refinement/steps/mod.ts";
 import type { ActorReport } from "./directory.ts";
 import { Database, isDamage } from "./disk/database.ts";
 import { PageStore } from "./disk/page_store.ts";
@@ -63,7 +65,7 @@ class StorageNode extends Worker {
   readonly #database: Database;
   readonly #pages: PageStore;
   readonly #life: string;
-  /** The segments that have taken a step in this turn. */
+  /** The actors that have taken a step in this turn. */
   readonly #changed = new Set<string>();
   /** The bytes of the message that is being delivered. */
   #arriving: readonly Piece[] | undefined;
@@ -71,7 +73,7 @@ class StorageNode extends Worker {
   constructor(options: HostOptions, database: Database) {
     super(options, new Trace(options, database.load("lines")));
     this.#database = database;
-    this.#pages = new PageStore(database, (name) => this.#contextOf(idOf(name)));
+    this.#pages = new PageStore(database);
     this.#life = database.load<string>("life") ?? options.platform.randomBytes(16).toString("hex");
     database.save("life", this.#life);
     // The segments must not be removed by an older directory than the one that has listed them.
@@ -80,13 +82,19 @@ class StorageNode extends Worker {
 
   async start(): Promise<void> {
     for (const name of this.#database.names.filter((name) => name.includes("/"))) {
-      this.actors.start(idOf(name), segment, this.#database.load(name));
-      const { volume, actor: node } = idOf(name);
-      this.trace.add({ kind: "restart", node, volume });
-      this.actors.give(idOf(name), { type: "crash" });
-      this.actors.give(idOf(name), { type: "restart" });
+      const id = idOf(name);
+      this.actors.start(id, id.volume === NODE ? layers : segment, this.#database.load(name));
+    }
+    for (const id of this.#segments) {
+      this.trace.add({ kind: "restart", node: id.actor, volume: id.volume });
+      this.actors.give(id, { type: "crash" });
+      this.actors.give(id, { type: "restart" });
     }
     await this.join({ life: this.#life });
+  }
+
+  get #segments(): ActorId[] {
+    return this.actors.all.filter(({ volume }) => volume !== NODE);
   }
 
   #contextOf(id: ActorId): SegmentContext {
@@ -99,16 +107,17 @@ class StorageNode extends Worker {
         .map(([actor, { discardedIn }]) => ({ volume, actor, discardedIn }))
     );
     const names = listed.map(nameOf);
-    for (const id of this.actors.all.filter((one) => !names.includes(nameOf(one)))) {
-      this.#pages.remove(nameOf(id));
-      this.actors.stop(id);
-      this.#database.remove(nameOf(id));
-      this.#changed.delete(nameOf(id));
+    for (const id of this.#segments.filter((one) => !names.includes(nameOf(one)))) {
+      const shared = { volume: NODE, actor: id.actor };
+      this.#remove(id);
+      this.actors.give(shared, { type: "vacate", from: nameOf(id) });
+      if (!this.#segments.some(({ actor }) => actor === id.actor)) this.#remove(shared);
     }
     for (const { discardedIn, ...id } of listed) {
+      const shared = { volume: NODE, actor: id.actor };
+      if (this.actors.stateOf(shared) === undefined) this.actors.start(shared, layers);
       if (this.actors.stateOf(id) === undefined) {
         this.actors.start(id, segment);
-        this.#pages.create(nameOf(id));
         this.actors.give(id, { type: "mount", disk: this.#life });
       }
       if (discardedIn !== undefined) {
@@ -118,8 +127,14 @@ class StorageNode extends Worker {
     this.#database.save("directory", this.directory);
   }
 
+  #remove(id: ActorId): void {
+    this.actors.stop(id);
+    this.#database.remove(nameOf(id));
+    this.#changed.delete(nameOf(id));
+  }
+
   protected reportActors(): ActorReport[] {
-    return this.actors.all.map((id) => {
+    return this.#segments.map((id) => {
       const { scl, collected } = this.#contextOf(id);
       return { ...id, isReady: this.actors.stateOf(id)!.matches("online"), lsn: scl, collected };
     });
@@ -131,24 +146,22 @@ class StorageNode extends Worker {
     this.#arriving = undefined;
   }
 
-  protected follow(volume: VolumeId, { actor, event, before, after }: ProtocolStep): void {
+  protected follow(volume: VolumeId, step: ProtocolStep): void {
+    const { actor, event, before, after } = step;
     const pieces = this.#arriving;
     this.#arriving = undefined;
-    const [old, now] = [before.context, after.context] as [SegmentContext, SegmentContext];
-    if (now === old && after.value === before.value) return;
+    if (after.context === before.context && after.value === before.value) return;
     const name = inVolume(volume, actor);
     this.#changed.add(name);
-    if (event.type === "inherit") {
-      if (before.matches("empty")) {
-        this.#pages.share(event.from!, name, lastRecordOf(now));
-      }
-    } else if (event.type === "hydrate") this.#pages.addBaseline(name, pieces!, old.collected);
+    if (volume === NODE) {
+      for (const line of layersLines(step, this.#pagesIn)) this.trace.add({ ...line, by: actor });
+    } else if (event.type === "hydrate") this.#pages.addBaseline(name, pieces!);
     else if (pieces !== undefined) this.#pages.addRedo(name, pieces);
-    else if (now.collected > old.collected) this.#pages.collect(name, old.collected);
   }
 
   /** A retired segment stays until the directory has dropped it, so `exit` needs nothing. */
   protected serve(from: ActorId, message: Message): void {
+    if (message.type === "arrange") return this.#pages.arrange(from.actor, message);
     if (message.type !== "build") return;
     this.#pages.build(nameOf(from), message.spans);
     this.actors.give(from, message);
@@ -188,11 +201,19 @@ class StorageNode extends Worker {
         lsnsIn: (actor, spans) => this.#pages.lsnsIn(inVolume(volume, actor), spans),
         versionOf: (actor, _, spans) => ({
           page: pageOfRecord({ pg: groupOf(actor) }),
-          lsn: this.#pages.lastLsnIn(inVolume(volume, actor), spans),
+          lsn: maxLsn(
+            this.#contextOf({ volume, actor }).collected,
+            this.#pages.lastLsnIn(inVolume(volume, actor), spans),
+          ),
         }),
       },
     };
   }
+
+  /** A GC point is a record of its group, and so the last record of the group's one page. */
+  readonly #pagesIn: PagesIn = (name, { at }) => [
+    { page: pageOfRecord({ pg: this.#contextOf(idOf(name)).home.pg }), lsn: at },
+  ];
 
   protected override sync(lines: Lines): void {
     for (const name of this.#changed) this.#database.save(name, this.savedStateOf(idOf(name)));
@@ -200,8 +221,4 @@ class StorageNode extends Worker {
     if (this.#database.hasChanges) this.#database.save("lines", lines);
     this.#database.commit();
   }
-}
-
-function lastRecordOf({ scl, coldLog, hotLog }: SegmentContext) {
-  return maxLsn(scl, ...coldLog.map(({ last }) => last), ...hotLog.map(({ lsn }) => lsn));
 }

@@ -160,8 +160,7 @@ Deno.test("the story of backtracking draws the undone record as hidden on the di
   ]);
 });
 
-Deno.test("the explorer's view of a page shows it as shared by a clone even if no commit wrote it", () => {
-  const path = ["clone v1", "volume>w1", "w1>volume"];
-  const { stage } = engine.frame({ system: CLUSTER, path }).beats!.at(-1)!;
-  assertEquals(badgeOf(stage, "page.shared"), ["v1+v2"]);
+Deno.test("the explorer's chart of the clone shows the layers of each node as shared, until one volume is left", () => {
+  assertEquals(badgeOf(stageOf("clone", { step: 6 }), "layers.shared")?.length, 6);
+  assertEquals(badgeOf(stageOf("clone"), "layers.owned")?.length, 6);
 });

@@ -151,8 +151,8 @@ describe("`verify` reports what it searched, and writes a counterexample for a v
       ],
       [
         "a mutant that does not fit the scope",
-        ["tiny", "--mutant", "clone-at-vcl"],
-        "clone-at-vcl is a mutant of scopes such as clone, and tiny has other machines",
+        ["tiny", "--mutant", "clone-writes-in-place"],
+        "clone-writes-in-place is a mutant of scopes such as clone, and tiny has other machines",
       ],
       [
         "a state limit that is not a number",

@@ -2,8 +2,7 @@
  * The clone machine, which makes a new volume from a source without copying data. The source pins a
  * fork point. On each node, the source's segment shares its log and blocks up to that point with a
  * new segment. The clone then opens by an ordinary recovery. Source: User Guide (Cloning a volume).
- * The steps are derived. Which pages are stored once, and when one is copied, is modelled apart, in
- * `service/clones/pages.ts`.
+ * The steps are derived. `layers.ts` decides what is stored once, and when it is copied or freed.
  *
  * @module
  */
@@ -19,7 +18,7 @@ import {
   VOLUME,
 } from "./messages.ts";
 import { isMetBy } from "./quorum.ts";
-import { NO_LSN, type SegmentSet, withNames } from "./terms.ts";
+import { MAX_CLONES, NO_LSN, type SegmentSet, withNames } from "./terms.ts";
 import type { ForkPoint } from "./writer_state.ts";
 
 const FAIL = {
@@ -41,12 +40,16 @@ export const clone = rules().createMachine({
   states: {
     absent: {
       on: {
-        begin: {
-          description: "ask for a fork point",
-          target: "pinning",
-          actions: ["noteOrder", "sendPin"],
-          meta,
-        },
+        begin: [
+          {
+            description: "ask for a fork point",
+            guard: "isWithinLimit",
+            target: "pinning",
+            actions: ["noteOrder", "sendPin"],
+            meta,
+          },
+          { target: "failed", actions: "deprovision" },
+        ],
       },
     },
     pinning: {
@@ -92,6 +95,8 @@ export const clone = rules().createMachine({
     failed: { description: "No clone is made.", on: UNPIN },
   },
   meta: guardsSay({
+    isWithinLimit:
+      "At most 15 clones share pages. The model refuses a further one, for which Aurora copies the volume (User Guide: Cloning a volume).",
     isForked:
       "A write quorum of full segments must have the fork point, because a tail segment may have skipped records (derived from S18 §4.2).",
   }),
@@ -110,6 +115,8 @@ function rules() {
   return setup({
     types: { context: {} as CloneContext, events: {} as CloneEvent, emitted: {} as Emitted },
     guards: {
+      isWithinLimit: ({ event }) =>
+        event.type === "begin" && (event.order.clones ?? 0) < (event.order.limit ?? MAX_CLONES),
       isForked: ({ context: { point, forked } }) =>
         Object.values(point!.groups).every(({ write, members }) =>
           isMetBy(write, members.filter(({ kind }) => kind === "full"), (one) => one in forked)

@@ -20,11 +20,13 @@ import type {
 } from "./segment_state.ts";
 import type { Priority } from "./failover_candidates.ts";
 import type { Run, Span } from "./runs.ts";
+import type { Arrangement } from "./layers_state.ts";
 import type { VolumeLayout } from "./layout.ts";
 import type { EpochQuorumConfig, KnownMembers } from "./configuration.ts";
 import type { ActorStep } from "../../checker/mod.ts";
 import type { Change, ChangeRequest, GroupStatus, Newcomers, Spare } from "./changes.ts";
 import type {
+  Annulment,
   DiskId,
   Epoch,
   GroupEnds,
@@ -106,11 +108,22 @@ export const controlPlaneAddress = (pg: PgId): Address => `${pg}-control`;
 /** An actor of another volume. */
 export const inVolume = (volume: VolumeId, actor: Address): Address => `${volume}/${actor}`;
 
+/** Stands for the sender's node, in the address of an actor that belongs to no volume. */
+export const NODE: VolumeId = "node";
+
+/**
+ * The layers of a segment and of its clones, which are on the same node. A message between two actors
+ * of one node arrives at once, and is saved in the same transaction as the step that has sent it.
+ */
+export const layersAddress = (segment: SegmentId): Address => inVolume(NODE, segment);
+
 /** What each kind of receiver takes. */
 interface Receivers {
   readonly client: ClientMessage;
   readonly host: HostMessage;
+  readonly disk: Arrangement;
   readonly segment: SegmentEvent;
+  readonly layers: LayersEvent;
   readonly writer: WriterEvent;
   readonly recovery: RecoveryEvent;
   readonly replica: ReplicaEvent;
@@ -236,6 +249,8 @@ type ClientMessage =
   }
   /** The mark has every commit that was acknowledged before the request with this label. */
   | { readonly type: "marked"; readonly point: Lsn; readonly epoch: Epoch; readonly label?: string }
+  /** How many versions a node stores for a segment and its clones together. */
+  | { readonly type: "usage"; readonly versions: number }
   | StatusReport;
 
 /** What machines ask of their host. */
@@ -352,6 +367,18 @@ export type SegmentEvent =
   /** The disk of a segment with a cold log has built the blocks up to an LSN. */
   | { readonly type: "build"; readonly upto: Lsn; readonly spans: readonly Span[] }
   | { readonly type: "crash" | "restart" | "destroy" };
+
+/** The events of a layers machine. `from` is a segment, as `VOLUME/SEGMENT`. */
+export type LayersEvent =
+  & { readonly from: Address }
+  & (
+    /** The segment starts empty, or its host has removed it. */
+    | { readonly type: "occupy" | "vacate" }
+    /** The segment of a clone starts with the records of its source's segment up to an LSN. */
+    | { readonly type: "share"; readonly source: Address; readonly upto: Lsn }
+    /** The segment's GC point, below which it needs only the records that are not annulled. */
+    | { readonly type: "advance"; readonly at: Lsn; readonly annulled: readonly Annulment[] }
+  );
 
 /** The reply to a request of an older epoch, with the epochs that the segment is in. */
 export interface Rejection {
@@ -653,6 +680,10 @@ export interface CloneOrder {
   readonly source: VolumeId;
   /** The fork point, within the backtrack window. Default: the VDL of the source. */
   readonly at?: Lsn;
+  /** How many clones the first volume of the source's family has, directly or not. Default: none. */
+  readonly clones?: number;
+  /** The most clones that the family may have. Default: `MAX_CLONES`. */
+  readonly limit?: number;
 }
 
 /** The events of the membership of a group. */

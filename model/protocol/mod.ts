@@ -9,6 +9,8 @@ export { clone } from "./clone.ts";
 export { allMembers, type Placement } from "./configuration.ts";
 export { controlPlane } from "./control_plane.ts";
 export { failover } from "./failover.ts";
+export { layers } from "./layers.ts";
+export * from "./layers_state.ts";
 export { groupOf, layoutOf, mapGroups, type VolumeLayout } from "./layout.ts";
 export { membership } from "./membership.ts";
 export * from "./messages.ts";

@@ -21,7 +21,9 @@ import {
   type Emitted,
   HOST,
   inVolume,
+  layersAddress,
   type MessageOf,
+  type MessageTo,
   type SegmentEvent,
   senderOf,
   toSelf,
@@ -50,6 +52,7 @@ import {
   type ForkRequest,
   holds,
   lastApplied,
+  lastRecordOf,
   NEW_SEGMENT,
   nextToApply,
   peersOf,
@@ -107,7 +110,14 @@ const GOSSIP = {
       "isPeerComplete",
       "isBelowReadPoints",
     ]),
-    actions: ["enterMembership", "takeBaseline", "startAtBaseline", "sendAcks", "offerToPeers"],
+    actions: [
+      "enterMembership",
+      "takeBaseline",
+      "startAtBaseline",
+      "advanceVersion",
+      "sendAcks",
+      "offerToPeers",
+    ],
   },
 } as const;
 
@@ -155,7 +165,7 @@ const BLOCKS = {
   stage: { guard: and(["knowsItsEpoch", "hasUnstaged"]), actions: "stageHotLog" },
   collect: {
     guard: and(["knowsItsEpoch", "isCurrentPgmrpl"]),
-    actions: ["advanceGcPoint", "dropCollected"],
+    actions: ["advanceGcPoint", "dropCollected", "advanceVersion"],
   },
   expire: { actions: "loseOldMessages" },
   serve: [
@@ -207,7 +217,7 @@ export const segment = rules().createMachine({
           {
             guard: "isOnPlacedDisk",
             target: "online",
-            actions: ["takeHome", "learnRoster", "sendHeartbeat"],
+            actions: ["takeHome", "occupyLayer", "learnRoster", "sendHeartbeat"],
           },
           { actions: "sendDiskLost" },
         ],
@@ -215,7 +225,7 @@ export const segment = rules().createMachine({
           description: "the clone's segment shares the offered log",
           guard: "isOnSourceDisk",
           target: "online",
-          actions: ["takeShared", "offerToPeers", "sendForked"],
+          actions: ["takeShared", "shareLayers", "offerToPeers", "sendForked"],
           meta: CLONE,
         },
         destroy: DESTROY,
@@ -620,6 +630,17 @@ function rules() {
       // The segment may have changed since it was forked, so it keeps its contents.
       repeatForked: emit({ type: "forked", address: [CLONER] }),
       takeShared: assign(({ event }) => event.type === "inherit" ? event.contents : {}),
+      occupyLayer: emitAll(({ context }) => toLayers(context, { type: "occupy" })),
+      shareLayers: emitAll(({ context, event }) =>
+        toLayers(context, {
+          type: "share",
+          source: senderOf(event)[0]!,
+          upto: lastRecordOf(context),
+        })
+      ),
+      advanceVersion: emitAll(({ context, context: { collected, annulled } }) =>
+        toLayers(context, { type: "advance", at: collected, annulled })
+      ),
       loseOldMessages: assign(({ context }) => withoutOldMessages(context)),
       keepWrittenBack: assign(({ context, event }) =>
         event.type === "writeBack" ? withGossiped(context, event.record) : {}
@@ -643,6 +664,11 @@ function rules() {
       )),
     },
   });
+}
+
+/** A message to the layers of the segment's node. A tail segment has no pages, and so no layers. */
+function toLayers({ home }: SegmentContext, message: MessageTo<"layers">): Emitted[] {
+  return home.kind === "full" ? [{ ...message, address: [layersAddress(home.name)] }] : [];
 }
 
 function hasReceived(context: SegmentContext, lsn: Lsn): boolean {

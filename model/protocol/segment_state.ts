@@ -380,6 +380,12 @@ export function lastApplied({ applied }: Pick<SegmentContext, "applied">): Lsn {
   return applied.at(-1) ?? NO_LSN;
 }
 
+/** The highest record that a segment has in its log or in its blocks. */
+export function lastRecordOf(copy: SegmentContext): Lsn {
+  const hot = durableRecords(copy).map(({ lsn }) => lsn);
+  return maxLsn(copy.scl, ...copy.coldLog.map(({ last }) => last), ...hot);
+}
+
 /** Adds a record from a peer directly to the hot log. */
 export function withGossiped(
   { incoming, hotLog }: SegmentContext,
@@ -498,11 +504,11 @@ export function sharedUpTo(
   copy: SegmentContext,
   { at, needs, epoch, ranges, members }: ForkRequest,
 ): SharedContents {
-  const ends = [
-    ...durableRecords(copy).map(({ lsn }) => lsn),
-    ...copy.coldLog.map(({ last }) => last),
-  ];
-  const later = { from: at, to: maxLsn(at, ...ends), groupEnds: { [copy.home.pg]: needs } };
+  const later = {
+    from: at,
+    to: maxLsn(at, lastRecordOf(copy)),
+    groupEnds: { [copy.home.pg]: needs },
+  };
   // The clone never goes forward into the undone branches of its source.
   const erased = ranges.map(({ hidden: _, ...range }) => range);
   const { updateQueue, hotLog, coldLog, scl, applied, blocks, staged, collected, inBlocks } = {

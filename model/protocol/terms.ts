@@ -121,6 +121,9 @@ export const MAX_REPLICAS = 15;
 /** How many `lease` periods a replica may serve after it has sent a request that was answered. */
 export const LEASE_TERMS = 4;
 
+/** How many clones may share the pages of a volume. Source: User Guide (Cloning a volume). */
+export const MAX_CLONES = 15;
+
 // Volume epochs, and what a recovery annuls. Source: S18 §2.4, S17 §4.3.
 
 /**

@@ -5,8 +5,7 @@ import { archive } from "../service/backup/archive.ts";
 import { database } from "../service/backup/database.ts";
 import { node } from "../service/backup/node.ts";
 import { clock } from "../service/clock.ts";
-import { branch } from "../service/clones/branch.ts";
-import { pages } from "../service/clones/pages.ts";
+import { layers } from "../protocol/layers.ts";
 import { clone } from "../protocol/clone.ts";
 import { controlPlane } from "../protocol/control_plane.ts";
 import { failover } from "../protocol/failover.ts";
@@ -109,6 +108,14 @@ describe("the state machines that model a storage volume are deterministic and h
     eventsOf("pinned", { point: [point] }),
     eventsOf("forked", { from: ["a1", "a2", "b1", "b2"] }),
     eventsOf("opened resend timeout"),
+  );
+
+  machineLaws(
+    "layers",
+    layers,
+    eventsOf("occupy vacate", { from: ["v1/a1", "v2/a1"] }),
+    eventsOf("share", { from: ["v2/a1", "v3/a1"], source: ["v1/a1"], upto: lsns }),
+    eventsOf("advance", { from: ["v1/a1", "v2/a1"], at: lsns, annulled: [[]] }),
   );
 
   const baseline = { applied: [[1n]], blocks: [{ x: [1n] }], inBlocks: [[]], pgmrpl: [1n] };
@@ -339,28 +346,7 @@ describe("the state machines of backups are deterministic and cover all of their
   machineLaws("clock", clock(2), eventsOf("tick mark"));
 });
 
-describe("the state machines of cloning and growth are deterministic and cover all of their events", () => {
-  const source = { log: [{ lsn: 1n, prev: 0n, page: "x", cpl: true }], vcl: 1n, vdl: 1n };
-
-  machineLaws(
-    "branch",
-    branch,
-    eventsOf("create complete apply read clone delete"),
-    eventsOf("allocate", { pages: [["x"], ["x", "y"]] }),
-    eventsOf("fork", { from: ["v1"], source: [source] }),
-    eventsOf("rewind", { to: [0n, 1n] }),
-  );
-
-  machineLaws(
-    "pages",
-    pages(1),
-    eventsOf("create delete", { from: ["v1", "v2", "v3"] }),
-    eventsOf("clone", { of: ["v1"], from: ["v2", "v3"] }),
-    eventsOf("apply read", { from: ["v1", "v2"], page: ["x"], lsn: lsns }),
-    eventsOf("rewind", { from: ["v1", "v2"], to: [1n] }),
-    eventsOf("free", { physical: ["v1.x.1", "v2.x.2"] }),
-  );
-
+describe("the state machines of growth are deterministic and cover all of their events", () => {
   machineLaws(
     "geometry",
     geometry({ groups: 1, limit: 2 }),

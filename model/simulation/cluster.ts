@@ -10,6 +10,7 @@
 import type { Machine } from "../../checker/mod.ts";
 import { clone } from "../protocol/clone.ts";
 import type { Priority } from "../protocol/failover_candidates.ts";
+import { layers } from "../protocol/layers.ts";
 import { groupOf, type VolumeLayout } from "../protocol/layout.ts";
 import {
   CLIENT,
@@ -21,6 +22,7 @@ import {
   type Message,
   type MessageOf,
   type MessageTo,
+  NODE,
   type ProtocolStep,
   recoveryAddress,
   SELF,
@@ -46,6 +48,7 @@ import { volume as volumeMachine } from "../protocol/volume.ts";
 import type { VolumeContext } from "../protocol/volume_state.ts";
 import { NEW_VOLUME, type WorkloadRecord } from "../protocol/writer_state.ts";
 import { newActors } from "./actors.ts";
+import { Disks } from "./disks.ts";
 import { NODES_PER_AZ, placement } from "./nodes.ts";
 import { type Envelope, instanceOf, SimulatedVolume, type VolumeOptions } from "./volume.ts";
 
@@ -64,6 +67,7 @@ export type ClusterEvent =
 
 /** Receives every event and actor step of a cluster. */
 export interface ClusterObserver {
+  /** For a step of the layers of a node, `volume` is that of the segment that has caused the step. */
   onStep(volume: SimulatedVolume, step: ProtocolStep): void;
   onEvent(event: ClusterEvent): void;
 }
@@ -112,6 +116,7 @@ export class SimulatedCluster {
   readonly destroyed = new Set<SegmentId>();
   /** Partitioned names and `SENDER>RECEIVER` links. Their messages wait until they are healed. */
   readonly cuts = new Set<string>();
+  readonly disks: Disks;
   /** How many records writers have allocated. */
   records = 0;
   /** How many commits were acknowledged. */
@@ -129,6 +134,9 @@ export class SimulatedCluster {
     const window = options.hasWindow && { keepFrom: NO_LSN };
     this.#options = { lal, hasQueues, hasColdLog, mutate };
     this.#observer = observer;
+    this.disks = new Disks(mutate(layers), (step) => {
+      observer.onStep(this.#volumeNamed(step.event.from!.split("/")[0]!), step);
+    });
     const volume = this.#addVolume();
     volume.provision(placedGroups(options));
     this.give(volume, VOLUME, { type: "create", plan: options.volume, ...window });
@@ -149,9 +157,18 @@ export class SimulatedCluster {
 
   #addVolume(): SimulatedVolume {
     const onStep = (step: ProtocolStep) => this.#observer.onStep(volume, step);
-    const volume: SimulatedVolume = new SimulatedVolume(this.#next("v"), this.#options, onStep);
+    const volume: SimulatedVolume = new SimulatedVolume(
+      this.#next("v"),
+      this.#options,
+      this.disks,
+      onStep,
+    );
     this.volumes.set(volume.name, volume);
     return volume;
+  }
+
+  #volumeNamed(name: VolumeId): SimulatedVolume {
+    return this.volumes.get(name) ?? this.#deleted.get(name)!;
   }
 
   // The network and the timers.
@@ -166,7 +183,7 @@ export class SimulatedCluster {
     if (sent === undefined) return false;
     volume.timers.arm(actor, volume.actors.tagsOf(actor));
     for (const { address, ...message } of sent) {
-      const filled = this.#options.hasColdLog ? volume.disks.fill(message) : message;
+      const filled = this.disks.fill(volume.name, actor, message);
       for (const to of address) this.#send(volume, actor, to, filled);
     }
     return true;
@@ -197,7 +214,13 @@ export class SimulatedCluster {
   /** A message to another volume travels with that volume's messages, unless that is deleted. */
   #sendAcross(sender: SimulatedVolume, from: string, address: string, message: Message): void {
     const [name, to] = address.split("/") as [VolumeId, string];
-    const volume = this.volumes.get(name) ?? this.#deleted.get(name)!;
+    if (name === NODE) return this.disks.tell(from, message);
+    const volume = this.#volumeNamed(name);
+    // A segment and its clone are on one node, so no network lies between them.
+    if (message.type === "inherit") {
+      this.give(volume, to, { ...message, from });
+      return;
+    }
     const carrier = this.volumes.has(name) ? volume : sender;
     carrier.post({ from, to, volume, event: { ...message, from } });
   }
@@ -256,10 +279,15 @@ export class SimulatedCluster {
   #exit(volume: SimulatedVolume, actor: string): void {
     if (volume.segments.has(actor)) {
       volume.segments.delete(actor);
-      volume.stop(actor);
+      this.#removeSegment(volume, actor);
     } else {
       this.#stop("close", volume, instanceOf(actor));
     }
+  }
+
+  #removeSegment(volume: SimulatedVolume, node: SegmentId): void {
+    volume.stop(node);
+    this.disks.tell(inVolume(volume.name, node), { type: "vacate" });
   }
 
   /** A writer has no cache here, so it makes no difference on which replica's instance it starts. */
@@ -296,7 +324,7 @@ export class SimulatedCluster {
   #provisionClone(volume: SimulatedVolume, { source, point }: MessageOf<"provision">): void {
     volume.origin = { source: this.volumes.get(source)!, point };
     volume.provision(point.groups);
-    volume.disks.share(volume.origin.source.disks, point.at);
+    this.disks.fork(source, volume.name, point.at);
     this.#observer.onEvent({ type: "create", volume });
     for (const node of volume.segments.keys()) {
       if (this.destroyed.has(node)) this.give(volume, node, { type: "destroy" });
@@ -304,10 +332,10 @@ export class SimulatedCluster {
   }
 
   #deprovision(volume: SimulatedVolume): void {
-    for (const node of volume.segments.keys()) volume.stop(node);
     this.volumes.delete(volume.name);
     this.#deleted.set(volume.name, volume);
     if (volume.groups.length > 0) this.#observer.onEvent({ type: "delete", volume });
+    for (const node of volume.segments.keys()) this.#removeSegment(volume, node);
   }
 
   // Clients and the operator.
@@ -389,8 +417,9 @@ export class SimulatedCluster {
 
   /** Begins a clone at the VDL of a volume, or at an earlier LSN in its backtrack window. */
   clone(source: SimulatedVolume, at?: Lsn): SimulatedVolume {
+    const clones = [...this.volumes.keys()].filter((name) => name !== "v1").length;
     const volume = this.#addVolume();
-    const order = { name: volume.name, source: source.name, ...at !== undefined && { at } };
+    const order = { name: volume.name, source: source.name, clones, ...at !== undefined && { at } };
     volume.start(CLONER, this.#options.mutate(clone));
     this.give(volume, CLONER, { type: "begin", order });
     return volume;
@@ -447,6 +476,7 @@ export class SimulatedCluster {
     for (const node of fresh) {
       this.destroyed.add(node);
       this.down.delete(node);
+      this.disks.destroy(node);
       for (const volume of this.volumes.values()) this.give(volume, node, { type: "destroy" });
       this.#observer.onEvent({ type: "destroy", node });
     }

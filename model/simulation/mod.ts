@@ -13,6 +13,7 @@ export {
   priorityOf,
   SimulatedCluster,
 } from "./cluster.ts";
+export { blockIn, blockServed, type PageRows } from "./disks.ts";
 export { placement, placementFor } from "./nodes.ts";
 export {
   assertIsPlan,

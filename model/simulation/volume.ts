@@ -33,7 +33,7 @@ import { writer } from "../protocol/writer.ts";
 import type { ForkPoint } from "../protocol/writer_state.ts";
 import { type Actors, newActors } from "./actors.ts";
 import { Clients } from "./clients.ts";
-import { Disks } from "./disks.ts";
+import type { Disks } from "./disks.ts";
 import { placement, placementFor } from "./nodes.ts";
 import { Timers } from "./timers.ts";
 
@@ -79,7 +79,8 @@ export class SimulatedVolume {
   readonly options: VolumeOptions;
   readonly timers = new Timers();
   readonly clients = new Clients();
-  readonly disks = new Disks();
+  /** The disks of all volumes. */
+  readonly disks: Disks;
   readonly inFlight: Envelope[] = [];
   /** The messages that are stuck in the network. They outlive their senders. */
   readonly delayed: Envelope[] = [];
@@ -101,8 +102,14 @@ export class SimulatedVolume {
   readonly suspects = new Map<SegmentId, SegmentId>();
   readonly #machines = new Map<"segment" | "writer" | "recovery", Machine>();
 
-  constructor(name: VolumeId, options: VolumeOptions, onStep: (step: ProtocolStep) => void) {
+  constructor(
+    name: VolumeId,
+    options: VolumeOptions,
+    disks: Disks,
+    onStep: (step: ProtocolStep) => void,
+  ) {
     this.name = name;
+    this.disks = disks;
     this.options = options;
     this.actors = newActors(onStep);
   }

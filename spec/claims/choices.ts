@@ -109,7 +109,7 @@ const CHOICES: Record<string, [sources: string, taken: Reading, other: Reading]>
   "c-16 How many clones share pages?": [
     "User Guide: 15 in 2023, no number later",
     that("Up to a limit, and the next is a full copy.")
-      .sometimes("clone", "full-copy-beyond-the-limit"),
+      .bySource(true, "User Guide (Cloning a volume); the model refuses the next"),
     that("Always 15.").bySource(false, "later editions give no number"),
   ],
   "c-17 How many secondary Regions can there be?": [

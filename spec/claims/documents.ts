@@ -434,7 +434,7 @@ const onTheUserGuide = claimsOf("notes from the User Guide", {
   ],
   "4-11 A volume can have several clones.": [
     that("A volume that has a clone gets another.")
-      .sometimes("clone", "full-copy-beyond-the-limit"),
+      .sometimes("clone-limit", "volume-cloned-twice"),
   ],
   "4-12 A new clone takes no storage.": [
     that("A family is charged once for a page that its volumes share.")

@@ -44,8 +44,8 @@ describe("an exhaustive search of the storage model finds no violation, and cove
     }
 
     const covered = withSwarm(searched);
-    const machines = "archive branch clock clone controlPlane database " +
-      "engine failover faults geometry instance lifecycle membership node pages reader recovery " +
+    const machines = "archive clock clone controlPlane database " +
+      "engine failover faults geometry instance layers lifecycle membership node reader recovery " +
       "replica segment store volume writer " +
       "acceptor adjudicator applier coordinator disk executor heap journal key link locker manager " +
       "observer primary processor publisher region resource scaler server session shard storage " +
@@ -72,7 +72,7 @@ const MAX_SEEDS = 1500;
 function withSwarm(searched: readonly ChartCoverage[]): readonly ChartCoverage[] {
   let covered = searched;
   for (let seed = 1; seed <= MAX_SEEDS; seed++) {
-    covered = mergeCoverage([covered, runSeed(seed, { invariants: [], rules: false })!.charts]);
+    covered = mergeCoverage([covered, runSeed(seed, { invariants: [], rules: false }).charts]);
     if (unusedParts(covered).length <= unexercised.length) break;
   }
   return covered;

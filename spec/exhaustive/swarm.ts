@@ -72,7 +72,7 @@ const KNOWN_SEEDS = {
 function failingSeed(options: RunOptions, seeds: number, first = 1): number {
   for (let nth = 0; nth < seeds; nth++) {
     const seed = (first - 1 + nth) % seeds + 1;
-    if (runSeed(seed, options)?.failure) return seed;
+    if (runSeed(seed, options).failure) return seed;
   }
   throw new Error(`${seeds} seeds do not find ${options.mutant!.name}`);
 }
@@ -80,14 +80,14 @@ function failingSeed(options: RunOptions, seeds: number, first = 1): number {
 for (const [name, known] of Object.entries(KNOWN_SEEDS)) {
   it(`the swarm finds the mutant ${name} within ${SEEDS} seeds`, () => {
     const seed = failingSeed({ mutant: bugNamed(name) }, SEEDS, known);
-    assert(!runSeed(seed)!.failure, `seed ${seed} fails without the mutant, too`);
+    assert(!runSeed(seed).failure, `seed ${seed} fails without the mutant, too`);
   });
 }
 
 it("a failing run of the swarm is shrunk to under 40 steps that still show the same violation", () => {
   const options = { mutant: mutantNamed("recovery-from-one-copy"), rules: false };
   const seed = failingSeed(options, 20);
-  const found = runSeed(seed, options)!;
+  const found = runSeed(seed, options);
   const { draw, failure } = shrinkSeed(seed, found, options);
   assert(failure!.path.length < Math.min(40, found.failure!.path.length));
   const { lines } = replayDraw(draw, failure!.path, options);

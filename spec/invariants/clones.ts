@@ -190,17 +190,20 @@ export const sharedPageIsChargedOnce = defineInvariant({
   statement: "A family of clones is charged once for each physical page that it uses.",
   source: "User Guide (Cloning a volume)",
 }, {
-  usage({ catalog, physical }, { of, pages }) {
+  usage({ catalog, physical }, { of, pages, seg }) {
     const family = catalog.familyNamed(of);
     return and(
-      must(not(physical.usesMoreThan(family, pages)), () =>
+      must(not(physical.usesMoreThan(family, pages, seg)), () =>
         violation("pages")`
             The family of ${of} is charged for ${pages} physical pages, but its volumes point at more`),
-      given(physical.allocatedBy(family), (allocated) =>
-        pages <= allocated || violation("pages")`
+      given(
+        physical.allocatedBy(family, seg),
+        (allocated) =>
+          pages <= allocated || violation("pages")`
             The family of ${of} is charged for ${pages} physical pages, but has only ${allocated}
             given: the family has stored pages in ${allocated} physical pages that are not freed
-            so: a shared page is charged more than once, or a freed page is still charged`),
+            so: a shared page is charged more than once, or a freed page is still charged`,
+      ),
     );
   },
 });

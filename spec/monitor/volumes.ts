@@ -68,6 +68,8 @@ export class Volumes implements NamingContext {
   readonly #byName = new Map<string, Naming>();
   /** The last `snapshot` line of each name. */
   readonly #snapshots = new Map<string, Line>();
+  /** The deleted volumes whose segments may still record their pages, until they hear of it. */
+  readonly #deleted = new Map<string, Naming>();
 
   constructor(readonly recording: Recording, readonly clock: Clock) {}
 
@@ -104,6 +106,10 @@ export class Volumes implements NamingContext {
         (unnamed.highest > 0n || unnamed.start !== undefined);
       if (isUnnamed) this.#byName.set(event.of, unnamed);
       return this.named(event.of);
+    }
+    if ((kind === "page" || kind === "usage") && event.seg !== undefined) {
+      const deleted = this.#deleted.get(kind === "usage" ? event.of : event.volume ?? "");
+      if (deleted !== undefined) return deleted;
     }
     const name = kind === "delete-volume" ? event.name : kind === "usage" && event.of;
     return name && this.find(name) || this.named(event.volume ?? "");
@@ -152,6 +158,7 @@ export class Volumes implements NamingContext {
     }
     if (kind === "initial" && event.seg === undefined && event.page === undefined) {
       volume.startAt(event.lsn);
+      this.#deleted.delete(volume.name);
       this.hasKnownStart = true;
     }
     const position = this.positionOf(event, volume);
@@ -169,6 +176,7 @@ export class Volumes implements NamingContext {
     }
     const created = new Naming(event.as, this, volume, position);
     this.#byName.set(event.as, created);
+    this.#deleted.delete(event.as);
     return { ...line, created };
   }
 
@@ -179,7 +187,11 @@ export class Volumes implements NamingContext {
     if (kind === "backtrack") return volume.rewind(position);
     if (kind === "open" && event.role === "writer") return volume.openWriter(event);
     if (kind === "group") volume.groups.add(event.pg);
-    if (kind === "delete-volume") this.#byName.delete(event.name);
+    if (
+      kind === "delete-volume" && this.#byName.delete(event.name) && this.recording.declares("page")
+    ) {
+      this.#deleted.set(event.name, volume);
+    }
     return volume.writerOf(event);
   }
 

@@ -1,74 +1,101 @@
 /**
- * Mutants of clones: bugs in the initial state of a clone, and in page sharing.
+ * Mutants of clones: bugs in where a clone begins, and in what the layers of a node share and free.
  *
  * @module
  */
-import { assign } from "xstate";
-import { omit, type VolumeId } from "../../model/basics.ts";
+import { assign, enqueueActions } from "xstate";
+import {
+  type Address,
+  type Annulment,
+  CLIENT,
+  type Layer,
+  type MessageOf,
+  NO_LSN,
+  omit,
+  type StoredLayers,
+} from "../../model/basics.ts";
 import {
   type CloneBounds,
   type CloneMachines,
-  forked,
-  type PagesContext,
-  type PagesEvent,
-  pagesInUse,
-  physicalName,
-  rewoundPages,
-  rootOf,
-  volumesPointingAt,
+  emit,
+  type LayersStep,
+  usersOf,
+  volume,
+  withClone,
+  withCopy,
+  withVersionChanged,
 } from "../../model/mod.ts";
 import type { MutantOf } from "./mutant.ts";
 
 type CloneMutant = MutantOf<CloneMachines, CloneBounds>;
 
-/**
- * Builds a guard that is true if the written page is shared, unless `excepts` exempts the volume.
- */
-const isSharedUnless =
-  (excepts: (context: PagesContext, volume: VolumeId) => boolean) =>
-  ({ context, event }: { readonly context: PagesContext; readonly event: PagesEvent }) => {
-    if (event.type !== "apply" || excepts(context, event.from)) return false;
-    return volumesPointingAt(context, context.pointers[event.from]![event.page]!).length > 1;
+/** The segment from which a segment was cloned, if it was. */
+const sourceOf = ({ segments }: StoredLayers, segment: Address) => segments[segment]!.layers[1]?.of;
+
+/** Has a segment made a version? A version is named after that segment. */
+const hasMade = (segment: Address, version: string) =>
+  version.startsWith(`${segment.replace("/", ".")}.`);
+
+const usesOwnVersion = ({ context, event: { from } }: LayersStep) =>
+  hasMade(from, context.segments[from]!.version);
+
+function mapSegments(
+  context: StoredLayers,
+  change: (own: StoredLayers["segments"][string], segment: Address) => Partial<typeof own> | false,
+): StoredLayers {
+  const changed = Object.entries(context.segments)
+    .map(([segment, own]) => [segment, { ...own, ...change(own, segment) }]);
+  return { ...context, segments: Object.fromEntries(changed) };
+}
+
+/** A rewound segment drops its undone records from its layer, unless `spares` names their reader. */
+function withoutUndone(step: LayersStep, spares: (segment: Address) => boolean): StoredLayers {
+  const { from, annulled } = step.event as MessageOf<"advance">;
+  const cut = (layer: Layer): Layer => {
+    const hasEnd = (range: Annulment) => range.from < layer.upto && layer.upto <= range.to;
+    return {
+      ...layer,
+      upto: (layer.of === from ? annulled.find(hasEnd) : undefined)?.from ?? layer.upto,
+    };
   };
+  return mapSegments(
+    withVersionChanged(step),
+    ({ layers }, segment) => !spares(segment) && { layers: layers.map(cut) },
+  );
+}
 
 export const cloneMutants: readonly CloneMutant[] = [
   {
     name: "clone-writes-in-place",
     number: 94,
-    summary: "A clone writes to the page that it shares, and its source sees it.",
+    summary: "A clone writes to the version that it has inherited, and its source sees it.",
     scope: "clone",
     caughtBy: "K1b",
-    rule: "pages.isShared",
-    replacement: isSharedUnless(({ sources }, volume) => sources[volume] !== undefined),
+    rule: "layers.copyVersion",
+    replacement: assign((step) => usesOwnVersion(step) ? withCopy(step) : {}),
   },
   {
     name: "source-writes-in-place",
     number: 95,
-    summary: "The first volume writes to its own page, though a clone points at it.",
+    summary: "A volume writes to the version that it has made, though a clone uses it.",
     scope: "clone",
     caughtBy: "K1b",
-    rule: "pages.isShared",
-    replacement: isSharedUnless(({ sources }, volume) => sources[volume] === undefined),
+    rule: "layers.copyVersion",
+    replacement: assign((step) => usesOwnVersion(step) ? {} : withCopy(step)),
   },
   {
     name: "clone-of-clone-by-reference",
     number: 97,
-    summary: "A clone of a clone has no pointers of its own, but looks at those of its source.",
+    summary: "A clone of a clone has no version of its own, but follows that of its source.",
     scope: "clone-of-clone",
     caughtBy: "K1a",
-    rule: "pages.point",
-    replacement: assign(({ context: { pointers, sources }, event }) => {
-      if (event.type !== "apply") return {};
-      const { from: volume, page, lsn } = event;
-      const looks = (other: VolumeId) =>
-        other === volume || sources[other] === volume && sources[volume] !== undefined;
-      const moved = Object.entries(pointers).map(([other, own]) =>
-        [
-          other,
-          looks(other) ? { ...own, [page]: physicalName(volume, page, lsn) } : own,
-        ] as const
-      );
-      return { pointers: Object.fromEntries(moved) };
+    rule: "layers.copyVersion",
+    replacement: assign((step) => {
+      const { from } = step.event;
+      const now = withCopy(step);
+      const { version } = now.segments[from]!;
+      if (sourceOf(now, from) === undefined) return now;
+      return mapSegments(now, (_, segment) => sourceOf(now, segment) === from && { version });
     }),
   },
   {
@@ -77,123 +104,115 @@ export const cloneMutants: readonly CloneMutant[] = [
     summary: "A clone begins at the VCL of its source, inside a mini-transaction.",
     scope: "clone",
     caughtBy: "K2a",
-    rule: "branch.forkAtVdl",
-    replacement: assign(({ event }) =>
-      event.type === "fork" ? forked(event.from, event.source, event.source.vcl) : {}
-    ),
+    rule: "writer.pinForkPoint",
+    replacement: assign(({ context: { start, vcl }, event }) => {
+      const { clone, at = vcl } = event as MessageOf<"hold">;
+      return { start: { ...start, pins: { [clone]: at, ...start.pins } } };
+    }),
   },
   {
     name: "clone-of-what-the-source-wrote",
     summary:
-      "A clone gets the pages that its source wrote itself, and not those that it inherited.",
+      "A clone gets the layer that its source wrote itself, and not those that it inherited.",
     scope: "clone-of-clone",
     caughtBy: "P1a",
-    rule: "pages.sharePointers",
-    replacement: assign(({ context: { pointers }, event }) => {
-      if (event.type !== "clone") return {};
-      const own = Object.entries(pointers[event.of] ?? {})
-        .filter(([page, physical]) => physical.startsWith(`${event.of}.${page}.`));
-      return { pointers: { ...pointers, [event.from]: Object.fromEntries(own) } };
-    }),
+    rule: "layers.shareVersion",
+    replacement: assign((step) =>
+      mapSegments(
+        withClone(step),
+        ({ layers }, segment) => segment === step.event.from && { layers: layers.slice(0, 2) },
+      )
+    ),
   },
   {
     name: "free-though-a-clone-points-at-it",
     number: 53,
-    summary: "A page is freed once the volume that wrote it first points at another one.",
+    summary: "A version is freed once the volume that made it uses another one.",
     scope: "clone",
     caughtBy: "K3a",
-    rule: "pages.isUnreferenced",
-    replacement: ({ context, event }) =>
-      event.type === "free" && context.contents[event.physical] !== undefined &&
-      !volumesPointingAt(context, event.physical).some((volume) =>
-        event.physical.startsWith(`${volume}.`)
-      ),
+    rule: "layers.copyVersion",
+    replacement: assign((step) => {
+      const { version } = step.context.segments[step.event.from]!;
+      const now = withCopy(step);
+      return usesOwnVersion(step) ? { ...now, versions: omit(now.versions, version) } : now;
+    }),
   },
   {
     name: "pages-of-the-deleted-stay",
     summary: "What a deleted volume wrote is never freed.",
     scope: "clone",
     caughtBy: "K3c",
-    rule: "pages.isUnreferenced",
-    replacement: ({ context, event }) =>
-      event.type === "free" && context.contents[event.physical] !== undefined &&
-      volumesPointingAt(context, event.physical).length === 0 &&
-      Object.keys(context.pointers).some((volume) => event.physical.startsWith(`${volume}.`)),
+    rule: "layers.freeUnused",
+    replacement: assign(({ context, event }) => ({
+      versions: Object.keys(context.versions)
+        .filter((one) => usersOf(context, one).length === 0 && !hasMade(event.from, one))
+        .reduce(omit, context.versions),
+    })),
   },
   {
     name: "shared-pages-charged-to-each",
     number: 100,
-    summary: "A page that several volumes share is charged once for each of them.",
+    summary: "A version that several volumes share is charged once for each of them.",
     scope: "clone",
     caughtBy: "K3b",
-    rule: "pages.charge",
-    replacement: assign(({ context }) => {
-      const charged = pagesInUse({ ...context, pointers: {} });
-      for (const [volume, own] of Object.entries(context.pointers)) {
-        const root = rootOf(context, volume);
-        charged[root] = (charged[root] ?? 0) + Object.keys(own).length;
-      }
-      return { charged };
-    }),
+    rule: "layers.reportUsage",
+    replacement: emit(({ context }) => (
+      { type: "usage", versions: Object.keys(context.segments).length, address: [CLIENT] }
+    )),
   },
   {
     name: "deletion-frees-what-is-shared",
     number: 98,
-    summary: "A volume that is deleted takes its pages along, whoever else points at them.",
+    summary: "A deleted volume takes along the versions that have its records, whoever uses them.",
     scope: "clone",
     caughtBy: "K3a",
-    rule: "pages.dropPointers",
-    replacement: assign(({ context: { pointers, contents }, event }) => {
-      if (event.type !== "delete") return {};
-      const own = Object.values(pointers[event.from] ?? {});
-      return {
-        pointers: omit(pointers, event.from),
-        contents: own.reduce(omit<readonly bigint[]>, contents),
-      };
-    }),
+    rule: "layers.dropSegment",
+    replacement: assign(({ context: { segments, versions }, event: { from } }) => ({
+      segments: omit(segments, from),
+      versions: Object.keys(versions)
+        .filter((one) => versions[one]!.layers.some(({ of }) => of === from)).reduce(
+          omit,
+          versions,
+        ),
+    })),
   },
   {
     name: "clone-limit-ignored",
     number: 99,
     summary: "A clone shares pages though the limit of copy-on-write clones is reached.",
-    scope: "clone",
+    scope: "clone-limit",
     caughtBy: "K5",
-    rule: "pages.mayShare",
+    rule: "clone.isWithinLimit",
     replacement: () => true,
   },
   {
     name: "clone-rewound-with-its-source",
     number: 93,
-    summary: "A volume that is rewound changes its pages in place, whoever shares them.",
+    summary: "A rewound volume frees its undone records when it collects, whoever shares them.",
     scope: "clone-rewound",
-    caughtBy: "K1b",
-    rule: "pages.rewindPages",
-    replacement: assign(({ context, event }) =>
-      event.type === "rewind" ? rewoundPages(context, event.from, event.to, () => true) : {}
-    ),
+    caughtBy: "P1a",
+    rule: "layers.changeVersion",
+    replacement: assign((step) => withoutUndone(step, () => false)),
   },
   {
     name: "rewind-overlooks-clones-of-clones",
-    summary:
-      "A volume that is rewound asks only its source and its own clones whether they share a page.",
+    summary: "A rewound volume keeps its undone records for its own clones, but not for theirs.",
     scope: "clone-of-clone-rewound",
-    caughtBy: "K1b",
-    rule: "pages.rewindPages",
-    replacement: assign(({ context, event }) => {
-      if (event.type !== "rewind") return {};
-      const { sources } = context;
-      const isNear = (other: string) =>
-        sources[other] === event.from || sources[event.from] === other;
-      const isOwn = (physical: string) => !volumesPointingAt(context, physical).some(isNear);
-      return rewoundPages(context, event.from, event.to, isOwn);
-    }),
+    caughtBy: "P1a",
+    rule: "layers.changeVersion",
+    replacement: assign((step) =>
+      withoutUndone(step, (one) => sourceOf(step.context, one) === step.event.from)
+    ),
   },
   {
     name: "clone-rewound-to-before-its-birth",
-    summary: "A clone is rewound to what its source was before it was cloned.",
+    summary: "The window of a clone begins before its fork point, so it is rewound to there.",
     scope: "clone-rewound",
     caughtBy: "B6",
-    rule: "branch.isAfterFork",
-    replacement: () => true,
+    rule: "volume.takeForkPoint",
+    replacement: enqueueActions(({ enqueue }) => {
+      enqueue(volume.implementations.actions["takeForkPoint"] as never);
+      enqueue.assign(({ context }) => context.keepFrom === undefined ? {} : { keepFrom: NO_LSN });
+    }),
   },
 ];

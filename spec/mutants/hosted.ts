@@ -17,7 +17,7 @@ import { segmentMutants } from "./segment.ts";
 import { simulatedMutants } from "./simulated.ts";
 import { writerMutants } from "./writer.ts";
 
-/** The mutants of the protocol's machines and of the pages of clones. */
+/** The mutants of the protocol's machines. */
 export const hostedMutants: readonly Mutant[] = [
   ...quorumMutants,
   ...writerMutants,

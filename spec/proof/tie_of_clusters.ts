@@ -27,7 +27,7 @@ const settingOf = ({ options: { lal }, firstGroups: groups, placement }: Simulat
 );
 
 /** The machines that hold none of the proof's facts: they only ask the others for something. */
-const WITHOUT_FACTS: ReadonlySet<string> = new Set(["clone", "controlPlane", "failover"]);
+const WITHOUT_FACTS: ReadonlySet<string> = new Set(["clone", "controlPlane", "failover", "layers"]);
 
 function goesForward({ machine, event, before }: ProtocolStep): boolean {
   return machine === "volume" && event.type === "backtrack" &&

@@ -1,219 +1,151 @@
 /**
- * The refinement mapping of the clone model: the events of its steps and states.
+ * The refinement mapping of a family of volumes: the events of its steps and states. A read has the
+ * page that the node's disk would serve, if it obeys its layers.
  *
  * @module
  */
 import { type GlobalState, memoizeRule, type Transition } from "../../checker/mod.ts";
-import { type Lsn, NO_LSN, type PhysicalId, type VolumeId } from "../../model/basics.ts";
 import {
-  type BranchContext,
-  branchIn,
+  isBlockReply,
+  NO_LSN,
+  type PageId,
+  pageLsn,
+  type ProtocolStep,
+  type RedoRecord,
+  type StoredLayers,
+  type VolumeId,
+  type WriterContext,
+} from "../../model/basics.ts";
+import {
+  actorsOfVolume,
   type CloneBounds,
-  type CloneMove,
-  type CloneSystem,
+  type CloneContext,
+  type CloneMachines,
+  cloneMachines,
+  cloneSystem,
   describeCloneBounds,
-  mayRewind,
-  type PagesContext,
-  pageTableIn,
-  volumesPointingAt,
+  FAMILY_LAYERS,
+  neededLog,
+  protocolStepsOf,
+  usersOf,
 } from "../../model/mod.ts";
+import { blockIn, blockServed, type PageRows } from "../../model/simulation/mod.ts";
 import type { EventKind, TraceEvent } from "../../traces/mod.ts";
-import { type ObservableSystem, pageAnswerOf } from "./observable_system.ts";
+import type { ObservableSystem, SystemKind } from "./observable_system.ts";
+import { layersLines, pageLines, type PagesIn } from "./steps/mod.ts";
+import { writeEventsOf } from "./storage_summary.ts";
 
-/** The physical page that stores a page, and the last record applied to it. */
-interface PagePointer {
-  readonly physical: PhysicalId;
-  readonly lsn: Lsn;
+/** Builds the systems of a family of volumes. */
+export const cloneKind: SystemKind<CloneBounds, CloneMachines> = {
+  kind: "clones",
+  machinesFor: cloneMachines,
+  system: observableFamily,
+};
+
+const EVENT_KINDS = "clone-limit write vdl read clone page free usage delete-volume backtrack end"
+  .split(" ") as EventKind[];
+
+function observableFamily(
+  name: string,
+  bounds: CloneBounds,
+  machines: CloneMachines,
+): ObservableSystem {
+  const history = memoizeRule((state) => historyOf(bounds, state));
+  return {
+    ...cloneSystem(name, bounds, machines),
+    size: describeCloneBounds(bounds),
+    eventKinds: EVENT_KINDS,
+    header: [
+      { kind: "clone-limit", clones: bounds.limit },
+      { kind: "initial", lsn: NO_LSN, volume: Object.keys(bounds.volumes)[0]! },
+    ],
+    eventsOf: (transition) =>
+      protocolStepsOf(transition).flatMap((step) => stepEvents(bounds, step, transition)),
+    summary: (state) => ({ history: () => history(state) }),
+  };
 }
 
-/** The group of every page: the model of clones has one group only. */
-const ONLY_GROUP = "p0";
+const volumeOf = (actor: string): VolumeId => actor.split("/")[0]!;
 
-/** Whether a clone has its own copy of every page. */
-function isFullCopy(state: GlobalState, volume: VolumeId): boolean {
-  return pageTableIn(state).sources[volume] === undefined;
+const ownRecords = ({ log, start }: WriterContext): RedoRecord[] => log.slice(start.records.length);
+
+/** Only the first writer of a volume writes, and its segment has each record that it names. */
+function rowsIn(state: GlobalState, page: PageId): PageRows {
+  return (segment) =>
+    ownRecords(state.local(actorsOfVolume(volumeOf(segment)).writers[0]).context)
+      .filter((record) => record.page === page).map(({ lsn }) => lsn);
 }
 
-/** The physical page and the contents of each page of a volume. */
-function pagePointers(
-  { pointers, contents }: PagesContext,
-  volume: VolumeId,
-): Record<string, PagePointer> {
-  return Object.fromEntries(
-    Object.entries(pointers[volume] ?? {}).map(([page, physical]) => {
-      return [page, { physical, lsn: contents[physical]?.at(-1) ?? NO_LSN }];
-    }),
-  );
+function pagesIn({ volumes }: CloneBounds, state: GlobalState): PagesIn {
+  const pages = [...new Set(Object.values(volumes).flatMap(({ workload }) => workload.flat()))];
+  return (_, version) =>
+    pages.map((page) => ({ page, lsn: pageLsn(blockIn(version, rowsIn(state, page))) }));
 }
 
-/**
- * The events that lead to a state. A volume writes nothing after a backtrack, so the events can be
- * ordered: clones, then backtracks, then the current page pointers.
- */
-function historyOf({ volumes, sharing }: CloneBounds, state: GlobalState): TraceEvent[] {
-  const table = pageTableIn(state);
-  const names = Object.keys(volumes).filter((volume) => !state.local(volume).matches("absent"));
-  const garbage = Object.keys(table.contents)
-    .filter((physical) => volumesPointingAt(table, physical).length === 0)
-    .map((physical): TraceEvent => {
-      const [volume, page] = physical.split(".") as [VolumeId, string];
-      return { kind: "page", page, physical, lsn: NO_LSN, volume };
-    });
+function cloneEvents({ order, point }: CloneContext): TraceEvent[] {
+  return point ? [{ kind: "clone", of: order.source, as: order.name, at: point.at }] : [];
+}
+
+/** What a writer has written and announced, apart from what it had before. */
+function writerEvents(volume: VolumeId, now: WriterContext, old?: WriterContext): TraceEvent[] {
+  const written = now.log.slice(Math.max(now.start.records.length, old?.log.length ?? 0));
+  const hasRisen = now.vdl > (old ?? now.start).vdl;
+  const events: TraceEvent[] = [
+    ...writeEventsOf(written),
+    ...hasRisen ? [{ kind: "vdl", lsn: now.vdl } as const] : [],
+  ];
+  return events.map((event) => ({ ...event, volume }));
+}
+
+function stepEvents(bounds: CloneBounds, step: ProtocolStep, { after }: Transition): TraceEvent[] {
+  const { machine, event, sent: [reply] } = step;
+  const volume = volumeOf(step.actor);
+  if (machine === "layers") return layersLines(step, pagesIn(bounds, after));
+  if (event.type === "pinned") return cloneEvents(step.after.context);
+  if (event.type === "backtrack") return [{ kind: "backtrack", actual: event.target, volume }];
+  if (event.type === "delete") return [{ kind: "delete-volume", name: volume }];
+  if (event.type === "allocate" || event.type === "ack") {
+    return writerEvents(volume, step.after.context, step.before.context);
+  }
+  if (event.type !== "serve" || reply === undefined || !isBlockReply(reply)) return [];
+  const { page, at, spans } = reply;
+  const stored: StoredLayers = after.local(FAMILY_LAYERS).context;
+  const order = { ...stored, log: neededLog(stored) };
+  const block = blockServed(order, { segment: step.actor, spans: spans! }, rowsIn(after, page));
+  return [{ kind: "read", page, at, lsn: pageLsn(block), volume }];
+}
+
+/** The events that lead to a state: each volume's log, then the stored pages, then the deletions. */
+function historyOf(bounds: CloneBounds, state: GlobalState): TraceEvent[] {
+  const names = Object.keys(bounds.volumes);
+  const stored: StoredLayers = state.local(FAMILY_LAYERS).context;
+  const pages = pagesIn(bounds, state);
+  // A version that has no user belongs to the deleted volume that has used it last.
+  const unused = Object.entries(stored.versions).filter(([one]) =>
+    usersOf(stored, one).length === 0
+  )
+    .flatMap(([version, { layers }]) =>
+      pageLines(
+        { ...stored, segments: { [layers[0]!.of]: { layers, version } } },
+        layers[0]!.of,
+        pages,
+      )
+    );
   return [
-    { kind: "clone-limit", clones: sharing },
     ...names.flatMap((volume) => logEvents(state, volume)),
-    ...names.flatMap((volume): TraceEvent[] => {
-      const { rewound } = branchIn(state, volume);
-      return rewound ? [{ kind: "backtrack", actual: rewound.to, volume }] : [];
-    }),
-    ...garbage,
-    ...names.flatMap((volume) =>
-      Object.entries(pagePointers(table, volume))
-        .map(([page, pointer]) => ({ kind: "page", page, ...pointer, volume }) as const)
-    ),
-    ...names.filter((volume) => state.local(volume).matches("deleted"))
+    ...unused,
+    ...Object.keys(stored.segments).flatMap((segment) => pageLines(stored, segment, pages)),
+    ...names.filter((name) => state.local(actorsOfVolume(name).volume).matches("deleted"))
       .map((name) => ({ kind: "delete-volume", name }) as const),
   ];
 }
 
-/** The events of a volume's creation, and of its writes and announcements before any backtrack. */
 function logEvents(state: GlobalState, volume: VolumeId): TraceEvent[] {
-  const branch = branchIn(state, volume);
-  const { fork, rewound } = branch;
-  const { log, vdl } = rewound ?? branch;
-  const start = fork?.at ?? NO_LSN;
-  const full = isFullCopy(state, volume);
+  const own = actorsOfVolume(volume);
+  const { rewind } = state.local(own.volume).context;
   return [
-    ...fork
-      ? [{ kind: "clone", of: fork.of, as: volume, at: start, ...full && { full } } as const]
-      : [],
-    ...writeEvents(log, volume),
-    ...!rewound && branch.vcl > start ? [{ kind: "vcl", lsn: branch.vcl, volume } as const] : [],
-    ...vdl > start ? [{ kind: "vdl", lsn: vdl, volume } as const] : [],
+    ...cloneEvents(state.local(own.clone).context),
+    ...writerEvents(volume, state.local(own.writers[0]).context),
+    ...rewind ? [{ kind: "backtrack", actual: rewind.target, volume } as const] : [],
   ];
-}
-
-/** The event kinds that the clone model can produce. */
-export const CLONE_EVENT_KINDS: readonly EventKind[] = [
-  "clone-limit",
-  "write",
-  "vcl",
-  "vdl",
-  "read",
-  "clone",
-  "page",
-  "free",
-  "usage",
-  "delete-volume",
-  "backtrack",
-  "end",
-];
-
-/** The event kinds that a clone system with these bounds can produce. */
-function cloneEventKinds(bounds: CloneBounds): readonly EventKind[] {
-  return mayRewind(bounds)
-    ? CLONE_EVENT_KINDS
-    : CLONE_EVENT_KINDS.filter((kind) => kind !== "backtrack");
-}
-
-/** The events of a step, in the order in which they become true. */
-function cloneEvents({ bounds }: CloneSystem, step: Transition): TraceEvent[] {
-  const { move, before, after } = step;
-  const { label } = move as CloneMove;
-  const old = pageTableIn(before);
-  const now = pageTableIn(after);
-  switch (label.action) {
-    case "create":
-      return [{ kind: "clone-limit", clones: bounds.sharing }];
-    case "allocate": {
-      const [written, all] = [before, after].map((state) => branchIn(state, label.volume).log);
-      return writeEvents(all!.slice(written!.length), label.volume);
-    }
-    case "complete":
-      return pointEvents(step, label.volume);
-    case "read": {
-      const { volume, page } = label;
-      const { lsn } = pageAnswerOf({ move, before, after });
-      return [{ kind: "read", page, at: branchIn(after, volume).vdl, lsn, volume }];
-    }
-    case "clone": {
-      const { of, volume } = label;
-      const full = isFullCopy(after, volume);
-      const { at } = branchIn(after, volume).fork!;
-      const given = full ? {} : { [volume]: pagePointers(old, of) };
-      return [
-        { kind: "clone", of, as: volume, at, ...full && { full } },
-        ...pageEvents(old, now, given),
-      ];
-    }
-    case "rewind": {
-      const { volume, to } = label;
-      return [
-        { kind: "backtrack", target: to, actual: to, volume },
-        ...pageEvents(old, now),
-      ];
-    }
-    case "delete":
-      return [{ kind: "delete-volume", name: label.volume }, ...pageEvents(old, now)];
-    case "apply":
-    case "free":
-      return pageEvents(old, now);
-  }
-}
-
-/** The `write` events of whole mini-transactions, each named by its first LSN. */
-function writeEvents(records: BranchContext["log"], volume: VolumeId): TraceEvent[] {
-  let mtr = "";
-  return records.map(({ lsn, prev, page, cpl }, i) => {
-    if (i === 0 || records[i - 1]!.cpl) mtr = `m${lsn}`;
-    return { kind: "write", lsn, pg: ONLY_GROUP, prev, page, mtr, ...cpl && { cpl }, volume };
-  });
-}
-
-function pointEvents({ before, after }: Transition, volume: VolumeId): TraceEvent[] {
-  const old = branchIn(before, volume);
-  const { vcl, vdl } = branchIn(after, volume);
-  return [
-    { kind: "vcl", lsn: vcl, volume },
-    ...vdl === old.vdl ? [] : [{ kind: "vdl", lsn: vdl, volume } as const],
-  ];
-}
-
-type PagePointers = Readonly<Record<VolumeId, Readonly<Record<string, PagePointer>>>>;
-
-/** The events for changes to page pointers, page contents, freed pages and billed storage. */
-function pageEvents(old: PagesContext, now: PagesContext, given: PagePointers = {}): TraceEvent[] {
-  const before = (volume: VolumeId) => given[volume] ?? pagePointers(old, volume);
-  const moved = Object.keys(now.pointers).flatMap((volume) =>
-    Object.entries(pagePointers(now, volume))
-      .filter(([page, { physical, lsn }]) => {
-        const known = before(volume)[page];
-        return known?.physical !== physical || known.lsn !== lsn;
-      })
-      .map(([page, pointer]) => ({ kind: "page", page, ...pointer, volume }) as const)
-  );
-  const freed = Object.keys(old.contents).filter((physical) => !(physical in now.contents));
-  const roots = new Set([...Object.keys(old.charged), ...Object.keys(now.charged)]);
-  const charged = [...roots].filter((root) => (old.charged[root] ?? 0) !== (now.charged[root] ?? 0))
-    .map((of) => ({ kind: "usage", of, pages: now.charged[of] ?? 0 }) as const);
-  return [
-    ...moved,
-    ...freed.map((physical) => ({ kind: "free", physical }) as const),
-    ...charged,
-  ];
-}
-
-/** A family of clones as an observable system. */
-export function observableClones(system: CloneSystem): CloneSystem & ObservableSystem {
-  const history = memoizeRule((state) => historyOf(system.bounds, state));
-  return {
-    ...system,
-    size: describeCloneBounds(system.bounds),
-    eventKinds: cloneEventKinds(system.bounds),
-    header: Object.entries(system.bounds.volumes).flatMap(([volume, { of }]) =>
-      of === undefined ? [{ kind: "initial", lsn: NO_LSN, volume } as const] : []
-    ),
-    eventsOf: (step) => cloneEvents(system, step),
-    summary: (state) => ({ history: () => history(state) }),
-  };
 }

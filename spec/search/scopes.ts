@@ -6,11 +6,7 @@
 import recorded from "./ledger.json" with { type: "json" };
 import { type Bounds, storageScopes } from "../../model/basics.ts";
 import {
-  type CloneBounds,
-  type CloneMachines,
-  cloneMachines,
   cloneScopes,
-  cloneSystem,
   forkScopes,
   type StorageMachines,
   storageMachines,
@@ -18,7 +14,7 @@ import {
 } from "../../model/mod.ts";
 import { backupScopes, growthScopes, lifecycleScopes } from "../../model/service/mod.ts";
 import { backupKind } from "../refinement/backup.ts";
-import { observableClones } from "../refinement/clones.ts";
+import { cloneKind } from "../refinement/clones.ts";
 import { forkKind } from "../refinement/forks.ts";
 import { growthKind } from "../refinement/growth.ts";
 import { lifecycleKind } from "../refinement/lifecycle.ts";
@@ -37,13 +33,6 @@ const storageKind: SystemKind<Bounds, StorageMachines, ObservableStorage> = {
   kind: "storage",
   machinesFor: storageMachines,
   system: (name, bounds, machines) => observableStorage(storageSystem(name, bounds, machines)),
-};
-
-/** Builds the systems that model the page accounting of clones. */
-export const cloneKind: SystemKind<CloneBounds, CloneMachines, ObservableSystem> = {
-  kind: "clones",
-  machinesFor: cloneMachines,
-  system: (name, bounds, machines) => observableClones(cloneSystem(name, bounds, machines)),
 };
 
 /** The scopes by name: those of the storage, the smallest first, then other systems. */

@@ -103,6 +103,13 @@ export class Audit {
     );
   }
 
+  /** Waits until no message is in flight. */
+  awaitSilence(): boolean {
+    const { volumes } = this.#cluster;
+    const isSilent = () => volumes.values().every(({ inFlight }) => inFlight.length === 0);
+    return this.#run.runUntil("the network does not fall silent", isSilent);
+  }
+
   /** Waits until the group of the last commit has collected that commit. */
   #collect(volume: SimulatedVolume): boolean {
     const state = inspect(volume);

@@ -7,11 +7,12 @@
  * @module
  */
 import fc from "fast-check";
-import type { CloneBounds, ClonePlan } from "../../model/mod.ts";
 import { type Fault, FAULTS, type Plan } from "../../model/simulation/mod.ts";
 
-/** The system of one run: the simulated cluster, or the page accounting of a family of clones. */
-export type Draw = { readonly plan: Plan } | { readonly family: CloneBounds };
+/** The system of one run. */
+export interface Draw {
+  readonly plan: Plan;
+}
 
 /** Picks one of its arguments. A failing run is shrunk towards the first argument. */
 const oneOf = fc.constantFrom;
@@ -67,32 +68,8 @@ const plans: fc.Arbitrary<Plan> = fc.record({
   plan.rates["resize"] ? { ...plan, copies: 6, tails: false } : plan
 );
 
-/** Random clones. `back` is the distance to a clone's source; short distances give deep chains. */
-const members = fc.record({
-  back: oneOf(1, 1, 2),
-  workload: fc.array(fc.subarray(["p1", "p2"], { minLength: 1 }), { maxLength: 2 }),
-  rewinds: oneOf(false, true, true),
-});
-
-const families: fc.Arbitrary<CloneBounds> = fc
-  .tuple(fc.array(members, { minLength: 3, maxLength: 4 }), oneOf(1, 2, 3, 3))
-  .map(([all, sharing]) => {
-    const volumes = all.map(({ back, workload, rewinds }, nth): [string, ClonePlan] => [
-      `v${nth + 1}`,
-      {
-        ...nth > 0 && { of: `v${Math.max(1, nth + 1 - back)}` },
-        workload,
-        ...rewinds && { rewinds },
-      },
-    ]);
-    return { volumes: Object.fromEntries(volumes), sharing };
-  });
-
 /** The generator of the systems of a swarm. */
-export const draws: fc.Arbitrary<Draw> = fc.noBias(fc.oneof(
-  { weight: 11, arbitrary: plans.map((plan): Draw => ({ plan })) },
-  { weight: 1, arbitrary: families.map((family): Draw => ({ family })) },
-));
+export const draws: fc.Arbitrary<Draw> = fc.noBias(plans.map((plan) => ({ plan })));
 
 /** The system that a seed generates. */
 export function drawOf(seed: number): Draw {

@@ -15,13 +15,4 @@ export {
   SIMULATED_MACHINES,
   STALLED,
 } from "./run.ts";
-export {
-  describeDraw,
-  hasMachineOf,
-  type Outcome,
-  replayDraw,
-  runPlan,
-  runSeed,
-  shrinkPath,
-  shrinkSeed,
-} from "./swarm.ts";
+export { type Outcome, replayDraw, runPlan, runSeed, shrinkPath, shrinkSeed } from "./swarm.ts";

@@ -14,6 +14,7 @@ import {
   type RecoveryContext,
 } from "../../model/basics.ts";
 import {
+  blockIn,
   type ClusterEvent,
   type ClusterObserver,
   inspect,
@@ -23,7 +24,9 @@ import {
 import { type EventKind, type TraceEvent, VERSION } from "../../traces/mod.ts";
 import { getOrAdd } from "../monitor/collections.ts";
 import {
+  layersLines,
   linesOf,
+  type PagesIn,
   type RecordedDisks,
   type RecordedVolume,
   rewindEpoch,
@@ -31,21 +34,23 @@ import {
 
 const KINDS = `write store gossip baseline ack scl pgcl vcl vdl coalesce stage collect
   begin commit-requested commit-acked volume-epoch membership-epoch truncate start recovery open discard
-  close backtrack clone inherit delete-volume read replica-vdl crash restart az-down az-up disk-loss`;
+  close backtrack clone inherit delete-volume read replica-vdl crash restart az-down az-up disk-loss
+  page free usage`;
 
-/** The kinds that the machines record. With cold logs, they do not apply single records to blocks. */
-export function recordedKinds(hasColdLog: boolean): EventKind[] {
-  const unrecorded = hasColdLog ? ["coalesce", "stage"] : [];
-  return KINDS.split(/\s+/).filter((kind) => !unrecorded.includes(kind)) as EventKind[];
+/** What decides which kinds of events a run records. */
+export interface RecordedFeatures {
+  /** With cold logs, segments do not apply single records to blocks. */
+  readonly hasColdLog?: boolean | undefined;
+  /** Without clones nothing is shared, so the stored pages are not worth recording. Default: true. */
+  readonly hasClones?: boolean;
 }
 
-/** The lines that the trace of a simulated cluster begins with. */
-export function headerOf(hasColdLog = false): TraceEvent[] {
-  const system = "the simulated cluster";
-  return [
-    { kind: "trace", version: VERSION, clock: "order", system, profile: "aurora" },
-    { kind: "declares", kinds: recordedKinds(hasColdLog) },
+function recordedKinds({ hasColdLog, hasClones = true }: RecordedFeatures): EventKind[] {
+  const unrecorded = [
+    ...hasColdLog ? ["coalesce", "stage"] : [],
+    ...hasClones ? [] : ["page", "free", "usage"],
   ];
+  return KINDS.split(/\s+/).filter((kind) => !unrecorded.includes(kind)) as EventKind[];
 }
 
 /** Turns what happens in a cluster into trace events. */
@@ -59,10 +64,18 @@ export class Recorder implements ClusterObserver {
 
   readonly #declared: ReadonlySet<string>;
 
-  constructor(write: (event: TraceEvent) => void, hasColdLog = false) {
+  constructor(write: (event: TraceEvent) => void, features: RecordedFeatures = {}) {
+    const kinds = recordedKinds(features);
     this.#write = write;
-    this.#declared = new Set(recordedKinds(hasColdLog));
-    headerOf(hasColdLog).forEach(write);
+    this.#declared = new Set(kinds);
+    const system = "the simulated cluster";
+    write({ kind: "trace", version: VERSION, clock: "order", system, profile: "aurora" });
+    write({ kind: "declares", kinds });
+  }
+
+  /** Ends the trace of a cluster in which no message is in flight. */
+  end(): void {
+    this.#write({ kind: "end" });
   }
 
   /** Writes a line. A spare may never become a member, so its lines wait for its `group` line. */
@@ -87,6 +100,11 @@ export class Recorder implements ClusterObserver {
   onStep(volume: SimulatedVolume, step: ProtocolStep): void {
     if (volume.groups.length === 0) return;
     const recorded = getOrAdd(this.#volumes, volume, () => new RecordedSimulation(volume));
+    if (step.machine === "layers") {
+      const lines = this.#declared.has("page") ? layersLines(step, recorded.pagesIn) : [];
+      for (const line of lines) this.#record(line);
+      return;
+    }
     for (const line of recorded.linesOf(step)) {
       if (line.kind === "group" || this.#declared.has(line.kind)) {
         this.#record({ ...line, volume: volume.name });
@@ -97,7 +115,9 @@ export class Recorder implements ClusterObserver {
 
 /** The storage node of a line that can be about a spare. Only the lines of instances have a volume. */
 function storageNodeOf(line: TraceEvent): string | undefined {
-  if (line.kind === "membership-epoch") return line.seg;
+  if (line.kind === "membership-epoch" || line.kind === "page" || line.kind === "usage") {
+    return line.seg;
+  }
   return "node" in line && line.volume === undefined ? line.node : undefined;
 }
 
@@ -107,12 +127,22 @@ class RecordedSimulation implements RecordedVolume {
   readonly instanceOf = instanceOf;
   readonly disks: RecordedDisks = {
     lsnsIn: (segment, spans) =>
-      this.#volume.disks.recordsIn(spans).filter(({ pg }) => pg === this.groupOf(segment))
+      this.#volume.disks.recordsIn(this.#volume.name, spans).filter(({ pg }) =>
+        pg === this.groupOf(segment)
+      )
         .map(({ lsn }) => lsn),
-    versionOf: (_, page, spans) => ({
+    versionOf: (segment, page, spans) => ({
       page,
-      lsn: pageLsn(this.#volume.disks.blockOf(page, spans)),
+      lsn: pageLsn(this.#volume.disks.blockOf(`${this.#volume.name}/${segment}`, page, spans)),
     }),
+  };
+  /** A group that has no records yet has its first page, so that every version holds one. */
+  readonly pagesIn: PagesIn = (segment, version) => {
+    const { disks } = this.#volume;
+    const [volume, name] = segment.split("/") as [string, string];
+    const pg = this.groupOf(name);
+    return [...new Set([`${pg}.0`, ...disks.pagesOf(volume, pg)])]
+      .map((page) => ({ page, lsn: pageLsn(blockIn(version, disks.rowsOf(page))) }));
   };
   readonly #volume: SimulatedVolume;
   /** Kept here, because a recovery's actor is removed with its instance. */

@@ -69,7 +69,7 @@ const SETTLING_STEPS = 20_000;
 
 /** The machines that the simulated cluster runs. Mutants of other machines have no effect. */
 export const SIMULATED_MACHINES =
-  /^(volume|writer|newWriter|recovery|segment|membership|replica|clone|controlPlane|failover)\./;
+  /^(volume|writer|newWriter|recovery|segment|layers|membership|replica|clone|controlPlane|failover)\./;
 
 /**
  * Returns a function that applies a mutant to the machine that it targets, and leaves other
@@ -118,6 +118,7 @@ export class CheckedRun {
   readonly path: ClusterStep[] = [];
   readonly #plan: Plan;
   readonly #monitor: Monitor;
+  readonly #recorder: Recorder;
   /** Every volume of the run, also the deleted ones. */
   readonly #volumes: SimulatedVolume[] = [];
   readonly #tie = new ClusterTie();
@@ -136,7 +137,8 @@ export class CheckedRun {
       onLine?.(event);
       line++;
       this.#monitor.take(new PrintedOnDemand(event, line));
-    }, plan.coldLog);
+    }, { hasColdLog: plan.coldLog, hasClones: Boolean(plan.rates.clone) });
+    this.#recorder = recorder;
     const options = clusterOptionsOf(plan);
     const mutate = mutant && mutating(mutant, options);
     this.#plan = plan;
@@ -182,7 +184,7 @@ export class CheckedRun {
 
   /** The states and transitions of the charts that the run has exercised so far. */
   charts(): ChartCoverage[] {
-    return mergeCoverage(this.#volumes.map((volume) => inspect(volume).charts));
+    return mergeCoverage([...this.#volumes, this.cluster.disks].map((one) => inspect(one).charts));
   }
 
   /** The verdicts so far. */
@@ -235,6 +237,7 @@ export class CheckedRun {
   /**
    * Like {@link settle}, and then uses each feature of the plan once more, and reads every page after
    * each: makes a clone, goes back to every mark and forward again, and collects the whole log.
+   * A run with clones then ends its trace, by which every unused page must be freed.
    */
   audit(): void {
     const audit = this.#audit();
@@ -245,6 +248,7 @@ export class CheckedRun {
       () => audit.checkCollection(),
     ];
     for (const check of checks) if (!check()) return;
+    if (this.#plan.rates.clone && audit.awaitSilence()) this.#recorder.end();
   }
 
   /** An audit depends only on the path so far, so that a replay ends as its run did. */

@@ -5,24 +5,11 @@
  * @module
  */
 import { DeltaDebugger } from "../../checker/delta_debugger.ts";
-import { type ChartCoverage, simulate } from "../../checker/mod.ts";
-import { type CloneBounds, cloneMachines, describeCloneBounds } from "../../model/mod.ts";
-import {
-  type ClusterStep,
-  describePlan,
-  formatStep,
-  parseStep,
-  type Plan,
-} from "../../model/simulation/mod.ts";
+import type { ChartCoverage } from "../../checker/mod.ts";
+import { type ClusterStep, formatStep, parseStep, type Plan } from "../../model/simulation/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
-import { invariants as allOfStorage } from "../invariants/catalogue.ts";
-import type { Mutant } from "../mutants/mutant.ts";
-import { buildSystem } from "../refinement/observable_system.ts";
-import { modelProperties } from "../search/properties.ts";
-import { cloneKind } from "../search/scopes.ts";
-import { traceOfPath } from "../search/verify.ts";
 import { type Draw, drawOf, shrunkDraw } from "./draws.ts";
-import { CheckedRun, type Failure, type RunOptions, SIMULATED_MACHINES, STALLED } from "./run.ts";
+import { CheckedRun, type Failure, type RunOptions, STALLED } from "./run.ts";
 
 /** The result of one run. */
 export interface Outcome {
@@ -52,19 +39,6 @@ const MAX_DRAWS = 16;
 const SEEDS_PER_DRAW = 4;
 /** The most steps that are replayed to shorten a path. */
 const MAX_REPLAYED = 150_000;
-
-/** Describes a generated system in one line. */
-export function describeDraw(draw: Draw): string {
-  return "plan" in draw
-    ? describePlan(draw.plan)
-    : `pages of clones: ${describeCloneBounds(draw.family)}`;
-}
-
-/** Does a system have the machine that a mutant changes? */
-export function hasMachineOf(draw: Draw, { rule }: Mutant): boolean {
-  if ("plan" in draw) return SIMULATED_MACHINES.test(rule);
-  return rule.split(".")[0]! in cloneMachines(draw.family);
-}
 
 /** Takes random steps in a plan's cluster, then ends the faults and audits the cluster. */
 export function runPlan(
@@ -98,54 +72,19 @@ function countVerbs(path: readonly ClusterStep[]): Record<string, number> {
   return counts;
 }
 
-function runFamily(
-  family: CloneBounds,
-  seed: number,
-  { mutant, invariants = allOfStorage }: RunOptions,
-): Outcome {
-  const system = buildSystem(cloneKind, "swarm", family, mutant);
-  // A family is checked on states, not on a trace, which suits only the built-in invariants.
-  const properties = modelProperties(
-    system,
-    invariants.filter((one) => allOfStorage.includes(one)),
-  );
-  const { steps, checks, violation } = simulate(system, {
-    seed,
-    steps: STEPS,
-    depth: 60,
-    // A deletion or a backtrack ends a volume's writes and clones, so make both less likely.
-    weight: ({ name }) => /deleted|goes\.back/.test(name) ? 0.2 : 1,
-    properties,
-  });
-  const failure = violation &&
-    { property: violation.property, why: violation.why, path: violation.path };
-  const ofTheCluster = { commits: 0, verbs: {}, charts: [], ruleChecks: {}, pagesRead: 0 };
-  return { draw: { family }, steps, checks, ...ofTheCluster, ...failure && { failure } };
+function runDraw({ plan }: Draw, seed: number, options: RunOptions): Outcome {
+  return runPlan(plan, seed, ({ path }) => path.length < STEPS, options);
 }
 
-function runDraw(draw: Draw, seed: number, options: RunOptions): Outcome {
-  if ("family" in draw) return runFamily(draw.family, seed, options);
-  return runPlan(draw.plan, seed, ({ path }) => path.length < STEPS, options);
-}
-
-/** Does a system have the machine of the mutant, if there is one? */
-function canRun(draw: Draw, { mutant }: RunOptions): boolean {
-  return !mutant || hasMachineOf(draw, mutant);
-}
-
-/**
- * Runs the system of a seed; `undefined` if the system lacks the machines that the options need.
- */
-export function runSeed(seed: number, options: RunOptions = {}): Outcome | undefined {
-  const draw = drawOf(seed);
-  return canRun(draw, options) ? runDraw(draw, seed, options) : undefined;
+/** Runs the system of a seed. */
+export function runSeed(seed: number, options: RunOptions = {}): Outcome {
+  return runDraw(drawOf(seed), seed, options);
 }
 
 /** Shrinks the failure of a seed to a system with fewer features and faults, and a shorter path. */
 export function shrinkSeed(seed: number, outcome: Outcome, options: RunOptions = {}): Outcome {
   let smallest = outcome;
   shrunkDraw(seed, (draw) => {
-    if (!canRun(draw, options)) return false;
     for (let nth = 0; nth < SEEDS_PER_DRAW; nth++) {
       const again = runDraw(draw, seed + nth, options);
       if (again.failure?.property !== outcome.failure!.property) continue;
@@ -157,14 +96,11 @@ export function shrinkSeed(seed: number, outcome: Outcome, options: RunOptions =
   return shrinkPath(smallest, options);
 }
 
-/**
- * Shortens the path of a failure. A stall is returned unchanged, and so is the failure of a clone
- * family, whose path the model checker has already shortened.
- */
+/** Shortens the path of a failure. A stall is returned unchanged. */
 export function shrinkPath(outcome: Outcome, options: RunOptions = {}): Outcome {
   const { draw } = outcome;
   let failure = outcome.failure!;
-  if ("family" in draw || failure.property === STALLED) return outcome;
+  if (failure.property === STALLED) return outcome;
   let replayed = 0;
   const search = new DeltaDebugger(failure.path.map((text) => parseStep(text, draw.plan)));
   for (const path of search.candidates()) {
@@ -193,10 +129,6 @@ export function replayDraw(
   path: readonly string[],
   options: Pick<RunOptions, "mutant" | "invariants" | "rules"> = {},
 ): { lines: TraceEvent[]; skipped: number[]; failure?: Failure } {
-  if ("family" in draw) {
-    const system = buildSystem(cloneKind, "swarm", draw.family, options.mutant);
-    return { lines: traceOfPath(system, path), skipped: [] };
-  }
   const lines: TraceEvent[] = [];
   const run = new CheckedRun(draw.plan, { ...options, onLine: (line) => lines.push(line) });
   const skipped = path.flatMap((text, nth) => run.take(run.parse(text)) ? [] : [nth + 1]);

@@ -32,7 +32,7 @@ const bySize = recordedSmallRuns.toSorted((one, other) => one.steps - other.step
 
 /** The scopes that the quick tests search: small ones, of different kinds of systems. */
 export const quickScopes: ReadonlySet<string> = new Set(
-  ["tiny", "long-mtr", "replica-sixteen", "life-clone", "clone-of-clone-rewound", "dsql-journal"],
+  ["tiny", "long-mtr", "replica-sixteen", "life-clone", "clone-rewound", "dsql-journal"],
 );
 
 /** For each invariant, the mutant with the shortest counterexample in a quick scope, if any. */

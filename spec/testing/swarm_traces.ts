@@ -22,10 +22,9 @@ export interface SwarmTrace {
 /** The seeds in which a mutant must be caught. */
 const SEEDS = 100;
 
-/** Runs a seed until a check fails; `undefined` if the system of the seed is not a cluster. */
-function traceOfSeed(seed: number, steps: number, options: RunOptions): SwarmTrace | undefined {
+/** Runs a seed until a check fails. */
+function traceOfSeed(seed: number, steps: number, options: RunOptions): SwarmTrace {
   const draw = drawOf(seed);
-  if (!("plan" in draw)) return undefined;
   let text = "";
   const run = new CheckedRun(draw.plan, {
     ...options,
@@ -42,12 +41,7 @@ function traceOfSeed(seed: number, steps: number, options: RunOptions): SwarmTra
 
 /** The traces of the first `count` clusters of the swarm, which run the correct machines. */
 export function correctTraces(count: number): SwarmTrace[] {
-  const traces: SwarmTrace[] = [];
-  for (let seed = 1; traces.length < count; seed++) {
-    const trace = traceOfSeed(seed, 500, { invariants: [] });
-    if (trace) traces.push(trace);
-  }
-  return traces;
+  return Array.from({ length: count }, (_, nth) => traceOfSeed(nth + 1, 500, { invariants: [] }));
 }
 
 /**
@@ -80,7 +74,7 @@ export function faultyTrace([name, code, known]: Catch): SwarmTrace {
   const mutant = mutantNamed(name);
   for (let nth = 0; nth < SEEDS; nth++) {
     const trace = traceOfSeed((known - 1 + nth) % SEEDS + 1, 1000, { mutant });
-    if (trace?.violated === code) return trace;
+    if (trace.violated === code) return trace;
   }
   throw new Error(`in none of ${SEEDS} seeds is ${code} the first invariant that ${name} violates`);
 }

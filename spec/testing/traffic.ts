@@ -12,7 +12,8 @@ import {
   randomWalk,
   type System,
 } from "../../checker/mod.ts";
-import { CLIENT, HOST } from "../../model/basics.ts";
+import { CLIENT, DISK, HOST } from "../../model/basics.ts";
+import { controlPlane } from "../../model/mod.ts";
 import { CLUSTER_TASKS } from "../../model/service/mod.ts";
 import { messagesOf } from "../refinement/observable_system.ts";
 
@@ -21,10 +22,11 @@ import { messagesOf } from "../refinement/observable_system.ts";
  * timers. Events that only make a machine send a message (`tell…`, `askFor…`) are not listed.
  */
 const ENVIRONMENT: Readonly<Record<string, string>> = {
-  volume: "create raiseEpoch backtrack",
+  volume: "create raiseEpoch backtrack delete",
   // `ack` and `gossip` messages are queued in the state of the sending segment: see `network.ts`.
-  writer: "open allocate undo depose miss ack",
-  segment: "persist sort coalesce stage damage scrub crash restart destroy mount probe gossip",
+  writer: "open submit allocate undo depose miss ack",
+  segment:
+    "persist sort compact coalesce stage damage scrub crash restart destroy mount probe gossip",
   recovery: "compute open crash",
   membership: "propose adopt discard",
   faults: "crash restart loseAz regainAz",
@@ -39,8 +41,9 @@ const ENVIRONMENT: Readonly<Record<string, string>> = {
   database: "create write stop start snapshot",
   node: "stage collect",
   archive: "expire restoreTo restoreSnapshot",
-  branch: "create allocate complete apply read clone rewind delete",
-  pages: "free",
+  // A search knows a segment of a clone by another name than the fork point does.
+  clone: "begin forked",
+  layers: "vacate",
   geometry: "create",
   engine: "write read crash",
 };
@@ -50,7 +53,10 @@ const READ_FROM_STATE = [
   // Memory that the machines of one instance share.
   /^(reader\.\w+\.(vdl|needs|epoch|membership|records)|writer\.tellPgmrpl\.readPoint)$/,
   // The receiver's own state: its epoch, or its place in the workload.
-  /^(engine\.askForGroup\.seenEpoch|database\.write\.batch|branch\.allocate\.pages)$/,
+  /^(engine\.askForGroup\.seenEpoch|database\.write\.batch)$/,
+  /^writer\.(tellRecord\.lsn|tellWindow\.vdl)$/,
+  // The operator knows how many clones there are.
+  /^clone\.begin\.order$/,
   // The network: a queued message, or how much of a stream has arrived.
   /^(writer\.ack\.|segment\.gossip\.|writer\.tell(Mtr|Commit)\.after$|writer\.tellVdl\.)/,
   // A scope has no control plane: a move requests a change based on the members that it sees.
@@ -61,7 +67,10 @@ const READ_FROM_STATE = [
 
 /** The messages observed on random walks through the scopes. Events are named `machine.type`. */
 class Traffic {
-  readonly chartedTypes = new Set<string>();
+  /** No scope has a control plane, which takes the answers to a probe. */
+  readonly chartedTypes = new Set<string>(
+    controlPlane({ pg: "", members: [], placement: {} }).events,
+  );
   readonly given = new Set<string>();
   readonly sentTypes = new Set<string>();
   /** Fields to which one move gives different values in different states. */
@@ -122,7 +131,7 @@ export function messageFlawsIn(systems: readonly System[]) {
   };
 }
 
-/** Is a message for a client or the host? Neither is modelled as a machine. */
+/** Is a message for a client, the host or a disk? None of them is modelled as a machine. */
 function leavesTheMachines({ type, address = [] }: Event): boolean {
-  return type === "page" || (address as string[]).some((to) => to === CLIENT || to === HOST);
+  return type === "page" || (address as string[]).some((to) => [CLIENT, HOST, DISK].includes(to));
 }

@@ -4,22 +4,18 @@
  * @module
  */
 import { NO_LSN, type PageId, type PhysicalId } from "../../model/basics.ts";
+import { FAMILY_SEGMENT } from "../../model/mod.ts";
 import type { Volume } from "../monitor/facts/catalog.ts";
 import type { Placement } from "../monitor/facts/physical.ts";
-import {
-  and,
-  each,
-  type Facts,
-  type Finding,
-  given,
-  isFalse,
-  type Known,
-  some,
-} from "../monitor/mod.ts";
+import { each, type Facts, type Finding, given, isFalse, type Known } from "../monitor/mod.ts";
 import type { RefutedClaim, WitnessDefinition } from "./witness.ts";
 
-function placementOf({ catalog, physical }: Facts, page: PageId): Known<Placement | undefined> {
-  return physical.placementOf(catalog.current, page);
+function placementOf(
+  { catalog, physical }: Facts,
+  page: PageId,
+  volume = catalog.current,
+): Known<Placement | undefined> {
+  return physical.placementOf(volume, page, FAMILY_SEGMENT);
 }
 
 /** Does a volume other than the current one point at a physical page? */
@@ -33,9 +29,6 @@ function familyOf({ catalog }: Facts, family = catalog.current.family): Volume[]
   for (const { clones } of volumes) volumes.push(...clones);
   return volumes;
 }
-
-const relativesOf = (facts: Facts) =>
-  familyOf(facts).filter((one) => one !== facts.catalog.current);
 
 export const cloneWitnesses: readonly WitnessDefinition[] = [
   {
@@ -79,24 +72,11 @@ export const cloneWitnesses: readonly WitnessDefinition[] = [
       catalog.current.parent?.deleted !== undefined && lsn! > NO_LSN && lsn! <= log.origin!.lsn,
   },
   {
-    id: "full-copy-beyond-the-limit",
-    summary: "A clone is a full copy, since the limit of copy-on-write clones is reached.",
-    scopes: ["clone"],
+    id: "volume-cloned-twice",
+    summary: "A volume that has a clone gets another.",
+    scopes: ["clone-limit"],
     on: "clone",
-    seen: (_, { full }) => full === true,
-  },
-  {
-    id: "same-lsn-in-two-volumes",
-    summary: "Two volumes of a family use the same LSN for different records of one page.",
-    scopes: ["clone-of-clone"],
-    on: "write",
-    seen: (facts, { page, lsn }) =>
-      some(
-        relativesOf(facts),
-        ({ naming: { first } }) =>
-          given(first.last("page", page!, lsn), (record) =>
-            record?.lsn === lsn && record.branch === first),
-      ),
+    seen: ({ catalog }) => given(catalog.current.family.clones.get(), (count) => count > 0),
   },
   {
     id: "page-freed-with-the-last-of-two-volumes",
@@ -116,40 +96,17 @@ export const cloneWitnesses: readonly WitnessDefinition[] = [
   },
   {
     id: "clone-rewound-to-its-fork",
-    summary: "A clone that is no full copy goes back to the point at which it was made.",
+    summary: "A clone goes back to the point at which it was made.",
     scopes: ["clone-rewound"],
     on: "backtrack",
-    seen: ({ catalog, log }, { actual }) =>
-      log.origin?.lsn === actual && catalog.current.parent !== undefined,
-  },
-  {
-    id: "own-page-rewound-in-place",
-    summary: "A volume with a relative rewinds a page that it does not share, without a copy.",
-    scopes: ["clone-rewound"],
-    on: "page",
-    seen: (facts, { page, physical, lsn }) =>
-      and(
-        given(facts.physical.contentOf(physical, page), (old) =>
-          old !== undefined && old.version.lsn > lsn!),
-        given(facts.backtracks.last(), Boolean),
-        some(relativesOf(facts), (other) =>
-          facts.catalog.exists(other)),
-      ),
+    seen: ({ log }, { actual }) => log.origin?.lsn === actual,
   },
   {
     id: "family-charged-for-a-copied-page",
-    summary: "A family is charged for more pages than its first volume has.",
+    summary: "A family is charged for more than one version of its pages.",
     scopes: ["clone-of-clone"],
     on: "usage",
-    seen: ({ catalog }, { of, pages }) => {
-      const written = new Set<PageId | undefined>();
-      const { branch, lsn } = catalog.familyNamed(of).root.first.end;
-      branch.find(NO_LSN, lsn, ({ write }) => {
-        written.add(write.page);
-        return false;
-      });
-      return pages > written.size;
-    },
+    seen: (_, { pages }) => pages > 1,
   },
 ];
 
@@ -161,16 +118,7 @@ export const refutedAboutClones: readonly RefutedClaim[] = [
     instead:
       "Neither does: each side gets a page of its own where it writes (User Guide, Cloning).",
     scope: "clone-of-clone",
-    path: [
-      "v1.is.created",
-      "v1.allocates",
-      "v1.completes",
-      "v1.applies",
-      "v1.allocates",
-      "v2.clones.v1",
-      "v1.completes",
-      "v1.applies",
-    ],
+    path: ["v1.is.created", "v1.writes", "v2.clones.v1", "v1.writes", "v1.collects"],
     holds: (facts) =>
       each(
         familyOf(facts, facts.catalog.familyNamed("v1")),
@@ -180,18 +128,18 @@ export const refutedAboutClones: readonly RefutedClaim[] = [
 ];
 
 /** Whether every page that a clone has not written has the source's current version. */
-function followsItsSource({ log, physical }: Facts, clone: Volume): Finding {
+function followsItsSource(facts: Facts, clone: Volume): Finding {
   const { parent, naming: { origin } } = clone;
   return parent &&
-    log.each(
+    facts.log.each(
       NO_LSN,
       origin!,
       ({ write: { page } }) =>
         given(
-          physical.placementOf(clone, page!),
+          placementOf(facts, page!, clone),
           (own) =>
-            given(physical.placementOf(parent, page!), (now) =>
-              !own || !now || own.version.lsn > origin!.lsn || own.version.lsn === now.version.lsn),
+            given(placementOf(facts, page!, parent), (now) =>
+              !own || !now || own.version.lsn > origin!.lsn || now.version.lsn <= origin!.lsn),
         ),
     );
 }

@@ -139,11 +139,12 @@ export class ControlPlane extends Host {
 
   /** Begins a clone at the VDL of a volume, or at one of its marks. */
   beginClone(source: VolumeId, name: string, at: Lsn | undefined): VolumeId {
+    const clones = Object.keys(this.directory.volumes).filter((one) => one !== "v1").length;
     const volume = this.#addVolume(name);
     this.#startActor({ volume, actor: CLONER });
     this.actors.give({ volume, actor: CLONER }, {
       type: "begin",
-      order: { name: volume, source, ...at !== undefined && { at } },
+      order: { name: volume, source, clones, ...at !== undefined && { at } },
     });
     return volume;
   }

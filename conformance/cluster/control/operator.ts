@@ -8,6 +8,7 @@ import {
   type Epoch,
   FAILOVER_MONITOR,
   type Lsn,
+  MAX_CLONES,
   VOLUME,
   type VolumeId,
 } from "../../../model/protocol/mod.ts";
@@ -237,6 +238,7 @@ export class ClusterOperator {
       throw new Refusal("a backtrack has undone that state, so it is out of reach for a clone");
     }
     const volume = this.#control.beginClone(source, as, moment?.lsn);
+    if (!volumes[volume]) throw new Refusal(`a cluster has at most ${MAX_CLONES} clones`);
     const isOver = () => !volumes[volume] || this.#writerOf(volume) !== undefined;
     await this.#until(isOver, () => new Error(`the clone ${as} is not open yet`));
     if (!volumes[volume]) {
@@ -244,7 +246,7 @@ export class ClusterOperator {
     }
   }
 
-  /** Deletes a volume. Its clones stay. */
+  /** Deletes a volume, and waits until the nodes that are up have freed its pages. Its clones stay. */
   async delete({ volume: name }: OperatorRequests["delete"]): Promise<void> {
     const volume = this.#idOf(name);
     const { volumes } = this.#control.directory;
@@ -258,6 +260,12 @@ export class ClusterOperator {
     await this.#until(ask, () => new Refusal(`a clone of ${name} is still being made`));
     this.#timeline.keepOnly(volume, []);
     this.#control.flush();
+    const { registry, directory: { version } } = this.#control;
+    const hasFreed = (node: string) => registry.lastReportOf(node)!.report.version >= version;
+    await this.#until(
+      () => registry.upAmong("nodes").every(hasFreed),
+      () => new Error(`${name} is deleted, but not every node has freed its pages yet`),
+    );
   }
 
   /** Lets the window of a volume begin at its oldest named mark, or else now. */

@@ -1,29 +1,33 @@
 /**
  * The records and pages of the segments on one node. A segment says which records count, as spans of
- * LSNs. This store applies them, and keeps once what several segments share.
+ * LSNs, and this store applies them. The machine of `model/protocol/layers.ts` says which layers of
+ * rows each segment reads, and what to keep. This store obeys, and decides nothing.
  *
- * Rows belong to layers. A segment writes to a layer of its own, and a segment of a clone also reads
- * the layers of its source, up to the fork point. So a clone copies nothing.
+ * A version is kept as an image of each page, or as the redo for that image while the redo is kept
+ * too. Versions that have the same last record of a page share its image.
  *
  * @module
  */
 import {
+  type Arrangement,
+  type Layer,
   type Lsn,
   minLsn,
+  NO_END,
   NO_LSN,
-  type SegmentContext,
   type Span,
   spansUpTo,
+  type StoredVersion,
 } from "../../../model/protocol/mod.ts";
 import { applyRedo, NO_PAGE, type Piece } from "../redo.ts";
 import { PAGE_SIZE } from "../sql/storage.ts";
 import { type Database, DiskDamage } from "./database.ts";
 
 const SCHEMA = [
-  `create table if not exists redo(layer integer, lsn integer, page integer, bytes blob, sum integer,
+  `create table if not exists redo(layer text, lsn integer, page integer, bytes blob, sum integer,
     primary key (layer, lsn, page)) without rowid`,
   "create index if not exists redo_of_page on redo(layer, page, lsn)",
-  `create table if not exists images(layer integer, lsn integer, page integer, bytes blob, sum integer,
+  `create table if not exists images(layer text, lsn integer, page integer, bytes blob, sum integer,
     unique (layer, page, lsn))`,
 ];
 
@@ -33,37 +37,27 @@ const LAYERS = "layers";
 /** A page gets a new image once it has this many changes since the last. */
 const LONGEST_CHAIN = 64;
 
-const ALL: Span = { first: NO_LSN, last: BigInt(Number.MAX_SAFE_INTEGER) };
-
-/** A layer, as far as one segment reads it. */
-interface Layer {
-  readonly id: number;
-  readonly upto: Lsn;
-}
-
 /** A piece in its layer. */
 interface Row extends Piece {
-  readonly layer: number;
+  /** The segment that has stored the piece. */
+  readonly layer: string;
 }
-
-/** What a segment's machine retains: every version above its GC point, and the last that is not annulled. */
-export type Retention = Pick<SegmentContext, "collected" | "annulled">;
 
 type Table = "redo" | "images";
 
 /** The contents of the segments on one node. A segment is named `VOLUME/SEGMENT`. */
 export class PageStore {
   readonly #database: Database;
-  readonly #retentionOf: (segment: string) => Retention;
   /** The layers of each segment, its own first. */
-  readonly #layers: Map<string, Layer[]>;
+  readonly #layers: Map<string, readonly Layer[]>;
+  /** The pages that have got an image from a baseline since the last order. */
+  readonly #replaced = new Set<number>();
   /** For each segment, how many changes each page has had since its last image. A restart forgets them. */
   readonly #chains = new Map<string, Map<number, number>>();
 
   /** @throws {DiskDamage} If any record or image has a wrong checksum. */
-  constructor(database: Database, retentionOf: (segment: string) => Retention) {
+  constructor(database: Database) {
     this.#database = database;
-    this.#retentionOf = retentionOf;
     this.#layers = database.load(LAYERS) ?? new Map();
     if (this.#layers.size === 0) { for (const sql of SCHEMA) database.update(sql); }
     for (const table of ["redo", "images"]) {
@@ -71,49 +65,48 @@ export class PageStore {
     }
   }
 
-  /** Makes an empty segment. */
-  create(segment: string): void {
-    const id = 1 + Math.max(0, ...[...this.#layers.values()].flat().map(({ id }) => id));
-    this.#layers.set(segment, [{ id, upto: ALL.last }]);
+  /** Follows the order of the layers machine that has the segments of one name. */
+  arrange(name: string, { segments, versions, log }: Arrangement): void {
+    const before = [...this.#layers].filter(([segment]) => segment.endsWith(`/${name}`));
+    const removed = before.map(([segment]) => segment).filter((segment) => !(segment in segments));
+    for (const segment of removed) {
+      this.#layers.delete(segment);
+      this.#chains.delete(segment);
+    }
+    for (const [segment, { layers }] of Object.entries(segments)) this.#layers.set(segment, layers);
     this.#database.save(LAYERS, this.#layers);
-  }
 
-  /** Lets the segment of a clone read what its source has up to an LSN. */
-  share(source: string, clone: string, upto: Lsn): void {
-    const shared = this.#layers.get(source)!.map((layer) => ({
-      ...layer,
-      upto: minLsn(layer.upto, upto),
-    }));
-    this.#layers.get(clone)!.push(...shared);
-    this.#database.save(LAYERS, this.#layers);
-  }
-
-  /** Removes a segment, and frees what no other segment needs. */
-  remove(segment: string): void {
-    const layers = this.#layers.get(segment) ?? [];
-    this.#layers.delete(segment);
-    this.#chains.delete(segment);
-    this.#database.save(LAYERS, this.#layers);
-    const sql = "select distinct page from images where layer = ?";
-    const pages = layers.flatMap(({ id }) => this.#database.query(sql).all(id));
-    this.#free(layers, ALL, pages.map(({ page }) => page as number));
+    const layers = [...new Set(before.flatMap(([, layers]) => layers.map(({ of }) => of)))];
+    const unneeded = layers.flatMap((layer) =>
+      gapsIn(log[layer] ?? []).map((span) => ({ layer, span }))
+    );
+    const kept = Object.values(versions);
+    const squashed = unneeded.flatMap(({ layer, span }) => this.#squash(layer, span, kept));
+    // Only a removal can leave an image unused whose page has no newer image.
+    const all = removed.length === 0
+      ? []
+      : this.#pagesIn("images", layers.map((of) => ({ of, upto: NO_END })), NO_END);
+    for (const page of new Set([...squashed, ...this.#replaced, ...all])) {
+      this.#dropImages(page, unneeded, kept);
+    }
+    this.#replaced.clear();
   }
 
   addRedo(segment: string, pieces: readonly Piece[]): void {
     const chains = this.#chains.get(segment) ?? new Map<number, number>();
     this.#chains.set(segment, chains);
     for (const piece of pieces) {
-      this.#insert("redo", { ...piece, layer: this.#layers.get(segment)![0]!.id });
+      this.#insert("redo", { ...piece, layer: this.#layersOf(segment)[0]!.of });
       if (piece.page !== NO_PAGE) chains.set(piece.page, (chains.get(piece.page) ?? 0) + 1);
     }
   }
 
-  /** Takes the images of a baseline, and frees what they replace above the old GC point `from`. */
-  addBaseline(segment: string, images: readonly Piece[], from: Lsn): void {
-    const layers = this.#layers.get(segment)!;
-    for (const image of images) this.#insert("images", { ...image, layer: layers[0]!.id });
-    const span = { first: from + 1n, last: this.#retentionOf(segment).collected };
-    this.#free(layers, span, images.map(({ page }) => page));
+  /** Takes the images of a baseline. The next order frees what they replace. */
+  addBaseline(segment: string, images: readonly Piece[]): void {
+    for (const image of images) {
+      this.#insert("images", { ...image, layer: this.#layersOf(segment)[0]!.of });
+      this.#replaced.add(image.page);
+    }
   }
 
   /** The redo of the records in a span, in order. With `most`, only the first records of a long span. */
@@ -122,10 +115,12 @@ export class PageStore {
       "select lsn from redo where layer = ? and lsn between ? and ? order by lsn limit 1 offset ?";
     const ends = most < 0
       ? []
-      : this.#inLayers(segment, span, sql, most).map(({ lsn }) => BigInt(lsn as number));
+      : this.#inLayers(this.#layersOf(segment), span, sql, most).map(({ lsn }) =>
+        BigInt(lsn as number)
+      );
     const part = { first: span.first, last: minLsn(span.last, ...ends) };
     const rows = this.#inLayers(
-      segment,
+      this.#layersOf(segment),
       part,
       "select * from redo where layer = ? and lsn between ? and ?",
     );
@@ -140,45 +135,50 @@ export class PageStore {
   /** The LSNs of the records in some spans, in order. */
   lsnsIn(segment: string, spans: readonly Span[]): Lsn[] {
     const sql = "select distinct lsn from redo where layer = ? and lsn between ? and ?";
-    const lsns = spans.flatMap((span) => this.#inLayers(segment, span, sql)).map(({ lsn }) =>
-      lsn as number
-    );
+    const lsns = spans.flatMap((span) => this.#inLayers(this.#layersOf(segment), span, sql)).map((
+      { lsn },
+    ) => lsn as number);
     return [...new Set(lsns)].sort((a, b) => a - b).map(BigInt);
   }
 
-  /** The last record in some spans, or else the GC point. */
+  /** The last record in some spans that is still stored as redo, if any. */
   lastLsnIn(segment: string, spans: readonly Span[]): Lsn {
     const sql =
       "select lsn from redo where layer = ? and lsn between ? and ? order by lsn desc limit 1";
-    const lsns = spans.flatMap((span) => this.#inLayers(segment, span, sql)).map(({ lsn }) =>
-      lsn as number
-    );
-    return BigInt(Math.max(Number(this.#retentionOf(segment).collected), ...lsns));
+    const lsns = spans.flatMap((span) => this.#inLayers(this.#layersOf(segment), span, sql)).map((
+      { lsn },
+    ) => lsn as number);
+    return BigInt(Math.max(0, ...lsns));
   }
 
   /** Builds a page from the records in some spans. Its LSN is that of the last record that changed it. */
   page(segment: string, page: number, spans: readonly Span[]): Row {
-    const image = this.#latestImage(segment, page, spans);
+    return this.#page(this.#layersOf(segment), page, spans);
+  }
+
+  #page(layers: readonly Layer[], page: number, spans: readonly Span[]): Row {
+    const image = this.#latestImage(layers, page, spans);
     const bytes = image?.bytes ?? new Uint8Array(PAGE_SIZE);
     const from = (image?.lsn ?? NO_LSN) + 1n;
     const sql =
       "select * from redo indexed by redo_of_page where layer = ? and lsn between ? and ? and page = ?";
     const redo = spans.filter(({ last }) => last >= from)
       .flatMap(({ first, last }) =>
-        this.#inLayers(segment, { first: first > from ? first : from, last }, sql, page)
+        this.#inLayers(layers, { first: first > from ? first : from, last }, sql, page)
       )
       .map(this.#checked).sort(byLsn);
     for (const piece of redo) applyRedo(bytes, piece.bytes);
-    const { lsn = NO_LSN, layer = 0 } = redo.at(-1) ?? image ?? {};
+    const { lsn = NO_LSN, layer = "" } = redo.at(-1) ?? image ?? {};
     return { page, lsn, layer, bytes };
   }
 
   /** Every page that the records in some spans have changed. */
   pages(segment: string, spans: readonly Span[]): Piece[] {
-    const span = { first: NO_LSN, last: spans.at(-1)?.last ?? NO_LSN };
+    const layers = this.#layersOf(segment);
+    const upto = spans.at(-1)?.last ?? NO_LSN;
     const numbers = [
-      ...this.#pagesIn("images", segment, span),
-      ...this.#pagesIn("redo", segment, span),
+      ...this.#pagesIn("images", layers, upto),
+      ...this.#pagesIn("redo", layers, upto),
     ];
     return [...new Set(numbers)].map((page) => this.page(segment, page, spans)).filter(({ lsn }) =>
       lsn > NO_LSN
@@ -190,105 +190,76 @@ export class PageStore {
     const chains = this.#chains.get(segment) ?? new Map<number, number>();
     const busy = chains.keys().filter((page) => chains.get(page)! >= LONGEST_CHAIN).toArray();
     for (const page of busy) chains.delete(page);
-    this.#writeImages(segment, busy, spans);
+    this.#writeImages(this.#layersOf(segment), busy, spans);
   }
 
-  /** Frees what a segment has given up above its old GC point `from`, unless others still need that. */
-  collect(segment: string, from: Lsn): void {
-    const span = { first: from + 1n, last: this.#retentionOf(segment).collected };
-    this.#free(this.#layers.get(segment)!, span, []);
+  #layersOf(segment: string): readonly Layer[] {
+    return this.#layers.get(segment)!;
   }
 
   /** An image goes to the layer of its last record, so that all who share that record share the image. */
-  #writeImages(segment: string, pages: readonly number[], spans: readonly Span[]): void {
+  #writeImages(layers: readonly Layer[], pages: readonly number[], spans: readonly Span[]): void {
     for (const page of pages) {
-      const image = this.page(segment, page, spans);
+      const image = this.#page(layers, page, spans);
       if (image.lsn > NO_LSN) this.#insert("images", image);
     }
   }
 
-  /** Deletes the redo in a span that no segment retains, and the old images of its pages and of others. */
-  #free(layers: readonly Layer[], span: Span, otherPages: readonly number[]): void {
-    const pages = layers.flatMap(({ id }) =>
-      this.#unretained(id, span).flatMap((part) => this.#squash(id, part))
-    );
-    for (const page of new Set([...pages, ...otherPages])) {
-      for (const { id } of layers) this.#dropOldImages(id, page);
-    }
-  }
-
-  /** The segments that read a layer, each with the spans of its pages at its GC point. */
-  #readersOf(layer: number) {
-    return [...this.#layers].flatMap(([segment, layers]) =>
-      layers.filter(({ id }) => id === layer).map(({ upto }) => {
-        const { collected, annulled } = this.#retentionOf(segment);
-        return {
-          segment,
-          retained: { from: collected, to: upto },
-          base: spansUpTo(collected, annulled),
-        };
-      })
-    );
-  }
-
-  /** The parts of a span of a layer at which no segment may read any more. */
-  #unretained(layer: number, { first, last }: Span): Span[] {
-    const retained = this.#readersOf(layer).map(({ retained }) => retained).filter(({ from, to }) =>
-      from < to
-    );
-    return spansUpTo(last, [{ from: NO_LSN, to: first - 1n }, ...retained]);
-  }
-
-  /** Replaces the redo in a span by an image for each segment that sees it. Returns the pages concerned. */
-  #squash(layer: number, { first, last }: Span): number[] {
+  /** Replaces the redo in a span by an image for each version that has it. Returns the pages concerned. */
+  #squash(layer: string, { first, last }: Span, kept: readonly StoredVersion[]): number[] {
     const where = "from redo where layer = ? and lsn between ? and ?";
     const rows = this.#database.query(`select distinct page ${where}`).all(layer, first, last);
     if (rows.length === 0) return [];
     const pages = rows.map(({ page }) => page as number).filter((page) => page !== NO_PAGE);
-    for (const { segment, retained, base } of this.#readersOf(layer)) {
-      if (retained.to >= first) this.#writeImages(segment, pages, base);
+    for (const { at, layers, spans } of kept) {
+      const hasRedo = layers.some(({ of, upto }) => of === layer && minLsn(at, upto) >= first);
+      if (hasRedo) this.#writeImages(layers, pages, spans);
     }
     this.#database.update(`delete ${where}`, layer, first, last);
     return pages;
   }
 
-  /** Deletes the images of a page that no segment retains, and that are not the base of any. */
-  #dropOldImages(layer: number, page: number): void {
-    const bases = this.#readersOf(layer).map(({ segment, base }) =>
-      this.#latestImage(segment, page, base)
-    )
-      .filter((image) => image?.layer === layer).map((image) => Number(image!.lsn));
+  /** Deletes the images of a page in some spans of layers, but for those of the kept versions. */
+  #dropImages(
+    page: number,
+    unneeded: readonly { readonly layer: string; readonly span: Span }[],
+    kept: readonly StoredVersion[],
+  ): void {
+    const images = kept.flatMap(({ layers, spans }) =>
+      this.#latestImage(layers, page, spans) ?? []
+    );
     const sql = "delete from images where layer = ? and page = ? and lsn between ? and ? " +
       "and lsn not in (select value from json_each(?))";
-    for (const { first, last } of this.#unretained(layer, ALL)) {
-      this.#database.update(sql, layer, page, first, last, JSON.stringify(bases));
+    for (const { layer, span } of unneeded) {
+      const spared = images.filter((image) => image.layer === layer).map(({ lsn }) => Number(lsn));
+      this.#database.update(sql, layer, page, span.first, span.last, JSON.stringify(spared));
     }
   }
 
-  #latestImage(segment: string, page: number, spans: readonly Span[]): Row | undefined {
+  #latestImage(layers: readonly Layer[], page: number, spans: readonly Span[]): Row | undefined {
     const sql =
       "select * from images where layer = ? and lsn between ? and ? and page = ? order by lsn desc limit 1";
     for (const span of spans.toReversed()) {
-      const image = this.#inLayers(segment, span, sql, page).map(this.#checked).sort(byLsn).at(-1);
+      const image = this.#inLayers(layers, span, sql, page).map(this.#checked).sort(byLsn).at(-1);
       if (image !== undefined) return image;
     }
     return undefined;
   }
 
-  #pagesIn(table: Table, segment: string, span: Span): number[] {
+  #pagesIn(table: Table, layers: readonly Layer[], upto: Lsn): number[] {
     const rows = this.#inLayers(
-      segment,
-      span,
+      layers,
+      { first: NO_LSN, last: upto },
       `select distinct page from ${table} where layer = ? and lsn between ? and ?`,
     );
     return [...new Set(rows.map(({ page }) => page as number))].filter((page) => page !== NO_PAGE);
   }
 
-  /** Runs a query, whose first parameters are a layer and two LSNs, on each layer of a segment. */
-  #inLayers(segment: string, { first, last }: Span, sql: string, ...more: number[]) {
-    return this.#layers.get(segment)!.filter(({ upto }) => upto >= first)
-      .flatMap(({ id, upto }) =>
-        this.#database.query(sql).all(id, first, minLsn(last, upto), ...more)
+  /** Runs a query, whose first parameters are a layer and two LSNs, on each of some layers. */
+  #inLayers(layers: readonly Layer[], { first, last }: Span, sql: string, ...more: number[]) {
+    return layers.filter(({ upto }) => upto >= first)
+      .flatMap(({ of, upto }) =>
+        this.#database.query(sql).all(of, first, minLsn(last, upto), ...more)
       );
   }
 
@@ -316,6 +287,11 @@ export class PageStore {
     if (row && this.#checksumOf(row) === sum) return row;
     throw new DiskDamage(`page ${page} at LSN ${lsn} has a wrong checksum`);
   };
+}
+
+/** The LSNs that are in none of some spans. */
+function gapsIn(spans: readonly Span[]): Span[] {
+  return spansUpTo(NO_END, spans.map(({ first, last }) => ({ from: first - 1n, to: last })));
 }
 
 const byLsn = (a: Piece, b: Piece) => Number(a.lsn - b.lsn);

@@ -2,69 +2,92 @@ import { assertEquals, assertThrows } from "@std/assert";
 import { it } from "@std/testing/bdd";
 import fc from "fast-check";
 import { ActorNetwork } from "../../../checker/mod.ts";
-import { pages, type PagesContext, pagesInUse } from "../../../model/mod.ts";
-import { type Lsn, spansUpTo } from "../../../model/protocol/mod.ts";
+import {
+  type Annulment,
+  type Emitted,
+  layers,
+  type Lsn,
+  type Message,
+  spansUpTo,
+} from "../../../model/protocol/mod.ts";
 import { temporaryFolder } from "../../cli/file_system.ts";
 import { redoBetween } from "../redo.ts";
 import { PAGE_SIZE } from "../sql/storage.ts";
 import { openDatabase } from "./testing/database.ts";
 import { type Database, DiskDamage } from "./database.ts";
-import { PageStore, type Retention } from "./page_store.ts";
+import { PageStore } from "./page_store.ts";
 
-/** A family of volumes with one segment each, in a page store and in the model's `pages`. */
+/** What a segment has, without any sharing. */
+interface Segment {
+  records: readonly { readonly lsn: Lsn; readonly page: number }[];
+  collected: Lsn;
+  annulled: readonly Annulment[];
+}
+
+/** A family of volumes with one segment each, in a page store that obeys a layers machine. */
 class Family {
-  readonly store: PageStore;
-  readonly retentions = new Map<string, Retention>();
+  readonly segments = new Map<string, Segment>([
+    ["v0/a1", { records: [], collected: 0n, annulled: [] }],
+  ]);
+  readonly #store: PageStore;
   readonly #database: Database;
-  readonly #model = new ActorNetwork(() => {});
+  readonly #actors = new ActorNetwork<Message, Emitted>(() => {});
   #lsn = 0n;
 
   constructor(database: Database) {
     this.#database = database;
-    this.store = new PageStore(database, (volume) => this.retentions.get(volume)!);
-    this.#model.spawn("pages", pages(15));
-    this.#model.give("pages", { type: "create", from: "v0" });
-    this.store.create("v0");
-    this.retentions.set("v0", { collected: 0n, annulled: [] });
+    this.#store = new PageStore(database);
+    this.#actors.spawn("a1", layers);
+    this.#tell({ type: "occupy", from: "v0/a1" });
   }
 
-  get table(): PagesContext {
-    return this.#model.local("pages")!.context;
+  #tell(event: Message): void {
+    for (const sent of this.#actors.give("a1", event) ?? []) {
+      if (sent.type === "arrange") this.#store.arrange("a1", sent);
+    }
   }
 
   /** A record sets the byte of its page that its LSN names. */
-  write(from: string, page: number): void {
+  write(name: string, page: number): void {
     this.#lsn++;
     const bytes = redoBetween(
       new Uint8Array(PAGE_SIZE),
       new Uint8Array(PAGE_SIZE).fill(1, Number(this.#lsn), Number(this.#lsn) + 1),
     );
-    this.store.addRedo(from, [{ lsn: this.#lsn, page, bytes }]);
-    this.#model.give("pages", { type: "apply", from, page: `${page}`, lsn: this.#lsn });
+    this.#store.addRedo(name, [{ lsn: this.#lsn, page, bytes }]);
+    const segment = this.segments.get(name)!;
+    segment.records = [...segment.records, { lsn: this.#lsn, page }];
   }
 
-  clone(of: string, from: string): void {
-    this.store.create(from);
-    this.store.share(of, from, this.#lsn);
-    this.retentions.set(from, this.retentions.get(of)!);
-    this.#model.give("pages", { type: "clone", of, from });
+  clone(source: string, from: string): void {
+    this.segments.set(from, { ...this.segments.get(source)! });
+    this.#tell({ type: "share", from, source, upto: this.#lsn });
+  }
+
+  /** Undoes the last record, unless it is collected. */
+  rewind(name: string): void {
+    const segment = this.segments.get(name)!;
+    const { lsn = 0n } = segment.records.at(-1) ?? {};
+    if (lsn <= segment.collected) return;
+    segment.records = segment.records.slice(0, -1);
+    segment.annulled = [...segment.annulled, { from: lsn - 1n, to: lsn }];
   }
 
   delete(from: string): void {
-    this.store.remove(from);
-    this.retentions.delete(from);
-    this.#model.give("pages", { type: "delete", from });
+    this.segments.delete(from);
+    this.#tell({ type: "vacate", from });
   }
 
-  collect(volume: string): void {
-    const { collected } = this.retentions.get(volume)!;
-    this.retentions.set(volume, { collected: this.#lsn, annulled: [] });
-    this.store.collect(volume, collected);
+  collect(from: string): void {
+    const segment = this.segments.get(from)!;
+    segment.collected = this.#lsn;
+    this.#tell({ type: "advance", from, at: this.#lsn, annulled: segment.annulled });
   }
 
   /** The records in a page that the store builds. */
-  read(volume: string, page: number): Lsn[] {
-    const { bytes } = this.store.page(volume, page, spansUpTo(this.#lsn, []));
+  read(name: string, page: number): Lsn[] {
+    const spans = spansUpTo(this.#lsn, this.segments.get(name)!.annulled);
+    const { bytes } = this.#store.page(name, page, spans);
     return [...bytes.keys()].filter((at) => bytes[at] === 1).map(BigInt);
   }
 
@@ -86,41 +109,41 @@ async function withFamily(use: (family: Family, database: Database) => void): Pr
 const PAGES = [0, 1, 2];
 const steps = fc.array(
   fc.tuple(
-    fc.constantFrom("write", "write", "clone", "delete", "collect"),
+    fc.constantFrom("write", "write", "write", "clone", "delete", "collect", "rewind"),
     fc.nat(9),
     fc.constantFrom(...PAGES),
   ),
-  { maxLength: 30, size: "max" },
+  { maxLength: 40, size: "max" },
 );
 
-it("a node's disk serves the pages of the model's `pages`, and after garbage collection stores as many", async () => {
+const lsnsOf = ({ records }: Segment, page: number) =>
+  records.filter((record) => record.page === page).map(({ lsn }) => lsn);
+
+function assertOwnPages(family: Family): void {
+  for (const [name, segment] of family.segments) {
+    for (const page of PAGES) assertEquals(family.read(name, page), lsnsOf(segment, page));
+  }
+}
+
+it("a disk that obeys its layers serves each volume its own pages, and after garbage collection stores each once", async () => {
   await fc.assert(
     fc.asyncProperty(steps, (all) =>
       withFamily((family) => {
         for (const [nth, [verb, choice, page]] of all.entries()) {
-          const volumes = [...family.retentions.keys()];
-          const volume = volumes[choice % volumes.length]!;
-          if (verb === "write") family.write(volume, page);
-          if (verb === "clone" && volumes.length < 6) family.clone(volume, `v${nth + 1}`);
-          if (verb === "delete" && volumes.length > 1) family.delete(volume);
-          if (verb === "collect") family.collect(volume);
+          const names = [...family.segments.keys()];
+          const name = names[choice % names.length]!;
+          if (verb === "write") family.write(name, page);
+          if (verb === "clone" && names.length < 6) family.clone(name, `v${nth + 1}/a1`);
+          if (verb === "delete" && names.length > 1) family.delete(name);
+          if (verb === "collect" || verb === "rewind") family[verb](name);
         }
-        const { pointers, contents } = family.table;
-        const assertSamePages = () => {
-          for (const [volume, own] of Object.entries(pointers)) {
-            assertEquals(
-              PAGES.map((page) => family.read(volume, page)),
-              PAGES.map((page) => contents[own[page] ?? ""] ?? []),
-            );
-          }
-        };
-        assertSamePages();
-        for (const volume of family.retentions.keys()) family.collect(volume);
-        assertSamePages();
-        assertEquals([family.rowsIn("redo"), family.rowsIn("images")], [
-          0,
-          pagesInUse(family.table)["v0"],
-        ]);
+        assertOwnPages(family);
+        for (const name of family.segments.keys()) family.collect(name);
+        assertOwnPages(family);
+        const lastRecords = family.segments.values()
+          .flatMap((segment) => PAGES.flatMap((page) => lsnsOf(segment, page).slice(-1)));
+        assertEquals(family.rowsIn("redo"), 0);
+        assertEquals(family.rowsIn("images"), new Set(lastRecords).size);
       })),
     { numRuns: 40 },
   );
@@ -128,15 +151,15 @@ it("a node's disk serves the pages of the model's `pages`, and after garbage col
 
 it("a clone that collects its log stores nothing while its source keeps that log", () =>
   withFamily((family) => {
-    for (const page of PAGES) family.write("v0", page);
-    family.clone("v0", "v1");
-    family.collect("v1");
+    for (const page of PAGES) family.write("v0/a1", page);
+    family.clone("v0/a1", "v1/a1");
+    family.collect("v1/a1");
     assertEquals([family.rowsIn("redo"), family.rowsIn("images")], [PAGES.length, 0]);
   }));
 
 it("a page with a damaged record is not served", () =>
   withFamily((family, database) => {
-    family.write("v0", 1);
+    family.write("v0/a1", 1);
     database.update("update redo set bytes = x'0001000107'");
-    assertThrows(() => family.read("v0", 1), DiskDamage, "page 1 at LSN 1");
+    assertThrows(() => family.read("v0/a1", 1), DiskDamage, "page 1 at LSN 1");
   }));

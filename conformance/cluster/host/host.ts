@@ -174,12 +174,13 @@ export abstract class Host {
       const [volume, actor] = to.includes("/")
         ? to.split("/") as [string, string]
         : [from.volume, to];
-      if (this.#congested.has(this.#processOf({ volume, actor }))) continue;
+      const isLocal = this.actors.stateOf({ volume, actor }) !== undefined;
+      if (!isLocal && this.#congested.has(this.#processOf({ volume, actor }))) continue;
       packed ??= this.pack(from, message);
       const sender = volume === from.volume ? from.actor : inVolume(from.volume, from.actor);
       const envelope = { volume, actor, from: sender, ...packed };
-      if (this.actors.stateOf(envelope) === undefined) this.post(envelope);
-      else this.deliver(envelope);
+      if (isLocal) this.deliver(envelope);
+      else this.post(envelope);
     }
   }
 

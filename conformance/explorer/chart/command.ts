@@ -6,13 +6,12 @@
 import { extname } from "node:path";
 import type { AnyStateMachine } from "xstate";
 import {
-  branch,
   clone,
   controlPlane,
   failover,
   faults,
+  layers,
   membership,
-  pages,
   reader,
   recovery,
   replica,
@@ -72,6 +71,7 @@ const options = {
 export const modelMachines: Readonly<Record<string, AnyStateMachine>> = {
   volume,
   segment,
+  layers,
   writer: writer({ groups: {}, workload: [], lal: 0n }),
   reader,
   recovery: recovery({ groups: {}, lal: 0n }),
@@ -81,8 +81,6 @@ export const modelMachines: Readonly<Record<string, AnyStateMachine>> = {
   controlPlane: controlPlane({ pg: "p1", members: [], placement: {} }),
   membership: membership({ pg: "p1", members: [], placement: {} }),
   faults: faults({ azs: 1, copies: 1 }),
-  branch,
-  pages: pages(15),
   geometry: geometry({ groups: 1, limit: 6400 }),
   engine: engine(1),
   database,

@@ -7,6 +7,7 @@
 import {
   clone,
   failover,
+  layers,
   type Mechanism,
   recovery,
   segment,
@@ -15,7 +16,7 @@ import {
 } from "../../../model/mod.ts";
 import { type Chart, chartOf, type ChartState } from "./chart.ts";
 import { excerptOf } from "./excerpt.ts";
-import { pageView, recordView } from "./views.ts";
+import { recordView } from "./views.ts";
 
 interface Recipe {
   /** The mechanism in two sentences. */
@@ -53,9 +54,8 @@ export function mechanismCharts(): Readonly<Record<Mechanism, Chart>> {
     }),
     clone: chartFrom("clone", {
       summary: "A clone shares the storage of its source up to one point of the log, so making " +
-        "it copies nothing. A page is copied only when a volume changes it while it is shared.",
-      machines: [clone, segment],
-      views: [pageView.root],
+        "it copies nothing. Each volume writes its own log, and copies shared pages only to apply that log.",
+      machines: [clone, segment, layers],
     }),
   };
 }

@@ -39,14 +39,15 @@ it("the SVG chart of the quorum write sets four of six in large type", async () 
   assertStringIncludes(await toSvg(charts["quorum-write"]), '<tspan class="main">4 of 6');
 });
 
-it("the charts of backtrack and clone label their views, as Mermaid and as SVG", async () => {
+it("the chart of the backtrack labels its view, as Mermaid and as SVG", async () => {
   for (const draw of [toMermaid, toSvg]) {
     assertStringIncludes(await draw(charts.backtrack), "one record (a view)");
-    assertStringIncludes(await draw(charts.clone), "one page (a view)");
   }
 });
 
-it("the SVG chart of the clone has rules between the three labels that share an arrow", async () => {
-  const label = (await toSvg(charts.clone)).split("\n").find((line) => line.includes(">rewind:<"))!;
-  assertEquals(label.match(/class="rule"/g)?.length, 2);
+it("the SVG chart of the backtrack has a rule between two labels that share an arrow", async () => {
+  const labels = (await toSvg(charts.backtrack)).split("\n").filter((line) =>
+    line.includes(">backtrack:<")
+  );
+  assertEquals(labels.map((label) => label.match(/class="rule"/g)?.length ?? 0), [0, 1]);
 });

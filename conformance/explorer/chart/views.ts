@@ -6,16 +6,7 @@
  * @module
  */
 import { createMachine } from "xstate";
-import {
-  holds,
-  isAnnulled,
-  isHidden,
-  type Lsn,
-  type PagesContext,
-  type PhysicalId,
-  type SegmentContext,
-  volumesPointingAt,
-} from "../../../model/mod.ts";
+import { holds, isAnnulled, isHidden, type Lsn, type SegmentContext } from "../../../model/mod.ts";
 import { chartOf, type ChartState, type ChartTransition } from "./chart.ts";
 
 /** A chart of one item in the context of a machine. */
@@ -62,42 +53,6 @@ export const recordView: View<SegmentContext, Lsn> = {
     if (!isAnnulled(annulled, lsn)) return holds(segment, lsn) ? "record.visible" : undefined;
     if (!isHidden(annulled, lsn)) return "record.erased";
     return hidden.some((one) => one.lsn === lsn) ? "record.hidden" : undefined;
-  },
-};
-
-const page = createMachine({
-  id: "page",
-  description: "One stored page, and the volumes that use it.",
-  meta: { isView: true },
-  initial: "owned",
-  states: {
-    owned: {
-      description: "One volume uses it, and writes it in place.",
-      on: {
-        clone: { target: "shared", description: "nothing is copied" },
-        delete: { target: "freed", description: "its volume is deleted" },
-      },
-    },
-    shared: {
-      description: "Never changed. A volume that writes it gets a copy.",
-      on: {
-        apply: { target: "owned", description: "a write copies it" },
-        rewind: { target: "owned", description: "a backtrack copies it" },
-        delete: { target: "owned", description: "one volume is left" },
-      },
-    },
-    freed: { description: "No volume uses it." },
-  },
-});
-
-/** The life of one physical page. */
-export const pageView: View<PagesContext, PhysicalId> = {
-  root: chartOf(page, "one page (a view)").root,
-  stateOf(table, physical) {
-    if (table.contents[physical] === undefined) return undefined;
-    const { length } = volumesPointingAt(table, physical);
-    if (length === 0) return "page.freed";
-    return length === 1 ? "page.owned" : "page.shared";
   },
 };
 

@@ -10,7 +10,7 @@ import {
   SimulatedCluster,
 } from "../../../model/simulation/mod.ts";
 import { systemOfScope } from "../../../spec/verification.ts";
-import { pageView, recordView, type View } from "./views.ts";
+import { recordView, type View } from "./views.ts";
 
 type Visit = (step: ActorStep) => void;
 
@@ -83,12 +83,4 @@ it("the arrows in the view of a record are exactly the changes that segments mak
     for (const seed of [1, 2, 3]) simulate(seed, visit);
   });
   assertEquals(changes, arrowsOf(recordView));
-});
-
-it("the arrows in the view of a page are exactly the changes that the machine `pages` makes", () => {
-  const changes = changesIn(pageView, "pages", ({ contents }) => Object.keys(contents), (visit) => {
-    search("clone-of-clone", visit);
-    search("clone-rewound", visit);
-  });
-  assertEquals(changes, arrowsOf(pageView));
 });

@@ -233,6 +233,8 @@ export class ActorStage {
   }
 
   follow(volume: string, step: ProtocolStep): void {
+    // What the layers of a node hear and say does not leave the node.
+    if (step.machine === "layers") return this.charts.follow(step, []);
     const { actor, event, sent } = step;
     const sender = event.type === "ack" ? event.segment : event.from;
     const fate = sent.some(({ type }) => type === "rejected") ? "refused" : undefined;
@@ -245,12 +247,7 @@ export class ActorStage {
       this.note({ id: `ask ${commits}`, from: CLIENTS, to: node, label: commits!, hue });
     }
     this.charts.follow(step, this.#followedIn(volume));
-    if (step.machine === "volume" && event.type === "create") this.charts.createPage(volume);
-    if (event.type === "backtrack") {
-      this.charts.tellPages({ type: "rewind", from: volume, to: event.target });
-    }
-    for (const { record: { commits, page = "", lsn }, hue } of acknowledged) {
-      this.charts.tellPages({ type: "apply", from: volume, page, lsn });
+    for (const { record: { commits }, hue } of acknowledged) {
       this.note({ id: `tell ${commits}`, from: node, to: CLIENTS, label: `✓ ${commits}`, hue });
     }
     const [reply, source] = event.type === "serve" ? [sent[0], actor] : [event, event.from];
@@ -262,12 +259,10 @@ export class ActorStage {
   /** Notes that a clone shares the log of its source up to an LSN. */
   fork(clone: string, source: string, at: Lsn): void {
     this.tree.fork(clone, source, at);
-    this.charts.tellPages({ type: "clone", of: source, from: clone });
   }
 
   delete(volume: string): void {
     this.tree.tips.delete(volume);
-    this.charts.tellPages({ type: "delete", from: volume });
   }
 
   /** Returns and clears the messages recorded since the last call. */

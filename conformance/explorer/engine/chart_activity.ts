@@ -4,66 +4,32 @@
  *
  * @module
  */
-import { ActorNetwork, type ActorStep } from "../../../checker/mod.ts";
-import {
-  NO_LSN,
-  pages,
-  type PagesContext,
-  type PagesEvent,
-  type ProtocolStep,
-  type SegmentContext,
-  volumesPointingAt,
-} from "../../../model/mod.ts";
-import { arrowFor, pageView, recordView } from "../chart/views.ts";
+import type { ProtocolStep, SegmentContext } from "../../../model/mod.ts";
+import { arrowFor, recordView } from "../chart/views.ts";
 import type { Occupant, Occupants } from "../stage.ts";
-import { takenIn } from "./actor_frame.ts";
+import { activeIn, takenIn } from "./actor_frame.ts";
 import type { TreeRecord } from "./log_tree.ts";
 
-/** The one page of each volume that the view of a page shows. */
-const FOLLOWED_PAGE = "p1.0";
-
-/** A state's id, and an actor, a record or a page that is in that state. */
+/** A state's id, and an actor or a record that is in that state. */
 export type Occupancy = readonly [state: string | undefined, occupant: Occupant];
 
 export class ChartActivity {
   readonly #taken = new Set<string>();
-  /**
-   * The cluster has no `pages` machine, because its segments hold whole logs. This one is given the
-   * cluster's commits, backtracks, clones and deletions.
-   */
-  readonly #pages = new ActorNetwork((step) => this.#followPages(step));
-
-  constructor() {
-    this.#pages.spawn("pages", pages(Infinity));
-  }
+  /** The active states of the layers on each node. They belong to no volume. */
+  readonly #layers = new Map<string, string[]>();
 
   /** Notes the transitions of a step, and what the step did to some records of its volume. */
   follow(step: ProtocolStep, records: readonly TreeRecord[]): void {
     for (const id of takenIn(step)) this.#taken.add(id);
+    if (step.machine === "layers") {
+      this.#layers.set(step.actor.split("/")[1]!, activeIn(step.after));
+    }
     if (step.machine !== "segment") return;
+    if (step.event.type === "destroy") this.#layers.delete(step.actor);
     const { before, event, after } = step;
     const change = { before: before.context, event: event.type, after: after.context };
     for (const { record } of records) {
       const arrow = arrowFor(recordView, record.lsn, change);
-      if (arrow) this.#taken.add(arrow.id);
-    }
-  }
-
-  /** Gives a new volume the followed page, so that a clone shares it even if no commit wrote it. */
-  createPage(volume: string): void {
-    this.tellPages({ type: "apply", from: volume, page: FOLLOWED_PAGE, lsn: NO_LSN });
-  }
-
-  /** Tells the `pages` machine what a volume has done. */
-  tellPages(event: PagesEvent): void {
-    if (event.type === "apply" && event.page !== FOLLOWED_PAGE) return;
-    this.#pages.give("pages", event);
-  }
-
-  #followPages({ before, event, after }: ActorStep): void {
-    const change = { before: before.context, event: event.type, after: after.context };
-    for (const physical of Object.keys(before.context.contents)) {
-      const arrow = arrowFor(pageView, physical, change);
       if (arrow) this.#taken.add(arrow.id);
     }
   }
@@ -81,14 +47,10 @@ export class ChartActivity {
     records: readonly TreeRecord[],
     segments: readonly SegmentContext[],
   ): Occupants {
-    const table: PagesContext = this.#pages.local("pages")!.context;
     const all: Occupancy[] = [
       ...actors,
       ...records.map((one) => recordOn(segments, one)),
-      ...Object.keys(table.contents).map((physical): Occupancy => [
-        pageView.stateOf(table, physical),
-        { label: volumesPointingAt(table, physical).join("+") },
-      ]),
+      ...[...this.#layers].flatMap(([label, ids]) => ids.map((id): Occupancy => [id, { label }])),
     ];
     const occupants: Record<string, Occupant[]> = {};
     for (const [state, occupant] of all) {

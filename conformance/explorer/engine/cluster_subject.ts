@@ -42,7 +42,7 @@ export interface FrameRequest {
 }
 
 /** The plan of the live cluster. Its backtrack rate serves only to enable the backtrack window. */
-const LIVE_PLAN: Plan = { ...FULL, reads: false, rates: { backtrack: 1 } };
+const LIVE_PLAN: Plan = { ...FULL, reads: false, rates: { backtrack: 1, clone: 1 } };
 const STORY_PLAN: Plan = { ...LIVE_PLAN, groups: 1, lal: 3 };
 
 /** The percentage of in-flight messages that arrive in one tick. */

@@ -52,7 +52,7 @@ Deno.test("the explorer omits Aurora's cluster diagram and writer row for a trac
 Deno.test("the explorer lists each effect of a model step once, without repeating the step's name", () => {
   const changes = (trail: string) => new ExplorerEngine().frame(decodeTrail(trail)).changes;
   assertEquals(changes("dsql/T2.begins,T2.asks.to.commit"), ["T2 is in state asking"]);
-  assertEquals(changes("clone/v1.is.created,v1.is.deleted")[0], "v1 is in state deleted");
+  assertEquals(changes("clone/v1.is.created,v1.is.deleted")[0], "node/a1 is in state free");
   assertEquals(
     changes("hydration/volume.creates,membership.suspects.c1.at.epoch.1")[0],
     "a1, b1, c1, c2, the group and writer are in membership 2",

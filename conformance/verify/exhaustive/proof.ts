@@ -115,10 +115,7 @@ Deno.test("`prove --out` proves every lemma of the durability proof, and exports
   }));
 
 const swarm = (seeds: number, mutant?: Mutant) =>
-  Array(seeds).keys().flatMap((nth) => {
-    const outcome = runSeed(nth + 1, { mutant, invariants: [] });
-    return outcome ? [outcome] : [];
-  });
+  Array(seeds).keys().map((nth) => runSeed(nth + 1, { mutant, invariants: [] }));
 
 /** The rules that only groups with tail segments trigger. */
 const RULES_OF_TAILS = ["share-the-fork-point", "skip-only-when-allowed", "full-segments-first"];

@@ -103,7 +103,7 @@ async function run(args: string[], io: Io): Promise<ExitCode> {
   if (values.replay !== undefined) return await replayFile(values.replay, own, values, io);
   const mutant = values.mutant === undefined ? undefined : mutantToSimulate(values.mutant);
   const how = { mutant, own, only };
-  assertIsSimulated(how, swarm);
+  assertIsSimulated(how);
   assertRepeatable(own.invariants);
 
   const isTimed = seconds < Infinity;
@@ -123,17 +123,15 @@ async function run(args: string[], io: Io): Promise<ExitCode> {
 
   const results = simulation.tried.map(({ seed, outcome, undecided }): JobResult => {
     const job = `seed ${seed}`;
-    if (outcome?.failure) {
+    if (outcome.failure) {
       return { job, verdict: "violated", text: simulationText(simulation, replay, PLAIN_PAGE) };
     }
-    if (!outcome || !hasChecks(outcome)) return { job, verdict: "skipped", text: "" };
+    if (!hasChecks(outcome)) return { job, verdict: "skipped", text: "" };
     const rows = ownRows(own.invariants, outcome.checks, undecided);
     return { job, verdict: mutant ? "unknown" : ownVerdict(rows), text: "" };
   });
   await shard?.save(results, io);
-  const isTriggered = simulation.tried.some(({ outcome }) =>
-    outcome && (outcome.failure || hasChecks(outcome))
-  );
+  const isTriggered = simulation.tried.some(({ outcome }) => outcome.failure || hasChecks(outcome));
   // The report has already named the user's invariants that no run triggers.
   if (!isTriggered && own.invariants.length === 0) {
     throw new UsageError(`nothing in these runs triggers ${only?.join(", ") ?? "a check"}`);

@@ -4,10 +4,9 @@
  * @module
  */
 import type { ChartCoverage } from "../../../checker/mod.ts";
-import type { ClusterStep } from "../../../model/simulation/mod.ts";
+import { type ClusterStep, describePlan } from "../../../model/simulation/mod.ts";
 import type { InvariantStatement } from "../../../spec/mod.ts";
 import {
-  describeDraw,
   type Draw,
   type Failure,
   type Outcome,
@@ -42,10 +41,10 @@ import { invariantWithCode, titleLines } from "../report/scopes.ts";
 import { type InvariantRow, verdictLines } from "../../check/report/text.ts";
 import { type Violation, violationInTrace, violationLines } from "../../check/report/violation.ts";
 
-/** One seed of a simulation. It has no outcome if its system lacks the machines to check. */
+/** One seed of a simulation. */
 export interface TriedSeed {
   readonly seed: number;
-  readonly outcome: Outcome | undefined;
+  readonly outcome: Outcome;
   /** The user's own invariants that the run could not decide. */
   readonly undecided: Undecided;
 }
@@ -109,7 +108,7 @@ export function simulationName({ full }: Simulation): keyof typeof TITLES {
 }
 
 function outcomesOf({ tried }: Simulation): Outcome[] {
-  return tried.flatMap(({ outcome }) => outcome ?? []);
+  return tried.map(({ outcome }) => outcome);
 }
 
 /** The verdicts on the user's own invariants over all runs, if no run has failed. */
@@ -152,7 +151,7 @@ export function simulationText(
     ...labelled("Injected", faults.join(", "), page),
   ];
   if (shrunk?.failure === undefined) return textOf([...lines, ...passedLines(simulation, page)]);
-  const seed = `${tried.at(-1)!.seed}, shrunk to ${describeDraw(shrunk.draw)}`;
+  const seed = `${tried.at(-1)!.seed}, shrunk to ${describePlan(shrunk.draw.plan)}`;
   const steps: Row[] = [["Seed", seed], pathRow(shrunk.failure.path)];
   const violation = { ...violationOf(shrunk.failure, simulation.own), steps, replay };
   return textOf([...lines, "", ...violationLines(violation, page)]);
@@ -160,25 +159,21 @@ export function simulationText(
 
 function fullRows({ tried, full }: Simulation): Row[] {
   const { seed, outcome } = tried[0]!;
-  const { steps, commits, draw } = outcome!;
+  const { steps, commits, draw } = outcome;
   const { seconds } = full!;
   const done = `${countOf(steps, "step")} and ${countOf(commits, "commit")}`;
   const rate = formatCount(Math.round(steps / Math.max(seconds, 1e-3)));
   return [
-    ["Bounds", describeDraw(draw)],
+    ["Bounds", describePlan(draw.plan)],
     ["Run", `seed ${seed}, ${done}; ${seconds.toFixed(2)} s, ${rate} steps/s`],
   ];
 }
 
 function swarmRows(simulation: Simulation): Row[] {
   const { tried } = simulation;
-  const skipped = tried.length - outcomesOf(simulation).length;
   const seeds = `${countOf(tried.length, "seed")} from ${tried[0]!.seed} to ${tried.at(-1)!.seed}`;
   const text = `${seeds}, ${countOf(totalOf(simulation, "steps"), "step")}` +
-    ` and ${countOf(totalOf(simulation, "commits"), "commit")}` +
-    (skipped > 0
-      ? `; ${formatCount(skipped)} skipped, whose systems lack the mutant's machine`
-      : "");
+    ` and ${countOf(totalOf(simulation, "commits"), "commit")}`;
   return [["Runs", text]];
 }
 
@@ -275,7 +270,7 @@ export function savedRunText(
   const passed = `${notViolatedText(only)} ` +
     `on this path, nor once the faults end: ${checked.verdict}.`;
   return textOf([
-    ...labelled("Bounds", describeDraw(saved.simulation), page),
+    ...labelled("Bounds", describePlan(saved.simulation.plan), page),
     ...labelled("Mutant", saved.mutant ?? [], page),
     ...labelled("Skipped", skippedText(saved.path, skipped), page),
     ...labelled(

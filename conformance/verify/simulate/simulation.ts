@@ -9,13 +9,12 @@ import { type ChartCoverage, mergeCoverage } from "../../../checker/mod.ts";
 import { FULL } from "../../../model/simulation/mod.ts";
 import type { Invariant } from "../../../spec/mod.ts";
 import {
-  type Draw,
-  hasMachineOf,
   replayDraw,
   type RunOptions,
   runPlan,
   shrinkPath,
   shrinkSeed,
+  SIMULATED_MACHINES,
 } from "../../../spec/simulation/mod.ts";
 import { resultsAsJson, UsageError } from "../../cli/command.ts";
 import { redoubt } from "../../cli/installation.ts";
@@ -34,10 +33,8 @@ import { watchInvariants } from "../search/own_invariants.ts";
 import { runOnAllCores, runOptionsOf, type Seeds } from "./swarm_threads.ts";
 
 /** Throws a {@link UsageError} if the mutant changes a machine that the simulation does not run. */
-export function assertIsSimulated({ mutant }: RunOptions, isSwarm: boolean): void {
-  const draws: Draw[] = [{ plan: FULL }];
-  if (isSwarm) draws.push({ family: { volumes: {}, sharing: 1 } });
-  if (mutant === undefined || draws.some((draw) => hasMachineOf(draw, mutant))) return;
+export function assertIsSimulated({ mutant }: RunOptions): void {
+  if (mutant === undefined || SIMULATED_MACHINES.test(mutant.rule)) return;
   const instead = redoubt(`verify --mutant ${mutant.name}`);
   throw new UsageError(
     `${mutant.name} changes a machine that is not simulated here; try ${instead}`,
@@ -111,15 +108,15 @@ export async function simulateSwarm(
   let firstFailed = Infinity;
   await runOnAllCores(seeds, options, ({ seed, outcome, undecided }) => {
     progress.show(() => `swarm  ${countOf(all.length, "run")}  ${passed().toFixed(0)} s`);
-    charts = mergeCoverage([charts, outcome?.charts ?? []]);
+    charts = mergeCoverage([charts, outcome.charts]);
     // The charts of each run would fill the memory of a long swarm.
-    all.push({ seed, outcome: outcome && { ...outcome, charts: [] }, undecided });
-    if (outcome?.failure) firstFailed = Math.min(firstFailed, seed);
+    all.push({ seed, outcome: { ...outcome, charts: [] }, undecided });
+    if (outcome.failure) firstFailed = Math.min(firstFailed, seed);
   }, () => firstFailed === Infinity && passed() < seconds);
   const tried = all.filter(({ seed }) => seed <= firstFailed).sort((a, b) => a.seed - b.seed);
   const { seed, outcome } = tried.at(-1)!;
   progress.show(() => `swarm  shrinking seed ${seed}`);
-  const shrunk = outcome?.failure && shrinkSeed(seed, outcome, runOptionsOf(options).run);
+  const shrunk = outcome.failure && shrinkSeed(seed, outcome, runOptionsOf(options).run);
   progress.done();
   return { ...options, tried, charts, shrunk };
 }

@@ -22,6 +22,23 @@ const at = (t: number, by: string, lines: string) => lines.replace(/$/gm, ` by=$
 const COLLECTED = `group pg=p0 members=a1,b1 write=2/all read=1/all
 ${THREE_COMMITS}
 collect seg=a1 upto=2`;
+const SEGMENTS = `${PAGES},discard,disk-loss`;
+const GROUP = "group pg=p0 members=a1,b1 write=2/all read=1/all volume=v1";
+/** Page 7 as of LSN 1 or 2, on one segment. */
+const on = (seg: string, physical: string, lsn = 1, volume = "v1") =>
+  `page page=7 physical=${physical} lsn=${lsn} seg=${seg} volume=${volume}`;
+const writeOf = (lines: string) => lines.split("\n")[0]!;
+/** Both segments store the page. Only a1 shares it with a clone. */
+const SHARED_ON_A1 = [
+  "initial lsn=0 volume=v1",
+  GROUP,
+  writeOf(A),
+  on("a1", "A"),
+  on("b1", "D"),
+  clone(1),
+  on("a1", "A", 1, "v2"),
+  writeOf(B),
+].join("\n");
 const ALL_COLLECTED = `${COLLECTED}\ncollect seg=b1 upto=3`;
 
 // deno-fmt-ignore
@@ -100,6 +117,24 @@ testAlarms(
     ["a store other than Aurora never frees an unused page", "", PAGES, A, B, "end"],
     ["Aurora never frees an unused page", "K3c violated", AURORA, A, B, "end"],
     ["Aurora keeps a page that only a snapshot needs", "", AURORA, A, SNAPSHOT, B, "end"],
+
+    ["a segment writes in place to a page that the clone's segment uses", "K1b violated",
+      SEGMENTS, SHARED_ON_A1, on("a1", "A", 2)],
+    ["a segment writes in place, and the clone uses the page only on another segment", "",
+      SEGMENTS, SHARED_ON_A1, on("b1", "D", 2)],
+    ["a segment frees a page that the volume has replaced only on another segment", "K3a violated",
+      SEGMENTS, SHARED_ON_A1, on("a1", "B", 2), free("D")],
+    ["a discarded segment frees its page", "",
+      SEGMENTS, SHARED_ON_A1, "discard seg=b1 volume=v1", free("D")],
+    ["a segment stores and frees a page of a volume whose deletion it has not heard of", "",
+      SEGMENTS, SHARED_ON_A1, drop("v1"), on("b1", "B", 2), "usage of=v1 pages=2 seg=b1 volume=v1",
+      free("B"), free("D")],
+    ["a segment reports the usage of all segments", "K3b violated",
+      SEGMENTS, SHARED_ON_A1, "usage of=v1 pages=2 seg=a1 volume=v1"],
+    ["Aurora never frees the unused page of a segment", "K3c violated",
+      `${SEGMENTS}; profile=aurora`, SHARED_ON_A1, drop("v1"), "end"],
+    ["Aurora never frees a page of a lost disk", "",
+      `${SEGMENTS}; profile=aurora`, SHARED_ON_A1, "disk-loss node=b1", drop("v1"), "end"],
 
     ["a clone is made at an LSN between two records", "",
       PAGES, A, "write lsn=9 pg=p0 prev=1 cpl volume=v1", clone(5)],

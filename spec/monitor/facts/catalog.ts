@@ -151,7 +151,8 @@ export class Catalog extends Part {
 
   /** The family of the volume that has, or last had, this name. */
   familyNamed(name: string): Family {
-    return this.#families.get(name) ?? this.current.family;
+    const { current } = this;
+    return current.name === name ? current.family : this.#families.get(name) ?? current.family;
   }
 
   /** The current volume's snapshot with this name; `undefined` if there is none. */

@@ -2,11 +2,13 @@
  * Facts about physical pages: which page version each holds, and which volumes need it.
  *
  * Nothing is copied when a volume is cloned or rewound. A page without a later `page` line is
- * looked up lazily, among the versions that were stored at that time.
+ * looked up lazily, among the versions that were stored at that time. Where each segment has physical
+ * pages of its own, segments learn of clones and backtracks at different times, or never. So a
+ * segment uses exactly the pages that its own lines name, until it is discarded or loses its disk.
  *
  * @module
  */
-import { minLsn, type PageId, type PhysicalId } from "../../../model/basics.ts";
+import { minLsn, type PageId, type PhysicalId, type SegmentId } from "../../../model/basics.ts";
 import type { EventOf } from "../../../traces/mod.ts";
 import { Part } from "../part.ts";
 import { undeclared } from "../recording.ts";
@@ -36,6 +38,8 @@ import { Past } from "./past.ts";
 interface PhysicalPage {
   readonly name: PhysicalId;
   readonly family: Family;
+  /** The segment that stores the page, if each segment has physical pages of its own. */
+  readonly seg: SegmentId | undefined;
   /**
    * For each page stored here: its current content, and each volume's first placement of the page.
    */
@@ -64,10 +68,13 @@ export interface Need {
   readonly position: Position;
 }
 
-/** The `page` lines of one volume, by page: all lines sorted by LSN, and the latest line. */
+/** The `page` lines of one volume or of one of its segments, by page: sorted by LSN, and the latest. */
 type PageTable = Map<PageId, { all: Placement[]; last: Timeline<Placement | undefined> }>;
 
-/** The physical pages that a family has not freed. */
+/** Values by segment. The key `undefined` is for lines that name no segment. */
+type BySegment<T> = Map<SegmentId | undefined, T>;
+
+/** The physical pages that a family has not freed, in all or on the segments of one name. */
 interface Allocation {
   readonly pages: Set<PhysicalPage>;
   readonly count: Timeline<number>;
@@ -75,42 +82,61 @@ interface Allocation {
 
 /** The physical pages of all volumes. Source: User Guide (Cloning a volume). */
 export class PhysicalPages extends Part {
-  static readonly kinds = ["page", "free"] as const;
+  static readonly kinds = ["page", "free", "discard", "disk-loss"] as const;
   static readonly isShared = true;
   readonly #catalog = this.part(Catalog);
   readonly #byName = this.table<PhysicalPage | undefined>([], undefined);
-  readonly #tables = new WeakMap<Volume, PageTable>();
-  readonly #allocations = new Map<Family, Allocation>();
+  readonly #tables = new WeakMap<Volume, BySegment<PageTable>>();
+  readonly #allocations = new Map<Family, BySegment<Allocation>>();
   /** The reason why page pointers are unknown; `undefined` if `page` lines are recorded. */
   #gap = this.gap("page");
 
   apply(event: EventOf<typeof PhysicalPages.kinds[number]>, line: Line): void {
     if (event.kind === "page") return this.#place(event, line);
+    if (event.kind === "discard") return this.#discard(event.seg, line);
+    if (event.kind === "disk-loss") return this.#loseDisk(event.node, line);
     const physical = this.#byName.latest(event.physical);
-    if (physical === undefined) return;
-    physical.freed = line.at;
-    this.#byName.set(event.physical, undefined);
-    const { pages, count } = this.#allocationOf(physical.family);
+    if (physical !== undefined) this.#free(physical, line.at);
+  }
+
+  #free(physical: PhysicalPage, at: Moment): void {
+    physical.freed = at;
+    this.#byName.set(physical.name, undefined);
+    const { pages, count } = this.#allocationOf(physical.family, physical.seg);
     pages.delete(physical);
     count.set(pages.size);
   }
 
-  #allocationOf(family: Family): Allocation {
-    const empty = (): Allocation => ({ pages: new Set(), count: this.timeline(0) });
-    return getOrAdd(this.#allocations, family, empty);
+  #discard(seg: SegmentId, { volume }: Line): void {
+    const table = this.#tables.get(this.#catalog.entryOf(volume))?.get(seg);
+    for (const { last } of table?.values() ?? []) last.set(undefined);
   }
 
-  #allocate(name: PhysicalId, family: Family): PhysicalPage {
-    const physical = { name, family, slots: new Map() };
-    const { pages, count } = this.#allocationOf(family);
+  #loseDisk(seg: SegmentId, { event, volume, at }: Line): void {
+    const families = event.volume === undefined
+      ? [...this.#allocations.keys()]
+      : [this.#catalog.entryOf(volume).family];
+    for (const family of families) {
+      for (const lost of this.#allocations.get(family)?.get(seg)?.pages ?? []) this.#free(lost, at);
+    }
+  }
+
+  #allocationOf(family: Family, seg: SegmentId | undefined): Allocation {
+    const empty = (): Allocation => ({ pages: new Set(), count: this.timeline(0) });
+    return getOrAdd(getOrAdd(this.#allocations, family, () => new Map()), seg, empty);
+  }
+
+  #allocate(name: PhysicalId, family: Family, seg: SegmentId | undefined): PhysicalPage {
+    const physical = { name, family, seg, slots: new Map() };
+    const { pages, count } = this.#allocationOf(family, seg);
     count.set(pages.add(physical).size);
     this.#byName.set(name, physical);
     return physical;
   }
 
-  #place({ page, physical: name }: EventOf<"page">, line: Line): void {
+  #place({ page, physical: name, seg }: EventOf<"page">, line: Line): void {
     const volume = this.#catalog.entryOf(line.volume);
-    const physical = this.#byName.latest(name) ?? this.#allocate(name, volume.family);
+    const physical = this.#byName.latest(name) ?? this.#allocate(name, volume.family, seg);
     const version = line.position ?? this.#lastWritten(page, line.writer.end);
     const placement: Placement = { volume, physical, version, at: line.at };
     const unplaced = () => this.timeline<Placement | undefined>(undefined);
@@ -119,7 +145,8 @@ export class PhysicalPages extends Part {
     if (content.latest !== undefined) content.latest.next = placement;
     content.set(placement);
     if (!firsts.some((first) => first.volume === volume)) firsts.push(placement);
-    const table = getOrAdd(this.#tables, volume, () => new Map());
+    const tables = getOrAdd(this.#tables, volume, () => new Map());
+    const table = getOrAdd(tables, seg, (): PageTable => new Map());
     const { all, last } = getOrAdd(table, page, () => ({ all: [placement], last: unplaced() }));
     const place = countWhile(all, (other) => other.version.lsn <= version.lsn);
     if (all[0] !== placement) all.splice(place, 0, placement);
@@ -135,9 +162,10 @@ export class PhysicalPages extends Part {
   /**
    * The placement through which a volume references the physical copy of a page, if there is one.
    */
-  placementOf(volume: Volume, page: PageId): Known<Placement | undefined> {
+  placementOf(volume: Volume, page: PageId, seg?: SegmentId): Known<Placement | undefined> {
     const { parent, naming, created } = volume;
-    const stored = this.#tables.get(volume)?.get(page)?.last.get();
+    const stored = this.#tables.get(volume)?.get(seg)?.get(page)?.last.get();
+    if (seg !== undefined) return stored;
     const inherited = () => parent && this.#storedAt(parent, page, naming.origin!, created!);
     const pointer = (own?: Placement, backtrack?: Line): Known<Placement | undefined> => {
       if (backtrack === undefined) return own ?? inherited();
@@ -150,12 +178,18 @@ export class PhysicalPages extends Part {
   }
 
   /** The newest version of a page up to a position that a volume had stored at a moment. */
-  #storedAt(of: Volume, page: PageId, upto: Position, at: Moment): Known<Placement | undefined> {
+  #storedAt(
+    of: Volume,
+    page: PageId,
+    upto: Position,
+    at: Moment,
+    seg?: SegmentId,
+  ): Known<Placement | undefined> {
     let volume = of;
     let lsn = upto.lsn;
     let until = at;
     while (true) {
-      const all = this.#tables.get(volume)?.get(page)?.all ?? [];
+      const all = this.#tables.get(volume)?.get(seg)?.get(page)?.all ?? [];
       for (let i = countWhile(all, ({ version }) => version.lsn <= lsn) - 1; i >= 0; i--) {
         const one = all[i]!;
         const fits = and(contains(upto, one.version), this.context.clock.before(one.at, until));
@@ -221,8 +255,8 @@ export class PhysicalPages extends Part {
           this.#eachCandidate(volume, first.version, (kind, name, position, exists) => {
             if (exists === false) return undefined;
             const placement = kind === "volume"
-              ? this.placementOf(volume, page)
-              : this.#storedAt(volume, page, position, this.context.clock.now);
+              ? this.placementOf(volume, page, physical.seg)
+              : this.#storedAt(volume, page, position, this.context.clock.now, physical.seg);
             const points = given(placement, (one) => one?.physical === physical);
             return when(and(exists, points), () => check({ kind, name, volume, page, position }));
           }),
@@ -267,8 +301,8 @@ export class PhysicalPages extends Part {
   }
 
   /** Whether the volumes of a family reference more than `limit` physical pages. */
-  usesMoreThan(family: Family, limit: number): Truth {
-    const { pages, count } = this.#allocationOf(family);
+  usesMoreThan(family: Family, limit: number, seg?: SegmentId): Truth {
+    const { pages, count } = this.#allocationOf(family, seg);
     let certain = 0;
     let possible = Math.max(pages.size, count.most);
     let doubt: Truth = this.#gap ?? false;
@@ -283,20 +317,26 @@ export class PhysicalPages extends Part {
   }
 
   /** How many physical pages a family has stored pages in and not freed. */
-  allocatedBy(family: Family): Known<number> {
+  allocatedBy(family: Family, seg?: SegmentId): Known<number> {
     return this.#gap ?? this.gap("free") ?? this.#catalog.unknownPastOf(family.root) ??
-      this.#allocationOf(family).count.get();
+      this.#allocationOf(family, seg).count.get();
   }
 
   /** Checks the physical pages that are unreferenced but not freed. */
   eachUnneeded(check: (physical: PhysicalId) => Finding): Finding {
-    return this.#gap ?? this.gap("free") ??
-      each(this.#allocations, ([{ root }, { pages }]) =>
-        each(pages, (physical) => {
-          const isNeeded = this.#isNeeded(physical, () => true);
-          const isLeft = not(or(isNeeded, this.#catalog.unknownPastOf(root) ?? false));
-          return when(isLeft, () => check(physical.name));
-        })) ??
-      true;
+    const stored = this.#allocations.values().flatMap((bySegment) => bySegment.values())
+      .flatMap(({ pages }) => pages);
+    return this.#gap ?? this.gap("free") ?? each(stored, (physical) => {
+      const isNeeded = this.#isNeeded(physical, () => true);
+      const unknownPast = this.#catalog.unknownPastOf(physical.family.root) ?? false;
+      const isLeft = not(or(isNeeded, unknownPast, this.#mayBeLost(physical)));
+      return when(isLeft, () => check(physical.name));
+    }) ?? true;
+  }
+
+  /** Unknown if the disk of a physical page may have been lost without a line. */
+  #mayBeLost({ seg }: PhysicalPage): Truth {
+    const hasLosses = seg !== undefined && this.context.recording.declares("disk-loss");
+    return hasLosses && (this.gap("disk-loss") ?? false);
   }
 }

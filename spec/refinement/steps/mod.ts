@@ -14,6 +14,7 @@ import { readLines, segmentLines } from "./segment.ts";
 import type { RecordedDisks, RecordedVolume, Step } from "./step.ts";
 import { writerLines } from "./writer.ts";
 
+export { layersLines, pageLines, type PagesIn } from "./layers.ts";
 export { rewindEpoch } from "./recovery.ts";
 export type { RecordedDisks, RecordedVolume };
 

@@ -5,7 +5,11 @@
  */
 import { ActorNetwork, type Machine } from "../../../../checker/mod.ts";
 import type { Block, Lsn, PageId, VolumeId } from "../../../../model/basics.ts";
-import { pages, type PagesContext, type PagesEvent } from "../../../../model/mod.ts";
+import {
+  pages,
+  type PagesContext,
+  type PagesEvent,
+} from "../../../../model/service/clones/pages.ts";
 import type { EngineRecord } from "./contents.ts";
 
 /** Aurora's limit of clones that share pages. */
