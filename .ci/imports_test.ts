@@ -134,8 +134,7 @@ const STORE_COMMANDS = [
 ];
 
 it("`check`, `cluster`, `demo`, `drive` and their processes load no neighbour and no service", () => {
-  // The adapter of the model keeps the pages of clones in the machine `pages`.
-  const unneeded = /^model\/(neighbours|service)\/(?!clones\/)/;
+  const unneeded = /^model\/(neighbours|service)\//;
   for (const entry of [...STORE_COMMANDS, ...Object.values(PROGRAMS)]) {
     assertEquals(chainsTo(unneeded, entry, ["static", "dynamic"]), []);
   }

@@ -122,6 +122,7 @@ run("npx", [
 const REPLACED = [
   "**/*.js",
   "spec/**/*.json",
+  "traces/*.recipe",
   "conformance/explorer/!(chart)",
   "conformance/**/!(*.d).ts",
 ];

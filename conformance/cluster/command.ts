@@ -296,8 +296,8 @@ function print(io: Io, { json }: Values, [result, ...lines]: Outcome): void {
 async function start(dir: string, values: Values, io: Io): Promise<number> {
   if (values.mutant !== undefined) {
     const { CLUSTER_MUTANTS } = await import("./mutants.ts");
-    if (!CLUSTER_MUTANTS.includes(values.mutant)) {
-      throw unknownName("mutant", values.mutant, CLUSTER_MUTANTS);
+    if (!Object.hasOwn(CLUSTER_MUTANTS, values.mutant)) {
+      throw unknownName("mutant", values.mutant, Object.keys(CLUSTER_MUTANTS));
     }
   }
   await using cluster = await LocalCluster.start(dir, {

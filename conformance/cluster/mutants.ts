@@ -1,12 +1,65 @@
 /**
- * The mutants that a cluster can run.
+ * The mutants that a cluster can run: those of its machines, and those of its hosts.
  *
  * @module
  */
-import { hostedMutants, SIMULATED_MACHINES } from "../../spec/hosting.ts";
+import type { Lsn } from "../../model/protocol/mod.ts";
+import { hostedMutants, mutating, SIMULATED_MACHINES } from "../../spec/hosting.ts";
+import { HOST_CONTRACT, type HostContract } from "./contract.ts";
+import { LAYOUT } from "./directory.ts";
+import type { HostRules } from "./host/host.ts";
 
-/** The mutants of the machines that a cluster has. */
-export const MUTANTS = hostedMutants.filter(({ rule }) => SIMULATED_MACHINES.test(rule));
+/** A breach of the hosts' contract. */
+interface HostMutant {
+  readonly name: string;
+  readonly summary: string;
+  readonly breach: Partial<HostContract>;
+}
 
-/** Their names. */
-export const CLUSTER_MUTANTS: readonly string[] = MUTANTS.map(({ name }) => name);
+const { volatile } = HOST_CONTRACT;
+
+/** A mutant for each rule of the contract whose breach loses data, serves wrong data or stalls. */
+export const HOST_MUTANTS: readonly HostMutant[] = [
+  {
+    name: "send-before-sync",
+    summary: "A process sends the messages of a turn, and then syncs its disk.",
+    breach: {
+      endTurn({ sync, send }) {
+        send();
+        sync();
+      },
+    },
+  },
+  {
+    name: "hot-log-not-saved",
+    summary: "A storage node does not save which records its segments have above their cold logs.",
+    breach: { volatile: { ...volatile, segment: { ...volatile["segment"], hotLog: [] } } },
+  },
+  {
+    name: "damaged-pages-served",
+    summary: "A storage node checks no sums, and goes on with a damaged disk.",
+    breach: { checksumOf: () => 0 },
+  },
+  {
+    name: "short-gossip-claims-the-run",
+    summary: "A message of gossip has the bytes of only the first records that it names.",
+    breach: { endOfRun: ({ wanted }) => wanted },
+  },
+];
+
+const MACHINE_MUTANTS = hostedMutants.filter(({ rule }) => SIMULATED_MACHINES.test(rule));
+
+/** The summary of each mutant, by its name. */
+export const CLUSTER_MUTANTS: Readonly<Record<string, string>> = Object.fromEntries(
+  [...MACHINE_MUTANTS, ...HOST_MUTANTS].map(({ name, summary }) => [name, summary]),
+);
+
+/** The rules of a cluster with a mutant. `lal` is the cluster's LSN Allocation Limit. */
+export function rulesWith(mutant: string, lal: Lsn): HostRules {
+  const ofMachine = MACHINE_MUTANTS.find(({ name }) => name === mutant);
+  const ofHost = HOST_MUTANTS.find(({ name }) => name === mutant);
+  return {
+    mutate: ofMachine ? mutating(ofMachine, { volume: LAYOUT, lal }) : (machine) => machine,
+    contract: { ...HOST_CONTRACT, ...ofHost?.breach },
+  };
+}

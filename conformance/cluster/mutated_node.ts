@@ -4,14 +4,8 @@
  *
  * @module
  */
-import { mutating } from "../../spec/hosting.ts";
-import { CLUSTER_LIMITS, LAYOUT } from "./directory.ts";
-import { MUTANTS } from "./mutants.ts";
+import { CLUSTER_LIMITS } from "./directory.ts";
+import { rulesWith } from "./mutants.ts";
 import { runProcess } from "./process.ts";
 
-await runProcess(({ mutant }) =>
-  mutating(MUTANTS.find(({ name }) => name === mutant)!, {
-    volume: LAYOUT,
-    lal: CLUSTER_LIMITS.lal,
-  })
-);
+await runProcess(({ mutant }) => rulesWith(mutant!, CLUSTER_LIMITS.lal));

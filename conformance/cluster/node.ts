@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { CORRECT_RULES } from "./host/host.ts";
 import { runProcess } from "./process.ts";
 
-await runProcess(() => (machine) => machine);
+await runProcess(() => CORRECT_RULES);

@@ -7,12 +7,10 @@
 import { readFileSync } from "node:fs";
 import { createServer } from "node:net";
 import process from "node:process";
-import type { Machine } from "../../checker/mod.ts";
-import { HOST_CONTRACT } from "./contract.ts";
 import { type ControlSettings, startControlPlane } from "./control/operator.ts";
 import { CLUSTER_LIMITS } from "./directory.ts";
 import { isDamage, isFull } from "./disk/database.ts";
-import type { HostOptions } from "./host/host.ts";
+import type { HostOptions, HostRules } from "./host/host.ts";
 import { startInstance } from "./instance/instance.ts";
 import type { Endpoint } from "./net/network.ts";
 import { listen, REAL_PLATFORM } from "./platform/real.ts";
@@ -33,7 +31,7 @@ export type ProcessTask =
   & {
     /** The file with the cluster's secret. */
     readonly secretFile: string;
-    /** The name of a mutant to run in place of the correct machines. */
+    /** The name of a mutant to run in place of the correct rules. */
     readonly mutant?: string;
     /** True if the process is to end when its standard input does, so that it never outlives its parent. */
     readonly followsParent?: boolean;
@@ -44,7 +42,7 @@ const RETRY_MS = 50;
 
 /** Runs the process that the program's argument describes. Without an argument, does nothing. */
 export async function runProcess(
-  mutationOf: (task: ProcessTask) => (machine: Machine) => Machine,
+  rulesOf: (task: ProcessTask) => HostRules,
 ): Promise<void> {
   const [, , argument] = process.argv;
   if (argument === undefined) return;
@@ -68,8 +66,7 @@ export async function runProcess(
       secret: readFileSync(task.secretFile, "utf8").trim(),
       platform: REAL_PLATFORM,
       limits: CLUSTER_LIMITS,
-      contract: HOST_CONTRACT,
-      mutate: mutationOf(task),
+      ...rulesOf(task),
       fail,
       waitForSpace,
     };

@@ -19,6 +19,7 @@ const OF_DRIVE: Examples<Step["do"]> = {
   "bulk-insert": ["bulk-insert 64", "writes 64 new keys"],
   "bulk-delete": ["bulk-delete", "deletes many keys"],
   "client-on": ["client-on node2", "one more client sends its transactions to this node"],
+  "stay-reading": ["stay-reading", "from now on, the client that stays with a node only reads"],
   "cross-reads": ["cross-reads", "from now on, transactions provoke write skew"],
   "full-load": [
     "full-load",

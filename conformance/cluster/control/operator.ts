@@ -7,7 +7,6 @@
 import {
   type Epoch,
   FAILOVER_MONITOR,
-  type Lsn,
   MAX_CLONES,
   VOLUME,
   type VolumeId,

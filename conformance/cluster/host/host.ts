@@ -17,6 +17,7 @@ import {
   writerAddress,
 } from "../../../model/protocol/mod.ts";
 import { linesOf, type RecordedVolume } from "../../../spec/refinement/steps/mod.ts";
+import { HOST_CONTRACT, type HostContract } from "../contract.ts";
 import { type ClusterLimits, CONTROL, type Directory, PLACEMENT } from "../directory.ts";
 import type { DatabaseOptions } from "../disk/database.ts";
 import { type Endpoint, PeerNetwork, type Service } from "../net/network.ts";
@@ -25,8 +26,18 @@ import type { Piece } from "../redo.ts";
 import { type ActorId, Actors, type SavedState } from "./actors.ts";
 import type { Lines, Trace } from "./trace.ts";
 
+/** What a mutant may replace. */
+export interface HostRules {
+  /** Returns the machine to run in place of a correct machine. */
+  readonly mutate: (machine: Machine) => Machine;
+  readonly contract: HostContract;
+}
+
+/** The rules without a mutant. */
+export const CORRECT_RULES: HostRules = { mutate: (machine) => machine, contract: HOST_CONTRACT };
+
 /** How a process is started. An instance makes no use of its `dir`. */
-export interface HostOptions extends DatabaseOptions {
+export interface HostOptions extends DatabaseOptions, HostRules {
   readonly name: string;
   /** Where to listen for the other processes. */
   readonly endpoint: Endpoint;
@@ -36,8 +47,6 @@ export interface HostOptions extends DatabaseOptions {
   readonly limits: ClusterLimits;
   /** The file of the process's trace. */
   readonly trace: string;
-  /** Returns the machine to run in place of a correct machine. */
-  readonly mutate: (machine: Machine) => Machine;
 }
 
 /** A message of a machine, with the bytes that it names. */

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { type Message, type MessageTo, NO_LSN } from "../../../model/protocol/mod.ts";
+import { type Lsn, type Message, type MessageTo, NO_LSN } from "../../../model/protocol/mod.ts";
 import type { Piece } from "../redo.ts";
 import type { PageSnapshot, Storage } from "../sql/storage.ts";
 import { PageCache } from "./page_cache.ts";

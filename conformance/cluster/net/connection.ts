@@ -37,6 +37,12 @@ export function frameOf(body: Uint8Array): Buffer {
   return frame;
 }
 
+/** The bytes in a frame. Absent if the argument is not one whole frame. */
+export function bodyOf(frame: Buffer): Buffer | undefined {
+  const isFrame = frame.readUInt32BE() === frame.length - LENGTH_BYTES;
+  return isFrame ? frame.subarray(LENGTH_BYTES) : undefined;
+}
+
 /** What a connection needs of its process. */
 interface ConnectionOptions {
   readonly platform: Platform;

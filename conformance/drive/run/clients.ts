@@ -75,6 +75,8 @@ export class Clients {
   isFullLoad = false;
   /** True if each transaction on the writer writes one key, and reads the other keys. */
   hasCrossReads = false;
+  /** True if the client that stays with a node only reads. */
+  isPinnedReadOnly = false;
   /** How the adapter has answered the clients and the operator. */
   readonly answers = new Answers();
   readonly connections: ClientConnections;
@@ -234,7 +236,7 @@ export class Clients {
     if (begun >= ALLOWANCE && !this.isFullLoad) return;
     const mayUseReplica = node === undefined ? replicas : this.#canReadReplicaOn(node);
     const isOnReplica = mayUseReplica && this.workload.drawsReplica(volume);
-    const operations = isOnReplica
+    const operations = isOnReplica || node !== undefined && this.isPinnedReadOnly
       ? this.workload.reads(volume)
       : this.hasCrossReads
       ? this.workload.crossReads(volume)

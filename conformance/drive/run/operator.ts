@@ -127,6 +127,7 @@ export class Operator {
       case "wait":
       case "clients":
       case "cross-reads":
+      case "stay-reading":
       case "full-load":
       case "bulk-insert":
       case "bulk-delete":
@@ -179,6 +180,7 @@ export class Operator {
     if (step.do === "wait") await session.work(step.count / 100 * session.timeout);
     if (step.do === "clients") clients.active = step.count;
     if (step.do === "cross-reads") clients.hasCrossReads = true;
+    if (step.do === "stay-reading") clients.isPinnedReadOnly = true;
     if (step.do === "full-load") clients.isFullLoad = true;
     if (step.do !== "idle") return undefined;
     if (!clients.volumes.includes(step.volume)) return impossible(`there is no ${step.volume}`);

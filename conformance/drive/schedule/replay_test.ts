@@ -37,7 +37,7 @@ describe("a replay repeats a saved schedule, and says how often it failed", () =
   });
 
   it("a replay shrinks its schedule if it is given time for that", async () => {
-    const { failure } = await replayed(losingStore(["cut-power"]), { shrinkSeconds: 1 });
+    const { failure } = await replayed(losingStore(["cut-power"]), { shrinkSeconds: 60 });
     assertEquals(failure!.steps, ["clients 0", "commit 2", "cut-power node1"]);
   });
 });

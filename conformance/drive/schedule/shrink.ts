@@ -24,7 +24,7 @@ export interface ShrunkSchedule {
 }
 
 /** The number of seeds to try per shorter schedule. Removing a step changes all later timing. */
-const SEEDS_IN_VIRTUAL_TIME = 12;
+const SEEDS_IN_VIRTUAL_TIME = 4;
 
 /** How often a schedule on real servers is run to see whether its failure is flaky. */
 const REPEATS = 3;
@@ -45,7 +45,7 @@ function withoutClients(steps: Schedule): Schedule {
  *
  * @param fails Runs a plan, and returns whether it fails like the original. `isKept` is true if a
  * failing plan becomes the shortest so far.
- * @param limits Real servers get `seconds`. Virtual time has no limit.
+ * @param limits `seconds` is real time, also for a store with virtual time.
  */
 export async function shrunk(
   first: Plan,
@@ -53,8 +53,7 @@ export async function shrunk(
   { isVirtual, seconds }: { readonly isVirtual: boolean; readonly seconds: number },
 ): Promise<ShrunkSchedule> {
   const began = performance.now();
-  const hasTime = (share: number) =>
-    isVirtual || performance.now() < began + share * seconds * 1000;
+  const hasTime = (share: number) => performance.now() < began + share * seconds * 1000;
   let best = first;
   const repeat = async (share: number): Promise<Recurrence> => {
     const outcomes = [await fails(best, false)];

@@ -12,7 +12,7 @@ import { type NodeSet, nodeSetText } from "./node_sets.ts";
 /** A step that only the clients take. */
 export type LoadStep =
   | { readonly do: "commit" | "wait" | "clients" | "bulk-insert"; readonly count: number }
-  | { readonly do: "outlast" | "cross-reads" | "full-load" | "bulk-delete" }
+  | { readonly do: "outlast" | "cross-reads" | "stay-reading" | "full-load" | "bulk-delete" }
   | { readonly do: "client-on"; readonly on: NodeSet }
   | { readonly do: "idle"; readonly volume: string };
 

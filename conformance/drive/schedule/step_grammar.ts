@@ -15,7 +15,7 @@ const GRAMMAR = `Schedule {
   Step      = "during" Operation "at" number "%" Injection  -- interrupt
             | "during" Act "at" "write" ordinal requestFault Concurrent? -- intercept
             | ("commit" | "wait" | "clients" | "bulk-insert") number -- count
-            | ("outlast" | "cross-reads" | "full-load" | "bulk-delete") -- word
+            | ("outlast" | "cross-reads" | "stay-reading" | "full-load" | "bulk-delete") -- word
             | "client-on" set                               -- client
             | "idle" volume                                 -- idle
             | "use" ("c1" | "c2" | "any")                   -- use

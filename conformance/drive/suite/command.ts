@@ -43,7 +43,7 @@ import type { Scenario } from "../schedule/scenario.ts";
 import { selectScenarios } from "../schedule/select.ts";
 import { soak } from "../schedule/soak.ts";
 import { openPart } from "./shard.ts";
-import { SHRINK_SECONDS } from "./suite.ts";
+import { SHRINK_SECONDS, type SuiteOptions } from "./suite.ts";
 import { FILE_SYSTEMS, type FileSystem } from "../testbed/disk.ts";
 import { addressOf } from "../../explorer/address.ts";
 import { type PageContent, recordings, writePage } from "../../explorer/write.ts";
@@ -194,7 +194,7 @@ const options = {
 /** What `drive` takes by name. */
 const ADAPTERS = {
   model: {
-    summary: "The simulated cluster of the model, in virtual time; needs nothing installed",
+    summary: "The reference cluster in one process, in virtual time; needs nothing installed",
   },
   ...SHIPPED_STORES,
 };
@@ -211,6 +211,8 @@ type Values = OptionValues<typeof options>;
 interface Chosen {
   readonly open: () => Promise<Target | StoreSource>;
   readonly args: readonly string[];
+  /** The options that the store has even if the command line lacks them. */
+  readonly defaults?: Pick<SuiteOptions, "damageFiles" | "workload">;
 }
 
 /** The command `drive`. */
@@ -346,24 +348,26 @@ async function chosenAdapter(
       `${message}\n  for your own store, name its file, or put its adapter after --`,
     );
   }
-  const { open, settings } = await namedAdapter(name, setting);
-  if (setting === undefined) return { open, args: [...flags, name] };
+  const { settings, ...chosen } = await namedAdapter(name, setting);
+  if (setting === undefined) return { ...chosen, args: [...flags, name] };
   if (!settings.includes(setting)) {
     throw unknownName(hasMachines ? "simulated mutant" : "misconfiguration", setting, settings);
   }
-  return { open, args: [...flags, name, `--${option}`, setting] };
+  return { ...chosen, args: [...flags, name, `--${option}`, setting] };
 }
 
 /** Finds the model or a store that ships. With a `setting`, also lists the valid settings. */
 async function namedAdapter(
   name: string,
   setting: string | undefined,
-): Promise<Pick<Chosen, "open"> & { readonly settings: readonly string[] }> {
+): Promise<Omit<Chosen, "args"> & { readonly settings: readonly string[] }> {
   if (name === "model") {
-    const { MISCONFIGURATIONS, open } = await import("../stores/model/mod.ts");
+    const { CLUSTER_MUTANTS } = await import("../../cluster/mutants.ts");
+    const { MODEL_DEFAULTS, open } = await import("../stores/model/mod.ts");
     return {
-      open: () => Promise.resolve(open(setting === undefined ? {} : { misconfig: setting })),
-      settings: Object.keys(MISCONFIGURATIONS),
+      open: () => Promise.resolve(open({ mutant: setting })),
+      defaults: MODEL_DEFAULTS,
+      settings: Object.keys(CLUSTER_MUTANTS),
     };
   }
   const source = shippedStore(name, setting);
@@ -413,11 +417,11 @@ async function driveAll(
       jobs: values.jobs,
       failFast: values["fail-fast"],
       fileSystem: values.disk as FileSystem | undefined,
-      damageFiles: values["damage-files"],
+      damageFiles: values["damage-files"] || adapter.defaults?.damageFiles,
       valuesOnly: values["values-only"],
       out: values.out ?? "counterexamples",
       keep: values.keep,
-      workload: workloadOf(values),
+      workload: { ...adapter.defaults?.workload, ...workloadOf(values) },
       variant: variantOf(values),
       shrinkSeconds: shrinkSecondsOf(values),
       onStart: (started) => store = started,

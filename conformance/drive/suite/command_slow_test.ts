@@ -8,10 +8,10 @@ import { programThat } from "../testing/stores.ts";
 
 const childrenLeft = async () => (await runToEnd("pgrep", ["-fx", "sleep 7071"])).stdout;
 
-/** A bug that clients see in only one of two scenarios, and whose failure shrinks in a few runs. */
-const MUTANT = ["model", "--mutant", "fire-and-forget", "--values-only"];
-const FAILING = "writer-crashes";
-const WITH_MUTANT = [...MUTANT, "--only", `${FAILING},concurrent-commits`, "--seed", "2"];
+/** A bug that clients see in only one of two scenarios, with any seed. */
+const MUTANT = ["model", "--mutant", "backtrack-cuts-nothing", "--values-only", "--shrink", "0"];
+const FAILING = "backtrack-to-a-quiet-mark";
+const WITH_MUTANT = [...MUTANT, "--only", `${FAILING},az-down`];
 
 describe("`drive` saves failed runs, stops its processes and sets its exit code", () => {
   const faults = [
@@ -107,7 +107,7 @@ describe("`drive` saves failed runs, stops its processes and sets its exit code"
 
   it("merging the shards of a run of `drive` exits with 0 if only the expected scenarios failed", async () => {
     await using out = await temporaryFolder();
-    Deno.writeTextFileSync(`${out.path}/expected`, "loss after crash  # a known bug\n");
+    Deno.writeTextFileSync(`${out.path}/expected`, "loss after backtrack  # a known bug\n");
     const args = [...WITH_MUTANT, "--out", out.path, "--expect", `${out.path}/expected`];
     for (const shard of ["1/2", "2/2"]) {
       await runCli("drive", ...args, "--shard", shard, "--results", `${out.path}/shards`);

@@ -86,7 +86,7 @@ it("a failed scenario is printed before it is shrunk, and `--fail-fast` then sto
   const { results } = await runScenarios(diskStore({ unsynced: ["first-commit"] }), scenarios, {
     ...OPTIONS,
     ...progress,
-    shrinkSeconds: 1,
+    shrinkSeconds: 60,
     failFast: true,
     onShrinking(text) {
       assertMatch(

@@ -17,15 +17,15 @@ async function mergedJobs(folder: string): Promise<string[]> {
 describe("the shards of `drive` merge into a report of every scenario and seed", () => {
   it("each shard of a campaign runs every scenario, and no two shards use the same seed", () =>
     inTempFolder(async (folder) => {
-      const only = "--only concurrent-commits,random-failovers --runs 1";
+      const only = "--only az-down,random-node-faults --runs 1";
       for (const part of ["1/2", "2/2"]) {
         await runShard(folder, part, `model --values-only ${only} --campaign --seed 7 --keep`);
       }
       assertEquals(await mergedJobs(folder), [
-        "concurrent-commits (seed 7): holds",
-        "random-failovers (seed 7): holds",
-        "concurrent-commits (seed 8): holds",
-        "random-failovers (seed 8): holds",
+        "az-down (seed 7): holds",
+        "random-node-faults (seed 7): holds",
+        "az-down (seed 8): holds",
+        "random-node-faults (seed 8): holds",
       ]);
       const seeds = [...Deno.readDirSync(`${folder}/runs`)].map(({ name }) =>
         JSON.parse(Deno.readTextFileSync(`${folder}/runs/${name}/run.json`)).seed
@@ -35,7 +35,7 @@ describe("the shards of `drive` merge into a report of every scenario and seed",
 
   it("`merge` adds up the commits and faults of a campaign, and counts a repeated shard once", () =>
     inTempFolder(async (folder) => {
-      const line = "model --values-only --only writer-crashes --campaign --json";
+      const line = "model --values-only --only az-down --campaign --json";
       await runShard(folder, "2/2", line);
       const sums = { commits: 0, crashes: 0 };
       for (const part of ["1/2", "2/2"]) {
@@ -58,10 +58,14 @@ describe("the shards of `drive` merge into a report of every scenario and seed",
 
   it("`merge` lists the scenarios that `--fail-fast` kept a shard from running as unknown", () =>
     inTempFolder(async (folder) => {
-      const mutant = "model --mutant fire-and-forget --values-only --seed 2";
-      await runShard(folder, "1/1", `${mutant} --only writer-crashes,random-clones --fail-fast`);
+      const mutant = "model --mutant backtrack-cuts-nothing --values-only --shrink 0 --seed 2";
+      await runShard(
+        folder,
+        "1/1",
+        `${mutant} --only backtrack-to-a-mark,random-clones --fail-fast`,
+      );
       assertEquals(await mergedJobs(folder), [
-        "writer-crashes (seed 2): violated",
+        "backtrack-to-a-mark (seed 2): violated",
         "random-clones (seed 2): unknown",
       ]);
     }));

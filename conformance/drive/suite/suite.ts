@@ -26,7 +26,7 @@ import { Tally } from "./tally.ts";
 import type { FileSystem } from "../testbed/disk.ts";
 import { blamed, blamedFor, type RunVerdict, verdictOf } from "./verdict.ts";
 
-/** The default time for shrinking a failure on real servers. Unit: seconds. */
+/** The default time for shrinking a failure. Unit: seconds. */
 export const SHRINK_SECONDS = 30;
 
 /** How often a schedule is run while its verdict is unknown. */
@@ -37,7 +37,7 @@ const ATTEMPT_STRIDE = 1_000_000;
 
 /** How scenarios are run. */
 export interface SuiteOptions extends RunnerOptions, Budget {
-  /** The time for shrinking a failure on real servers, in seconds. Absent: no shrinking. */
+  /** The time for shrinking a failure, in seconds. Absent: no shrinking. */
   readonly shrinkSeconds?: number | undefined;
   /** The settings that replace those of each scenario's workload. */
   readonly workload?: WorkloadSettings | undefined;

@@ -31,11 +31,11 @@ describe("a verdict counts only for the features, such as failover or clones, th
   it("a shrunk failure counts against the features that it still needs", async () => {
     const steps = "commit 5; crash node2; heal all; clone v1 v2; mark v1 m1; backtrack v1 m1";
     const ignoring = { ...diskStore(), backtrack: failing };
-    assertEquals((await resultOfSchedule(ignoring, steps, { shrinkSeconds: 1 })).mechanisms, [
+    assertEquals((await resultOfSchedule(ignoring, steps, { shrinkSeconds: 60 })).mechanisms, [
       "backtrack",
     ]);
     const { mechanisms } = await resultOf(snapshotStore({}, 1), "failovers-in-a-row", {
-      shrinkSeconds: 1,
+      shrinkSeconds: 60,
     });
     assertEquals(mechanisms, ["ordered commit"]);
   });

@@ -28,7 +28,7 @@ const WRITTEN = {
   "explore --out": [".narration", stories[0]!.steps[0]![1]],
   [`check ${POSTGRESQL} --html`]: [LIT, `✕ ${PROMOTION}`],
   [`explore ${POSTGRESQL} --out`]: [LIT, `✕ ${PROMOTION}`],
-  "drive model --mutant duplicate-ack-counts-twice --values-only --only no-commit-without-quorum --html":
+  "drive model --mutant ack-at-three --values-only --shrink 0 --only no-commit-without-quorum --html":
     [".failure", /commit-needs-quorum.*crash all-but-losable1.*drive --replay/],
   "drive model --only az-down,disk-faults --html": [
     ".verdicts",

@@ -21,7 +21,7 @@ export const REPORTED: Tests = {
     await sees(page, ".verdicts", /failedfailover1 failed/);
     assert(await page.locator("html").evaluate((html) => html.scrollWidth <= html.clientWidth));
     await page.locator(".failure").getByRole("link", { name: "Timeline" }).click();
-    await sees(page, ".bar.stall", "v1 acknowledged no commit in 10 s");
+    await sees(page, ".bar.stall", "v1 acknowledged no commit in 20 s");
     await page.getByRole("link", { name: "Report" }).click();
     await sees(page, ".failure", "store-makes-progress");
   },

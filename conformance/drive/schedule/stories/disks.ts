@@ -91,6 +91,7 @@ export const ON_DISKS: readonly Scenario[] = [
     [QUORUM],
     "Nodes with a damaged file serve no wrong data, and do not spread it when the writer dies.",
     "commit 20; damage losable2; heal all; commit 10; crash writer; commit 5",
+    { seeds: 6 },
   ),
   story(
     "damaged-node-returns-first",

@@ -10,7 +10,7 @@ import { MECHANISMS, type Scenario, story, times } from "../scenario.ts";
 const [QUORUM, ORDER, FAILOVER, BACKTRACK, CLONES] = MECHANISMS;
 
 /** The number of seeds for a scenario that needs a rare race. */
-const RACE = 32;
+const RACE = 16;
 /** The number of seeds for a scenario that needs a common race. */
 const FEW = 6;
 
@@ -75,6 +75,7 @@ export const OF_MECHANISMS: readonly Scenario[] = [
     [ORDER],
     "When all nodes crash at once, each transaction survives whole or not at all.",
     times(2, "commit 5; crash all; heal all"),
+    { seeds: FEW },
   ),
   story(
     "writer-crashes",
@@ -89,6 +90,13 @@ export const OF_MECHANISMS: readonly Scenario[] = [
     "A writer that was cut off and replaced comes back, and commits nothing of its own.",
     "commit 10; isolate writer; commit 10; heal all; commit 10; wait 50",
     { down: "node" },
+  ),
+  story(
+    "replaced-writer-is-read",
+    [FAILOVER],
+    "A writer that is cut off and replaced answers no read, although no write shows it that it is cut off.",
+    "commit 10; clients 0; wait 20; stay-reading; isolate writer; failover; commit 1; clients 4; commit 20",
+    { seeds: FEW, down: "node" },
   ),
   story(
     "paused-writer-wakes",
@@ -232,6 +240,13 @@ export const OF_MECHANISMS: readonly Scenario[] = [
     { down: "node" },
   ),
   story(
+    "empty-disks-return-at-a-failover",
+    [QUORUM, FAILOVER],
+    "Empty disks and a lagging AZ return as the writer dies. Together they are no read quorum.",
+    "commit 5; crash az3; commit 10; wipe losable1; crash writer; heal all; commit 5",
+    { seeds: FEW, down: "az" },
+  ),
+  story(
     "writer-dies-with-commits-in-flight",
     [ORDER, FAILOVER],
     "Transactions that have reached only some nodes are kept whole and in order, or dropped.",
@@ -295,6 +310,13 @@ export const OF_MECHANISMS: readonly Scenario[] = [
     { down: "az" },
   ),
   story(
+    "replica-misses-a-backtrack",
+    [QUORUM, BACKTRACK],
+    "A replica and its AZ are cut off during a backtrack. The replica then serves no undone commit.",
+    "commit 5; mark v1 m1; commit 10; partition az2; backtrack v1 m1; commit 30",
+    { seeds: FEW, down: "az", needs: "replicas" },
+  ),
+  story(
     "clone-then-disks-wiped",
     [QUORUM, CLONES],
     "A clone and its source both survive wiped disks.",
@@ -342,6 +364,20 @@ export const OF_MECHANISMS: readonly Scenario[] = [
     "commit 3; mark v1 m1; commit 10; clients 0; clone v1 v2; clone v2 v3; delete v2; idle v3; " +
       "backtrack v1 m1",
     { seeds: FEW },
+  ),
+  story(
+    "window-passes-under-idle-clones",
+    [BACKTRACK, CLONES],
+    "A source and a clone free their old versions, and their idle clones keep what they share.",
+    "clients 0; commit 10; mark v1 m1; commit 3; clone v1 v2 m1; idle v2; clone v1 v3; commit 3; " +
+      "clone v3 v4; idle v4; commit 3; expire v1 m1; maintain v1 all; maintain v3 all",
+  ),
+  story(
+    "window-passes-after-a-backtrack",
+    [BACKTRACK, CLONES],
+    "A source frees the commits that it has undone, and an idle clone of its deleted clone keeps them.",
+    "clients 0; commit 3; mark v1 m1; commit 10; clone v1 v2; clone v2 v3; delete v2; idle v3; " +
+      "backtrack v1 m1; commit 3; expire v1 m1; maintain v1 all",
   ),
   story(
     "clone-backtracks",

@@ -31,7 +31,7 @@ describe("`drive` removes and adds members, and finds data loss by such changes"
     ] as const
   ) {
     it(`a store ${bug} fails, and the shrunk schedule keeps a removal`, async () => {
-      const { failure } = await resultOf(replicatedStore(quirk), scenario, { shrinkSeconds: 1 });
+      const { failure } = await resultOf(replicatedStore(quirk), scenario, { shrinkSeconds: 60 });
       assert(failure!.rules.includes("commit-is-never-lost"), `${failure!.rules}`);
       assert(failure!.steps.length < failure!.shrunk!.from);
       assertStringIncludes(failure!.steps.join(), "remove-member");

@@ -1,5 +1,5 @@
 /**
- * The reference cluster with a bug in its machines.
+ * The reference cluster with a bug in its machines or its hosts.
  *
  * @module
  */
@@ -13,5 +13,5 @@ await download(["mutated_node"]);
 
 /** The stores that `--mutant` selects. */
 export const MUTATED_CLUSTERS: Readonly<Record<string, StoreDefinition>> = Object.fromEntries(
-  CLUSTER_MUTANTS.map((mutant) => [mutant, referenceCluster(mutant)]),
+  Object.keys(CLUSTER_MUTANTS).map((mutant) => [mutant, referenceCluster(mutant)]),
 );

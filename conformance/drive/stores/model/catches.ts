@@ -4,16 +4,18 @@
  * @module
  */
 import type { Mutant } from "../../../../spec/mod.ts";
-import { MISCONFIGURATIONS } from "./mod.ts";
+import { CLUSTER_MUTANTS } from "../../../cluster/mutants.ts";
 import recorded from "./catches.json" with { type: "json" };
 
-/** The result of driving a mutant with the default budget. */
+/** The result of driving a mutant with the default options, for a limited time. */
 export interface Catch {
-  /** A scenario that failed; absent if none failed. */
+  /** The scenario that has failed, or else the one that is likeliest to. */
   readonly scenario?: string;
+  /** The rule that was violated, and the number of the scenario's run. Absent if no run failed. */
   readonly rule?: string;
-  /** The runs of that scenario up to its failure, or of all scenarios if none failed. */
-  readonly runs: number;
+  readonly run?: number;
+  /** The processor time of all runs that were made. Unit: seconds. */
+  readonly seconds?: number;
 }
 
 /** The recorded results by mutant. `record_catches.ts` records them again. */
@@ -40,12 +42,12 @@ export const HARMLESS: Readonly<Record<string, string>> = {
 
 /** Returns `caught` with the scenario, or `harmless` or `missed` with the reason. */
 export function catchResultOf({ name, rule }: Mutant): readonly [result: string, detail: string] {
-  const { scenario, rule: broken, runs } = CATCHES[name] ?? {};
-  if (scenario) return ["caught", `by run ${runs} of ${scenario}: ${broken}`];
+  const { scenario, rule: broken, run, seconds } = CATCHES[name] ?? {};
+  if (broken) return ["caught", `by run ${run} of ${scenario}: ${broken}`];
   if (name in HARMLESS) return ["harmless", HARMLESS[name]!];
-  if (!(name in MISCONFIGURATIONS)) {
+  if (!(name in CLUSTER_MUTANTS)) {
     return ["missed", `\`drive model\` plants no bug in the machine \`${rule.split(".")[0]}\``];
   }
-  if (runs === undefined) return ["missed", "it has not been run"];
-  return ["missed", `none of ${runs} runs showed harm`];
+  if (seconds === undefined) return ["missed", "it has not been run"];
+  return ["missed", `no run showed harm in ${seconds} s`];
 }

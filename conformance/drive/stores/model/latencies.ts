@@ -6,11 +6,14 @@
  *
  * @module
  */
-import type { Message } from "../../../../model/basics.ts";
-import { type Envelope, instanceOf } from "../../../../model/simulation/mod.ts";
+import type { Random } from "../../../../checker/mod.ts";
+import type { Message } from "../../../../model/protocol/mod.ts";
+import { type Envelope, instanceOf } from "../../../cluster/host/host.ts";
+import type { Way } from "../../../cluster/simulation/network.ts";
+import { oneOf } from "../../../cluster/simulation/parameters.ts";
 
 /** The latency of the rest of a write quorum. Unit: milliseconds. */
-const SLOW = 120;
+const SLOW = 60;
 /** The latency of the nodes outside the write quorum. Unit: milliseconds. */
 const FAR = 600;
 
@@ -29,61 +32,42 @@ const NEAR: Readonly<Partial<Record<Message["type"], readonly number[]>>> = {
   truncate: [2, 3],
 };
 
-/** The segments of each node that is in service. */
-type Row = readonly (readonly string[])[];
-
-/** Delays the messages to the segments of one volume. */
+/** Delays the messages to and from storage nodes. */
 export class Latencies {
-  readonly #pick: <T>(items: readonly T[]) => T;
+  readonly #random: Random;
   readonly #drawn = new Map<string, unknown>();
-  /** The arrival time of each message, by name. A retransmission arrives no sooner. */
-  readonly #due = new Map<string, number>();
-  readonly #held = new Map<string, Envelope>();
 
-  /** @param pick Picks a random item. */
-  constructor(pick: <T>(items: readonly T[]) => T) {
-    this.#pick = pick;
+  constructor(random: Random) {
+    this.#random = random;
   }
 
-  /** Removes the messages that are not due yet from `inFlight`, and holds them. */
-  hold(inFlight: Envelope[], row: Row, now: number): void {
-    const flying = inFlight.filter((message) => {
-      const due = this.#due.get(message.name) ?? now + this.#latencyOf(message, row);
-      this.#due.set(message.name, due);
-      if (due > now) this.#held.set(message.name, message);
-      return due <= now;
-    });
-    inFlight.splice(0, Infinity, ...flying);
-  }
-
-  /** Moves the held messages that are now due back into `inFlight`. */
-  release(inFlight: Envelope[], now: number): void {
-    for (const [name, message] of this.#held) {
-      if (this.#due.get(name)! > now) continue;
-      this.#held.delete(name);
-      this.#due.set(name, 0);
-      inFlight.push(message);
+  /**
+   * The latency of a message, which is the same for each retransmission. Unit: milliseconds.
+   *
+   * @param row The storage nodes that are in service.
+   */
+  of({ volume, actor, from, event }: Envelope, way: Way, row: readonly string[]): number {
+    const { type } = event;
+    if (type === "rejected" && this.#draw(`${volume} to ${actor}`, [true, true, false])) {
+      return REJECTION;
     }
-  }
-
-  #latencyOf({ from, to, name, event: { type } }: Envelope, row: Row): number {
-    if (type === "rejected" && this.#draw(to, [true, true, false])) return REJECTION;
-    const index = row.findIndex((segments) => segments.includes(to));
-    if (index === -1 || from === to) return 0;
-    // Delay messages between storage nodes, because gossip would otherwise fill the gaps.
-    if (row.flat().includes(from)) return FAR;
+    const index = row.indexOf(way.to);
+    if (index === -1) return 0;
+    // Gossip would otherwise fill the gaps.
+    if (row.includes(way.from)) return FAR;
     if (!(type in NEAR)) return 0;
+    const sender = `${volume} ${instanceOf(from)}`;
     // A recovery sometimes fences one end of the row and reads from the other end.
-    const turns = type === "report" && this.#draw(`${from} turns`, [false, false, true]);
-    const isReversed = this.#draw(instanceOf(from), [false, true]) !== turns;
+    const turns = type === "report" && this.#draw(`${sender} turns`, [false, false, true]);
+    const isReversed = this.#draw(sender, [false, true]) !== turns;
     const rank = isReversed ? row.length - 1 - index : index;
-    const request = name.replace(`>${to}`, "");
+    const request = `${sender} ${type} ${"record" in event ? event.record.lsn : ""}`;
     return rank < this.#draw(request, NEAR[type]!) ? 0 : rank < WRITE_QUORUM ? SLOW : FAR;
   }
 
   /** Picks a random item, and returns the same item for every later draw with the same name. */
   #draw<T>(name: string, items: readonly T[]): T {
-    if (!this.#drawn.has(name)) this.#drawn.set(name, this.#pick(items));
+    if (!this.#drawn.has(name)) this.#drawn.set(name, oneOf(this.#random, items));
     return this.#drawn.get(name) as T;
   }
 }

@@ -1,78 +1,103 @@
 /**
- * The adapter of the model: the XState machines as a simulated cluster, in virtual time.
+ * The adapter of `drive model`: the reference cluster in virtual time, with its real hosts and SQLite.
  *
  * @module
  */
-import { placedGroups } from "../../../../model/simulation/mod.ts";
-import { hostedMutants, mutating } from "../../../../spec/hosting.ts";
-import type { Adapter, Hello, Reply } from "../../api/adapter.ts";
-import type { Task } from "./engine.ts";
-import { ACTION_MS, SimulatedStore } from "./store.ts";
+import { Random } from "../../../../checker/mod.ts";
+import type { Lsn } from "../../../../model/protocol/mod.ts";
+import { CORRECT_RULES, type HostRules } from "../../../cluster/host/host.ts";
+import { rulesWith } from "../../../cluster/mutants.ts";
+import { VirtualCluster } from "../../../cluster/simulation/cluster.ts";
+import { drawParameters } from "../../../cluster/simulation/parameters.ts";
+import type { Adapter, Hello, Reply, Requests } from "../../api/adapter.ts";
+import { CLUSTER_CLAIMS, CLUSTER_INSTANCES } from "../cluster/operator.ts";
+import { VirtualStore } from "./store.ts";
 
-/** Matches the rules of the machines that this adapter runs. Other mutants would have no effect. */
-const MACHINES = /^(volume|writer|newWriter|recovery|segment|membership|replica|clone|pages)\./;
+/** The options of the suite that cost a simulation little, and that `drive model` therefore has. */
+export const MODEL_DEFAULTS = { damageFiles: true, workload: { maxValueSize: 6000 } } as const;
 
-const SIMULATED = hostedMutants.filter(({ rule }) => MACHINES.test(rule));
+const OK: Reply = { outcome: "ok" };
 
-/** The mutants that this adapter can run, each with a summary of its bug. */
-export const MISCONFIGURATIONS: Readonly<Record<string, string>> = Object.fromEntries(
-  SIMULATED.map(({ name, summary }) => [name, summary]),
-);
-
-/** The faults that the simulated cluster lacks, each with the reason. */
-const UNAVAILABLE = {
-  "fill-disk": "a write to a disk never fails in the model",
-  "fail-sync": "a write to a disk never fails in the model",
-  damage: "the simulated cluster neither damages nor scrubs blocks",
+const HELLO: Omit<Hello, "name"> = {
+  ...CLUSTER_CLAIMS,
+  instances: CLUSTER_INSTANCES,
+  unavailable: {
+    "fill-disk": "a write to a simulated disk never fails",
+    "fail-sync": "a write to a simulated disk never fails",
+  },
+  maintenance: ["gc"],
+  deletes: true,
+  transactionSize: 8,
 };
 
-/** Makes an adapter for the model, or for the mutant that `misconfig` names. */
-export function open({ misconfig }: { misconfig?: string }): Adapter {
-  const mutant = SIMULATED.find(({ name }) => name === misconfig);
-  const shape = { volume: { groups: { p1: "sixCopies" } }, lal: 1n } as const;
-  const { p1 } = placedGroups({ ...shape, ...mutant && { mutate: mutating(mutant, shape) } });
-  const hello: Hello = {
-    name: mutant ? `model with ${mutant.name}` : "model",
-    nodes: p1!.members.map(({ segment, az }) => ({ name: segment, az: az! })),
-    // Aurora's limit: a writer and 15 replicas. The model starts an instance when it needs one.
-    instances: 16,
-    tolerates: { down: "az", wiped: "az+1" },
-    unavailable: UNAVAILABLE,
-    replicas: true,
-    maintenance: ["gc"],
-    transactionSize: 3,
-    clients: 3,
-    timeoutSeconds: 0.4,
-    recoverySeconds: 10,
-  };
-  let store: SimulatedStore;
-  const act = (task: Task, outcome: Reply["outcome"]) =>
-    store.start(task, ACTION_MS, () => ({ outcome, error: "timed out" }));
+/** Starts a run. `rulesFor` gets the LSN Allocation Limit that the seed has drawn. */
+async function start({ volume, seed }: Requests["reset"], rulesFor: (lal: Lsn) => HostRules) {
+  const random = new Random(seed);
+  const parameters = drawParameters(random);
+  const rules = rulesFor(parameters.limits.lal);
+  const options = { ...parameters, ...rules, seed: random.next(), firstVolume: volume };
+  const store = new VirtualStore(await VirtualCluster.create(options), random);
+  await store.start();
+  return store;
+}
+
+/**
+ * Starts a run with a mutant. `drive` takes a store that never commits for a broken adapter. So a mutant
+ * under which no table can be created comes like a bad upgrade: with each actor that starts after that.
+ */
+async function startWith(mutant: string, request: Requests["reset"]): Promise<VirtualStore> {
+  try {
+    return await start(request, (lal) => rulesWith(mutant, lal));
+  } catch {
+    let isPlanted = false;
+    const store = await start(request, (lal) => {
+      const { mutate, contract } = rulesWith(mutant, lal);
+      return { contract, mutate: (machine) => isPlanted ? mutate(machine) : machine };
+    });
+    isPlanted = true;
+    return store;
+  }
+}
+
+/** Makes an adapter for the cluster, or for the cluster with one of `CLUSTER_MUTANTS`. */
+export function open({ mutant }: { readonly mutant?: string | undefined } = {}): Adapter {
+  let store: VirtualStore;
+  const close = () => store?.cluster[Symbol.dispose]();
   return {
-    hello: () => hello,
-    reset(request) {
-      store = new SimulatedStore(request, mutant);
-      return { outcome: "ok" };
+    hello: () => ({ ...HELLO, name: mutant ? `model with ${mutant}` : "model" }),
+    close,
+    async reset(request) {
+      close();
+      store = await (mutant ? startWith(mutant, request) : start(request, () => CORRECT_RULES));
+      return OK;
     },
-    tick: ({ ms }) => store.tick(ms),
-    events: () => ({ outcome: "ok", events: store.events }),
+    async tick({ ms }) {
+      await store.tick(ms);
+      // A restart would hide the bug. Under a mutant, it is for the checks to find the harm.
+      const [error] = store.cluster.errors;
+      if (error !== undefined && mutant === undefined) throw error;
+      return OK;
+    },
+    events: () => ({ ...OK, events: store.cluster.traces() }),
     transact: (request) => store.transact(request),
-    writer: () => ({ outcome: "ok", node: store.writer }),
-    crash: ({ node }) => store.harm(node, "crash"),
+    writer: (request) => store.writer(request),
+    crash: ({ node }) => store.harm(node, (cluster) => cluster.kill(node)),
+    pause: ({ node }) => store.harm(node, (cluster) => cluster.pause(node)),
     "cut-power": ({ node }) => store.cutPower(node),
-    pause: ({ node }) => store.harm(node, "pause"),
-    isolate: ({ node }) => store.harm(node, "isolate"),
+    isolate: ({ node }) => store.isolate(node),
     partition: (request) => store.partition(request),
-    wipe: ({ node }) => store.wipe(node),
+    wipe: ({ node }) => store.empty(node, (cluster) => cluster.wipe(node)),
+    damage: ({ node, seed }) => store.empty(node, (cluster) => cluster.damage(node, seed)),
     restart: ({ node }) => store.restore(node),
     heal: ({ node }) => store.restore(node),
+    "add-member": ({ node }) => store.restore(node),
     "remove-member": ({ node }) => store.removeMember(node),
-    "add-member": ({ node }) => store.addMember(node),
-    failover: () => store.failOver(),
-    mark: (request) => act(store.mark(request), "unknown"),
-    backtrack: (request) => act(store.backtrack(request), "unknown"),
-    clone: (request) => act(store.clone(request), "failed"),
-    delete: ({ volume }) => act(store.delete(volume), "failed"),
-    maintain: ({ volume }) => act(store.collectGarbage(volume), "failed"),
+    failover: () => store.act(() => store.operator.failOver()),
+    mark: (request) => store.act(() => store.mark(request)),
+    expire: (request) => store.act(() => store.operator.ask("expire", request)),
+    backtrack: (request) => store.act(() => store.operator.backtrack(request)),
+    clone: (request) => store.act(() => store.operator.clone(request)),
+    delete: (request) => store.act(() => store.operator.delete(request)),
+    maintain: (request) => store.act(() => store.operator.collect(request)),
   };
 }

@@ -1,467 +1,307 @@
 /**
- * Presents one run of the simulated cluster as a store. Each request is a task that advances every
- * tick.
+ * One run of the cluster in virtual time, as a store: its clients, its operator and its faults.
  *
  * @module
  */
-import { type Machine, Random } from "../../../../checker/mod.ts";
-import { type Lsn, minLsn } from "../../../../model/basics.ts";
-import { type ProtocolStep, type VolumeContext, writerAddress } from "../../../../model/mod.ts";
+import { Random } from "../../../../checker/mod.ts";
+import { CONTROL, FIRST_NODES } from "../../../cluster/directory.ts";
+import { Refusal } from "../../../cluster/net/network.ts";
 import {
-  clusterOptionsOf,
-  type ClusterStep,
-  Scheduler,
-  SimulatedCluster,
-  type SimulatedVolume,
-  takeStep,
-} from "../../../../model/simulation/mod.ts";
-import type { Mutant } from "../../../../spec/mod.ts";
-import { mutating, Recorder } from "../../../../spec/hosting.ts";
-import { print } from "../../../../traces/mod.ts";
-import type { Reply, Requests } from "../../api/adapter.ts";
-import { type EngineEnvironment, ModelEngine, type Task } from "./engine.ts";
-import { Latencies } from "./latencies.ts";
-import { isSuspicion, ModelNodes } from "./nodes.ts";
-import { PageTable } from "./page_table.ts";
-import { parametersOf } from "./parameters.ts";
+  OUTSIDE,
+  VIRTUAL_CONTROL,
+  type VirtualCluster,
+} from "../../../cluster/simulation/cluster.ts";
+import type { Way } from "../../../cluster/simulation/network.ts";
+import { around, oneOf } from "../../../cluster/simulation/parameters.ts";
+import { HELLO_DEFAULTS, type Reply, type Requests } from "../../api/adapter.ts";
+import { Rejected, Unsupported } from "../../api/define_store.ts";
+import { CLUSTER_INSTANCES, ControlClient, LONG_WINDOW, standInOf } from "../cluster/operator.ts";
+import { Adversary, type Arena } from "./adversary.ts";
+import { listsOn, transactOn } from "./transactions.ts";
 
-const OK: Reply = { outcome: "ok" };
-const failed = (error: string): Reply => ({ outcome: "failed", error });
+const INSTANCES = CLUSTER_INSTANCES.map(({ name }) => name);
 
-/** How long a transaction may take. Unit: milliseconds. */
-const TRANSACTION_MS = 800;
-/** How long an action of the operator may take. Unit: milliseconds. */
-export const ACTION_MS = 5000;
+/** As on the testbed, a transaction has two timeouts. Unit of these times: milliseconds. */
+const TRANSACTION_MS = 2000 * HELLO_DEFAULTS.timeoutSeconds;
+const ACTION_MS = 1000 * HELLO_DEFAULTS.recoverySeconds;
 
-/** Background faults pause once a commit or a repair is this late. Unit: milliseconds. */
-const LONGEST_STORM_MS = 600;
+/** Transactions begin at any moment of this time, so that a fault meets them in every phase. */
+const SPREAD_MS = 20;
 
-/** The number of disabled steps in a row after which the scheduler considers the cluster idle. */
-const TRIES = 20;
+/**
+ * How long the adversary may be at work after the start, a fault or an action. It then pauses, so that
+ * the store makes progress, and a run takes little virtual time.
+ */
+const STORMS_MS = [400, 800, 1600];
 
-/** The maximum number of queued messages per volume. Any excess is delivered at once. */
-const BACKLOG = 24;
+/** How long a fault may wait for the acknowledgement of a commit, at which it does most harm. */
+const AMBUSHES_MS = [0, 80];
 
-/** During a repair, transactions may begin only once per this period. Unit: milliseconds. */
-const THROTTLE_MS = 256;
+/** About how long an instance stays down that the adversary has killed. */
+const BOUNCE_MS = 200;
 
-/** How often the operator repeats a request to a volume. Unit: milliseconds. */
-const OPERATOR_MS = 32;
+/** The time in which a process starts, and the control plane hears of it. */
+const JOIN_MS = 100;
 
-/** How often maintenance fires the timers that lead to garbage collection. */
-const GC_ROUNDS = 4;
-
-/** The maximum number of nodes that may be down for a recovery to complete. */
-const SPARE_NODES = 2;
-
-interface Running {
-  readonly task: Task;
-  readonly deadline: number;
-  readonly onTimeout: () => Reply;
-  readonly resolve: (reply: Reply) => void;
+function replyTo(error: Error): Reply {
+  const isFailed = error instanceof Rejected || error instanceof Refusal;
+  const outcome = error instanceof Unsupported ? "unsupported" : isFailed ? "failed" : "unknown";
+  return { outcome, error: error.message };
 }
 
-/** A point in the log of an engine's volume. */
-interface Mark {
-  readonly engine: ModelEngine;
-  readonly scn: Lsn;
-}
+/** A run. The work of each request is done inside the simulation, and its reply comes with a tick. */
+export class VirtualStore implements Arena {
+  readonly cluster: VirtualCluster;
+  readonly operator: ControlClient;
+  readonly #random: Random;
+  /** The processes with a fault that `drive` has requested. */
+  readonly #faulty = new Set<string>();
+  /** The storage nodes that have lost their disks, and are not repaired. */
+  readonly #emptied = new Set<string>();
+  /** The processes that `drive` does not know. */
+  readonly #spares = new Set([CONTROL]);
+  readonly #stormMs: number;
+  #calmFrom = 0;
+  readonly #ambushMs: number;
+  /** The faults that wait for the next acknowledgement. */
+  #ambush: (() => void)[] = [];
+  #openWrites = 0;
+  /** The instance that was last seen as the writer of the first volume. */
+  #lastWriter: string | undefined;
+  #repairs = 0;
+  #turn = 0;
+  #replies: (() => void)[] = [];
 
-/** The simulated cluster, with an engine on each volume. A volume gets a step per millisecond. */
-export class SimulatedStore {
-  /** The trace of the run, if `drive` requested events. */
-  readonly events: string[] = [];
-  readonly #cluster: SimulatedCluster;
-  readonly #scheduler: Scheduler;
-  readonly #site: EngineEnvironment;
-  readonly #nodes: ModelNodes;
-  readonly #latencies: Latencies | undefined;
-  /** The engines, by the name that `drive` gives to their volume. */
-  readonly #named = new Map<string, ModelEngine>();
-  readonly #engines = new Map<SimulatedVolume, ModelEngine>();
-  readonly #marks = new Map<string, Mark>();
-  /** The points that backtrack windows must keep for the marks and clones that are being made. */
-  readonly #held = new Set<Mark>();
-  /** For each engine, the start time of its latest committed transaction. */
-  readonly #lastCommits = new Map<ModelEngine, number>();
-  /** When each repair of a wiped node, and each removal, began. */
-  readonly #repairs = new Map<string, number>();
-  readonly #first: ModelEngine;
-  #running: Running[] = [];
-  #now = 0;
-  #wipesDue = 0;
-  /** Whether the operator repeats its requests in this tick. */
-  #isOperatorDue = false;
+  constructor(cluster: VirtualCluster, random: Random) {
+    this.cluster = cluster;
+    this.#random = random;
+    this.#stormMs = oneOf(random, STORMS_MS);
+    this.#ambushMs = oneOf(random, AMBUSHES_MS);
+    const control = () => Promise.resolve(VIRTUAL_CONTROL);
+    this.operator = new ControlClient({ clock: cluster.outside, network: cluster.peers, control });
+  }
 
-  constructor({ volume: name, seed, events }: Requests["reset"], mutant: Mutant | undefined) {
-    const parameters = parametersOf(seed);
-    const options = { ...clusterOptionsOf(parameters), hasWindow: true };
-    const mutate = mutant ? mutating(mutant, options) : (machine: Machine) => machine;
-    const recorder = events ? new Recorder((event) => this.events.push(print(event))) : undefined;
-    const cluster = new SimulatedCluster({ ...options, mutate }, {
-      onEvent: (event) => recorder?.onEvent(event),
-      onStep: (volume, step) => {
-        recorder?.onStep(volume, step);
-        this.#onStep(volume, step);
-      },
+  /** Starts the processes, creates the table, and then lets the adversary in. */
+  async start(): Promise<void> {
+    const { cluster, operator } = this;
+    for (const name of [CONTROL, ...FIRST_NODES, ...INSTANCES]) cluster.start(name);
+    await cluster.run(async () => {
+      await cluster.outside.sleep(JOIN_MS);
+      const [first] = await operator.until("the volume has no writer", ([one]) => one?.writer);
+      const call = { volume: first!.name, patience: TRANSACTION_MS };
+      await cluster.sql(first!.writer!.instance, { ...call, work: (one) => listsOn(one).create() });
     });
-    this.#cluster = cluster;
-    const [volume] = cluster.volumes.values();
-    const random = new Random(seed);
-    this.#site = {
-      cluster,
-      hasUndo: parameters.hasUndo,
-      pageTable: parameters.hasPageTable ? new PageTable(volume!.name, mutate) : undefined,
-      pick: (items) => items[Math.floor(random.fraction() * items.length)]!,
-    };
-    this.#nodes = new ModelNodes(cluster, volume!);
-    this.#latencies = parameters.hasLatencies ? new Latencies(this.#site.pick) : undefined;
-    this.#scheduler = new Scheduler(cluster, parameters, seed, (step) => this.#allows(step));
-    this.#first = new ModelEngine(volume!, this.#site);
-    this.#engines.set(volume!, this.#first);
-    this.#named.set(name, this.#first);
+    const adversary = new Adversary(this, new Random(this.#random.next()));
+    cluster.network.tamper = (way, bytes) => adversary.tamper(way, bytes);
+    this.#beginStorm();
   }
 
-  #onStep(volume: SimulatedVolume, step: ProtocolStep): void {
-    this.#engines.get(volume)?.onStep(step);
+  async tick(ms: number): Promise<void> {
+    await this.cluster.time.advance(ms);
+    for (const reply of this.#replies.splice(0)) reply();
   }
 
-  /** May the scheduler take this step? It must not delay a wipe by replacing a member. */
-  #allows(step: ClusterStep): boolean {
-    const replaces = step.do === "replace" || isSuspicion(step);
-    return !(replaces && this.#wipesDue > 0) && this.#nodes.allows(step);
+  /** Does the work of a request in the simulation. An exception of the work gives the outcome. */
+  #request(work: () => Promise<Partial<Reply> | void>): Promise<Reply> {
+    const reply = this.cluster.outside.sleep(0).then(work)
+      .then((fields): Reply => ({ ...fields, outcome: "ok" }), replyTo);
+    return new Promise((resolve) => reply.then((one) => this.#replies.push(() => resolve(one))));
   }
 
-  /** Starts a task. Its reply comes with a later tick. */
-  start(task: Task, ms: number, onTimeout: () => Reply): Promise<Reply> {
-    return new Promise((resolve) => {
-      this.#running.push({ task, deadline: this.#now + ms, onTimeout, resolve });
+  /** Carries out an action of the operator, which has the store's time to recover. */
+  act(action: () => Promise<unknown>): Promise<Reply> {
+    const { outside } = this.cluster;
+    return this.#request(async () => {
+      const { promise: timeout, reject } = Promise.withResolvers<never>();
+      const cancel = outside.after(ACTION_MS, () => reject(new Error("no answer in time")));
+      await Promise.race([action(), timeout]).finally(cancel);
+      this.#beginStorm();
+      await this.#lookUp();
     });
   }
 
-  tick(ms: number): Reply {
-    this.#isOperatorDue = this.#now % OPERATOR_MS + ms >= OPERATOR_MS;
-    this.#now += ms;
-    const waits = [...this.#engines.values().map((one) => this.#lastCommits.get(one) ?? 0)];
-    const since = Math.min(...waits, ...this.#repairs.values());
-    this.#scheduler.isSettling = this.#wipesDue > 0 || this.#now - since > LONGEST_STORM_MS;
-    for (const volume of this.#cluster.volumes.values()) this.#nodes.holdMessages(volume);
-    for (const engine of this.#engines.values()) this.#maintain(engine);
-    this.#running = this.#running.filter((running) => this.#advance(running));
-    this.#step(ms * this.#engines.size);
-    return OK;
-  }
-
-  #step(steps: number): void {
-    // Disable latencies during a repair, because a new segment is filled by gossip.
-    const { inFlight } = this.#first.volume;
-    const row = this.#nodes.inService;
-    const isRepairing = this.#wipesDue + this.#repairs.size > 0;
-    this.#latencies?.release(inFlight, isRepairing ? Infinity : this.#now);
-    for (let i = 0; i < steps; i++) {
-      for (const volume of this.#cluster.volumes.values()) {
-        let hasDelivered = true;
-        while (hasDelivered) {
-          this.#nodes.dropAcrossPartitions(volume);
-          if (!isRepairing) this.#latencies?.hold(inFlight, row, this.#now);
-          hasDelivered = this.#scheduler.relieve(volume, BACKLOG);
-        }
-      }
-      if (this.#scheduler.step(TRIES) === undefined) break;
-      for (const volume of this.#cluster.volumes.values()) this.#nodes.placeNewcomers(volume);
-    }
-  }
-
-  /**
-   * Runs a task for one tick, and returns whether to keep it. A task that timed out with an unknown
-   * outcome keeps running, because it may still take effect.
-   */
-  #advance({ task, deadline, onTimeout, resolve }: Running): boolean {
-    if (this.#now > deadline) {
-      const reply = onTimeout();
-      resolve(reply);
-      if (reply.outcome !== "unknown") return !task.return(reply).done;
-    }
-    const { done, value } = task.next();
-    if (done) resolve(value);
-    return !done;
-  }
-
-  /** Does an engine's upkeep for one tick: runs undo, and lets segments collect garbage. */
-  #maintain(engine: ModelEngine): void {
-    if (!this.#cluster.volumes.has(engine.volume.name)) {
-      this.#engines.delete(engine.volume);
-      return;
-    }
-    engine.undo();
-    if (this.#isOperatorDue) this.#narrowWindow(engine);
-  }
-
-  /** Moves the start of the backtrack window to the oldest mark, or to VDL if there is none. */
-  #narrowWindow(engine: ModelEngine): void {
-    const { ready, volume } = engine;
-    if (ready === undefined) return;
-    const needed = [...this.#marks.values(), ...this.#held].filter((one) => one.engine === engine);
-    const start = minLsn(ready.vdl, ...needed.map(({ scn }) => scn));
-    if (start <= ready.start.keepFrom!) return;
-    takeStep(this.#cluster, {
-      do: "narrow-window",
-      volume: volume.name,
-      instance: engine.writer,
-      lsn: start,
-    });
-  }
-
-  /** Runs a task once the writer is ready, and meanwhile keeps the VDL of that time in the window. */
-  *#holdingVdl(engine: ModelEngine, task: (vdl: Lsn) => Task): Task {
-    while (!engine.ready) yield;
-    const held = { engine, scn: engine.ready.vdl };
-    this.#held.add(held);
-    try {
-      return yield* task(held.scn);
-    } finally {
-      this.#held.delete(held);
-    }
+  /** The window that the seed has drawn would let go of the marks, which `drive` needs to the end. */
+  async mark(request: Requests["mark"]): Promise<void> {
+    this.cluster.settings.window = LONG_WINDOW;
+    await this.operator.ask("mark", request);
   }
 
   // Clients.
 
-  transact({ volume, operations, node, replica }: Requests["transact"]): Promise<Reply> {
-    const engine = this.#named.get(volume)!;
-    let outcome: Reply["outcome"] = "failed";
-    const begin = (writer: string) =>
-      engine.transact(writer, operations, () => outcome = "unknown");
-    const task = replica
-      ? engine.readOnReplica(operations)
-      : this.#onWriter(engine, node, begin, () => outcome);
-    return this.start(task, TRANSACTION_MS, () => ({ outcome, error: "timed out" }));
+  /** Asks the control plane for the writers. Without an answer, the last answer stands. */
+  async #lookUp(): Promise<void> {
+    await this.operator.volumes().catch(() => {});
   }
 
-  /**
-   * Runs a task on the writer `node` until the task ends or the writer stops. Without `node`, waits
-   * for the latest writer to be ready. `outcome` gives the outcome to report if the writer stops.
-   */
-  *#onWriter(
-    engine: ModelEngine,
-    node: string | undefined,
-    begin: (writer: string) => Task,
-    outcome: () => Reply["outcome"],
-  ): Task {
-    const began = this.#now;
-    // Throttle clients during a repair, or the logs would grow faster than they are repaired.
-    while (this.#repairs.size > 0 && this.#now % THROTTLE_MS >= THROTTLE_MS / 16) yield;
-    while (node === undefined && !engine.ready) yield;
-    const writer = node ?? engine.writer;
-    const task = begin(writer);
-    while (engine.volume.actors.has(writer)) {
-      const isPaused = engine === this.#first && this.#nodes.faultOf(writer) === "pause";
-      const result = isPaused ? undefined : task.next();
-      if (result?.done) {
-        this.#lastCommits.set(engine, Math.max(began, this.#lastCommits.get(engine) ?? 0));
-        return { outcome: "ok", reads: result.value.reads! };
-      }
-      yield;
+  #writerOf(volume: string): string | undefined {
+    return this.operator.known.find(({ name }) => name === volume)?.writer?.instance;
+  }
+
+  writer({ volume }: Requests["writer"]): Promise<Reply> {
+    return this.#request(async () => {
+      await this.#lookUp();
+      this.#lastWriter = this.#writerOf(volume) ?? this.#lastWriter;
+      if (this.#lastWriter === undefined) throw new Rejected("no writer");
+      return { node: this.#lastWriter };
+    });
+  }
+
+  transact(request: Requests["transact"]): Promise<Reply> {
+    return this.#request(async () => {
+      const { volume, node, replica } = request;
+      await this.cluster.outside.sleep(SPREAD_MS * this.#random.fraction());
+      if (node !== undefined) return await this.#transactOn(node, request);
+      if (replica) return await this.#transactOn(this.#nextReplica(volume), request);
+      return await this.#transactOnWriter(request);
+    });
+  }
+
+  #nextReplica(volume: string): string {
+    const others = INSTANCES.filter((one) => one !== this.#writerOf(volume));
+    this.#turn++;
+    return others[this.#turn % others.length]!;
+  }
+
+  async #transactOnWriter(request: Requests["transact"]): Promise<Partial<Reply>> {
+    const { volume, operations } = request;
+    const writes = Number(operations.some(([kind]) => kind !== "read"));
+    this.#openWrites += writes;
+    try {
+      const writer = this.#writerOf(volume);
+      if (writer === undefined) throw new Rejected(`${volume} has no writer`);
+      const reply = await this.#transactOn(writer, request);
+      if (writes > 0) this.#strike();
+      return reply;
+    } catch (error) {
+      this.#lookUp();
+      throw error;
+    } finally {
+      this.#openWrites -= writes;
     }
-    return { outcome: outcome(), error: `${writer} has stopped` };
+  }
+
+  async #transactOn(node: string, request: Requests["transact"]): Promise<Partial<Reply>> {
+    const { volume, operations, replica = false } = request;
+    const reads = await this.cluster.sql(node, {
+      volume,
+      patience: TRANSACTION_MS,
+      work: (session) => transactOn(session, operations, replica),
+    });
+    return { reads, node };
+  }
+
+  // The adversary's view.
+
+  #beginStorm(): void {
+    this.#calmFrom = this.cluster.time.now + this.#stormMs;
+  }
+
+  isCalm(): boolean {
+    return this.#repairs > 0 || this.cluster.time.now >= this.#calmFrom;
+  }
+
+  inService(): string[] {
+    return FIRST_NODES.filter((node) => !this.#faulty.has(node));
+  }
+
+  isCut(way: Way): boolean {
+    return this.cluster.network.isCut(way);
+  }
+
+  bounce(instance: string): void {
+    const { cluster } = this;
+    const unlessFaulty = (work: () => void) => () => this.#faulty.has(instance) || work();
+    cluster.outside.after(0, unlessFaulty(() => cluster.kill(instance)));
+    cluster.outside.after(
+      around(this.#random, BOUNCE_MS),
+      unlessFaulty(() => cluster.start(instance)),
+    );
   }
 
   // Faults.
 
-  get writer(): string {
-    return this.#first.writer;
+  /** Begins a fault. The faults of one step of `drive` begin at the same moment. */
+  harm(node: string, fault: (cluster: VirtualCluster) => void): Promise<Reply> {
+    const { promise, resolve } = Promise.withResolvers<Reply>();
+    const wait = this.#openWrites > 0 ? this.#ambushMs : 0;
+    const cancel = this.cluster.time.at(this.cluster.time.now + wait, () => this.#strike());
+    this.#ambush.push(() => {
+      cancel();
+      this.#faulty.add(node);
+      fault(this.cluster);
+      this.#replies.push(() => resolve({ outcome: "ok" }));
+    });
+    this.#beginStorm();
+    return promise;
   }
 
-  harm(node: string, fault: "crash" | "pause" | "isolate"): Reply {
-    if (fault === "crash" && !this.#nodes.isStorage(node)) {
-      this.#cluster.kill(this.#first.volume, node);
-    } else this.#nodes.set(node, fault);
-    return OK;
+  #strike(): void {
+    for (const begin of this.#ambush.splice(0)) begin();
   }
 
-  /**
-   * Cuts the power of a node. The model has no kernel cache: a crash already loses all that a segment
-   * has not persisted, so on one node the two faults are the same. The instances run in the same AZs
-   * as the nodes, so a cut that leaves no node running also kills every writer and replica.
-   */
-  cutPower(node: string): Reply {
-    this.harm(node, "crash");
-    if (!this.#nodes.areAllDead) return OK;
-    for (const volume of this.#cluster.volumes.values()) {
-      const writers = volume.instances.map(writerAddress);
-      for (const instance of [...writers, ...volume.replicas]) this.#cluster.kill(volume, instance);
-    }
-    return OK;
+  /** Begins a fault after which a storage node must be repaired. */
+  empty(node: string, fault: (cluster: VirtualCluster) => void): Promise<Reply> {
+    if (!INSTANCES.includes(node)) this.#emptied.add(node);
+    return this.harm(node, fault);
   }
 
-  partition(request: Requests["partition"]): Reply {
-    this.#nodes.partition(request);
-    return OK;
-  }
-
-  /** Wipes a node's disk, after waiting for any membership change to finish. */
-  wipe(node: string): Promise<Reply> {
-    const task = function* (this: SimulatedStore): Task {
-      while (this.#nodes.isChanging) yield;
-      this.#nodes.set(node, "wipe");
-      return OK;
-    };
-    this.#wipesDue++;
-    return this.start(
-      task.call(this),
-      TRANSACTION_MS,
-      () => failed("a change of members does not end"),
-    )
-      .finally(() => this.#wipesDue--);
-  }
-
-  /** Ends any fault of a node. Replies `failed` until the node's lost segments are replaced. */
-  restore(node: string): Reply {
-    this.#nodes.set(node);
-    if (this.#nodes.isRepaired(node)) {
-      this.#repairs.delete(node);
-      return OK;
-    }
-    if (!this.#repairs.has(node)) this.#repairs.set(node, this.#now);
-    return failed("its segments are being replaced");
-  }
-
-  /** Replaces the segments of a node. Those of a wiped node are replaced when it is added. */
-  removeMember(node: string): Promise<Reply> {
-    const task = function* (this: SimulatedStore): Task {
-      const removal = `removal of ${node}`;
-      if (!this.#repairs.has(removal)) this.#repairs.set(removal, this.#now);
-      while (this.#nodes.faultOf(node) !== "wipe" && !this.#nodes.evacuate(node)) yield;
-      this.#repairs.delete(removal);
-      return OK;
-    };
-    const late = { outcome: "unknown", error: "its segments are being replaced" } as const;
-    return this.start(task.call(this), TRANSACTION_MS, () => late);
-  }
-
-  addMember(node: string): Reply {
-    this.#nodes.takeBack(node);
-    return this.restore(node);
-  }
-
-  failOver(): Reply {
-    takeStep(this.#cluster, { do: "fail-over", volume: this.#first.volume.name });
-    return OK;
-  }
-
-  // Volumes.
-
-  /**
-   * Sets a mark at the commit of an empty transaction, or at a commit directly before that one,
-   * which has the same state.
-   */
-  mark({ volume, mark }: Requests["mark"]): Task {
-    const engine = this.#named.get(volume)!;
-    const begin = (writer: string) => this.#setMark(engine, writer, mark);
-    return this.#holdingVdl(engine, () => this.#onWriter(engine, undefined, begin, () => "failed"));
-  }
-
-  *#setMark(engine: ModelEngine, writer: string, name: string): Task {
-    const { volume } = engine;
-    const { scn: own } = yield* engine.transact(writer, []);
-    const previous = engine.state.writer(writer)?.log.find(({ lsn }) => lsn === own - 1n);
-    const scn = this.#site.pick([own, previous?.lsn ?? own]);
-    while (!volume.clients.marks.includes(scn)) {
-      if (this.#isOperatorDue) this.#cluster.give(volume, writer, { type: "tellMark", at: scn });
-      yield;
-    }
-    this.#marks.set(name, { engine, scn });
-    return OK;
-  }
-
-  #targetOf(mark: string, reachable: readonly Lsn[]): Lsn | Reply {
-    const { scn } = this.#marks.get(mark)!;
-    if (this.#nodes.down > SPARE_NODES) return failed("too many nodes are down");
-    if (reachable.includes(scn)) return scn;
-    return { outcome: "unsupported", error: "the model no longer reaches the branch of the mark" };
-  }
-
-  /** Waits until a volume has released the fork points of its clones. */
-  *#unpinned({ state }: ModelEngine): Task<void> {
-    while (Object.keys(state.context<VolumeContext>("volume").pins).length > 0) yield;
-  }
-
-  *backtrack({ volume: name, mark }: Requests["backtrack"]): Task {
-    const engine = this.#named.get(name)!;
-    yield* this.#unpinned(engine);
-    const { volume, volume: { clients: { marks, undoneMarks } } } = engine;
-    const target = this.#targetOf(mark, [...marks, ...undoneMarks]);
-    if (typeof target !== "bigint") return target;
-    const hasBegun = takeStep(this.#cluster, { do: "backtrack", volume: volume.name, lsn: target });
-    if (!hasBegun) return failed("the volume refuses it");
-    // After a forward backtrack, the page table gets the records above the fork from the next writer.
-    const fork = marks.findLast((one) => volume.clients.marks.includes(one))!;
-    this.#site.pageTable?.rewind(volume.name, fork);
-    while (!engine.ready) yield;
-    return OK;
-  }
-
-  clone({ volume: name, as, mark }: Requests["clone"]): Task {
-    const source = this.#named.get(name)!;
-    return this.#holdingVdl(source, (vdl) => {
-      const at = mark === undefined ? vdl : this.#targetOf(mark, source.volume.clients.marks);
-      return this.#cloneAt(source, at, as);
+  /** As on the testbed, the spare nodes lose power when all storage nodes have. */
+  cutPower(node: string): Promise<Reply> {
+    return this.harm(node, (cluster) => {
+      cluster.cutPower(node);
+      if (!FIRST_NODES.every((one) => cluster.network.poweredOff.has(one))) return;
+      for (const spare of this.#spares) cluster.cutPower(spare);
     });
   }
 
-  *#cloneAt(source: ModelEngine, at: Lsn | Reply, name: string): Task {
-    if (typeof at !== "bigint") return at;
-    if (this.#nodes.down > SPARE_NODES) return failed("too many nodes are down");
-    const began = this.#now;
-    let engine = this.#beginClone(source, at, began);
-    while (!engine.ready) {
-      // A clone gives up if too many messages are lost, and the operator then asks for another.
-      if (!this.#cluster.volumes.has(engine.volume.name)) {
-        this.#site.pageTable?.delete(engine.volume.name);
-        engine = this.#beginClone(source, at, began);
-      }
-      yield;
+  isolate(node: string): Promise<Reply> {
+    return this.#cut(node, "both", (other) => other !== OUTSIDE);
+  }
+
+  /** A request names no spare node. The control plane is mostly with the peers, and else bridges the sides. */
+  partition({ node, peers, direction }: Requests["partition"]): Promise<Reply> {
+    const cutOff = oneOf(this.#random, [false, true, true, true]) ? [...peers, CONTROL] : peers;
+    return this.#cut(node, direction, (other) => cutOff.includes(other));
+  }
+
+  #cut(
+    node: string,
+    direction: Requests["partition"]["direction"],
+    isPeer: (other: string) => boolean,
+  ): Promise<Reply> {
+    const cuts = ({ from, to }: Way) =>
+      direction !== "in" && from === node && isPeer(to) ||
+      direction !== "out" && to === node && isPeer(from);
+    return this.harm(node, ({ network }) => network.partitions.set(node, cuts));
+  }
+
+  /** Ends the faults of a node. One that has lost its disk is `ok` once it is repaired. */
+  async restore(node: string): Promise<Reply> {
+    const { cluster } = this;
+    if (this.#faulty.delete(node)) this.#beginStorm();
+    cluster.network.partitions.delete(node);
+    for (const name of [node, ...this.#spares]) cluster.start(name);
+    if (!this.#emptied.has(node)) return { outcome: "ok" };
+    const reply = await this.#changeMembers(() => this.operator.admit(node));
+    if (reply.outcome !== "ok") return { ...reply, outcome: "failed" };
+    if (this.#faulty.has(node)) {
+      return { outcome: "failed", error: `${node} has had another fault` };
     }
-    this.#named.set(name, engine);
-    this.#site.pageTable?.free();
-    return OK;
+    this.#emptied.delete(node);
+    return reply;
   }
 
-  #beginClone(source: ModelEngine, at: Lsn, began: number): ModelEngine {
-    const volume = this.#cluster.clone(source.volume, at);
-    const engine = new ModelEngine(volume, this.#site, source);
-    this.#engines.set(volume, engine);
-    this.#lastCommits.set(engine, began);
-    this.#site.pageTable?.clone(source.volume.name, volume.name, at);
-    return engine;
+  removeMember(node: string): Promise<Reply> {
+    this.#spares.add(standInOf(node));
+    this.cluster.start(standInOf(node));
+    return this.#changeMembers(() => this.operator.evacuate(node));
   }
 
-  /**
-   * Narrows the backtrack window to the oldest mark, and makes all segments collect garbage. A replica
-   * holds the log until it has caught up in one round, and has reported its read point in the next.
-   */
-  *collectGarbage(name: string): Task {
-    const engine = this.#named.get(name)!;
-    const { volume } = engine;
-    while (!engine.ready) yield;
-    for (let round = 0; round < GC_ROUNDS; round++) {
-      this.#narrowWindow(engine);
-      for (const replica of volume.replicas) this.#cluster.fire(volume, replica, "poll");
-      for (const actor of [...volume.segments.keys(), engine.writer]) {
-        this.#cluster.fire(volume, actor, "compact");
-      }
-      const end = this.#now + 2 * OPERATOR_MS;
-      while (this.#now < end) yield;
-    }
-    return OK;
-  }
-
-  *delete(name: string): Task {
-    const engine = this.#named.get(name)!;
-    yield* this.#unpinned(engine);
-    takeStep(this.#cluster, { do: "delete", volume: engine.volume.name });
-    this.#named.delete(name);
-    this.#site.pageTable?.delete(engine.volume.name);
-    this.#site.pageTable?.free();
-    return OK;
+  /** The adversary pauses meanwhile, because a new segment is filled by gossip. */
+  #changeMembers(change: () => Promise<void>): Promise<Reply> {
+    this.#repairs++;
+    return this.act(() => this.cluster.outside.sleep(JOIN_MS).then(change)).finally(() =>
+      this.#repairs--
+    );
   }
 }

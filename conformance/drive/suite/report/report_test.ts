@@ -148,7 +148,7 @@ describe("the report of `drive` distinguishes a store's known failures from new 
 
   it("with `--expect`, the report suggests the chain of a new failure as a line for that file", async () => {
     const scenarios = selectScenarios(["power-cut-after-first-commit"]);
-    const findings = await runScenarios(store(), scenarios, { seed: 1, shrinkSeconds: 1 });
+    const findings = await runScenarios(store(), scenarios, { seed: 1, shrinkSeconds: 60 });
     assertMatch(
       driveReportText(driveReport(scenarios, findings, ""), PLAIN_PAGE, "known.txt"),
       /to known.txt:\n {2}loss after cut-power\n/,

@@ -16,9 +16,8 @@ import {
   withNames,
   writerAddress,
 } from "../../../../../model/protocol/mod.ts";
-import { HOST_CONTRACT } from "../../../../cluster/contract.ts";
 import { CLUSTER_LIMITS, type Directory, type Heartbeat } from "../../../../cluster/directory.ts";
-import type { Envelope, Packet } from "../../../../cluster/host/host.ts";
+import { CORRECT_RULES, type Envelope, type Packet } from "../../../../cluster/host/host.ts";
 import { type Endpoint, PeerNetwork } from "../../../../cluster/net/network.ts";
 import { REAL_PLATFORM } from "../../../../cluster/platform/real.ts";
 import { type Piece, redoBetween } from "../../../../cluster/redo.ts";
@@ -38,6 +37,7 @@ class Peers {
   readonly #heard = new EventEmitter();
   #control!: Endpoint;
   #node!: Endpoint;
+  #disk!: string;
   #lsn: Lsn = 0n;
 
   async open(dir: string): Promise<this> {
@@ -56,8 +56,7 @@ class Peers {
       trace: `${tmpdir()}/${randomUUID()}.trace`,
       platform: REAL_PLATFORM,
       limits: CLUSTER_LIMITS,
-      contract: HOST_CONTRACT,
-      mutate: (machine) => machine,
+      ...CORRECT_RULES,
       waitForSpace: () => {},
       fail(error) {
         throw error;
@@ -65,15 +64,18 @@ class Peers {
     }, (warning) => {
       throw new Error(warning);
     });
-    for await (const [{ endpoint, actors: [segment] }] of reports as AsyncIterable<[Heartbeat]>) {
+    for await (
+      const [{ endpoint, life, actors: [segment] }] of reports as AsyncIterable<[Heartbeat]>
+    ) {
       if (segment === undefined) continue;
       this.#node = endpoint;
+      this.#disk = life;
       this.#lsn = segment.lsn;
       break;
     }
     const home = { name: SEGMENT.actor, pg: PG, kind: "full", hasColdLog: true } as const;
     const members = withNames({}, SEGMENT.actor);
-    await this.#ask({ type: "probe", home, since: epoch, members }, "heartbeat");
+    await this.#ask({ type: "probe", home, disk: this.#disk, since: epoch, members }, "heartbeat");
     return this;
   }
 

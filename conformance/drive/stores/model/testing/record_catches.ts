@@ -1,52 +1,77 @@
 /**
- * Drives the model with each mutant of the five mechanisms, as `drive model --mutant NAME
- * --values-only` does, and records a scenario that fails in `catches.json`.
+ * Drives the cluster in virtual time with each mutant of the five mechanisms and of the hosts, as
+ * `drive model --mutant NAME --values-only` does, and records a run that fails in `catches.json`.
  *
- *     deno run -A conformance/drive/stores/model/testing/record_catches.ts [NAME...]
+ *     deno run -A conformance/drive/stores/model/testing/record_catches.ts [--seconds N] [NAME...]
  *
  * @module
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import process from "node:process";
+import { parseArgs } from "node:util";
 import { mutantsOfFiveMechanisms } from "../../../../../spec/verification.ts";
-import type { Scenario } from "../../../schedule/scenario.ts";
+import { CLUSTER_MUTANTS, HOST_MUTANTS } from "../../../../cluster/mutants.ts";
 import { SCENARIOS } from "../../../schedule/select.ts";
 import { Suite } from "../../../suite/suite.ts";
-import { MISCONFIGURATIONS, open } from "../mod.ts";
 import { type Catch, CATCHES, HARMLESS } from "../catches.ts";
+import { MODEL_DEFAULTS, open } from "../mod.ts";
 
 const LEDGER = new URL("../catches.json", import.meta.url);
 
-/** Scenarios do not depend on each other, so those that have caught a mutant before can go first. */
-function scenariosFor(mutant: string): Scenario[] {
-  const catches = Object.values(CATCHES).map(({ scenario }) => scenario);
-  const rank = ({ name }: Scenario) =>
-    name === CATCHES[mutant]?.scenario ? 0 : catches.includes(name) ? 1 : 2;
-  return SCENARIOS.toSorted((a, b) => rank(a) - rank(b));
+function processorSeconds(): number {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1e6;
 }
 
-async function catchOf(mutant: string): Promise<Catch> {
-  await using suite = await Suite.open(open({ misconfig: mutant }), { seed: 1, valuesOnly: true });
-  let total = 0;
-  for (const scenario of scenariosFor(mutant)) {
-    const { failure, runs } = await suite.test(scenario);
-    if (failure) return { scenario: scenario.name, rule: failure.rules[0]!, runs };
-    total += runs;
+/**
+ * The runs of the suite, the likeliest first: those of the scenario that the ledger names for the mutant,
+ * and then a run of each other scenario in turn, the more often the more mutants that has caught.
+ */
+function runsFor(mutant: string, suite: Suite) {
+  const caught = Map.groupBy(Object.values(CATCHES), ({ scenario }) => scenario);
+  const runs = SCENARIOS.flatMap((scenario) => {
+    const plans = suite.plansOf(scenario);
+    const isNamed = scenario.name === CATCHES[mutant]?.scenario;
+    const weight = isNamed ? Infinity : caught.get(scenario.name)?.length ?? 0.1;
+    if (typeof plans === "string") return [];
+    return plans.map((plan, nth) => ({ scenario, plan, run: nth + 1, weight }));
+  });
+  return runs.sort((a, b) => a.run / a.weight - b.run / b.weight);
+}
+
+/** @param limit The processor time after which no failure counts. Unit: seconds. */
+async function catchOf(mutant: string, limit: number): Promise<Catch> {
+  const began = processorSeconds();
+  const options = { ...MODEL_DEFAULTS, seed: 1, valuesOnly: true };
+  await using suite = await Suite.open(open({ mutant }), options);
+  for (const { scenario, plan, run } of runsFor(mutant, suite)) {
+    const { failure } = await suite.test(scenario, [plan]);
+    const seconds = Math.ceil(processorSeconds() - began);
+    if (seconds > limit) break;
+    if (failure) return { scenario: scenario.name, run, rule: failure.rules[0]!, seconds };
   }
-  return { runs: total };
+  const { scenario } = CATCHES[mutant] ?? {};
+  return { ...scenario && { scenario }, seconds: limit };
 }
 
-const runnable = mutantsOfFiveMechanisms.map(({ name }) => name)
-  .filter((name) => name in MISCONFIGURATIONS && !(name in HARMLESS));
-const named = process.argv.slice(2);
-const wrong = named.find((name) => !runnable.includes(name));
+const { values, positionals: named } = parseArgs({
+  options: { seconds: { type: "string", default: "90" } },
+  allowPositionals: true,
+});
+const wrong = named.find((name) => !(name in CLUSTER_MUTANTS));
 if (wrong !== undefined) {
-  console.error(`error: ${wrong} is not one of ${runnable.join(", ")}`);
+  console.error(`error: ${wrong} is not one of ${Object.keys(CLUSTER_MUTANTS).join(", ")}`);
   process.exit(3);
 }
-for (const name of named.length > 0 ? named : runnable) {
-  const result = await catchOf(name);
+const all = [...mutantsOfFiveMechanisms, ...HOST_MUTANTS].map(({ name }) => name)
+  .filter((name) => name in CLUSTER_MUTANTS && !(name in HARMLESS));
+for (const name of named.length > 0 ? named : all) {
+  const result = await catchOf(name, Number(values.seconds)).catch(({ message }) => {
+    console.error(`${name}: ${message}`);
+    process.exitCode = 1;
+  });
+  if (result === undefined) continue;
   console.log(name, JSON.stringify(result));
-  const all = Object.entries({ ...JSON.parse(readFileSync(LEDGER, "utf8")), [name]: result });
-  writeFileSync(LEDGER, `${JSON.stringify(Object.fromEntries(all.sort()), null, 2)}\n`);
+  const entries = Object.entries({ ...JSON.parse(readFileSync(LEDGER, "utf8")), [name]: result });
+  writeFileSync(LEDGER, `${JSON.stringify(Object.fromEntries(entries.sort()), null, 2)}\n`);
 }

@@ -1,0 +1,166 @@
+/**
+ * What `drive cluster` and `drive model` share: the cluster's claims, its dialect, and its operator.
+ *
+ * @module
+ */
+import { OPERATION_MS, type OperatorRequests } from "../../../cluster/control/requests.ts";
+import type { ClusterStatus, VolumeStatus } from "../../../cluster/control/status.ts";
+import { azOf, FIRST_NODES } from "../../../cluster/directory.ts";
+import { type Endpoint, type PeerNetwork, Refusal } from "../../../cluster/net/network.ts";
+import type { Clock } from "../../../cluster/platform/platform.ts";
+import type { Requests } from "../../api/adapter.ts";
+import { Rejected, Unsupported } from "../../api/define_store.ts";
+import type { SqlDialect } from "../../api/sql/session.ts";
+
+/** The storage nodes, and what the cluster claims. */
+export const CLUSTER_CLAIMS = {
+  nodes: FIRST_NODES.map((name) => ({ name, az: azOf(name) })),
+  tolerates: { down: "az", wiped: "az+1" },
+  replicas: true,
+  reusesNames: true,
+} as const;
+
+/** An instance in each AZ. */
+export const CLUSTER_INSTANCES = ["A", "B", "C"].map((az, nth) => ({ name: `i${nth + 1}`, az }));
+
+/** Only the writer takes `BEGIN IMMEDIATE`, so a replica cannot answer a read that is meant for it. */
+export const CLUSTER_DIALECT: SqlDialect = {
+  beginWrite: "BEGIN IMMEDIATE",
+  begin: ({ replica }) => [replica ? "BEGIN" : "BEGIN IMMEDIATE"],
+};
+
+/** A replica cannot write, and a transaction has not got the lock. Nothing has begun in either case. */
+export const CODES_OF_REJECTION = ["25006", "55P03"];
+
+/** A backtrack window that is longer than any run. Unit: seconds. */
+export const LONG_WINDOW = 86_400;
+
+const POLL_MS = 20;
+
+/** The time that the segments get to hear of a narrower window. Unit: milliseconds. */
+const COLLECT_MS = 1200;
+
+/** The node that takes the segments of a removed node: `a1` has `a1-stand-in`. */
+export const standInOf = (node: string): string => `${node}-stand-in`;
+
+/** How an operator reaches the control plane. */
+export interface ControlAccess {
+  readonly clock: Clock;
+  readonly network: PeerNetwork;
+  control(): Promise<Endpoint>;
+}
+
+/** What an operator asks of the control plane. Its caller starts the processes. */
+export class ControlClient {
+  /** The volumes as the control plane has described them last, oldest first. */
+  known: readonly VolumeStatus[] = [];
+  readonly #access: ControlAccess;
+
+  constructor(access: ControlAccess) {
+    this.#access = access;
+  }
+
+  async ask<Verb extends keyof OperatorRequests>(
+    verb: Verb,
+    request: OperatorRequests[Verb],
+  ): Promise<unknown> {
+    try {
+      return await this.#access.network.call(
+        await this.#access.control(),
+        verb,
+        request,
+        2 * OPERATION_MS,
+      );
+    } catch (error) {
+      if (!(error instanceof Refusal)) throw error;
+      // A volume reaches only the branch that its last backtrack has left.
+      throw / reach\b/.test(error.message)
+        ? new Unsupported(error.message)
+        : new Rejected(error.message);
+    }
+  }
+
+  async volumes(): Promise<readonly VolumeStatus[]> {
+    this.known = (await this.ask("status", {}) as ClusterStatus).volumes;
+    return this.known;
+  }
+
+  /** Waits until the volumes pass a test, and throws `failure` if that takes too long. */
+  async until(
+    failure: string,
+    holds: (volumes: readonly VolumeStatus[]) => unknown,
+  ): Promise<readonly VolumeStatus[]> {
+    const { clock } = this.#access;
+    const end = clock.now() + OPERATION_MS;
+    while (clock.now() < end) {
+      const volumes = await this.volumes();
+      if (holds(volumes)) return volumes;
+      await clock.sleep(POLL_MS);
+    }
+    throw new Error(failure);
+  }
+
+  /** Replaces the writer of the oldest volume. */
+  async failOver(): Promise<void> {
+    await this.ask("failOver", { volume: (await this.volumes())[0]!.name });
+  }
+
+  async backtrack({ volume, mark }: Requests["backtrack"]): Promise<void> {
+    await this.ask("backtrack", { volume, to: { mark } });
+  }
+
+  /** An interrupted request may have made the clone already. */
+  async clone({ volume, as, mark }: Requests["clone"]): Promise<void> {
+    const isMeant = ({ name }: VolumeStatus) => name === as;
+    const volumes = await this.until(
+      "the clone is not open",
+      (all) => all.filter(isMeant).every(({ writer }) => writer),
+    );
+    if (volumes.some(isMeant)) return;
+    await this.ask("clone", { volume, as, ...mark !== undefined && { at: { mark } } });
+  }
+
+  async delete(request: Requests["delete"]): Promise<void> {
+    if ((await this.volumes()).some(({ name }) => name === request.volume)) {
+      await this.ask("delete", request);
+    }
+    await this.volumes();
+  }
+
+  /** Narrows the window, and gives the segments the time to hear of it. */
+  async collect(request: Requests["maintain"]): Promise<void> {
+    await this.ask("collect", request);
+    await this.#access.clock.sleep(COLLECT_MS);
+  }
+
+  /** Moves the segments of a node to its stand-in, which must run. */
+  async evacuate(node: string): Promise<void> {
+    await this.ask("drain", { node: standInOf(node), isDrained: false });
+    await this.ask("drain", { node, isDrained: true });
+    await this.#untilSettled(`${node} is still a member`, (nodes) => !nodes.has(node));
+  }
+
+  /** Waits until a node that has started with an empty disk has a segment of every group. */
+  async admit(node: string): Promise<void> {
+    await this.ask("drain", { node: standInOf(node), isDrained: true });
+    await this.ask("drain", { node, isDrained: false });
+    await this.#untilSettled(`${node} is not repaired`, (nodes) => nodes.get(node) === "up");
+  }
+
+  /** Waits until no group changes its members, and the states of each group's nodes pass a test. */
+  #untilSettled(
+    failure: string,
+    holds: (nodes: ReadonlyMap<string, string>) => boolean,
+  ): Promise<unknown> {
+    return this.until(
+      failure,
+      (volumes) =>
+        volumes.every(({ groups }) =>
+          groups.length > 0 &&
+          groups.every(({ isStable, segments }) =>
+            isStable && holds(new Map(segments.map(({ node, state }) => [node, state])))
+          )
+        ),
+    );
+  }
+}
