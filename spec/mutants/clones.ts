@@ -95,7 +95,9 @@ export const cloneMutants: readonly CloneMutant[] = [
       const now = withCopy(step);
       const { version } = now.segments[from]!;
       if (sourceOf(now, from) === undefined) return now;
-      return mapSegments(now, (_, segment) => sourceOf(now, segment) === from && { version });
+      const moved = mapSegments(now, (_, one) => sourceOf(now, one) === from && { version });
+      const unused = Object.keys(now.versions).filter((one) => usersOf(moved, one).length === 0);
+      return { ...moved, versions: unused.reduce(omit, now.versions) };
     }),
   },
   {

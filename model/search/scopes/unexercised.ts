@@ -8,12 +8,13 @@
 
 /**
  * The events, guards and states that are left to the simulator, by machine. A scope has no timers,
- * because any request may arrive at any time. It loses every rejection, and has no cold logs.
+ * because any request may arrive at any time. It loses every rejection, and cools no record.
  */
 export const ONLY_SIMULATED: Readonly<Record<string, string>> = {
-  volume: "raiseEpoch forked locate exit isPinned deleted rewound resend timeout",
-  writer: "submit tellRead answer trim poll rejected learningMembers resend compact probe timeout",
-  segment: "destroy digest hide gossipRun build expire receive isOutdated poll compact",
+  volume: "raiseEpoch forked locate exit isPinned rewound resend timeout",
+  writer: "trim poll rejected learningMembers resend compact probe timeout",
+  segment: "destroy digest hide gossipRun expire receive isOutdated poll compact",
+  layers: "occupy",
   recovery: "rejected start resend probe",
   failover: "raised heartbeat failOver suspecting resend timeout",
   replica: "located rejected close skip tellRead isForView resend poll probe timeout",
