@@ -86,8 +86,9 @@ class StorageNode extends Worker {
       this.actors.start(id, id.volume === NODE ? layers : segment, this.#database.load(name));
     }
     for (const id of this.#segments) {
+      // An empty segment ignores a crash. Its predecessor on a lost disk has not come back.
+      if (!this.actors.give(id, { type: "crash" })) continue;
       this.trace.add({ kind: "restart", node: id.actor, volume: id.volume });
-      this.actors.give(id, { type: "crash" });
       this.actors.give(id, { type: "restart" });
     }
     await this.join({ life: this.#life });

@@ -286,7 +286,7 @@ export const segment = rules().createMachine({
     isOnPlacedDisk:
       "An empty disk is not its predecessor: it lacks what the segment has acknowledged, so it must not count in a quorum (derived from S17 §2.1).",
     isOnSourceDisk:
-      "A clone shares stored data, so its segment starts only on the disk of its source's (derived from the User Guide: Cloning a volume).",
+      "A clone shares stored data, so its segment starts only on the disk of its source's (User Guide: Cloning a volume).",
     isOfCurrentWriter:
       "A segment vouches only for the writer whose records it would take (derived from S18 §2.4).",
     isFull: "Only a full segment has blocks (S18 §4.2).",

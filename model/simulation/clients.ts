@@ -54,12 +54,12 @@ export class Clients {
         break;
       case "marked":
         this.epochOfLastMark = message.epoch;
+        this.everMarked.add(message.point);
         break;
       case "marks":
         this.epoch = message.epoch;
         this.marks = message.marks;
         this.undoneMarks = message.undoneMarks;
-        for (const mark of this.marks) this.everMarked.add(mark);
     }
   }
 

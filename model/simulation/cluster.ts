@@ -340,11 +340,15 @@ export class SimulatedCluster {
 
   // Clients and the operator.
 
-  /** Submits a transaction to a writer: one mini-transaction with a record for each page. */
+  /**
+   * Submits a transaction to a writer: one mini-transaction with a record for each page. At most the
+   * second record commits, because a commit record need not end its mini-transaction.
+   */
   commit(volume: SimulatedVolume, writer: string, pages: readonly PageId[]): boolean {
-    const changes = pages.map((page) => ({ pg: groupOfPage(page), page }));
-    const last = { ...changes.at(-1)!, commits: `T${this.records + pages.length}` };
-    return this.write(volume, writer, [...changes.slice(0, -1), last]).length > 0;
+    const changes: WorkloadRecord[] = pages.map((page) => ({ pg: groupOfPage(page), page }));
+    const nth = Math.min(pages.length, 2) - 1;
+    const commit = { ...changes[nth]!, commits: `T${this.records + pages.length}` };
+    return this.write(volume, writer, changes.with(nth, commit)).length > 0;
   }
 
   /** Submits a mini-transaction to a writer. Returns the records, or none if the writer must wait. */
@@ -483,7 +487,7 @@ export class SimulatedCluster {
     return fresh.length > 0;
   }
 
-  /** Destroys the disks of some nodes, which then return with empty disks. */
+  /** Destroys the disks of some nodes, which then return with empty disks. Their segments stay lost. */
   wipe(nodes: readonly SegmentId[]): boolean {
     const fresh = nodes.filter((node) => !this.destroyed.has(node));
     this.destroy(fresh);
@@ -492,7 +496,6 @@ export class SimulatedCluster {
         const pg = volume.segments.get(node);
         if (pg !== undefined) volume.addSegment(node, pg);
       }
-      this.#observer.onEvent({ type: "restart", node });
     }
     return fresh.length > 0;
   }

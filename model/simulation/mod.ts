@@ -3,6 +3,7 @@
  *
  * @module
  */
+export type { Ambush } from "./ambush.ts";
 export { inspect, type VolumeState } from "./actors.ts";
 export {
   type ClusterEvent,
@@ -18,6 +19,7 @@ export { placement, placementFor } from "./nodes.ts";
 export {
   assertIsPlan,
   clusterOptionsOf,
+  DEFAULT_STEPS,
   describePlan,
   type Fault,
   FAULTS,

@@ -6,12 +6,14 @@
 import { plural } from "../search/bounded_system.ts";
 import type { Message, Timer } from "../protocol/messages.ts";
 import type { PageId, PgId } from "../protocol/terms.ts";
+import { type Ambush, describeAmbush } from "./ambush.ts";
 import type { ClusterOptions } from "./cluster.ts";
 import type { Unevenness } from "./pace.ts";
 
 /**
  * The kinds of injected faults and operations: message loss and duplication, node crash, AZ outage,
- * link or node partition, destruction of disks (while a read quorum is left), failover while the old
+ * link or node partition, destruction of disks (while a read quorum is left), whose nodes may
+ * return empty, failover while the old
  * instance is alive, instance crash, replacement of a possibly healthy member (also during another
  * change, which may instead be reversed or completed in part), giving up an AZ or taking it back,
  * and backtrack, cloning and deletion of volumes.
@@ -41,6 +43,12 @@ export interface Plan {
   readonly pages?: number;
   /** LSN Allocation Limit. Unit: records. */
   readonly lal: number;
+  /** How many steps a run of a swarm takes before its faults end. Default: 2,000. */
+  readonly steps?: number;
+  /** How much faster timers, readers and the operator are than by default. Default: 1. */
+  readonly tempo?: number;
+  /** The share of steps in which clients or the operator act without waiting for a tick. Default: 0. */
+  readonly haste?: number;
   /** The maximum number of records that clients write. Default: no limit. */
   readonly records?: number | undefined;
   /** The maximum number of recoveries that faults cause. Default: no limit. */
@@ -77,11 +85,14 @@ export interface Plan {
    * So the messages of rare operations are late most often. Unit: percent.
    */
   readonly late?: number;
-  /** A message type whose arrival often triggers a fault, to interrupt an operation midway. */
-  readonly trigger?: Message["type"] | undefined;
+  /** The faults that are aimed at the messages of one phase. */
+  readonly ambushes?: readonly Ambush[];
   /** How uneven the speeds of actors, links and kinds of steps are. Default: all are equal. */
   readonly pace?: Unevenness | undefined;
 }
+
+/** The number of steps before the faults end, unless a plan says otherwise. */
+export const DEFAULT_STEPS = 2000;
 
 /** The full system: every mechanism and every fault, on two groups of six. */
 export const FULL: Plan = {
@@ -160,7 +171,7 @@ export function describePlan(plan: Plan): string {
     replicas,
     rates,
     lossy = {},
-    trigger,
+    ambushes = [],
     slow = [],
   } = plan;
   const faults = FAULTS.filter((fault) => rates[fault]).map((fault) => `${fault} ${rates[fault]}`);
@@ -179,7 +190,7 @@ export function describePlan(plan: Plan): string {
     ...plan.late ? [`${plan.late}% of rare messages late`] : [],
     ...slow.length > 0 ? [`rarely ${slow.join(", ")}`] : [],
     ...plan.watched ? ["a watchful operator"] : [],
-    ...trigger ? [`faults after ${trigger}`] : [],
+    ...ambushes.length > 0 ? [`ambushes at ${ambushes.map(describeAmbush).join(", ")}`] : [],
     ...plan.pace ? ["uneven speeds"] : [],
   ].join("; ");
 }

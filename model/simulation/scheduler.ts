@@ -12,11 +12,12 @@ import {
   VOLUME,
   writerAddress,
 } from "../protocol/messages.ts";
-import type { PgId, SegmentId, VolumeId } from "../protocol/terms.ts";
+import type { Lsn, PgId, SegmentId, VolumeId } from "../protocol/terms.ts";
+import { type Ambush, stepsOfFate } from "./ambush.ts";
 import { groupOfPage, type SimulatedCluster } from "./cluster.ts";
 import { AZS, placement } from "./nodes.ts";
 import { Pace } from "./pace.ts";
-import { type Fault, FAULTS, pagesOf, type Plan } from "./plan.ts";
+import { DEFAULT_STEPS, type Fault, FAULTS, pagesOf, type Plan } from "./plan.ts";
 import { type ClusterStep, takeStep } from "./steps.ts";
 import { survivesLossOf } from "./tolerance.ts";
 import { type Envelope, instanceOf, type SimulatedVolume } from "./volume.ts";
@@ -30,13 +31,16 @@ const MAX_PICKS = 12;
 /** The network drops a message whenever more than this many messages are in flight. */
 const MAX_IN_FLIGHT = 300;
 
-/** How long a delayed message is stuck, on average. Unit: steps. */
-const LATENESS = 800;
+/** How long a delayed message is stuck, on average, as a share of the steps of the plan. */
+const LATENESS = 0.25;
+
+/** How long an ambush rests: until the next attempt of an operation, or until it has ended. Unit: steps. */
+const AMBUSH_RESTS = [20, 120];
 
 /** The number of marks kept in a backtrack window, unless the plan says otherwise. */
 const WINDOW = 6;
 /** The maximum number of volumes, clones included. */
-const MAX_VOLUMES = 3;
+const MAX_VOLUMES = 4;
 /** The maximum number of instances per volume. */
 const MAX_INSTANCES = 5;
 /** The probability that a replica is restarted in a tick. Its memory grows with its read views. */
@@ -72,6 +76,12 @@ export class Scheduler {
   readonly #uneven: Pace | undefined;
   /** What clients and the operator still do in the current tick of each volume. */
   readonly #agenda = new Map<SimulatedVolume, Routine[]>();
+  /** The steps of ambushes and of waiting clients, in order. They go before all others. */
+  readonly #strikes: (() => Proposal)[] = [];
+  /** The step until which each ambush rests. */
+  readonly #restsUntil = new Map<Ambush, number>();
+  /** The last request to backtrack each volume, which may arrive again. */
+  readonly #lastBacktracks = new Map<SimulatedVolume, ClusterStep>();
   readonly #window: number;
   #steps = 0;
   #recoveries = 0;
@@ -106,7 +116,10 @@ export class Scheduler {
     for (let tried = 0; tried < tries; tried++) {
       this.#uneven?.tick();
       const volume = this.#pick(volumes)!;
-      const step = tried === 0 && this.#newFault(volume) || this.#propose(volume);
+      const strike = this.#strikes.shift();
+      const step = strike
+        ? strike()
+        : tried === 0 && this.#newFault(volume) || this.#propose(volume);
       if (!step || !this.#allows(step)) continue;
       if (!takeStep(this.#cluster, step)) continue;
       if (CAUSES_OF_RECOVERY.has(step.do)) this.#recoveries++;
@@ -173,14 +186,22 @@ export class Scheduler {
       if (this.#allows(step)) return step;
     }
     const { inFlight, delayed, name } = volume;
-    if (delayed.length > 0 && this.#chance(this.isSettling ? 1 : delayed.length / LATENESS)) {
+    const lateness = LATENESS * (this.#plan.steps ?? DEFAULT_STEPS);
+    if (delayed.length > 0 && this.#chance(this.isSettling ? 1 : delayed.length / lateness)) {
       return { do: "resume", volume: name, message: this.#pick(delayed)!.name };
     }
     if (inFlight.length > MAX_IN_FLIGHT) {
       return { do: "drop", volume: name, message: this.#pick(inFlight)!.name };
     }
+    const { haste } = this.#plan;
+    if (haste && !this.#isCalm && this.#chance(haste)) {
+      return this.#pick(this.#routinesOfTick())!(volume);
+    }
     const message = (this.isSettling || this.#chance(DELIVERY_SHARE)) && this.#nextMessage(volume);
-    if (message) return this.#arrival(volume, message);
+    if (message) {
+      if (message.event.type === "open") this.#welcome(volume, message.to);
+      return !this.#springsAmbush(volume, message) && this.#arrival(volume, message);
+    }
     const routine = this.#agenda.get(volume)?.pop();
     return this.#atItsSpeed(
       routine ? routine(volume) : this.#isQuiet(volume) && this.#timer(volume),
@@ -194,6 +215,43 @@ export class Scheduler {
     const fault = !this.#isCalm && this.#pick(this.#lastingFaults);
     const isAimed = fault && this.#plan.rates.kill && this.#mayRecover && /^w\d/.test(sender);
     if (isAimed && this.#chance(0.6)) return { do: "kill", volume: volume.name, instance: sender };
+    return fault && this.#fault(volume, fault);
+  }
+
+  /** Hasty clients have waited for a new writer, and use it at once. */
+  #welcome(volume: SimulatedVolume, writer: string): void {
+    if (!this.#plan.haste || this.#isCalm) return;
+    do this.#strikes.push(() => this.#commit(volume, writer)); while (this.#chance(0.4));
+  }
+
+  /** Queues the steps of an ambush, if a message springs one. */
+  #springsAmbush(volume: SimulatedVolume, message: Envelope): boolean {
+    const isSprung = (ambush: Ambush) =>
+      ambush.at === message.event.type && this.#steps >= (this.#restsUntil.get(ambush) ?? 0) &&
+      this.#chance(ambush.percent / 100);
+    const ambush = !this.#isCalm && this.#plan.ambushes?.find(isSprung);
+    if (!ambush) return false;
+    this.#restsUntil.set(ambush, this.#steps + this.#pick(AMBUSH_RESTS)!);
+    this.#strikes.push(
+      ...stepsOfFate(volume, message, ambush).map((step) => () => step),
+      () => this.#aimedFault(volume, message, ambush.fault),
+    );
+    if (ambush.fault !== "kill") return true;
+    // That recovery may have to do without the one segment that has got the message.
+    if (this.#chance(0.5)) this.#strikes.push(() => this.#aimedFault(volume, message, "crash"));
+    this.#strikes.push(() => this.#fault(volume, "failover"));
+    return true;
+  }
+
+  /** Proposes the fault of an ambush, against the sender or the receiver of a message. */
+  #aimedFault(volume: SimulatedVolume, { from, to }: Envelope, fault?: Fault): Proposal {
+    const ends = [from, to].map(instanceOf);
+    const node = ends.findLast((one) => volume.segments.has(one));
+    const instance = ends.find((one) => /^[wr]\d/.test(one));
+    if (fault === "partition") return { do: "cut", link: this.#pick([ends[1]!, ends.join(">")])! };
+    if (fault === "crash" && node) return { do: "crash", place: node };
+    if (fault === "disk" && node) return this.#lossOf([node]);
+    if (fault === "kill" && instance) return { do: "kill", volume: volume.name, instance };
     return fault && this.#fault(volume, fault);
   }
 
@@ -217,14 +275,14 @@ export class Scheduler {
 
   #arrival(volume: SimulatedVolume, message: Envelope): ClusterStep {
     const { name, event: { type } } = message;
-    const { lossy, late, trigger } = this.#plan;
+    const { lossy, late } = this.#plan;
     if (late && !this.#isCalm && this.#chance(late / 100)) {
       const isFirst = !volume.delayed.some(({ event }) => event.type === type);
       if (isFirst) return { do: "delay", volume: volume.name, message: name };
     }
     const loss = Math.max((lossy?.[type] ?? 0) / 100, this.#pace?.lossOf(message) ?? 0);
     const isLost = !this.#isCalm && this.#chance(loss);
-    if (!isLost && (type === trigger || this.#pace?.triggersFault(message))) {
+    if (!isLost && this.#pace?.triggersFault(message)) {
       this.#trigger = { volume, sender: instanceOf(message.from) };
     }
     return { do: isLost ? "drop" : "deliver", volume: volume.name, message: name };
@@ -249,7 +307,7 @@ export class Scheduler {
 
   /** Proposes a timer that is due. If none is, a tick passes, in which clients and operator may act. */
   #timer(volume: SimulatedVolume): Proposal {
-    const due = volume.timers.next();
+    const due = volume.timers.next(this.#isCalm ? 1 : this.#plan.tempo);
     if (due === undefined) {
       this.#agenda.set(volume, this.#routinesOfTick());
       return undefined;
@@ -261,33 +319,39 @@ export class Scheduler {
   }
 
   #routinesOfTick(): Routine[] {
-    const { load = 0.5, reads, replicas, watched, rates } = this.#plan;
+    const { load = 0.5, reads, replicas, watched, rates, tempo = 1, haste } = this.#plan;
     const routines: Routine[] = [];
     for (let left = load; this.#chance(left); left--) {
       routines.push((volume) => this.#commit(volume));
     }
-    if (reads && this.#chance(0.2)) routines.push((volume) => this.#read(volume));
+    for (let left = reads ? 0.2 * tempo : 0; this.#chance(left); left--) {
+      routines.push((volume) => this.#read(volume));
+    }
     if (replicas > 0) routines.push((volume) => this.#keepReplicas(volume));
-    if (rates.backtrack && this.#chance(0.1)) routines.push((volume) => this.#keepMarks(volume));
-    if (watched && this.#chance(0.2)) routines.push((volume) => this.#replaceDead(volume));
+    if (rates.backtrack && this.#chance(0.1 * tempo)) {
+      routines.push((volume) => this.#keepMarks(volume));
+    }
+    if (watched && this.#chance(0.2 * tempo)) routines.push((volume) => this.#replaceDead(volume));
+    if (rates.backtrack) routines.push((volume) => this.#outdatedRequest(volume));
+    if (haste && replicas > 0) routines.push((volume) => this.#hurryReplicas(volume));
     routines.push((volume) => this.#stopOldest(volume));
     return routines;
   }
 
-  /** Clients mostly use the newest instance, and sometimes one that may have been replaced. */
-  #writer({ instances }: SimulatedVolume): string | undefined {
-    const epoch = this.#chance(0.75) ? instances.at(-1) : this.#pick(instances);
-    return epoch === undefined ? undefined : writerAddress(epoch);
+  /** The newest instance, or with a probability any instance, which may have been replaced. */
+  #writer({ instances }: SimulatedVolume, anyShare = 0.7): string | undefined {
+    const writers = instances.map(writerAddress);
+    return this.#chance(anyShare) ? this.#pick(writers) : writers.at(-1);
   }
 
   #page(volume: SimulatedVolume): string {
     return this.#pick(pagesOf(this.#plan, this.#pick(volume.groups)!))!;
   }
 
-  #commit(volume: SimulatedVolume): Proposal {
+  /** A replaced writer learns of its successor by a commit, so few commits go to such a writer. */
+  #commit(volume: SimulatedVolume, writer = this.#writer(volume, 0.15)): Proposal {
     const { records = Infinity, lal } = this.#plan;
     const left = Math.min(records - this.#cluster.records, lal, 3);
-    const writer = this.#writer(volume);
     if (left <= 0 || writer === undefined) return false;
     if (volume.clients.busy.has(writer) && this.#chance(0.9)) return false;
     const length = 1 + Math.floor(this.#random.fraction() ** 2 * left);
@@ -316,10 +380,38 @@ export class Scheduler {
   #keepMarks(volume: SimulatedVolume): Proposal {
     const { name, clients: { marks } } = volume;
     const writer = this.#writer(volume);
-    if (writer === undefined) return false;
-    return marks.length > this.#window
-      ? { do: "narrow-window", volume: name, instance: writer, lsn: marks.at(-this.#window)! }
-      : { do: "mark", volume: name, instance: writer };
+    // Only an open writer has a timer for compaction.
+    if (writer === undefined || !volume.timers.isArmed(writer, "compact")) return false;
+    const isFull = marks.length > this.#window && this.#chance(0.7);
+    if (!isFull) return this.#chance(0.6) && { do: "mark", volume: name, instance: writer };
+    const kept = marks.slice(-this.#window);
+    return this.#chance(0.5)
+      ? { do: "retain", volume: name, marks: kept }
+      : { do: "narrow-window", volume: name, instance: writer, lsn: kept[0]! };
+  }
+
+  /** A replica polls early, or the volume's wait for leases goes fast. A short run has no time for either. */
+  #hurryReplicas({ name, replicas, timers }: SimulatedVolume): Proposal {
+    if (timers.isArmed(VOLUME, "lease")) {
+      return { do: "fire", volume: name, actor: VOLUME, timer: "lease" };
+    }
+    return replicas.length > 0 && { do: "fire", volume: name, actor: replicas[0]!, timer: "poll" };
+  }
+
+  /**
+   * A request arrives that the volume must refuse: the last backtrack again, or one that names a mark
+   * which is no longer offered. A refusal costs next to nothing, so these requests are frequent.
+   */
+  #outdatedRequest(volume: SimulatedVolume): Proposal {
+    const { name, clients: { marks, undoneMarks, everMarked, epoch } } = volume;
+    if (this.#chance(0.2)) return this.#lastBacktracks.get(volume);
+    const isOffered = (mark: Lsn) => marks.includes(mark) || undoneMarks.includes(mark);
+    const lsn = this.#pick([...everMarked].filter((mark) => !isOffered(mark)).slice(-4));
+    const instance = this.#writer(volume);
+    if (lsn === undefined || instance === undefined) return false;
+    return this.#chance(0.8)
+      ? { do: "backtrack", volume: name, lsn, epoch }
+      : { do: "narrow-window", volume: name, instance, lsn };
   }
 
   /** An operator who has seen the newest instance or a disk die asks for its replacement. */
@@ -375,7 +467,9 @@ export class Scheduler {
       case "backtrack":
         return this.#mayRecover && this.#backtrack(volume);
       case "clone":
-        return volumes.size < MAX_VOLUMES ? this.#clone(volume) : this.#deletion(volume);
+        return this.#chance(((volumes.size - 1) / (MAX_VOLUMES - 1)) ** 2)
+          ? this.#deletion(volume)
+          : this.#clone(volume);
     }
   }
 
@@ -392,12 +486,13 @@ export class Scheduler {
     return { do: "cut", link };
   }
 
-  /** The operator goes back, goes forward, or asks for any mark that the volume has ever had. */
-  #backtrack({ name, clients }: SimulatedVolume): Proposal {
-    const { marks, undoneMarks, everMarked, epoch } = clients;
-    const targets = this.#pick([marks, undoneMarks, undoneMarks, [...everMarked]])!;
-    const target = this.#pick(targets) ?? this.#pick(marks);
-    return target !== undefined && { do: "backtrack", volume: name, lsn: target, epoch };
+  /** The operator goes back or forward. */
+  #backtrack(volume: SimulatedVolume): Proposal {
+    const { name, clients: { marks, undoneMarks, epoch } } = volume;
+    const lsn = this.#pick(this.#pick([marks, undoneMarks])!) ?? this.#pick(marks);
+    if (lsn === undefined) return false;
+    this.#lastBacktracks.set(volume, { do: "backtrack", volume: name, lsn, epoch });
+    return this.#lastBacktracks.get(volume);
   }
 
   /** Proposes to replace a member that may be healthy, or to interfere with a change. */
@@ -408,6 +503,7 @@ export class Scheduler {
   ): Proposal {
     const members = Object.keys(memberships[0]!);
     if (memberships.length === 1) {
+      if (this.#chance(0.1)) return { do: "drain", ...group, nodes: [segment] };
       const isRepair = members.length === 6 && this.#chance(0.2);
       return { do: "replace", ...group, nodes: isRepair ? this.#azPlusOne(members) : [segment] };
     }
@@ -457,13 +553,19 @@ export class Scheduler {
    * and former members can be hit too, at any time, within the limit on faults.
    */
   #destruction(volume: SimulatedVolume, pg: PgId): Proposal {
-    const { hasSpares, destroyed } = this.#cluster;
+    const { destroyed } = this.#cluster;
     const nodes = [...volume.segments.keys()].filter((one) => !destroyed.has(one));
     const one = this.#pick(nodes.filter((node) => volume.segments.get(node) === pg));
-    if (!hasSpares || one === undefined) return false;
+    if (one === undefined) return false;
     const az = this.#pick(AZS);
     const inAz = nodes.filter((node) => placement[node]!.az === az);
-    const lost = this.#pick([[one], [one], inAz, [...new Set([...inAz, one])]])!;
-    return lost.length > 0 && survivesLossOf(this.#cluster, lost) && { do: "destroy", nodes: lost };
+    return this.#lossOf(this.#pick([[one], [one], inAz, [...new Set([...inAz, one])]])!);
+  }
+
+  /** Proposes the loss of some disks, within the limit on faults. Their nodes may return empty. */
+  #lossOf(nodes: readonly SegmentId[]): Proposal {
+    const cluster = this.#cluster;
+    const isTolerated = nodes.length > 0 && cluster.hasSpares && survivesLossOf(cluster, nodes);
+    return isTolerated && { do: this.#chance(0.5) ? "wipe" : "destroy", nodes };
   }
 }

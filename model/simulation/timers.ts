@@ -54,11 +54,11 @@ export class Timers {
     return this.#armed.some((one) => one.actor === actor && one.timer === timer);
   }
 
-  /** Returns a timer that is due, and starts its next period. If none is due, a tick passes. */
-  next(): ArmedTimer | undefined {
+  /** Returns a timer that is due, and starts its next period. If none is due, `ticks` pass. */
+  next(ticks = 1): ArmedTimer | undefined {
     const due = this.#armed.find((one) => one.due <= this.#now);
     if (due === undefined) {
-      this.#now++;
+      this.#now += ticks;
       return undefined;
     }
     if (due.timer === "resend") due.period = Math.min(2 * due.period, LONGEST_RESEND);

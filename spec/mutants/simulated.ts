@@ -4,7 +4,7 @@
  * @module
  */
 import { enqueueActions } from "xstate";
-import { HOST, type MessageOf } from "../../model/basics.ts";
+import { CLIENT, HOST, type MessageOf } from "../../model/basics.ts";
 import type { VolumeContext } from "../../model/mod.ts";
 import type { StorageMutant } from "./mutant.ts";
 
@@ -72,6 +72,20 @@ export const simulatedMutants: readonly StorageMutant[] = [
     rule: "volume.isMarkOfCurrentWriter",
     replacement: ({ context: { rewind }, event }) =>
       event.type === "mark" && event.epoch >= (rewind?.epoch ?? 0),
+  },
+  {
+    name: "cold-log-up-to-vcl",
+    summary:
+      "A writer lets segments cool their records up to VCL, which may be half a transaction.",
+    scope: SWARM,
+    caughtBy: "cold-log-is-durable",
+    rule: "writer.sendBatch",
+    replacement: enqueueActions(({ context, enqueue }) => {
+      enqueue.assign({ vdl: context.vcl });
+      enqueue("sendUnacknowledged" as never);
+      enqueue.assign({ vdl: context.vdl });
+      enqueue.emit({ type: "allocated", records: context.batch, address: [CLIENT] });
+    }),
   },
   {
     name: "epoch-launched-twice",

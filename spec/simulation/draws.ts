@@ -7,7 +7,8 @@
  * @module
  */
 import fc from "fast-check";
-import { type Fault, FAULTS, type Plan } from "../../model/simulation/mod.ts";
+import { type Ambush, type Fault, FAULTS, type Plan } from "../../model/simulation/mod.ts";
+import { type AimedFault, type Focus, FOCUSES, SHORT_RUN } from "./focuses.ts";
 
 /** The system of one run. */
 export interface Draw {
@@ -41,7 +42,8 @@ const paces = fc.record({
   spell: oneOf(100, 100, 400, 1500),
 }, { noNullPrototype: true });
 
-const plans: fc.Arbitrary<Plan> = fc.record({
+/** Long runs, in which any features and faults meet. */
+const longRuns: fc.Arbitrary<Plan> = fc.record({
   groups: oneOf(1, 1, 2),
   copies: oneOf(3, 3, 6),
   tails: oneOf(false, false, true),
@@ -62,18 +64,37 @@ const plans: fc.Arbitrary<Plan> = fc.record({
   rates,
   late: oneOf(0, 0, 10, 50),
   pace: paces,
-  coldLog: oneOf(false, false, false, true),
+  coldLog: oneOf(false, true, true),
 }, { noNullPrototype: true }).map((plan) =>
   // Only six full segments can give up an AZ.
   plan.rates["resize"] ? { ...plan, copies: 6, tails: false } : plan
 );
 
-/** The generator of the systems of a swarm. */
-export const draws: fc.Arbitrary<Draw> = fc.noBias(plans.map((plan) => ({ plan })));
+/** Short runs of a small system, with many faults of a few kinds, and some ambushes of a focus. */
+function shortRuns({ always = [], sometimes, rates, needs }: Focus): fc.Arbitrary<Plan> {
+  const ambushOf = (percents: number[]) => ([at, fate, fault]: AimedFault) =>
+    oneOf(...percents).map((percent): Ambush => ({ at, fate, percent, ...fault && { fault } }));
+  const chosen = [...always.map(ambushOf([40, 70])), ...sometimes.map(ambushOf([0, 0, 0, 20, 60]))];
+  const drawn = (choices: object) =>
+    Object.fromEntries(Object.entries(choices).map(([field, some]) => [field, oneOf(...some)]));
+  return fc.record({
+    ...drawn({ ...SHORT_RUN, ...needs }),
+    rates: fc.record(drawn(rates), { noNullPrototype: true }),
+    ambushes: fc.tuple(...chosen).map((all) => all.filter(({ percent }) => percent > 0)),
+  }, { noNullPrototype: true }) as fc.Arbitrary<Plan>;
+}
+
+/** The kinds of runs. The seeds take them in turn, so that a few seeds have all kinds. */
+const KINDS: readonly fc.Arbitrary<Draw>[] = [
+  ...FOCUSES.map(shortRuns),
+  longRuns,
+].map((plans) => fc.noBias(plans.map((plan): Draw => ({ plan }))));
+
+const drawsOf = (seed: number) => KINDS[(seed + KINDS.length - 1) % KINDS.length]!;
 
 /** The system that a seed generates. */
 export function drawOf(seed: number): Draw {
-  return fc.sample(draws, { seed, numRuns: 1 })[0]!;
+  return fc.sample(drawsOf(seed), { seed, numRuns: 1 })[0]!;
 }
 
 /**
@@ -81,7 +102,7 @@ export function drawOf(seed: number): Draw {
  */
 export function shrunkDraw(seed: number, fails: (draw: Draw) => boolean, most: number): Draw {
   let tried = 0;
-  const holds = fc.property(draws, (draw) => {
+  const holds = fc.property(drawsOf(seed), (draw) => {
     if (tried > most) return true;
     tried++;
     return !fails(draw);

@@ -4,8 +4,9 @@
  * @module
  */
 export { type Draw } from "./draws.ts";
+export { type GuardResults, mergeGuardResults, SILENT_GUARDS, silentGuardsIn } from "./guards.ts";
 export { RIGHT_WRITER, WHOLE_MARKS } from "./operator_check.ts";
-export { WHOLE_PAGES } from "./page_check.ts";
+export { COLD_IS_DURABLE, WHOLE_PAGES } from "./page_check.ts";
 export { Recorder } from "./recorder.ts";
 export {
   CheckedRun,

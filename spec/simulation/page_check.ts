@@ -14,6 +14,7 @@ import {
   type PageVersion,
   type ProtocolStep,
   type RedoRecord,
+  type SegmentContext,
   type WriterContext,
 } from "../../model/basics.ts";
 import type { ClusterEvent, ClusterObserver, SimulatedVolume } from "../../model/simulation/mod.ts";
@@ -21,10 +22,15 @@ import type { ClusterEvent, ClusterObserver, SimulatedVolume } from "../../model
 /** The property that fails if a page is not made of exactly the records before its read point. */
 export const WHOLE_PAGES = "whole-pages";
 
+/** The property that fails if a cold log has a record that no writer's VDL has reached. */
+export const COLD_IS_DURABLE = "cold-log-is-durable";
+
 /** A record in the tree of a volume's log. */
 interface Node {
   readonly record: RedoRecord;
   readonly parent: Node | undefined;
+  /** Whether the VDL of a writer has reached the record. */
+  isDurable: boolean;
 }
 
 /** A page that an instance has returned. */
@@ -36,7 +42,7 @@ interface PageRead {
   readonly at: Lsn;
 }
 
-/** Keeps the tree of each volume's log, and checks pages against it. */
+/** Keeps the tree of each volume's log, and checks pages and cold logs against it. */
 export class PageCheck implements ClusterObserver {
   /** The first wrong page. */
   wrong: { readonly property: string; readonly why: string } | undefined;
@@ -54,6 +60,8 @@ export class PageCheck implements ClusterObserver {
   }
 
   onStep(volume: SimulatedVolume, step: ProtocolStep): void {
+    if (step.machine === "writer") this.#noteDurable(volume, step.after.context.vdl);
+    if (step.machine === "segment") this.#checkColdLog(volume, step);
     for (const message of step.sent) {
       if (message.type === "allocated") this.#append(volume, step.before.context, message);
       if (message.type === "page" || message.type === "fetched") this.#check(volume, step, message);
@@ -69,9 +77,24 @@ export class PageCheck implements ClusterObserver {
     const tree = this.#trees.get(volume)!;
     let parent = tree.get(maxLsn(log.at(-1)?.lsn ?? NO_LSN, start.vdl));
     for (const record of records) {
-      parent = { record, parent };
+      parent = { record, parent, isDurable: false };
       tree.set(record.lsn, parent);
     }
+  }
+
+  #noteDurable(volume: SimulatedVolume, vdl: Lsn): void {
+    let node = this.#trees.get(volume)!.get(vdl);
+    for (; node && !node.isDurable; node = node.parent) node.isDurable = true;
+  }
+
+  /** A recovery keeps a cold log whole, so a record above VDL there could be half a transaction. */
+  #checkColdLog(volume: SimulatedVolume, { actor, before, after }: ProtocolStep): void {
+    const { coldLog }: SegmentContext = after.context;
+    if (coldLog === before.context.coldLog) return;
+    const early = coldLog.find(({ last }) => !this.#trees.get(volume)!.get(last)?.isDurable);
+    if (early === undefined) return;
+    const why = `in ${volume.name}, ${actor} has LSN ${early.last} in its cold log, above VDL`;
+    this.wrong ??= { property: COLD_IS_DURABLE, why };
   }
 
   /** The record at an LSN and all records before it, oldest first. */

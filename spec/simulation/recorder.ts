@@ -35,7 +35,7 @@ import {
 const KINDS = `write store gossip baseline ack scl pgcl vcl vdl coalesce stage collect
   begin commit-requested commit-acked volume-epoch membership-epoch truncate start recovery open discard
   close backtrack clone inherit delete-volume read replica-vdl crash restart az-down az-up disk-loss
-  page free usage`;
+  page free usage rewindable`;
 
 /** What decides which kinds of events a run records. */
 export interface RecordedFeatures {

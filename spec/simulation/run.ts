@@ -32,6 +32,7 @@ import { type Invariant, Monitor, type Verdict } from "../monitor/mod.ts";
 import { type Mutant, type Rule, withMutant } from "../mutants/mutant.ts";
 import { ClusterTie } from "../proof/tie_of_clusters.ts";
 import { Audit } from "./audit.ts";
+import { type GuardResults, GuardWatch } from "./guards.ts";
 import { OperatorCheck } from "./operator_check.ts";
 import { PageCheck } from "./page_check.ts";
 import { Recorder } from "./recorder.ts";
@@ -124,6 +125,7 @@ export class CheckedRun {
   readonly #tie = new ClusterTie();
   readonly #pages = new PageCheck();
   readonly #operator = new OperatorCheck();
+  readonly #guards = new GuardWatch();
   #scheduler: Scheduler | undefined;
   #stall: Failure | undefined;
 
@@ -140,12 +142,13 @@ export class CheckedRun {
     }, { hasColdLog: plan.coldLog, hasClones: Boolean(plan.rates.clone) });
     this.#recorder = recorder;
     const options = clusterOptionsOf(plan);
-    const mutate = mutant && mutating(mutant, options);
+    const planted = mutant ? mutating(mutant, options) : (machine: Machine) => machine;
+    const mutate = (machine: Machine) => this.#guards.watch(planted(machine));
     this.#plan = plan;
     const observers: ClusterObserver[] = [recorder, this.#pages, this.#operator];
     if (rules) observers.push(this.#tie);
     if (observer) observers.push(observer);
-    this.cluster = new SimulatedCluster({ ...options, ...mutate && { mutate } }, {
+    this.cluster = new SimulatedCluster({ ...options, mutate }, {
       onStep: (volume, step) => observers.forEach((one) => one.onStep(volume, step)),
       onEvent: (event) => {
         if (event.type === "create") this.#volumes.push(event.volume);
@@ -185,6 +188,11 @@ export class CheckedRun {
   /** The states and transitions of the charts that the run has exercised so far. */
   charts(): ChartCoverage[] {
     return mergeCoverage([...this.#volumes, this.cluster.disks].map((one) => inspect(one).charts));
+  }
+
+  /** The guards that the run has asked so far, and whether each has refused. */
+  get guards(): GuardResults {
+    return this.#guards.results;
   }
 
   /** The verdicts so far. */

@@ -6,9 +6,16 @@
  */
 import { DeltaDebugger } from "../../checker/delta_debugger.ts";
 import type { ChartCoverage } from "../../checker/mod.ts";
-import { type ClusterStep, formatStep, parseStep, type Plan } from "../../model/simulation/mod.ts";
+import {
+  type ClusterStep,
+  DEFAULT_STEPS,
+  formatStep,
+  parseStep,
+  type Plan,
+} from "../../model/simulation/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
 import { type Draw, drawOf, shrunkDraw } from "./draws.ts";
+import type { GuardResults } from "./guards.ts";
 import { CheckedRun, type Failure, type RunOptions, STALLED } from "./run.ts";
 
 /** The result of one run. */
@@ -21,6 +28,8 @@ export interface Outcome {
   readonly verbs: Readonly<Record<string, number>>;
   /** The exercised parts of the simulated cluster's charts. */
   readonly charts: readonly ChartCoverage[];
+  /** The guards that were asked, and whether each has refused. */
+  readonly guards: GuardResults;
   /** How often each invariant was triggered, by its code. */
   readonly checks: Readonly<Record<string, number>>;
   /** How often each rule of the proof was triggered, by its name. */
@@ -29,9 +38,6 @@ export interface Outcome {
   readonly pagesRead: number;
   readonly failure?: Failure & { readonly path: readonly string[] };
 }
-
-/** The number of steps in a swarm run before its faults end. */
-const STEPS = 2000;
 
 /** The most systems that shrinking tries. */
 const MAX_DRAWS = 16;
@@ -59,6 +65,7 @@ export function runPlan(
     commits: run.cluster.commits,
     verbs: countVerbs(path),
     charts: run.charts(),
+    guards: run.guards,
     checks: run.checks(),
     ruleChecks: run.ruleChecks,
     pagesRead: run.pagesRead,
@@ -73,7 +80,7 @@ function countVerbs(path: readonly ClusterStep[]): Record<string, number> {
 }
 
 function runDraw({ plan }: Draw, seed: number, options: RunOptions): Outcome {
-  return runPlan(plan, seed, ({ path }) => path.length < STEPS, options);
+  return runPlan(plan, seed, ({ path }) => path.length < (plan.steps ?? DEFAULT_STEPS), options);
 }
 
 /** Runs the system of a seed. */

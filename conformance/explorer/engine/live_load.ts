@@ -14,7 +14,7 @@ import {
 import { actorsOf, openWritersOf } from "./cluster_actors.ts";
 
 /** The period of each timer. An answer takes two ticks. Unit: ticks. */
-const PERIODS = { resend: 4, poll: 4, compact: 6, probe: 5, timeout: 12 };
+const PERIODS = { resend: 4, poll: 4, compact: 6, probe: 5, timeout: 12, lease: 12 };
 /** The number of ticks between commits. */
 const COMMIT_EVERY = 3;
 /** The number of marks in the backtrack window. */

@@ -7,11 +7,15 @@ import type { ChartCoverage } from "../../../checker/mod.ts";
 import { type ClusterStep, describePlan } from "../../../model/simulation/mod.ts";
 import type { InvariantStatement } from "../../../spec/mod.ts";
 import {
+  COLD_IS_DURABLE,
   type Draw,
   type Failure,
+  type GuardResults,
   type Outcome,
   RIGHT_WRITER,
   type RunOptions,
+  SILENT_GUARDS,
+  silentGuardsIn,
   STALLED,
   WHOLE_MARKS,
   WHOLE_PAGES,
@@ -64,6 +68,8 @@ export interface Simulation extends SimulationOptions {
   readonly shrunk: Outcome | undefined;
   /** The parts of the charts that any run exercised. */
   readonly charts: readonly ChartCoverage[];
+  /** The guards that any run asked, and whether each refused in any. */
+  readonly guards: GuardResults;
   /** The duration of a run of the full system. Absent for a swarm. */
   readonly full?: { readonly seconds: number };
 }
@@ -89,6 +95,7 @@ const OTHER_PROPERTIES: Readonly<Record<string, string>> = {
   [STALLED]: "Once all faults have ended, every volume finishes its changes, commits again, " +
     "serves every page, and can be cloned, backtracked and garbage-collected.",
   [WHOLE_PAGES]: "A page that is read has exactly the records of the log up to its read point.",
+  [COLD_IS_DURABLE]: "A record enters a cold log only once the VDL of a writer has reached it.",
   [WHOLE_MARKS]: "A mark has every commit that was acknowledged before the mark was asked for.",
   [RIGHT_WRITER]: "A failover promotes one replica of the highest priority in a new epoch, and " +
     "the endpoints follow.",
@@ -183,6 +190,7 @@ function passedLines(simulation: Simulation, page: Page): string[] {
   const pages = `${formatCount(totalOf(simulation, "pagesRead"))} read and compared with the log`;
   return [
     ...labelled("Charts", transitionCounts(simulation), page),
+    ...labelled("Guards", simulation.full ? [] : silentGuardsText(simulation), page),
     ...labelled("Rules", simulation.only ? [] : triggeredRules(ruleChecksOf(simulation)), page),
     ...labelled("Pages", pages, page),
     ...verdictLines([...checkRows(checks), ...own], page, { held: "unbroken" }),
@@ -213,6 +221,23 @@ function transitionCounts({ charts }: Simulation): string | [] {
   return counts.length > 0 ? `transitions taken: ${counts.join(", ")}` : [];
 }
 
+/** The most guards that the report names. A swarm with more silent guards was too short to tell. */
+const MAX_GUARDS_SHOWN = 12;
+
+/** Counts the guards that have refused something, and names the others unless they have a reason. */
+function silentGuardsText({ guards }: Simulation): string {
+  const silent = silentGuardsIn(guards);
+  const unexplained = silent.filter((name) => !(name in SILENT_GUARDS));
+  const all = Object.keys(guards).length;
+  const counts = `${all - silent.length} of ${all} refused something; ` +
+    `${silent.length - unexplained.length} never did, for a known reason`;
+  if (unexplained.length === 0) return counts;
+  const names = unexplained.length > MAX_GUARDS_SHOWN
+    ? `${unexplained.length} more (--json names them)`
+    : unexplained.join(", ");
+  return `${counts}; nor did ${names}`;
+}
+
 function violationOf({ property, why }: Failure, own?: OwnInvariants): Violation {
   const statement = OTHER_PROPERTIES[property];
   const invariant: InvariantStatement = statement
@@ -238,6 +263,9 @@ export function simulationToJson(simulation: Simulation, replay: string | undefi
     commits: totalOf(simulation, "commits"),
     faults: faultsOf(simulation),
     neverTaken: Object.fromEntries(simulation.charts.map(({ machine, never }) => [machine, never])),
+    neverRefused: Object.fromEntries(
+      silentGuardsIn(simulation.guards).map((name) => [name, SILENT_GUARDS[name] ?? null]),
+    ),
     checks: sumOfChecks(outcomes),
     ruleChecks: ruleChecksOf(simulation),
     pagesRead: totalOf(simulation, "pagesRead"),

@@ -9,6 +9,8 @@ import { type ChartCoverage, mergeCoverage } from "../../../checker/mod.ts";
 import { FULL } from "../../../model/simulation/mod.ts";
 import type { Invariant } from "../../../spec/mod.ts";
 import {
+  type GuardResults,
+  mergeGuardResults,
   replayDraw,
   type RunOptions,
   runPlan,
@@ -89,6 +91,7 @@ export function simulateFull(
     ...options,
     tried: [{ seed, outcome, undecided }],
     charts: outcome.charts,
+    guards: outcome.guards,
     shrunk,
     full,
   };
@@ -105,12 +108,14 @@ export async function simulateSwarm(
   const passed = stopwatch();
   const all: TriedSeed[] = [];
   let charts: ChartCoverage[] = [];
+  let guards: GuardResults = {};
   let firstFailed = Infinity;
   await runOnAllCores(seeds, options, ({ seed, outcome, undecided }) => {
     progress.show(() => `swarm  ${countOf(all.length, "run")}  ${passed().toFixed(0)} s`);
     charts = mergeCoverage([charts, outcome.charts]);
-    // The charts of each run would fill the memory of a long swarm.
-    all.push({ seed, outcome: { ...outcome, charts: [] }, undecided });
+    guards = mergeGuardResults([guards, outcome.guards]);
+    // The charts and guards of each run would fill the memory of a long swarm.
+    all.push({ seed, outcome: { ...outcome, charts: [], guards: {} }, undecided });
     if (outcome.failure) firstFailed = Math.min(firstFailed, seed);
   }, () => firstFailed === Infinity && passed() < seconds);
   const tried = all.filter(({ seed }) => seed <= firstFailed).sort((a, b) => a.seed - b.seed);
@@ -118,7 +123,7 @@ export async function simulateSwarm(
   progress.show(() => `swarm  shrinking seed ${seed}`);
   const shrunk = outcome.failure && shrinkSeed(seed, outcome, runOptionsOf(options).run);
   progress.done();
-  return { ...options, tried, charts, shrunk };
+  return { ...options, tried, charts, guards, shrunk };
 }
 
 /** Saves the failed run of a simulation, and returns the command that replays it. */

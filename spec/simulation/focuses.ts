@@ -1,0 +1,233 @@
+/**
+ * What the short runs of a swarm concentrate on. Each focus has a few kinds of faults at high rates,
+ * and ambushes at the phases of one mechanism.
+ *
+ * @module
+ */
+import type { Ambush, Fault, Plan } from "../../model/simulation/mod.ts";
+
+/** For some fields of a plan, the values from which a run draws. It is shrunk towards the first. */
+type Choices = { readonly [Field in keyof Plan]?: readonly Plan[Field][] };
+
+/** An ambush without its frequency. */
+export type AimedFault = readonly [at: Ambush["at"], fate: Ambush["fate"], fault?: Fault];
+
+/** The faults and features of one kind of short run. */
+export interface Focus {
+  /** The ambushes that every run has. */
+  readonly always?: readonly AimedFault[];
+  /** The ambushes that a run may have. */
+  readonly sometimes: readonly AimedFault[];
+  /** The rates from which each fault's is drawn. Unit: attempts per 10,000 steps. */
+  readonly rates: Readonly<Partial<Record<Fault, readonly number[]>>>;
+  /** The choices that replace those of {@link SHORT_RUN}. */
+  readonly needs?: Choices;
+}
+
+/** One AZ after another hears nothing for a while, so that the segments differ. */
+const LAGGING = { asleep: 0, slow: 0, lossy: 0, behind: 100, risky: 0, spell: 100 };
+
+/** The choices of every short run. */
+export const SHORT_RUN: Choices = {
+  groups: [1, 1, 1, 2],
+  copies: [3, 3, 3, 6],
+  tails: [false, true],
+  queues: [false],
+  coldLog: [false, true, true],
+  pages: [1, 2],
+  lal: [2, 5, 12],
+  steps: [400, 700],
+  tempo: [4, 8],
+  haste: [0.2, 0.3],
+  gc: [false, true, true, true],
+  window: [3, 1],
+  reads: [false],
+  replicas: [0],
+  load: [1, 2],
+  watched: [true],
+  outage: [30, 120, 500],
+  pace: [undefined, LAGGING],
+};
+
+/** Records reach some segments only, and then the writer is replaced. */
+const WRITES: Focus = {
+  always: [["ack", "late"]],
+  sometimes: [
+    ["store", "late", "failover"],
+    ["store", "last"],
+    ["store", "last", "kill"],
+    ["fenced", "first", "crash"],
+    ["ack", "first"],
+  ],
+  rates: { failover: [20, 60], loss: [0, 500], crash: [0, 50] },
+  needs: { groups: [2, 2, 1], lal: [5, 12], load: [2, 4], tempo: [2], pages: [1] },
+};
+
+/** A recovery finds records that a segment has only queued. */
+const QUEUES: Focus = {
+  sometimes: [
+    ["persist", "late", "failover"],
+    ["sort", "late", "failover"],
+    ["sort", "first"],
+    ["receive", "last", "kill"],
+    ["persist", "held", "crash"],
+  ],
+  rates: { failover: [50, 150], loss: [0, 300] },
+  needs: { queues: [true], copies: [3], steps: [400] },
+};
+
+/** Recoveries die halfway, one after another, and their messages arrive late. */
+const RECOVERIES: Focus = {
+  always: [["store", "last", "kill"], ["truncate", "last", "kill"]],
+  sometimes: [
+    ["fence", "first", "kill"],
+    ["fence", "late", "failover"],
+    ["fence", "held", "partition"],
+    ["fenced", "held", "crash"],
+    ["writeBack", "last", "kill"],
+    ["truncate", "first", "failover"],
+    ["promote", "late", "kill"],
+  ],
+  rates: { failover: [50, 100], loss: [0, 0, 300] },
+  needs: { tempo: [1, 4], outage: [15, 30], groups: [1], copies: [3, 3, 3, 3, 3, 6], pace: [undefined] },
+};
+
+/** Segments learn records from their peers while recoveries annul them. */
+const GOSSIP: Focus = {
+  sometimes: [
+    ["store", "last"],
+    ["store", "last", "kill"],
+    ["gossip", "late", "failover"],
+    ["gossip", "held", "failover"],
+    ["gossip", "twice", "kill"],
+    ["digest", "late", "failover"],
+    ["truncate", "late"],
+    ["truncate", "last", "kill"],
+  ],
+  rates: { failover: [50, 100], loss: [300, 1000] },
+  needs: { tempo: [16, 48], groups: [1], copies: [3], load: [2, 4], pace: [LAGGING] },
+};
+
+/** A volume goes back and forward, while its window moves. */
+const BACKTRACKS: Focus = {
+  always: [["mark", "twice"]],
+  sometimes: [
+    ["store", "last"],
+    ["truncate", "last"],
+    ["fence", "first", "kill"],
+    ["narrowWindow", "twice"],
+    ["keep", "late"],
+  ],
+  rates: { backtrack: [40, 100, 300], failover: [0, 30], loss: [0, 200] },
+  needs: { tempo: [8], load: [0.5, 1] },
+};
+
+/** Clones are made while their source collects its log, fails over and goes back. */
+const FORKS: Focus = {
+  always: [["pinned", "held", "partition"]],
+  sometimes: [
+    ["store", "last"],
+    ["held", "late"],
+    ["held", "held", "kill"],
+    ["fork", "late"],
+    ["fork", "twice"],
+    ["forked", "first", "backtrack"],
+  ],
+  rates: { clone: [60, 150], backtrack: [0, 0, 0, 40], loss: [0, 300] },
+  needs: { gc: [true], groups: [1], tempo: [4, 8], outage: [120, 200], steps: [400] },
+};
+
+/** A family of clones writes, goes back, collects its logs and loses members, on shared pages. */
+const SHARING: Focus = {
+  sometimes: [["opened", "first", "clone"], ["forked", "first", "backtrack"]],
+  rates: { clone: [40, 80], backtrack: [0, 40, 40] },
+  needs: {
+    groups: [1],
+    copies: [3],
+    coldLog: [true],
+    gc: [true],
+    reads: [true],
+    pages: [2],
+    steps: [700],
+    tempo: [4],
+    load: [2],
+    pace: [undefined],
+  },
+};
+
+/** Members change during recoveries, and disks are lost meanwhile. */
+const MEMBERS: Focus = {
+  sometimes: [
+    ["store", "last"],
+    ["enter", "first", "failover"],
+    ["entered", "held", "disk"],
+    ["reported", "late", "replacement"],
+    ["learn", "late"],
+    ["truncate", "first", "replacement"],
+    ["hydrate", "twice"],
+    ["discard", "late", "resize"],
+  ],
+  rates: { replacement: [60, 150], disk: [0, 60], failover: [0, 50], loss: [0, 300] },
+  needs: { copies: [3, 6] },
+};
+
+/** Writers that are replaced, and pages that are late, meet many reads. */
+const WRITER_READS: Focus = {
+  sometimes: [
+    ["answer", "late"],
+    ["answer", "twice"],
+  ],
+  rates: { failover: [60, 100], backtrack: [0, 30] },
+  needs: {
+    reads: [true],
+    tempo: [4],
+    outage: [500],
+    groups: [1],
+    copies: [3],
+    pages: [1],
+    load: [0.5],
+    pace: [undefined],
+    // A replaced writer hears late of its successor, and so does a segment that has missed the fence.
+    lossy: [{ rejected: 90, digest: 90, fence: 40, truncate: 40 }],
+  },
+};
+
+/** Replicas lag, are promoted, and are out of reach during a backtrack. */
+const REPLICAS: Focus = {
+  always: [["close", "held", "partition"]],
+  sometimes: [
+    ["stream", "late"],
+    ["stream", "held", "failover"],
+    ["skip", "held", "failover"],
+    ["attach", "late"],
+  ],
+  rates: { failover: [10, 60], backtrack: [0, 40, 40], loss: [0, 200] },
+  needs: {
+    reads: [true],
+    replicas: [1, 1, 2, 3],
+    pages: [1],
+    window: [6],
+    coldLog: [false, true],
+    load: [0.5],
+    tempo: [8],
+    groups: [1],
+    copies: [3],
+    steps: [700],
+    outage: [500],
+    pace: [undefined],
+  },
+};
+
+/** The focuses, in the order in which seeds take them. */
+export const FOCUSES: readonly Focus[] = [
+  RECOVERIES,
+  WRITES,
+  BACKTRACKS,
+  QUEUES,
+  FORKS,
+  GOSSIP,
+  REPLICAS,
+  MEMBERS,
+  WRITER_READS,
+  SHARING,
+];
