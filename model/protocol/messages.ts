@@ -13,6 +13,7 @@ import type {
   ForkRequest,
   Home,
   HydrateEvent,
+  PageVersion,
   RecoveryAnswer,
   Roster,
   SegmentReport,
@@ -44,6 +45,7 @@ import type {
 } from "./terms.ts";
 import type {
   Acknowledgement,
+  Fetch,
   ForkPoint,
   LogChunk,
   WorkloadRecord,
@@ -388,20 +390,10 @@ export interface Rejection {
   readonly membership: Epoch;
 }
 
-/** A reply to a read: a page as of a read point. */
-export interface BlockReply {
+/** A reply to a read. */
+export interface BlockReply extends PageVersion {
   readonly type: "answer";
-  readonly page: PageId;
-  /** The read point. */
-  readonly at: Lsn;
-  /** The block as of the read point. */
-  readonly block: Block;
-  /** From a segment with a cold log: the records of which its disk builds the block. */
-  readonly spans?: readonly Span[];
 }
-
-/** A page as of a read point. */
-export type PageVersion = Omit<BlockReply, "type">;
 
 /** One round in which a writer checks that it has not been replaced. */
 interface EpochCheck extends MembershipStamp {
@@ -460,16 +452,9 @@ export type WriterEvent =
   | TimerEvent<"resend" | "compact" | "probe" | "timeout">
   | SendEvent;
 
-/** Asks for the latest version of a page. Without `segment`, the writer chooses whom to ask. */
-export interface ReadRequest {
+/** Asks for the latest version of a page. */
+export interface ReadRequest extends Fetch {
   readonly type: "tellRead";
-  readonly page: PageId;
-  readonly pg: PgId;
-  readonly segment?: SegmentId;
-  /** True if an earlier request got no answer. All full members are then asked. */
-  readonly isRepeated?: boolean;
-  /** The transaction that begins with this read. */
-  readonly txn?: TxnId;
 }
 
 /** An event that only makes the writer send. A search models a late message as a late send. */

@@ -145,6 +145,17 @@ export function canServeBaseline({ upto, peer }: HydrateEvent): boolean {
 /** The LSNs of the records applied to a block, in that order. */
 export type Block = readonly Lsn[];
 
+/** A page as of a read point. */
+export interface PageVersion {
+  readonly page: PageId;
+  /** The read point. */
+  readonly at: Lsn;
+  /** The block as of the read point. */
+  readonly block: Block;
+  /** From a segment with a cold log: the records of which its disk builds the block. */
+  readonly spans?: readonly Span[];
+}
+
 /** The blocks of a segment. */
 export interface Blocks {
   /** The last coalesced version of each block, in workloads whose records name pages. */

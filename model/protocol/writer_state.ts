@@ -12,9 +12,8 @@ import {
   oldGroup,
   type Placement,
 } from "./configuration.ts";
-import type { PageVersion, ReadRequest } from "./messages.ts";
 import { type Group, meets } from "./quorum.ts";
-import { transactionRecords } from "./segment_state.ts";
+import { type PageVersion, transactionRecords } from "./segment_state.ts";
 import {
   type Annulment,
   type Epoch,
@@ -73,8 +72,19 @@ export interface PendingCommit {
   readonly scn: Lsn;
 }
 
+/** A page that the engine lacks. Without `segment`, the writer chooses whom to ask. */
+export interface Fetch {
+  readonly page: PageId;
+  readonly pg: PgId;
+  readonly segment?: SegmentId;
+  /** True if an earlier request got no answer. All full members are then asked. */
+  readonly isRepeated?: boolean;
+  /** The transaction that begins with this read. */
+  readonly txn?: TxnId;
+}
+
 /** A page that the engine waits for. */
-export interface PendingFetch extends Omit<ReadRequest, "type"> {
+export interface PendingFetch extends Fetch {
   /** The lowest read point at which the page has every change from before the request. */
   readonly since: Lsn;
   readonly isSent: boolean;

@@ -360,7 +360,7 @@ export class Scheduler {
   }
 
   #read(volume: SimulatedVolume): Proposal {
-    const instance = this.#pick([this.#writer(volume), ...volume.replicas, ...volume.replicas]);
+    const instance = this.#chance(0.85) && this.#pick(volume.replicas) || this.#writer(volume);
     if (instance === undefined) return false;
     const page = this.#page(volume);
     if (volume.replicas.includes(instance) && this.#chance(0.3)) {
@@ -395,7 +395,8 @@ export class Scheduler {
     if (timers.isArmed(VOLUME, "lease")) {
       return { do: "fire", volume: name, actor: VOLUME, timer: "lease" };
     }
-    return replicas.length > 0 && { do: "fire", volume: name, actor: replicas[0]!, timer: "poll" };
+    return replicas.length > 0 && this.#chance(0.2) &&
+      { do: "fire", volume: name, actor: replicas[0]!, timer: "poll" };
   }
 
   /**

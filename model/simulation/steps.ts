@@ -11,7 +11,16 @@ import {
   VOLUME,
   writerAddress,
 } from "../protocol/messages.ts";
-import type { AzId, Epoch, InstanceId, Lsn, PageId, PgId, SegmentId, VolumeId } from "../protocol/terms.ts";
+import type {
+  AzId,
+  Epoch,
+  InstanceId,
+  Lsn,
+  PageId,
+  PgId,
+  SegmentId,
+  VolumeId,
+} from "../protocol/terms.ts";
 import { groupOfPage, type SimulatedCluster } from "./cluster.ts";
 import type { Envelope, SimulatedVolume } from "./volume.ts";
 
@@ -138,8 +147,7 @@ function takeInVolume(
     case "retain":
       return cluster.give(volume, VOLUME, { type: "retain", marks: step.marks });
     case "backtrack": {
-      const { lsn: target, epoch: seenEpoch = volume.clients.epochOfLastMark } =
-        step;
+      const { lsn: target, epoch: seenEpoch = volume.clients.epochOfLastMark } = step;
       return cluster.give(volume, VOLUME, { type: "backtrack", target, seenEpoch });
     }
     case "drain":

@@ -75,13 +75,15 @@ function shortRuns({ always = [], sometimes, rates, needs }: Focus): fc.Arbitrar
   const ambushOf = (percents: number[]) => ([at, fate, fault]: AimedFault) =>
     oneOf(...percents).map((percent): Ambush => ({ at, fate, percent, ...fault && { fault } }));
   const chosen = [...always.map(ambushOf([40, 70])), ...sometimes.map(ambushOf([0, 0, 0, 20, 60]))];
-  const drawn = (choices: object) =>
-    Object.fromEntries(Object.entries(choices).map(([field, some]) => [field, oneOf(...some)]));
-  return fc.record({
-    ...drawn({ ...SHORT_RUN, ...needs }),
-    rates: fc.record(drawn(rates), { noNullPrototype: true }),
-    ambushes: fc.tuple(...chosen).map((all) => all.filter(({ percent }) => percent > 0)),
-  }, { noNullPrototype: true }) as fc.Arbitrary<Plan>;
+  const ambushes = fc.tuple(...chosen).map((all) => all.filter(({ percent }) => percent > 0));
+  return fc.tuple(drawn({ ...SHORT_RUN, ...needs }), drawn(rates), ambushes)
+    .map(([features, rates, ambushes]) => ({ ...features, rates, ambushes }) as Plan);
+}
+
+/** An object that has one of the given values in each field. */
+function drawn(choices: object): fc.Arbitrary<object> {
+  const fields = Object.entries(choices).map(([field, some]) => [field, oneOf(...some)]);
+  return fc.record(Object.fromEntries(fields), { noNullPrototype: true });
 }
 
 /** The kinds of runs. The seeds take them in turn, so that a few seeds have all kinds. */

@@ -60,7 +60,7 @@ const WRITES: Focus = {
     ["ack", "first"],
   ],
   rates: { failover: [20, 60], loss: [0, 500], crash: [0, 50] },
-  needs: { groups: [2, 2, 1], lal: [5, 12], load: [2, 4], tempo: [2], pages: [1] },
+  needs: { groups: [2], lal: [5, 12], load: [2, 4], tempo: [2], pages: [1] },
 };
 
 /** A recovery finds records that a segment has only queued. */
@@ -89,7 +89,13 @@ const RECOVERIES: Focus = {
     ["promote", "late", "kill"],
   ],
   rates: { failover: [50, 100], loss: [0, 0, 300] },
-  needs: { tempo: [1, 4], outage: [15, 30], groups: [1], copies: [3, 3, 3, 3, 3, 6], pace: [undefined] },
+  needs: {
+    tempo: [1, 4],
+    outage: [15, 30],
+    groups: [1],
+    copies: [3, 3, 3, 3, 3, 6],
+    pace: [undefined],
+  },
 };
 
 /** Segments learn records from their peers while recoveries annul them. */
@@ -134,13 +140,20 @@ const FORKS: Focus = {
     ["forked", "first", "backtrack"],
   ],
   rates: { clone: [60, 150], backtrack: [0, 0, 0, 40], loss: [0, 300] },
-  needs: { gc: [true], groups: [1], tempo: [4, 8], outage: [120, 200], steps: [400] },
+  needs: {
+    gc: [true],
+    groups: [1],
+    tempo: [8, 16],
+    outage: [120, 200],
+    steps: [400],
+    slow: [["timeout"]],
+  },
 };
 
 /** A family of clones writes, goes back, collects its logs and loses members, on shared pages. */
 const SHARING: Focus = {
-  sometimes: [["opened", "first", "clone"], ["forked", "first", "backtrack"]],
-  rates: { clone: [40, 80], backtrack: [0, 40, 40] },
+  sometimes: [["opened", "first", "clone"]],
+  rates: { clone: [40], backtrack: [20] },
   needs: {
     groups: [1],
     copies: [3],
@@ -148,8 +161,12 @@ const SHARING: Focus = {
     gc: [true],
     reads: [true],
     pages: [2],
-    steps: [700],
-    tempo: [4],
+    lal: [5],
+    window: [2],
+    tails: [false],
+    steps: [1500],
+    tempo: [1],
+    haste: [undefined],
     load: [2],
     pace: [undefined],
   },
@@ -173,6 +190,7 @@ const MEMBERS: Focus = {
 
 /** Writers that are replaced, and pages that are late, meet many reads. */
 const WRITER_READS: Focus = {
+  always: [["fence", "held", "partition"]],
   sometimes: [
     ["answer", "late"],
     ["answer", "twice"],
@@ -188,7 +206,7 @@ const WRITER_READS: Focus = {
     load: [0.5],
     pace: [undefined],
     // A replaced writer hears late of its successor, and so does a segment that has missed the fence.
-    lossy: [{ rejected: 90, digest: 90, fence: 40, truncate: 40 }],
+    lossy: [{ rejected: 100, digest: 90 }],
   },
 };
 
@@ -201,7 +219,7 @@ const REPLICAS: Focus = {
     ["skip", "held", "failover"],
     ["attach", "late"],
   ],
-  rates: { failover: [10, 60], backtrack: [0, 40, 40], loss: [0, 200] },
+  rates: { failover: [0, 10, 60], backtrack: [20, 60], loss: [0, 200] },
   needs: {
     reads: [true],
     replicas: [1, 1, 2, 3],
