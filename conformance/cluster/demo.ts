@@ -3,10 +3,13 @@
  *
  * @module
  */
-import { appendFileSync, readdirSync } from "node:fs";
+import { appendFileSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
+import { failover, recovery } from "../../model/protocol/mod.ts";
+import { print } from "../../traces/mod.ts";
 import {
   type CommandModule,
   EXIT,
@@ -16,6 +19,9 @@ import {
 } from "../cli/command.ts";
 import { redoubt } from "../cli/installation.ts";
 import { type Io, pageFor } from "../cli/terminal.ts";
+import type { VolumeStatus } from "./control/status.ts";
+import { configOf } from "./directory.ts";
+import { failoverArrowsOf, lineOfArrow } from "./host/arrows.ts";
 import { FIRST_VOLUME, LocalCluster } from "./local/local_cluster.ts";
 import { query } from "./local/query.ts";
 import { temporaryFolder } from "../cli/file_system.ts";
@@ -30,6 +36,8 @@ const volume = FIRST_VOLUME;
 const FILL = `with recursive n(i) as (select 1 union all select i + 1 from n where i < 1000)
   insert into accounts select i, 100 from n`;
 const TOTAL = "select count(*), sum(balance) from accounts";
+
+const PATIENCE_MS = 60_000;
 
 /** The cluster has answered otherwise than it must. */
 class WrongAnswer extends Error {}
@@ -51,10 +59,12 @@ async function run(args: string[], io: Io): Promise<number> {
       io.out(`${error.message}\n`);
       return EXIT.violated;
     }
-    endTraces(folder.path);
+    const traces = tracesIn(folder.path);
+    // The cluster has come to rest, so every unused page must be freed.
+    for (const file of traces) appendFileSync(file, "end\n");
     tour.title("Check the traces of the nine processes against the invariants");
     const report = await checkPath(folder.path, io);
-    io.out(sharingText(report));
+    io.out(sharingText(report) + arrowsText(traces));
     const next = ["cluster start data", "explore", "drive sqlite"];
     io.out(`\nNext  ${next.map(redoubt).join("\n      ")}\n`);
     return EXIT[report.verdict];
@@ -70,11 +80,21 @@ function sharingText({ files }: Report): string {
   return `The run has triggered ${triggered.length} of the ${all.length} invariants of copy-on-write.\n`;
 }
 
-/** Says in each trace that the cluster had come to rest, so that every unused page must be freed. */
-function endTraces(dir: string): void {
-  for (const file of readdirSync(dir, { recursive: true, encoding: "utf8" })) {
-    if (file.endsWith(".trace")) appendFileSync(join(dir, file), "end\n");
-  }
+/** The arrows of a false alarm, and of a second failure during a failover. */
+const EXTRAORDINARY = ["it lives", "it is silent too; pick again"];
+
+/** Says how many of the arrows of an ordinary failover the processes have taken. */
+function arrowsText(traces: readonly string[]): string {
+  const text = traces.map((file) => readFileSync(file, "utf8")).join("");
+  const all = [failover(), recovery(configOf({}, 1n))].flatMap(failoverArrowsOf)
+    .filter((label) => !EXTRAORDINARY.includes(label));
+  const taken = all.filter((label) => text.includes(print(lineOfArrow(label)).split(" x-")[1]!));
+  return `It has taken ${taken.length} of the ${all.length} arrows of an ordinary failover.\n`;
+}
+
+function tracesIn(dir: string): string[] {
+  return readdirSync(dir, { recursive: true, encoding: "utf8" })
+    .filter((file) => file.endsWith(".trace")).map((file) => join(dir, file));
 }
 
 /** The steps on a running cluster. */
@@ -110,6 +130,10 @@ class Tour {
     await cluster.ask({ verb: "failOver", volume });
     await this.#expect("main", main, 1000, 100_000);
 
+    this.title("Freeze the writer, until its silence gets the replica promoted");
+    await this.#freezeWriter(cluster);
+    await this.#expect("main", main, 1000, 100_000);
+
     this.title("Drop the table, and undo that by a backtrack");
     await cluster.ask({ verb: "mark", volume, mark: "before" });
     await query(main, "drop table accounts");
@@ -133,14 +157,36 @@ class Tour {
     await this.#expect("copy", copy, 500, 50_000);
   }
 
+  /** Stops the writer's process, and lets it go on once another instance writes. */
+  async #freezeWriter(cluster: LocalCluster): Promise<void> {
+    const { processes, volumes } = await cluster.ready();
+    const frozen = volumes[0]!.writer!.instance;
+    const pid = processes.find(({ name }) => name === frozen)!.pid!;
+    process.kill(pid, "SIGSTOP");
+    try {
+      await this.#until(cluster, volume, ({ writer }) => writer && writer.instance !== frozen);
+    } finally {
+      process.kill(pid, "SIGCONT");
+    }
+  }
+
   /** Gives up the past of a volume, and waits until a segment has collected its whole log. */
   async #collect(cluster: LocalCluster, name: string): Promise<void> {
     await cluster.ask({ verb: "collect", volume: name });
-    for (let tries = 0; tries < 100 && !this.#signal.aborted; tries++) {
-      const { groups } = (await cluster.status()).volumes.find((one) => one.name === name)!;
-      if (
-        groups.some(({ segments }) => segments.some((one) => one.scl && one.collected === one.scl))
-      ) return;
+    await this.#until(
+      cluster,
+      name,
+      ({ groups }) =>
+        groups.some(({ segments }) => segments.some((one) => one.scl && one.collected === one.scl)),
+    );
+  }
+
+  /** Waits until the status of a volume meets a condition. */
+  async #until(cluster: LocalCluster, name: string, holds: (status: VolumeStatus) => unknown) {
+    const end = performance.now() + PATIENCE_MS;
+    while (!holds((await cluster.status()).volumes.find((one) => one.name === name)!)) {
+      if (this.#signal.aborted) throw new Interrupted("interrupted");
+      if (performance.now() > end) throw new WrongAnswer(`${name} does not get there in time`);
       await sleep(50);
     }
   }

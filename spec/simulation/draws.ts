@@ -76,14 +76,15 @@ function shortRuns({ always = [], sometimes, rates, needs }: Focus): fc.Arbitrar
     oneOf(...percents).map((percent): Ambush => ({ at, fate, percent, ...fault && { fault } }));
   const chosen = [...always.map(ambushOf([40, 70])), ...sometimes.map(ambushOf([0, 0, 0, 20, 60]))];
   const ambushes = fc.tuple(...chosen).map((all) => all.filter(({ percent }) => percent > 0));
-  return fc.tuple(drawn({ ...SHORT_RUN, ...needs }), drawn(rates), ambushes)
-    .map(([features, rates, ambushes]) => ({ ...features, rates, ambushes }) as Plan);
+  return fc.tuple(drawn<Plan>({ ...SHORT_RUN, ...needs }), drawn<Plan["rates"]>(rates), ambushes)
+    .map(([features, rates, ambushes]) => ({ ...features, rates, ambushes }));
 }
 
 /** An object that has one of the given values in each field. */
-function drawn(choices: object): fc.Arbitrary<object> {
-  const fields = Object.entries(choices).map(([field, some]) => [field, oneOf(...some)]);
-  return fc.record(Object.fromEntries(fields), { noNullPrototype: true });
+function drawn<T>(choices: { readonly [Field in keyof T]?: readonly T[Field][] }): fc.Arbitrary<T> {
+  const fields = Object.entries<readonly unknown[]>(choices as Record<string, unknown[]>)
+    .map(([field, some]) => [field, oneOf(...some)]);
+  return fc.record(Object.fromEntries(fields), { noNullPrototype: true }) as fc.Arbitrary<T>;
 }
 
 /** The kinds of runs. The seeds take them in turn, so that a few seeds have all kinds. */

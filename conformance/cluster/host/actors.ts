@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type AnyActorRef, type AnyStateMachine, createActor } from "xstate";
+import { type AnyActorRef, type AnyStateMachine, createActor, type InspectionEvent } from "xstate";
 import type { LocalState, Machine } from "../../../checker/mod.ts";
 import {
   type Emitted,
@@ -19,6 +19,7 @@ import {
 } from "../../../model/protocol/mod.ts";
 import { LEASE_MS } from "../directory.ts";
 import type { CancelTimer, Clock } from "../platform/platform.ts";
+import { failoverArrowsAmong, failoverArrowsOf } from "./arrows.ts";
 
 /** The period of each timer. Unit: milliseconds. */
 const PERIODS: Readonly<Record<Timer, number>> = {
@@ -54,6 +55,8 @@ export interface ActorEnvironment {
   readonly clock: Clock;
   /** Called for each step, before the step's messages are sent. */
   onStep(volume: VolumeId, step: ProtocolStep): void;
+  /** Called for each arrow of the failover chart that an actor takes, before `onStep`. */
+  onArrow(id: ActorId, label: string): void;
   /** Called for each message that is not to the actor itself. */
   send(from: ActorId, address: readonly string[], message: Message): void;
 }
@@ -82,7 +85,16 @@ export class Actors {
   start({ volume, actor }: ActorId, machine: Machine, saved?: SavedState): void {
     const restored = saved &&
       { snapshot: { ...saved, status: "active", children: {}, historyValue: {} } };
-    const ref = createActor(this.#mutate(machine) as AnyStateMachine, restored as never);
+    const logic = this.#mutate(machine) as AnyStateMachine;
+    const inspect = (event: InspectionEvent) => {
+      if (event.type !== "@xstate.microstep") return;
+      for (const label of failoverArrowsAmong(event._transitions)) {
+        this.#environment.onArrow({ volume, actor }, label);
+      }
+    };
+    // Inspection would slow down every step of a writer and a segment.
+    const inspected = failoverArrowsOf(logic).length > 0 && { inspect };
+    const ref = createActor(logic, { ...restored, ...inspected } as never);
     ref.on("*", (message) => this.#sent.push(message));
     // Without a subscriber XState would report an error later, outside of the step.
     ref.subscribe({ error() {} });

@@ -24,6 +24,7 @@ import { type Endpoint, PeerNetwork, type Service } from "../net/network.ts";
 import type { Clock } from "../platform/platform.ts";
 import type { Piece } from "../redo.ts";
 import { type ActorId, Actors, type SavedState } from "./actors.ts";
+import { lineOfArrow } from "./arrows.ts";
 import type { Lines, Trace } from "./trace.ts";
 
 /** What a mutant may replace. */
@@ -109,6 +110,8 @@ export abstract class Host {
     this.actors = new Actors({
       clock: this.clock,
       onStep: (volume, step) => this.#onStep(volume, step),
+      onArrow: ({ volume, actor }, label) =>
+        trace.add({ ...lineOfArrow(label), volume, by: instanceOf(actor) }),
       send: (from, address, message) => this.#send(from, address, message),
     }, options.mutate);
   }
