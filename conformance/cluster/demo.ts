@@ -9,7 +9,6 @@ import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
 import { failover, recovery } from "../../model/protocol/mod.ts";
-import { print } from "../../traces/mod.ts";
 import {
   type CommandModule,
   EXIT,
@@ -21,7 +20,7 @@ import { redoubt } from "../cli/installation.ts";
 import { type Io, pageFor } from "../cli/terminal.ts";
 import type { VolumeStatus } from "./control/status.ts";
 import { configOf } from "./directory.ts";
-import { failoverArrowsOf, lineOfArrow } from "./host/arrows.ts";
+import { failoverArrowsOf } from "./host/arrows.ts";
 import { FIRST_VOLUME, LocalCluster } from "./local/local_cluster.ts";
 import { query } from "./local/query.ts";
 import { temporaryFolder } from "../cli/file_system.ts";
@@ -88,7 +87,7 @@ function arrowsText(traces: readonly string[]): string {
   const text = traces.map((file) => readFileSync(file, "utf8")).join("");
   const all = [failover(), recovery(configOf({}, 1n))].flatMap(failoverArrowsOf)
     .filter((label) => !EXTRAORDINARY.includes(label));
-  const taken = all.filter((label) => text.includes(print(lineOfArrow(label)).split(" x-")[1]!));
+  const taken = all.filter((label) => text.includes(`"${label}"`));
   return `It has taken ${taken.length} of the ${all.length} arrows of an ordinary failover.\n`;
 }
 

@@ -210,30 +210,30 @@ const WRITER_READS: Focus = {
   },
 };
 
-/** Replicas lag, are promoted, and are out of reach during a backtrack. */
-const REPLICAS: Focus = {
+/** The choices of a run with replicas. */
+const WITH_REPLICAS: Choices = {
+  reads: [true],
+  pages: [1],
+  load: [0.5],
+  tempo: [8],
+  groups: [1],
+  copies: [3],
+  pace: [undefined],
+};
+
+/** Replicas lag, and are promoted. */
+const PROMOTIONS: Focus = {
+  sometimes: [["stream", "late"], ["stream", "held", "failover"], ["skip", "held", "failover"]],
+  rates: { failover: [40, 80], loss: [0, 200] },
+  needs: { ...WITH_REPLICAS, replicas: [1, 3, 3], pages: [2], load: [1, 2], gc: [true] },
+};
+
+/** Replicas are out of reach during a backtrack. */
+const LEASES: Focus = {
   always: [["close", "held", "partition"]],
-  sometimes: [
-    ["stream", "late"],
-    ["stream", "held", "failover"],
-    ["skip", "held", "failover"],
-    ["attach", "late"],
-  ],
-  rates: { failover: [0, 10, 60], backtrack: [20, 60], loss: [0, 200] },
-  needs: {
-    reads: [true],
-    replicas: [1, 1, 2, 3],
-    pages: [1],
-    window: [6],
-    coldLog: [false, true],
-    load: [0.5],
-    tempo: [8],
-    groups: [1],
-    copies: [3],
-    steps: [700],
-    outage: [500],
-    pace: [undefined],
-  },
+  sometimes: [["stream", "late"], ["attach", "late"]],
+  rates: { failover: [0, 10], backtrack: [20, 60], loss: [0, 200] },
+  needs: { ...WITH_REPLICAS, replicas: [1], window: [6], steps: [700], outage: [500] },
 };
 
 /** The focuses, in the order in which seeds take them. */
@@ -244,8 +244,9 @@ export const FOCUSES: readonly Focus[] = [
   QUEUES,
   FORKS,
   GOSSIP,
-  REPLICAS,
+  PROMOTIONS,
   MEMBERS,
   WRITER_READS,
   SHARING,
+  LEASES,
 ];
