@@ -32,7 +32,6 @@ describe("scenarios check a store at the consistency level that it declares", ()
     assertEquals(others.map(({ name, reason, failure }) => [name, reason ?? failure?.rules]), [
       ["replica-reads", "the store has no replicas"],
       ["replica-misses-a-backtrack", "the store has no replicas"],
-      ["window-passes-under-idle-clones", "the adapter has no expire"],
       ["window-passes-after-a-backtrack", "the adapter has no expire"],
       ["flushed-marks-across-a-backtrack", "the adapter has no shut-down"],
       ["marks-across-a-bulk-delete", "the store has no `deletes`"],

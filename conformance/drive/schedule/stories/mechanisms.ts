@@ -369,8 +369,8 @@ export const OF_MECHANISMS: readonly Scenario[] = [
     "window-passes-under-idle-clones",
     [BACKTRACK, CLONES],
     "A source and a clone free their old versions, and their idle clones keep what they share.",
-    "clients 0; commit 10; mark v1 m1; commit 3; clone v1 v2 m1; idle v2; clone v1 v3; commit 3; " +
-      "clone v3 v4; idle v4; commit 3; expire v1 m1; maintain v1 all; maintain v3 all",
+    "clients 0; commit 10; maintain v1 all; clone v1 v2; idle v2; commit 3; clone v1 v3; commit 3; " +
+      "clone v3 v4; idle v4; commit 3; maintain v1 all; maintain v3 all",
   ),
   story(
     "window-passes-after-a-backtrack",

@@ -44,6 +44,8 @@ export interface Arena {
 interface Tactics {
   readonly latencies?: Latencies;
   readonly losses: Readonly<Partial<Record<MessageType, number>>>;
+  /** The types of which every message arrives a second time, late. */
+  readonly echoes: readonly MessageType[];
   readonly repeats: number;
   /** An instance may be killed when its recovery sends a message of this type. */
   readonly trigger?: MessageType | undefined;
@@ -53,16 +55,18 @@ interface Tactics {
 
 function drawTactics(random: Random): Tactics {
   const isCutLossy = oneOf(random, [false, true, true]);
-  const repeats = oneOf(random, [0, 0.05, 0.2]);
+  const repeats = oneOf(random, [0, 0.05]);
+  const echoes = oneOf<MessageType[]>(random, [[], ["ack"], ["fence", "truncate"]]);
   // Losses and kills would disturb the order that the latencies intend.
   if (oneOf(random, [false, true])) {
-    return { latencies: new Latencies(random), losses: {}, repeats, isCutLossy };
+    return { latencies: new Latencies(random), losses: {}, echoes, repeats, isCutLossy };
   }
-  const stores = oneOf(random, [0, 0.3, 0.5, 0.6]);
+  const stores = oneOf(random, [0, 0.4, 0.5, 0.6]);
   const gossip = oneOf(random, [0, 1, 1]);
   const others = LOSSY.map((type) => [type, oneOf(random, [0, 0, 0.5, 0.8])]);
   return {
-    losses: { store: stores, receive: stores, digest: gossip, ...Object.fromEntries(others) },
+    losses: { store: stores, digest: gossip, ...Object.fromEntries(others) },
+    echoes,
     repeats,
     trigger: oneOf(random, [undefined, undefined, "fence", "truncate", "writeBack"] as const),
     isCutLossy,
@@ -107,10 +111,11 @@ export class Adversary {
 
   /** The delay of each copy of a message that arrives. */
   #delaysOf(envelope: Envelope, way: Way): number[] {
-    const { latencies, losses, repeats } = this.#tactics;
+    const { latencies, losses, echoes, repeats } = this.#tactics;
     if (this.#happens(losses[envelope.event.type] ?? 0)) return [];
     const delay = latencies?.of(envelope, way, this.#arena.inService()) ?? 0;
-    return this.#happens(repeats) ? [delay, delay + REPEAT_MS * this.#random.fraction()] : [delay];
+    const isRepeated = echoes.includes(envelope.event.type) || this.#happens(repeats);
+    return isRepeated ? [delay, delay + REPEAT_MS * this.#random.fraction()] : [delay];
   }
 
   #pullTrigger({ envelopes }: Packet, { from }: Way): void {

@@ -13,9 +13,9 @@ import type { Way } from "../../../cluster/simulation/network.ts";
 import { oneOf } from "../../../cluster/simulation/parameters.ts";
 
 /** The latency of the rest of a write quorum. Unit: milliseconds. */
-const SLOW = 60;
+const SLOW = 80;
 /** The latency of the nodes outside the write quorum. Unit: milliseconds. */
-const FAR = 600;
+const FAR = 1000;
 
 /** The latency of a rejection, until which an old writer goes on counting acknowledgements. */
 const REJECTION = 2 * FAR;
@@ -24,8 +24,7 @@ const WRITE_QUORUM = 4;
 
 /** How many nodes a request of each type may reach at once. Other messages have no latency. */
 const NEAR: Readonly<Partial<Record<Message["type"], readonly number[]>>> = {
-  store: [2, 3, 4, 4, 4],
-  receive: [2, 3, 4, 4, 4],
+  store: [1, 2, 3, 4, 4, 4],
   fence: [4],
   report: [3],
   writeBack: [3, 4, 4],

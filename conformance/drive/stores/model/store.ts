@@ -35,7 +35,7 @@ const SPREAD_MS = 20;
 const STORMS_MS = [400, 800, 1600];
 
 /** How long a fault may wait for the acknowledgement of a commit, at which it does most harm. */
-const AMBUSHES_MS = [0, 80];
+const AMBUSHES_MS = [0, 100, 100];
 
 /** About how long an instance stays down that the adversary has killed. */
 const BOUNCE_MS = 200;
@@ -68,7 +68,6 @@ export class VirtualStore implements Arena {
   #openWrites = 0;
   /** The instance that was last seen as the writer of the first volume. */
   #lastWriter: string | undefined;
-  #repairs = 0;
   #turn = 0;
   #replies: (() => void)[] = [];
 
@@ -197,7 +196,7 @@ export class VirtualStore implements Arena {
   }
 
   isCalm(): boolean {
-    return this.#repairs > 0 || this.cluster.time.now >= this.#calmFrom;
+    return this.cluster.time.now >= this.#calmFrom;
   }
 
   inService(): string[] {
@@ -297,11 +296,7 @@ export class VirtualStore implements Arena {
     return this.#changeMembers(() => this.operator.evacuate(node));
   }
 
-  /** The adversary pauses meanwhile, because a new segment is filled by gossip. */
   #changeMembers(change: () => Promise<void>): Promise<Reply> {
-    this.#repairs++;
-    return this.act(() => this.cluster.outside.sleep(JOIN_MS).then(change)).finally(() =>
-      this.#repairs--
-    );
+    return this.act(() => this.cluster.outside.sleep(JOIN_MS).then(change));
   }
 }
