@@ -16,13 +16,10 @@ import {
   FIRST_EPOCH,
   type ForkPoint,
   type Group,
-  groupOf,
   type GroupStatus,
   hasField,
   inVolume,
-  layoutOf,
   type Lsn,
-  mapGroups,
   membership,
   type Message,
   type MessageOf,
@@ -33,6 +30,7 @@ import {
   volume as volumeMachine,
   type VolumeId,
 } from "../../../model/protocol/mod.ts";
+import { placedGroups } from "../../../model/simulation/mod.ts";
 import { GROUPS, type Heartbeat, LAYOUT, PLACEMENT } from "../directory.ts";
 import type { Database } from "../disk/database.ts";
 import type { ActorId } from "../host/actors.ts";
@@ -127,7 +125,7 @@ export class ControlPlane extends Host {
   /** Creates the first volume. Like a clone, it is opened by a recovery. */
   create(name: string): void {
     const volume = this.#addVolume(name);
-    const groups = mapGroups(LAYOUT, (shape, nth) => groupOf(layoutOf(shape, nth)));
+    const groups = placedGroups({ volume: LAYOUT, mutate: this.options.mutate });
     this.registry.placeGroups(volume, groups);
     this.trace.add({ kind: "initial", lsn: NO_LSN, volume });
     this.#provision(volume, groups);

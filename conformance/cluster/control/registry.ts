@@ -137,14 +137,15 @@ export class Registry {
 
   // Segments.
 
-  /** Places the segments of the first volume: one of each group on each of the first nodes. */
+  /** Places the segments of the first volume: each on the next of the first nodes in its AZ. */
   placeGroups(volume: VolumeId, groups: Readonly<Record<PgId, Group>>): void {
     for (const [pg, { members }] of Object.entries(groups)) {
-      for (const [nth, { segment }] of members.entries()) {
-        this.directory.volumes[volume]!.segments[segment] = {
-          ...this.#placeOn(FIRST_NODES[nth]!),
-          pg,
-        };
+      for (const [az, inAz] of Map.groupBy(members, ({ az }) => az)) {
+        const nodes = FIRST_NODES.filter((node) => azOf(node) === az);
+        for (const [nth, { segment }] of inAz.entries()) {
+          const place = this.#placeOn(nodes[nth % nodes.length]!);
+          this.directory.volumes[volume]!.segments[segment] = { ...place, pg };
+        }
       }
     }
     this.touch();
