@@ -236,17 +236,20 @@ export class Scheduler {
       ...stepsOfFate(volume, message, ambush).map((step) => () => step),
       () => this.#aimedFault(volume, message, ambush.fault),
     );
-    if (ambush.fault !== "kill") return true;
-    // That recovery may have to do without the one segment that has got the message.
-    if (this.#chance(0.5)) this.#strikes.push(() => this.#aimedFault(volume, message, "crash"));
-    this.#strikes.push(() => this.#fault(volume, "failover"));
+    if (ambush.fault !== "kill" && ambush.fault !== "failover") return true;
+    // The next recovery may hear all nodes but the one that knows of the message.
+    if (this.#chance(0.7)) {
+      for (const place of this.#cluster.down) this.#strikes.push(() => ({ do: "restart", place }));
+      this.#strikes.push(() => this.#aimedFault(volume, message, "crash"));
+    }
+    if (ambush.fault === "kill") this.#strikes.push(() => this.#fault(volume, "failover"));
     return true;
   }
 
   /** Proposes the fault of an ambush, against the sender or the receiver of a message. */
   #aimedFault(volume: SimulatedVolume, { from, to }: Envelope, fault?: Fault): Proposal {
     const ends = [from, to].map(instanceOf);
-    const node = ends.findLast((one) => volume.segments.has(one));
+    const node = ends.find((one) => volume.segments.has(one));
     const instance = ends.find((one) => /^[wr]\d/.test(one));
     if (fault === "partition") return { do: "cut", link: this.#pick([ends[1]!, ends.join(">")])! };
     if (fault === "crash" && node) return { do: "crash", place: node };

@@ -10,6 +10,7 @@ import {
 import { livenessRequirements } from "../search/liveness_requirements.ts";
 import { largeScopes, smallScopes, systemOfScope } from "../search/scopes.ts";
 import { verify } from "../search/verify.ts";
+import { mergeGuardResults, SILENT_GUARDS, silentGuardsIn } from "../simulation/guards.ts";
 import { runSeed } from "../simulation/swarm.ts";
 import {
   assertHappensEventually,
@@ -26,7 +27,7 @@ describe("an exhaustive search of the storage model finds no violation, and cove
     });
   }
 
-  it("the searches and the swarm reach every state and transition of the model, apart from listed exceptions", () => {
+  it("the searches and the swarm reach every state and transition of the model, and every guard refuses something, apart from listed exceptions", () => {
     // The quick tests already check the invariants in these scopes, so only measure coverage here.
     const quick = [...quickScopes].map((scope) => explore(systemOfScope(scope)).charts);
     // Successive writers share one chart, so merge their coverage.
@@ -43,7 +44,8 @@ describe("an exhaustive search of the storage model finds no violation, and cove
       assertEquals(new Set(needed), new Set(words.split(" ")), machine);
     }
 
-    const covered = withSwarm(searched);
+    const { covered, silent } = withSwarm(searched);
+    assertEquals(silent, Object.keys(SILENT_GUARDS).sort());
     const machines = "archive clock clone controlPlane database " +
       "engine failover faults geometry instance layers lifecycle membership node reader recovery " +
       "replica segment store volume writer " +
@@ -68,14 +70,21 @@ function unusedParts(charts: readonly ChartCoverage[]): Part[] {
 /** The most swarm runs that may be needed to take the rarest transition. */
 const MAX_SEEDS = 1500;
 
-/** Adds the coverage of unchecked swarm runs, until only as many parts are left as are listed. */
-function withSwarm(searched: readonly ChartCoverage[]): readonly ChartCoverage[] {
+/**
+ * Adds the coverage of unchecked swarm runs, until only as many parts are unused, and as many guards
+ * have refused nothing, as are listed.
+ */
+function withSwarm(searched: readonly ChartCoverage[]) {
   let covered = searched;
+  let answers = {};
   for (let seed = 1; seed <= MAX_SEEDS; seed++) {
-    covered = mergeCoverage([covered, runSeed(seed, { invariants: [], rules: false }).charts]);
-    if (unusedParts(covered).length <= unexercised.length) break;
+    const { charts, guards } = runSeed(seed, { invariants: [], rules: false });
+    covered = mergeCoverage([covered, charts]);
+    answers = mergeGuardResults([answers, guards]);
+    const isExplained = silentGuardsIn(answers).every((name) => name in SILENT_GUARDS);
+    if (isExplained && unusedParts(covered).length <= unexercised.length) break;
   }
-  return covered;
+  return { covered, silent: silentGuardsIn(answers) };
 }
 
 describe("a partial search of the largest scopes finds no violation", () => {

@@ -63,20 +63,20 @@ const WRITES: Focus = {
   needs: { groups: [2], lal: [5, 12], load: [2, 4], tempo: [2], pages: [1] },
 };
 
-/** A recovery finds records that a segment has only queued. */
+/** A recovery finds records that one segment has only queued. */
 const QUEUES: Focus = {
+  always: [["sort", "late", "failover"], ["store", "last"]],
   sometimes: [
     ["persist", "late", "failover"],
-    ["sort", "late", "failover"],
-    ["sort", "first"],
+    ["receive", "last"],
     ["receive", "last", "kill"],
     ["persist", "held", "crash"],
   ],
-  rates: { failover: [50, 150], loss: [0, 300] },
-  needs: { queues: [true], copies: [3], steps: [400] },
+  rates: { failover: [20, 100], loss: [0, 300] },
+  needs: { queues: [true], copies: [3], groups: [1], steps: [400], outage: [120] },
 };
 
-/** Recoveries die halfway, one after another, and their messages arrive late. */
+/** Recoveries die halfway, one after another, and each hears other segments than the last. */
 const RECOVERIES: Focus = {
   always: [["store", "last", "kill"], ["truncate", "last", "kill"]],
   sometimes: [
@@ -88,30 +88,35 @@ const RECOVERIES: Focus = {
     ["truncate", "first", "failover"],
     ["promote", "late", "kill"],
   ],
-  rates: { failover: [50, 100], loss: [0, 0, 300] },
+  rates: { failover: [10, 10, 50], loss: [0, 0, 300] },
   needs: {
     tempo: [1, 4],
-    outage: [15, 30],
+    outage: [200, 500],
     groups: [1],
     copies: [3, 3, 3, 3, 3, 6],
+    lossy: [undefined, undefined, undefined, { raised: 70 }],
     pace: [undefined],
   },
 };
 
 /** Segments learn records from their peers while recoveries annul them. */
 const GOSSIP: Focus = {
+  always: [["gossip", "late", "failover"], ["store", "last"]],
   sometimes: [
-    ["store", "last"],
-    ["store", "last", "kill"],
-    ["gossip", "late", "failover"],
-    ["gossip", "held", "failover"],
     ["gossip", "twice", "kill"],
     ["digest", "late", "failover"],
     ["truncate", "late"],
-    ["truncate", "last", "kill"],
   ],
-  rates: { failover: [50, 100], loss: [300, 1000] },
-  needs: { tempo: [16, 48], groups: [1], copies: [3], load: [2, 4], pace: [LAGGING] },
+  rates: { failover: [10, 10, 50], loss: [0, 0, 300] },
+  needs: {
+    tempo: [48],
+    groups: [1],
+    copies: [3],
+    load: [2, 4],
+    outage: [60],
+    pace: [undefined],
+    lossy: [{ store: 70, truncate: 60 }],
+  },
 };
 
 /** A volume goes back and forward, while its window moves. */
@@ -124,27 +129,29 @@ const BACKTRACKS: Focus = {
     ["narrowWindow", "twice"],
     ["keep", "late"],
   ],
-  rates: { backtrack: [40, 100, 300], failover: [0, 30], loss: [0, 200] },
-  needs: { tempo: [8], load: [0.5, 1] },
+  rates: { backtrack: [100, 300, 300], failover: [0, 0, 30], loss: [0, 200] },
+  needs: { tempo: [8], load: [1], window: [1, 3, 12, 12], steps: [700], pace: [undefined] },
 };
 
 /** Clones are made while their source collects its log, fails over and goes back. */
 const FORKS: Focus = {
-  always: [["pinned", "held", "partition"]],
+  always: [["pinned", "held", "partition"], ["fork", "late"]],
   sometimes: [
     ["store", "last"],
     ["held", "late"],
     ["held", "held", "kill"],
-    ["fork", "late"],
     ["fork", "twice"],
     ["forked", "first", "backtrack"],
+    ["pinned", "late", "backtrack"],
   ],
-  rates: { clone: [60, 150], backtrack: [0, 0, 0, 40], loss: [0, 300] },
+  rates: { clone: [60, 150], backtrack: [0, 0, 40], loss: [0, 300] },
   needs: {
     gc: [true],
     groups: [1],
-    tempo: [8, 16],
-    outage: [120, 200],
+    tempo: [20],
+    haste: [undefined, undefined, 0.2],
+    pace: [undefined, undefined, LAGGING],
+    outage: [200],
     steps: [400],
     slow: [["timeout"]],
   },
@@ -188,16 +195,17 @@ const MEMBERS: Focus = {
   needs: { copies: [3, 6] },
 };
 
-/** Writers that are replaced, and pages that are late, meet many reads. */
-const WRITER_READS: Focus = {
+/** Writers that are replaced go on reading and setting marks, and their pages are late. */
+const OLD_WRITERS: Focus = {
   always: [["fence", "held", "partition"]],
   sometimes: [
     ["answer", "late"],
     ["answer", "twice"],
+    ["serve", "late"],
   ],
-  rates: { failover: [60, 100], backtrack: [0, 30] },
+  rates: { failover: [60, 100], backtrack: [0, 10, 10] },
   needs: {
-    reads: [true],
+    reads: [true, true, false],
     tempo: [4],
     outage: [500],
     groups: [1],
@@ -223,9 +231,15 @@ const WITH_REPLICAS: Choices = {
 
 /** Replicas lag, and are promoted. */
 const PROMOTIONS: Focus = {
-  sometimes: [["stream", "late"], ["stream", "held", "failover"], ["skip", "held", "failover"]],
-  rates: { failover: [40, 80], loss: [0, 200] },
-  needs: { ...WITH_REPLICAS, replicas: [1, 3, 3], pages: [2], load: [1, 2], gc: [true] },
+  sometimes: [["stream", "late"], ["stream", "held", "failover"], ["skip", "late"]],
+  rates: { failover: [20, 60, 80], loss: [0, 200] },
+  needs: {
+    ...WITH_REPLICAS,
+    replicas: [1, 3, 3],
+    pages: [4],
+    load: [1, 2],
+    lossy: [undefined, { poll: 100 }],
+  },
 };
 
 /** Replicas are out of reach during a backtrack. */
@@ -233,20 +247,23 @@ const LEASES: Focus = {
   always: [["close", "held", "partition"]],
   sometimes: [["stream", "late"], ["attach", "late"]],
   rates: { failover: [0, 10], backtrack: [20, 60], loss: [0, 200] },
-  needs: { ...WITH_REPLICAS, replicas: [1], window: [6], steps: [700], outage: [500] },
+  needs: {
+    ...WITH_REPLICAS,
+    replicas: [1],
+    load: [1],
+    window: [6],
+    steps: [700],
+    outage: [500],
+    lossy: [undefined, { close: 100, rejected: 100, located: 60 }],
+  },
 };
 
-/** The focuses, in the order in which seeds take them. */
+/**
+ * The focuses, in the order in which seeds take them. Those whose runs are cheap, and whose bugs need
+ * the most coincidences, come more than once.
+ */
 export const FOCUSES: readonly Focus[] = [
-  RECOVERIES,
-  WRITES,
-  BACKTRACKS,
-  QUEUES,
-  FORKS,
-  GOSSIP,
-  PROMOTIONS,
-  MEMBERS,
-  WRITER_READS,
+  ...[RECOVERIES, WRITES, BACKTRACKS, QUEUES, FORKS, GOSSIP, PROMOTIONS, MEMBERS, OLD_WRITERS],
+  ...[RECOVERIES, WRITES, BACKTRACKS, QUEUES, FORKS, GOSSIP, PROMOTIONS, LEASES, RECOVERIES],
   SHARING,
-  LEASES,
 ];

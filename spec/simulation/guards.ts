@@ -11,8 +11,31 @@ import { getOrAdd } from "../monitor/collections.ts";
 /** For each guard that was asked, named `MACHINE.GUARD`, whether it has refused at least once. */
 export type GuardResults = Readonly<Record<string, boolean>>;
 
+/** Guards that refuse nothing in a swarm, by the reason why the machines have them. */
+const REASONS: Readonly<Record<string, string>> = {
+  "a search tries every event, and the guard keeps the possible ones; a host gives no others":
+    "membership.isInEffect membership.isLatest membership.isRepaired membership.keepsOldMembers " +
+    "recovery.hasBegun recovery.isDecided recovery.isLacking replica.isNew segment.hasUnstaged " +
+    "writer.hasBatch writer.isDurablePoint",
+  "a scope has one recovery for all epochs; a host has one for each": "recovery.isOfThisEpoch",
+  "a peer that is asked sends only what fits; in a scope it may offer anything at any time":
+    "segment.isBelowReadPoints segment.isPeerComplete segment.knowsPeerTruncation",
+  "only a scope sends a VDL apart from its records": "replica.isReceived",
+  "only a scope has undo": "recovery.isClean",
+  "only a scope damages a page": "segment.isIntact",
+  "a swarm stays below the limit, which a scope reaches": "clone.isWithinLimit writer.hasRoom",
+  "an earlier transition of the same event takes all that the guard would refuse":
+    "failover.hasNoReader segment.isDuplicate writer.maySkip",
+  "it refuses a request that the simulator's operator does not make":
+    "controlPlane.isOtherDrain volume.hasWindow",
+  "it refuses what only a host that breaks a promise would deliver":
+    "layers.hasSource segment.isOnSourceDisk",
+};
+
 /** The guards that refuse nothing in a swarm, each with the reason why the machine has it. */
-export const SILENT_GUARDS: Readonly<Record<string, string>> = {};
+export const SILENT_GUARDS: Readonly<Record<string, string>> = Object.fromEntries(
+  Object.entries(REASONS).flatMap(([why, names]) => names.split(" ").map((name) => [name, why])),
+);
 
 /** Notes what the guards of some machines answer. */
 export class GuardWatch {

@@ -76,6 +76,8 @@ function logLines(step: SegmentStep, volume: RecordedVolume): TraceEvent[] {
     return [{ kind: "baseline", seg, upto: now.collected, ...peerOf(event) }];
   }
   if (event.type === "gossipRun") {
+    // A peer that has missed a forward backtrack holds the run hidden, which no line has said.
+    if (event.truncationEpoch < now.truncationEpoch) return revealLines(step, volume);
     return newColdLsns(step, volume).map((lsn) => ({ kind: "gossip", seg, lsn, ...peerOf(event) }));
   }
   const isSame = now.updateQueue === old.updateQueue && now.hotLog === old.hotLog;
@@ -130,7 +132,7 @@ function truncationLines({ actor: seg, old, now }: SegmentStep): TraceEvent[] {
     .map((range) => ({ kind: "truncate", seg, vepoch: now.truncationEpoch, ...range }));
 }
 
-/** The `store` lines for the hidden records that a truncation returns to the log. */
+/** The `store` lines for the hidden records that return to the log. */
 function revealLines(step: SegmentStep, volume: RecordedVolume): TraceEvent[] {
   const { actor: seg, old, now } = step;
   const epochs = { vepoch: now.epoch, mepoch: now.membership };
