@@ -39,9 +39,11 @@ const NEXT_ROUND = ["awaitAll", "probeSilent", "requestStatus"] as const;
 /** The probes go on, because a drained member may wait long for a free node. */
 const DRAIN = {
   guard: and(["isAdopted", "isUnchanging", "hasDrainedMember"]),
-  target: "replacing",
+  target: "draining",
   actions: [...NEXT_ROUND, "requestSpareForDrained", "rotateDrained"],
 } as const;
+
+const PROPOSE = { target: "watching", actions: ["sendProposal", "endRound"] } as const;
 
 /** The control plane machine of a group. */
 export const controlPlane = (config: MembershipConfig) =>
@@ -88,14 +90,12 @@ export const controlPlane = (config: MembershipConfig) =>
           { target: "watching", actions: NEXT_ROUND },
         ],
       },
+      // A lost member whose AZ has no free node must not keep a drained one waiting.
       replacing: {
         tags: "timeout",
-        on: {
-          ...LISTENING,
-          spares: { target: "watching", actions: ["sendProposal", "endRound"] },
-          timeout: "watching",
-        },
+        on: { ...LISTENING, spares: PROPOSE, timeout: [DRAIN, { target: "watching" }] },
       },
+      draining: { tags: "timeout", on: { ...LISTENING, spares: PROPOSE, timeout: "watching" } },
     },
     meta: guardsSay({
       hasSilent: "A segment that has missed a probe is suspected (derived from S18 §4.1).",
@@ -221,8 +221,9 @@ function rules({ pg, placement, hasColdLog }: MembershipConfig) {
       requestSpares: emit(({ context, event }) =>
         sparesFor(context, event.type === "change" ? event.change : REPLACE_LOST)
       ),
+      // A host provides all spares of a request or none, so the lost members are left out.
       requestSpareForDrained: emit(({ context }) =>
-        sparesFor(context, replacementOfDrained(context)!)
+        sparesFor({ ...context, lost: {} }, replacementOfDrained(context)!)
       ),
       sendProposal: emitAll(({ event }) => {
         if (event.type !== "spares") return [];

@@ -112,6 +112,11 @@ describe("the control plane chooses the members to replace", () => {
     assertEquals(replacedAt([...declined, ...round], timeout), ["a1", "c2"]);
   });
 
+  it("a lost member without a spare does not keep a drained member waiting", () => {
+    const events = [...missedBy(), diskLost("c1"), drain, { type: "resend" }];
+    assertEquals(replacedAt(events, timeout), ["a1"]);
+  });
+
   it("drained members go one at a time, and one without a spare does not keep the next waiting", () => {
     const healthy = [...missedBy(), ...members.map(heartbeat), drain];
     assertEquals(replacedAt(healthy, probe), ["a1"]);
