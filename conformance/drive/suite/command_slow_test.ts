@@ -107,7 +107,7 @@ describe("`drive` saves failed runs, stops its processes and sets its exit code"
 
   it("merging the shards of a run of `drive` exits with 0 if only the expected scenarios failed", async () => {
     await using out = await temporaryFolder();
-    Deno.writeTextFileSync(`${out.path}/expected`, "loss after backtrack  # a known bug\n");
+    Deno.writeTextFileSync(`${out.path}/expected`, "loss after mark  # a known bug\n");
     const args = [...WITH_MUTANT, "--out", out.path, "--expect", `${out.path}/expected`];
     for (const shard of ["1/2", "2/2"]) {
       await runCli("drive", ...args, "--shard", shard, "--results", `${out.path}/shards`);
