@@ -19,6 +19,7 @@ import {
   recordedSmallRuns,
   refutedClaims,
   scopes,
+  simulatedMutants,
   systemOfScope,
   witnesses,
 } from "../../spec/verification.ts";
@@ -235,6 +236,12 @@ function mutantsPage(): string {
         caughtBy,
         `${counterexampleLengths[name]}`,
       ]),
+    ),
+    "## Mutants that need timers or clients",
+    "No scope has these. `deno task simulate --swarm --mutant NAME` catches each.",
+    table(
+      ["Mutant", "The mistake", "Rule replaced", "Caught by"],
+      simulatedMutants.map(({ name, summary, rule, caughtBy }) => [name, summary, rule, caughtBy]),
     ),
   );
 }

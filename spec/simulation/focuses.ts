@@ -231,11 +231,11 @@ const WITH_REPLICAS: Choices = {
 
 /** Replicas lag, and are promoted. */
 const PROMOTIONS: Focus = {
-  sometimes: [["stream", "late"], ["stream", "held", "failover"], ["skip", "late"]],
+  sometimes: [["stream", "late"], ["skip", "late"], ["promote", "late"]],
   rates: { failover: [20, 60, 80], loss: [0, 200] },
   needs: {
     ...WITH_REPLICAS,
-    replicas: [1, 3, 3],
+    replicas: [1, 3, 3, 3],
     pages: [4],
     load: [1, 2],
     lossy: [undefined, { poll: 100 }],

@@ -82,8 +82,9 @@ function flawOfFailover({ event, before, after }: ProtocolStep): string | undefi
   if (event.type === "promote" && now.epoch <= old.givenUp) {
     return `${now.writer} takes over in epoch ${now.epoch}, which fences no writer`;
   }
-  // The endpoints move in the steps that the machine gives itself, so they are right at a timeout.
-  return event.type === "timeout" && before.matches("available") ? flawOfEndpoints(old) : undefined;
+  // The endpoints move in the steps that the machine gives itself, so they are right before any other.
+  const isAtRest = before.matches("available") && !event.type.startsWith("point");
+  return isAtRest ? flawOfEndpoints(old) : undefined;
 }
 
 function flawOfChoice({ readers, targets }: ClusterContext, chosen: string): string | undefined {
