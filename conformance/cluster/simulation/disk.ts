@@ -67,22 +67,24 @@ export class VirtualDisk {
     this.#committed = 0;
   }
 
-  /** Flips a bit in one or in all rows of a table. No process may have the disk open. */
+  /** Flips a bit in a random row, or in all rows of its table. No process may have the disk open. */
   damage(random: Random): void {
     const all = (sql: string) => this.#sqlite.prepare(sql).all();
     const rowsOf = (table: string) => `from ${table} where length(bytes) > 0`;
     const tables = all(
       `select one.name from sqlite_schema as one, pragma_table_info(one.name) as field
       where one.type = 'table' and field.name = 'bytes'`,
-    ).map(({ name }) => `${name}`)
-      .filter((table) => all(`select 1 ${rowsOf(table)} limit 1`).length > 0);
-    if (tables.length === 0) return;
-    const table = oneOf(random, tables);
-    const rows = all(`select distinct bytes ${rowsOf(table)}`).map(({ bytes }) =>
-      bytes as Uint8Array
+    ).map(({ name }) => `${name}`);
+    const rows = tables.flatMap((table) =>
+      all(`select distinct bytes ${rowsOf(table)}`)
+        .map(({ bytes }) => ({ table, bytes: bytes as Uint8Array }))
     );
+    if (rows.length === 0) return;
+    const hit = oneOf(random, rows);
+    const { table } = hit;
+    const whole = rows.filter((row) => row.table === table);
     const update = this.#sqlite.prepare(`update ${table} set bytes = ? where bytes = ?`);
-    for (const bytes of oneOf(random, [[oneOf(random, rows)], rows])) {
+    for (const { bytes } of oneOf(random, [[hit], whole, whole])) {
       update.run(bytes.with(-1, bytes.at(-1)! ^ 1), bytes);
     }
   }
