@@ -189,10 +189,41 @@ const MEMBERS: Focus = {
     ["learn", "late"],
     ["truncate", "first", "replacement"],
     ["hydrate", "twice"],
-    ["discard", "late", "resize"],
   ],
   rates: { replacement: [60, 150], disk: [0, 60], failover: [0, 50], loss: [0, 300] },
   needs: { copies: [3, 6] },
+};
+
+/** Members are replaced in a volume that has gone idle, and so has collected its whole log. */
+const IDLE_MEMBERS: Focus = {
+  sometimes: [["hydrate", "late"], ["entered", "held", "failover"]],
+  rates: { replacement: [40], failover: [30] },
+  needs: {
+    copies: [3],
+    groups: [1],
+    gc: [true],
+    records: [3],
+    steps: [1000],
+    tempo: [8],
+    haste: [0.05],
+    lossy: [{ truncate: 50 }],
+  },
+};
+
+/** A group gives up an AZ and takes it back, while the messages of the last change are under way. */
+const RESIZES: Focus = {
+  always: [["discard", "late", "resize"]],
+  sometimes: [["enter", "late"], ["entered", "held", "failover"]],
+  rates: { resize: [100] },
+  needs: {
+    copies: [6],
+    tails: [false],
+    groups: [1],
+    steps: [1200],
+    load: [0.5],
+    haste: [0.05],
+    pace: [undefined],
+  },
 };
 
 /** Writers that are replaced go on reading and setting marks, and their pages are late. */
@@ -265,5 +296,5 @@ const LEASES: Focus = {
 export const FOCUSES: readonly Focus[] = [
   ...[RECOVERIES, WRITES, BACKTRACKS, QUEUES, FORKS, GOSSIP, PROMOTIONS, MEMBERS, OLD_WRITERS],
   ...[RECOVERIES, WRITES, BACKTRACKS, QUEUES, FORKS, GOSSIP, PROMOTIONS, LEASES, RECOVERIES],
-  SHARING,
+  ...[IDLE_MEMBERS, SHARING, RESIZES],
 ];
