@@ -44,7 +44,9 @@ export interface Arena {
 interface Tactics {
   readonly latencies?: Latencies;
   readonly losses: Readonly<Partial<Record<MessageType, number>>>;
-  /** The types of which every message arrives a second time, late. */
+  /** The share of the records that reach no segment during a storm. Independent losses rarely do that. */
+  readonly lostRecords?: number;
+  /** The types of which every message arrives again: late, and right behind the next epoch's truncation. */
   readonly echoes: readonly MessageType[];
   readonly repeats: number;
   /** An instance may be killed when its recovery sends a message of this type. */
@@ -61,11 +63,12 @@ function drawTactics(random: Random): Tactics {
   if (oneOf(random, [false, true])) {
     return { latencies: new Latencies(random), losses: {}, echoes, repeats, isCutLossy };
   }
-  const stores = oneOf(random, [0, 0.4, 0.5, 0.6]);
+  const [stores, lostRecords] = oneOf(random, [[0, 0], [0.4, 0], [0, 0.2], [0.6, 0]] as const);
   const gossip = oneOf(random, [0, 1, 1]);
   const others = LOSSY.map((type) => [type, oneOf(random, [0, 0, 0.5, 0.8])]);
   return {
     losses: { store: stores, digest: gossip, ...Object.fromEntries(others) },
+    lostRecords,
     echoes,
     repeats,
     trigger: oneOf(random, [undefined, undefined, "fence", "truncate", "writeBack"] as const),
@@ -78,6 +81,10 @@ export class Adversary {
   readonly #arena: Arena;
   readonly #random: Random;
   readonly #tactics: Tactics;
+  /** Whether each record is lost, by its volume and LSN. */
+  readonly #isLost = new Map<string, boolean>();
+  /** The last message of each echoed type, by its receiver, type and epoch. */
+  readonly #echoed = new Map<string, Envelope>();
   #kills = 0;
 
   constructor(arena: Arena, random: Random) {
@@ -94,15 +101,17 @@ export class Adversary {
     const { call, request } = decode<{ call?: string; request: Packet }>(body);
     if (call !== "packet") return untouched;
     if (this.#tactics.isCutLossy && this.#arena.isCut(way)) return [];
-    const arrivals = request.envelopes.flatMap((envelope) =>
-      this.#delaysOf(envelope, way).map((delay) => ({ envelope, delay }))
-    );
+    const arrivals = request.envelopes.flatMap((one) => {
+      const envelopes = [one, ...this.#echoesBehind(one)];
+      return this.#delaysOf(one, way)
+        .flatMap((delay) => envelopes.map((envelope) => ({ envelope, delay })));
+    });
     this.#pullTrigger(request, way);
-    if (
-      arrivals.length === request.envelopes.length && arrivals.every(({ delay }) => delay === 0)
-    ) {
-      return untouched;
-    }
+    const isIntact = arrivals.length === request.envelopes.length &&
+      arrivals.every(({ envelope, delay }, nth) =>
+        delay === 0 && envelope === request.envelopes[nth]
+      );
+    if (isIntact) return untouched;
     return Array.from(Map.groupBy(arrivals, ({ delay }) => delay), ([delay, some]) => {
       const envelopes = some.map(({ envelope }) => envelope);
       return { bytes: frameOf(encode({ call, request: { ...request, envelopes } })), delay };
@@ -112,10 +121,29 @@ export class Adversary {
   /** The delay of each copy of a message that arrives. */
   #delaysOf(envelope: Envelope, way: Way): number[] {
     const { latencies, losses, echoes, repeats } = this.#tactics;
-    if (this.#happens(losses[envelope.event.type] ?? 0)) return [];
+    if (this.#happens(losses[envelope.event.type] ?? 0) || this.#hasLostRecord(envelope)) return [];
     const delay = latencies?.of(envelope, way, this.#arena.inService()) ?? 0;
     const isRepeated = echoes.includes(envelope.event.type) || this.#happens(repeats);
     return isRepeated ? [delay, delay + REPEAT_MS * this.#random.fraction()] : [delay];
+  }
+
+  #hasLostRecord({ volume, event }: Envelope): boolean {
+    const { lostRecords } = this.#tactics;
+    if (!lostRecords || event.type !== "store") return false;
+    const record = `${volume} ${event.record.lsn}`;
+    if (!this.#isLost.has(record)) this.#isLost.set(record, this.#happens(lostRecords));
+    return this.#isLost.get(record)!;
+  }
+
+  /** Notes a message for later, and returns those of the epoch before that arrive right behind it. */
+  #echoesBehind(envelope: Envelope): Envelope[] {
+    const { volume, actor, event } = envelope;
+    const { echoes } = this.#tactics;
+    if (!echoes.includes(event.type) || !("epoch" in event)) return [];
+    const nameOf = (type: MessageType, epoch: number) => `${volume} ${actor} ${type} ${epoch}`;
+    this.#echoed.set(nameOf(event.type, event.epoch!), envelope);
+    if (event.type !== "truncate") return [];
+    return echoes.flatMap((type) => this.#echoed.get(nameOf(type, event.epoch - 1)) ?? []);
   }
 
   #pullTrigger({ envelopes }: Packet, { from }: Way): void {
