@@ -344,6 +344,14 @@ export const OF_MECHANISMS: readonly Scenario[] = [
     { down: "node" },
   ),
   story(
+    "failovers-after-a-forward-backtrack",
+    [FAILOVER, BACKTRACK],
+    "Two failovers keep the branch of a forward backtrack, although the first hears an AZ that has missed it.",
+    "commit 3; mark v1 m1; commit 5; mark v1 m2; commit 5; backtrack v1 m1; commit 3; crash az3; " +
+      "backtrack v1 m2; commit 3; crash az2; heal az3; failover; commit 3; heal all; failover; commit 3",
+    { seeds: FEW, down: "az" },
+  ),
+  story(
     "clone-across-a-failover",
     [FAILOVER, CLONES],
     "Clones that are made before and after a failover keep what they inherit.",
