@@ -3,7 +3,6 @@
  *
  * @module
  */
-export type { Ambush } from "./ambush.ts";
 export { inspect, type VolumeState } from "./actors.ts";
 export {
   type ClusterEvent,
@@ -17,6 +16,7 @@ export {
 export { blockIn, blockServed, type PageRows } from "./disks.ts";
 export { placement, placementFor } from "./nodes.ts";
 export {
+  type Ambush,
   assertIsPlan,
   clusterOptionsOf,
   DEFAULT_STEPS,

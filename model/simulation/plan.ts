@@ -6,7 +6,6 @@
 import { plural } from "../search/bounded_system.ts";
 import type { Message, Timer } from "../protocol/messages.ts";
 import type { PageId, PgId } from "../protocol/terms.ts";
-import { type Ambush, describeAmbush } from "./ambush.ts";
 import type { ClusterOptions } from "./cluster.ts";
 import type { Unevenness } from "./pace.ts";
 
@@ -26,6 +25,21 @@ export const FAULTS = [
 
 /** One of the {@link FAULTS}. */
 export type Fault = typeof FAULTS[number];
+
+/** What happens when a message of one type is about to arrive. */
+export interface Ambush {
+  readonly at: Message["type"];
+  /** The share of those messages that spring the ambush. Unit: percent. */
+  readonly percent: number;
+  /**
+   * The fate of the message. `last`: it arrives, and the others of its type are lost. `first`: it
+   * arrives, and the others are late. `twice`: it arrives, and again much later. `held`: it waits
+   * until the fault has struck.
+   */
+  readonly fate: "last" | "first" | "twice" | "late" | "held";
+  /** The fault that follows. If it has a victim, that is the sender or the receiver. */
+  readonly fault?: Fault | undefined;
+}
 
 /** The plan of a run, as plain JSON. */
 export interface Plan {
@@ -193,4 +207,9 @@ export function describePlan(plan: Plan): string {
     ...ambushes.length > 0 ? [`ambushes at ${ambushes.map(describeAmbush).join(", ")}`] : [],
     ...plan.pace ? ["uneven speeds"] : [],
   ].join("; ");
+}
+
+/** Describes an ambush in a few words. */
+function describeAmbush({ at, fate, fault }: Ambush): string {
+  return `${at} (${fate}${fault ? `, then ${fault}` : ""})`;
 }

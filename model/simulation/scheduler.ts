@@ -13,11 +13,11 @@ import {
   writerAddress,
 } from "../protocol/messages.ts";
 import type { Lsn, PgId, SegmentId, VolumeId } from "../protocol/terms.ts";
-import { type Ambush, stepsOfFate } from "./ambush.ts";
+import { stepsOfFate } from "./ambush.ts";
 import { groupOfPage, type SimulatedCluster } from "./cluster.ts";
 import { AZS, placement } from "./nodes.ts";
 import { Pace } from "./pace.ts";
-import { DEFAULT_STEPS, type Fault, FAULTS, pagesOf, type Plan } from "./plan.ts";
+import { type Ambush, DEFAULT_STEPS, type Fault, FAULTS, pagesOf, type Plan } from "./plan.ts";
 import { type ClusterStep, takeStep } from "./steps.ts";
 import { survivesLossOf } from "./tolerance.ts";
 import { type Envelope, instanceOf, type SimulatedVolume } from "./volume.ts";

@@ -9,11 +9,12 @@ import { isCaughtUp, maxLsn, type MembershipContext } from "../../model/mod.ts";
 import { print } from "../../traces/mod.ts";
 import { mutantNamed } from "../mutants/catalogue.ts";
 import type { Mutant, Replacement, StorageMutant } from "../mutants/mutant.ts";
+import { simulatedMutants } from "../mutants/simulated.ts";
 import type { RunOptions } from "../simulation/run.ts";
 import { replayDraw, runSeed, shrinkSeed } from "../simulation/swarm.ts";
 import { verdictOn } from "../testing/verdicts.ts";
 
-/** The seeds that a swarm runs in about eight minutes of processor time. */
+/** The seeds that a swarm runs in about six minutes of processor time. */
 const SEEDS = 1500;
 
 /** Bugs that have no mutant, because no scope was written for them. */
@@ -66,6 +67,7 @@ const KNOWN_SEEDS = {
   "no-truncation-for-collected-records": 9,
   "only-last-record-required": 3,
   "only-first-held-record-applied": 78,
+  "empty-disk-counts": 8,
 };
 
 /** A seed up to `seeds` whose run fails with a mutant. The search starts at `first`. */
@@ -81,6 +83,19 @@ for (const [name, known] of Object.entries(KNOWN_SEEDS)) {
   it(`the swarm finds the mutant ${name} within ${SEEDS} seeds`, () => {
     const seed = failingSeed({ mutant: bugNamed(name) }, SEEDS, known);
     assert(!runSeed(seed).failure, `seed ${seed} fails without the mutant, too`);
+  });
+}
+
+/** The seeds of `simulate --swarm` without options. */
+const DEFAULT_SEEDS = 600;
+
+/** For each mutant that no scope has, a seed that is known to find it. */
+const SEEDS_OF_SIMULATED: Readonly<Record<string, number>> = {};
+
+for (const mutant of simulatedMutants) {
+  it(`the swarm finds the mutant ${mutant.name} with its default seeds, by ${mutant.caughtBy}`, () => {
+    const seed = failingSeed({ mutant }, DEFAULT_SEEDS, SEEDS_OF_SIMULATED[mutant.name]);
+    assertEquals(runSeed(seed, { mutant }).failure!.property, mutant.caughtBy);
   });
 }
 

@@ -39,9 +39,12 @@ function traceOfSeed(seed: number, steps: number, options: RunOptions): SwarmTra
   return { seed, text, violated, line };
 }
 
-/** The traces of the first `count` clusters of the swarm, which run the correct machines. */
+/** The traces of `count` runs of the correct machines. Their seeds lie apart, so that a few have reads. */
 export function correctTraces(count: number): SwarmTrace[] {
-  return Array.from({ length: count }, (_, nth) => traceOfSeed(nth + 1, 500, { invariants: [] }));
+  return Array.from(
+    { length: count },
+    (_, nth) => traceOfSeed(3 * nth + 1, 500, { invariants: [] }),
+  );
 }
 
 /**
@@ -52,21 +55,21 @@ export type Catch = readonly [mutant: string, code: string, seed: number];
 
 /** Mutants of recovery, fencing, commits and reads, for which one invariant is the first to fail. */
 export const CATCHES: readonly Catch[] = [
-  ["truncation-one-cpl-too-low", "D1a", 9],
-  ["recovery-from-one-copy", "R7a", 3],
-  ["one-group-recovered", "R7a", 13],
-  ["old-writer-not-fenced", "R3", 1],
+  ["truncation-one-cpl-too-low", "D1a", 5],
+  ["recovery-from-one-copy", "R7a", 1],
+  ["one-group-recovered", "R7a", 2],
+  ["old-writer-not-fenced", "R3", 2],
   ["epoch-taken-twice", "R4", 1],
-  ["truncation-in-memory-only", "R9", 3],
-  ["annulled-up-to-what-was-seen", "R5", 3],
-  ["annulled-lsns-reused", "L1", 3],
-  ["link-into-the-annulled", "L7a", 1],
-  ["earlier-truncation-forgotten", "R1", 25],
-  ["no-write-back", "D2", 1],
-  ["ack-at-three", "Q3", 1],
-  ["own-record-only", "C2", 9],
-  ["newest-version-served", "P1a", 3],
-  ["incomplete-copy-answers", "P3a", 8],
+  ["truncation-in-memory-only", "R9", 2],
+  ["annulled-up-to-what-was-seen", "R5", 1],
+  ["annulled-lsns-reused", "L1", 1],
+  ["link-into-the-annulled", "L7a", 4],
+  ["earlier-truncation-forgotten", "R1", 9],
+  ["no-write-back", "D2", 2],
+  ["ack-at-three", "Q3", 3],
+  ["own-record-only", "C2", 49],
+  ["newest-version-served", "P1a", 17],
+  ["incomplete-copy-answers", "P3a", 29],
 ];
 
 /** A trace of a mutant that ends with the step that violates the invariant of the catch. */
