@@ -284,7 +284,8 @@ function drivenMutantsPage(): string {
   return page(
     "Mutants that `drive` catches",
     "The mutants of the five mechanisms under `drive model --mutant NAME --values-only`, with the " +
-      "default options and 90 s of processor time. Those of membership changes, garbage collection, the read path, undo " +
+      "default options, the likeliest scenario first, and at most 90 s of processor time. A miss says how " +
+      "long it has run. Those of membership changes, garbage collection, the read path, undo " +
       "and tail segments are left out. `record_catches.ts` measures this again.",
     `Of ${caught + missed} mutants that may harm a client, ${caught} are caught ` +
       `(${Math.floor(100 * caught / (caught + missed))}%).`,
