@@ -52,21 +52,21 @@ function bugNamed(name: string): Mutant {
  * outdate a seed. The test then tries all other seeds.
  */
 const KNOWN_SEEDS = {
-  "handover-to-dead-members": 2,
-  "clone-without-its-data": 19,
-  "late-discard-obeyed": 10,
-  "fork-taken-twice": 3,
-  "collected-before-full-segments-have-it": 41,
-  "forward-to-any-branch": 61,
-  "acks-outlive-membership": 2,
-  "recovery-ignores-membership": 2,
+  "handover-to-dead-members": 8,
+  "clone-without-its-data": 14,
+  "late-discard-obeyed": 21,
+  "fork-taken-twice": 20,
+  "collected-before-full-segments-have-it": 209,
+  "forward-to-any-branch": 56,
+  "acks-outlive-membership": 8,
+  "recovery-ignores-membership": 19,
   "only-last-range-kept": 2,
-  "ranges-of-all-answers-united": 438,
-  "new-members-fenced-on-read-quorum": 4,
-  "rewind-overlooks-clones-of-clones": 12,
-  "no-truncation-for-collected-records": 9,
-  "only-last-record-required": 3,
-  "only-first-held-record-applied": 78,
+  "ranges-of-all-answers-united": 1,
+  "new-members-fenced-on-read-quorum": 21,
+  "rewind-overlooks-clones-of-clones": 218,
+  "no-truncation-for-collected-records": 19,
+  "only-last-record-required": 8,
+  "only-first-held-record-applied": 17,
   "empty-disk-counts": 8,
 };
 
@@ -90,7 +90,17 @@ for (const [name, known] of Object.entries(KNOWN_SEEDS)) {
 const DEFAULT_SEEDS = 600;
 
 /** For each mutant that no scope has, a seed that is known to find it. */
-const SEEDS_OF_SIMULATED: Readonly<Record<string, number>> = {};
+const SEEDS_OF_SIMULATED: Readonly<Record<string, number>> = {
+  "replaced-writer-reads": 273,
+  "late-page-taken": 9,
+  "backtrack-request-repeated": 9,
+  "promoted-with-a-stale-cache": 7,
+  "lease-never-ends": 39,
+  "backtrack-leaves-replicas-open": 281,
+  "mark-of-a-replaced-writer": 53,
+  "cold-log-up-to-vcl": 7,
+  "epoch-launched-twice": 10,
+};
 
 for (const mutant of simulatedMutants) {
   it(`the swarm finds the mutant ${mutant.name} with its default seeds, by ${mutant.caughtBy}`, () => {
