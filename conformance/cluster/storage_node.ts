@@ -116,7 +116,11 @@ class StorageNode extends Worker {
     }
     for (const { discardedIn, ...id } of listed) {
       const shared = { volume: NODE, actor: id.actor };
-      if (this.actors.stateOf(shared) === undefined) this.actors.start(shared, layers);
+      if (this.actors.stateOf(shared) === undefined) {
+        this.actors.start(shared, layers);
+        // A restart must find this actor, even if it has not taken a step yet.
+        this.#changed.add(nameOf(shared));
+      }
       if (this.actors.stateOf(id) === undefined) {
         this.actors.start(id, segment);
         this.actors.give(id, { type: "mount", disk: this.#life });

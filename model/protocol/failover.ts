@@ -154,13 +154,13 @@ export const failover = (config: ClusterConfig = WRITER_ALONE) =>
           },
           timeout: [{
             description: "it is silent too; pick again",
-            guard: "isSilent",
+            guard: and(["isSilent", "isRaised"]),
             actions: CHOOSE_AGAIN,
             meta,
           }, {
             actions: "expectHeartbeat",
           }],
-          failOver: { actions: CHOOSE_AGAIN },
+          failOver: { guard: "isRaised", actions: CHOOSE_AGAIN },
           abandon: { actions: "loseTargets" },
         },
       },
@@ -172,6 +172,8 @@ export const failover = (config: ClusterConfig = WRITER_ALONE) =>
       isOtherTier: "The new tier must differ from the old one (a choice of the model).",
       isOfLatestEpoch:
         "The heartbeat of a replaced instance does not count (a choice of the model).",
+      isRaised:
+        "A choice stands until its epoch is known, because the volume may have taken it (a choice of the model).",
       isSilent:
         "An instance without a heartbeat for a whole timeout may be dead, or only slow (derived from S18 §2.4).",
       isUnchosen: "One instance takes over at a time (a choice of the model).",
@@ -208,6 +210,7 @@ function rules(config: ClusterConfig) {
         "epoch" in event && event.epoch > Math.max(epoch, givenUp),
       isOfLatestEpoch: ({ context, event }) =>
         "epoch" in event && event.epoch >= context.latestEpoch,
+      isRaised: ({ context }) => context.latestEpoch > context.givenUp,
       isSilent: ({ context }) => !context.isHeard,
       isWriterElsewhere: ({ context: { writer, writerEndpoint } }) =>
         writerEndpoint.join() !== writer,

@@ -210,8 +210,9 @@ describe("a failover begins when the writer has been silent for two timeouts", (
   it("a failover gives up a silent reader, and waits for a reader that still recovers", () => {
     const targetsAfter = (...events: FailoverEvent[]) =>
       play(machine, ...promoting, timeout, ...events, timeout).context.targets;
-    assertEquals(targetsAfter(), []);
-    assertEquals(targetsAfter(heartbeat(1)), []);
+    const raised = { type: "raised", epoch: 2 } as const;
+    assertEquals(targetsAfter(raised), []);
+    assertEquals(targetsAfter(raised, heartbeat(1)), []);
     assertEquals(targetsAfter(heartbeat(2, false)), ["r1"]);
   });
 

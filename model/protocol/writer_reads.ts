@@ -106,7 +106,10 @@ export const readActions = (config: WriterConfig) => ({
     const whom = isRepeated ? { isRepeated } : segment && { segment };
     const isReplaced = (one: PendingFetch) =>
       one.page === page && (isRepeated || one.segment === segment);
-    const others = fetches.filter((one) => !isReplaced(one));
+    // The engine takes any version of the page that it gets, so none may predate the last request.
+    const others = fetches.filter((one) => !isReplaced(one)).map((one) =>
+      one.page === page && one.since < since ? { ...one, since, isSent: false } : one
+    );
     return { fetches: [...others, { ...request, ...whom, since, isSent: false }] };
   }),
   sendFetches: send(({ context }) =>

@@ -24,6 +24,11 @@ describe("a writer fetches a page as of its last change", () => {
     assertEquals(mail(machine, asked, answer(0n)), []);
     assertEquals(mail(machine, asked, answer(1n)), ["fetched to client"]);
   });
+
+  it("a request that was given up brings no page from before a later request", () => {
+    const givenUp = { ...read, isRepeated: true };
+    assertEquals(mail(machine, [open, givenUp, allocate, ...durable, read], answer(0n)), []);
+  });
 });
 
 describe("a writer confirms a read only as the current writer, and only what is durable", () => {

@@ -112,6 +112,15 @@ describe("a host that knows only the machines loses no commit, and serves no sta
     ], []);
   });
 
+  it("a failover that has not heard of its epoch keeps its choice, which the volume has taken", () => {
+    const steps = [
+      ...[COMMIT, "add-replica v1", "add-replica v1"],
+      ["fail-over v1", />failover:/],
+      ...["fail-over v1", "fire v1 w2 probe"],
+    ] as const;
+    assertEquals(outcomeOf(steps).failed, undefined);
+  });
+
   it("the instance of an epoch is not started again after it has died", () => {
     const steps = [
       ["fail-over v1", />failover:/],

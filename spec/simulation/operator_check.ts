@@ -44,12 +44,18 @@ export class OperatorCheck implements ClusterObserver {
   /** The first broken promise. */
   wrong: { readonly property: string; readonly why: string } | undefined;
   readonly #acknowledged = new WeakMap<SimulatedVolume, Acknowledged>();
+  /** The replica that each launch has named, by volume and epoch. */
+  readonly #promoted = new Map<string, string | undefined>();
 
   onEvent(): void {}
 
   onStep(volume: SimulatedVolume, step: ProtocolStep): void {
+    for (const one of step.sent) {
+      if (one.type === "launch") this.#promoted.set(`${volume.name} ${one.epoch}`, one.replica);
+    }
     const isFailover = step.machine === "failover";
-    const why = isFailover ? flawOfFailover(step) : this.#flawOfMark(volume, step);
+    const promoted = this.#promoted.get(`${volume.name} ${step.after.context.epoch}`);
+    const why = isFailover ? flawOfFailover(step, promoted) : this.#flawOfMark(volume, step);
     if (why === undefined) return;
     const property = isFailover ? RIGHT_WRITER : WHOLE_MARKS;
     this.wrong ??= { property, why: `in ${volume.name}, ${why}` };
@@ -75,12 +81,19 @@ export class OperatorCheck implements ClusterObserver {
   }
 }
 
-function flawOfFailover({ event, before, after }: ProtocolStep): string | undefined {
+/** @param promoted The replica on which the writer of the machine's epoch was launched, if any. */
+function flawOfFailover(
+  { event, before, after }: ProtocolStep,
+  promoted?: string,
+): string | undefined {
   const old: ClusterContext = before.context;
   const now: ClusterContext = after.context;
   if (event.type === "choose") return flawOfChoice(now, event.instance);
   if (event.type === "promote" && now.epoch <= old.givenUp) {
     return `${now.writer} takes over in epoch ${now.epoch}, which fences no writer`;
+  }
+  if (event.type === "promote" && promoted !== undefined && now.writer !== promoted) {
+    return `${now.writer} is taken for the writer, although ${promoted} was promoted`;
   }
   // The endpoints move in the steps that the machine gives itself, so they are right before any other.
   const isAtRest = before.matches("available") && !event.type.startsWith("point");

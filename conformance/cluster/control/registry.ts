@@ -52,6 +52,8 @@ interface LastReport {
 export class Registry {
   readonly inventory: Inventory;
   readonly #clock: Clock;
+  /** The earlier lives of instances. A late report of one would make the present life look ended. */
+  readonly #endedLives = new Set<string>();
   readonly #lastReports = new Map<string, LastReport>();
   #hasChanged = false;
 
@@ -91,9 +93,12 @@ export class Registry {
 
   onReport(report: Heartbeat, connection: PeerConnection): void {
     const { name, endpoint, sql, life } = report;
+    if (this.#endedLives.has(life)) return;
+    const known = this.directory.members[name];
+    if (sql && known && known.life !== life) this.#endedLives.add(known.life);
     const member = { endpoint, ...sql && { sql }, life };
     this.#lastReports.set(name, { report, at: this.#clock.now(), connection });
-    if (JSON.stringify(member) === JSON.stringify(this.directory.members[name])) return;
+    if (JSON.stringify(member) === JSON.stringify(known)) return;
     this.directory.members[name] = member;
     this.touch();
   }

@@ -1,4 +1,4 @@
-import { assert, assertRejects } from "@std/assert";
+import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import type { ClusterStatus } from "../control/status.ts";
 import { CLUSTER_LIMITS, CONTROL, FIRST_NODES } from "../directory.ts";
@@ -6,17 +6,21 @@ import { CORRECT_RULES } from "../host/host.ts";
 import { splitStatements } from "../sql/statements.ts";
 import { VIRTUAL_CONTROL, VirtualCluster } from "./cluster.ts";
 
+const OPTIONS = {
+  ...CORRECT_RULES,
+  seed: 1,
+  firstVolume: "main",
+  prices: { latency: 1, sync: 1, byte: 0 },
+  limits: CLUSTER_LIMITS,
+  window: 3600,
+};
+
+const PROCESSES = [CONTROL, ...FIRST_NODES, "i1", "i2"];
+
 /** Runs a test as the operator of a cluster whose writer is open. */
 async function withCluster(test: (cluster: VirtualCluster, writer: string) => Promise<void>) {
-  using cluster = await VirtualCluster.create({
-    ...CORRECT_RULES,
-    seed: 1,
-    firstVolume: "main",
-    prices: { latency: 1, sync: 1, byte: 0 },
-    limits: CLUSTER_LIMITS,
-    window: 3600,
-  });
-  for (const name of [CONTROL, ...FIRST_NODES, "i1", "i2"]) cluster.start(name);
+  using cluster = await VirtualCluster.create(OPTIONS);
+  for (const name of PROCESSES) cluster.start(name);
   await cluster.time.advance(500);
   await cluster.run(async () => await test(cluster, (await writerOf(cluster))!));
 }
@@ -30,6 +34,23 @@ function run(cluster: VirtualCluster, instance: string, sql: string, patience = 
   const [statement] = splitStatements(sql);
   return cluster.sql(instance, { volume: "main", patience, work: (one) => one.run(statement!) });
 }
+
+it("a storage node that is restarted before its segments are probed takes their records", async () => {
+  using cluster = await VirtualCluster.create(OPTIONS);
+  cluster.network.tamper = ({ to }, bytes) =>
+    to === "a1" && bytes.includes("probe") ? [] : [{ bytes, delay: 0 }];
+  for (const name of PROCESSES) cluster.start(name);
+  await cluster.time.advance(400);
+  cluster.kill("a1");
+  cluster.network.tamper = (_, bytes) => [{ bytes, delay: 0 }];
+  cluster.start("a1");
+  await cluster.time.advance(1500);
+  await cluster.run(async () =>
+    await run(cluster, (await writerOf(cluster))!, "create table t(v)")
+  );
+  await cluster.time.advance(1500);
+  assertEquals(cluster.errors, []);
+});
 
 describe("the hosts keep the rules of their contract that only save time", () => {
   it("a writer whose socket closes is replaced at once, and a silent writer only after a timeout", async () => {
