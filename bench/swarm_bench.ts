@@ -1,6 +1,6 @@
 /**
  * Measures how much processor time the swarm needs to catch each mutant of
- * `docs/reference/driven_mutants.md`, beside the revision that is checked out in FOLDER. Both take
+ * `docs/reference/driven_mutants.md` that a swarm can run, beside the revision that is checked out in FOLDER. Both take
  * the seeds from FIRST_SEED on, in one thread, for at most 30 seconds.
  *
  *     deno run -A bench/swarm_bench.ts FOLDER [FIRST_SEED]
@@ -8,6 +8,8 @@
  * @module
  */
 import { resolve } from "node:path";
+import { isHosted } from "../spec/hosting.ts";
+import { mutantNamed } from "../spec/mutants/catalogue.ts";
 import { HERE } from "./revisions.ts";
 
 /** A miss counts as this time. Unit: seconds of processor time. */
@@ -15,9 +17,6 @@ const LIMIT = 30;
 
 /** A mutant is hard if the other revision needs longer. Unit: seconds of processor time. */
 const HARD = 5;
-
-/** Mutants of custom and instance endpoints, which only a scope has. No swarm runs them. */
-const UNSIMULATED = /custom-endpoint|instance-endpoint|newcomer-left-out/;
 
 interface Hunt {
   readonly seconds: number;
@@ -55,7 +54,7 @@ const [folder, firstSeed = "1"] = Deno.args;
 if (folder === undefined) throw new Error("Name the folder of the revision to compare with.");
 const page = await Deno.readTextFile(resolve(folder, "docs/reference/driven_mutants.md"));
 const mutants = [...page.matchAll(/^\| ([a-z][a-z0-9-]+) \|/gm)].map(([, name]) => name!)
-  .filter((name) => !UNSIMULATED.test(name));
+  .filter((name) => isHosted(mutantNamed(name)));
 
 const here: Hunt[] = [];
 const there: Hunt[] = [];

@@ -7,4 +7,4 @@
 
 export { hostedMutants } from "./mutants/hosted.ts";
 export { Recorder } from "./simulation/recorder.ts";
-export { mutating, SIMULATED_MACHINES } from "./simulation/run.ts";
+export { isHosted, mutating } from "./simulation/run.ts";

@@ -41,7 +41,7 @@ export function mutantToSimulate(name: string): Mutant {
   if (found) return found;
   const near = suggestion(name, all.map((mutant) => mutant.name));
   throw new UsageError(
-    `there is no mutant ${name}${near || `; ${redoubt("mutants")} --help lists them`}`,
+    `there is no mutant ${name}${near || `; ${shipped("docs/reference/mutants.md")} lists them`}`,
   );
 }
 

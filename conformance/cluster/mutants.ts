@@ -4,7 +4,7 @@
  * @module
  */
 import type { Lsn } from "../../model/protocol/mod.ts";
-import { hostedMutants, mutating, SIMULATED_MACHINES } from "../../spec/hosting.ts";
+import { hostedMutants, isHosted, mutating } from "../../spec/hosting.ts";
 import { HOST_CONTRACT, type HostContract } from "./contract.ts";
 import { LAYOUT } from "./directory.ts";
 import type { HostRules } from "./host/host.ts";
@@ -47,7 +47,7 @@ export const HOST_MUTANTS: readonly HostMutant[] = [
   },
 ];
 
-const MACHINE_MUTANTS = hostedMutants.filter(({ rule }) => SIMULATED_MACHINES.test(rule));
+const MACHINE_MUTANTS = hostedMutants.filter(isHosted);
 
 /** The summary of each mutant, by its name. */
 export const CLUSTER_MUTANTS: Readonly<Record<string, string>> = Object.fromEntries(

@@ -134,6 +134,11 @@ export const FULL: Plan = {
   },
 };
 
+const isObject = (value: unknown) => value instanceof Object;
+
+const isAbsentOr = (isValid: (value: unknown) => boolean) => (value: unknown) =>
+  value === undefined || isValid(value);
+
 const isCount = (least: number) => (value: unknown) =>
   Number.isInteger(value) && value as number >= least;
 
@@ -141,10 +146,19 @@ const isCount = (least: number) => (value: unknown) =>
 const FIELDS: Readonly<Record<string, readonly [(value: unknown) => boolean, string]>> = {
   groups: [(value) => value === 1 || value === 2, "1 or 2"],
   copies: [(value) => value === 3 || value === 6, "3 or 6"],
-  pages: [(value) => value === undefined || isCount(1)(value), "a whole number from 1"],
+  pages: [isAbsentOr(isCount(1)), "a whole number from 1"],
+  steps: [isAbsentOr(isCount(1)), "a whole number from 1"],
+  tempo: [isAbsentOr(isCount(1)), "a whole number from 1"],
+  haste: [isAbsentOr((value) => Number(value) >= 0 && Number(value) < 1), "a share below 1"],
+  slow: [isAbsentOr(Array.isArray), "a list of timers"],
+  lossy: [isAbsentOr(isObject), "an object"],
+  ambushes: [
+    isAbsentOr((value) => Array.isArray(value) && value.every(isObject)),
+    "a list of objects",
+  ],
   lal: [isCount(1), "a whole number from 1"],
   replicas: [isCount(0), "a whole number"],
-  rates: [(value) => value instanceof Object, "an object"],
+  rates: [isObject, "an object"],
 };
 
 /** Throws a `RangeError` if a plan from outside lacks a field, or has one that is out of range. */

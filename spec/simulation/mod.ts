@@ -8,12 +8,5 @@ export { type GuardResults, mergeGuardResults, SILENT_GUARDS, silentGuardsIn } f
 export { RIGHT_WRITER, WHOLE_MARKS } from "./operator_check.ts";
 export { COLD_IS_DURABLE, WHOLE_PAGES } from "./page_check.ts";
 export { Recorder } from "./recorder.ts";
-export {
-  CheckedRun,
-  type Failure,
-  mutating,
-  type RunOptions,
-  SIMULATED_MACHINES,
-  STALLED,
-} from "./run.ts";
+export { CheckedRun, type Failure, isHosted, mutating, type RunOptions, STALLED } from "./run.ts";
 export { type Outcome, replayDraw, runPlan, runSeed, shrinkPath, shrinkSeed } from "./swarm.ts";

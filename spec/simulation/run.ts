@@ -68,9 +68,14 @@ export const STALLED = "progress";
 /** How many steps a cluster gets for each goal of the audit. */
 const SETTLING_STEPS = 20_000;
 
-/** The machines that the simulated cluster runs. Mutants of other machines have no effect. */
-export const SIMULATED_MACHINES =
+/** The machines that the simulated cluster runs. */
+const SIMULATED_MACHINES =
   /^(volume|writer|newWriter|recovery|segment|layers|membership|replica|clone|controlPlane|failover)\./;
+
+/** Does a host run the rule of a mutant? None has custom endpoints, or endpoints of instances. */
+export function isHosted({ rule, scope }: Pick<Mutant, "rule" | "scope">): boolean {
+  return SIMULATED_MACHINES.test(rule) && scope !== "failover-endpoints";
+}
 
 /**
  * Returns a function that applies a mutant to the machine that it targets, and leaves other

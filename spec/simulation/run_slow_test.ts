@@ -255,6 +255,8 @@ describe("the simulated cluster keeps its data through scripted faults, clones a
   it("the replay of a run rejects a plan that is out of range, and a path of which nothing can happen", () => {
     const plan = { ...FULL, copies: 5 } as unknown as Plan;
     assertThrows(() => replayDraw({ plan }, []), RangeError, `"copies" of the plan must be 3 or 6`);
+    const ambushed = { ...FULL, ambushes: [null] } as unknown as Plan;
+    assertThrows(() => replayDraw({ plan: ambushed }, []), RangeError, `"ambushes" of the plan`);
     assertThrows(() => replayDraw({ plan: FULL }, ["kill v9 w1"]), RangeError, "none of its steps");
   });
 

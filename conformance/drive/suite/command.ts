@@ -351,7 +351,7 @@ async function chosenAdapter(
   const { settings, ...chosen } = await namedAdapter(name, setting);
   if (setting === undefined) return { ...chosen, args: [...flags, name] };
   if (!settings.includes(setting)) {
-    throw unknownName(hasMachines ? "simulated mutant" : "misconfiguration", setting, settings);
+    throw unknownName(hasMachines ? "mutant" : "misconfiguration", setting, settings);
   }
   return { ...chosen, args: [...flags, name, `--${option}`, setting] };
 }

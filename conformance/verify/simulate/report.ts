@@ -203,7 +203,7 @@ function passedLines(simulation: Simulation, page: Page): string[] {
 /** The last sentences of a report without a failure. */
 function conclusion({ mutant, only }: Simulation): string {
   if (!mutant) return `${notViolatedText(only)}. ${AUDITED}`;
-  const why = only ? ` by ${only.join(", ")}` : ": no run reached its fault";
+  const why = only ? ` by ${only.join(", ")}` : "";
   return `The mutant was not caught${why}. Try other seeds, or more.`;
 }
 
@@ -229,13 +229,13 @@ function silentGuardsText({ guards }: Simulation): string {
   const silent = silentGuardsIn(guards);
   const unexplained = silent.filter((name) => !(name in SILENT_GUARDS));
   const all = Object.keys(guards).length;
-  const counts = `${all - silent.length} of ${all} refused something; ` +
-    `${silent.length - unexplained.length} never did, for a known reason`;
+  const counts = `${all - silent.length} of the ${all} that were asked refused something; of the ` +
+    `others, ${silent.length - unexplained.length} have a known reason`;
   if (unexplained.length === 0) return counts;
   const names = unexplained.length > MAX_GUARDS_SHOWN
-    ? `${unexplained.length} more (--json names them)`
+    ? "--json names them"
     : unexplained.join(", ");
-  return `${counts}; nor did ${names}`;
+  return `${counts}, and ${unexplained.length} have none (${names})`;
 }
 
 function violationOf({ property, why }: Failure, own?: OwnInvariants): Violation {

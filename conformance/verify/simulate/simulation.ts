@@ -10,13 +10,13 @@ import { FULL } from "../../../model/simulation/mod.ts";
 import type { Invariant } from "../../../spec/mod.ts";
 import {
   type GuardResults,
+  isHosted,
   mergeGuardResults,
   replayDraw,
   type RunOptions,
   runPlan,
   shrinkPath,
   shrinkSeed,
-  SIMULATED_MACHINES,
 } from "../../../spec/simulation/mod.ts";
 import { resultsAsJson, UsageError } from "../../cli/command.ts";
 import { redoubt } from "../../cli/installation.ts";
@@ -36,10 +36,10 @@ import { runOnAllCores, runOptionsOf, type Seeds } from "./swarm_threads.ts";
 
 /** Throws a {@link UsageError} if the mutant changes a machine that the simulation does not run. */
 export function assertIsSimulated({ mutant }: RunOptions): void {
-  if (mutant === undefined || SIMULATED_MACHINES.test(mutant.rule)) return;
+  if (mutant === undefined || isHosted(mutant)) return;
   const instead = redoubt(`verify --mutant ${mutant.name}`);
   throw new UsageError(
-    `${mutant.name} changes a machine that is not simulated here; try ${instead}`,
+    `${mutant.name} changes a rule that is not simulated here; try ${instead}`,
   );
 }
 
