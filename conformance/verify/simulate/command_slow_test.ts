@@ -66,7 +66,7 @@ describe("`simulate` rejects invalid arguments with exit code 3", () => {
     ],
     [
       "a mutant that it cannot simulate",
-      "full --mutant rewind-overlooks-clones-of-clones",
+      "full --mutant instance-endpoint-follows-the-writer",
       "is not simulated here",
     ],
   ] as const;
