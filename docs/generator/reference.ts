@@ -47,6 +47,7 @@ import { comparisonSvg, tablesOf } from "../../conformance/explorer/chart/compar
 import { exportText } from "../../conformance/verify/report/export_formats.ts";
 import { formatCount, styleFor } from "../../conformance/cli/terminal.ts";
 import type { Effect } from "../../spec/history/mod.ts";
+import { HOST_MUTANTS } from "../../conformance/cluster/mutants.ts";
 import { catchResultOf } from "../../conformance/drive/stores/model/catches.ts";
 import { FAULTS } from "../../conformance/drive/testbed/faults/mod.ts";
 import { REQUEST_FAULTS } from "../../conformance/drive/testbed/faults/of_requests.ts";
@@ -278,15 +279,16 @@ function faultsPage(): string {
 }
 
 function drivenMutantsPage(): string {
-  const rows = mutantsOfFiveMechanisms.map((mutant) => [mutant.name, ...catchResultOf(mutant)]);
+  const rows = [...mutantsOfFiveMechanisms, ...HOST_MUTANTS]
+    .map((mutant) => [mutant.name, ...catchResultOf(mutant)]);
   const caught = rows.filter(([, result]) => result === "caught").length;
   const missed = rows.filter(([, result]) => result === "missed").length;
   return page(
     "Mutants that `drive` catches",
-    "The mutants of the five mechanisms under `drive model --mutant NAME --values-only`, with the " +
-      "default options, the likeliest scenario first, and at most 90 s of processor time. A miss says how " +
-      "long it has run. Those of membership changes, garbage collection, the read path, undo " +
-      "and tail segments are left out. `record_catches.ts` measures this again.",
+    "The mutants of the five mechanisms and of the hosts under `drive model --mutant NAME --values-only`, " +
+      "with the default options and the likeliest scenario first. Each catch has taken at most 90 s of " +
+      "processor time, and each miss says how long it has run. The mutants of membership changes, garbage " +
+      "collection, the read path, undo and tail segments are left out. `record_catches.ts` measures this again.",
     `Of ${caught + missed} mutants that may harm a client, ${caught} are caught ` +
       `(${Math.floor(100 * caught / (caught + missed))}%).`,
     table(["Mutant", "Result", "Where, or why"], rows),

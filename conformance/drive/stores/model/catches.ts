@@ -1,9 +1,8 @@
 /**
- * Which mutants of the five mechanisms `drive model` catches from client values alone.
+ * Which mutants of the five mechanisms and of the hosts `drive model` catches from client values alone.
  *
  * @module
  */
-import type { Mutant } from "../../../../spec/mod.ts";
 import { CLUSTER_MUTANTS } from "../../../cluster/mutants.ts";
 import recorded from "./catches.json" with { type: "json" };
 
@@ -41,7 +40,9 @@ export const HARMLESS: Readonly<Record<string, string>> = {
 };
 
 /** Returns `caught` with the scenario, or `harmless` or `missed` with the reason. */
-export function catchResultOf({ name, rule }: Mutant): readonly [result: string, detail: string] {
+export function catchResultOf(
+  { name, rule = "" }: { readonly name: string; readonly rule?: string },
+): readonly [result: string, detail: string] {
   const { scenario, rule: broken, run, seconds } = CATCHES[name] ?? {};
   if (broken) return ["caught", `by run ${run} of ${scenario}: ${broken}`];
   if (name in HARMLESS) return ["harmless", HARMLESS[name]!];
