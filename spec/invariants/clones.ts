@@ -65,7 +65,7 @@ export const storedPageIsOwnVersion = defineInvariant({
 }, {
   page({ log }, { page, physical, lsn }) {
     if (lsn === undefined) return undefined;
-    const isInitial = given(log.start, (start) => lsn === 0n || !log.origin && lsn <= start.lsn);
+    const isInitial = lsn === 0n || given(log.start, (start) => !log.origin && lsn <= start.lsn);
     const isOwn = given(log.record(lsn), (one) => !!one && (one.write.page ?? page) === page);
     return must(isInitial === true || isOwn, () =>
       violation("lsn")`

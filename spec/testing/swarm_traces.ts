@@ -102,6 +102,8 @@ const FALSE_ALARMS: readonly (readonly [Weakening["loses"], RegExp])[] = [
 ];
 
 /** Whether a weakening of a trace is clear of the monitor's known false alarms. */
-export function avoidsFalseAlarms({ text }: SwarmTrace, { loses }: Weakening): boolean {
+export function avoidsFalseAlarms({ text }: SwarmTrace, weakening: Weakening): boolean {
+  // A trace that is cut may lack the `start` of an operation that is under way.
+  const loses = weakening.isCut ? "start" : weakening.loses;
   return !FALSE_ALARMS.some(([lost, line]) => lost === loses && line.test(text));
 }

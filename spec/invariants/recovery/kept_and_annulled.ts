@@ -77,12 +77,13 @@ export const annulledRangeCoversOldWriters = defineInvariant({
     "allocate, and has every record that a backtrack undoes.",
   source: "S17 §4.3, S18 §2.4 (the bound is derived)",
 }, {
-  recovery(facts) {
+  recovery(facts, { vcl = 0n }) {
     const { recoveries, promises } = facts;
     const { annulledNow: now, lal } = recoveries;
     if (now === undefined) return undefined;
+    const allocated = maxLsn(now.lastWritten, vcl);
     return and(
-      checkReaches(now, now.lastWritten, () => text`LSN ${now.lastWritten} was allocated`),
+      checkReaches(now, allocated, () => text`LSN ${allocated} was allocated`),
       lal === undefined || given(recoveries.lastSkippedByWriter(), (skipped) => {
         const base = maxLsn(skipped, now.from);
         const reason = () => text`a writer may allocate ${`${lal}`} LSNs above ${base}`;
@@ -102,7 +103,9 @@ export const annulledRangeCoversOldWriters = defineInvariant({
 function checkLeavesOneBranch({ log, line }: Facts, { from }: Annulment): Finding {
   return given(log.tip(), (tip) => {
     const kept = tip.branch.at(minLsn(tip.lsn, from));
-    return must(contains(line.position!, kept), () =>
+    // Below a checkpoint, an LSN may be one that the branch has skipped.
+    const unlisted = kept.branch.gap(kept.lsn - 1n, kept.lsn);
+    return must(contains(line.position!, kept) || (unlisted ?? false), () =>
       violation("from")`
         The backtrack goes to ${line.position!}, and does not annul ${kept}
         given: ${kept} is in the log, and is not an ancestor of ${line.position!}

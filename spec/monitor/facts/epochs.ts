@@ -18,6 +18,8 @@ export class Epochs extends Part {
 
   readonly #current = this.timeline(0);
   readonly #highest = this.timeline(0);
+  /** The first epoch that the trace shows. */
+  readonly #first = this.timeline(0);
   /** The truncations of the highest epoch that has any. */
   readonly #truncations = this.timeline<Truncations>([]);
   /** The truncations that were stored on the most recently lost disk. */
@@ -26,6 +28,7 @@ export class Epochs extends Part {
   apply(event: TraceEvent): void {
     if (event.kind === "volume-epoch") {
       this.#current.set(event.vepoch);
+      if (this.#first.latest === 0) this.#first.set(event.vepoch);
       if (event.vepoch > this.#highest.latest) this.#highest.set(event.vepoch);
     } else if (event.kind === "truncate") {
       const known = this.#truncations.latest;
@@ -85,7 +88,9 @@ export class Epochs extends Part {
     if (this.gap(kind)) return this.gap(kind)!;
     if (recording.unrecordedSegments.has(key)) return new Unknown(`record the events of ${key}`);
     // No event of an epoch can precede the line that raises the epoch.
-    return this.unknownStart !== undefined && this.part(Epochs, "").#highest.least < vepoch &&
-      this.unknownStart;
+    if (this.unknownStart === undefined) return false;
+    const service = this.part(Epochs, "");
+    const isRaisedInTrace = service.#first.latest <= vepoch && vepoch <= service.#highest.least;
+    return !isRaisedInTrace && this.unknownStart;
   }
 }
