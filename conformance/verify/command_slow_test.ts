@@ -295,7 +295,7 @@ describe("the model checker's coverage report shows which states and transitions
     assertEquals(lines[0], "Charts, these scopes together");
     assertMatch(lines[1]!, /^ {2}volume 3\/\d+ states, 1\/\d+ transitions$/);
     assert(lines.includes("    never  available.rewinding"));
-    assert(lines.includes("    never  deleted: the simulator takes it"));
+    assert(lines.includes("    never  available.rewound: the simulator takes it"));
     const life = combinedChartsText([verify("life-stops"), verify("life-deletion")], PLAIN);
     const { part, why } = unexercised.find(({ machine }) => machine === "lifecycle")!;
     assertStringIncludes(life.replaceAll(/\s+/g, " "), `never ${part}: ${why}`);

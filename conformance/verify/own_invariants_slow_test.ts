@@ -24,7 +24,13 @@ function withInvariant(checks: string, use: (file: string, folder: string) => Pr
   });
 }
 
-for (const command of ["verify tiny", "simulate full --steps 500", "simulate --swarm --runs 1"]) {
+for (
+  const command of [
+    "verify tiny",
+    "simulate full --steps 500",
+    "simulate --swarm --seed 2 --runs 1",
+  ]
+) {
   describe(`\`${command} --invariants\` checks a user's own invariant on the model`, () => {
     for (
       const [situation, checks, code, expected] of [

@@ -14,7 +14,7 @@ export type GuardResults = Readonly<Record<string, boolean>>;
 /** Guards that refuse nothing in a swarm, by the reason why the machines have them. */
 const REASONS: Readonly<Record<string, string>> = {
   "a search tries every event, and the guard keeps the possible ones; a host gives no others":
-    "membership.isInEffect membership.isLatest membership.isRepaired membership.keepsOldMembers " +
+    "membership.isInEffect membership.isLatest membership.isRepaired " +
     "recovery.hasBegun recovery.isDecided recovery.isLacking replica.isNew segment.hasUnstaged " +
     "writer.hasBatch writer.isDurablePoint",
   "a scope has one recovery for all epochs; a host has one for each": "recovery.isOfThisEpoch",
@@ -25,9 +25,9 @@ const REASONS: Readonly<Record<string, string>> = {
   "only a scope damages a page": "segment.isIntact",
   "a swarm stays below the limit, which a scope reaches": "clone.isWithinLimit writer.hasRoom",
   "an earlier transition of the same event takes all that the guard would refuse":
-    "failover.hasNoReader segment.isDuplicate writer.maySkip",
-  "it refuses a request that the simulator's operator does not make":
-    "controlPlane.isOtherDrain volume.hasWindow",
+    "failover.hasNoReader segment.isDuplicate",
+  "no run has a replica that returns after the writer has dropped it": "writer.maySkip",
+  "the simulator's operator sets marks only on a volume with a window": "volume.hasWindow",
   "it refuses what only a host that breaks a promise would deliver":
     "layers.hasSource segment.isOnSourceDisk",
 };

@@ -214,7 +214,7 @@ describe("the simulated cluster keeps its data through scripted faults, clones a
 
   it("the simulated cluster goes forward to an undone commit after all its segments were replaced", () => {
     const to = (which: "marks" | "undoneMarks", at: number) => (run: CheckedRun) =>
-      `backtrack v1 ${volumeOf(run).clients[which].at(at)}`;
+      `backtrack v1 ${volumeOf(run).clients[which].at(at)} ${volumeOf(run).clients.epoch}`;
     const read = (run: CheckedRun) => `read v1 ${writerOf(run)} p1.9 any`;
     const { trace } = traceOf(
       ...[mark("v1"), "commit v1 w1 p1.9", mark("v1"), to("marks", 0)],
@@ -225,9 +225,9 @@ describe("the simulated cluster keeps its data through scripted faults, clones a
 
   it("a simulated volume refuses to go forward to a branch other than the one it left last", () => {
     const { run } = traceOf(mark("v1"), mark("v1"), "backtrack v1 0", mark("v1"), "backtrack v1 0");
-    const { everMarked, undoneMarks } = volumeOf(run).clients;
+    const { everMarked, undoneMarks, epoch } = volumeOf(run).clients;
     const [, first, second] = everMarked;
-    assertEquals([undoneMarks, take(run, `backtrack v1 ${first}`)], [[second], false]);
+    assertEquals([undoneMarks, take(run, `backtrack v1 ${first} ${epoch}`)], [[second], false]);
   });
 
   it("a former member is discarded although it alone has a record that was once required", () => {

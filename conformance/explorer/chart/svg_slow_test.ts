@@ -109,7 +109,9 @@ function readXml(text: string): void {
 
 const drawn = { ...modelMachines, copier, awkward };
 
-const WIDE = new Set(["lifecycle", "instance", "primary", "membership", "recovery", "writer"]);
+const WIDE = new Set(
+  "lifecycle instance primary membership controlPlane recovery writer".split(" "),
+);
 
 describe("the layout of a state chart places every state and arrow, and no text or boxes overlap", () => {
   for (const [name, machine] of Object.entries(drawn)) {

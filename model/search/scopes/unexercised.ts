@@ -11,13 +11,15 @@
  * because any request may arrive at any time. It loses every rejection, and cools no record.
  */
 export const ONLY_SIMULATED: Readonly<Record<string, string>> = {
-  volume: "raiseEpoch forked locate exit isPinned rewound resend timeout",
-  writer: "trim poll rejected learningMembers resend compact probe timeout",
-  segment: "destroy digest hide gossipRun expire receive isOutdated poll compact",
+  volume: "raiseEpoch forked locate exit isPinned rewound retain resend lease",
+  writer: "trim poll rejected learningMembers confirm checkingEpoch awaitingDurability " +
+    "resend compact probe timeout",
+  segment: "destroy digest hide gossipRun expire receive checkEpoch isOutdated poll compact",
   layers: "occupy",
   recovery: "rejected start resend probe",
-  failover: "raised heartbeat failOver suspecting resend timeout",
-  replica: "located rejected close skip tellRead isForView resend poll probe timeout",
+  failover: "raised ready exit heartbeat failOver suspecting resend timeout",
+  replica: "configure located rejected close skip tellRead isForView promote " +
+    "resend poll probe timeout lease",
   membership: "tellStatus resend timeout",
 };
 
@@ -55,8 +57,34 @@ export const unexercised: readonly Unexercised[] = [
   ].map((transition) => ({
     machine: "failover",
     part: `suspecting --${transition}`,
-    why: "only the simulator has timeouts, and its cluster has no readers to promote",
+    why: "only the simulator has timeouts, and it gives these events to no suspecting machine",
   })),
+  ...[
+    "deciding --always--> draining",
+    "replacing --heartbeat--> replacing",
+    "replacing --status [isNoOlderStatus]--> replacing",
+    "replacing --exit--> replacing",
+    "replacing --diskLost [hadDisk]--> gathering",
+    "replacing --timeout--> draining",
+    "draining --exit--> draining",
+    "draining --diskLost [hadDisk]--> gathering",
+    "gathering --exit--> gathering",
+  ].map((part) => ({
+    machine: "controlPlane",
+    part,
+    why: "the simulator has spares at once, so the state ends early; a real cluster may wait in it",
+  })),
+  {
+    machine: "volume",
+    part: "available --tellMarks--> available",
+    why: "only the real cluster's operator asks for the marks",
+  },
+  {
+    machine: "writer",
+    part: "open --poll--> open",
+    why:
+      "no run of the swarm cuts a replica off until the writer drops it, and then heals the link",
+  },
   ...["resend", "located", "close"].map((event) => ({
     machine: "replica",
     part: `crashed --${event}--> crashed`,
