@@ -142,7 +142,8 @@ function revealLines(step: SegmentStep, volume: RecordedVolume): TraceEvent[] {
 
 /** The `scl` line, if the SCL changes, or if a truncation leaves another SCL than it should. */
 function sclLines({ actor: seg, event, old, now }: SegmentStep, volume: RecordedVolume) {
-  const isTruncation = event.type === "truncate";
+  // A truncation that is rejected as outdated says nothing about the SCL.
+  const isTruncation = event.type === "truncate" && now !== old;
   if (now.scl === old.scl && !isTruncation) return [];
   const recovery = volume.lastRecovery();
   const lsn = survivingScl(now, recovery);

@@ -17,3 +17,13 @@ function kindsOfGossip(truncationEpoch: number): string[] {
 it("a run from a peer with an older truncation, which may hold it hidden, is recorded without its sender", () => {
   assertEquals([kindsOfGossip(3), kindsOfGossip(2)], [["gossip"], ["store"]]);
 });
+
+it("a rejected truncation gets no `scl` line, although the segment holds records of two branches", () => {
+  const hotLog = [2n, 4n].map((lsn) => ({ lsn, pg: "p1", prev: 0n, cpl: true }));
+  const old = { ...NEW_SEGMENT, epoch: 4, scl: 2n, hotLog };
+  const event = { type: "truncate", epoch: 2, ranges: [] } as const;
+  const volume = { lastRecovery: () => undefined } as unknown as RecordedVolume;
+  const kindsWith = (now: typeof old) =>
+    segmentLines({ actor: "a1", event, old, now, sent: [] }, volume).map(({ kind }) => kind);
+  assertEquals([kindsWith(old), kindsWith({ ...old })], [[], ["scl"]]);
+});
