@@ -176,6 +176,11 @@ export class Branch {
       (branch.checkpoint > branch.#base ? { branch, lsn: branch.checkpoint } : branch.fork!);
   }
 
+  /** Does the log have a record at an LSN? Below a checkpoint, the LSN may have been skipped. */
+  hasRecordAt(lsn: Lsn): Truth {
+    return this.gap(lsn - 1n, lsn) ?? this.at(lsn).lsn === lsn;
+  }
+
   /** Appends a record, whose LSN must be above the end. */
   append(record: LogRecord): void {
     const { page, pg, commit } = record.write;

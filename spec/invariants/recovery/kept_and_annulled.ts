@@ -103,9 +103,8 @@ export const annulledRangeCoversOldWriters = defineInvariant({
 function checkLeavesOneBranch({ log, line }: Facts, { from }: Annulment): Finding {
   return given(log.tip(), (tip) => {
     const kept = tip.branch.at(minLsn(tip.lsn, from));
-    // Below a checkpoint, an LSN may be one that the branch has skipped.
-    const unlisted = kept.branch.gap(kept.lsn - 1n, kept.lsn);
-    return must(contains(line.position!, kept) || (unlisted ?? false), () =>
+    const isLeftOver = and(not(contains(line.position!, kept)), tip.branch.hasRecordAt(kept.lsn));
+    return must(not(isLeftOver), () =>
       violation("from")`
         The backtrack goes to ${line.position!}, and does not annul ${kept}
         given: ${kept} is in the log, and is not an ancestor of ${line.position!}
