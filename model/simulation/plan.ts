@@ -12,10 +12,9 @@ import type { Unevenness } from "./pace.ts";
 /**
  * The kinds of injected faults and operations: message loss and duplication, node crash, AZ outage,
  * link or node partition, destruction of disks (while a read quorum is left), whose nodes may
- * return empty, failover while the old
- * instance is alive, instance crash, replacement of a possibly healthy member (also during another
- * change, which may instead be reversed or completed in part), giving up an AZ or taking it back,
- * and backtrack, cloning and deletion of volumes.
+ * return empty, failover while the old instance is alive, instance crash, replacement of a possibly
+ * healthy member (also during another change, which may instead be reversed or completed in part),
+ * giving up an AZ or taking it back, and backtrack, cloning and deletion of volumes.
  */
 // deno-fmt-ignore
 export const FAULTS = [

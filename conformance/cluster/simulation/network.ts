@@ -36,7 +36,7 @@ const nameOf = ({ host, port }: Endpoint) => `${host}:${port}`;
 
 /** The links between all machines. */
 export class VirtualNetwork {
-  /** For each partition, under any name, the test for the ways that it cuts. */
+  /** The partitions in force, by name. Each says whether it cuts the way between two processes. */
   readonly partitions = new Map<string, (way: Way) => boolean>();
   /** The machines without power. */
   readonly poweredOff = new Set<string>();
