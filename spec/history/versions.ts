@@ -38,7 +38,7 @@ export class Versions {
   readonly #logs = new Map<Scalar, KeyLog>();
 
   readonly #mayReplaceUnread = new Map<Scalar, boolean>();
-  #lastInherited: Map<number, number> | undefined;
+  #inherited: Map<number, Inheritance> | undefined;
 
   /** @param isInRealTime True if only the orders that real time allows are of interest. */
   constructor(
@@ -68,14 +68,16 @@ export class Versions {
 
   /**
    * Is a write probably absent from the backup that a reader's branch began with? A slow backup
-   * overlaps many writes. It probably lacks those after the last one that is read from it. The answer
-   * only orders the search, and rules out no order of versions.
+   * overlaps many writes. It probably has only those that are read from it, and those that precede
+   * them. The answer only orders the search, and rules out no order of versions.
    */
   seemsAfterFork(write: Operation, reader: Operation): boolean {
     const fork = reader.branch.departureFrom(write.branch)?.fork;
     if (fork === undefined || write.precedes(fork)) return false;
-    this.#lastInherited ??= lastInheritedIn(this.history.operations);
-    return write.id > (this.#lastInherited.get(fork.id) ?? -1);
+    this.#inherited ??= inheritanceIn(this.history.operations);
+    const inherited = this.#inherited.get(fork.id);
+    return inherited === undefined ||
+      !inherited.ids.has(write.id) && !write.precedes(inherited.last);
   }
 
   /** The choices on which an anomaly may depend that some operations show on some keys. */
@@ -274,20 +276,30 @@ class KeyLog {
   }
 }
 
-/** For the id of each fork point, the id of the last transaction whose value is read beyond it. */
-function lastInheritedIn(operations: Operations): Map<number, number> {
-  const last = new Map<number, number>();
+/** The transactions whose values are read beyond a fork point, and the last of them to begin. */
+interface Inheritance {
+  readonly ids: Set<number>;
+  last: Operation;
+}
+
+/** The inheritance of each fork point that has one, by the id of the fork point. */
+function inheritanceIn(operations: Operations): Map<number, Inheritance> {
+  const byFork = new Map<number, Inheritance>();
   for (const lists of operations.steps.keys.values()) {
     const entries = lists.flatMap((stored) => entriesOf(operations, stored));
     const writers = new Map(entries.map(({ value, by }) => [value, by]));
     for (const { by: { branch }, found = [] } of entries) {
       for (const writer of found.flatMap((value) => writers.get(value) ?? [])) {
         const fork = branch.departureFrom(writer.branch)?.fork;
-        if (fork !== undefined) last.set(fork.id, Math.max(writer.id, last.get(fork.id) ?? -1));
+        if (fork === undefined) continue;
+        const inherited = byFork.get(fork.id) ?? { ids: new Set(), last: writer };
+        inherited.ids.add(writer.id);
+        if (writer.id > inherited.last.id) inherited.last = writer;
+        byFork.set(fork.id, inherited);
       }
     }
   }
-  return last;
+  return byFork;
 }
 
 /** The steps on a list. A tombstone and the read that is stored after it become one entry. */

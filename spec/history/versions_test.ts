@@ -109,6 +109,11 @@ describe("the history checker follows keys through deletes and overwrites", () =
     assertEquals(flawsOf(["A< clone v1 v2", ...writes, "A>", ...reads].join("; ")), []);
   });
 
+  it("a backtrack is correct although its mark overlaps the whole life of a key that is read often", () => {
+    const overlap = "A< x+1; y+2; B< mark v1 m1; A>; x=1 z+3; x-1; B>; backtrack v1 m1; y=2 z=";
+    assertEquals(flawsOf(overlap + "; x=".repeat(30)), []);
+  });
+
   it("two overwrites of one version are unknown at read committed, and violated above it", () => {
     const text = "x!1; A< x!1,2; x!1,3; A>; x=1,2";
     const [first] = flawsOf(text, "read-committed");
