@@ -15,7 +15,14 @@ import {
   withReplacement,
 } from "./configuration.ts";
 import { isMetBy } from "./quorum.ts";
-import type { AzId, Epoch, SegmentId, SegmentKind, SegmentSet } from "./terms.ts";
+import {
+  type AzId,
+  type Epoch,
+  type SegmentId,
+  type SegmentKind,
+  type SegmentSet,
+  withoutNames,
+} from "./terms.ts";
 
 /** A change that an operator or the failure detector asks for. */
 export type Change =
@@ -168,9 +175,13 @@ export function needsReplacement(view: GroupView): boolean {
     const returning = Object.keys(allMembers(proposal)).filter((one) => former[one]);
     return !keeps("read", view, proposal.memberships[0]!, lost) || isLost(segmentSet(returning));
   }
-  // A new plan would begin a repair again, so a repair that restores the write quorum goes first.
+  // A new plan would begin a repair again, so a repair that restores the write quorum goes first. It
+  // needs all its newcomers, because an old member that a recovery has fenced cannot catch up.
   const next = memberships.at(-1)!;
-  const isIncomplete = isUnderRepair ? !keeps("write", view, next, lost) : isLost(next);
+  const newcomers = withoutNames(next, ...Object.keys(memberships[0]!));
+  const isIncomplete = isUnderRepair
+    ? !keeps("write", view, next, lost) || isLost(newcomers)
+    : isLost(next);
   // A segment that has entered the epoch may have had the only copy of a required record.
   return isIncomplete || memberships.length > 1 && isLost(entered) ||
     !isUnderRepair && !memberships.every((each) => keeps("write", view, each, lost));

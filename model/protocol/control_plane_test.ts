@@ -64,6 +64,19 @@ describe("the control plane suspects a segment that misses a probe, and replaces
     assertEquals(play(machine, ...missedBy("a1", "a2", "c2"), status, timeout).value, "watching");
   });
 
+  it("the control plane begins a repair again that has lost a newcomer, though a write quorum is left", () => {
+    const memberships = [members, members.with(-1, "c3")].map((each) => segmentSet(each));
+    const configuration = { memberships, writes: "every", isUnderRepair: true };
+    const status = {
+      type: "status",
+      status: { epoch: 2, configuration, proposal: null, entered: {}, former: {} },
+    };
+    const stateAfter = (...events: { type: string; from: string }[]) =>
+      play(machine, ...missedBy("a1", "c2"), status, ...events, timeout).value;
+    assertEquals(stateAfter(), "watching");
+    assertEquals(stateAfter({ type: "exit", from: "c3" }), "replacing");
+  });
+
   it("a repair asks for the nodes of the newcomers that it drops", () => {
     const memberships = [members, members.with(-1, "c3")].map((each) => segmentSet(each));
     const configuration = { memberships, writes: "every" };
