@@ -45,6 +45,9 @@ const SERVING = {
 const HEARD = ["noteEpoch", "noteOpenWriter", "noteHeard"] as const;
 const CHOOSE_AGAIN = ["loseTargets", "giveUpEpoch", "startChoice"] as const;
 
+/** The most timeouts that an instance gets for its recovery before its silence counts. */
+const LONGEST_GRACE = 8;
+
 /** A cluster that starts with its writer alone, as in the simulator and the real cluster. */
 const WRITER_ALONE: ClusterConfig = {
   instances: { w: { az: "A", tier: 0, size: 1 } },
@@ -68,6 +71,8 @@ export const failover = (config: ClusterConfig = WRITER_ALONE) =>
       latestEpoch: FIRST_EPOCH,
       givenUp: FIRST_EPOCH,
       isHeard: true,
+      failures: 0,
+      grace: 0,
       readers: {},
       silentReaders: {},
       missing: {},
@@ -149,16 +154,16 @@ export const failover = (config: ClusterConfig = WRITER_ALONE) =>
             description: "the recovery is open; move clients to the new writer",
             guard: "isOfNewEpoch",
             target: "available",
-            actions: ["takeOver", "pointInstanceEndpoints", "startPointing"],
+            actions: ["takeOver", "forgetFailures", "pointInstanceEndpoints", "startPointing"],
             meta,
           },
           timeout: [{
             description: "it is silent too; pick again",
-            guard: and(["isSilent", "isRaised"]),
-            actions: CHOOSE_AGAIN,
+            guard: and(["isSilent", "isRaised", "hasWaited"]),
+            actions: [...CHOOSE_AGAIN, "backOff"],
             meta,
           }, {
-            actions: "expectHeartbeat",
+            actions: ["expectHeartbeat", "countDown"],
           }],
           failOver: { guard: "isRaised", actions: CHOOSE_AGAIN },
           abandon: { actions: "loseTargets" },
@@ -176,6 +181,8 @@ export const failover = (config: ClusterConfig = WRITER_ALONE) =>
         "A choice stands until its epoch is known, because the volume may have taken it (a choice of the model).",
       isSilent:
         "An instance without a heartbeat for a whole timeout may be dead, or only slow (derived from S18 §2.4).",
+      hasWaited:
+        "An instance may be silent because its recovery is slow, so each that follows gets longer (a choice of the model).",
       isUnchosen: "One instance takes over at a time (a choice of the model).",
       isLowestTier:
         "A reader with the lowest tier number takes over (User Guide: High availability).",
@@ -212,6 +219,7 @@ function rules(config: ClusterConfig) {
         "epoch" in event && event.epoch >= context.latestEpoch,
       isRaised: ({ context }) => context.latestEpoch > context.givenUp,
       isSilent: ({ context }) => !context.isHeard,
+      hasWaited: ({ context }) => context.grace === 0,
       isWriterElsewhere: ({ context: { writer, writerEndpoint } }) =>
         writerEndpoint.join() !== writer,
       isReaderElsewhere: ({ context }) =>
@@ -265,6 +273,11 @@ function rules(config: ClusterConfig) {
       giveUpEpoch: assign(({ context }) => ({ givenUp: context.latestEpoch, isHeard: true })),
       noteHeard: assign({ isHeard: true }),
       expectHeartbeat: assign({ isHeard: false }),
+      backOff: assign(({ context: { failures } }) => (
+        { failures: failures + 1, grace: Math.min(2 ** (failures + 1), LONGEST_GRACE) }
+      )),
+      countDown: assign(({ context }) => ({ grace: Math.max(context.grace - 1, 0) })),
+      forgetFailures: assign({ failures: 0, grace: 0 }),
       startCreation: emit(toSelf({ type: "create" })),
       // Every instance is put forward, and the guards take the first that qualifies.
       startChoice: emitAll(({ context }) => [

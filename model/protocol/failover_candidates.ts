@@ -60,6 +60,10 @@ export interface ClusterContext {
   readonly givenUp: Epoch;
   /** Whether the instance of the latest epoch has been heard since the last timeout. */
   readonly isHeard: boolean;
+  /** How many instances in a row were given up for their silence before they took over. */
+  readonly failures: number;
+  /** The timeouts that must pass before the next is given up. */
+  readonly grace: number;
   readonly readers: NameSet;
   /** The readers that have not announced themselves since the last timeout. */
   readonly silentReaders: NameSet;

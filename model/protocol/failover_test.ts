@@ -216,6 +216,19 @@ describe("a failover begins when the writer has been silent for two timeouts", (
     assertEquals(targetsAfter(heartbeat(2, false)), ["r1"]);
   });
 
+  it("each failover that has failed gives the next instance longer, up to eight more timeouts", () => {
+    const readers = ["r1", "r2", "r3", "r4", "r5"];
+    const large = clusterOf(Object.fromEntries(readers.map((name) => [name, shape(0, 2)])));
+    const events = [...suspecting, timeout];
+    const waits = readers.map((instance, nth) => {
+      events.push({ type: "choose", instance }, { type: "raised", epoch: nth + 2 });
+      const chosen = events.length;
+      while (play(large, ...events).context.targets.length > 0) events.push(timeout);
+      return events.length - chosen;
+    });
+    assertEquals(waits, [2, 3, 5, 9, 9]);
+  });
+
   it("the late opening of an instance that a failover has given up promotes no other instance", () => {
     const second = { type: "choose", instance: "r2" } as const;
     const again = play(
