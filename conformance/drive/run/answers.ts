@@ -31,6 +31,8 @@ export class Answers {
   readonly #working = new Set<string>();
   readonly #errors = new Map<string, string>();
   readonly #shapes = new Map<string, Failure | "works">();
+  /** The last ordinary transaction that was `ok` on the writer. */
+  lastWorking: readonly ListOperation[] | undefined;
 
   add(kind: string, { outcome, error }: Reply): void {
     if (outcome === "ok") this.#working.add(kind);
@@ -40,6 +42,7 @@ export class Answers {
   /** Adds the reply to a transaction on the writer. */
   addTransaction(operations: readonly ListOperation[], reply: Reply): void {
     for (const operation of operations) this.add(isWrite(operation) ? "write" : "read", reply);
+    if (reply.outcome === "ok" && operations.length <= ORDINARY_SIZE) this.lastWorking = operations;
     // The final reads are bulk work, and stand for the smaller reads too.
     if (reply.outcome === "ok") this.#shapes.set(shapeOf(operations, false), "works");
     const shape = shapeOf(operations);

@@ -66,15 +66,18 @@ export async function findBrokenShape(
 ): Promise<BrokenShape | undefined> {
   const { clients, clients: { answers, workload } } = session;
   const [volume] = clients.busyVolumes;
+  const worksAlone = async (example: readonly ListOperation[]) =>
+    await runAlone(session, workload.like(volume!, example), volume!) !== undefined;
   const failsAlone = async (example: readonly ListOperation[]) => {
     for (let tries = 0; tries < TRIES_ALONE; tries++) {
-      if (session.hasStalled || await runAlone(session, workload.like(volume!, example), volume!)) {
-        return false;
-      }
+      if (session.hasStalled || await worksAlone(example)) return false;
       await awaitCommits(session, nodes, 1);
       await session.drain();
     }
-    return !session.hasStalled;
+    // Those commits may have come on old connections, while the store gives a new one no writer.
+    const control = answers.lastWorking;
+    if (session.hasStalled || control === undefined) return false;
+    return await worksAlone(control) && !await worksAlone(example);
   };
   for (const shape of volume === undefined ? [] : answers.failingShapes) {
     if (await failsAlone(shape.operations)) return shape;

@@ -67,6 +67,22 @@ describe("a store whose adapter has a mistake gets advice, and neither a pass no
     assertEquals([verdict, failures], ["passed", 5]);
   });
 
+  it("a store passes if a shape of transaction fails three times alone, and then works", async () => {
+    const store = majorityStore();
+    let shape: string | undefined;
+    let failures = 0;
+    const transact: Adapter["transact"] = (request) => {
+      const kinds = request.operations.map(([kind]) => kind).join();
+      if (kinds.includes("append")) shape ??= kinds;
+      // One failure is in the run, and three are alone.
+      if (kinds !== shape || failures === 4) return store.transact(request);
+      failures++;
+      return { outcome: "failed", error: "no writer" };
+    };
+    const { verdict } = await resultOfSchedule({ ...store, transact }, "clients 0");
+    assertEquals([verdict, failures], ["passed", 4]);
+  });
+
   it("a store passes if transactions with two appends fail only while others are open", async () => {
     const store = majorityStore();
     let open = 0;
