@@ -54,7 +54,7 @@ function checkNotAnnulled(facts: Facts, field: string, lsn: Lsn = 0n, knows: Kno
  */
 const segmentKnows: Knows = (facts, { vepoch }) => {
   const { seg, vepoch: stated = 0 } = facts.line.event as EventOf<"store">;
-  return stated >= vepoch || given(facts.epochs(seg).current(), (installed) => installed >= vepoch);
+  return stated >= vepoch || facts.epochs(seg).isAtLeast(vepoch);
 };
 
 const WHICH_WRITER = new Unknown(

@@ -48,6 +48,14 @@ export class Epochs extends Part {
     return this.#current.get();
   }
 
+  /** Does the segment's present disk show an epoch or a higher one, as installed or in a truncation? */
+  isAtLeast(vepoch: number): Truth {
+    return or(
+      given(this.current(), (installed) => installed >= vepoch),
+      given(this.#truncations.get(), ([latest]) => (latest?.vepoch ?? 0) >= vepoch),
+    );
+  }
+
   /** Has this epoch, or a higher one, ever been installed? */
   hasReached(vepoch: number): Truth {
     return given(
