@@ -131,6 +131,11 @@ export const EVENTS = {
       ],
       system: ["text?", "The recorded system and its version, in words."],
       run: ["name?", "An id of the run. `check` merges the logs that have the same id."],
+      after: [
+        "micros?",
+        "The log continues one whose last line has this `t`. If that log is missing, `check` " +
+        "merges the logs of the run only from this time on.",
+      ],
       terms: [
         "flag",
         "LSNs may be reused, so a record is named by its term and LSN (Raft terms, PostgreSQL " +

@@ -17,11 +17,11 @@ import type { InputTrace } from "./inputs.ts";
 import { type FileReport, MERGED } from "./report/report.ts";
 import { printable } from "../cli/terminal.ts";
 import { hasHexLsns } from "./check_trace.ts";
-import { type Batches, commonHeader, type Survey, surveyOf } from "./merged_header.ts";
+import { type Batches, commonHeader, lastGapIn, type Survey, surveyOf } from "./merged_header.ts";
 
 /**
  * Merges the logs of several nodes into one trace. Calls `warn` for each segment whose logs do not
- * declare an event kind that other logs declare.
+ * declare an event kind that other logs declare, and if the beginning of a node's log is missing.
  */
 export function mergedTrace(
   sources: readonly InputTrace[],
@@ -38,10 +38,18 @@ export function mergedTrace(
     const { header, notes } = commonHeader(surveyed.map(({ survey }) => survey));
     clockError = header[0].error!;
     notes.forEach((note) => warn(note));
-    for (const [at, { batches, survey }] of surveyed.entries()) {
-      logs.push(new NodeLog(sources[at]!.name, survey, await batches()));
+    const gap = lastGapIn(surveyed.map(({ survey }) => survey));
+    if (gap !== undefined) {
+      warn(
+        `the lines before ${gap.log.shownAs} are gone, so the check begins after t=${gap.end}, ` +
+          "and what depends on earlier events is unknown",
+      );
     }
-    yield* mergedText(logs, header, clockError);
+    const since = gap && gap.end + clockError;
+    for (const [at, { batches, survey }] of surveyed.entries()) {
+      logs.push(new NodeLog(sources[at]!.name, survey, await batches(), since));
+    }
+    yield* mergedText(logs, header, { clockError, since });
   }
   return {
     name: MERGED,
@@ -118,10 +126,10 @@ const LINES_AT_ONCE = 1000;
 async function* mergedText(
   logs: readonly NodeLog[],
   header: readonly TraceEvent[],
-  clockError: bigint,
+  { clockError, since }: { readonly clockError: bigint; readonly since: bigint | undefined },
 ): AsyncGenerator<string> {
   try {
-    let lines = await headerLines(logs, header);
+    let lines = await headerLines(logs, header, since);
     for await (const line of linesInOrder(logs, lines.length, clockError)) {
       lines.push(line);
       if (lines.length < LINES_AT_ONCE) continue;
@@ -189,11 +197,16 @@ class NodeLog {
   readonly #own: number[] = [];
   readonly #shownAs: string;
   readonly #node: string;
+  /** The time of the lines in which the log repeats the descriptions of a log that is merged too. */
+  readonly #repeatsAt: bigint | undefined;
   readonly #batches: Batches;
   #batch: readonly Located[] = [];
   #at = 0;
 
-  constructor(file: string, { shownAs, node }: Survey, batches: Batches) {
+  /** @param since The time after which the merged trace begins, unless it has all lines. */
+  constructor(file: string, { shownAs, node, header }: Survey, batches: Batches, since = -1n) {
+    const { after = since } = header ?? {};
+    this.#repeatsAt = after > since ? after : undefined;
     this.file = file;
     this.#shownAs = shownAs;
     this.#node = node;
@@ -218,6 +231,8 @@ class NodeLog {
       this.end = this.head.line;
       return await this.next();
     }
+    const isRepeated = this.#repeatsAt !== undefined && event.t === this.#repeatsAt;
+    if (isRepeated && HEADER_KINDS.has(event.kind)) return await this.next();
     if (event.t !== undefined && event.t > this.time) this.time = event.t;
   }
 
@@ -257,14 +272,23 @@ class NodeLog {
   }
 }
 
-/** Builds the merged header: `header`, then the groups, instances and limits from all logs. */
+/**
+ * Builds the merged header: `header`, then the groups, instances and limits from all logs. It passes
+ * over the lines up to the time `since`, and has the descriptions that are in force then.
+ */
 async function headerLines(
   logs: readonly NodeLog[],
   header: readonly TraceEvent[],
+  since: bigint | undefined,
 ): Promise<string[]> {
   const described = new Descriptions(header.length);
   for (const log of logs) await log.next();
   // Read in time order, so that a description precedes any later change to it.
+  for (let log = earliest(logs); log && since !== undefined; log = earliest(logs)) {
+    if (log.time > since) break;
+    described.supersede(log);
+    await log.next();
+  }
   const open = [...logs];
   while (open.length > 0) {
     const log = open.sort((one, other) => Number(one.time - other.time))[0]!;
@@ -273,6 +297,15 @@ async function headerLines(
     else open.shift();
   }
   return [...header.map((event) => print(event)), ...described.lines];
+}
+
+/** A line of a header without its node and its time, and the name of what it describes. */
+function descriptionIn(event: TraceEvent): { name: string; shown: string } {
+  const { by: _by, t: _t, ...description } = event;
+  const shown = print(description as TraceEvent);
+  const { pg, name, seg, page } = event as Partial<Record<"pg" | "name" | "seg" | "page", string>>;
+  const subject = [event.kind, event.volume, pg, name, seg, page].join();
+  return { name: event.kind === "setting" ? shown : subject, shown };
 }
 
 /** The groups, instances and limits that headers describe. */
@@ -289,6 +322,14 @@ class Descriptions {
     return Array.from(this.#known.values(), ({ line }) => line);
   }
 
+  /** Takes a line from before the merged trace, if that describes something which lasts. */
+  supersede({ head }: NodeLog): void {
+    const { kind } = head!.event;
+    if (!HEADER_KINDS.has(kind) || ["trace", "declares", "initial"].includes(kind)) return;
+    const { name, shown } = descriptionIn(head!.event);
+    this.#known.set(name, { line: shown, logs: [] });
+  }
+
   /**
    * Records the next line of a log and returns true, unless the line is an event or changes an
    * earlier description. Throws a {@link TraceError} if two logs disagree and timestamps do not
@@ -297,21 +338,14 @@ class Descriptions {
   take(log: NodeLog): boolean {
     if (log.head === undefined || !HEADER_KINDS.has(log.head.event.kind)) return false;
     const { event, line, text } = log.head;
-    const { by: _by, t, ...description } = event;
-    const shown = print(description as TraceEvent);
-    const { pg, name: own, seg, page } = event as Partial<
-      Record<"pg" | "name" | "seg" | "page", string>
-    >;
-    const name = event.kind === "setting"
-      ? shown
-      : [event.kind, event.volume, pg, own, seg, page].join();
+    const { name, shown } = descriptionIn(event);
     const known = this.#known.get(name) ?? { line: shown, logs: [] };
     if (known.line === shown) {
+      if (!this.#known.has(name)) log.place(this.#linesBefore + this.#known.size + 1, line);
       this.#known.set(name, { line: shown, logs: [...known.logs, log] });
-      if (known.logs.length === 0) log.place(this.#linesBefore + this.#known.size, line);
       return true;
     }
-    if (t !== undefined || known.logs.includes(log)) return false;
+    if (event.t !== undefined || known.logs.includes(log)) return false;
     const expected = `the ${event.kind} as ${known.logs[0]!.file} describes it: \`${known.line}\``;
     throw new TraceError({ file: log.file, line, text }, { column: 1, expected });
   }

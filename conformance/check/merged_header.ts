@@ -35,6 +35,8 @@ export interface Survey {
   header?: EventOf<"trace">;
   declares?: EventOf<"declares">;
   hasEvents: boolean;
+  /** The time of the last event. */
+  lastTime?: bigint;
   /** The first event that has no time. */
   untimed?: Located;
   /** The members and learners of the groups in the log. */
@@ -62,6 +64,7 @@ export async function surveyOf(name: string, batches: Batches): Promise<Survey> 
       }
       if (event.kind === "store" || event.kind === "scl") owners.add(event.seg);
       if (event.by !== undefined) owners.add(event.by);
+      if (event.t !== undefined) log.lastTime = event.t;
       if (event.kind === "end" || HEADER_KINDS.has(event.kind)) continue;
       log.hasEvents = true;
       if (event.t === undefined) log.untimed ??= located;
@@ -77,6 +80,19 @@ async function* untilUnreadable(batches: Batches, hasEvents: () => boolean): Bat
   } catch (error) {
     if (!(error instanceof TraceError && hasEvents())) throw error;
   }
+}
+
+/**
+ * The log whose missing beginning ends last, and when that is. Only after that time do the logs have
+ * the events of all nodes.
+ */
+export function lastGapIn(logs: readonly Survey[]): { log: Survey; end: bigint } | undefined {
+  const isPrecededBy = (log: Survey, other: Survey) =>
+    other !== log && other.lastTime === log.header?.after &&
+    !other.owners.isDisjointFrom(log.owners);
+  return logs.filter((log) => !logs.some((other) => isPrecededBy(log, other)))
+    .flatMap((log) => log.header?.after === undefined ? [] : [{ log, end: log.header.after }])
+    .sort((one, other) => Number(other.end - one.end))[0];
 }
 
 /**
