@@ -24,6 +24,29 @@ function stores(count: number) {
   });
 }
 
+it("a segment takes the chunks of a baseline only in order, and the baseline counts with the last", () => {
+  const baseline = {
+    upto: 8n,
+    pgmrpl: 8n,
+    truncationEpoch: 1,
+    applied: [],
+    blocks: {},
+    inBlocks: [],
+  };
+  const chunk = (first: number, end?: number) => ({
+    ...baseline,
+    type: "hydrate",
+    from: "a2",
+    peer: { scl: 8n, collected: 8n },
+    spans: [],
+    chunk: { first, ...end && { end } },
+  });
+  const sclAfter = (...chunks: { type: string }[]) => after(...chunks).scl;
+  assertEquals(sclAfter(chunk(0, 4), chunk(4, 8)), 0n);
+  assertEquals(sclAfter(chunk(0, 4), chunk(8)), 0n);
+  assertEquals(sclAfter(chunk(0, 4), chunk(4, 8), chunk(0, 4), chunk(8)), 8n);
+});
+
 const back = {
   type: "truncate",
   epoch: 2,
@@ -64,5 +87,5 @@ it("a segment sends a peer the run that the peer lacks, and the peer becomes com
     { type: string; run: unknown },
   ];
   assertEquals(gossip.run, { prev: 4n, first: 5n, last: 14n });
-  assertEquals(after(...lagging, gossip).scl, 20n);
+  assertEquals(after(...lagging, { ...gossip, from: "a2" } as typeof gossip).scl, 20n);
 });

@@ -9,6 +9,7 @@
  * @module
  */
 import type {
+  BaselineProgress,
   Block,
   ForkRequest,
   Home,
@@ -323,7 +324,11 @@ export type SegmentEvent =
   | (TimerEvent<"poll"> & { readonly peer?: SegmentId })
   | TimerEvent<"compact">
   /** A peer says what it has, so that the segment can send the rest. */
-  | ({ readonly type: "digest"; readonly report: SegmentReport } & MembershipStamp)
+  | ({
+    readonly type: "digest";
+    readonly report: SegmentReport;
+    readonly copied?: BaselineProgress;
+  } & MembershipStamp)
   /** The segment has left its group in a membership epoch. */
   | ({ readonly type: "discard" } & MembershipStamp)
   /** The answers of a peer to a truncation that the segment has passed on. */
@@ -510,7 +515,7 @@ export type RecoveryEvent =
   | { readonly type: "askForLog"; readonly epoch?: Epoch; readonly pg: PgId }
   | { readonly type: "tellRecord"; readonly lsn: Lsn; readonly segment: SegmentId }
   | Rejection
-  | TimerEvent<"resend" | "probe">
+  | TimerEvent<"resend" | "probe" | "timeout">
   | MembersReply
   | (RecoveryReply & { readonly from: SegmentId })
   | { readonly type: "undone"; readonly lsn: Lsn }

@@ -19,7 +19,7 @@ export { recovery } from "./recovery.ts";
 export { replica, type ReplicaContext } from "./replica.ts";
 export { isInRuns, type Run, type Span, spansUpTo } from "./runs.ts";
 export { segment } from "./segment.ts";
-export { NEW_SEGMENT, pageOfRecord, type SegmentContext } from "./segment_state.ts";
+export { holds, NEW_SEGMENT, pageOfRecord, type SegmentContext } from "./segment_state.ts";
 export * from "./terms.ts";
 export { volume } from "./volume.ts";
 export { writer } from "./writer.ts";

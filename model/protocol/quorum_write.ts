@@ -151,6 +151,7 @@ export const segmentFencing = {
             "sendAcks",
             "transmitAcks",
             "offerToPeers",
+            "resumeCopy",
           ],
           meta,
         },
@@ -164,7 +165,7 @@ export const segmentFencing = {
       receive: [
         {
           guard: NEW_RECORD,
-          actions: ["enterMembership", "coolDurable", "enqueue", "startDiskWork"],
+          actions: ["enterMembership", "coolDurable", "enqueue", "startDiskWork", "resumeCopy"],
         },
         DUPLICATE,
         REJECT,

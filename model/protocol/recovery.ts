@@ -65,7 +65,7 @@ export const recovery = (config: RecoveryConfig) =>
     },
     on: {
       ...ignoring("start learn fenced answer compute writtenBack truncated undone open crash"),
-      ...ignoring("askForLog tellRecord rejected resend probe"),
+      ...ignoring("askForLog tellRecord rejected resend probe timeout"),
       // These requests may arrive long after the recovery that sent them has ended or crashed.
       tellFence: { guard: and(["hasBegun", "isNotUnderRepair"]), actions: "sendFence" },
       tellTruncation: { guard: "isDecided", actions: "sendTruncation" },
@@ -127,14 +127,18 @@ export const recovery = (config: RecoveryConfig) =>
       },
       repairing: {
         description: "Copies the records that it keeps.",
-        tags: WORKING,
+        tags: [...WORKING, "timeout"],
         on: {
           ...UNTIL_OPEN,
           tellRecord: { guard: "isLacking", actions: "sendRecord" },
           writtenBack: {
             guard: and(["isOfThisEpoch", "isOfThisMembership"]),
-            actions: "noteWrittenBack",
+            actions: ["noteWrittenBack", "noteProgress"],
           },
+          timeout: [
+            { guard: "isStuck", target: "closed", actions: ["forget", "exit"] },
+            { actions: "expectProgress" },
+          ],
           resend: { actions: ["startFencing", "startWritingBack"] },
         },
         always: {
@@ -197,6 +201,8 @@ export const recovery = (config: RecoveryConfig) =>
         "A group without a write quorum is repaired before it is recovered (S18 §2.4).",
       isWrittenBack:
         "Each recovered record must be on a write quorum, or the next recovery could miss the record (derived from S18 §2.4).",
+      isStuck:
+        "The bytes of a record stay on the segments that have it. If those are gone, only a new recovery can go on without it (a choice of the model).",
       hasBegun:
         "A segment learns an epoch only after the epoch's recovery has begun (a choice of the model).",
       isLacking:
@@ -262,6 +268,7 @@ function rules(config: RecoveryConfig) {
             members,
           );
         }),
+      isStuck: ({ context }) => !context.hasProgressed,
       hasBegun: ({ context, event }) => "epoch" in event && event.epoch <= context.lastEpochAsked,
       isLacking: ({ context, event }) => lackingRecord(context, event) !== undefined,
       isDecided: ({ context, event }) => truncationOf(context, event) !== undefined,
@@ -320,6 +327,8 @@ function rules(config: RecoveryConfig) {
           }
           : {}
       ),
+      noteProgress: assign({ hasProgressed: true }),
+      expectProgress: assign({ hasProgressed: false }),
       decideTruncation: assign(({ context }) => {
         const { sentTruncations, epoch, recovered } = context;
         if (hasSentTruncation(context)) return {};

@@ -42,6 +42,8 @@ export interface RecoveryContext {
   readonly inFlight: readonly InFlightTransaction[];
   /** The recovered records that each segment is known to hold. */
   readonly recordsBySegment: Readonly<Record<SegmentId, readonly Lsn[]>>;
+  /** Whether a record has been written back since the last timeout. */
+  readonly hasProgressed: boolean;
   /** The segments that know what is annulled. */
   readonly truncatedSegments: SegmentSet;
   /** The group members that the recovery has learned. */
@@ -82,6 +84,7 @@ export const AFTER_CRASH: Omit<
   recovered: NOTHING_RECOVERED,
   inFlight: [],
   recordsBySegment: {},
+  hasProgressed: true,
   truncatedSegments: {},
 };
 

@@ -5,6 +5,15 @@
  * @module
  */
 import { and, assign, setup } from "xstate";
+import {
+  boundSource,
+  isNextChunk,
+  peerToAskAgain,
+  withAnswerOf,
+  withHold,
+  withHoldsAged,
+  withPeerAsked,
+} from "./catch_up.ts";
 import { CLONE, emit, emitAll, guardsSay, ignoring } from "./chart.ts";
 import {
   coldReportOf,
@@ -73,14 +82,28 @@ import {
 } from "./segment_state.ts";
 import { FIRST_EPOCH, isAnnulled, isHidden, type Lsn, membershipStamp, minLsn } from "./terms.ts";
 
+const USABLE_BASELINE = [
+  "knowsItsEpoch",
+  "knowsPeerTruncation",
+  "isOfThisMembership",
+  "isBehind",
+  "isPeerComplete",
+  "isBelowReadPoints",
+  "isOfItsSource",
+  "isNextChunk",
+] as const;
+
 /** A segment's exchange with its peers: it says what it has, and a peer sends the rest. */
 const GOSSIP = {
-  poll: { guard: "hasPeers", actions: ["choosePeer", "sendDigest"] },
+  poll: [
+    { guard: "isSourceAnswering", actions: "countSilence" },
+    { guard: "hasPeers", actions: ["choosePeer", "countSilence", "sendDigest"] },
+  ],
   digest: [
     { guard: "isOfNewerMembership", actions: "enterMembership" },
     { guard: "peerLacksTruncation", actions: "sendTruncation" },
-    { guard: and(["isFull", "peerLacksCollected"]), actions: "sendBaseline" },
-    { actions: "sendMissing" },
+    { guard: and(["isFull", "peerLacksCollected"]), actions: ["holdGc", "sendBaseline"] },
+    { actions: ["renewHold", "sendMissing"] },
   ],
   tellTruncation: { actions: "sendTruncation" },
   gossip: {
@@ -95,30 +118,37 @@ const GOSSIP = {
   },
   gossipRun: {
     guard: and(["knowsItsEpoch", "knowsPeerTruncation", "isOfThisMembership", "lacksRun"]),
-    actions: ["enterMembership", "keepRun", "advanceScl", "sendAcks", "offerToPeers", "pollAgain"],
+    actions: [
+      "enterMembership",
+      "noteSource",
+      "keepRun",
+      "advanceScl",
+      "sendAcks",
+      "offerToPeers",
+      "pollAgain",
+    ],
   },
   hide: { guard: "lacksHidden", actions: "keepHidden" },
   askForBaseline: { guard: "isBehind", actions: "requestPgmrpl" },
   pgmrpl: { actions: "requestBaseline" },
   fetchBaseline: { guard: "isFull", actions: "sendBaseline" },
-  hydrate: {
-    guard: and([
-      "knowsItsEpoch",
-      "knowsPeerTruncation",
-      "isOfThisMembership",
-      "isBehind",
-      "isPeerComplete",
-      "isBelowReadPoints",
-    ]),
+  hydrate: [{
+    guard: and([...USABLE_BASELINE, "isLastChunk"]),
     actions: [
       "enterMembership",
+      "noteSource",
+      "noteChunk",
       "takeBaseline",
       "startAtBaseline",
       "advanceVersion",
       "sendAcks",
       "offerToPeers",
+      "pollAgain",
     ],
-  },
+  }, {
+    guard: and([...USABLE_BASELINE]),
+    actions: ["noteSource", "noteChunk", "pollAgain"],
+  }],
 } as const;
 
 /** A segment's part in a recovery. */
@@ -163,10 +193,10 @@ const BLOCKS = {
   build: { guard: and(["knowsItsEpoch", "isInLog"]), actions: ["noteBuilt", "stageHotLog"] },
   coalesce: { guard: and(["knowsItsEpoch", "hasUnapplied"]), actions: ["applyNext", "writeBlock"] },
   stage: { guard: and(["knowsItsEpoch", "hasUnstaged"]), actions: "stageHotLog" },
-  collect: {
+  collect: [{ guard: "isGcHeld", actions: "ageHolds" }, {
     guard: and(["knowsItsEpoch", "isCurrentPgmrpl"]),
     actions: ["advanceGcPoint", "dropCollected", "advanceVersion"],
-  },
+  }],
   expire: { actions: "loseOldMessages" },
   serve: [
     {
@@ -335,6 +365,15 @@ export const segment = rules().createMachine({
     isBelowReadPoints:
       "A baseline has no older versions of blocks, so no read point may be below the baseline (derived from S18 §3.4).",
     isBehind: "A segment accepts only a baseline above its SCL (a choice of the model).",
+    isOfItsSource:
+      "A segment copies a baseline from one peer at a time, and another may have collected further (a choice of the model).",
+    isNextChunk:
+      "The chunks of a baseline are as of one LSN, and leave out no page (derived from S17 §2.2).",
+    isLastChunk: "A baseline counts only once all its pages are stored (derived from S17 §2.2).",
+    isSourceAnswering:
+      "A segment has one request under way, so that a copy is not sent twice (a choice of the model).",
+    isGcHeld:
+      "A peer that copies a baseline needs the log above it, however long the copy takes (derived from S18 §3.4).",
     hasIncoming: "A record is received before it is written to disk (S17 §3.3).",
     hasUnsorted: "A record is on disk before it is sorted into the log (S17 §3.3).",
     hasUnapplied: "Records are applied in order, once each, up to SCL (a choice of the model).",
@@ -428,6 +467,13 @@ function rules() {
       isPeerComplete: ({ event }) => event.type === "hydrate" && canServeBaseline(event),
       isBelowReadPoints: ({ event }) => event.type === "hydrate" && event.upto <= event.pgmrpl,
       isBehind: ({ context, event }) => "upto" in event && context.scl < event.upto,
+      isOfItsSource: ({ context, event }) =>
+        event.type === "hydrate" && (boundSource(context)?.peer ?? event.from) === event.from,
+      isNextChunk: ({ context, event }) => event.type === "hydrate" && isNextChunk(context, event),
+      isLastChunk: ({ event }) => event.type === "hydrate" && event.chunk?.end === undefined,
+      isSourceAnswering: ({ context: { source }, event }) =>
+        isTick(event) && source?.silentPolls === 0 && source.askedAt !== undefined,
+      isGcHeld: ({ context: { gcHolds = {} } }) => Object.keys(gcHolds).length > 0,
       hasIncoming: ({ context }) => context.incoming.length > 0,
       hasUnsorted: ({ context }) => context.updateQueue.length > 0,
       hasUnapplied: ({ context }) => nextToApply(context) !== undefined,
@@ -475,7 +521,39 @@ function rules() {
       keepRun: assign(({ context, event }) =>
         event.type === "gossipRun" ? withPeerRun(context, event.run) : {}
       ),
-      pollAgain: emit(({ event }) => toSelf({ type: "poll", peer: senderOf(event)[0]! })),
+      noteSource: assign(({ context, event }) => {
+        if (!context.home.hasColdLog) return {};
+        const goal = event.type === "hydrate" ? event.peer.scl : undefined;
+        return { source: withAnswerOf(context, senderOf(event)[0]!, goal) };
+      }),
+      noteChunk: assign(({ event }) => {
+        const { chunk, upto } = event as MessageOf<"hydrate">;
+        if (chunk === undefined) return {};
+        return { copied: chunk.end === undefined ? undefined : { upto, next: chunk.end } };
+      }),
+      countSilence: assign(({ context: { source }, event }) =>
+        source && isTick(event)
+          ? { source: { ...source, silentPolls: source.silentPolls + 1 } }
+          : {}
+      ),
+      pollAgain: emitAll(({ context: { source }, event }) =>
+        source?.askedAt !== undefined && source.peer === senderOf(event)[0]
+          ? [toSelf({ type: "poll", peer: source.peer })]
+          : []
+      ),
+      // Commits go first: while records arrive, the segment takes one between two parts of a copy.
+      resumeCopy: emitAll(({ context: { source } }) =>
+        source && source.askedAt === undefined ? [toSelf({ type: "poll", peer: source.peer })] : []
+      ),
+      holdGc: assign(({ context, event }) => {
+        const { from, report: { scl } } = event as MessageOf<"digest">;
+        return context.home.hasColdLog ? withHold(context, from!, { scl, goal: context.scl }) : {};
+      }),
+      renewHold: assign(({ context, event }) => {
+        const { from, report: { scl } } = event as MessageOf<"digest">;
+        return withHold(context, from!, { scl });
+      }),
+      ageHolds: assign(({ context }) => withHoldsAged(context)),
       startBuilding: emit(({ context }) => (
         {
           type: "build",
@@ -524,15 +602,17 @@ function rules() {
         return members && since >= roster.since ? { roster: { since, members } } : {};
       }),
       sendHeartbeat: emit(({ event }) => replyTo(event, { type: "heartbeat" })),
-      startPoll: emit(toSelf({ type: "poll" })),
+      startPoll: emitAll(({ context }) => context.source ? [] : [toSelf({ type: "poll" })]),
       choosePeer: assign(({ context, event }) => {
         const peers = peersOf(context);
         const next = peers.find((one) => one > (context.polled || context.home.name)) ?? peers[0]!;
-        return { polled: event.type === "poll" && event.peer || next };
+        const named = event.type === "poll" && event.peer;
+        return withPeerAsked(context, named || peerToAskAgain(context) || next);
       }),
       sendDigest: emit(({ context }) => ({
         type: "digest",
         report: reportOf(context),
+        ...context.copied && { copied: context.copied },
         ...membershipStamp(context.membership),
         address: [context.polled],
       })),
@@ -669,6 +749,11 @@ function rules() {
 /** A message to the layers of the segment's node. A tail segment has no pages, and so no layers. */
 function toLayers({ home }: SegmentContext, message: MessageTo<"layers">): Emitted[] {
   return home.kind === "full" ? [{ ...message, address: [layersAddress(home.name)] }] : [];
+}
+
+/** Is an event the timer `poll`, and no request to ask one peer? */
+function isTick(event: SegmentEvent): boolean {
+  return event.type === "poll" && event.peer === undefined;
 }
 
 function hasReceived(context: SegmentContext, lsn: Lsn): boolean {

@@ -5,6 +5,7 @@
  *
  * @module
  */
+import { firstLacked } from "./catch_up.ts";
 import { coldReportOf, runsLackedBy, visibleUpTo } from "./cold_log.ts";
 import { isInRuns } from "./runs.ts";
 import {
@@ -107,13 +108,17 @@ export function ackMessage({ home: { name: segment, pg } }: SegmentContext, ack:
   return { type: "ack", segment, pg, ...ack, address: [writerAddress(ack.epoch)] };
 }
 
+/** The most records of its hot log that a segment with a cold log sends for one digest. */
+const MOST_OFFERS = 16;
+
 /** The records that a peer lacks, by its digest: those of the log, and those to keep hidden. */
 export function missingIn(copy: SegmentContext, peer: SegmentReport): MessageTo<"segment">[] {
   const { coldLog, truncationEpoch, membership } = copy;
   const isCold = (lsn: Lsn) => isInRuns(peer.cold?.runs ?? [], lsn);
   const offers = withLatestOffers(copy).sentRecords
     .filter(({ record: { lsn } }) => lsn > peer.scl && !peer.lsns.includes(lsn))
-    .filter(({ record: { lsn } }) => !isAnnulled(peer.annulled, lsn) && !isCold(lsn));
+    .filter(({ record: { lsn } }) => !isAnnulled(peer.annulled, lsn) && !isCold(lsn))
+    .slice(0, copy.home.hasColdLog ? MOST_OFFERS : undefined);
   const undone = (peer.annulled.some(({ hidden }) => hidden) ? keptRecords(copy) : [])
     .filter(({ lsn }) =>
       isHidden(peer.annulled, lsn) && !peer.hidden.includes(lsn) && !isCold(lsn)
@@ -207,6 +212,7 @@ export function baselineReply(copy: SegmentContext, event: SegmentEvent): Baseli
   const { upto, pgmrpl } = event.type === "fetchBaseline"
     ? event
     : { upto: collected, pgmrpl: collected };
+  const first = firstLacked(event.type === "digest" ? event.copied : undefined, upto);
   return {
     type: "hydrate",
     upto,
@@ -214,7 +220,7 @@ export function baselineReply(copy: SegmentContext, event: SegmentEvent): Baseli
     applied: recordsUpTo(copy, upto),
     blocks: blocksUpTo(copy, upto),
     inBlocks: [...inBlocks, ...transactionRecords(hotLog.filter(({ lsn }) => lsn <= upto))],
-    ...copy.home.hasColdLog && { spans: visibleUpTo(copy, upto) },
+    ...copy.home.hasColdLog && { spans: visibleUpTo(copy, upto), chunk: { first } },
     peer: { scl, collected },
     truncationEpoch,
     ...membershipStamp(membership),

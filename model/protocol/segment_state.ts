@@ -44,12 +44,41 @@ export interface HydrateEvent extends MembershipStamp {
   readonly inBlocks: readonly RedoRecord[];
   /** From a segment with a cold log: the records of which its disk builds the blocks. */
   readonly spans?: readonly Span[];
+  /**
+   * From such a segment: the pages that the message has, by their numbers on the disk. The disk sets
+   * `end`, which is exclusive, if it has more pages than one message takes.
+   */
+  readonly chunk?: { readonly first: number; readonly end?: number };
   /** PGMRPL, the lowest read point of the group: no read is as of an earlier point. */
   readonly pgmrpl: Lsn;
   /** The SCL and the GC point of the peer. */
   readonly peer: { readonly scl: Lsn; readonly collected: Lsn };
   /** The epoch of the latest truncation that the peer knows. */
   readonly truncationEpoch: Epoch;
+}
+
+/** The peer from which a segment copies. `catch_up.ts` has the rules. */
+export interface Source {
+  readonly peer: SegmentId;
+  /** The peer holds its garbage collection until the segment's SCL is here. */
+  readonly goal: Lsn;
+  /** The ticks of `poll` since the peer has last sent something that the segment lacked. */
+  readonly silentPolls: number;
+  /** The segment's last record when it asked. Absent while the request waits for a commit. */
+  readonly askedAt: Lsn | undefined;
+}
+
+/** How much of a baseline is stored: the pages below `next`, as of `upto`. */
+export interface BaselineProgress {
+  readonly upto: Lsn;
+  readonly next: number;
+}
+
+/** Why a segment collects nothing: a peer needs its log up to `goal`. */
+export interface GcHold {
+  readonly goal: Lsn;
+  /** How many more orders to collect are passed over, unless the peer asks again. */
+  readonly left: number;
 }
 
 /** Who a segment is. */
@@ -261,6 +290,11 @@ export interface SegmentContext extends Blocks {
   readonly roster: Roster;
   /** The peer that was polled last. */
   readonly polled: SegmentId;
+  /** With a cold log: where the segment copies from, and how far it is with a baseline. */
+  readonly source?: Source | undefined;
+  readonly copied?: BaselineProgress | undefined;
+  /** With a cold log: the peers that copy a baseline from this segment. */
+  readonly gcHolds?: Readonly<Record<SegmentId, GcHold>>;
   /** Step 1: records that are received but not yet durable. */
   readonly incoming: readonly RedoRecord[];
   /**
@@ -580,6 +614,7 @@ export function withoutContents(copy: SegmentContext): Partial<SegmentContext> {
     collected: NO_LSN,
     inBlocks: [],
     ...NO_BLOCKS,
+    ...copy.copied && { copied: undefined },
     sentRecords: [],
     annulledRecords: [
       ...copy.applied.filter((lsn) => lsn <= copy.collected),

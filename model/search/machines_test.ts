@@ -73,7 +73,7 @@ describe("the state machines that model a storage volume are deterministic and h
   machineLaws(
     "recovery",
     recovery({ ...configOf(workload), placement: EIGHT_SEGMENTS }),
-    eventsOf("compute open crash resend probe"),
+    eventsOf("compute open crash resend probe timeout"),
     eventsOf("rejected", { pg: ["1"], epoch: [2, 3], membership: [2] }),
     eventsOf("start tellFence tellTruncation", { epoch: [2], pg: ["1"] }),
     eventsOf("learn", members),
@@ -134,6 +134,15 @@ describe("the state machines that model a storage volume are deterministic and h
       truncationEpoch: [1],
       from: ["b1", "c1"],
       upto: lsns,
+    }),
+    eventsOf("hydrate", {
+      ...baseline,
+      peer: [{ scl: 2n, collected: 1n }],
+      truncationEpoch: [1],
+      from: ["b1"],
+      upto: [1n],
+      spans: [[]],
+      chunk: [{ first: 0, end: 1 }, { first: 1 }],
     }),
     eventsOf("fence report enter discard", { epoch: [1, 2], pg: ["1"], membership: [2] }),
     eventsOf("probe", {

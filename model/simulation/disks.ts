@@ -98,9 +98,15 @@ export class Disks {
     }
   }
 
-  /** Notes the records of an actor's message, and builds the block that an answer describes. */
+  /**
+   * Notes the records of an actor's message, and builds the block that an answer describes. A baseline
+   * takes two chunks.
+   */
   fill(volume: VolumeId, actor: string, message: Message): Message {
     if (message.type === "allocated") this.#note(volume, message.records);
+    if (message.type === "hydrate" && message.chunk?.first === 0) {
+      return { ...message, chunk: { first: 0, end: 1 } };
+    }
     if (!isBlockReply(message) || message.spans === undefined) return message;
     return {
       ...message,

@@ -88,6 +88,14 @@ export const simulatedMutants: readonly StorageMutant[] = [
     }),
   },
   {
+    name: "baseline-of-its-first-chunk",
+    summary: "A segment takes the first chunk of a baseline for all of it.",
+    scope: SWARM,
+    caughtBy: "whole-baselines",
+    rule: "segment.isLastChunk",
+    replacement: () => true,
+  },
+  {
     name: "epoch-launched-twice",
     summary: "A repeated request for an epoch starts that epoch's instance again.",
     scope: SWARM,

@@ -32,6 +32,7 @@ import { type Invariant, Monitor, type Verdict } from "../monitor/mod.ts";
 import { type Mutant, type Rule, withMutant } from "../mutants/mutant.ts";
 import { ClusterTie } from "../proof/tie_of_clusters.ts";
 import { Audit } from "./audit.ts";
+import { BaselineCheck } from "./baseline_check.ts";
 import { type GuardResults, GuardWatch } from "./guards.ts";
 import { OperatorCheck } from "./operator_check.ts";
 import { PageCheck } from "./page_check.ts";
@@ -129,7 +130,8 @@ export class CheckedRun {
   readonly #volumes: SimulatedVolume[] = [];
   readonly #tie = new ClusterTie();
   readonly #pages = new PageCheck();
-  readonly #operator = new OperatorCheck();
+  readonly #operator = new OperatorCheck(this.#pages);
+  readonly #baselines = new BaselineCheck();
   readonly #guards = new GuardWatch();
   #scheduler: Scheduler | undefined;
   #stall: Failure | undefined;
@@ -150,7 +152,7 @@ export class CheckedRun {
     const planted = mutant ? mutating(mutant, options) : (machine: Machine) => machine;
     const mutate = (machine: Machine) => this.#guards.watch(planted(machine));
     this.#plan = plan;
-    const observers: ClusterObserver[] = [recorder, this.#pages, this.#operator];
+    const observers: ClusterObserver[] = [recorder, this.#pages, this.#operator, this.#baselines];
     if (rules) observers.push(this.#tie);
     if (observer) observers.push(observer);
     this.cluster = new SimulatedCluster({ ...options, mutate }, {
@@ -170,7 +172,8 @@ export class CheckedRun {
 
   /** A failure that no trace shows: a broken rule of the proof, a wrong result, or a stall. */
   get otherFailure(): Failure | undefined {
-    return this.#tie.broken ?? this.#pages.wrong ?? this.#operator.wrong ?? this.#stall;
+    return this.#tie.broken ?? this.#pages.wrong ?? this.#operator.wrong ?? this.#baselines.wrong ??
+      this.#stall;
   }
 
   /** How often each invariant was triggered, by its code. */

@@ -8,15 +8,17 @@
 
 /**
  * The events, guards and states that are left to the simulator, by machine. A scope has no timers,
- * because any request may arrive at any time. It loses every rejection, and cools no record.
+ * because any request may arrive at any time. It loses every rejection, cools no record, and sends a
+ * baseline in one piece.
  */
 export const ONLY_SIMULATED: Readonly<Record<string, string>> = {
   volume: "raiseEpoch forked locate exit isPinned rewound retain resend lease",
   writer: "trim poll rejected learningMembers confirm checkingEpoch awaitingDurability " +
     "resend compact probe timeout",
-  segment: "destroy digest hide gossipRun expire receive checkEpoch isOutdated poll compact",
+  segment: "destroy digest hide gossipRun expire receive checkEpoch isOutdated poll compact " +
+    "isGcHeld hydrate",
   layers: "occupy",
-  recovery: "rejected start resend probe",
+  recovery: "rejected start resend probe timeout",
   failover: "raised ready exit heartbeat failOver suspecting resend timeout",
   replica: "configure located rejected close skip tellRead isForView promote " +
     "resend poll probe timeout lease",
@@ -52,7 +54,7 @@ export const unexercised: readonly Unexercised[] = [
     "attach [isMissing]--> suspecting",
     "retier [isOtherTier]--> suspecting",
     "pointWriter [isWriterElsewhere]--> suspecting",
-    "pointReader [isReaderElsewhere]--> suspecting",
+    "failOver--> promoting",
     "pointCustom [isCustomElsewhere]--> suspecting",
   ].map((transition) => ({
     machine: "failover",
@@ -66,6 +68,9 @@ export const unexercised: readonly Unexercised[] = [
     "replacing --exit--> replacing",
     "replacing --diskLost [hadDisk]--> gathering",
     "replacing --timeout--> draining",
+    "draining --heartbeat--> draining",
+    "draining --status [isNoOlderStatus]--> draining",
+    "draining --timeout--> watching",
     "draining --exit--> draining",
     "draining --diskLost [hadDisk]--> gathering",
     "gathering --exit--> gathering",
@@ -73,6 +78,12 @@ export const unexercised: readonly Unexercised[] = [
     machine: "controlPlane",
     part,
     why: "the simulator has spares at once, so the state ends early; a real cluster may wait in it",
+  })),
+  ...["timeout [isStuck]--> closed", "timeout--> repairing"].map((transition) => ({
+    machine: "recovery",
+    part: `repairing --${transition}`,
+    why:
+      "only in the real cluster can a record's bytes be lost between an answer and its write-back",
   })),
   {
     machine: "volume",

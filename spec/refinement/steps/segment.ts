@@ -73,6 +73,8 @@ function logLines(step: SegmentStep, volume: RecordedVolume): TraceEvent[] {
   const { actor: seg, event, old, now } = step;
   if (event.type === "truncate") return [...truncationLines(step), ...revealLines(step, volume)];
   if (event.type === "hydrate") {
+    // A chunk before the last changes nothing that a segment serves.
+    if (now.collected === old.collected) return [];
     return [{ kind: "baseline", seg, upto: now.collected, ...peerOf(event) }];
   }
   if (event.type === "gossipRun") {
