@@ -53,20 +53,20 @@ function bugNamed(name: string): Mutant {
  */
 const KNOWN_SEEDS = {
   "handover-to-dead-members": 8,
-  "clone-without-its-data": 14,
-  "late-discard-obeyed": 21,
-  "fork-taken-twice": 20,
-  "collected-before-full-segments-have-it": 209,
-  "forward-to-any-branch": 56,
+  "clone-without-its-data": 58,
+  "late-discard-obeyed": 29,
+  "fork-taken-twice": 35,
+  "collected-before-full-segments-have-it": 638,
+  "forward-to-any-branch": 84,
   "acks-outlive-membership": 8,
-  "recovery-ignores-membership": 19,
+  "recovery-ignores-membership": 27,
   "only-last-range-kept": 2,
-  "ranges-of-all-answers-united": 1,
-  "new-members-fenced-on-read-quorum": 21,
-  "rewind-overlooks-clones-of-clones": 218,
-  "no-truncation-for-collected-records": 19,
-  "only-last-record-required": 8,
-  "only-first-held-record-applied": 17,
+  "ranges-of-all-answers-united": 3,
+  "new-members-fenced-on-read-quorum": 30,
+  "rewind-overlooks-clones-of-clones": 298,
+  "no-truncation-for-collected-records": 27,
+  "only-last-record-required": 27,
+  "only-first-held-record-applied": 114,
   "empty-disk-counts": 8,
 };
 
@@ -91,13 +91,13 @@ const DEFAULT_SEEDS = 600;
 
 /** For each mutant that no scope has, a seed that is known to find it. */
 const SEEDS_OF_SIMULATED: Readonly<Record<string, number>> = {
-  "replaced-writer-reads": 273,
+  "replaced-writer-reads": 249,
   "late-page-taken": 9,
-  "backtrack-request-repeated": 9,
-  "promoted-with-a-stale-cache": 7,
-  "lease-never-ends": 39,
-  "backtrack-leaves-replicas-open": 281,
-  "mark-of-a-replaced-writer": 53,
+  "backtrack-request-repeated": 39,
+  "promoted-with-a-stale-cache": 23,
+  "lease-never-ends": 444,
+  "backtrack-leaves-replicas-open": 414,
+  "mark-of-a-replaced-writer": 189,
   "cold-log-up-to-vcl": 7,
   "epoch-launched-twice": 10,
 };

@@ -99,6 +99,12 @@ const RECOVERIES: Focus = {
   },
 };
 
+/** Many such recoveries die in a short time, while no timer fires and no node returns by itself. */
+const FAST_RECOVERIES: Focus = {
+  ...RECOVERIES,
+  needs: { ...RECOVERIES.needs, tempo: [1], outage: [500], copies: [3], steps: [250] },
+};
+
 /** Segments learn records from their peers while recoveries annul them. */
 const GOSSIP: Focus = {
   always: [["gossip", "late", "failover"], ["store", "last"]],
@@ -119,18 +125,38 @@ const GOSSIP: Focus = {
   },
 };
 
-/** A volume goes back and forward, while its window moves. */
+/** A volume goes back and forward between the marks of several branches. */
 const BACKTRACKS: Focus = {
-  always: [["mark", "twice"]],
-  sometimes: [
-    ["store", "last"],
-    ["truncate", "last"],
-    ["fence", "first", "kill"],
-    ["narrowWindow", "twice"],
-    ["keep", "late"],
-  ],
+  sometimes: [["store", "last"], ["truncate", "last"], ["fence", "first", "kill"], [
+    "mark",
+    "twice",
+  ]],
   rates: { backtrack: [100, 300, 300], failover: [0, 0, 30], loss: [0, 200] },
-  needs: { tempo: [8], load: [1], window: [1, 3, 12, 12], steps: [700], pace: [undefined] },
+  needs: {
+    tempo: [8],
+    load: [1],
+    window: [3, 12, 12],
+    copies: [3],
+    steps: [700],
+    pace: [undefined],
+  },
+};
+
+/** The backtrack window moves, while marks and the orders that move it arrive late. */
+const WINDOWS: Focus = {
+  always: [["mark", "twice"]],
+  sometimes: [["narrowWindow", "twice"], ["keep", "late"]],
+  rates: { backtrack: [10, 30] },
+  needs: {
+    tempo: [8],
+    load: [1],
+    window: [1, 1, 3],
+    copies: [3],
+    groups: [1],
+    gc: [true],
+    steps: [700],
+    pace: [undefined],
+  },
 };
 
 /** Clones are made while their source collects its log, fails over and goes back. */
@@ -155,6 +181,14 @@ const FORKS: Focus = {
     steps: [400],
     slow: [["timeout"]],
   },
+};
+
+/** A clone's requests to fork are held up, while its source writes and collects its log. */
+const SLOW_FORKS: Focus = {
+  always: [["pinned", "held", "partition"], ["fork", "late"], ["held", "late"]],
+  sometimes: [["fork", "twice"]],
+  rates: { clone: [60], loss: [0, 300] },
+  needs: { ...FORKS.needs, copies: [3], haste: [undefined], pace: [undefined], steps: [300] },
 };
 
 /** A family of clones writes, goes back, collects its logs and loses members, on shared pages. */
@@ -192,6 +226,14 @@ const MEMBERS: Focus = {
   ],
   rates: { replacement: [60, 150], disk: [0, 60], failover: [0, 50], loss: [0, 300] },
   needs: { copies: [3, 6] },
+};
+
+/** Disks are lost, and their segments are replaced, while the volume has no writer. */
+const DISKS: Focus = {
+  always: [["fence", "held", "disk"]],
+  sometimes: [["store", "last"], ["hydrate", "late", "disk"], ["hydrate", "held", "crash"]],
+  rates: { replacement: [60], disk: [60], failover: [50] },
+  needs: { copies: [3], groups: [1], coldLog: [true], gc: [true], steps: [400], pace: [undefined] },
 };
 
 /** Members are replaced in a volume that has gone idle, and so has collected its whole log. */
@@ -236,8 +278,10 @@ const OLD_WRITERS: Focus = {
   ],
   rates: { failover: [60, 100], backtrack: [0, 10, 10] },
   needs: {
-    reads: [true, true, false],
-    tempo: [4],
+    reads: [true],
+    gc: [false],
+    steps: [400],
+    tempo: [2],
     outage: [500],
     groups: [1],
     copies: [3],
@@ -295,6 +339,7 @@ const LEASES: Focus = {
  */
 export const FOCUSES: readonly Focus[] = [
   ...[RECOVERIES, WRITES, BACKTRACKS, QUEUES, FORKS, GOSSIP, PROMOTIONS, MEMBERS, OLD_WRITERS],
-  ...[RECOVERIES, WRITES, BACKTRACKS, QUEUES, FORKS, GOSSIP, PROMOTIONS, LEASES, RECOVERIES],
-  ...[IDLE_MEMBERS, SHARING, RESIZES],
+  ...[FAST_RECOVERIES, WINDOWS, GOSSIP, SLOW_FORKS, DISKS, FAST_RECOVERIES, QUEUES, GOSSIP],
+  ...[FAST_RECOVERIES, WRITES, SLOW_FORKS, GOSSIP, FAST_RECOVERIES, PROMOTIONS, LEASES, GOSSIP],
+  ...[RECOVERIES, IDLE_MEMBERS, SHARING, RESIZES],
 ];

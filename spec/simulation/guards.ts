@@ -19,7 +19,7 @@ const REASONS: Readonly<Record<string, string>> = {
     "writer.hasBatch writer.isDurablePoint",
   "a scope has one recovery for all epochs; a host has one for each": "recovery.isOfThisEpoch",
   "a peer that is asked sends only what fits; in a scope it may offer anything at any time":
-    "segment.isBelowReadPoints segment.isPeerComplete segment.knowsPeerTruncation",
+    "segment.isBelowReadPoints segment.isPeerComplete",
   "only a scope sends a VDL apart from its records": "replica.isReceived",
   "only a scope has undo": "recovery.isClean",
   "only a scope damages a page": "segment.isIntact",
@@ -27,6 +27,8 @@ const REASONS: Readonly<Record<string, string>> = {
   "an earlier transition of the same event takes all that the guard would refuse":
     "failover.hasNoReader segment.isDuplicate",
   "no run has a replica that returns after the writer has dropped it": "writer.maySkip",
+  "it needs a coincidence that the first 1,500 seeds lack, and a test of the machine reaches it":
+    "segment.isNextChunk writer.isForkPoint",
   "the simulator's operator sets marks only on a volume with a window": "volume.hasWindow",
   "it refuses what only a host that breaks a promise would deliver":
     "layers.hasSource segment.isOnSourceDisk",

@@ -1,6 +1,6 @@
 /**
  * Checks what the machines promise to an operator, and what no trace of the simulator shows: the
- * contents of a mark, and the result of a failover.
+ * contents of a mark, the branch that the marks are on, and the result of a failover.
  *
  * @module
  */
@@ -19,9 +19,13 @@ import {
   type SimulatedVolume,
 } from "../../model/simulation/mod.ts";
 import { getOrAdd } from "../monitor/collections.ts";
+import type { PageCheck } from "./page_check.ts";
 
 /** The property that fails if a mark lacks a commit from before its request. */
 export const WHOLE_MARKS = "whole-marks";
+
+/** The property that fails if the marks that a volume offers lie on different branches of its log. */
+export const MARKS_OF_ONE_BRANCH = "marks-of-one-branch";
 
 /** The property that fails if a failover ends with the wrong writer, epoch or endpoints. */
 export const RIGHT_WRITER = "right-writer";
@@ -46,12 +50,19 @@ export class OperatorCheck implements ClusterObserver {
   readonly #acknowledged = new WeakMap<SimulatedVolume, Acknowledged>();
   /** The replica that each launch has named, by volume and epoch. */
   readonly #promoted = new Map<string, string | undefined>();
+  readonly #log: Pick<PageCheck, "isAncestor">;
+
+  constructor(log: Pick<PageCheck, "isAncestor">) {
+    this.#log = log;
+  }
 
   onEvent(): void {}
 
   onStep(volume: SimulatedVolume, step: ProtocolStep): void {
     for (const one of step.sent) {
       if (one.type === "launch") this.#promoted.set(`${volume.name} ${one.epoch}`, one.replica);
+      if (one.type !== "marks" || step.event.type !== "backtrack") continue;
+      for (const marks of [one.marks, one.undoneMarks]) this.#checkBranch(volume, marks);
     }
     const isFailover = step.machine === "failover";
     const promoted = this.#promoted.get(`${volume.name} ${step.after.context.epoch}`);
@@ -59,6 +70,15 @@ export class OperatorCheck implements ClusterObserver {
     if (why === undefined) return;
     const property = isFailover ? RIGHT_WRITER : WHOLE_MARKS;
     this.wrong ??= { property, why: `in ${volume.name}, ${why}` };
+  }
+
+  #checkBranch(volume: SimulatedVolume, marks: readonly Lsn[]): void {
+    const stray = marks.find((mark) => !this.#log.isAncestor(volume, mark, marks.at(-1)!));
+    if (stray === undefined) return;
+    const why = `in ${volume.name}, the marks at LSNs ${stray} and ${
+      marks.at(-1)
+    } are on two branches`;
+    this.wrong ??= { property: MARKS_OF_ONE_BRANCH, why };
   }
 
   #flawOfMark(volume: SimulatedVolume, { event, after, sent }: ProtocolStep): string | undefined {

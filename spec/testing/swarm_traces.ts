@@ -49,7 +49,7 @@ export function correctTraces(count: number): SwarmTrace[] {
 
 /**
  * A mutant, the invariant that it violates first, and a seed that is known to show the violation.
- * A change of the model may outdate a seed, and then the other seeds are tried.
+ * A change of the model may outdate a seed, and then the next seeds are tried.
  */
 export type Catch = readonly [mutant: string, code: string, seed: number];
 
@@ -64,19 +64,19 @@ export const CATCHES: readonly Catch[] = [
   ["annulled-up-to-what-was-seen", "R5", 1],
   ["annulled-lsns-reused", "L1", 1],
   ["link-into-the-annulled", "L7a", 4],
-  ["earlier-truncation-forgotten", "R1", 9],
+  ["earlier-truncation-forgotten", "R1", 15],
   ["no-write-back", "D2", 2],
-  ["ack-at-three", "Q3", 3],
-  ["own-record-only", "C2", 49],
-  ["newest-version-served", "P1a", 17],
-  ["incomplete-copy-answers", "P3a", 29],
+  ["ack-at-three", "Q3", 14],
+  ["own-record-only", "C2", 635],
+  ["newest-version-served", "P1a", 24],
+  ["incomplete-copy-answers", "P3a", 67],
 ];
 
 /** A trace of a mutant that ends with the step that violates the invariant of the catch. */
 export function faultyTrace([name, code, known]: Catch): SwarmTrace {
   const mutant = mutantNamed(name);
   for (let nth = 0; nth < SEEDS; nth++) {
-    const trace = traceOfSeed((known - 1 + nth) % SEEDS + 1, 1000, { mutant });
+    const trace = traceOfSeed(known + nth, 1000, { mutant });
     if (trace.violated === code) return trace;
   }
   throw new Error(`in none of ${SEEDS} seeds is ${code} the first invariant that ${name} violates`);
