@@ -163,10 +163,10 @@ function withoutImpurity(
 
 /** The files of the cluster's hosts, which also run in virtual time. */
 const HOSTS =
-  /^conformance\/cluster\/((host|net|disk|control|instance|sql)\/|(storage_node|contract|directory|encoding|redo)\.ts)/;
+  /^conformance\/cluster\/((host|net|disk|control|instance|sql)\/|(storage_node|contract|directory|encoding|page_request|record_fetcher|redo)\.ts)/;
 
-/** PostgreSQL's wire protocol, which only a real process serves, and the loader of SQLite's code. */
-const BESIDE_HOSTS = /^conformance\/cluster\/sql\/(postgres|scram|startup|streams|wasm)\.ts$/;
+/** The loader of SQLite's code. */
+const BESIDE_HOSTS = /^conformance\/cluster\/sql\/wasm\.ts$/;
 
 /** What a host may import from `node:` modules: computations that depend only on their arguments. */
 const PURE_IN_NODE = ["Buffer", "crc32", "createHash", "createHmac", "timingSafeEqual"];

@@ -22,7 +22,8 @@ export interface Result {
 /** What is known of a statement before it runs. */
 export interface Description {
   readonly columns: readonly string[];
-  readonly parameterCount: number;
+  /** The N of each `$N`, in the order of SQLite's indexes. */
+  readonly parameterNumbers: readonly number[];
 }
 
 const OPEN_READWRITE = 2;
@@ -36,12 +37,12 @@ const VALUE_OVERHEAD = 100;
 /** Makes SQLite notice that another connection has changed the schema. */
 const REFRESH_SCHEMA = "select 1 from sqlite_schema limit 0";
 
-/** A connection. Its methods must be called in a turn of its instance. */
+/** A connection. Its methods must be called in `SqliteInstance.run`. */
 export class SqliteConnection {
   readonly #wasm: Wasm;
   /** The address of SQLite's connection. */
   handle = 0;
-  /** True from BEGIN until SQLite commits or rolls back. Can be read outside a turn. */
+  /** True from BEGIN until SQLite commits or rolls back. */
   isInTransaction = false;
 
   constructor(wasm: Wasm) {
@@ -83,7 +84,7 @@ export class SqliteConnection {
     await this.execute(REFRESH_SCHEMA);
     return await this.#withStatement(sql, (statement) => ({
       columns: this.#columns(statement),
-      parameterCount: Math.max(0, ...this.#parameterNumbers(statement)),
+      parameterNumbers: this.#parameterNumbers(statement),
     }));
   }
 
@@ -162,7 +163,7 @@ export class SqliteConnection {
     const wasm = this.#wasm;
     return Array.from({ length: wasm._sqlite3_bind_parameter_count(statement) }, (_, index) => {
       const name = wasm.UTF8ToString(wasm._sqlite3_bind_parameter_name(statement, index + 1));
-      if (/^\$[1-9]\d{0,3}$/.test(name)) return Number(name.slice(1));
+      if (/^\$[1-9]\d{0,4}$/.test(name)) return Number(name.slice(1));
       throw new SqlError("42601", `write parameters as $1, $2..., not as ${name || "?"}`);
     });
   }

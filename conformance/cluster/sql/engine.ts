@@ -4,17 +4,12 @@
  * @module
  */
 
-import type { Clock } from "../platform/platform.ts";
 import { fatal, messageOf, type SqlError } from "./errors.ts";
-import { SqliteInstance } from "./instance.ts";
+import type { InstancePool } from "./instance.ts";
 import { SqliteSession } from "./session.ts";
 import { splitStatements } from "./statements.ts";
-import { PAGE_SIZE, type PageSnapshot, type Storage } from "./storage.ts";
-import { instantiate } from "./wasm.ts";
+import { EMPTY_PAGE, type PageSnapshot, type Storage } from "./storage.ts";
 import { WriteLock } from "./write_lock.ts";
-
-/** How long a writer waits for the write lock by default. Unit: milliseconds. */
-const LOCK_TIMEOUT = 10_000;
 
 /**
  * An engine. It serves one history and ends with its storage: SQLite's caches cannot tell two
@@ -22,34 +17,26 @@ const LOCK_TIMEOUT = 10_000;
  */
 export class SqlEngine {
   readonly #storage: Storage;
-  readonly #clock: Clock;
+  readonly #pool: InstancePool;
   readonly #lock: WriteLock;
   readonly #sessions = new Set<SqliteSession>();
-  #instance: Promise<SqliteInstance> | undefined;
 
-  private constructor(storage: Storage, clock: Clock) {
-    this.#clock = clock;
-    this.#lock = new WriteLock(clock);
+  /** No page is read until the first session connects. */
+  constructor(storage: Storage, pool: InstancePool) {
+    this.#pool = pool;
+    this.#lock = new WriteLock(pool.clock);
     this.#storage = storage;
-    storage.closed.addEventListener("abort", () => this.#endSessions(this.#shutdownError()));
+    storage.closed.addEventListener("abort", () => {
+      for (const session of this.#sessions) void session.close(this.#shutdownError());
+    });
   }
 
-  /** Opens an engine. No page is read until the first session connects. */
-  static async open(storage: Storage, clock: Clock): Promise<SqlEngine> {
-    const engine = new SqlEngine(storage, clock);
-    await engine.#liveInstance();
-    return engine;
-  }
-
-  /**
-   * Begins a session, which the caller must close.
-   *
-   * @param lockTimeout The session's longest wait for the write lock. Unit: milliseconds.
-   */
-  async connect(lockTimeout = LOCK_TIMEOUT): Promise<SqliteSession> {
-    const instance = await this.#liveInstance();
+  /** Begins a session, which the caller must close. */
+  async connect(): Promise<SqliteSession> {
+    const instance = await this.#pool.take();
     if (this.#storage.closed.aborted) throw this.#shutdownError();
-    const session = new SqliteSession(this.#storage, instance, this.#lock, lockTimeout);
+    const shared = { storage: this.#storage, lock: this.#lock, pool: this.#pool };
+    const session = new SqliteSession(shared, instance);
     this.#sessions.add(session);
     session.ended.addEventListener("abort", () => this.#sessions.delete(session));
     try {
@@ -61,20 +48,6 @@ export class SqlEngine {
     }
   }
 
-  /** An instance that crashes takes its sessions with it. Later sessions get a new instance. */
-  #liveInstance(): Promise<SqliteInstance> {
-    const onCrash = (error: SqlError) => {
-      this.#instance = undefined;
-      this.#endSessions(error);
-    };
-    this.#instance ??= instantiate().then((wasm) => new SqliteInstance(wasm, this.#clock, onCrash));
-    return this.#instance;
-  }
-
-  #endSessions(reason: SqlError): void {
-    for (const session of this.#sessions) void session.close(reason);
-  }
-
   #shutdownError(): SqlError {
     return fatal("57P01", messageOf(this.#storage.closed.reason));
   }
@@ -82,7 +55,8 @@ export class SqlEngine {
 
 /** A view of an empty volume that forgets what is written to it. */
 const SCRATCH_VIEW: PageSnapshot = {
-  page: () => new Uint8Array(PAGE_SIZE),
+  page: () => EMPTY_PAGE,
+  isLatest: () => true,
   write: () => Promise.resolve(),
   durable: () => Promise.resolve(),
   commit: () => Promise.resolve(),
@@ -93,12 +67,9 @@ const SCRATCH_VIEW: PageSnapshot = {
  * Compiles SQLite ahead of time, so that a failover does not wait for it. V8 compiles a function at
  * its first call, so this also runs a transaction.
  */
-export async function warmUp(clock: Clock): Promise<void> {
+export async function warmUp(pool: InstancePool): Promise<void> {
   const closed = new AbortController().signal;
-  const engine = await SqlEngine.open(
-    { isReadOnly: false, closed, begin: () => SCRATCH_VIEW },
-    clock,
-  );
+  const engine = new SqlEngine({ isReadOnly: false, closed, begin: () => SCRATCH_VIEW }, pool);
   const session = await engine.connect();
   const script = `begin; create table t (k integer primary key, v text unique);
     insert into t values (1, 'a'); update t set v = 'b' where k = 1; select * from t; commit`;

@@ -5,9 +5,12 @@ import { REAL_CLOCK } from "../platform/real.ts";
 import type { SqliteValue } from "./connection.ts";
 import { SqlEngine, warmUp } from "./engine.ts";
 import { SqlError } from "./errors.ts";
+import { InstancePool } from "./instance.ts";
 import type { SqliteSession, StatementResult } from "./session.ts";
 import { splitStatements } from "./statements.ts";
 import { MemoryStorage } from "./testing/memory_storage.ts";
+
+const pool = new InstancePool(REAL_CLOCK);
 
 const NUMBERS = "with recursive n(i) as (select 1 union all select i + 1 from n)";
 
@@ -38,7 +41,7 @@ async function isPending(promise: Promise<unknown>): Promise<boolean> {
 /** An engine with the empty table `t`, and three sessions. */
 async function start() {
   const storage = new MemoryStorage();
-  const engine = await SqlEngine.open(storage, REAL_CLOCK);
+  const engine = new SqlEngine(storage, pool);
   const [a, b, c] = await Promise.all([engine.connect(), engine.connect(), engine.connect()]);
   await run(a, "create table t (k integer primary key, v)");
   return { storage, engine, a, b, c };
@@ -56,7 +59,7 @@ describe("splitStatements", () => {
 
 describe("a session", () => {
   it("binds parameters by number, and returns every value unchanged", async () => {
-    await warmUp(REAL_CLOCK);
+    await warmUp(pool);
     const { a } = await start();
     const values = [2n ** 63n - 1n, -(2n ** 53n) - 1n, 1.5, "é\0x", "", new Uint8Array(), null];
     const { rows } = await run(a, "select $7, $6, $5, $4, $3, $2, $1", ...values);
@@ -88,7 +91,7 @@ describe("a session", () => {
 
   it("survives a spilled rollback and a VACUUM when no page is cached", async () => {
     const { storage, a, b } = await start();
-    storage.isCold = true;
+    storage.slowness = Promise.resolve();
     const fill = `${NUMBERS} insert into t select i, randomblob(3000) from n limit 200`;
     await run(a, `pragma cache_size = 10; begin; ${fill}; rollback`);
     assertEquals(storage.writes, 1);
@@ -189,7 +192,8 @@ describe("the write lock", () => {
 
   it("times out, and is released with a rollback when its holder closes", async () => {
     const { storage, engine, a } = await start();
-    const b = await engine.connect(20);
+    const b = await engine.connect();
+    b.timeouts.lock = 20;
     await run(a, "begin; insert into t (k) values (1)");
     assertEquals(await failure(run(b, "delete from t")), "55P03");
     await a.close();
@@ -199,10 +203,54 @@ describe("the write lock", () => {
   });
 });
 
+describe("a transaction that has only read", () => {
+  it("blocks no writer, and keeps its snapshot", async () => {
+    const { a, b } = await start();
+    await run(a, "begin; select * from t");
+    await run(b, "insert into t (k) values (1)");
+    assertEquals(await keys(a), []);
+    await run(a, "commit");
+    assertEquals(await keys(a), [1]);
+  });
+
+  it("can write after a commit that has not changed what it has read", async () => {
+    const { a, b } = await start();
+    await run(a, "begin; savepoint s; create temp table own (k); select * from t where k = 2");
+    await run(b, "insert into t (k) values (1)");
+    await run(
+      a,
+      "insert into t (k) select max(k) + 1 from t; select * from own; release s; commit",
+    );
+    assertEquals(await keys(b), [1, 2]);
+  });
+
+  it("cannot write after a commit that has changed what it has read, and releases the lock", async () => {
+    const { a, b, storage } = await start();
+    await run(a, "begin; select count(*) from t");
+    await run(b, "insert into t (k) values (1)");
+    assertEquals(await failure(run(a, "insert into t (k) values (2)")), "40001");
+    await run(b, "insert into t (k) values (3)");
+    assertEquals((await run(a, "commit")).command, "ROLLBACK");
+    assertEquals([await keys(a), storage.openViews], [[1, 3], 0]);
+  });
+});
+
 describe("an engine", () => {
+  it("serves other sessions while one waits for a page", async () => {
+    const { storage, a, b } = await start();
+    const page = Promise.withResolvers<void>();
+    storage.slowness = page.promise;
+    const slow = keys(a);
+    assert(await isPending(slow));
+    storage.slowness = undefined;
+    await run(b, "insert into t (k) values (1)");
+    page.resolve();
+    assertEquals(await slow, []);
+  });
+
   it("on a replica keeps a read point for each transaction, and rejects writes", async () => {
     const { storage, a } = await start();
-    const replica = await SqlEngine.open(new MemoryStorage(storage), REAL_CLOCK);
+    const replica = new SqlEngine(new MemoryStorage(storage), pool);
     const [early, late] = await Promise.all([replica.connect(), replica.connect()]);
     await run(early, "begin; select * from sqlite_schema");
     await run(a, "insert into t (k) values (1)");
@@ -213,10 +261,11 @@ describe("an engine", () => {
     assertEquals(late.status, "idle");
   });
 
-  it("serves new sessions after SQLite's stack has overflowed", async () => {
+  it("ends only the session in which SQLite's stack has overflowed", async () => {
     const { engine, a, b } = await start();
     assertEquals(await failure(run(a, `select 1${"+k".repeat(100_000)} from t`)), "XX000");
-    assert(b.ended.aborted);
+    assert(a.ended.aborted);
+    assertEquals(await keys(b), []);
     assertEquals(await keys(await engine.connect()), []);
   });
 });

@@ -11,12 +11,19 @@ export class SqlError extends Error {
   /** True if the session ends with the error. */
   readonly isFatal: boolean;
   readonly hint: string | undefined;
+  /** The function of PostgreSQL that raises this error, for a driver that recognizes the error by it. */
+  readonly routine: string | undefined;
 
-  constructor(code: string, message: string, options: { isFatal?: boolean; hint?: string } = {}) {
+  constructor(
+    code: string,
+    message: string,
+    options: { isFatal?: boolean; hint?: string; routine?: string } = {},
+  ) {
     super(message);
     this.code = code;
     this.isFatal = options.isFatal ?? false;
     this.hint = options.hint;
+    this.routine = options.routine;
   }
 }
 
@@ -68,7 +75,7 @@ const BY_MESSAGE: readonly (readonly [RegExp, string])[] = [
 
 const DIALECT_HINT = "The SQL dialect is SQLite's, and not PostgreSQL's.";
 const CATALOG_HINT = "The SQL dialect is SQLite's, and there is no pg_catalog. " +
-  "To list the tables, use: select * from sqlite_schema";
+  "Use psql's \\dt and \\d, or: select * from sqlite_schema";
 
 /** A syntax error and an unknown function. */
 const CODES_OF_DIALECT = ["42601", "42883"];
@@ -77,7 +84,9 @@ const CODES_OF_DIALECT = ["42601", "42883"];
 export function fromSqlite(resultCode: number, message: string, sql: string): SqlError {
   const code = BY_RESULT_CODE[resultCode] ?? BY_RESULT_CODE[resultCode & 0xff] ??
     BY_MESSAGE.find(([pattern]) => pattern.test(message))?.[1] ?? "42000";
-  if (code === "25006") return new SqlError(code, "cannot write on a read-only replica");
+  if (code === "25006") {
+    return new SqlError(code, "cannot write on a replica, or in a read-only transaction");
+  }
   if (code === "0A000") {
     return new SqlError(code, "ATTACH, VACUUM INTO and pragmas that change storage are refused");
   }

@@ -1,5 +1,6 @@
 /**
- * One WebAssembly instance of SQLite, which the sessions of an engine use in turns.
+ * The WebAssembly instances of SQLite. An instance can suspend only one call, so each session has its
+ * own, and a session that waits for a page stops no other.
  *
  * @module
  */
@@ -7,7 +8,7 @@
 import type { Clock } from "../platform/platform.ts";
 import { fatal, messageOf, SqlError } from "./errors.ts";
 import { type Caller, registerVfs, type VfsHost } from "./vfs.ts";
-import { OK, type Wasm } from "./wasm.ts";
+import { instantiate, OK, type Wasm } from "./wasm.ts";
 
 /** How long SQLite may keep the event loop from running. Unit: milliseconds. */
 const TIME_SLICE = 20;
@@ -16,6 +17,9 @@ const PROGRESS_INTERVAL = 1000;
 /** About how long those instructions take. Unit: milliseconds. */
 const PROGRESS_MS = 0.05;
 
+/** The most instances that wait for a session, and the most memory that such an instance has, in bytes. */
+const IDLE = { instances: 32, memory: 2 ** 25 };
+
 const ACTION_PRAGMA = 19;
 const ACTION_ATTACH = 24;
 const DENY = 1;
@@ -23,26 +27,55 @@ const DENY = 1;
 const FIXED_PRAGMAS =
   /^(encoding|journal_mode|locking_mode|page_size|temp_store|writable_schema|schema_version|hard_heap_limit)$/i;
 
-/** An instance is not re-entrant, so all calls into it are made inside `turn`. */
+/** The instances of one process. They are used again, because a new one takes some milliseconds. */
+export class InstancePool {
+  readonly clock: Clock;
+  readonly #idle: SqliteInstance[] = [];
+  /** When SQLite must let the event loop run. Absent if it has not run since the loop last did. */
+  #sliceEnd: number | undefined;
+
+  constructor(clock: Clock) {
+    this.clock = clock;
+  }
+
+  async take(): Promise<SqliteInstance> {
+    return this.#idle.pop() ?? new SqliteInstance(await instantiate(), this);
+  }
+
+  /** Takes back an instance without a connection. Its memory never shrinks, so a large one is dropped. */
+  giveBack(instance: SqliteInstance): void {
+    const isSmall = instance.wasm.HEAPU8.length <= IDLE.memory;
+    if (isSmall && this.#idle.length < IDLE.instances) this.#idle.push(instance);
+  }
+
+  /**
+   * Lets the event loop run, if the instances together have used their time. Waits on a timer, because
+   * Deno runs some 60 `setImmediate`s in a row before it polls sockets.
+   */
+  pauseIfDue(): Promise<void> | undefined {
+    const { clock } = this;
+    if (this.#sliceEnd !== undefined) {
+      return clock.now() > this.#sliceEnd ? clock.sleep(0) : undefined;
+    }
+    this.#sliceEnd = clock.now() + TIME_SLICE;
+    clock.after(0, () => this.#sliceEnd = undefined);
+    return undefined;
+  }
+}
+
+/** An instance. It is not re-entrant, so all calls into it are made inside `run`, one after the other. */
 export class SqliteInstance implements VfsHost {
   readonly wasm: Wasm;
-  readonly #clock: Clock;
-  readonly #onCrash: (error: SqlError) => void;
+  readonly #pool: InstancePool;
   readonly #progressKey: number;
   readonly #authorizerKey: number;
   #caller: Caller | undefined;
-  #queue: Promise<unknown> = Promise.resolve();
   #crash: SqlError | undefined;
   #suspension: Promise<number> | undefined;
-  /** When SQLite must next yield. Only the time spent in turns counts against a slice. */
-  #sliceEnd = TIME_SLICE;
-  #lastTurnEnd = 0;
 
-  /** `onCrash` is called if the instance traps, for example on a stack overflow. */
-  constructor(wasm: Wasm, clock: Clock, onCrash: (error: SqlError) => void) {
+  constructor(wasm: Wasm, pool: InstancePool) {
     this.wasm = wasm;
-    this.#clock = clock;
-    this.#onCrash = onCrash;
+    this.#pool = pool;
     registerVfs(this);
     this.#progressKey = this.#register(() => this.suspendFor(() => this.#progress()));
     this.#authorizerKey = this.#register((_, action, name, value) => {
@@ -54,26 +87,20 @@ export class SqliteInstance implements VfsHost {
     return this.#caller!;
   }
 
-  /** Runs `work` when all earlier turns have ended. `work` must throw only `SqlError`s. */
-  turn<T>(caller: Caller, work: () => Promise<T>): Promise<T> {
-    const result = this.#queue.then(async () => {
-      this.#sliceEnd += this.#clock.now() - this.#lastTurnEnd;
-      if (this.#clock.now() > this.#sliceEnd) await this.#yield();
-      if (this.#crash) throw this.#crash;
-      this.#caller = caller;
-      try {
-        return await work();
-      } catch (error) {
-        if (error instanceof SqlError) throw error;
-        this.#crash = fatal("XX000", `SQLite crashed: ${messageOf(error)}`);
-        this.#onCrash(this.#crash);
-        throw this.#crash;
-      } finally {
-        this.#lastTurnEnd = this.#clock.now();
-      }
-    });
-    this.#queue = result.catch(() => {});
-    return result;
+  /** Runs `work`. Any error but a `SqlError` is a trap, such as a stack overflow, and ends the instance. */
+  async run<T>(caller: Caller, work: () => Promise<T>): Promise<T> {
+    await this.#pool.pauseIfDue();
+    if (this.#crash) throw this.#crash;
+    this.#caller = caller;
+    try {
+      return await work();
+    } catch (error) {
+      if (error instanceof SqlError) throw error;
+      this.#crash = fatal("XX000", `SQLite crashed: ${messageOf(error)}`);
+      throw this.#crash;
+    } finally {
+      this.#caller = undefined;
+    }
   }
 
   /** Asyncify resumes a suspended call by calling the same callback a second time. */
@@ -81,7 +108,7 @@ export class SqliteInstance implements VfsHost {
     const resumed = this.#suspension;
     this.#suspension = undefined;
     if (resumed) return this.wasm.handleAsync(() => resumed);
-    const result = work();
+    const result = this.#pool.pauseIfDue()?.then(work) ?? work();
     if (typeof result === "number") return result;
     this.#suspension = result;
     return this.wasm.handleAsync(() => result);
@@ -101,17 +128,10 @@ export class SqliteInstance implements VfsHost {
     return key;
   }
 
-  /** Waits on a timer, because Deno runs some 60 `setImmediate`s in a row before it polls sockets. */
-  async #yield(): Promise<void> {
-    await this.#clock.sleep(0);
-    this.#sliceEnd = this.#clock.now() + TIME_SLICE;
-  }
-
   /** Returns 1 to interrupt the statement. SQLite also asks after a commit, when it is too late. */
-  #progress(): number | Promise<number> {
-    this.#clock.spend(PROGRESS_MS);
-    const answer = () => this.caller.isInterrupted() && !this.caller.file.hasCommitted ? 1 : 0;
-    return this.#clock.now() > this.#sliceEnd ? this.#yield().then(answer) : answer();
+  #progress(): number {
+    this.#pool.clock.spend(PROGRESS_MS);
+    return this.caller.isInterrupted() && !this.caller.file.hasCommitted ? 1 : 0;
   }
 
   #isAllowed(action: number, name: number, value: number): boolean {

@@ -1,16 +1,17 @@
 /**
  * One client's transactions: when they hold the write lock, and when the client may hear of them.
  *
- * A statement runs in one turn of the instance, so no other session commits while it reads. An
- * explicit transaction spans several turns, so on the writer it holds the write lock throughout.
- * The wait for durability comes after the turn, which lets many commits be in flight at once.
+ * A transaction reads a snapshot, and takes the write lock at its first write. The wait for durability
+ * comes after the lock is released, which lets many commits be in flight at once.
  *
  * @module
  */
 
-import { type Description, type Result, SqliteConnection, type SqliteValue } from "./connection.ts";
+import type { CancelTimer } from "../platform/platform.ts";
+import { type Result, SqliteConnection, type SqliteValue } from "./connection.ts";
+import { EarlierReads, type Work } from "./earlier_reads.ts";
 import { fatal, messageOf, SqlError } from "./errors.ts";
-import type { SqliteInstance } from "./instance.ts";
+import type { InstancePool, SqliteInstance } from "./instance.ts";
 import type { Statement } from "./statements.ts";
 import type { Storage } from "./storage.ts";
 import type { Caller } from "./vfs.ts";
@@ -23,7 +24,32 @@ export interface StatementResult extends Result {
   readonly command: string;
 }
 
-const NO_RESULT: Result = { columns: [], rows: [], changes: 0 };
+/** The result of a statement that gives nothing. */
+export const NO_RESULT: Result = { columns: [], rows: [], changes: 0 };
+
+/** The time limits of a session, with the meanings of PostgreSQL. Unit: milliseconds, or 0 for none. */
+export interface Timeouts {
+  /**
+   * The wait for the write lock. A client with a deadline should set it lower. Otherwise, under
+   * overload, every transaction gets the lock just before its client gives up, and none commits.
+   */
+  lock: number;
+  statement: number;
+  idleInTransaction: number;
+}
+
+/** How long a session may be idle with the write lock, if another waits for it. Unit: milliseconds. */
+const IDLE_WITH_LOCK = 5000;
+
+/** How often an idle transaction is checked against its limits. Unit: milliseconds. */
+const IDLE_CHECK = 100;
+
+/** What the sessions of an engine share. */
+interface Shared {
+  readonly storage: Storage;
+  readonly lock: WriteLock;
+  readonly pool: InstancePool;
+}
 
 function endsTransaction(command: string): boolean {
   return command === "COMMIT" || command === "ROLLBACK";
@@ -36,10 +62,16 @@ function outcomeUnknown(cause: unknown): SqlError {
 
 /** A session. Its user must wait for one statement to end before starting the next. */
 export class SqliteSession {
+  readonly timeouts: Timeouts = { lock: 10_000, statement: 0, idleInTransaction: 0 };
+  /** Whether the client has asked that transactions cannot write: all, or the open one. */
+  readonly readOnly: { byDefault: boolean; transaction?: boolean | undefined } = {
+    byDefault: false,
+  };
   readonly #storage: Storage;
+  readonly #pool: InstancePool;
   readonly #instance: SqliteInstance;
   readonly #lock: WriteLock;
-  readonly #lockTimeout: number;
+  readonly #earlierReads = new EarlierReads();
   readonly #connection: SqliteConnection;
   readonly #file: VolumeFile;
   readonly #caller: Caller;
@@ -50,23 +82,43 @@ export class SqliteSession {
   /** True from when a transaction's pages go to storage until its view ends. */
   #hasWritten = false;
   #running: Promise<unknown> = Promise.resolve();
+  /** Why the running statement could not read a page. */
+  #readError: SqlError | undefined;
+  /** Stops the timer of the running statement, or of the idle transaction. */
+  #cancelTimer: CancelTimer | undefined;
 
-  /** @param lockTimeout The longest wait for the write lock. Unit: milliseconds. */
-  constructor(storage: Storage, instance: SqliteInstance, lock: WriteLock, lockTimeout: number) {
+  constructor({ storage, lock, pool }: Shared, instance: SqliteInstance) {
     this.#storage = storage;
+    this.#pool = pool;
     this.#instance = instance;
     this.#lock = lock;
-    this.#lockTimeout = lockTimeout;
     this.#connection = new SqliteConnection(instance.wasm);
     this.#file = new VolumeFile(storage);
     this.#caller = {
       file: this.#file,
       reserve: () => {
-        if (storage.isReadOnly) return READONLY;
-        return lock.tryAcquire(this) ? OK : BUSY;
+        if (this.isReadOnly) return READONLY;
+        return this.#isLatest && lock.tryAcquire(this) ? OK : BUSY;
       },
       isInterrupted: () => this.#interruption !== undefined,
+      onReadError: (error) => {
+        this.#readError = error instanceof SqlError
+          ? error
+          : new SqlError("58030", messageOf(error));
+      },
     };
+  }
+
+  get isOnReplica(): boolean {
+    return this.#storage.isReadOnly;
+  }
+
+  get isReadOnly(): boolean {
+    return this.isOnReplica || (this.readOnly.transaction ?? this.readOnly.byDefault);
+  }
+
+  get #isLatest(): boolean {
+    return this.#file.view?.isLatest() ?? true;
   }
 
   /** Whether an explicit transaction is open, and whether one of its statements has failed. */
@@ -88,25 +140,28 @@ export class SqliteSession {
   }
 
   /** Runs a statement. Resolves, or rejects with a `SqlError`, when the client may hear of it. */
-  async run(
-    statement: Statement,
-    parameters: readonly SqliteValue[] = [],
-  ): Promise<StatementResult> {
-    const isDoomed = this.#status === "failed" && statement.command === "COMMIT";
-    const { text, command } = isDoomed ? { text: "rollback", command: "ROLLBACK" } : statement;
-    const result = await this.#perform(command, async () => {
+  run({ text, command }: Statement, parameters?: readonly SqliteValue[]): Promise<StatementResult> {
+    return this.runWith(command, (connection) => connection.execute(text, parameters));
+  }
+
+  /** Runs the work of one statement as {@link run} does. If it throws, the statement has no effect. */
+  async runWith(asked: string, work: Work): Promise<StatementResult> {
+    const isDoomed = this.#status === "failed" && asked === "COMMIT";
+    const command = isDoomed ? "ROLLBACK" : asked;
+    const result = await this.#perform(command, async (connection) => {
       if (command === "ATTACH") throw new SqlError("0A000", "ATTACH is refused");
-      if (endsTransaction(command) && !this.#connection.isInTransaction) return NO_RESULT;
-      return await this.#connection.execute(text, parameters);
+      if (endsTransaction(command) && !connection.isInTransaction) return NO_RESULT;
+      const result = await (isDoomed ? connection.execute("rollback") : work(connection));
+      const mayLockLater = !this.isOnReplica && !this.#lock.isHeldBy(this);
+      if (connection.isInTransaction && mayLockLater) this.#earlierReads.add(work, result);
+      return result;
     });
     return { ...result, command };
   }
 
-  /** Finds the columns and parameters of a statement without running it. */
-  async describe({ text, command }: Statement): Promise<Description> {
-    const isControl = endsTransaction(command) || command === "ROLLBACK TO";
-    if (isControl) return { columns: [], parameterCount: 0 };
-    return await this.#perform(command, () => this.#connection.describe(text));
+  /** Runs work that only reads the schema. */
+  async inspect<T>(work: Work<T>): Promise<T> {
+    return await this.#perform("DESCRIBE", work);
   }
 
   /** Fails the open transaction, if there is one, for an error that arose outside the session. */
@@ -126,8 +181,12 @@ export class SqliteSession {
     this.#ended.abort(reason);
     this.#interrupt(reason);
     await this.#running;
-    // The turn fails only if the instance has crashed, and then there is no connection to close.
-    await this.#instance.turn(this.#caller, () => this.#connection.close()).catch(() => {});
+    this.#cancelTimer?.();
+    await this.#instance.run(this.#caller, () => this.#connection.close()).then(
+      () => this.#pool.giveBack(this.#instance),
+      // The instance has crashed, and has no connection to close.
+      () => {},
+    );
     this.#lock.release(this);
     this.#file.takeView()?.abandon();
   }
@@ -137,41 +196,81 @@ export class SqliteSession {
     this.#lock.stopWaiting(this, reason);
   }
 
-  /** Takes `work` through the life of a statement: the lock, a turn, and the wait for storage. */
-  #perform<T>(command: string, work: () => Promise<T>): Promise<T> {
+  /** Takes `work` through the life of a statement: the lock, SQLite, and the wait for storage. */
+  #perform<T>(command: string, work: Work<T>): Promise<T> {
     this.ended.throwIfAborted();
     if (this.#status === "failed" && !command.startsWith("ROLLBACK")) {
       const message = "current transaction is aborted, commands ignored until end of transaction";
       throw new SqlError("25P02", `${message} block`);
     }
     this.#interruption = undefined;
+    this.#readError = undefined;
+    this.#limitStatement();
     const result = this.#withLock(command, work)
       .catch((error) => this.#fail(error))
-      .finally(() => this.#awaitStorage(command));
+      .finally(() => this.#awaitStorage(command))
+      .finally(() => this.#limitIdleness());
     this.#running = result.catch(() => {});
     return result;
   }
 
-  /** An autocommit statement first tries without the lock, so that a read never waits for it. */
-  async #withLock<T>(command: string, work: () => Promise<T>): Promise<T> {
-    const turn = () => this.#instance.turn(this.#caller, () => this.#transact(command, work));
-    const mustLock = this.#status === "open" && !this.#storage.isReadOnly;
-    if (mustLock && !endsTransaction(command)) await this.#lock.acquire(this, this.#lockTimeout);
+  #limitStatement(): void {
+    const { statement } = this.timeouts;
+    const expire = () =>
+      this.#interrupt(new SqlError("57014", "canceling statement due to statement timeout"));
+    this.#cancelTimer?.();
+    this.#cancelTimer = statement > 0 ? this.#pool.clock.after(statement, expire) : undefined;
+  }
+
+  #limitIdleness(): void {
+    this.#cancelTimer?.();
+    if (this.#status === "idle") {
+      this.readOnly.transaction = undefined;
+      return;
+    }
+    const { clock } = this.#pool;
+    const since = clock.now();
+    this.#cancelTimer = clock.every(IDLE_CHECK, () => {
+      const blocksOthers = this.#lock.isHeldBy(this) && this.#lock.isWanted;
+      const limits = [this.timeouts.idleInTransaction, blocksOthers ? IDLE_WITH_LOCK : 0];
+      if (!limits.some((limit) => limit > 0 && clock.now() - since >= limit)) return;
+      const why = blocksOthers ? ", while another waited for its write lock" : "";
+      void this.close(
+        fatal("25P03", `the transaction was rolled back: it was idle for too long${why}`),
+      );
+    });
+  }
+
+  /** A statement first tries without the lock, so that a read never waits for it. */
+  async #withLock<T>(command: string, work: Work<T>): Promise<T> {
+    const attempt = (work: Work<T>) =>
+      this.#instance.run(this.#caller, () => this.#transact(command, work));
     try {
-      return await turn();
+      return await attempt(work);
     } catch (error) {
       const wasBusy = error instanceof SqlError && error.code === "55P03";
       if (!wasBusy || this.#interruption) throw error;
-      await this.#lock.acquire(this, this.#lockTimeout);
-      return await turn();
+      if (!this.#connection.isInTransaction) this.#file.takeView()?.abandon();
+      await this.#lock.acquire(this, this.timeouts.lock);
+      return await attempt(async (connection) => {
+        if (!this.#isLatest) await this.#beginAgain();
+        return await work(connection);
+      });
     }
   }
 
-  /** Runs `work` in a turn, and logs what it has committed. */
-  async #transact<T>(command: string, work: () => Promise<T>): Promise<T> {
+  /** Moves a transaction that has only read to the latest state. */
+  async #beginAgain(): Promise<void> {
+    await this.#connection.execute("rollback");
+    this.#file.takeView()!.abandon();
+    await this.#earlierReads.repeat(this.#connection);
+  }
+
+  /** Runs `work` in the instance, and logs what it has committed. */
+  async #transact<T>(command: string, work: Work<T>): Promise<T> {
     try {
       if (this.#interruption && !endsTransaction(command)) throw this.#interruption;
-      const result = await work();
+      const result = await work(this.#connection);
       await this.#logCommitted();
       this.#status = this.#connection.isInTransaction ? "open" : "idle";
       return result;
@@ -179,7 +278,10 @@ export class SqliteSession {
       if (error instanceof SqlError) await this.#undo(command);
       throw error;
     } finally {
-      if (!this.#connection.isInTransaction) this.#lock.release(this);
+      if (!this.#connection.isInTransaction) {
+        this.#lock.release(this);
+        this.#earlierReads.clear();
+      }
     }
   }
 
@@ -210,7 +312,8 @@ export class SqliteSession {
   #fail(error: SqlError): never {
     this.failTransaction();
     if (error.isFatal) void this.close(error);
-    throw this.ended.aborted && !error.isFatal ? this.ended.reason : error;
+    if (error.isFatal) throw error;
+    throw this.ended.aborted ? this.ended.reason : this.#readError ?? this.#interruption ?? error;
   }
 
   /** Waits until all that the statement has read or written is durable. */

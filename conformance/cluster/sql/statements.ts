@@ -12,12 +12,19 @@ export interface Statement {
 }
 
 const COMMENT = /--[^\n]*|\/\*[^]*?(?:\*\/|$)/;
-const QUOTED = /'[^']*'?|"[^"]*"?|`[^`]*`?|\[[^\]]*\]?/;
-const TOKEN = new RegExp(`${COMMENT.source}|${QUOTED.source}|[\\w$\\x80-\\uffff]+|\\S`, "g");
+const STRING = /\b[eE]'[^'\\]*(?:(?:\\[^]|'')[^'\\]*)*'|'[^']*(?:''[^']*)*'?/;
+const NAME = /"[^"]*"?|`[^`]*`?|\[[^\]]*\]?|[\w$\x80-\uffff]+/;
+
+/** Matches each comment and each token. An operator is a token for each of its characters. */
+export const TOKEN: RegExp = new RegExp(
+  `${COMMENT.source}|${STRING.source}|${NAME.source}|\\S`,
+  "g",
+);
 
 const SYNONYMS: Readonly<Record<string, string>> = {
   END: "COMMIT",
   REPLACE: "INSERT",
+  START: "BEGIN",
   VALUES: "SELECT",
 };
 

@@ -19,13 +19,15 @@ export interface Caller {
   /** Asked before a transaction's first write. Returns OK, BUSY or READONLY. */
   reserve(): number;
   isInterrupted(): boolean;
+  /** Told why a page cannot be read. SQLite hears only of an I/O error. */
+  onReadError(error: unknown): void;
 }
 
 /** What the VFS needs of the instance that it serves. */
 export interface VfsHost {
   readonly wasm: Wasm;
   readonly caller: Caller;
-  /** Returns the result of `work` to SQLite, which is suspended only if `work` gives a promise. */
+  /** Returns the result of `work` to SQLite, which is suspended for a promise, or to let others run. */
   suspendFor(work: () => number | Promise<number>): number;
 }
 
@@ -40,17 +42,21 @@ function withPage(host: VfsHost, number: number, use: (page: Uint8Array) => void
     use(page);
     return OK;
   };
+  const fail = (error: unknown) => {
+    host.caller.onReadError(error);
+    return IOERR;
+  };
   return host.suspendFor(() => {
     try {
       const page = host.caller.file.page(number);
-      return page instanceof Uint8Array ? finish(page) : page.then(finish, () => IOERR);
-    } catch {
-      return IOERR;
+      return page instanceof Uint8Array ? finish(page) : page.then(finish, fail);
+    } catch (error) {
+      return fail(error);
     }
   });
 }
 
-/** The methods of an open file. Calls are queued, so the file is always that of the caller. */
+/** The methods of an open file, which is always that of the caller. */
 function fileMethods(host: VfsHost) {
   const { wasm } = host;
   return {
@@ -70,8 +76,10 @@ function fileMethods(host: VfsHost) {
     },
     xWrite(_file: number, from: number, length: number, low: number, high: number) {
       if (length !== PAGE_SIZE) return IOERR;
-      host.caller.file.write(join(low, high), wasm.HEAPU8.slice(from, from + length));
-      return OK;
+      return host.suspendFor(() => {
+        host.caller.file.write(join(low, high), wasm.HEAPU8.slice(from, from + length));
+        return OK;
+      });
     },
     xTruncate(_file: number, low: number, high: number) {
       host.caller.file.truncate(join(low, high));

@@ -4,10 +4,7 @@
  * @module
  */
 
-import { PAGE_SIZE, type PageSnapshot, type Storage } from "./storage.ts";
-
-/** Where SQLite's header, on page 0, has the number of pages. Unit: bytes. */
-const PAGE_COUNT_OFFSET = 28;
+import { PAGE_SIZE, pageCountIn, type PageSnapshot, type Storage } from "./storage.ts";
 
 /** The file of one connection. Nothing goes to storage from here: the session sends it. */
 export class VolumeFile {
@@ -36,9 +33,9 @@ export class VolumeFile {
     return this.#dirty.get(number) ?? this.#committed.get(number) ?? this.#view.page(number);
   }
 
-  /** The size comes from SQLite's header, so storage need not know of truncation. Unit: pages. */
+  /** The size of the file. Unit: pages. */
   size(firstPage: Uint8Array): number {
-    let pages = new DataView(firstPage.buffer, firstPage.byteOffset).getUint32(PAGE_COUNT_OFFSET);
+    let pages = pageCountIn(firstPage);
     for (const number of this.#dirty.keys()) pages = Math.max(pages, number + 1);
     return pages;
   }

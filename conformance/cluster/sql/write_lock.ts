@@ -24,16 +24,26 @@ export class WriteLock {
     return this.#holder === owner;
   }
 
-  /** Resolves when `owner` holds the lock. `timeout` is the longest wait. Unit: milliseconds. */
+  isHeldBy(owner: object): boolean {
+    return this.#holder === owner;
+  }
+
+  /** True if an owner waits for the lock. */
+  get isWanted(): boolean {
+    return this.#waiting.size > 0;
+  }
+
+  /** Resolves when `owner` holds the lock. `timeout` is the longest wait, or 0. Unit: milliseconds. */
   acquire(owner: object, timeout: number): Promise<void> {
     if (this.tryAcquire(owner)) return Promise.resolve();
     return new Promise((resolve, reject) => {
-      const cancelTimer = this.#clock.after(timeout, () => {
+      const giveUp = () => {
         const message = `another transaction held the write lock for ${timeout} ms`;
         this.stopWaiting(owner, new SqlError("55P03", message));
-      });
+      };
+      const cancelTimer = timeout > 0 ? this.#clock.after(timeout, giveUp) : undefined;
       this.#waiting.set(owner, (error) => {
-        cancelTimer();
+        cancelTimer?.();
         this.#waiting.delete(owner);
         if (error) reject(error);
         else resolve();

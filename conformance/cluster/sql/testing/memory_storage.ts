@@ -4,9 +4,7 @@
  * @module
  */
 
-import { PAGE_SIZE, type PageSnapshot, type Storage } from "../storage.ts";
-
-const ZEROS = new Uint8Array(PAGE_SIZE);
+import { EMPTY_PAGE, type PageSnapshot, type Storage } from "../storage.ts";
 
 /** A writer, or a replica of one. */
 export class MemoryStorage implements Storage {
@@ -15,8 +13,8 @@ export class MemoryStorage implements Storage {
   readonly #closing = new AbortController();
   readonly closed: AbortSignal = this.#closing.signal;
   #held: PromiseWithResolvers<void> | undefined;
-  /** If true, every page comes as a promise, as on a miss in a cache. */
-  isCold = false;
+  /** If present, every page comes after this promise, as on a miss in a cache. */
+  slowness: Promise<unknown> | undefined;
   writes = 0;
   openViews = 0;
 
@@ -41,7 +39,8 @@ export class MemoryStorage implements Storage {
   }
 
   begin(): PageSnapshot {
-    const pages = this.isReadOnly ? new Map(this.#pages) : this.#pages;
+    const pages = new Map(this.#pages);
+    const { writes } = this;
     const durable = async () => {
       await this.#held?.promise;
       this.closed.throwIfAborted();
@@ -49,12 +48,13 @@ export class MemoryStorage implements Storage {
     this.openViews++;
     return {
       page: (number) => {
-        const page = pages.get(number) ?? ZEROS;
-        return this.isCold ? Promise.resolve(page) : page;
+        const page = pages.get(number) ?? EMPTY_PAGE;
+        return this.slowness?.then(() => page) ?? page;
       },
+      isLatest: () => this.writes === writes,
       write: (changed) => {
         if (this.closed.aborted) return Promise.reject(this.closed.reason);
-        for (const [number, page] of changed) pages.set(number, page);
+        for (const [number, page] of changed) this.#pages.set(number, page);
         this.writes++;
         return Promise.resolve();
       },

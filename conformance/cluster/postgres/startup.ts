@@ -5,7 +5,7 @@
  */
 
 import type { Socket } from "node:net";
-import { fatal } from "./errors.ts";
+import { fatal } from "../sql/errors.ts";
 import { cString, errorMessage, type Fields, int32, message } from "./messages.ts";
 import { Reader } from "./streams.ts";
 

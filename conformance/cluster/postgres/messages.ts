@@ -5,7 +5,7 @@
  */
 
 import { Buffer } from "node:buffer";
-import { fatal, type SqlError } from "./errors.ts";
+import { fatal, type SqlError } from "../sql/errors.ts";
 
 export function int16(value: number): Buffer {
   const bytes = Buffer.allocUnsafe(2);
@@ -38,10 +38,11 @@ export function message(type: string, fields: readonly Uint8Array[] = []): Buffe
 }
 
 /** An ErrorResponse. */
-export function errorMessage({ code, message: text, hint, isFatal }: SqlError): Buffer {
+export function errorMessage({ code, message: text, hint, routine, isFatal }: SqlError): Buffer {
   const severity = isFatal ? "FATAL" : "ERROR";
   const fields = [`S${severity}`, `V${severity}`, `C${code}`, `M${text.replaceAll("\0", "")}`];
-  if (hint) fields.push(`H${hint}`);
+  if (hint) fields.push(`H${hint.replaceAll("\0", "")}`);
+  if (routine) fields.push(`R${routine}`);
   return message("E", [...fields, ""].map(cString));
 }
 

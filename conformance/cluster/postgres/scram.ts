@@ -7,7 +7,7 @@
 import { Buffer } from "node:buffer";
 import { createHash, createHmac, pbkdf2Sync, randomBytes, timingSafeEqual } from "node:crypto";
 import type { Socket } from "node:net";
-import { fatal } from "./errors.ts";
+import { fatal } from "../sql/errors.ts";
 import { type Fields, int32, message, violation } from "./messages.ts";
 import { MAX_LOGIN_MESSAGE } from "./startup.ts";
 import type { Reader } from "./streams.ts";

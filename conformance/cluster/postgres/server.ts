@@ -7,12 +7,13 @@
 import { Buffer } from "node:buffer";
 import { randomBytes } from "node:crypto";
 import type { Socket } from "node:net";
-import type { SqlEngine } from "./engine.ts";
-import { fatal, messageOf, SqlError } from "./errors.ts";
+import type { SqlEngine } from "../sql/engine.ts";
+import { fatal, messageOf, SqlError } from "../sql/errors.ts";
 import { cString, errorMessage, int32, message } from "./messages.ts";
 import { Queries } from "./queries.ts";
 import { authenticate } from "./scram.ts";
-import type { SqliteSession } from "./session.ts";
+import type { SqliteSession } from "../sql/session.ts";
+import { Settings } from "./settings.ts";
 import { readStartup, withLoginTimeout } from "./startup.ts";
 import { Output, Reader } from "./streams.ts";
 
@@ -21,19 +22,8 @@ export interface PostgresOptions {
   /** The password of every user. */
   readonly password: string;
   /** Finds the engine for an authenticated client. An error's `code` may be a SQLSTATE. */
-  open(database: string): Promise<SqlEngine>;
+  open(database: string): SqlEngine;
 }
-
-/** The settings that clients expect to be told. */
-const SETTINGS = {
-  server_version: "15.0 (Redoubt, with the SQL of SQLite)",
-  server_encoding: "UTF8",
-  client_encoding: "UTF8",
-  DateStyle: "ISO, MDY",
-  TimeZone: "UTC",
-  integer_datetimes: "on",
-  standard_conforming_strings: "on",
-};
 
 /** How long a client has to read its last message and hang up. Unit: milliseconds. */
 const LINGER = 2000;
@@ -63,28 +53,17 @@ async function converse(socket: Socket, output: Output, options: PostgresOptions
   try {
     await withLoginTimeout(reader, () => authenticate(socket, reader, options.password));
     output.add(message("R", [int32(0)]));
-    const { database, user, lock_timeout } = startup.parameters;
-    const lockTimeout = lockTimeoutOf(lock_timeout);
-    const engine = await openEngine(options, database || user || "");
-    await serveSession(await engine.connect(lockTimeout), reader, output);
+    const { parameters } = startup;
+    const engine = openEngine(options, parameters["database"] || parameters["user"] || "");
+    await serveSession(await engine.connect(), parameters, { reader, output });
   } finally {
     reader.release();
   }
 }
 
-/**
- * Reads the startup parameter `lock_timeout`. A client with a deadline should set it lower. Otherwise,
- * under overload, every transaction gets the lock just before its client gives up, and none commits.
- */
-function lockTimeoutOf(text: string | undefined): number | undefined {
-  if (text === undefined) return undefined;
-  if (/^[1-9]\d{0,8}$/.test(text)) return Number(text);
-  throw fatal("22023", `lock_timeout must be a number of milliseconds above 0, not "${text}"`);
-}
-
-async function openEngine(options: PostgresOptions, database: string): Promise<SqlEngine> {
+function openEngine(options: PostgresOptions, database: string): SqlEngine {
   try {
-    return await options.open(database);
+    return options.open(database);
   } catch (error) {
     // Node's errors have a code too, such as EPIPE, but no class of SQLSTATE begins with E.
     const code = String((error as { code?: unknown } | undefined)?.code);
@@ -92,7 +71,11 @@ async function openEngine(options: PostgresOptions, database: string): Promise<S
   }
 }
 
-async function serveSession(session: SqliteSession, reader: Reader, output: Output): Promise<void> {
+async function serveSession(
+  session: SqliteSession,
+  startup: Readonly<Record<string, string>>,
+  { reader, output }: { readonly reader: Reader; readonly output: Output },
+): Promise<void> {
   const key = randomBytes(8);
   key[0]! &= 0x7f; // Clients take the first four bytes for a process id, which is positive.
   sessionsByKey.set(key.toString("hex"), session);
@@ -101,9 +84,10 @@ async function serveSession(session: SqliteSession, reader: Reader, output: Outp
   reader.onDisconnect = () => void session.close();
   try {
     session.ended.throwIfAborted();
-    for (const setting of Object.entries(SETTINGS)) output.add(message("S", setting.map(cString)));
+    const settings = new Settings(session, startup);
+    for (const setting of settings.reported) output.add(message("S", setting.map(cString)));
     output.add(message("K", [key]));
-    await new Queries(session, reader, output).serve();
+    await new Queries(session, settings, reader, output).serve();
   } finally {
     sessionsByKey.delete(key.toString("hex"));
     void session.close();

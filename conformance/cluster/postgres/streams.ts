@@ -7,7 +7,7 @@
 import { Buffer } from "node:buffer";
 import type { Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import { fatal } from "./errors.ts";
+import { fatal } from "../sql/errors.ts";
 import { Fields, violation } from "./messages.ts";
 
 /** How much may wait in memory in each direction, besides one message. Unit: bytes. */

@@ -6,11 +6,12 @@ import { type AddressInfo, connect, createServer, type Server, type Socket } fro
 import { setTimeout as sleep } from "node:timers/promises";
 import pg from "pg";
 import { REAL_CLOCK } from "../platform/real.ts";
-import { SqlEngine } from "./engine.ts";
+import { SqlEngine } from "../sql/engine.ts";
+import { InstancePool } from "../sql/instance.ts";
 import { int32, message } from "./messages.ts";
-import { servePostgres } from "./postgres.ts";
+import { servePostgres } from "./server.ts";
 import { readStartup, startupMessage } from "./startup.ts";
-import { MemoryStorage } from "./testing/memory_storage.ts";
+import { MemoryStorage } from "../sql/testing/memory_storage.ts";
 
 const PASSWORD = "secret";
 const HOST = "127.0.0.1";
@@ -68,11 +69,11 @@ async function startServer(): Promise<void> {
   servers = [];
   clients = [];
   storage = new MemoryStorage();
-  const engine = await SqlEngine.open(storage, REAL_CLOCK);
+  const engine = new SqlEngine(storage, new InstancePool(REAL_CLOCK));
   const open = (database: string) => {
-    if (database === "main") return Promise.resolve(engine);
+    if (database === "main") return engine;
     const code = database === "missing" ? "3D000" : "EPIPE";
-    return Promise.reject(Object.assign(new Error("cannot open"), { code }));
+    throw Object.assign(new Error("cannot open"), { code });
   };
   port = await listen((socket) => servePostgres(socket, { password: PASSWORD, open }));
   await (await login()).query("create table t (k integer primary key, v text)");
@@ -116,7 +117,7 @@ describe("servePostgres", () => {
 
   itWithServer("gives pg numbers, exact large integers, buffers and nulls", async () => {
     const client = await login();
-    const sql = "select $1 a, $2 b, $3 c, $4 d, $5 e, $6 f";
+    const sql = "select $1::int a, $2::bigint b, $3::real c, $4::bytea d, $5 e, $6 f";
     const values = [5, "9223372036854775807", 0.25, Buffer.from([0, 255]), null, "007"];
     assertEquals(Object.values((await client.query(sql, values)).rows[0]), values);
   });
@@ -145,11 +146,52 @@ describe("servePostgres", () => {
     assertEquals(await keys(), "2,6,7");
   });
 
-  itWithServer("refuses another encoding, and names the dialect at a syntax error", async () => {
+  itWithServer(
+    "refuses another encoding, and names the dialect at an unknown function",
+    async () => {
+      const client = await login();
+      assertEquals(await failure(client.query("pragma encoding = 'UTF-16'")), "0A000");
+      const { hint } = await assertRejects(() => client.query("select now()")) as { hint: string };
+      assertStringIncludes(hint, "SQLite's");
+    },
+  );
+
+  itWithServer("answers SET and SHOW, and refuses a setting that it would ignore", async () => {
+    const client = await login({ application_name: "first" });
+    const show = async (name: string) => (await client.query(`show ${name}`)).rows[0][name];
+    await client.query(
+      "SET application_name = 'It''s'; set TIME ZONE 'UTC'; SET lock_timeout TO '2s'",
+    );
+    assertEquals([await show("application_name"), await show("lock_timeout")], ["It's", "2000ms"]);
+    await client.query("reset all");
+    assertEquals(await show("application_name"), "first");
+    assertEquals(await failure(client.query("set time zone 'Asia/Tokyo'")), "0A000");
+    assertEquals(await failure(client.query("set work_mem = 1")), "42704");
+    await client.query("set statement_timeout = 20");
+    assertEquals(await failure(client.query(ENDLESS)), "57014");
+  });
+
+  itWithServer("lets a read-only transaction have any isolation level, and not write", async () => {
     const client = await login();
-    assertEquals(await failure(client.query("pragma encoding = 'UTF-16'")), "0A000");
-    const { hint } = await assertRejects(() => client.query("select 1::int")) as { hint: string };
-    assertStringIncludes(hint, "SQLite's");
+    await client.query("start transaction isolation level read committed, read only");
+    assertEquals(await failure(client.query("delete from t")), "25006");
+    await client.query("rollback work; delete from t");
+  });
+
+  itWithServer("ends an idle transaction whose write lock another waits for", async () => {
+    const [idle, waiter] = [await login(), await login()];
+    const notice = once(idle, "error");
+    await idle.query("begin; insert into t (k) values (1)");
+    assertEquals((await waiter.query("insert into t (k) values (1)")).rowCount, 1);
+    assertEquals((await notice)[0].code, "25P03");
+  });
+
+  itWithServer("refuses a prepared statement whose result has changed its type", async () => {
+    const client = await login();
+    const prepared = { name: "p", text: "select v from t" };
+    await client.query(prepared);
+    await client.query("drop table t; create table t (v integer)");
+    assertEquals(await failure(client.query(prepared)), "0A000");
   });
 
   itWithServer("sends a result in parts if the client asks for that", async () => {
@@ -193,7 +235,7 @@ describe("servePostgres", () => {
       storage.hold();
       const answer = failure(busy.query("insert into t (k) values (1)"));
       const notice = once(idle, "error");
-      await sleep(30);
+      while (storage.writes < 2) await sleep(5);
       storage.close("fenced");
       assertEquals(await answer, "40003");
       assertEquals((await notice)[0].code, "57P01");
@@ -204,13 +246,14 @@ describe("servePostgres", () => {
     const client = await login();
     storage.hold();
     const answer = client.query("insert into t (k) values ($1)", [1]);
-    await sleep(30);
+    while (storage.writes < 2) await sleep(5);
+    await sleep(5);
     storage.release();
     queueMicrotask(() => storage.close("fenced"));
     assertEquals((await answer).rowCount, 1);
   });
 
-  itWithServer("serves psql through a proxy, and explains why \\d cannot work", async () => {
+  itWithServer("serves psql through a proxy, with \\dt and \\d and no other catalog", async () => {
     const serverPort = port;
     port = await listen(async (client) => {
       const startup = await readStartup(client);
@@ -219,9 +262,13 @@ describe("servePostgres", () => {
       server.write(startupMessage(startup.parameters));
       client.pipe(server).pipe(client);
     });
-    const script = "insert into t values (1, 'x'); update t set v = 'y'; select * from t;\n\\d";
+    const script = "insert into t values (1, 'x'); update t set v = 'y'; select * from t;\n" +
+      "create index i on t (v);\n\\dt\n\\pset tuples_only off\n\\d t\n\\df";
     const printed = await program("psql", ["-XAt"], script);
     assertStringIncludes(printed, "INSERT 0 1\nUPDATE 1\n1|y\n");
+    assertStringIncludes(printed, "public|t|table|redoubt\n");
+    assertStringIncludes(printed, "k|integer||not null|\nv|text|||\n");
+    assertStringIncludes(printed, '"t_pkey" PRIMARY KEY, btree (k)\n    "i" btree (v)\n');
     assertStringIncludes(printed, "select * from sqlite_schema");
   });
 
@@ -230,7 +277,8 @@ describe("servePostgres", () => {
       const client = await login();
       await client.query("insert into t values (1, 0)");
       const script = "begin;\nselect v from t \\gset\nupdate t set v = :v + 1;\nend;\n";
-      const printed = await program("pgbench", ["-n", "-f-", "-c4", "-t25", "-M", mode], script);
+      const args = ["-n", "-f-", "-c4", "-t25", "--max-tries=100", "-M", mode];
+      const printed = await program("pgbench", args, script);
       assertEquals((await client.query("select v from t")).rows, [{ v: "100" }], printed);
     });
   }

@@ -5,8 +5,12 @@
  */
 
 import { Buffer } from "node:buffer";
-import type { SqliteValue } from "./connection.ts";
-import { SqlError } from "./errors.ts";
+import type { SqliteValue } from "../sql/connection.ts";
+import { SqlError } from "../sql/errors.ts";
+import type { SqliteSession } from "../sql/session.ts";
+import { splitStatements, type Statement } from "../sql/statements.ts";
+import { noSuchStatement } from "./commands.ts";
+import { ImplicitTransaction } from "./implicit_transaction.ts";
 import {
   cString,
   errorMessage,
@@ -16,11 +20,10 @@ import {
   message,
   violation,
 } from "./messages.ts";
-import { Script } from "./script.ts";
-import type { SqliteSession, StatementResult } from "./session.ts";
-import { splitStatements, type Statement } from "./statements.ts";
+import type { Settings } from "./settings.ts";
+import { type Column, NO_SHAPE, type Shape } from "./shapes.ts";
 import type { Output, Reader } from "./streams.ts";
-import { decodeParameter, encodeColumn, OID, typeOfColumn } from "./values.ts";
+import { type Answer, isDeclared, type Query, TypedSession } from "./typed_session.ts";
 
 /** The longest message of an authenticated client. Unit: bytes. */
 const MAX_MESSAGE = 64 * 2 ** 20;
@@ -34,22 +37,20 @@ const NO_DATA = message("n");
 const PORTAL_SUSPENDED = message("s");
 
 /** What Parse makes. SQLite sees the text only when the statement is described or executed. */
-interface Prepared {
+interface Prepared extends Pick<Query, "declared"> {
   /** Undefined for an empty query. */
   readonly statement: Statement | undefined;
-  types: readonly number[];
+  /** The shape that the client was told. */
+  promised?: Shape | undefined;
 }
 
 /** A statement with its parameters, and later with its answer. */
-interface Portal {
-  readonly statement: Statement | undefined;
-  readonly parameters: readonly SqliteValue[];
+interface Portal extends Prepared, Pick<Query, "arguments"> {
+  readonly prepared?: Prepared;
   readonly formats: readonly number[];
-  /** True if the client waits for a RowDescription, which is made from the rows. */
+  /** True if the client waits for a RowDescription, which is sent before the rows. */
   needsDescription: boolean;
-  /** The types that the client was told. A column without a type is sent as text. */
-  types?: readonly number[];
-  answer?: StatementResult;
+  answer?: Answer;
   rowsSent: number;
 }
 
@@ -58,27 +59,27 @@ function isBinary(formats: readonly number[], index: number): boolean {
   return formats[formats.length === 1 ? 0 : index] === 1;
 }
 
-function rowDescription(columns: readonly string[], portal?: Portal): Buffer {
+function rowDescription(columns: readonly Column[], formats: readonly number[] = []): Buffer {
   if (columns.length === 0) return NO_DATA;
-  const fields = columns.flatMap((name, index) => {
-    const type = int32(portal?.types?.[index] ?? OID.text);
-    const format = int16(isBinary(portal?.formats ?? [], index) ? 1 : 0);
+  const fields = columns.flatMap(({ name, type }, index) => {
+    const format = int16(isBinary(formats, index) ? 1 : 0);
     // A column has no table, no number in a table, no fixed size and no modifier.
-    return [cString(name), int32(0), int16(0), type, int16(-1), int32(-1), format];
+    return [cString(name), int32(0), int16(0), int32(type.oid), int16(-1), int32(-1), format];
   });
   return message("T", [int16(columns.length), ...fields]);
 }
 
-function dataRow(row: readonly SqliteValue[], { types, formats }: Portal): Buffer {
+function dataRow(row: readonly SqliteValue[], { answer, formats }: Portal): Buffer {
   const fields = row.flatMap((value, index) => {
     if (value === null) return [int32(-1)];
-    const bytes = encodeColumn(value, types?.[index] ?? OID.text, isBinary(formats, index));
+    const { type } = answer!.shape.columns[index]!;
+    const bytes = isBinary(formats, index) ? type.encode(value) : Buffer.from(type.format(value));
     return [int32(bytes.length), bytes];
   });
   return message("D", [int16(row.length), ...fields]);
 }
 
-function commandTag({ command, changes, rows }: StatementResult): string {
+function commandTag({ command, changes, rows }: Answer): string {
   if (command === "INSERT") return `INSERT 0 ${changes}`;
   if (command === "UPDATE" || command === "DELETE") return `${command} ${changes}`;
   if (command === "SELECT") return `SELECT ${rows.length}`;
@@ -88,13 +89,17 @@ function commandTag({ command, changes, rows }: StatementResult): string {
 /** Answers the queries of one client. */
 export class Queries {
   readonly #session: SqliteSession;
+  readonly #typed: TypedSession;
+  readonly #transaction: ImplicitTransaction;
   readonly #reader: Reader;
   readonly #output: Output;
   readonly #prepared = new Map<string, Prepared>();
   readonly #portals = new Map<string, Portal>();
 
-  constructor(session: SqliteSession, reader: Reader, output: Output) {
+  constructor(session: SqliteSession, settings: Settings, reader: Reader, output: Output) {
     this.#session = session;
+    this.#typed = new TypedSession(session, { settings, prepared: this.#prepared });
+    this.#transaction = new ImplicitTransaction(session, this.#typed);
     this.#reader = reader;
     this.#output = output;
   }
@@ -113,7 +118,7 @@ export class Queries {
         isSkipping = false;
         await this.#ready();
       } else if (!isSkipping) {
-        const hasSucceeded = await this.#tryMessage(type, fields);
+        const hasSucceeded = await this.#tryTo(() => this.#take(type, fields));
         if (type === "Q") await this.#ready();
         else isSkipping = !hasSucceeded;
       }
@@ -121,20 +126,26 @@ export class Queries {
   }
 
   async #ready(): Promise<void> {
+    await this.#tryTo(() => this.#transaction.end());
     if (this.#session.status === "idle") this.#portals.clear();
     this.#output.add(message("Z", [Buffer.from(STATUS[this.#session.status])]));
     await this.#output.flush();
   }
 
-  async #tryMessage(type: string, fields: Fields): Promise<boolean> {
+  async #take(type: string, fields: Fields): Promise<void> {
+    if (type === "Q") await this.#query(fields.cString());
+    else if (type === "P") this.#parse(fields);
+    else if (type === "B") this.#bind(fields);
+    else if (type === "D") await this.#describe(fields.bytes(1).toString(), fields.cString());
+    else if (type === "E") await this.#execute(this.#portal(fields.cString()), fields.int32());
+    else if (type === "C") this.#close(fields.bytes(1).toString(), fields.cString());
+    else throw violation(`a message has the type ${JSON.stringify(type)}`);
+  }
+
+  /** Returns false if the client was sent an error. */
+  async #tryTo(work: () => Promise<void>): Promise<boolean> {
     try {
-      if (type === "Q") await this.#query(fields.cString());
-      else if (type === "P") this.#parse(fields);
-      else if (type === "B") this.#bind(fields);
-      else if (type === "D") await this.#describe(fields.bytes(1).toString(), fields.cString());
-      else if (type === "E") await this.#execute(this.#portal(fields.cString()), fields.int32());
-      else if (type === "C") this.#close(fields.bytes(1).toString(), fields.cString());
-      else throw violation(`a message has the type ${JSON.stringify(type)}`);
+      await work();
       return true;
     } catch (error) {
       if (!(error instanceof SqlError) || error.isFatal) throw error;
@@ -147,12 +158,11 @@ export class Queries {
   async #query(sql: string): Promise<void> {
     const statements = splitStatements(sql);
     if (statements.length === 0) this.#output.add(EMPTY_QUERY);
-    const script = new Script(this.#session, statements);
     for (const statement of statements) {
-      const answer = await script.run(statement);
-      const needsDescription = answer.columns.length > 0;
-      const portal = { statement, parameters: [], formats: [], rowsSent: 0 };
-      await this.#execute({ ...portal, needsDescription, answer }, 0);
+      const query = { statement, declared: [], arguments: [] };
+      const answer = await this.#transaction.run(query, statement === statements.at(-1));
+      const needsDescription = answer.shape.columns.length > 0;
+      await this.#execute({ ...query, formats: [], rowsSent: 0, needsDescription, answer }, 0);
     }
   }
 
@@ -162,34 +172,39 @@ export class Queries {
     if (others.length > 0) {
       throw new SqlError("42601", "cannot insert multiple commands into a prepared statement");
     }
-    this.#prepared.set(name, { statement, types: fields.list(() => fields.int32()) });
+    this.#prepared.set(name, { statement, declared: fields.list(() => fields.int32()) });
     this.#output.add(PARSE_COMPLETE);
   }
 
   #bind(fields: Fields): void {
     const name = fields.cString();
-    const { statement, types } = this.#statement(fields.cString());
+    const prepared = this.#statement(fields.cString());
     const parameterFormats = fields.list(() => fields.int16());
-    const parameters = fields.list((index) => {
+    const given = fields.list((index) => {
       const length = fields.int32();
       if (length === -1) return null;
-      const type = types[index] ?? OID.unspecified;
-      return decodeParameter(fields.bytes(length), type, isBinary(parameterFormats, index));
+      return { bytes: fields.bytes(length), isBinary: isBinary(parameterFormats, index) };
     });
     const formats = fields.list(() => fields.int16());
-    const portal = { statement, parameters, formats, needsDescription: false, rowsSent: 0 };
-    this.#portals.set(name, portal);
+    const unstarted = { needsDescription: false, rowsSent: 0 };
+    this.#portals.set(name, { ...prepared, prepared, arguments: given, formats, ...unstarted });
     this.#output.add(BIND_COMPLETE);
   }
 
   async #describe(kind: string, name: string): Promise<void> {
     if (kind === "S") return await this.#describeStatement(this.#statement(name));
     const portal = this.#portal(name);
-    // Only the rows tell the types, so the description waits if the portal's Execute comes next.
+    // A description of its own would cost a round to storage, so it comes with the portal's Execute.
     portal.needsDescription = portal.statement !== undefined && await this.#isExecuteNext(name);
     if (portal.needsDescription) return;
-    const description = portal.statement && await this.#session.describe(portal.statement);
-    this.#output.add(rowDescription(description?.columns ?? [], portal));
+    const { columns } = portal.answer?.shape ?? await this.#promise(portal);
+    this.#output.add(rowDescription(columns, portal.formats));
+  }
+
+  async #promise(prepared: Prepared): Promise<Shape> {
+    const { statement, declared } = prepared;
+    prepared.promised = statement ? await this.#typed.describe(statement, declared) : NO_SHAPE;
+    return prepared.promised;
   }
 
   /** Looking ahead cannot hang, because a client sends Sync or Flush before it waits. */
@@ -199,24 +214,26 @@ export class Queries {
   }
 
   async #describeStatement(prepared: Prepared): Promise<void> {
-    const description = prepared.statement && await this.#session.describe(prepared.statement);
-    const length = Math.max(description?.parameterCount ?? 0, prepared.types.length);
-    prepared.types = Array.from({ length }, (_, index) => prepared.types[index] || OID.unknown);
-    const types = prepared.types.map((type) => int32(type === OID.unknown ? OID.text : type));
-    this.#output.add(message("t", [int16(length), ...types]));
-    this.#output.add(rowDescription(description?.columns ?? []));
+    const { columns, parameters } = await this.#promise(prepared);
+    const { declared } = prepared;
+    const oids = parameters.map(({ oid }, nth) => isDeclared(declared[nth]) ? declared[nth]! : oid);
+    this.#output.add(message("t", [int16(oids.length), ...oids.map(int32)]));
+    this.#output.add(rowDescription(columns));
   }
 
   /** Sends the portal's next `limit` rows, or all its rows if `limit` is 0. */
   async #execute(portal: Portal, limit: number): Promise<void> {
-    if (!portal.statement) return this.#output.add(EMPTY_QUERY);
-    portal.answer ??= await this.#session.run(portal.statement, portal.parameters);
-    const { columns, rows } = portal.answer;
-    if (portal.needsDescription) {
-      portal.needsDescription = false;
-      portal.types = columns.map((_, index) => typeOfColumn(rows.map((row) => row[index]!)));
-      this.#output.add(rowDescription(columns, portal));
+    const { statement } = portal;
+    if (!statement) return this.#output.add(EMPTY_QUERY);
+    if (portal.answer === undefined) {
+      const isLast = (await this.#reader.peekMessage(MAX_MESSAGE)).type === "S";
+      portal.answer = await this.#transaction.run({ ...portal, statement }, isLast);
+      // A driver may keep the description of the first portal for all later portals of the statement.
+      if (portal.prepared) portal.prepared.promised ??= portal.answer.shape;
     }
+    const { shape: { columns }, rows } = portal.answer;
+    if (portal.needsDescription) this.#output.add(rowDescription(columns, portal.formats));
+    portal.needsDescription = false;
     const end = limit > 0 ? Math.min(portal.rowsSent + limit, rows.length) : rows.length;
     for (const row of rows.slice(portal.rowsSent, end)) {
       this.#output.add(dataRow(row, portal));
@@ -235,7 +252,7 @@ export class Queries {
 
   #statement(name: string): Prepared {
     const prepared = this.#prepared.get(name);
-    if (!prepared) throw new SqlError("26000", `prepared statement "${name}" does not exist`);
+    if (!prepared) throw noSuchStatement(name);
     return prepared;
   }
 

@@ -1,0 +1,357 @@
+/**
+ * Finds the types of a statement's results and parameters before it runs. SQLite has no static types,
+ * and our build lacks `sqlite3_column_decltype`. So this follows the declared types of columns through
+ * the program that EXPLAIN prints, in which SQLite has resolved every name, view and subquery.
+ *
+ * A type that is inferred wrongly gives no wrong value, because each value is checked against its type.
+ * Source: sqlite.org/opcode.html, for the version of SQLite that is pinned.
+ *
+ * @module
+ */
+import {
+  BOOLEAN,
+  BYTEA,
+  DATE,
+  FLOAT8,
+  INT2,
+  INT4,
+  INT8,
+  type PgType,
+  TEXT,
+  TIMESTAMPTZ,
+  typeNamed,
+  UNTYPED,
+} from "./types.ts";
+
+/** One line of EXPLAIN. */
+export interface Instruction {
+  readonly opcode: string;
+  readonly p1: number;
+  readonly p2: number;
+  readonly p3: number;
+  readonly p4: string;
+  readonly p5: number;
+}
+
+/** The instructions that open the table or index with the root page P2, in the database P3. */
+export const OPENS_TREE: RegExp = /^(OpenRead|OpenWrite|ReopenIdx)$/;
+
+/** A program, and what is known before it runs. */
+export interface Bytecode {
+  readonly instructions: readonly Instruction[];
+  /** The types that the client has given to parameters, by SQLite's index of the parameter. */
+  readonly declared: ReadonlyMap<number, PgType>;
+  /** The types of the stored columns of a table or an index. */
+  columnsOf(open: Instruction): readonly PgType[];
+}
+
+/** What a register may hold. Without a type, that is NULL or a parameter whose type is still open. */
+interface Content {
+  readonly type?: PgType | undefined;
+  /** The parameters without a declared type that it may be. */
+  readonly parameters?: readonly number[];
+  /** The fields of a record. */
+  readonly fields?: readonly Content[];
+  /** The registers that a field was made from. RETURNING reads those after the record is stored. */
+  readonly origins?: readonly number[];
+  /** The value of a string constant. */
+  readonly text?: string;
+}
+
+/** A table or an index, a temporary table, or a view of the record in a register. */
+interface Cursor {
+  fields: readonly Content[];
+  readonly isStored?: true;
+  readonly register?: number;
+}
+
+/**
+ * A program shows only the storage class of a cast. For EXPLAIN, a cast is therefore written as a call
+ * of this function, whose second argument is this prefix and the name of the type.
+ */
+export const CAST_MARK = { function: "instr", prefix: "cast as " } as const;
+
+function table<Value>(...rows: (readonly [Value, string])[]): Map<string, Value> {
+  return new Map(rows.flatMap(([value, names]) => names.split(" ").map((one) => [one, value])));
+}
+
+/** The instructions that write a value of one type to the register P2. */
+const RESULTS = table(
+  [INT4, "Integer Rowid IdxRowid NewRowid Not IsTrue ZeroOrNull ReadCookie"],
+  [INT8, "Int64 Count Sequence Pagecount MaxPgcnt"],
+  [FLOAT8, "Real"],
+  [BYTEA, "Blob"],
+  [TEXT, "JournalMode"],
+);
+
+/** The functions whose results have one type. Any that is not listed here or below has none. */
+const FUNCTIONS = table(
+  [INT4, "length octet_length instr unicode sign like glob json_valid json_array_length charindex"],
+  [INT8, "count changes total_changes last_insert_rowid random unixepoch"],
+  [INT8, "row_number rank dense_rank ntile floor ceil"],
+  [FLOAT8, "avg total round julianday percent_rank cume_dist pi power square sqrt exp log log10"],
+  [FLOAT8, "sin cos tan asin acos atan atan2 sinh cosh tanh degrees radians stdev variance median"],
+  [
+    TEXT,
+    "lower upper trim ltrim rtrim replace hex quote typeof printf format char concat concat_ws",
+  ],
+  [TEXT, "group_concat string_agg date time datetime strftime current_time"],
+  [BYTEA, "randomblob zeroblob unhex"],
+  [DATE, "current_date"],
+  [TIMESTAMPTZ, "current_timestamp"],
+);
+
+/** The functions that return one of their arguments, each with the number of those that count. */
+const CHOICES = table([1, "abs nullif first_value last_value nth_value lag lead"], [2, "min max"]);
+
+/** The types of SQLite's affinities. */
+const AFFINITIES: Readonly<Record<string, PgType>> = { A: BYTEA, B: TEXT, D: INT8, E: FLOAT8 };
+
+/** The numeric types, each of which holds those before it. */
+const WIDTHS = [BOOLEAN, INT2, INT4, INT8, FLOAT8];
+
+const widthOf = (type: PgType) => WIDTHS.findIndex(({ oid }) => oid === type.oid);
+
+/** The type that holds the values of two types. */
+function commonType(a: PgType | undefined, b: PgType | undefined): PgType | undefined {
+  if (a === undefined || b === undefined || a === b) return a ?? b;
+  if (widthOf(a) < 0 || widthOf(b) < 0) return a === TEXT || b === TEXT ? TEXT : UNTYPED;
+  return WIDTHS[Math.max(widthOf(a), widthOf(b))];
+}
+
+/** The type of arithmetic. SQLite converts what is no number to an integer or to a float. */
+function arithmeticType(a: PgType | undefined, b: PgType | undefined): PgType {
+  const type = commonType(a, b);
+  return type === undefined || widthOf(type) < 0 ? FLOAT8 : commonType(type, INT4)!;
+}
+
+/** The types of the results, and of the parameters by SQLite's index, as far as they have any. */
+export function inferTypes(program: Bytecode) {
+  const inference = new Inference(program);
+  const { instructions } = program;
+  // A program begins with a jump to its end, where it loads its constants.
+  const constants = instructions[0]!.p2 || instructions.length;
+  for (let address = constants; address < instructions.length; address++) inference.take(address);
+  for (let address = 1; address < constants; address++) inference.take(address);
+  const { results, parameters } = inference;
+  return { results: results.map((one) => inference.typeOf(one)), parameters };
+}
+
+/** One pass over a program, in the order of its addresses. Loops add no types, and are not followed. */
+class Inference {
+  results: readonly Content[] = [];
+  readonly parameters = new Map<number, PgType>();
+  readonly #program: Bytecode;
+  #registers: Content[] = [];
+  readonly #cursors = new Map<number, Cursor>();
+  /** The registers of the branches that lead to an address, and of the rows of a coroutine. */
+  readonly #branches = new Map<number | string, readonly Content[]>();
+
+  constructor(program: Bytecode) {
+    this.#program = program;
+  }
+
+  typeOf({ type, parameters = [] }: Content): PgType | undefined {
+    return type ?? parameters.map((one) => this.parameters.get(one)).find(Boolean);
+  }
+
+  take(address: number): void {
+    const instruction = this.#program.instructions[address]!;
+    this.#endBranches(address);
+    this.#followJump(instruction, address);
+    this.#followCursor(instruction);
+    this.#followComparison(instruction);
+    this.#followValue(instruction);
+  }
+
+  #get(register: number): Content {
+    return this.#registers[register] ?? {};
+  }
+
+  /** Reads registers. In `coalesce(n, $1)`, the parameter thereby gets the type of the column. */
+  #range(first: number, length: number): Content[] {
+    const contents = Array.from({ length }, (_, nth) => this.#get(first + nth));
+    for (const one of contents) this.#expect(one, one.type);
+    return contents;
+  }
+
+  #copyOf(register: number): Content {
+    const content = this.#get(register);
+    return { ...content, origins: [register, ...content.origins?.slice(0, 1) ?? []] };
+  }
+
+  #set(first: number, ...contents: Content[]): void {
+    for (const [nth, one] of contents.entries()) this.#registers[first + nth] = one;
+  }
+
+  /** Gives parameters the type of what they are compared or combined with, unless they have one. */
+  #expect({ parameters = [] }: Content, type: PgType | undefined): void {
+    if (type === undefined || type === UNTYPED) return;
+    for (const one of parameters) if (!this.parameters.has(one)) this.parameters.set(one, type);
+  }
+
+  #relate(a: Content = {}, b: Content = {}): void {
+    this.#expect(a, this.typeOf(b));
+    this.#expect(b, this.typeOf(a));
+  }
+
+  /** What is stored has the type of its column, whatever else it has met. */
+  #store({ parameters = [], origins = [] }: Content = {}, { type }: Content): void {
+    for (const register of origins) this.#set(register, { type, parameters });
+    if (type === UNTYPED) return;
+    for (const one of parameters) this.parameters.set(one, type!);
+  }
+
+  /** What is one of two contents. */
+  #either(a: Content = {}, b: Content = {}): Content {
+    if (a === b) return a;
+    const parameters = [...new Set([...a.parameters ?? [], ...b.parameters ?? []])];
+    return { type: commonType(a.type, b.type), parameters };
+  }
+
+  #eitherOfEach(a: readonly Content[], b: readonly Content[]): Content[] {
+    const length = Math.max(a.length, b.length);
+    return Array.from({ length }, (_, nth) => this.#either(a[nth], b[nth]));
+  }
+
+  /** The branches of CASE end with `Goto`, and those of `coalesce` with `NotNull`. */
+  #followJump({ opcode, p1, p2 }: Instruction, address: number): void {
+    const isForward = (opcode === "Goto" || opcode === "NotNull") && p2 > address;
+    if (isForward) this.#addBranch(p2);
+    if (opcode === "Yield" && p2 === 0) this.#addBranch(`coroutine ${p1}`);
+    if (opcode === "EndCoroutine") this.#endBranches(`coroutine ${p1}`);
+  }
+
+  #addBranch(end: number | string): void {
+    const others = this.#branches.get(end) ?? this.#registers;
+    this.#branches.set(end, this.#eitherOfEach(others, this.#registers));
+  }
+
+  #endBranches(end: number | string): void {
+    const others = this.#branches.get(end);
+    if (others !== undefined) this.#registers = this.#eitherOfEach(others, this.#registers);
+  }
+
+  #cursor(number: number): Cursor {
+    if (!this.#cursors.has(number)) this.#cursors.set(number, { fields: [] });
+    return this.#cursors.get(number)!;
+  }
+
+  #fieldsOf(number: number): readonly Content[] {
+    const { register, fields } = this.#cursor(number);
+    return register === undefined ? fields : this.#get(register).fields ?? [];
+  }
+
+  #followCursor(instruction: Instruction): void {
+    const { opcode, p1, p2, p3 } = instruction;
+    if (OPENS_TREE.test(opcode)) {
+      const fields = this.#program.columnsOf(instruction).map((type) => ({ type }));
+      this.#cursors.set(p1, { fields, isStored: true });
+    }
+    if (/^(OpenEphemeral|OpenAutoindex|SorterOpen)$/.test(opcode)) this.#cursors.delete(p1);
+    if (opcode === "OpenDup") this.#cursors.set(p1, this.#cursor(p2));
+    if (opcode === "OpenPseudo") this.#cursors.set(p1, { fields: [], register: p2 });
+    if (opcode === "Column") this.#set(p3, this.#fieldsOf(p1)[p2] ?? {});
+    if (opcode === "VColumn") this.#set(p3, { type: UNTYPED });
+    if (opcode === "MakeRecord") {
+      this.#set(p3, { fields: this.#range(p1, p2).map((_, nth) => this.#copyOf(p1 + nth)) });
+    }
+    if (opcode === "SorterData" || opcode === "RowData") {
+      this.#set(p2, { fields: this.#fieldsOf(p1) });
+    }
+    if (/^(Insert|IdxInsert|SorterInsert)$/.test(opcode)) this.#insert(instruction);
+  }
+
+  #insert({ opcode, p1, p2, p3 }: Instruction): void {
+    const cursor = this.#cursor(p1);
+    const { fields = [] } = this.#get(p2);
+    if (!cursor.isStored) {
+      cursor.fields = this.#eitherOfEach(cursor.fields, fields);
+      return;
+    }
+    for (const [nth, column] of cursor.fields.entries()) this.#store(fields[nth], column);
+    if (opcode === "Insert") this.#store(this.#copyOf(p3), { type: INT4 });
+  }
+
+  #followComparison({ opcode, p1, p3, p4 }: Instruction): void {
+    if (/^(Eq|Ne|Lt|Le|Gt|Ge)$/.test(opcode)) this.#relate(this.#get(p1), this.#get(p3));
+    if (opcode === "MustBeInt") this.#expect(this.#get(p1), INT8);
+    if (!/^(Seek(GE|GT|LE|LT|Rowid)|Idx(GE|GT|LE|LT)|Found|NotFound|NotExists)$/.test(opcode)) {
+      return;
+    }
+    // P4 is the length of a key in an index. A table's key is its rowid.
+    const key = p4 === "" ? [{ type: INT4 }] : this.#fieldsOf(p1).slice(0, Number(p4));
+    for (const [nth, field] of key.entries()) this.#relate(field, this.#get(p3 + nth));
+  }
+
+  #followValue(instruction: Instruction): void {
+    const { opcode, p1, p2, p3, p4 } = instruction;
+    if (RESULTS.has(opcode)) return this.#set(p2, { type: RESULTS.get(opcode) });
+    switch (opcode) {
+      case "String8":
+        return this.#set(p2, { type: TEXT, text: p4 });
+      case "Null":
+        return this.#set(p2, ...Array.from({ length: Math.max(p3 - p2, 0) + 1 }, () => ({})));
+      case "SoftNull":
+        return this.#set(p1, {});
+      case "Variable":
+        return this.#set(p2, this.#parameter(p1));
+      case "Copy":
+        return this.#set(p2, ...this.#range(p1, p3 + 1));
+      case "Move":
+        return this.#set(p2, ...this.#range(p1, p3));
+      case "SCopy":
+      case "IntCopy":
+        return this.#set(p2, this.#copyOf(p1));
+      case "Cast":
+        return this.#set(p1, { type: AFFINITIES[String.fromCharCode(p2)] ?? FLOAT8 });
+      case "Concat":
+        return this.#set(p3, { type: TEXT });
+      case "And":
+      case "Or":
+        return this.#set(p3, { type: INT4 });
+      case "BitNot":
+        return this.#set(p2, { type: INT8 });
+      case "Function":
+      case "PureFunc":
+      case "AggStep":
+        return this.#set(p3, this.#call(instruction));
+      case "AggValue":
+        return this.#set(p3, this.#get(p1));
+      case "ResultRow":
+        this.results = this.#eitherOfEach(this.results, this.#range(p1, p2));
+        return;
+    }
+    if (/^(Add|Subtract|Multiply|Divide|Remainder|BitAnd|BitOr|Shift(Left|Right))$/.test(opcode)) {
+      this.#set(p3, this.#calculate(this.#get(p1), this.#get(p2)));
+    }
+  }
+
+  #parameter(index: number): Content {
+    const type = this.#program.declared.get(index);
+    return type === undefined ? { parameters: [index] } : { type };
+  }
+
+  #calculate(a: Content, b: Content): Content {
+    const type = arithmeticType(this.typeOf(a), this.typeOf(b));
+    for (const operand of [a, b]) this.#expect(operand, type);
+    return { type };
+  }
+
+  #call({ opcode, p2, p4, p5 }: Instruction): Content {
+    const name = p4.slice(0, p4.lastIndexOf("("));
+    const [first = {}, second = {}] = this.#range(p2, opcode === "AggStep" ? p5 : 2);
+    if (name === CAST_MARK.function && second.text?.startsWith(CAST_MARK.prefix)) {
+      const type = typeNamed(second.text.slice(CAST_MARK.prefix.length));
+      this.#expect(first, type);
+      return { type };
+    }
+    const type = this.typeOf(first);
+    if (name === "sum") return { type: arithmeticType(type ?? FLOAT8, INT8) };
+    if (name === "substr" || name === "substring") return { type: type === BYTEA ? BYTEA : TEXT };
+    if (!CHOICES.has(name)) return { type: FUNCTIONS.get(name) ?? UNTYPED };
+    if (CHOICES.get(name) === 1) return first;
+    this.#relate(first, second);
+    return this.#either(first, second);
+  }
+}

@@ -1,0 +1,115 @@
+/**
+ * The shape of a statement: the names and types of its columns, and the types of its parameters.
+ *
+ * @module
+ */
+import type { SqliteConnection } from "../sql/connection.ts";
+import type { Translation } from "./dialect.ts";
+import { inferTypes, type Instruction, OPENS_TREE } from "./inference.ts";
+import { INT4, type PgType, TEXT, typeNamed, typeOfOid, UNTYPED } from "./types.ts";
+
+/** A column of a result. */
+export interface Column {
+  readonly name: string;
+  readonly type: PgType;
+}
+
+/** What a client is told of a statement. */
+export interface Shape {
+  readonly columns: readonly Column[];
+  /** The types of `$1`, `$2`... */
+  readonly parameters: readonly PgType[];
+}
+
+/** The shape of a statement without results and parameters. */
+export const NO_SHAPE: Shape = { columns: [], parameters: [] };
+
+/** The most shapes that a connection remembers, and the longest statement that it remembers. */
+const CACHE = { shapes: 256, characters: 10_000 };
+
+/** The stored columns of the table or index with a root page. Without a rowid, a table is an index. */
+const storedColumnsIn = (schema: string) =>
+  `with tree as (select name, tbl_name from ${schema}.sqlite_schema where rootpage = $1),
+    keys(place, cid, name, is_descending, collation, is_key)
+      as (select info.* from tree, pragma_index_xinfo(tree.name, '${schema}') as info),
+    columns as (select cid, type, hidden from tree, pragma_table_xinfo(tbl_name, '${schema}'))
+  select iif(cid = -1, 'integer', type), place from keys left join columns using (cid)
+  union all select type, cid from columns where hidden != 2 and not exists (select 1 from keys)
+  order by 2`;
+
+/** The columns of `sqlite_schema`, which has the root page 1 and does not list itself. */
+const SCHEMA_TABLE = [TEXT, TEXT, TEXT, INT4, TEXT];
+
+/** The shapes of one connection's statements. They are remembered while the schema stays the same. */
+export class Shapes {
+  readonly #shapes = new Map<string, Shape>();
+  readonly #trees = new Map<string, readonly PgType[]>();
+  #schemaVersion: unknown;
+
+  /** Must be called while the schema may differ from the one that its version stands for. */
+  forget(): void {
+    this.#shapes.clear();
+    this.#trees.clear();
+  }
+
+  /** @param declared The OIDs that the client has given to parameters, or 0 for none. */
+  async of(
+    connection: SqliteConnection,
+    statement: Translation,
+    declared: readonly number[],
+  ): Promise<Shape> {
+    const version = (await connection.execute("pragma schema_version")).rows[0]![0];
+    if (version !== this.#schemaVersion || this.#shapes.size >= CACHE.shapes) this.forget();
+    this.#schemaVersion = version;
+    const key = `${declared} ${statement.forTypes}`;
+    const shape = this.#shapes.get(key) ?? await this.#find(connection, statement, declared);
+    if (key.length <= CACHE.characters) this.#shapes.set(key, shape);
+    return shape;
+  }
+
+  async #find(connection: SqliteConnection, statement: Translation, oids: readonly number[]) {
+    const { columns, parameterNumbers } = await connection.describe(statement.text);
+    const length = parameterNumbers.reduce((a, b) => Math.max(a, b), oids.length);
+    const parameters = Array.from({ length }, (_, nth) => typeOfOid(oids[nth] ?? 0));
+    const declared = new Map<number, PgType>();
+    for (const [nth, number] of parameterNumbers.entries()) {
+      if (parameters[number - 1]) declared.set(nth + 1, parameters[number - 1]!);
+    }
+    const explained = statement.command === "EXPLAIN" ? "select 1 where 0" : statement.forTypes;
+    const instructions = await programOf(connection, explained, length);
+    const inferred = inferTypes({
+      instructions,
+      declared,
+      columnsOf: await this.#treesOf(connection, instructions),
+    });
+    for (const [index, type] of inferred.parameters) {
+      parameters[parameterNumbers[index - 1]! - 1] = type;
+    }
+    return {
+      columns: columns.map((name, nth) => ({ name, type: inferred.results[nth] ?? UNTYPED })),
+      parameters: parameters.map((type) => type ?? UNTYPED),
+    };
+  }
+
+  /** Looks up the tables and indexes that a program opens. */
+  async #treesOf(connection: SqliteConnection, instructions: readonly Instruction[]) {
+    const nameOf = ({ p2, p3 }: Instruction) => `${p3} ${p2}`;
+    for (const open of instructions.filter(({ opcode }) => OPENS_TREE.test(opcode))) {
+      if (this.#trees.has(nameOf(open))) continue;
+      const sql = storedColumnsIn(open.p3 === 1 ? "temp" : "main");
+      const { rows } = await connection.execute(sql, [BigInt(open.p2)]);
+      const types = rows.map(([name]) => typeNamed(`${name ?? ""}`) ?? UNTYPED);
+      this.#trees.set(nameOf(open), open.p2 === 1 ? SCHEMA_TABLE : types);
+    }
+    return (open: Instruction) => this.#trees.get(nameOf(open))!;
+  }
+}
+
+/** The program of a statement, without the programs of its triggers, whose addresses begin again. */
+async function programOf(connection: SqliteConnection, sql: string, parameters: number) {
+  const { rows } = await connection.execute(`explain ${sql}`, Array(parameters).fill(null));
+  return rows.filter(([address], nth) => Number(address) === nth).map((row): Instruction => {
+    const [p1, p2, p3, , p5] = row.slice(2).map(Number) as [number, number, number, number, number];
+    return { opcode: `${row[1]}`, p1, p2, p3, p4: `${row[5] ?? ""}`, p5 };
+  });
+}

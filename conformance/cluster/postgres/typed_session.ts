@@ -1,0 +1,168 @@
+/**
+ * A session of SQLite as a client of PostgreSQL sees it: every parameter and every column has a type,
+ * and a value that does not fit its type is an error.
+ *
+ * @module
+ */
+import type { Buffer } from "node:buffer";
+import type { Result, SqliteConnection, SqliteValue } from "../sql/connection.ts";
+import { SqlError } from "../sql/errors.ts";
+import { NO_RESULT, type SqliteSession, type StatementResult } from "../sql/session.ts";
+import type { Statement } from "../sql/statements.ts";
+import { catalogQueryFor } from "./catalog.ts";
+import { type CommandTarget, sessionCommandOf } from "./commands.ts";
+import { translate, type Translation } from "./dialect.ts";
+import { NO_SHAPE, type Shape, Shapes } from "./shapes.ts";
+import { INT8, type PgType, typeOfOid, utf8In, type Value } from "./types.ts";
+
+/** A parameter as a client has sent it. */
+export type BoundParameter = { readonly bytes: Buffer; readonly isBinary: boolean } | null;
+
+/** A statement with all that a client has sent for it. */
+export interface Query {
+  readonly statement: Statement;
+  /** The OID of each parameter, or 0 where the client has named no type. */
+  readonly declared: readonly number[];
+  readonly arguments: readonly BoundParameter[];
+  /** The shape that the client was told, and relies on. */
+  readonly promised?: Shape | undefined;
+}
+
+/** A result with the shape of its statement. */
+export interface Answer extends StatementResult {
+  readonly shape: Shape;
+}
+
+/** The OID by which some clients say that a parameter has no type. */
+const UNKNOWN_OID = 705;
+
+/** Did a client name a type by an OID? */
+export const isDeclared = (oid = 0): boolean => oid !== 0 && oid !== UNKNOWN_OID;
+
+/** One client's session. */
+export class TypedSession {
+  readonly #session: SqliteSession;
+  readonly #target: CommandTarget;
+  readonly #shapes = new Shapes();
+  /** True from a change of the schema until its transaction has ended, which may undo the change. */
+  #isSchemaUnsettled = false;
+
+  constructor(session: SqliteSession, target: CommandTarget) {
+    this.#session = session;
+    this.#target = target;
+  }
+
+  /** Finds the shape of a statement without running it. */
+  async describe(statement: Statement, declared: readonly number[]): Promise<Shape> {
+    const { translation } = this.#plan(statement);
+    if (translation === undefined || !hasShape(translation, declared)) return NO_SHAPE;
+    return await this.#session.inspect((connection) =>
+      this.#shapes.of(connection, translation, declared)
+    );
+  }
+
+  /** Runs a statement. If a value does not fit its column, the statement fails and has no effect. */
+  async run(query: Query): Promise<Answer> {
+    const { statement, declared, promised } = query;
+    const { translation, effect } = this.#plan(statement);
+    this.#isSchemaUnsettled ||= /^(CREATE|DROP|ALTER) /.test(statement.command);
+    let shape = NO_SHAPE;
+    const execute = async (connection: SqliteConnection): Promise<Result> => {
+      // As in PostgreSQL, BEGIN inside a transaction is no error.
+      const hasBegun = statement.command === "BEGIN" && connection.isInTransaction;
+      if (translation === undefined || hasBegun) return NO_RESULT;
+      if (hasShape(translation, declared)) {
+        shape = await this.#shapes.of(connection, translation, declared);
+      }
+      if (promised) assertSameShape(shape, promised);
+      const result = await connection.execute(translation.text, valuesOf(query, shape));
+      assertFits(result, shape);
+      return result;
+    };
+    const result = await this.#session.runWith(statement.command, execute);
+    effect?.();
+    return { ...result, shape };
+  }
+
+  #plan(statement: Statement): { translation?: Translation; effect?: (() => void) | undefined } {
+    if (this.#isSchemaUnsettled) this.#shapes.forget();
+    if (this.#session.status === "idle") this.#isSchemaUnsettled = false;
+    const command = sessionCommandOf(statement, this.#target);
+    const text = command ? command.sql : catalogQueryFor(statement.text) ?? statement.text;
+    const translated = text !== undefined && { translation: translate({ ...statement, text }) };
+    return { ...translated, effect: command?.effect };
+  }
+}
+
+/** Spares most writes the search for a shape. */
+function hasShape({ command, text }: Statement, declared: readonly number[]): boolean {
+  return /^(SELECT|PRAGMA|EXPLAIN|SHOW)$/.test(command) || declared.length > 0 ||
+    /\$\d|\breturning\b/i.test(text);
+}
+
+function assertSameShape(shape: Shape, promised: Shape): void {
+  const keyOf = ({ columns, parameters }: Shape) =>
+    JSON.stringify([
+      columns.map(({ name, type }) => [name, type.oid]),
+      parameters.map(({ oid }) => oid),
+    ]);
+  if (shape === promised || keyOf(shape) === keyOf(promised)) return;
+  // Drivers recognize this error by its routine, and prepare the statement again.
+  throw new SqlError("0A000", "cached plan must not change result type", {
+    routine: "RevalidateCachedQuery",
+  });
+}
+
+function valuesOf(query: Query, { parameters }: Shape): SqliteValue[] {
+  if (query.arguments.length > parameters.length) {
+    const counts =
+      `${query.arguments.length} parameters, and the statement has ${parameters.length}`;
+    throw new SqlError("08P01", `the client has sent ${counts}`);
+  }
+  return query.arguments.map((argument, nth) => {
+    if (argument === null) return null;
+    const { bytes, isBinary } = argument;
+    const oid = query.declared[nth];
+    if (isDeclared(oid) && typeOfOid(oid!) === undefined) {
+      throw new SqlError(
+        "42704",
+        `the type of $${nth + 1}, with the OID ${oid}, is not supported`,
+        {
+          hint: "Send the parameter as a string.",
+        },
+      );
+    }
+    const type = parameters[nth]!;
+    const text = isBinary ? undefined : utf8In(bytes);
+    const value = isBinary ? type.decode(bytes) : text === undefined ? text : type.parse(text);
+    if (value !== undefined) return value;
+    throw misfit(
+      `the parameter $${nth + 1}`,
+      text ?? bytes,
+      type,
+      "A parameter has the type of the column that it is stored in or compared with, unless a cast or the client gives it one.",
+    );
+  });
+}
+
+function assertFits({ rows }: Result, { columns }: Shape): void {
+  for (const [nth, { name, type }] of columns.entries()) {
+    const row = rows.find((one) => one[nth] !== null && !type.holds(one[nth]!));
+    if (row === undefined) continue;
+    const value = row[nth]!;
+    const wider = { bigint: "bigint", number: "real", string: "text" }[typeof value as string];
+    const hint = `SQLite stores any value in any column. To read it: cast(${name} as ${
+      wider ?? "blob"
+    })`;
+    throw misfit(`the column ${name}`, value, type, hint);
+  }
+}
+
+function misfit(place: string, value: Value, type: PgType, hint: string): SqlError {
+  const shown = value instanceof Uint8Array
+    ? `a blob of ${value.length} bytes`
+    : `${value}`.slice(0, 80);
+  const isOutOfRange = type.castAs === INT8.castAs && /^-?\d+$/.test(shown);
+  const message = `${shown} does not fit ${place}, whose type is ${type.name}`;
+  return new SqlError(isOutOfRange ? "22003" : "22P02", message, { hint });
+}

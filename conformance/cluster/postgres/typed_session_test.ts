@@ -1,0 +1,207 @@
+import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { Buffer } from "node:buffer";
+import { REAL_CLOCK } from "../platform/real.ts";
+import { SqlEngine } from "../sql/engine.ts";
+import { SqlError } from "../sql/errors.ts";
+import { InstancePool } from "../sql/instance.ts";
+import { splitStatements } from "../sql/statements.ts";
+import { MemoryStorage } from "../sql/testing/memory_storage.ts";
+import { Settings } from "./settings.ts";
+import { TypedSession } from "./typed_session.ts";
+import { typeNamed, typeOfOid, UNTYPED } from "./types.ts";
+
+const SCHEMA = `
+  create table t (id serial primary key, n integer, twice as (2 * n), big bigint, x real, s text unique,
+    b bytea, day date, free, doc jsonb);
+  create table w (flag boolean, k bigint primary key) without rowid;
+  create index by_day on t (day, big);
+  create view totals as select s, sum(n) as total from t group by s;
+  create temp table own (at timestamptz)`;
+
+const pool = new InstancePool(REAL_CLOCK);
+
+async function start() {
+  const session = await new SqlEngine(new MemoryStorage(), pool).connect();
+  const typed = new TypedSession(session, {
+    settings: new Settings(session, {}),
+    prepared: new Map(),
+  });
+  /** Returns the rows of the last statement, as a client gets them in the text format. */
+  const run = async (sql: string, ...texts: string[]) => {
+    const given = texts.map((text) => ({ bytes: Buffer.from(text), isBinary: false }));
+    let rows: (string | null)[][] = [];
+    for (const statement of splitStatements(sql)) {
+      const { rows: values, shape } = await typed.run({
+        statement,
+        declared: [],
+        arguments: given,
+      });
+      rows = values.map((row) =>
+        row.map((value, nth) => value === null ? null : shape.columns[nth]!.type.format(value))
+      );
+    }
+    return rows;
+  };
+  const failure = (sql: string, ...texts: string[]) =>
+    assertRejects(() => run(sql, ...texts), SqlError);
+  await run(SCHEMA);
+  return { typed, run, failure };
+}
+
+/** Each statement with the types of its columns, and after a bar those of its parameters. */
+const SHAPES: Readonly<Record<string, string>> = {
+  "select * from t": "integer integer integer bigint double text bytea date untyped json",
+  "select k, flag from w where k > $1 and flag = $2": "bigint boolean | bigint boolean",
+  "select day, big, id from t where day = $2 order by big limit $1":
+    "date bigint integer | bigint date",
+  "select at from own where at between $1 and $2": "timestamptz | timestamptz timestamptz",
+  "select count(*), sum(n), avg(n), max(day), sum(x), total from t natural join totals":
+    "bigint bigint double date double bigint",
+  "select b, count(*) from t group by b order by 2": "bytea bigint",
+  "select n + 1, n * big, n / x, -n, s || n, n > 1, not n, free + 1, 5000000000, null from t":
+    "integer bigint double integer text integer integer double bigint untyped",
+  "select case when n then 1 else 2.5 end, coalesce(big, 0), iif(n, null, b), min(n, x) from t":
+    "double bigint bytea double",
+  "select coalesce(day, $1), n - $2, abs(big), length($3), $4 from t":
+    "date integer bigint integer untyped | date integer untyped untyped",
+  "select (select k from w), exists (select 1 from w), n from (select distinct n from t)":
+    "bigint integer integer",
+  "select n from t union all select k from w": "bigint",
+  "select n from t union select x from t order by 1": "double",
+  "select * from (values (1, 'a'), (2.5, null))": "double text",
+  "with recursive r(i) as (select 1 union all select i + 1 from r limit 3) select i from r":
+    "integer",
+  "select row_number() over o, sum(big) over o, lag(day) over o, b from t window o as (order by n)":
+    "bigint bigint date bytea",
+  "select w.k from t left join w on t.big = w.k where t.id in ($1, $2, $3) or day in ($4, $5, $6)":
+    "bigint | integer integer integer date date date",
+  "select cast(n as bigint), count(*)::int, $1::uuid, '2030-01-31'::date, t.n::text from t":
+    "bigint integer uuid date text | uuid",
+  "insert into t (id, b, doc) values ($1, $2, $3), ($4, $5, null) returning id, b, n + 1":
+    "integer bytea integer | integer bytea json integer bytea",
+  "insert into t (n, day) values (1, '2030-01-31') returning big, day, b": "bigint date bytea",
+  "insert into w values ($1, $2) on conflict do update set flag = $3": "| boolean bigint boolean",
+  "update t set x = $1, free = $2 where s = $3 returning x": "double | double untyped text",
+  "update w set flag = true returning flag": "boolean",
+  "delete from w where k = $1 returning *": "boolean bigint | bigint",
+  "select name, rootpage from sqlite_schema": "text integer",
+  "select doc ->> 'a', value from t, json_each(doc)": "untyped untyped",
+  "pragma page_count": "bigint",
+};
+
+describe("the types of a statement follow from the schema, without any row", () => {
+  for (const [sql, expected] of Object.entries(SHAPES)) {
+    it(`the shape of "${sql}" is ${expected}`, async () => {
+      const { typed } = await start();
+      const { columns, parameters } = await typed.describe(splitStatements(sql)[0]!, []);
+      const names = [columns.map(({ type }) => type), parameters].map((types) =>
+        types.map((type) => type === UNTYPED ? "untyped" : type.name.split(" ")[0]).join(" ")
+      );
+      assertEquals(names.join(" | ").replace(/ \| $/, "").trim(), expected);
+    });
+  }
+
+  it("a shape follows a change of the schema, also one that is rolled back", async () => {
+    const { run } = await start();
+    await run("insert into w values (1, 1); begin; drop table w; create table w (flag text, k)");
+    assertEquals(await run("insert into w values (1, 1); select flag from w"), [["1"]]);
+    assertEquals(await run("rollback; create table other (k); select flag from w"), [["t"]]);
+  });
+});
+
+describe("a value that does not fit its type is an error", () => {
+  it("a stored value that does not fit its column is refused with a cast that reads it", async () => {
+    const { run, failure } = await start();
+    const misfits = { n: "4294967296", big: "'a'", b: "1", day: "'2030-02-30'" };
+    for (const [column, value] of Object.entries(misfits)) {
+      await run(`delete from t; insert into t (${column}) values (${value})`);
+      const { hint } = await failure(`select ${column} from t`);
+      assertEquals(await run(`select ${hint!.split(": ")[1]} from t`), [[
+        value.replaceAll("'", ""),
+      ]]);
+    }
+  });
+
+  it("a statement whose result does not fit has no effect", async () => {
+    const { run, failure } = await start();
+    assertEquals((await failure("insert into t (n) values (1 << 40) returning n")).code, "22003");
+    assertEquals(await run("select count(*) from t"), [["0"]]);
+  });
+
+  it("a parameter that does not fit its column is not stored", async () => {
+    const { failure } = await start();
+    const misfits = { n: "2147483648", big: "1.5", x: "NaN", b: "\\x1", doc: "{" };
+    for (const [column, text] of Object.entries(misfits)) {
+      assertStringIncludes(
+        (await failure(`insert into t (${column}) values ($1)`, text)).message,
+        "$1",
+      );
+    }
+  });
+});
+
+describe("what SQLite would take for something else is translated or refused", () => {
+  it("a serial key counts, and uses no number twice", async () => {
+    const { run } = await start();
+    await run(`create table u ("id" SERIAL, v int, constraint pk primary key (id))`);
+    for (const table of ["t", "u"]) {
+      const insert = `insert into ${table} default values returning id`;
+      assertEquals(await run(`${insert}; delete from ${table}; ${insert}`), [["2"]]);
+    }
+  });
+
+  it("a column or a cast with a type that SQLite cannot give its meaning is refused with a hint", async () => {
+    const { failure } = await start();
+    const columns = [
+      "a serial",
+      "a decimal(10, 2)",
+      "a integer[]",
+      "a interval",
+      "a serial, b, primary key (a, b)",
+    ];
+    const others = [
+      "alter table t add column a money",
+      "select s::date from t",
+      "select cast(s as numeric) from t",
+    ];
+    for (const sql of [...columns.map((one) => `create table u (${one})`), ...others]) {
+      assertEquals(typeof (await failure(sql)).hint, "string", sql);
+    }
+  });
+
+  it("the literals that drivers write keep their values", async () => {
+    const { run } = await start();
+    const literals = String
+      .raw`'\x00ff'::bytea, E'a\\b\';''', '2030-01-31T00:30:00.120000+02:00'::timestamptz,
+      '-Infinity'::float, 't'::boolean, cast('2030-01-31' as date), 1-'-2'::int`;
+    assertEquals(await run(`select ${literals}`), [
+      ["\\x00ff", "a\\b';'", "2030-01-30 22:30:00.12+00", "-Infinity", "t", "2030-01-31", "3"],
+    ]);
+    assertEquals(await run("insert into t (doc) values ('1.10') returning doc"), [["1.10"]]);
+  });
+});
+
+it("a value is the same after the text format and after the binary format", () => {
+  const texts = {
+    smallint: "-32768",
+    bigint: "-9223372036854775808",
+    real: "1e-7",
+    boolean: "f",
+    date: "1969-12-31",
+    timestamp: "1969-12-31 23:59:59.000001",
+    uuid: "00112233-4455-6677-8899-aabbccddeeff",
+    json: '{"a": 1.10}',
+  };
+  for (const [name, text] of Object.entries(texts)) {
+    const type = typeNamed(name)!;
+    assertEquals(type.format(type.decode(Buffer.from(type.encode(type.parse(text)!)))!), text);
+  }
+});
+
+it("a numeric parameter is taken only if no digit is lost", () => {
+  const numeric = typeOfOid(1700)!;
+  assertEquals(numeric.decode(Buffer.from("0002000040000002" + "000c0d48", "hex")), -12.34);
+  assertEquals(numeric.decode(Buffer.from("0001000100000000" + "0007", "hex")), 70_000n);
+  assertEquals(numeric.parse("0.1234567890123456789"), undefined);
+});

@@ -1,0 +1,264 @@
+/**
+ * PostgreSQL's types: which of SQLite's values each holds, and how a value travels in the text and
+ * binary formats of the wire protocol.
+ *
+ * @module
+ */
+import { Buffer, isUtf8 } from "node:buffer";
+import type { SqliteValue } from "../sql/connection.ts";
+import { DAY, formatMoment, parseMoment, roundedDown } from "./dates.ts";
+
+/** A value other than NULL. */
+export type Value = NonNullable<SqliteValue>;
+
+/** A type. `parse` and `decode` give nothing for what is no value of the type. */
+export interface PgType {
+  readonly name: string;
+  /** PostgreSQL's number for the type. */
+  readonly oid: number;
+  /** The name under which SQLite converts a value to this type, if it can. */
+  readonly castAs?: string;
+  holds(value: Value): boolean;
+  parse(text: string): Value | undefined;
+  decode(bytes: Buffer): Value | undefined;
+  /** The text format of a value that the type holds. */
+  format(value: Value): string;
+  /** The binary format of a value that the type holds. */
+  encode(value: Value): Uint8Array;
+}
+
+/** The text in some bytes. Absent if they are not UTF-8. */
+export const utf8In = (bytes: Buffer): string | undefined =>
+  isUtf8(bytes) ? bytes.toString() : undefined;
+
+const hexOf = (value: Value) => Buffer.from(value as Uint8Array).toString("hex");
+
+function signedBytes(value: bigint, length: number): Buffer {
+  const bytes = Buffer.allocUnsafe(8);
+  bytes.writeBigInt64BE(value);
+  return bytes.subarray(8 - length);
+}
+
+function signedIn(bytes: Buffer, length: number): bigint | undefined {
+  if (bytes.length !== length) return undefined;
+  return length === 8 ? bytes.readBigInt64BE() : BigInt(bytes.readIntBE(0, length));
+}
+
+function integerType(name: string, oid: number, length: number): PgType {
+  const fits = (value: bigint) => BigInt.asIntN(8 * length, value) === value;
+  return {
+    name,
+    oid,
+    castAs: "integer",
+    holds: (value) =>
+      (typeof value === "bigint" || Number.isSafeInteger(value)) && fits(BigInt(value as bigint)),
+    parse: (text) => /^\s*[+-]?\d+\s*$/.test(text) && fits(BigInt(text)) ? BigInt(text) : undefined,
+    decode: (bytes) => signedIn(bytes, length),
+    format: String,
+    encode: (value) => signedBytes(BigInt(value as bigint), length),
+  };
+}
+
+export const INT2: PgType = integerType("smallint", 21, 2);
+export const INT4: PgType = integerType("integer", 23, 4);
+export const INT8: PgType = integerType("bigint", 20, 8);
+
+export const BOOLEAN: PgType = {
+  name: "boolean",
+  oid: 16,
+  holds: (value) => value === 0n || value === 1n,
+  parse(text) {
+    if (/^(t|true|y|yes|on|1)$/i.test(text)) return 1n;
+    return /^(f|false|n|no|off|0)$/i.test(text) ? 0n : undefined;
+  },
+  decode: (bytes) => bytes.length === 1 ? BigInt(bytes[0] !== 0) : undefined,
+  format: (value) => value ? "t" : "f",
+  encode: (value) => Uint8Array.of(Number(value)),
+};
+
+/** SQLite would store NaN as NULL. */
+const unlessNaN = (value: number) => Number.isNaN(value) ? undefined : value;
+
+export const FLOAT8: PgType = {
+  name: "double precision",
+  oid: 701,
+  castAs: "real",
+  holds: (value) =>
+    typeof value === "number" || typeof value === "bigint" && BigInt(Number(value)) === value,
+  parse(text) {
+    const isNumber = /^\s*[+-]?([\d.]+(e[+-]?\d+)?|inf(inity)?)\s*$/i.test(text);
+    return isNumber ? unlessNaN(Number(text.replace(/inf\w*/i, "Infinity"))) : undefined;
+  },
+  decode: (bytes) => bytes.length === 8 ? unlessNaN(bytes.readDoubleBE()) : undefined,
+  format: String,
+  encode(value) {
+    const bytes = Buffer.allocUnsafe(8);
+    bytes.writeDoubleBE(Number(value));
+    return bytes;
+  },
+};
+
+export const TEXT: PgType = {
+  name: "text",
+  oid: 25,
+  castAs: "text",
+  holds: (value) => !(value instanceof Uint8Array),
+  parse: (text) => text,
+  decode: utf8In,
+  format: String,
+  encode: (value) => Buffer.from(String(value)),
+};
+
+/**
+ * The type of what has none in SQLite, such as a column without a declared type. Clients are told that
+ * it is text. Most of them also send numbers as text, and in SQLite `5 = '5'` is false. So text becomes
+ * a number if SQLite would print that number as the same text: "5" does, "05" does not.
+ */
+export const UNTYPED: PgType = {
+  ...TEXT,
+  parse(text) {
+    if (/^(0|-?[1-9]\d*)$/.test(text)) return INT8.parse(text) ?? text;
+    const isDecimal = text.length <= 15 && /^-?(0(?!\.0000)|[1-9]\d*)\.\d*[1-9]$/.test(text);
+    return isDecimal ? Number(text) : text;
+  },
+  // `pg` sends a Buffer in the binary format, without a type.
+  decode: (bytes) => bytes,
+};
+
+export const BYTEA: PgType = {
+  name: "bytea",
+  oid: 17,
+  castAs: "blob",
+  holds: (value) => value instanceof Uint8Array,
+  parse(text) {
+    if (!text.includes("\\")) return Buffer.from(text);
+    const isHex = text.length % 2 === 0 && /^\\x[\da-f]*$/i.test(text);
+    return isHex ? Buffer.from(text.slice(2), "hex") : undefined;
+  },
+  decode: (bytes) => bytes,
+  format: (value) => `\\x${hexOf(value)}`,
+  encode: (value) => value as Uint8Array,
+};
+
+const UUID_TEXT = /^([\da-f]{8})-?([\da-f]{4})-?([\da-f]{4})-?([\da-f]{4})-?([\da-f]{12})$/i;
+
+const uuidOf = (text: string) => UUID_TEXT.exec(text)?.slice(1).join("-").toLowerCase();
+
+export const UUID: PgType = {
+  name: "uuid",
+  oid: 2950,
+  holds: (value) => typeof value === "string" && UUID_TEXT.test(value),
+  parse: uuidOf,
+  decode: (bytes) => uuidOf(hexOf(bytes)),
+  format: (value) => uuidOf(value as string)!,
+  encode: (value) => Buffer.from((value as string).replaceAll("-", ""), "hex"),
+};
+
+function jsonOf(text: string | undefined): string | undefined {
+  try {
+    JSON.parse(text!);
+    return text;
+  } catch {
+    return undefined;
+  }
+}
+
+export const JSON_TEXT: PgType = {
+  name: "json",
+  oid: 114,
+  holds: (value) => TEXT.holds(value) && jsonOf(String(value)) !== undefined,
+  parse: jsonOf,
+  decode: (bytes) => jsonOf(utf8In(bytes)),
+  format: String,
+  encode: TEXT.encode,
+};
+
+/** A date, a time without a zone, or a time in UTC. Only the last heeds the zone in a text. */
+function momentType(name: "date" | "timestamp" | "timestamptz", oid: number): PgType {
+  const [unit, length] = name === "date" ? [DAY, 4] : [1n, 8];
+  const hasZone = name === "timestamptz";
+  const countOf = (value: Value) => {
+    const moment = typeof value === "string" ? parseMoment(value) : undefined;
+    return moment && roundedDown(moment.local - (hasZone ? moment.offset : 0n), unit) / unit;
+  };
+  const textOf = (count: bigint | undefined) => {
+    const text = count === undefined ? undefined : formatMoment(count * unit);
+    return name === "date" ? text?.slice(0, 10) : text;
+  };
+  return {
+    name,
+    oid,
+    holds: (value) => textOf(countOf(value)) !== undefined,
+    parse: (text) => textOf(countOf(text)),
+    decode: (bytes) => textOf(signedIn(bytes, length)),
+    format: (value) => textOf(countOf(value))! + (hasZone ? "+00" : ""),
+    encode: (value) => signedBytes(countOf(value)!, length),
+  };
+}
+
+export const DATE: PgType = momentType("date", 1082);
+export const TIMESTAMP: PgType = momentType("timestamp", 1114);
+export const TIMESTAMPTZ: PgType = momentType("timestamptz", 1184);
+
+/** Each type with the names that a column or a cast can have. A length, as in `char(3)`, is ignored. */
+const NAMES: readonly (readonly [PgType, string])[] = [
+  [INT2, "smallint, int2, tinyint"],
+  [INT4, "integer, int, int4, mediumint"],
+  [INT8, "bigint, int8"],
+  [FLOAT8, "double precision, double, real, float, float4, float8"],
+  [BOOLEAN, "boolean, bool"],
+  [TEXT, "text, varchar, char, character, character varying, nvarchar, nchar, clob"],
+  [BYTEA, "bytea, blob"],
+  [DATE, "date"],
+  [TIMESTAMP, "timestamp, timestamp without time zone, datetime"],
+  [TIMESTAMPTZ, "timestamptz, timestamp with time zone"],
+  [UUID, "uuid"],
+  [JSON_TEXT, "json, jsonb, json text, jsonb text"],
+  [UNTYPED, ", any"],
+];
+
+/** The names of the types, for a hint. */
+export const TYPE_LIST: string = [...new Set(NAMES.map(([{ name }]) => name))].join(", ");
+
+const BY_NAME = new Map(
+  NAMES.flatMap(([type, names]) => names.split(", ").map((name) => [name, type] as const)),
+);
+
+/** The type of a name in SQL, if that is one of ours. */
+export function typeNamed(name: string): PgType | undefined {
+  return BY_NAME.get(name.toLowerCase().replace(/\(.*?\)/g, " ").replace(/\s+/g, " ").trim());
+}
+
+/** A `numeric` as an integer, or as a float if that keeps all its digits. */
+function exactNumberOf(text: string): Value | undefined {
+  const digits = text.replace(/e.*|\D/gi, "").replace(/^0+|0+$/g, "");
+  return INT8.parse(text) ?? (digits.length <= 15 ? FLOAT8.parse(text) : undefined);
+}
+
+/** The binary format has a count, a weight, a sign and a scale, and then digits in base 10,000. */
+function numericIn(bytes: Buffer): Value | undefined {
+  const words = Array.from({ length: bytes.length >> 1 }, (_, nth) => bytes.readInt16BE(2 * nth));
+  const [count, weight = 0, sign, , ...digits] = words;
+  if (count !== digits.length || sign !== 0 && sign !== 0x4000) return undefined;
+  const whole = `${sign ? "-" : ""}0${digits.map((one) => `${one}`.padStart(4, "0")).join("")}`;
+  const exponent = 4 * (weight + 1 - count);
+  return exactNumberOf(exponent < 0 ? `${whole}e${exponent}` : whole + "0".repeat(exponent));
+}
+
+/** The types that a client can give a parameter. Some arrive as another type. */
+const BY_OID = new Map<number, PgType>([
+  ...NAMES.filter(([type]) => type !== UNTYPED).map(([type]) => [type.oid, type] as const),
+  [1042, TEXT],
+  [1043, TEXT],
+  [700, {
+    ...FLOAT8,
+    decode: (bytes) => bytes.length === 4 ? unlessNaN(bytes.readFloatBE()) : undefined,
+  }],
+  [1700, { ...FLOAT8, name: "numeric of 15 digits", parse: exactNumberOf, decode: numericIn }],
+  [3802, { ...JSON_TEXT, decode: (bytes) => JSON_TEXT.decode(bytes.subarray(1)) }],
+]);
+
+/** The type of a number in the protocol, if that is one of ours. */
+export function typeOfOid(oid: number): PgType | undefined {
+  return BY_OID.get(oid);
+}
