@@ -5,7 +5,7 @@
  */
 import { Buffer } from "node:buffer";
 import type { Lsn } from "../../model/protocol/mod.ts";
-import { PAGE_SIZE } from "./sql/storage.ts";
+import { EMPTY_PAGE, PAGE_SIZE } from "./sql/storage.ts";
 
 /** Bytes of one page at one LSN: the redo of a record, or else an image of the whole page. */
 export interface Piece {
@@ -14,14 +14,15 @@ export interface Piece {
   readonly bytes: Uint8Array;
 }
 
-/** The page of the one piece of a record that changes nothing. */
-export const NO_PAGE = -1;
-
 /** Each range begins with its offset and its length, of two bytes each. */
 const HEADER_BYTES = 4;
 
+/** The redo that empties a page: one range without bytes. */
+const EMPTYING = new Uint8Array(HEADER_BYTES);
+
 /** The redo that turns one version of a page into the next. Without `before`, it fits any version. */
 export function redoBetween(before: Uint8Array | undefined, after: Uint8Array): Uint8Array {
+  if (after === EMPTY_PAGE) return EMPTYING;
   const ranges = before ? rangesThatDiffer(before, after) : [[0, PAGE_SIZE] as const];
   const redo = Buffer.alloc(ranges.reduce((sum, [from, to]) => sum + HEADER_BYTES + to - from, 0));
   let at = 0;
@@ -51,6 +52,7 @@ export function applyRedo(page: Uint8Array, redo: Uint8Array): void {
   const headers = new DataView(redo.buffer, redo.byteOffset, redo.length);
   for (let at = 0; at < redo.length;) {
     const end = at + HEADER_BYTES + headers.getUint16(at + 2);
+    if (end === at + HEADER_BYTES) page.fill(0);
     page.set(redo.subarray(at + HEADER_BYTES, end), headers.getUint16(at));
     at = end;
   }

@@ -116,6 +116,15 @@ export class Database {
     this.#write(() => this.query(sql).run(...values));
   }
 
+  /** Gives the free pages of the file back to the file system, but for some. */
+  shrink(spare: number): void {
+    const free = Number(this.query("pragma freelist_count").get()!["freelist_count"]);
+    // The pragma frees one page for each row that is read.
+    if (free > 2 * spare) {
+      this.#write(() => this.#disk.prepare(`pragma incremental_vacuum(${free - spare})`).all());
+    }
+  }
+
   #write(write: () => void): void {
     let due = this.hasChanges ? [write] : [() => this.#disk.begin(), write];
     this.#writes.push(...due);

@@ -12,14 +12,14 @@ import {
 } from "../../../model/protocol/mod.ts";
 import { temporaryFolder } from "../../cli/file_system.ts";
 import { redoBetween } from "../redo.ts";
-import { PAGE_SIZE } from "../sql/storage.ts";
+import { EMPTY_PAGE, PAGE_SIZE } from "../sql/storage.ts";
 import { openDatabase } from "./testing/database.ts";
 import { type Database, DiskDamage } from "./database.ts";
 import { PageStore } from "./page_store.ts";
 
 /** What a segment has, without any sharing. */
 interface Segment {
-  records: readonly { readonly lsn: Lsn; readonly page: number }[];
+  records: readonly { readonly lsn: Lsn; readonly page: number; readonly empties?: true }[];
   collected: Lsn;
   annulled: readonly Annulment[];
 }
@@ -45,6 +45,25 @@ class Family {
     for (const sent of this.#actors.give("a1", event) ?? []) {
       if (sent.type === "arrange") this.#store.arrange("a1", sent);
     }
+    this.#store.sweep(1);
+  }
+
+  /** Lets the disk carry out all orders. */
+  settle(): void {
+    let hasWork = true;
+    while (hasWork) hasWork = this.#store.sweep(1);
+  }
+
+  /** Empties a page, as the end of a smaller volume does. */
+  empty(name: string, page: number): void {
+    this.#lsn++;
+    this.#store.addRedo(name, [{
+      lsn: this.#lsn,
+      page,
+      bytes: redoBetween(undefined, EMPTY_PAGE),
+    }]);
+    const segment = this.segments.get(name)!;
+    segment.records = [...segment.records, { lsn: this.#lsn, page, empties: true }];
   }
 
   /** A record sets the byte of its page that its LSN names. */
@@ -109,15 +128,18 @@ async function withFamily(use: (family: Family, database: Database) => void): Pr
 const PAGES = [0, 1, 2];
 const steps = fc.array(
   fc.tuple(
-    fc.constantFrom("write", "write", "write", "clone", "delete", "collect", "rewind"),
+    fc.constantFrom("write", "write", "write", "empty", "clone", "delete", "collect", "rewind"),
     fc.nat(9),
     fc.constantFrom(...PAGES),
   ),
   { maxLength: 40, size: "max" },
 );
 
-const lsnsOf = ({ records }: Segment, page: number) =>
-  records.filter((record) => record.page === page).map(({ lsn }) => lsn);
+/** The records that a page of a segment shows. */
+function lsnsOf({ records }: Segment, page: number): Lsn[] {
+  const own = records.filter((record) => record.page === page);
+  return own.slice(own.findLastIndex(({ empties }) => empties) + 1).map(({ lsn }) => lsn);
+}
 
 function assertOwnPages(family: Family): void {
   for (const [name, segment] of family.segments) {
@@ -132,18 +154,19 @@ it("a disk that obeys its layers serves each volume its own pages, and after gar
         for (const [nth, [verb, choice, page]] of all.entries()) {
           const names = [...family.segments.keys()];
           const name = names[choice % names.length]!;
-          if (verb === "write") family.write(name, page);
+          if (verb === "write" || verb === "empty") family[verb](name, page);
           if (verb === "clone" && names.length < 6) family.clone(name, `v${nth + 1}/a1`);
           if (verb === "delete" && names.length > 1) family.delete(name);
           if (verb === "collect" || verb === "rewind") family[verb](name);
+          assertOwnPages(family);
         }
-        assertOwnPages(family);
         for (const name of family.segments.keys()) family.collect(name);
+        family.settle();
         assertOwnPages(family);
         const lastRecords = family.segments.values()
           .flatMap((segment) => PAGES.flatMap((page) => lsnsOf(segment, page).slice(-1)));
         assertEquals(family.rowsIn("redo"), 0);
-        assertEquals(family.rowsIn("images"), new Set(lastRecords).size);
+        assertEquals(family.rowsIn("images where length(bytes) > 0"), new Set(lastRecords).size);
       })),
     { numRuns: 40 },
   );
@@ -155,6 +178,19 @@ it("a clone that collects its log stores nothing while its source keeps that log
     family.clone("v0/a1", "v1/a1");
     family.collect("v1/a1");
     assertEquals([family.rowsIn("redo"), family.rowsIn("images")], [PAGES.length, 0]);
+  }));
+
+it("an emptied page has no row once no volume has an older version of it", () =>
+  withFamily((family) => {
+    family.write("v0/a1", 1);
+    family.clone("v0/a1", "v1/a1");
+    family.empty("v0/a1", 1);
+    for (const name of family.segments.keys()) family.collect(name);
+    family.settle();
+    assertEquals([family.read("v0/a1", 1), family.read("v1/a1", 1)], [[], [1n]]);
+    family.delete("v1/a1");
+    family.settle();
+    assertEquals([family.rowsIn("redo"), family.rowsIn("images")], [0, 0]);
   }));
 
 it("a page with a damaged record is not served", () =>

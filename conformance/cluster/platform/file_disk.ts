@@ -14,7 +14,13 @@ import { crc32 } from "node:zlib";
 import { tryLock } from "./lock.ts";
 import type { SqliteDisk } from "./platform.ts";
 
-const PRAGMAS = ["locking_mode = exclusive", "journal_mode = wal", "synchronous = full"];
+const PRAGMAS = [
+  "locking_mode = exclusive",
+  "auto_vacuum = incremental",
+  "journal_mode = wal",
+  `journal_size_limit = ${2 ** 23}`,
+  "synchronous = full",
+];
 
 /** One database, which no other process can open meanwhile. */
 export class FileDisk implements SqliteDisk {

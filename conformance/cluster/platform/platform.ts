@@ -80,6 +80,10 @@ export interface Platform {
   listen(at: Endpoint, accept: (socket: PeerSocket) => void): Promise<OpenPort>;
   /** Opens or creates a file. */
   openFile(path: string): AppendFile;
+  /** The bytes of a file, if it exists. */
+  readFile(path: string): Buffer | undefined;
+  /** Renames a file, and replaces any file that had the new name. */
+  moveFile(from: string, to: string): void;
   /** Opens or creates the database in a folder. Throws if another process has it open. */
   openDisk(dir: string): SqliteDisk;
   /** Renames a folder, and removes any folder that had the new name. */

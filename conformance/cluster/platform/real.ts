@@ -62,6 +62,8 @@ export const REAL_PLATFORM: Platform = {
     return { endpoint: await listen(server, at), close: () => server.close() };
   },
   openFile,
+  readFile: (path) => fs.existsSync(path) ? fs.readFileSync(path) : undefined,
+  moveFile: (from, to) => fs.renameSync(from, to),
   openDisk: (dir) => new FileDisk(dir),
   moveFolder(from, to) {
     fs.rmSync(to, { recursive: true, force: true });
