@@ -154,7 +154,7 @@ Deno.test(
 Deno.test("a cluster with a backtrack window of an hour", LIVE, async (t) => {
   await using folder = await temporaryFolder();
   await using cluster = await started(folder.path);
-  const count = async () => (await query(cluster.writer, "select count(*) from t"))[0]![0];
+  const count = async () => (await query(cluster.writer, "select count(*)::int from t"))[0]![0];
   const traceOf = (node: string) => readFileSync(`${folder.path}/${node}/${node}.trace`, "utf8");
   const haveAllRecorded = (status: LocalStatus) =>
     segmentsOf(status).every(({ node, segment }) => traceOf(node).includes(`seg=${segment} `));
@@ -216,7 +216,8 @@ Deno.test("a cluster on one machine", LIVE, async (t) => {
   const said: string[] = [];
   let cluster = await started(dir, { window: 1, say: (line) => said.push(line) });
   await using _ = { [Symbol.asyncDispose]: () => cluster.stop() };
-  const count = async (url = cluster.writer) => (await query(url, "select count(*) from t"))[0]![0];
+  const count = async (url = cluster.writer) =>
+    (await query(url, "select count(*)::int from t"))[0]![0];
   await query(
     cluster.writer,
     "create table t (v); insert into t values ('needle'), (zeroblob(9000))",

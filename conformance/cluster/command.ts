@@ -20,7 +20,13 @@ import { type Io, pageFor, shellQuoted, type Style, textOf } from "../cli/termin
 import { type BacktrackTarget, OPERATION_MS, type OperatorRequest } from "./control/requests.ts";
 import type { Moment } from "./control/timeline.ts";
 import { ClusterFolder } from "./local/folder.ts";
-import { FIRST_VOLUME, LocalCluster, type LocalStatus, WINDOW } from "./local/local_cluster.ts";
+import {
+  FIRST_VOLUME,
+  LocalCluster,
+  type LocalStatus,
+  TRACE_SIZE,
+  WINDOW,
+} from "./local/local_cluster.ts";
 import { PeerNetwork, Refusal } from "./net/network.ts";
 import { REAL_PLATFORM } from "./platform/real.ts";
 import { endpointLines, markLines, momentText, mutantLines, statusLines } from "./report.ts";
@@ -37,6 +43,11 @@ const options = {
     type: "number",
     value: "SECONDS",
     summary: `For start: how far back a backtrack can go (default: ${WINDOW})`,
+  },
+  "trace-size": {
+    type: "number",
+    value: "MB",
+    summary: `For start: the most that each process keeps of its trace (default: ${TRACE_SIZE})`,
   },
   port: {
     type: "number",
@@ -91,7 +102,7 @@ function onNodes(method: string, summary: string, done: string): Verb {
 
 const START = {
   takes: "",
-  options: ["window", "port", "host", "mutant"],
+  options: ["window", "trace-size", "port", "host", "mutant"],
   summary: "Starts a cluster in DIR, with the data that it had, until Ctrl-C",
 } as const;
 
@@ -302,6 +313,7 @@ async function start(dir: string, values: Values, io: Io): Promise<number> {
   }
   await using cluster = await LocalCluster.start(dir, {
     ...values,
+    traceSize: values["trace-size"],
     say: (line) => io.err(`${line}\n`),
   });
   return await untilInterrupted(io, "", async (signal) => {

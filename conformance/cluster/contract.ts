@@ -26,11 +26,12 @@ export const HOST_CONTRACT: HostContract = {
     send();
   },
   volatile: {
-    // A segment's messages in flight, whom it has polled, and how far it has built.
+    // A segment's messages in flight, whom it polls, and how far it has built.
     segment: {
       sentAcks: [],
       sentRecords: [],
       polled: NEW_SEGMENT.polled,
+      source: undefined,
       applied: [],
       staged: NEW_SEGMENT.staged,
     } satisfies Partial<SegmentContext>,

@@ -193,7 +193,7 @@ class Tour {
   async #expect(name: string, url: string, rows: number, balance: number): Promise<void> {
     const [[count, sum] = []] = await query(url, TOTAL);
     this.#io.out(`   ${name}: ${count} accounts with a balance of ${sum}\n`);
-    if (isDeepStrictEqual([count, sum], [rows, balance])) return;
+    if (isDeepStrictEqual([count, sum].map(Number), [rows, balance])) return;
     throw new WrongAnswer(`expected ${rows} accounts with a balance of ${balance}`);
   }
 }

@@ -33,14 +33,14 @@ export const CONTROL = "control";
 export interface ClusterLimits {
   /** LSN Allocation Limit. Unit: records. */
   readonly lal: Lsn;
-  /** About the most pieces in one message of gossip. */
-  readonly gossipPieces: number;
+  /** About the most pages in one record, in one message, and in one step of a disk's own work. */
+  readonly stepPages: number;
   /** The most pages in one cache of an instance. */
   readonly cachePages: number;
 }
 
-/** The limits of a real cluster. A cache has 32 MiB. */
-export const CLUSTER_LIMITS: ClusterLimits = { lal: 128n, gossipPieces: 2000, cachePages: 8192 };
+/** The limits of a real cluster. A step has 512 KiB, and a cache 32 MiB. */
+export const CLUSTER_LIMITS: ClusterLimits = { lal: 1024n, stepPages: 128, cachePages: 8192 };
 
 /** How long a replica serves without an answer from the control plane. Unit: milliseconds. */
 export const LEASE_MS = 2000;
@@ -79,6 +79,8 @@ export interface ActorPlace {
 /** Where a segment runs. */
 export interface SegmentPlace extends ActorPlace {
   readonly pg: PgId;
+  /** For a newcomer, the highest SCL that its group had before it. Only the status uses that. */
+  readonly fillsTo?: Lsn;
   /** The membership epoch of the `discard` that was sent to the segment, whose node may be down. */
   discardedIn?: Epoch;
 }
@@ -120,6 +122,10 @@ export interface ActorReport {
   readonly lsn: Lsn;
   /** The GC point of a segment. */
   readonly collected?: Lsn;
+  /** The pages below this one are copied, from a segment that takes a baseline. */
+  readonly copied?: number;
+  /** The size of the volume, from a writer. Unit: pages. */
+  readonly pages?: number;
   /** The PGCL of each group, from a writer. */
   readonly pgcl?: Readonly<Record<PgId, Lsn>>;
 }

@@ -9,9 +9,14 @@ import { Encoder } from "cbor-x/encode";
 
 const cbor = new Encoder({ useRecords: false, mapsAsObjects: true, copyBuffers: true });
 
-/** Encodes plain data. The encoder's own buffer is large, so the result is a copy. */
+/** Encodes plain data. The result is a view of the encoder's large buffer, and must not be kept. */
+export function encodeBriefly(value: unknown): Uint8Array {
+  return cbor.encode(value);
+}
+
+/** Encodes plain data, in a buffer of its own. */
 export function encode(value: unknown): Buffer {
-  return Buffer.from(cbor.encode(value));
+  return Buffer.from(encodeBriefly(value));
 }
 
 /** @throws If the bytes are not those of one value. */

@@ -14,8 +14,9 @@ import type { HostOptions, HostRules } from "./host/host.ts";
 import { startInstance } from "./instance/instance.ts";
 import type { Endpoint } from "./net/network.ts";
 import { listen, REAL_PLATFORM } from "./platform/real.ts";
+import { servePostgres } from "./postgres/server.ts";
 import { warmUp } from "./sql/engine.ts";
-import { servePostgres } from "./sql/postgres.ts";
+import { InstancePool } from "./sql/instance.ts";
 import { startStorageNode } from "./storage_node.ts";
 
 /** The kind of a process, with the settings of that kind. */
@@ -27,7 +28,7 @@ export type ProcessRole =
 /** The one argument of a process, as JSON. */
 export type ProcessTask =
   & ProcessRole
-  & Pick<HostOptions, "name" | "endpoint" | "control" | "dir" | "trace">
+  & Pick<HostOptions, "name" | "endpoint" | "control" | "dir" | "trace" | "traceBytes">
   & {
     /** The file with the cluster's secret. */
     readonly secretFile: string;
@@ -80,7 +81,7 @@ export async function runProcess(
 
 /** Starts an instance that speaks PostgreSQL's protocol at an endpoint. */
 async function startPostgresInstance(options: HostOptions, at: Endpoint): Promise<void> {
-  await warmUp(options.platform.clock);
+  await warmUp(new InstancePool(options.platform.clock));
   await startInstance(options, (open) => {
     const server = createServer((socket) =>
       servePostgres(socket, { password: options.secret, open })

@@ -9,6 +9,7 @@ import type { GroupState, SegmentStatus } from "./control/status.ts";
 import type { Moment } from "./control/timeline.ts";
 import { azOf, FIRST_NODES } from "./directory.ts";
 import type { LocalStatus, ProcessStatus } from "./local/local_cluster.ts";
+import { PAGE_SIZE } from "./sql/storage.ts";
 
 type Volume = LocalStatus["volumes"][number];
 
@@ -36,15 +37,31 @@ const SEGMENT_HEADER = ["node", "group", "segment", "SCL", "lag", "GC point", "s
 
 function segmentRow(
   { pg, pgcl }: GroupState,
-  { node, segment, state, scl, collected }: SegmentStatus,
+  { node, segment, state, scl, collected, copiedPages }: SegmentStatus,
+  { pages }: Volume,
   style: Style,
 ): string[] {
-  const mood = state === "up" ? style.good : state === "joining" ? style.unsure : style.bad;
-  return [node, pg, segment, `${scl ?? ""}`, lagOf(pgcl, scl), `${collected ?? ""}`, mood(state)];
+  const isNew = state === "joining" || state === "filling";
+  const mood = state === "up" ? style.good : isNew ? style.unsure : style.bad;
+  const progress = copiedPages !== undefined && pages
+    ? `, ${percentOf(copiedPages, pages)} of the pages copied`
+    : isNew && scl !== undefined && pgcl
+    ? `, ${percentOf(Number(scl), Number(pgcl))} of the log copied`
+    : "";
+  const points = [`${scl ?? ""}`, lagOf(pgcl, scl), `${collected ?? ""}`];
+  return [node, pg, segment, ...points, mood(state + progress)];
+}
+
+const percentOf = (part: number, whole: number) =>
+  `${Math.floor(100 * Math.min(part / whole, 1))}%`;
+
+function sizeOf(pages: number): string {
+  const bytes = pages * PAGE_SIZE;
+  return bytes < 1e6 ? `${Math.round(bytes / 1e3)} kB` : `${(bytes / 1e6).toFixed(1)} MB`;
 }
 
 function volumeLines(volume: Volume, style: Style): string[] {
-  const { id, writer, replicas, groups, epoch } = volume;
+  const { id, writer, replicas, groups, epoch, pages } = volume;
   const instances = [
     ...writer ? [[writer.instance, "writer", writer.actor, `${writer.vdl}`, ""]] : [],
     ...replicas.map((
@@ -52,15 +69,15 @@ function volumeLines(volume: Volume, style: Style): string[] {
     ) => [instance, "replica", actor, `${vdl}`, lagOf(writer?.vdl, vdl)]),
   ];
   const segments = groups.flatMap((group) =>
-    group.segments.map((one) => segmentRow(group, one, style))
+    group.segments.map((one) => segmentRow(group, one, volume, style))
   )
     .sort((a, b) => a[0]!.localeCompare(b[0]!));
   const repairs = groups.filter(({ isStable }) => !isStable).map(({ pg }) => pg);
   return [
     ...endpointLines(volume, style),
-    `  ${id} in traces, volume epoch ${epoch}${writer ? "" : `, ${style.bad("no writer")}`}${
-      repairs.length > 0 ? `, ${style.unsure(`repairing ${repairs.join(" and ")}`)}` : ""
-    }`,
+    `  ${pages === undefined ? "" : `${sizeOf(pages)}, `}${id} in traces, volume epoch ${epoch}${
+      writer ? "" : `, ${style.bad("no writer")}`
+    }${repairs.length > 0 ? `, ${style.unsure(`repairing ${repairs.join(" and ")}`)}` : ""}`,
     "",
     ...instances.length > 0
       ? [...table([["instance", "role", "in traces", "VDL", "lag"], ...instances], style), ""]

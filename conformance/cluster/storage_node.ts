@@ -8,17 +8,20 @@
  * @module
  */
 import {
+  holds,
   inVolume,
   isBlockReply,
   layers,
+  type Lsn,
   maxLsn,
   type Message,
+  type MessageOf,
   NODE,
   pageOfRecord,
   type ProtocolStep,
-  type RedoRecord,
   segment,
   type SegmentContext,
+  type Span,
   type VolumeId,
 } from "../../model/protocol/mod.ts";
 import { layersLines, type PagesIn, type RecordedVolume } from "../../spec/refinement/steps/mod.ts";
@@ -26,10 +29,19 @@ import type { ActorReport } from "./directory.ts";
 import { Database, isDamage } from "./disk/database.ts";
 import { PageStore } from "./disk/page_store.ts";
 import type { ActorId } from "./host/actors.ts";
-import type { Envelope, HostOptions, PackedMessage } from "./host/host.ts";
+import type { HostOptions } from "./host/host.ts";
+import type { Envelope, PackedMessage } from "./host/packet.ts";
 import { type Lines, Trace } from "./host/trace.ts";
 import { Worker } from "./host/worker.ts";
+import { ALL_PAGES, pagesOfGroupIn, requestNamed } from "./page_request.ts";
+import { RecordFetcher, type RecordQuery } from "./record_fetcher.ts";
 import type { Piece } from "./redo.ts";
+
+/** For how many steps' worth of changes a disk lists the pages, instead of naming all. */
+const LISTED_STEPS = 64;
+
+/** Commits go first: a disk rests between two steps of its own work, for this multiple of a step's time. */
+const SWEEP_REST = 5;
 
 const nameOf = ({ volume, actor }: ActorId) => inVolume(volume, actor);
 
@@ -69,6 +81,12 @@ class StorageNode extends Worker {
   readonly #changed = new Set<string>();
   /** The bytes of the message that is being delivered. */
   #arriving: readonly Piece[] | undefined;
+  readonly #fetcher = new RecordFetcher(
+    this,
+    this.options.control.port,
+    (one) => this.deliver(one),
+  );
+  #isSweepDue = false;
 
   constructor(options: HostOptions, database: Database) {
     super(options, new Trace(options, database.load("lines")));
@@ -91,7 +109,13 @@ class StorageNode extends Worker {
       this.trace.add({ kind: "restart", node: id.actor, volume: id.volume });
       this.actors.give(id, { type: "restart" });
     }
-    await this.join({ life: this.#life });
+    this.#sweep();
+    const hasRecord = (query: RecordQuery) =>
+      query.cluster === this.options.control.port && this.#hasRecord(query, query.lsn);
+    await this.join({ life: this.#life }, {
+      hasRecord,
+      redoOf: (query: RecordQuery) => hasRecord(query) ? this.#redoOf(query, query.lsn) : [],
+    });
   }
 
   get #segments(): ActorId[] {
@@ -140,12 +164,31 @@ class StorageNode extends Worker {
 
   protected reportActors(): ActorReport[] {
     return this.#segments.map((id) => {
-      const { scl, collected } = this.#contextOf(id);
-      return { ...id, isReady: this.actors.stateOf(id)!.matches("online"), lsn: scl, collected };
+      const { scl, collected, copied } = this.#contextOf(id);
+      const isReady = this.actors.stateOf(id)!.matches("online");
+      const progress = copied !== undefined && scl < copied.upto && { copied: copied.next };
+      return { ...id, isReady, lsn: scl, collected, ...progress };
     });
   }
 
+  /** Does the disk have all redo of a record? Below the GC point it may have a part. */
+  #hasRecord(id: ActorId, lsn: Lsn): boolean {
+    if (this.actors.stateOf(id) === undefined) return false;
+    return lsn > this.#contextOf(id).collected && this.#pages.hasRecord(nameOf(id), lsn);
+  }
+
+  #redoOf(id: ActorId, lsn: Lsn): Piece[] {
+    return this.#pages.redoIn(nameOf(id), { first: lsn, last: lsn });
+  }
+
   protected override deliver(envelope: Envelope): void {
+    const { event, pieces } = envelope;
+    if (event.type === "writeBack" && pieces === undefined && this.actors.stateOf(envelope)) {
+      const { lsn } = event.record;
+      if (!holds(this.#contextOf(envelope), lsn)) {
+        return this.options.platform.detach(this.#fetcher.complete(envelope, lsn));
+      }
+    }
     this.#arriving = envelope.pieces;
     super.deliver(envelope);
     this.#arriving = undefined;
@@ -160,40 +203,82 @@ class StorageNode extends Worker {
     this.#changed.add(name);
     if (volume === NODE) {
       for (const line of layersLines(step, this.#pagesIn)) this.trace.add({ ...line, by: actor });
-    } else if (event.type === "hydrate") this.#pages.addBaseline(name, pieces!);
-    else if (pieces !== undefined) this.#pages.addRedo(name, pieces);
+    } else if (event.type === "hydrate") {
+      this.#pages.addBaseline(name, event.upto, pieces!);
+      if (after.context.collected === event.upto) this.#pages.endBaseline(name, event.upto);
+    } else if (pieces !== undefined) {
+      // A late repetition of a collected record must not return to a page that is freed.
+      this.#pages.addRedo(name, pieces.filter(({ lsn }) => lsn > after.context.collected));
+    }
   }
 
   /** A retired segment stays until the directory has dropped it, so `exit` needs nothing. */
   protected serve(from: ActorId, message: Message): void {
-    if (message.type === "arrange") return this.#pages.arrange(from.actor, message);
-    if (message.type !== "build") return;
-    this.#pages.build(nameOf(from), message.spans);
-    this.actors.give(from, message);
+    if (message.type === "arrange") {
+      this.#pages.arrange(from.actor, message);
+      this.#sweep();
+    } else if (message.type === "build") {
+      this.#pages.build(nameOf(from), message.spans);
+      this.actors.give(from, message);
+    }
   }
 
-  protected override pack(from: ActorId, event: Message): PackedMessage {
+  /** Frees what the layers have ordered, one step now and the others in later turns. */
+  #sweep(): void {
+    if (this.#isSweepDue) return;
+    const began = this.clock.now();
+    this.#isSweepDue = this.#pages.sweep(this.options.limits.stepPages);
+    this.endTurn();
+    if (!this.#isSweepDue) return;
+    this.clock.after(SWEEP_REST * (this.clock.now() - began), () => {
+      this.#isSweepDue = false;
+      this.#sweep();
+    });
+  }
+
+  protected override pack(from: ActorId, event: Message): PackedMessage | undefined {
     const name = nameOf(from);
-    const redoOf = ({ lsn }: RedoRecord) => this.#pages.redoIn(name, { first: lsn, last: lsn });
+    const { limits: { stepPages }, contract } = this.options;
     switch (event.type) {
       case "gossip":
-      case "hide":
-        return { event, pieces: redoOf(event.record) };
+      case "hide": {
+        const { lsn } = event.record;
+        return this.#hasRecord(from, lsn) ? { event, pieces: this.#redoOf(from, lsn) } : undefined;
+      }
       case "gossipRun": {
-        const { limits, contract } = this.options;
-        const pieces = this.#pages.redoIn(name, event.run, limits.gossipPieces);
+        const pieces = this.#pages.redoIn(name, event.run, stepPages - 1);
         const last = contract.endOfRun({ wanted: event.run.last, packed: pieces.at(-1)!.lsn });
         return { event: { ...event, run: { ...event.run, last } }, pieces };
       }
       case "hydrate":
-        return { event, pieces: this.#pages.pages(name, event.spans!) };
-      case "answer":
-        return isBlockReply(event)
-          ? { event, pieces: [this.#pages.page(name, Number(event.page), event.spans!)] }
-          : { event, pieces: [...event.answer.records, ...event.answer.hidden].flatMap(redoOf) };
+        return this.#packChunk(name, event);
       default:
-        return { event };
+        if (!isBlockReply(event)) return { event };
+        return { event, pieces: this.#answerTo(from, event.page, event.spans!) };
     }
+  }
+
+  #packChunk(name: string, event: MessageOf<"hydrate">): PackedMessage {
+    const { first } = event.chunk!;
+    const { stepPages } = this.options.limits;
+    const numbers = this.#pages.pagesFrom(name, first, stepPages);
+    const chunk = { first, ...numbers.length === stepPages && { end: numbers.at(-1)! + 1 } };
+    const pieces = numbers.map((page) => this.#pages.page(name, page, event.spans!));
+    return { event: { ...event, chunk }, pieces };
+  }
+
+  #answerTo(id: ActorId, name: string, spans: readonly Span[]): Piece[] {
+    const request = requestNamed(name);
+    if (!("changedAfter" in request)) {
+      return pagesOfGroupIn(request).map((page) => this.#pages.page(nameOf(id), page, spans));
+    }
+    const lsn = request.changedAfter;
+    const most = LISTED_STEPS * this.options.limits.stepPages;
+    const isInLog = lsn >= this.#contextOf(id).collected;
+    const changed = isInLog
+      ? this.#pages.changedAfter(nameOf(id), lsn, { spans, most })
+      : undefined;
+    return (changed ?? [ALL_PAGES]).map((page) => ({ lsn, page, bytes: new Uint8Array() }));
   }
 
   /** A record changes all pages of a transaction in its group, so a trace counts a group as one page. */

@@ -7,6 +7,9 @@
 import {
   type Epoch,
   type Group,
+  type Lsn,
+  maxLsn,
+  NO_LSN,
   type PgId,
   type SegmentId,
   type SegmentSet,
@@ -175,9 +178,16 @@ export class Registry {
       const node = own[nth] ?? take([...free].find((one) => azOf(one) === az));
       if (node === undefined) return null;
       const name = this.nextName(az.toLowerCase(), 2 * GROUPS.length + 1);
-      segments[name] = { ...this.#placeOn(node), pg };
+      segments[name] = { ...this.#placeOn(node), pg, fillsTo: this.highestScl(volume, pg) };
       return name;
     });
+  }
+
+  /** The highest SCL that a segment of a group, which is up, has reported last. */
+  highestScl(volume: VolumeId, pg: PgId): Lsn {
+    const reports = Object.entries(this.directory.volumes[volume]!.segments)
+      .flatMap(([actor, place]) => place.pg === pg && this.reportOn({ volume, actor }) || []);
+    return maxLsn(NO_LSN, ...reports.map(({ lsn }) => lsn));
   }
 
   /** The nodes that could take a new segment of a group, beside some that it has. */

@@ -7,6 +7,7 @@ import {
   allMembers,
   inVolume,
   type Lsn,
+  minLsn,
   NO_LSN,
   type PgId,
   type VolumeId,
@@ -19,11 +20,16 @@ import type { ControlPlane } from "./control_plane.ts";
 export interface SegmentStatus {
   readonly segment: string;
   readonly node: string;
-  /** `joining`: a newcomer that does not count alone yet. `lost`: its disk is gone. */
-  readonly state: "up" | "down" | "joining" | "lost";
+  /**
+   * `joining`: a newcomer that does not count alone yet. `filling`: it counts, because the others
+   * make up for it, and it still copies what they had before it. `lost`: its disk is gone.
+   */
+  readonly state: "up" | "down" | "joining" | "filling" | "lost";
   /** Segment Complete LSN, and the GC point. Absent unless the node has reported them. */
   readonly scl?: Lsn;
   readonly collected?: Lsn;
+  /** While the segment takes a baseline, the pages of the volume that it has passed. */
+  readonly copiedPages?: number;
 }
 
 /** One protection group. */
@@ -53,6 +59,8 @@ export interface VolumeStatus {
   /** The name of the volume in traces. */
   readonly id: VolumeId;
   readonly epoch: number;
+  /** The size of the database. Absent without a writer. Unit: pages of 4 KiB. */
+  readonly pages?: number;
   /** Absent while the volume is being recovered. */
   readonly writer?: InstanceStatus;
   readonly replicas: readonly InstanceStatus[];
@@ -91,11 +99,12 @@ function volumeStatusOf(control: ControlPlane, volume: VolumeId, entry: VolumeEn
   const replicas = Object.keys(entry.instances).filter((actor) =>
     entry.instances[actor]!.epoch === undefined
   );
-  const pgcls = writer && registry.reportOn(latest!)!.pgcl;
+  const { pgcl: pgcls, pages } = writer ? registry.reportOn(latest!)! : {};
   return {
     name: entry.name,
     id: volume,
     epoch: registry.inventory.started[volume] ?? 0,
+    ...pages !== undefined && { pages },
     ...writer && { writer },
     replicas: replicas.flatMap(serving),
     groups: GROUPS.flatMap((pg) => groupStateOf(control, volume, pg, pgcls?.[pg])),
@@ -120,8 +129,11 @@ function groupStateOf(
     if (report === undefined) {
       return { ...known, state: registry.isUp(place.process) ? "joining" : "down" };
     }
-    const state = configuration.memberships[0]![segment] ? "up" : "joining";
-    return { ...known, state, scl: report.lsn, collected: report.collected ?? NO_LSN };
+    // A truncation may have taken the group back below the SCL that it had.
+    const isFull = report.lsn >= minLsn(place.fillsTo ?? NO_LSN, registry.highestScl(volume, pg));
+    const state = !configuration.memberships[0]![segment] ? "joining" : isFull ? "up" : "filling";
+    const progress = report.copied !== undefined && { copiedPages: report.copied };
+    return { ...known, state, scl: report.lsn, collected: report.collected ?? NO_LSN, ...progress };
   });
   const isStable = proposal === null && configuration.memberships.length === 1;
   return [{ pg, membershipEpoch: epoch, isStable, ...pgcl !== undefined && { pgcl }, segments }];

@@ -32,6 +32,8 @@ export class Supervisor {
   readonly #registry: Registry;
   /** The volumes whose failover monitor has been told that the latest writer is dead. */
   readonly #withDeadWriter = new Set<VolumeId>();
+  /** The volumes whose latest writer was not started, because no instance was up. */
+  readonly #withoutInstance = new Set<VolumeId>();
 
   constructor(control: Control) {
     this.#control = control;
@@ -40,7 +42,7 @@ export class Supervisor {
 
   /**
    * Starts the writer of an epoch, beside the replica that the failover machine has chosen. If no
-   * instance is up, that machine asks for another epoch.
+   * instance is up, that machine is told to choose again once one is.
    */
   launchWriter(volume: VolumeId, epoch: Epoch, replica: InstanceId | undefined): void {
     const { instances } = this.#registry.directory.volumes[volume]!;
@@ -48,7 +50,11 @@ export class Supervisor {
     const process = up.find((one) => one === instances[replica ?? ""]?.process) ??
       this.#instanceWithoutChoice(volume, up);
     this.#withDeadWriter.delete(volume);
-    if (process === undefined) return;
+    if (process === undefined) {
+      this.#withoutInstance.add(volume);
+      return;
+    }
+    this.#withoutInstance.delete(volume);
     for (const [actor, place] of Object.entries(instances)) {
       if (place.process === process && place.epoch !== undefined) this.#stop({ volume, actor });
     }
@@ -83,7 +89,7 @@ export class Supervisor {
     const latest = this.#registry.latestWriter(volume);
     if (latest === undefined) return;
     const lastReport = this.#registry.lastReportOf(latest.process);
-    const isDead = this.#registry.hasEnded(latest, latest) ||
+    const isDead = this.#withoutInstance.has(volume) || this.#registry.hasEnded(latest, latest) ||
       lastReport?.connection.isOpen === false;
     if (
       isDead && !this.#withDeadWriter.has(volume) && this.#registry.upAmong("instances").length > 0

@@ -9,6 +9,7 @@ import type { Machine } from "../../../checker/mod.ts";
 import {
   CLIENT,
   DISK,
+  hasField,
   HOST,
   inVolume,
   type Message,
@@ -22,10 +23,12 @@ import { type ClusterLimits, CONTROL, type Directory, PLACEMENT } from "../direc
 import type { DatabaseOptions } from "../disk/database.ts";
 import { type Endpoint, PeerNetwork, type Service } from "../net/network.ts";
 import type { Clock } from "../platform/platform.ts";
-import type { Piece } from "../redo.ts";
+import { PAGE_SIZE } from "../sql/storage.ts";
 import { type ActorId, Actors, type SavedState } from "./actors.ts";
 import { lineOfArrow } from "./arrows.ts";
-import type { Lines, Trace } from "./trace.ts";
+import { Link } from "./link.ts";
+import type { Envelope, PackedMessage, Packet } from "./packet.ts";
+import type { Lines, Trace, TraceOptions } from "./trace.ts";
 
 /** What a mutant may replace. */
 export interface HostRules {
@@ -38,48 +41,17 @@ export interface HostRules {
 export const CORRECT_RULES: HostRules = { mutate: (machine) => machine, contract: HOST_CONTRACT };
 
 /** How a process is started. An instance makes no use of its `dir`. */
-export interface HostOptions extends DatabaseOptions, HostRules {
+export interface HostOptions extends DatabaseOptions, HostRules, TraceOptions {
   readonly name: string;
   /** Where to listen for the other processes. */
   readonly endpoint: Endpoint;
   /** Where the control plane listens. */
   readonly control: Endpoint;
-  readonly secret: string;
   readonly limits: ClusterLimits;
-  /** The file of the process's trace. */
-  readonly trace: string;
 }
 
-/** A message of a machine, with the bytes that it names. */
-export interface PackedMessage {
-  readonly event: Message;
-  readonly pieces?: readonly Piece[];
-}
-
-/** A message on its way to an actor. */
-export interface Envelope extends ActorId, PackedMessage {
-  /** The sender, as the receiver would address it. */
-  readonly from: string;
-}
-
-/** The messages of one turn to one process, and the sender's logical time. */
-export interface Packet {
-  /** The port of the sender's control plane. A copy of a cluster's folder has the same secret, but another port. */
-  readonly cluster: number;
-  readonly time: number;
-  readonly envelopes: readonly Envelope[];
-}
-
-/** A packet whose pieces are larger than this is confirmed by its receiver. Unit: bytes. */
-const BULK_BYTES = 2 ** 18;
-
-/** How long a confirmation may take. Unit: milliseconds. */
-const BULK_MS = 10_000;
-
-function isBulk(envelopes: readonly Envelope[]): boolean {
-  const pieces = envelopes.flatMap((envelope) => envelope.pieces ?? []);
-  return pieces.reduce((sum, { bytes }) => sum + bytes.length, 0) > BULK_BYTES;
-}
+/** How long the confirmation of a full packet may take. Unit: milliseconds. */
+const CONFIRMATION_MS = 10_000;
 
 /** The writer on whose instance an actor runs, or else the actor itself. */
 export const instanceOf = (actor: string): string => actor.replace(/^recovery/, "w");
@@ -93,12 +65,8 @@ export abstract class Host {
   readonly trace: Trace;
   directory: Directory = { version: 0, members: {}, volumes: {} };
   protected readonly options: HostOptions;
-  #outbox: Envelope[] = [];
-  /**
-   * The processes that are still taking in a bulk packet from this one. Messages to them are dropped, as a full
-   * link would drop them. Otherwise every `resend` and `poll` would queue the same megabytes again.
-   */
-  readonly #congested = new Set<string>();
+  readonly #outbox: Envelope[] = [];
+  readonly #links = new Map<string, Link>();
   #isTurnEnding = false;
 
   constructor(options: HostOptions, trace: Trace) {
@@ -122,8 +90,8 @@ export abstract class Host {
   /** Takes a message to the host, to a client or to the disk. */
   protected abstract serve(from: ActorId, message: Message): void;
 
-  /** Adds the bytes that a message to other actors names. */
-  protected pack(_from: ActorId, event: Message): PackedMessage {
+  /** Adds the bytes that a message to other actors names. Gives nothing if they are gone. */
+  protected pack(_from: ActorId, event: Message): PackedMessage | undefined {
     return { event };
   }
 
@@ -160,11 +128,9 @@ export abstract class Host {
       this.trace.observe(time);
       for (const envelope of envelopes) this.deliver(envelope);
     };
-    const bulkPacket = (bulk: Packet) => {
-      packet(bulk);
-      this.flush();
-    };
-    return this.network.serve(this.options.endpoint, { ...service, packet, bulkPacket });
+    // A connection keeps its order, so the packet before this call has been taken in.
+    const confirm = () => this.flush();
+    return this.network.serve(this.options.endpoint, { ...service, packet, confirm });
   }
 
   #onStep(volume: VolumeId, step: ProtocolStep): void {
@@ -186,13 +152,19 @@ export abstract class Host {
       const [volume, actor] = to.includes("/")
         ? to.split("/") as [string, string]
         : [from.volume, to];
-      const isLocal = this.actors.stateOf({ volume, actor }) !== undefined;
-      if (!isLocal && this.#congested.has(this.#processOf({ volume, actor }))) continue;
-      packed ??= this.pack(from, message);
       const sender = volume === from.volume ? from.actor : inVolume(from.volume, from.actor);
-      const envelope = { volume, actor, from: sender, ...packed };
-      if (isLocal) this.deliver(envelope);
-      else this.post(envelope);
+      const envelopeOf = (packed?: PackedMessage) =>
+        packed && { volume, actor, from: sender, ...packed };
+      const isLocal = this.actors.stateOf({ volume, actor }) !== undefined;
+      if (!isLocal && hasField(message, "record")) {
+        const name = `${message.type} ${volume} ${actor} ${sender} ${message.record.lsn}`;
+        this.#linkTo({ volume, actor }).addRecord(name, () => envelopeOf(this.pack(from, message)));
+        continue;
+      }
+      packed ??= this.pack(from, message);
+      const envelope = envelopeOf(packed);
+      if (envelope !== undefined && isLocal) this.deliver(envelope);
+      else if (envelope !== undefined) this.post(envelope);
     }
   }
 
@@ -224,20 +196,34 @@ export abstract class Host {
   }
 
   #sendOutbox(): void {
-    const byProcess = Map.groupBy(this.#outbox, (envelope) => this.#processOf(envelope));
-    this.#outbox = [];
-    for (const [name, envelopes] of byProcess) this.#sendPacket(name, envelopes);
+    // The directory may have changed in this turn, and now list the receiver.
+    for (const envelope of this.#outbox.splice(0)) this.#linkTo(envelope).add(envelope);
+    for (const [name, link] of this.#links) this.#sendPacket(name, link);
   }
 
-  #sendPacket(name: string, envelopes: readonly Envelope[]): void {
+  #sendPacket(name: string, link: Link): void {
     const { control } = this.options;
+    const { envelopes, needsConfirmation } = link.takePacket();
     const to = name === CONTROL ? control : this.directory.members[name]?.endpoint;
-    if (to === undefined || name === this.name) return;
+    if (to === undefined || name === this.name) return link.resume(false);
+    if (envelopes.length === 0) return;
     const packet: Packet = { cluster: control.port, time: this.trace.time, envelopes };
-    if (!isBulk(envelopes)) return this.network.post(to, "packet", packet);
-    this.#congested.add(name);
-    const resume = () => this.#congested.delete(name);
-    this.network.call(to, "bulkPacket", packet, BULK_MS).then(resume, resume);
+    this.network.post(to, "packet", packet);
+    if (!needsConfirmation) return;
+    const confirmation = this.network.call(to, "confirm", {}, CONFIRMATION_MS);
+    this.options.platform.detach(
+      confirmation.then(() => true, () => false).then((isConfirmed) => {
+        link.resume(isConfirmed);
+        this.endTurn();
+      }),
+    );
+  }
+
+  #linkTo(actor: ActorId): Link {
+    const name = this.#processOf(actor);
+    const link = this.#links.get(name) ?? new Link(this.options.limits.stepPages * PAGE_SIZE / 2);
+    this.#links.set(name, link);
+    return link;
   }
 
   /** The process of an actor. The control plane drops the messages to actors that run nowhere. */

@@ -6,7 +6,7 @@
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { type EventKind, print, type TraceEvent, VERSION } from "../../../traces/mod.ts";
-import type { AppendFile, Clock, Platform } from "../platform/platform.ts";
+import type { AppendFile, Platform } from "../platform/platform.ts";
 
 /** The kinds that are complete in the traces of a cluster. No process can record its own crash. */
 const KINDS =
@@ -19,15 +19,33 @@ const FAULTS: EventKind[] = ["crash", "restart", "disk-loss"];
 
 const WRITTEN: ReadonlySet<string> = new Set([...KINDS, "group", "initial", "lal", ...FAULTS]);
 
-/** The first lines of a trace. All processes of a cluster know its secret, so its hash names the run. */
-function headerOf(secret: string): string {
+/** The lines that stay in force until a later line describes the same group, or the same volume's limit. */
+const DESCRIPTION = /^(?:group|lal) .*$/gm;
+
+/** The time of the last line of a text, or 0. */
+const lastTimeIn = (text: string) => Number(/ t=(\d+)\n$/.exec(text.slice(-32))?.[1] ?? 0);
+
+/** The file with the lines that precede those of a trace. */
+const olderFileOf = (trace: string) => trace.replace(/(\.trace)?$/, ".older$&");
+
+/**
+ * The first lines of a file. All processes of a cluster know its secret, so its hash names the run.
+ * A file that continues an older one repeats the descriptions that are in force.
+ */
+function headerOf(secret: string, older = ""): string {
   const run = `r${createHash("sha256").update(secret).digest("hex").slice(0, 12)}`;
   const system = "the reference cluster";
+  const after = BigInt(lastTimeIn(older)) || undefined;
+  const first = { version: VERSION, clock: "logical", system, run, profile: "aurora" } as const;
   const lines: TraceEvent[] = [
-    { kind: "trace", version: VERSION, clock: "logical", system, run, profile: "aurora" },
-    { kind: "declares", kinds: KINDS, polled: FAULTS },
+    { kind: "trace", ...first, ...after && { after } },
+    { kind: "declares", kinds: KINDS, polled: FAULTS, ...after && { t: after } },
   ];
-  return lines.map((line) => `${print(line)}\n`).join("");
+  const latest = new Map(
+    older.match(DESCRIPTION)?.map((line) => [line.match(/^\w+| (pg|volume)=\S+/g)!.join(), line]),
+  );
+  const repeated = latest.values().map((line) => line.replace(/\d+$/, `${after}`));
+  return [...lines.map((line) => print(line)), ...repeated, ""].join("\n");
 }
 
 /** How much of the end of a trace is searched for its last whole line. Unit: bytes. */
@@ -40,33 +58,38 @@ export interface Lines {
 }
 
 /** Where a trace is, and of which cluster. */
-interface TraceOptions {
+export interface TraceOptions {
+  /** The file of the trace. */
   readonly trace: string;
+  /** About the most that the trace takes, in two files. Default: no bound. Unit: bytes. */
+  readonly traceBytes?: number | undefined;
   readonly secret: string;
   readonly platform: Platform;
 }
 
-/** A trace file, which goes on after a restart. It is not synced. */
+/**
+ * A trace file, which goes on after a restart. It is not synced. At half of its bound it replaces the
+ * older file, and begins anew.
+ */
 export class Trace {
   /** A hybrid logical clock: the wall clock, but later than every cause. Unit: microseconds. */
   #time = 0;
-  readonly #clock: Clock;
-  readonly #file: AppendFile;
+  readonly #options: TraceOptions;
+  #file: AppendFile;
   #size: number;
   #text = "";
 
   /** @param saved The lines of the last steps on the process's disk, which a crash may have cut off. */
-  constructor({ trace, secret, platform }: TraceOptions, saved?: Lines) {
-    this.#clock = platform.clock;
-    this.#file = platform.openFile(trace);
+  constructor(options: TraceOptions, saved?: Lines) {
+    this.#options = options;
+    this.#file = options.platform.openFile(options.trace);
     this.#size = this.#endOfLastLine();
-    const isCutOff = saved !== undefined && this.#size >= saved.offset &&
-      this.#size < saved.offset + Buffer.byteLength(saved.text);
+    const isCutOff = saved !== undefined && this.#size > 0 && this.#size >= saved.offset &&
+      this.#time < lastTimeIn(saved.text);
     if (isCutOff) this.#size = saved.offset;
     this.#file.truncate(this.#size);
-    if (this.#size === 0) this.#text = headerOf(secret);
-    if (isCutOff) this.#text += saved.text;
-    this.flush();
+    if (this.#size === 0) this.#append(this.#header());
+    if (isCutOff) this.#append(saved.text);
   }
 
   /** Finds the end of the last whole line, and sets the clock to the time of that line. */
@@ -74,8 +97,29 @@ export class Trace {
     const size = this.#file.size();
     const tail = this.#file.tail(Math.min(size, TAIL_BYTES));
     const end = tail.lastIndexOf("\n") + 1;
-    this.#time = Number(/ t=(\d+)\n$/.exec(tail.toString("utf8", 0, end))?.[1] ?? 0);
+    this.observe(lastTimeIn(tail.toString("utf8", 0, end)));
     return size - tail.length + end;
+  }
+
+  #header(): string {
+    const { secret, platform, trace } = this.#options;
+    return headerOf(secret, platform.readFile(olderFileOf(trace))?.toString());
+  }
+
+  #append(text: string): void {
+    const bytes = Buffer.from(text);
+    this.#file.append(bytes);
+    this.#size += bytes.length;
+    this.observe(lastTimeIn(text));
+  }
+
+  #rotate(): void {
+    const { platform, trace } = this.#options;
+    this.#file.close();
+    platform.moveFile(trace, olderFileOf(trace));
+    this.#file = platform.openFile(trace);
+    this.#size = 0;
+    this.#append(this.#header());
   }
 
   /** The time to send with a message. */
@@ -91,7 +135,7 @@ export class Trace {
   /** Adds a line, if its kind is recorded. It is written by the next {@link flush}. */
   add(line: TraceEvent): void {
     if (!WRITTEN.has(line.kind) && !line.kind.startsWith("x-")) return;
-    this.#time = Math.max(this.#time + 1, this.#clock.wallTime() * 1000);
+    this.#time = Math.max(this.#time + 1, this.#options.platform.clock.wallTime() * 1000);
     this.#text += `${print(line)} t=${this.#time}\n`;
   }
 
@@ -102,10 +146,9 @@ export class Trace {
 
   flush(): void {
     if (this.#text === "") return;
-    const bytes = Buffer.from(this.#text);
-    this.#file.append(bytes);
-    this.#size += bytes.length;
+    this.#append(this.#text);
     this.#text = "";
+    if (2 * this.#size >= (this.#options.traceBytes ?? Infinity)) this.#rotate();
   }
 
   close(): void {

@@ -19,12 +19,14 @@ import {
 } from "../../../model/protocol/mod.ts";
 import { type ActorReport, configOf, GROUPS } from "../directory.ts";
 import type { ActorId } from "../host/actors.ts";
-import { type Envelope, type HostOptions, instanceOf, type PackedMessage } from "../host/host.ts";
+import { type HostOptions, instanceOf } from "../host/host.ts";
+import type { Envelope, PackedMessage } from "../host/packet.ts";
 import { Trace } from "../host/trace.ts";
 import { Worker } from "../host/worker.ts";
 import { type Endpoint, Refusal } from "../net/network.ts";
 import type { Piece } from "../redo.ts";
 import { SqlEngine } from "../sql/engine.ts";
+import { InstancePool } from "../sql/instance.ts";
 import { ReplicaStorage } from "./replica_storage.ts";
 import { WriterStorage } from "./writer_storage.ts";
 
@@ -40,8 +42,6 @@ export interface MarkRequest extends ActorId {
 interface Tenant extends ActorId {
   /** The volume epoch of a writer. */
   readonly epoch: Epoch | undefined;
-  /** The redo that segments have sent to the recovery, which may have to write it back. */
-  readonly recovered: Map<Lsn, Piece[]>;
   /** Present while the writer is open, or the replica is attached. */
   service?: Service | undefined;
 }
@@ -49,11 +49,11 @@ interface Tenant extends ActorId {
 interface Service {
   readonly storage: WriterStorage | ReplicaStorage;
   readonly closing: AbortController;
-  engine?: Promise<SqlEngine>;
+  readonly engine: SqlEngine;
 }
 
 /** Finds the engine of a volume by the volume's name. An error's `code` may be a SQLSTATE. */
-export type EngineOf = (volume: string) => Promise<SqlEngine>;
+export type EngineOf = (volume: string) => SqlEngine;
 
 /** Begins to take the SQL of clients, and returns where. */
 type ListenForSql = (engineOf: EngineOf) => Promise<Endpoint>;
@@ -65,6 +65,7 @@ export async function startInstance(options: HostOptions, listen: ListenForSql):
 
 class Instance extends Worker {
   readonly #life = this.options.platform.randomBytes(16).toString("hex");
+  readonly #pool = new InstancePool(this.clock);
   readonly #tenants = new Map<string, Tenant>();
   /** The highest version of the directory whose actors were started. Each listing starts one actor. */
   #startedUpTo = 0;
@@ -91,7 +92,7 @@ class Instance extends Worker {
     for (const [volume, { instances }] of Object.entries(volumes)) {
       for (const [actor, { life, since, epoch }] of Object.entries(instances)) {
         if (life === this.#life && since > this.#startedUpTo) {
-          this.#start({ volume, actor, epoch, recovered: new Map() });
+          this.#start({ volume, actor, epoch });
         }
       }
     }
@@ -128,24 +129,21 @@ class Instance extends Worker {
     for (const tenant of this.#tenants.values()) this.actors.fireDueLeases(tenant);
     return [...this.#tenants.values()].map((tenant) => {
       const { vdl: lsn, pgcl } = this.actors.stateOf(tenant)!.context;
+      const storage = tenant.service?.storage;
+      const pages = storage instanceof WriterStorage ? storage.pageCount : undefined;
       return {
         volume: tenant.volume,
         actor: tenant.actor,
         isReady: this.#isReady(tenant),
         lsn,
         ...pgcl && { pgcl },
+        ...pages !== undefined && { pages },
       };
     });
   }
 
   protected override deliver(envelope: Envelope): void {
-    const tenant = this.#tenantOf(envelope);
-    if (tenant === undefined) return;
-    if (envelope.actor !== tenant.actor && tenant.service === undefined) {
-      for (const [lsn, pieces] of Map.groupBy(envelope.pieces ?? [], ({ lsn }) => lsn)) {
-        tenant.recovered.set(lsn, pieces);
-      }
-    }
+    if (this.#tenantOf(envelope) === undefined) return;
     this.#arriving = envelope.pieces;
     super.deliver(envelope);
   }
@@ -179,17 +177,19 @@ class Instance extends Worker {
   /** SQLite does not notice that its file has another history, so each writer gets a new engine. */
   #open(tenant: Tenant): void {
     tenant.service?.closing.abort(new Error("the volume has a new writer"));
-    tenant.recovered.clear();
     const closing = new AbortController();
     const give = (event: Message) => this.actors.give(tenant, event);
     this.#services++;
-    const site = { clock: this.clock, cachePages: this.options.limits.cachePages };
+    const site = { clock: this.clock, limits: this.options.limits };
     const storage = tenant.epoch === undefined
       ? new ReplicaStorage(`q${this.#services}`, give, closing.signal, site)
       : new WriterStorage(`${tenant.volume}.${tenant.actor}`, give, closing.signal, site);
-    tenant.service = { storage, closing };
+    tenant.service = { storage, closing, engine: new SqlEngine(storage, this.#pool) };
     this.clock.after(0, () => {
-      if (tenant.epoch !== undefined) this.#closeReplicaOf(tenant.volume);
+      if (storage instanceof WriterStorage && !closing.signal.aborted) {
+        this.#closeReplicaOf(tenant.volume);
+        this.options.platform.detach(storage.readSize());
+      }
       this.report();
     });
   }
@@ -217,15 +217,12 @@ class Instance extends Worker {
     this.clock.after(0, () => this.report());
   }
 
-  protected override pack(from: ActorId, event: Message): PackedMessage {
-    if (event.type !== "store" && event.type !== "receive" && event.type !== "writeBack") {
-      return { event };
-    }
-    const { record } = event;
-    const { service, recovered } = this.#tenantOf(from)!;
-    const pieces = (service?.storage as WriterStorage | undefined)?.redoOf(record.lsn) ??
-      recovered.get(record.lsn);
-    return { event, ...pieces && { pieces } };
+  /** A record that a recovery writes back has no bytes here. Its receiver gets them from a peer. */
+  protected override pack(from: ActorId, event: Message): PackedMessage | undefined {
+    if (event.type !== "store" && event.type !== "receive") return { event };
+    const storage = this.#tenantOf(from)?.service?.storage as WriterStorage | undefined;
+    const pieces = storage?.redoOf(event.record.lsn);
+    return pieces && { event, pieces };
   }
 
   /** Has a writer send a mark. Returns false if no mark is needed. */
@@ -237,7 +234,7 @@ class Instance extends Worker {
   }
 
   /** The engine of a volume: that of the newest writer here, or else that of a replica. */
-  async #engineOf(name: string): Promise<SqlEngine> {
+  #engineOf(name: string): SqlEngine {
     const volume = Object.keys(this.directory.volumes).find((id) =>
       this.directory.volumes[id]!.name === name
     );
@@ -248,8 +245,6 @@ class Instance extends Worker {
       .filter((one) => one.volume === volume && this.#isReady(one))
       .sort((a, b) => (b.epoch ?? 0) - (a.epoch ?? 0));
     if (tenant === undefined) throw new Error(`${this.name} has not opened ${name} yet`);
-    const service = tenant.service!;
-    service.engine ??= SqlEngine.open(service.storage, this.clock);
-    return await service.engine;
+    return tenant.service!.engine;
   }
 }

@@ -20,6 +20,10 @@ export class PageCache {
     return page;
   }
 
+  delete(number: number): void {
+    this.#pages.delete(number);
+  }
+
   set(number: number, page: Uint8Array): void {
     this.#pages.delete(number);
     this.#pages.set(number, page);

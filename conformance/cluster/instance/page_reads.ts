@@ -4,9 +4,11 @@
  *
  * @module
  */
-import type { PgId, ReadRequest, SegmentId } from "../../../model/protocol/mod.ts";
-import { groupOfPage } from "../directory.ts";
+import type { PageId, PgId, ReadRequest, SegmentId } from "../../../model/protocol/mod.ts";
+import { type ClusterLimits, groupOfPage, GROUPS } from "../directory.ts";
+import { type Extent, nameOfRequest, type PageRequest } from "../page_request.ts";
 import type { CancelTimer, Clock } from "../platform/platform.ts";
+import type { Piece } from "../redo.ts";
 
 /** The bounds on the wait before a read is repeated, which doubles each time. Unit: milliseconds. */
 const WAIT_MS = { least: 20, most: 640 };
@@ -26,14 +28,43 @@ export const PATIENCE_MS = 10_000;
 /** What the storage of a writer or a replica needs of its instance. */
 export interface StorageSite {
   readonly clock: Clock;
-  /** The most pages in one cache. */
-  readonly cachePages: number;
+  readonly limits: ClusterLimits;
+}
+
+/** Who reads. */
+export interface PageReader {
+  /** Gives a `tellRead` event to the actor. */
+  readonly ask: (event: ReadRequest) => void;
+  /** The read view, on a replica. */
+  readonly view?: string;
 }
 
 interface Read {
-  readonly page: number;
+  readonly page: PageId;
+  readonly pg: PgId;
   readonly view: string | undefined;
-  readonly end: (result: Uint8Array | Error) => void;
+  readonly end: (result: readonly Piece[] | Error) => void;
+}
+
+/**
+ * Chooses what one transaction reads for each page that is not cached. If that page is near the last
+ * such page, the transaction probably scans, and reads the whole extent around it.
+ */
+export class ReadAhead {
+  readonly #length: number;
+  #last = Infinity;
+
+  constructor({ stepPages, cachePages }: ClusterLimits) {
+    this.#length = Math.min(stepPages, cachePages / 2);
+  }
+
+  extentFor(page: number): Extent {
+    const isScan = Math.abs(page - this.#last) <= 2 * this.#length;
+    const first = page - page % this.#length;
+    // Every transaction begins with page 0.
+    if (page > 0) this.#last = page;
+    return isScan ? { first, last: first + this.#length - 1 } : { first: page, last: page };
+  }
 }
 
 /** The reads of one writer or replica. */
@@ -51,24 +82,22 @@ export class PageReads {
     closed.addEventListener("abort", () => this.#reads.forEach(({ end }) => end(closed.reason)));
   }
 
-  /**
-   * Asks for a page until it arrives.
-   *
-   * @param ask Gives a `tellRead` event to the actor.
-   * @param view The read view, on a replica.
-   */
-  read(
-    page: number,
-    ask: (event: ReadRequest) => void,
-    view?: string,
-  ): Promise<Uint8Array> {
-    const pg = groupOfPage(page);
-    const request: ReadRequest = { type: "tellRead", page: `${page}`, pg };
+  /** Reads the pages of an extent, from all groups at once. */
+  async readExtent({ first, last }: Extent, reader: PageReader): Promise<Piece[]> {
+    const firsts = GROUPS.map((_, nth) => first + nth).filter((page) => page <= last);
+    const reads = firsts.map((page) => this.read(groupOfPage(page), { first: page, last }, reader));
+    return (await Promise.all(reads)).flat();
+  }
+
+  /** Asks a group until the answer arrives. */
+  read(pg: PgId, asked: PageRequest, { ask, view }: PageReader): Promise<readonly Piece[]> {
+    const page = nameOfRequest(asked);
+    const request: ReadRequest = { type: "tellRead", page, pg };
     return new Promise((resolve, reject) => {
       this.#closed.throwIfAborted();
       let cancelTimer: CancelTimer;
       const began = this.#clock.now();
-      const end = (result: Uint8Array | Error) => {
+      const end = (result: readonly Piece[] | Error) => {
         cancelTimer();
         this.#reads.delete(read);
         if (result instanceof Error) return reject(result);
@@ -77,12 +106,12 @@ export class PageReads {
       };
       const repeatAfter = (ms: number, waited: number) => {
         cancelTimer = this.#clock.after(ms, () => {
-          if (waited >= PATIENCE_MS) return end(new Error(`no storage node serves page ${page}`));
+          if (waited >= PATIENCE_MS) return end(new Error(`no storage node of ${pg} answers`));
           repeatAfter(Math.min(2 * ms, WAIT_MS.most), waited + ms);
           ask({ ...request, isRepeated: true });
         });
       };
-      const read = { page, view, end };
+      const read = { page, pg, view, end };
       this.#reads.add(read);
       repeatAfter(Math.min(Math.max(WAIT_FACTOR * this.#latency, WAIT_MS.least), WAIT_MS.most), 0);
       const segment = this.#fastest.get(pg);
@@ -90,15 +119,15 @@ export class PageReads {
     });
   }
 
-  /** Takes a page that the actor has accepted, with the bytes that came with the segment's answer. */
+  /** Takes an answer that the actor has accepted, with the bytes that came with it. */
   take(
     { page, views, from }: { page: string; views?: readonly string[]; from?: SegmentId },
-    bytes: Uint8Array,
+    pieces: readonly Piece[],
   ): void {
     for (const read of this.#reads) {
-      if (`${read.page}` !== page || read.view && !views?.includes(read.view)) continue;
-      this.#fastest.set(groupOfPage(read.page), from!);
-      read.end(bytes);
+      if (read.page !== page || read.view && !views?.includes(read.view)) continue;
+      this.#fastest.set(read.pg, from!);
+      read.end(pieces);
     }
   }
 }

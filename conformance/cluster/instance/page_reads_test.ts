@@ -7,9 +7,9 @@ Deno.test("an instance stops asking all segments for each page once it has seen 
   const reads = new PageReads(new AbortController().signal, REAL_CLOCK);
   const requestsFor = async (page: number, ms: number) => {
     let requests = 0;
-    const read = reads.read(page, () => requests++);
+    const read = reads.readExtent({ first: page, last: page }, { ask: () => requests++ });
     await sleep(ms);
-    reads.take({ page: `${page}`, from: "a1" }, new Uint8Array());
+    reads.take({ page: `${page}`, from: "a1" }, []);
     await read;
     return requests;
   };

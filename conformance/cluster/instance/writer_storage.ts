@@ -1,77 +1,24 @@
 /**
- * The SQL engine's storage on the writer: a client of the writer machine. The transactions of one turn
- * form a batch, which is one mini-transaction of redo, with a record for each group that it changes.
+ * The SQL engine's storage on the writer: a client of the writer machine.
  *
  * @module
  */
-import {
-  type Lsn,
-  type Message,
-  type MessageTo,
-  type ProtocolStep,
-  type RedoRecord,
-  type TxnId,
-  type WorkloadRecord,
-} from "../../../model/protocol/mod.ts";
-import { groupOfPage, GROUPS } from "../directory.ts";
-import type { CancelTimer, Clock } from "../platform/platform.ts";
-import { type Piece, redoBetween } from "../redo.ts";
-import type { PageSnapshot, Storage } from "../sql/storage.ts";
+import type { Lsn, Message, MessageTo, ProtocolStep, TxnId } from "../../../model/protocol/mod.ts";
+import type { ClusterLimits } from "../directory.ts";
+import type { Extent } from "../page_request.ts";
+import type { Clock } from "../platform/platform.ts";
+import type { Piece } from "../redo.ts";
+import { EMPTY_PAGE, pageCountIn, type PageSnapshot, type Storage } from "../sql/storage.ts";
+import { PageBatch } from "./batch.ts";
 import { PageCache } from "./page_cache.ts";
-import { PageReads, PATIENCE_MS, type StorageSite } from "./page_reads.ts";
+import { PageReads, PATIENCE_MS, ReadAhead, type StorageSite } from "./page_reads.ts";
+import { MOST_EARLIER_PAGES, Snapshot } from "./snapshot.ts";
 
 /** The next batch stays open, and grows, while this many wait for their quorums. */
 const MOST_IN_FLIGHT = 2;
 
-/** Some transactions, until they are durable. Those that have only read wait to be confirmed. */
-class Batch {
-  /** The pages that the batch changes, each before and after. A page that was not cached has no `before`. */
-  readonly pages = new Map<
-    number,
-    { readonly before: Uint8Array | undefined; readonly after: Uint8Array }
-  >();
-  /** The redo of each record, once the batch has its LSNs. */
-  readonly redo = new Map<Lsn, readonly Piece[]>();
-  readonly txn: TxnId;
-  readonly #durability = Promise.withResolvers<void>();
-  readonly #cancelTimer: CancelTimer;
-
-  constructor(txn: TxnId, clock: Clock) {
-    this.txn = txn;
-    // Nobody may be waiting when the batch fails.
-    this.durable.catch(() => {});
-    const giveUp = () =>
-      this.end(new Error(`no write quorum has answered for ${PATIENCE_MS / 1000} s`));
-    this.#cancelTimer = clock.after(PATIENCE_MS, giveUp);
-  }
-
-  /** Rejects if the clients are to stop waiting. The batch may still commit. */
-  get durable(): Promise<void> {
-    return this.#durability.promise;
-  }
-
-  get mtr(): WorkloadRecord[] {
-    const changed = GROUPS.filter((pg) =>
-      this.pages.keys().some((page) => groupOfPage(page) === pg)
-    );
-    const last = changed.pop()!;
-    return [...changed.map((pg) => ({ pg })), { pg: last, commits: this.txn }];
-  }
-
-  allocate(records: readonly RedoRecord[]): void {
-    for (const { lsn, pg } of records) {
-      const pieces = [...this.pages].filter(([page]) => groupOfPage(page) === pg)
-        .map(([page, { before, after }]) => ({ lsn, page, bytes: redoBetween(before, after) }));
-      this.redo.set(lsn, pieces);
-    }
-  }
-
-  end(error?: Error): void {
-    this.#cancelTimer();
-    if (error) this.#durability.reject(error);
-    else this.#durability.resolve();
-  }
-}
+/** Reads a page for one transaction. */
+type PageOf = PageSnapshot["page"];
 
 /** The storage of one open writer. */
 export class WriterStorage implements Storage {
@@ -79,21 +26,27 @@ export class WriterStorage implements Storage {
   readonly closed: AbortSignal;
   /** The point of this writer's last mark, unless pages have changed since. */
   currentMark: Lsn | undefined;
+  /** The size of the volume, once page 0 has been read. Unit: pages. */
+  pageCount: number | undefined;
   readonly #name: string;
   readonly #give: (event: MessageTo<"writer">) => boolean;
   readonly #clock: Clock;
+  readonly #limits: ClusterLimits;
   readonly #cache: PageCache;
   readonly #reads: PageReads;
+  readonly #snapshots = new Set<Snapshot>();
   /** The batch that takes the next transaction, unless it is empty. */
-  #open: Batch | undefined;
+  #open: PageBatch | undefined;
   /** The batches that have LSNs and are not durable, in the order of the log. */
-  #inFlight: Batch[] = [];
+  #inFlight: PageBatch[] = [];
   #batches = 0;
   #isSubmissionDue = false;
   /** The batch that takes the next transaction that has only read. */
-  #reading: Batch | undefined;
+  #reading: PageBatch | undefined;
   /** The batches of reads that the writer has not confirmed yet. */
-  readonly #unconfirmed = new Set<Batch>();
+  readonly #unconfirmed = new Set<PageBatch>();
+  /** When VCL has last advanced, by `clock.now()`. */
+  #lastProgress = 0;
 
   /** @param name Distinguishes this writer's batches from those of all other writers. */
   constructor(
@@ -106,7 +59,8 @@ export class WriterStorage implements Storage {
     this.#give = give;
     this.closed = closed;
     this.#clock = site.clock;
-    this.#cache = new PageCache(site.cachePages);
+    this.#limits = site.limits;
+    this.#cache = new PageCache(site.limits.cachePages);
     this.#reads = new PageReads(closed, site.clock);
     closed.addEventListener("abort", () => {
       for (const batch of [...this.#inFlight, this.#open, ...this.#unconfirmed]) {
@@ -115,34 +69,91 @@ export class WriterStorage implements Storage {
     });
   }
 
+  /** Reads page 0, for `pageCount`. After a failure, the first transaction does that. */
+  async readSize(): Promise<void> {
+    const view = this.begin();
+    await Promise.resolve(view.page(0)).catch(() => {});
+    view.abandon();
+  }
+
   begin(): PageSnapshot {
     this.closed.throwIfAborted();
-    let own: Batch | undefined;
-    // No other transaction commits while a view is open, so one confirmation covers all its reads.
+    let own: PageBatch | undefined;
+    const snapshot = new Snapshot();
+    const ahead = new ReadAhead(this.#limits);
+    this.#snapshots.add(snapshot);
+    const load = async (number: number) => {
+      const pieces = await this.#fetch(ahead.extentFor(number), snapshot);
+      return snapshot.earlier(number) ?? pieces.find(({ page }) => page === number)!.bytes;
+    };
+    const page = (number: number) =>
+      snapshot.earlier(number) ?? this.#atHand(number) ?? load(number);
+    // A view shows no later commit, so one confirmation covers all its reads.
     let confirmation: Promise<void> | undefined;
     const confirm = () => {
       confirmation ??= this.#confirm();
       return confirmation;
     };
+    const abandon = () => {
+      this.#snapshots.delete(snapshot);
+    };
     return {
-      page: (number) => this.#cached(number) ?? this.#fetch(number),
-      write: (pages) => {
-        own = this.#openBatch();
-        for (const [number, after] of pages) {
-          const { before } = own.pages.get(number) ?? { before: this.#cache.get(number) };
-          own.pages.set(number, { before, after });
-          this.#cache.set(number, after);
-        }
-        return Promise.resolve();
+      page,
+      isLatest: () => snapshot.isLatest,
+      write: async (pages) => {
+        own = await this.#write(pages, page);
       },
       durable: confirm,
-      commit: () => own?.durable ?? confirm(),
-      abandon() {},
+      commit() {
+        abandon();
+        return own?.durable ?? confirm();
+      },
+      abandon,
     };
   }
 
-  #cached(number: number): Uint8Array | undefined {
-    return this.#cache.get(number) ?? this.#open?.pages.get(number)?.after;
+  /** The latest version of a page, unless only storage has it. */
+  #atHand(number: number): Uint8Array | undefined {
+    const changes = (batch: PageBatch | undefined) => batch?.changes.has(number);
+    return this.#cache.get(number) ??
+      [...this.#inFlight, this.#open].findLast(changes)?.changes.get(number)?.after;
+  }
+
+  /** Reads pages from storage, and caches those that no transaction has changed meanwhile. */
+  async #fetch(extent: Extent, snapshot: Snapshot): Promise<Piece[]> {
+    // The writer machine waits for the changes that have LSNs, and knows nothing of these.
+    const unlogged = this.#open?.changes;
+    const pieces = await this.#reads.readExtent(extent, { ask: this.#give });
+    for (const { page, bytes } of pieces) {
+      if (!snapshot.hasChanged(page) && !unlogged?.has(page)) this.#keep(page, bytes);
+    }
+    return pieces;
+  }
+
+  #keep(number: number, page: Uint8Array): void {
+    if (number === 0) this.pageCount = pageCountIn(page);
+    if (page === EMPTY_PAGE) this.#cache.delete(number);
+    else this.#cache.set(number, page);
+  }
+
+  /** Adds the pages of a transaction to the open batch, and returns that. */
+  async #write(pages: ReadonlyMap<number, Uint8Array>, pageOf: PageOf): Promise<PageBatch> {
+    const oldCount = pageCountIn(await pageOf(0));
+    const changed = withEndEmptied(pages, oldCount);
+    const earlier = new Map(changed.keys().map((number) => [number, this.#atHand(number)]));
+    if (this.#snapshots.size > 1 && changed.size <= MOST_EARLIER_PAGES) {
+      for (const [number, page] of earlier) {
+        if (page === undefined && number < oldCount) earlier.set(number, await pageOf(number));
+      }
+    }
+    const batch = this.#openBatch();
+    for (const [number, after] of changed) {
+      for (const snapshot of this.#snapshots) snapshot.noteChange(number, earlier.get(number));
+      const { before } = batch.changes.get(number) ?? { before: earlier.get(number) };
+      batch.changes.set(number, { before, after });
+      this.#keep(number, after);
+    }
+    return batch;
   }
 
   /** A read of changes that the writer does not have yet ends with the commit of those changes. */
@@ -151,7 +162,7 @@ export class WriterStorage implements Storage {
     await (this.#open ?? this.#readingBatch()).durable;
   }
 
-  #readingBatch(): Batch {
+  #readingBatch(): PageBatch {
     if (this.#reading !== undefined) return this.#reading;
     const batch = this.#newBatch();
     this.#reading = batch;
@@ -163,18 +174,21 @@ export class WriterStorage implements Storage {
     return batch;
   }
 
-  #newBatch(): Batch {
+  #newBatch(): PageBatch {
     this.#batches++;
-    return new Batch(`${this.#name}.${this.#batches}`, this.#clock);
+    const batch = new PageBatch(`${this.#name}.${this.#batches}`);
+    // A large transaction, and those behind it, may take long while the log advances.
+    const giveUpIfStalled = () => {
+      const left = this.#lastProgress + PATIENCE_MS - this.#clock.now();
+      if (left > 0) cancelTimer = this.#clock.after(left, giveUpIfStalled);
+      else batch.end(new Error(`no write quorum has answered for ${PATIENCE_MS / 1000} s`));
+    };
+    let cancelTimer = this.#clock.after(PATIENCE_MS, giveUpIfStalled);
+    batch.durable.catch(() => {}).then(() => cancelTimer());
+    return batch;
   }
 
-  async #fetch(number: number): Promise<Uint8Array> {
-    const page = await this.#reads.read(number, this.#give);
-    this.#cache.set(number, page);
-    return page;
-  }
-
-  #openBatch(): Batch {
+  #openBatch(): PageBatch {
     this.closed.throwIfAborted();
     this.#open ??= this.#newBatch();
     this.#submitSoon();
@@ -188,13 +202,14 @@ export class WriterStorage implements Storage {
     ) return;
     this.#isSubmissionDue = true;
     this.#clock.soon(() => {
-      if (!this.closed.aborted) this.#give({ type: "submit", mtr: this.#open!.mtr });
+      if (!this.closed.aborted) this.#give({ type: "submit", mtr: this.#open!.cut(this.#limits) });
       this.#isSubmissionDue = false;
     });
   }
 
   /** Notes the mark or the LSNs of a step of the writer, before its messages are sent. */
-  follow({ sent }: ProtocolStep): void {
+  follow({ sent, before, after }: ProtocolStep): void {
+    if (after.context.vcl !== before.context.vcl) this.#lastProgress = this.#clock.now();
     for (const message of sent) if (message.type === "mark") this.currentMark = message.point;
     const allocated = sent.find((message) => message.type === "allocated");
     if (allocated === undefined) return this.#submitSoon();
@@ -205,12 +220,12 @@ export class WriterStorage implements Storage {
 
   /** The redo of a record that is not durable yet. */
   redoOf(lsn: Lsn): readonly Piece[] | undefined {
-    return this.#inFlight.find(({ redo }) => redo.has(lsn))?.redo.get(lsn);
+    return this.#inFlight.values().map((batch) => batch.redoOf(lsn)).find(Boolean);
   }
 
   /** Takes a message of the writer to its client. */
   onMessage(message: Message, pieces?: readonly Piece[]): void {
-    if (message.type === "fetched") this.#reads.take(message, pieces![0]!.bytes);
+    if (message.type === "fetched") this.#reads.take(message, pieces!);
     if (message.type === "confirmed") this.#onConfirmed(message.txn);
     if (message.type === "committed") this.#onCommitted(message.txn);
   }
@@ -228,4 +243,12 @@ export class WriterStorage implements Storage {
     batch.end();
     this.#submitSoon();
   }
+}
+
+/** The pages of a transaction, with those beyond the volume's new end emptied, so that disks free them. */
+function withEndEmptied(pages: ReadonlyMap<number, Uint8Array>, oldCount: number) {
+  const count = pages.has(0) ? pageCountIn(pages.get(0)!) : oldCount;
+  const changed = new Map(pages.entries().filter(([number]) => number < count));
+  for (let number = count; number < oldCount; number++) changed.set(number, EMPTY_PAGE);
+  return changed;
 }

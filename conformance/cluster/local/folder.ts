@@ -29,6 +29,8 @@ const SETTINGS = z.object({
   instances: z.array(z.string().regex(/^i\d+$/)).min(1),
   /** The backtrack window. Unit: seconds. */
   window: z.number().nonnegative(),
+  /** The bound on the trace of each process. Unit: megabytes. */
+  traceSize: z.number().positive().optional(),
   /** The port of each endpoint, by the name of its volume. */
   ports: z.record(z.string(), z.object({ writer: z.int(), reader: z.int() }).partial()),
 });

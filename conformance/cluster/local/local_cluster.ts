@@ -21,6 +21,9 @@ import { SqlEndpoint } from "./sql_endpoint.ts";
 /** The name of a new cluster's volume. */
 export const FIRST_VOLUME = "main";
 
+/** The default bound on the trace of each process. Unit: megabytes. */
+export const TRACE_SIZE = 32;
+
 /** The default backtrack window. Unit: seconds. */
 export const WINDOW = 3600;
 
@@ -39,6 +42,8 @@ export interface LocalOptions {
   readonly port?: number | undefined;
   /** The backtrack window. Default: as last time, or else {@link WINDOW}. Unit: seconds. */
   readonly window?: number | undefined;
+  /** The bound on each process's trace. Default: as last time, or else {@link TRACE_SIZE}. Unit: megabytes. */
+  readonly traceSize?: number | undefined;
   readonly mutant?: string | undefined;
   /** Called with each line that a process prints. */
   readonly say?: (line: string) => void;
@@ -90,6 +95,7 @@ export class LocalCluster {
     this.#options = options;
     this.#settings = folder.load() ?? { instances: ["i1", "i2"], window: WINDOW, ports: {} };
     this.#settings.window = options.window ?? this.#settings.window;
+    this.#settings.traceSize = options.traceSize ?? this.#settings.traceSize;
     folder.makeSecret();
     this.#secret = folder.secret;
     this.#network = new PeerNetwork(this.#secret, REAL_PLATFORM);
@@ -156,6 +162,7 @@ export class LocalCluster {
       endpoint,
       control: this.#control,
       ...this.#folder.placeOf(name),
+      traceBytes: 1e6 * (this.#settings.traceSize ?? TRACE_SIZE),
       secretFile: this.#folder.secretFile,
     };
     const child = new Child(
@@ -384,7 +391,7 @@ export class LocalCluster {
     for (const { name, groups } of volumes) {
       const hasQuorum = groups.every(({ segments }) =>
         segments.filter(({ node, state }) =>
-          !destroyed.includes(node) && (state === "up" || state === "down")
+          !destroyed.includes(node) && ["up", "filling", "down"].includes(state)
         ).length >= READ_QUORUM
       );
       if (!hasQuorum) {

@@ -9,8 +9,8 @@ import { connect, createServer, type Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Endpoint } from "../platform/platform.ts";
 import { listen } from "../platform/real.ts";
+import { fatalMessage, readStartup, startupMessage } from "../postgres/startup.ts";
 import { fatal } from "../sql/errors.ts";
-import { fatalMessage, readStartup, startupMessage } from "../sql/startup.ts";
 
 /** How long a new connection waits for an instance, as during a failover. Unit: milliseconds. */
 const WAIT_MS = 10_000;

@@ -6,7 +6,7 @@
  */
 import { Buffer } from "node:buffer";
 import { createHmac, timingSafeEqual } from "node:crypto";
-import { decode, encode } from "../encoding.ts";
+import { decode, encodeBriefly } from "../encoding.ts";
 import type { PeerSocket, Platform } from "../platform/platform.ts";
 
 const GREETING = Buffer.from("redoubt cluster\n");
@@ -96,7 +96,7 @@ export class PeerConnection {
   /** Sends plain data. It may be lost. */
   send(value: unknown): void {
     if (!this.isOpen || this.#socket.writableLength > MAX_BACKLOG) return;
-    this.#sendFrame(encode(value));
+    this.#sendFrame(encodeBriefly(value));
   }
 
   close(): void {

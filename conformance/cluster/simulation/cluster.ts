@@ -40,7 +40,8 @@ const RESTART_MS = 1000;
 const POLL_MS = 5;
 
 /** How a simulated cluster is made. */
-export interface VirtualOptions extends ClusterParameters, HostRules {
+export interface VirtualOptions
+  extends ClusterParameters, HostRules, Pick<HostOptions, "traceBytes"> {
   readonly seed: number;
   /** The name of the volume that the cluster creates. */
   readonly firstVolume: string;
@@ -100,6 +101,11 @@ export class VirtualCluster implements Disposable {
   sql<Result>(instance: string, call: SqlCall<Result>): Promise<Result> {
     return this.#sessions.get(instance)?.call(this.outside, this.network.latency(), call) ??
       Promise.reject(new Refusal(`${instance} has not started`));
+  }
+
+  /** The bytes of each trace, by the name of its file. */
+  traceFiles(): Map<string, Buffer> {
+    return new Map(this.#files.entries().map(([name, { bytes }]) => [name, bytes]));
   }
 
   /** The lines of all traces, one trace after the other. */
@@ -165,7 +171,7 @@ export class VirtualCluster implements Disposable {
 
   async #startHost(process: VirtualProcess): Promise<void> {
     const { name } = process;
-    const { limits, mutate, contract } = this.#options;
+    const { limits, mutate, contract, traceBytes } = this.#options;
     const fail = (error: unknown): never => {
       process.fail(error);
       throw error;
@@ -176,7 +182,8 @@ export class VirtualCluster implements Disposable {
       control: VIRTUAL_CONTROL,
       secret: SECRET,
       dir: name,
-      trace: name,
+      trace: `${name}.trace`,
+      traceBytes,
       platform: this.#platformOf(process),
       limits,
       contract,
@@ -204,6 +211,12 @@ export class VirtualCluster implements Disposable {
         const file = this.#files.get(path) ?? new VirtualFile();
         this.#files.set(path, file);
         return file.openBy(process);
+      },
+      readFile: (path) => this.#files.get(path)?.bytes,
+      moveFile: (from, to) => {
+        if (process.isDead) return;
+        this.#files.set(to, this.#files.get(from)!);
+        this.#files.delete(from);
       },
       openDisk: (dir) => {
         const disk = this.#disks.get(dir) ?? new VirtualDisk();

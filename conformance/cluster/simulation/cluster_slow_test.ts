@@ -1,39 +1,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import type { ClusterStatus } from "../control/status.ts";
-import { CLUSTER_LIMITS, CONTROL, FIRST_NODES } from "../directory.ts";
-import { CORRECT_RULES } from "../host/host.ts";
-import { splitStatements } from "../sql/statements.ts";
 import { VIRTUAL_CONTROL, VirtualCluster } from "./cluster.ts";
-
-const OPTIONS = {
-  ...CORRECT_RULES,
-  seed: 1,
-  firstVolume: "main",
-  prices: { latency: 1, sync: 1, byte: 0 },
-  limits: CLUSTER_LIMITS,
-  window: 3600,
-};
-
-const PROCESSES = [CONTROL, ...FIRST_NODES, "i1", "i2"];
-
-/** Runs a test as the operator of a cluster whose writer is open. */
-async function withCluster(test: (cluster: VirtualCluster, writer: string) => Promise<void>) {
-  using cluster = await VirtualCluster.create(OPTIONS);
-  for (const name of PROCESSES) cluster.start(name);
-  await cluster.time.advance(500);
-  await cluster.run(async () => await test(cluster, (await writerOf(cluster))!));
-}
-
-async function writerOf({ peers }: VirtualCluster): Promise<string | undefined> {
-  const { volumes } = await peers.call<ClusterStatus>(VIRTUAL_CONTROL, "status", {});
-  return volumes[0]!.writer?.instance;
-}
-
-function run(cluster: VirtualCluster, instance: string, sql: string, patience = 2000) {
-  const [statement] = splitStatements(sql);
-  return cluster.sql(instance, { volume: "main", patience, work: (one) => one.run(statement!) });
-}
+import { OPTIONS, PROCESSES, runOn as run, withCluster, writerOf } from "./testing/operator.ts";
 
 it("a storage node that is restarted before its segments are probed takes their records", async () => {
   using cluster = await VirtualCluster.create(OPTIONS);
@@ -66,6 +34,21 @@ describe("the hosts keep the rules of their contract that only save time", () =>
     assert(await isReplacedSoon("kill"));
     assert(!await isReplacedSoon("cutPower"));
   });
+
+  it("a failover that has found no instance goes on as soon as one is up, however far it has backed off", () =>
+    withCluster(async (cluster, writer) => {
+      const { network, peers, outside } = cluster;
+      network.partitions.set("instances", ({ from, to }) => /^i\d/.test(from) || /^i\d/.test(to));
+      // The first choice falls on an instance that still counts as up, and that never hears of it.
+      network.tamper = (_, bytes) => bytes.includes("start") ? [] : [{ bytes, delay: 0 }];
+      await assertRejects(() =>
+        peers.call(VIRTUAL_CONTROL, "failOver", { volume: "main" }, 13_000)
+      );
+      network.tamper = (_, bytes) => [{ bytes, delay: 0 }];
+      network.partitions.set("instances", ({ from, to }) => from === writer || to === writer);
+      await outside.sleep(4500);
+      assert(await writerOf(cluster));
+    }));
 
   it("a node that has not confirmed a large packet is not sent that packet again", () =>
     withCluster(async (cluster, writer) => {

@@ -81,12 +81,13 @@ export class VirtualDisk {
     );
     if (rows.length === 0) return;
     const hit = oneOf(random, rows);
-    const { table } = hit;
-    const whole = rows.filter((row) => row.table === table);
-    const update = this.#sqlite.prepare(`update ${table} set bytes = ? where bytes = ?`);
-    for (const { bytes } of oneOf(random, [[hit], whole, whole])) {
-      update.run(bytes.with(-1, bytes.at(-1)! ^ 1), bytes);
-    }
+    this.#sqlite.function("flipped", (value) => {
+      const bytes = value as Uint8Array;
+      return bytes.with(-1, bytes.at(-1)! ^ 1);
+    });
+    const update = `update ${hit.table} set bytes = flipped(bytes) where length(bytes) > 0`;
+    if (oneOf(random, [false, true, true])) this.#sqlite.exec(update);
+    else this.#sqlite.prepare(`${update} and bytes = ?`).run(hit.bytes);
   }
 
   close(): void {

@@ -5,6 +5,10 @@
  */
 import type { Random } from "../../../checker/mod.ts";
 import { CLUSTER_LIMITS, type ClusterLimits } from "../directory.ts";
+import { PAGE_SIZE } from "../sql/storage.ts";
+
+/** About the time in which a real process sends the pages of one step. Unit: milliseconds. */
+const LONGEST_STEP_MS = 30;
 
 /** What things cost on average. Unit: milliseconds. */
 export interface Prices {
@@ -35,17 +39,16 @@ export function around(random: Random, average: number): number {
 
 /** Draws the parameters of a cluster. */
 export function drawParameters(random: Random): ClusterParameters {
-  const { lal, gossipPieces, cachePages } = CLUSTER_LIMITS;
+  const { lal, stepPages, cachePages } = CLUSTER_LIMITS;
+  const byte = oneOf(random, [5, 20, 20, 50, 600]) / 2 ** 20;
+  // Only size times price counts. So at a high price small data is large, and a step is a few pages.
+  const steps = [4, 16, stepPages].filter((pages) => pages * PAGE_SIZE * byte < LONGEST_STEP_MS);
   return {
-    prices: {
-      latency: oneOf(random, [0.2, 1, 4]),
-      sync: oneOf(random, [0.5, 4, 12]),
-      byte: oneOf(random, [5, 20, 50]) / 2 ** 20,
-    },
+    prices: { latency: oneOf(random, [0.2, 1, 4]), sync: oneOf(random, [0.5, 4, 12]), byte },
     limits: {
-      // A batch has up to two records, and two batches are in flight.
-      lal: oneOf(random, [2n, 3n, 4n, lal]),
-      gossipPieces: oneOf(random, [4, 16, gossipPieces]),
+      // A batch has a record for each group that it changes, and two batches are in flight.
+      lal: oneOf(random, [2n, 3n, 4n, lal, lal]),
+      stepPages: oneOf(random, steps),
       cachePages: oneOf(random, [4, cachePages, cachePages]),
     },
     window: oneOf(random, [0, 1, 3600]),

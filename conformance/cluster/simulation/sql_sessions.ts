@@ -82,7 +82,9 @@ export class SqlSessions {
   /** A transaction that gets the write lock has half of its client's patience left. */
   async #connect({ volume, patience }: SqlCall<unknown>): Promise<SqliteSession> {
     try {
-      return await (await this.#engineOf(volume)).connect(patience / 2);
+      const session = await this.#engineOf(volume).connect();
+      session.timeouts.lock = patience / 2;
+      return session;
     } catch (error) {
       throw new Refusal((error as Error).message);
     }

@@ -29,8 +29,8 @@ export const CLUSTER_DIALECT: SqlDialect = {
   begin: ({ replica }) => [replica ? "BEGIN" : "BEGIN IMMEDIATE"],
 };
 
-/** A replica cannot write, and a transaction has not got the lock. Nothing has begun in either case. */
-export const CODES_OF_REJECTION = ["25006", "55P03"];
+/** A replica cannot write; a transaction has not got the lock, or has lost its snapshot. None has an effect. */
+export const CODES_OF_REJECTION = ["25006", "55P03", "40001"];
 
 /** A backtrack window that is longer than any run. Unit: seconds. */
 export const LONG_WINDOW = 86_400;

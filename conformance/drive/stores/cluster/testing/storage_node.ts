@@ -17,7 +17,8 @@ import {
   writerAddress,
 } from "../../../../../model/protocol/mod.ts";
 import { CLUSTER_LIMITS, type Directory, type Heartbeat } from "../../../../cluster/directory.ts";
-import { CORRECT_RULES, type Envelope, type Packet } from "../../../../cluster/host/host.ts";
+import { CORRECT_RULES } from "../../../../cluster/host/host.ts";
+import type { Envelope, Packet } from "../../../../cluster/host/packet.ts";
 import { type Endpoint, PeerNetwork } from "../../../../cluster/net/network.ts";
 import { REAL_PLATFORM } from "../../../../cluster/platform/real.ts";
 import { type Piece, redoBetween } from "../../../../cluster/redo.ts";
