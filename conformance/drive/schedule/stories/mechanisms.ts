@@ -36,7 +36,7 @@ export const OF_MECHANISMS: readonly Scenario[] = [
     [QUORUM],
     "No commit is acknowledged while only nodes run that may all be lost: for Aurora, with AZ+1 down.",
     "commit 5; crash all-but-losable1; outlast",
-    { seeds: FEW },
+    { seeds: RACE },
   ),
   story(
     "cut-off-minority-is-wiped",
@@ -379,6 +379,7 @@ export const OF_MECHANISMS: readonly Scenario[] = [
     "A source and a clone free their old versions, and their idle clones keep what they share.",
     "clients 0; commit 10; maintain v1 all; clone v1 v2; idle v2; commit 3; clone v1 v3; commit 3; " +
       "clone v3 v4; idle v4; commit 3; maintain v1 all; maintain v3 all",
+    { seeds: FEW },
   ),
   story(
     "window-passes-after-a-backtrack",

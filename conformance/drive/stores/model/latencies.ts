@@ -8,7 +8,8 @@
  */
 import type { Random } from "../../../../checker/mod.ts";
 import type { Message } from "../../../../model/protocol/mod.ts";
-import { type Envelope, instanceOf } from "../../../cluster/host/host.ts";
+import { instanceOf } from "../../../cluster/host/host.ts";
+import type { Envelope } from "../../../cluster/host/packet.ts";
 import type { Way } from "../../../cluster/simulation/network.ts";
 import { oneOf } from "../../../cluster/simulation/parameters.ts";
 

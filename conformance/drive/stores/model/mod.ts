@@ -14,7 +14,7 @@ import { CLUSTER_CLAIMS, CLUSTER_INSTANCES } from "../cluster/operator.ts";
 import { VirtualStore } from "./store.ts";
 
 /** The options of the suite that cost a simulation little, and that `drive model` therefore has. */
-export const MODEL_DEFAULTS = { damageFiles: true, workload: { maxValueSize: 6000 } } as const;
+export const MODEL_DEFAULTS = { damageFiles: true, workload: { maxValueSize: 20_000 } } as const;
 
 const OK: Reply = { outcome: "ok" };
 

@@ -11,6 +11,7 @@ import process from "node:process";
 import { parseArgs } from "node:util";
 import { mutantsOfFiveMechanisms } from "../../../../../spec/verification.ts";
 import { CLUSTER_MUTANTS, HOST_MUTANTS } from "../../../../cluster/mutants.ts";
+import { AdapterError } from "../../../api/adapter.ts";
 import { SCENARIOS } from "../../../schedule/select.ts";
 import { Suite } from "../../../suite/suite.ts";
 import { type Catch, CATCHES, HARMLESS } from "../catches.ts";
@@ -39,13 +40,19 @@ function runsFor(mutant: string, suite: Suite) {
   return runs.sort((a, b) => a.run / a.weight - b.run / b.weight);
 }
 
+/** A mutant may keep a run from beginning, or may look like a mistake of the adapter. That is no catch. */
+function withoutVerdict(error: unknown): { failure?: undefined } {
+  if (!(error instanceof AdapterError)) throw error;
+  return {};
+}
+
 /** @param limit The processor time after which no failure counts. Unit: seconds. */
 async function catchOf(mutant: string, limit: number): Promise<Catch> {
   const began = processorSeconds();
   const options = { ...MODEL_DEFAULTS, seed: 1, valuesOnly: true };
   await using suite = await Suite.open(open({ mutant }), options);
   for (const { scenario, plan, run } of runsFor(mutant, suite)) {
-    const { failure } = await suite.test(scenario, [plan]);
+    const { failure } = await suite.test(scenario, [plan]).catch(withoutVerdict);
     const seconds = Math.ceil(processorSeconds() - began);
     if (seconds > limit) break;
     if (failure) return { scenario: scenario.name, run, rule: failure.rules[0]!, seconds };
