@@ -8,7 +8,7 @@
  *
  * @module
  */
-import { globSync, readFileSync, writeFileSync } from "node:fs";
+import { globSync } from "node:fs";
 import process from "node:process";
 import { DatabaseSync } from "node:sqlite";
 import { FIRST_NODES } from "../conformance/cluster/directory.ts";
@@ -17,12 +17,22 @@ import {
   LocalCluster,
 } from "../conformance/cluster/local/local_cluster.ts";
 import { query } from "../conformance/cluster/local/query.ts";
-import { findBinaries } from "../conformance/drive/stores/postgres/binaries.ts";
 import { temporaryFolder } from "../conformance/cli/file_system.ts";
-import { runToEnd, sleep } from "../conformance/cli/processes.ts";
+import { sleep } from "../conformance/cli/processes.ts";
+import {
+  binaries,
+  CLIENTS,
+  cpuOf,
+  fieldOf,
+  insertFor,
+  median,
+  pgbench,
+  procFile,
+  sum,
+  tableWith,
+} from "./cluster_load.ts";
 import { startQuorum } from "./postgres_quorum.ts";
 
-const CLIENTS = 16;
 const SECONDS = 10;
 const ROUNDS = 7;
 const SMALL = 1000;
@@ -30,40 +40,7 @@ const LARGE = 100_000;
 /** The inserts that warm a cluster's compiler up, on a clone that is then deleted. */
 const WARM_UP = 20_000;
 
-const binaries = await findBinaries();
-await using scratch = await temporaryFolder();
-const SCRIPT = `${scratch.path}/insert.sql`;
-writeFileSync(
-  SCRIPT,
-  `\\set k random(1, 1000000)\ninsert into t (k, v) values (:k, '${"v".repeat(100)}');\n`,
-);
-const tableWith = (key: string) => `create table t (id ${key} primary key, k integer, v text)`;
-
-/** Runs pgbench for a time or a number of transactions. */
-async function pgbench(
-  url: string,
-  ...limit: string[]
-): Promise<{ commits: number; rate: number }> {
-  const { success, stdout, stderr } = await runToEnd(binaries.path("pgbench"), [
-    "-n",
-    "-f",
-    SCRIPT,
-    ...limit,
-    url,
-  ]);
-  if (!success) throw new Error(stderr);
-  return {
-    commits: Number(/processed: (\d+)/.exec(stdout)![1]),
-    rate: Number(/tps = ([\d.]+)/.exec(stdout)![1]),
-  };
-}
-
 const insert = (url: string, count: number) => pgbench(url, "-c", "10", "-t", `${count / 10}`);
-const sum = (values: readonly number[]) => values.reduce((a, b) => a + b, 0);
-const median = (values: readonly number[]) => values.toSorted((a, b) => a - b)[values.length >> 1]!;
-const procFile = (path: string) => readFileSync(`/proc/${path}`, "utf8");
-const fieldOf = (path: string, name: string) =>
-  Number(RegExp(`${name}:\\s*(\\d+)`).exec(procFile(path))![1]);
 
 /** The bytes that a process and its children have sent to the disk. */
 function writtenBy(pid: number): number {
@@ -71,21 +48,13 @@ function writtenBy(pid: number): number {
   return sum([pid, ...children].map((one) => fieldOf(`${one}/io`, "write_bytes")));
 }
 
-/** The processor time of a process. Unit: milliseconds. */
-function cpuOf(pid: number): number {
-  return sum(
-    globSync(`/proc/${pid}/task/*/schedstat`).map((path) => parseInt(readFileSync(path, "utf8"))),
-  ) / 1e6;
-}
-
 async function measureSpeed(name: string, url: string, pids: readonly number[]): Promise<number> {
-  const run = (seconds: number) => pgbench(url, "-c", `${CLIENTS}`, "-T", `${seconds}`);
   // The processes of the clients' sessions must have ended, and so count for their parent.
   const counters = () =>
     sleep(1000).then(() => [fieldOf("net/dev", "lo"), sum(pids.map(writtenBy))]);
-  await run(SECONDS / 2);
+  await insertFor(url, SECONDS / 2);
   const before = await counters();
-  const { commits, rate } = await run(SECONDS);
+  const { commits, rate } = await insertFor(url, SECONDS);
   const [sent, written] = (await counters()).map((count, nth) =>
     Math.round((count - before[nth]!) / commits)
   );
