@@ -7,14 +7,17 @@
 import { Buffer } from "node:buffer";
 import { SqlError } from "../sql/errors.ts";
 import { type Statement, TOKEN } from "../sql/statements.ts";
-import { CAST_MARK } from "./inference.ts";
-import { JSON_TEXT, type PgType, TYPE_LIST, typeNamed, type Value } from "./types.ts";
+import { CAST_MARK, literalName } from "./inference.ts";
+import { JSON_TEXT, type PgType, TEXT, TYPE_LIST, typeNamed, type Value } from "./types.ts";
 
 /** A statement for SQLite. */
 export interface Translation extends Statement {
-  /** The same with its casts marked, for EXPLAIN. */
+  /** The same with its casts marked and its string literals named, for EXPLAIN. */
   readonly forTypes: string;
 }
+
+/** The type that each string literal is stored in or compared with, by the literal's name. */
+export type Meetings = ReadonlyMap<string, PgType>;
 
 /** A token, or all between two parentheses. */
 interface Part {
@@ -24,6 +27,8 @@ interface Part {
   readonly forTypes: string;
   /** The parts inside the parentheses. */
   readonly inner?: readonly Part[];
+  /** For a string literal: its value, and the type that it meets. */
+  readonly literal?: { readonly value: string; readonly meets: PgType | undefined };
 }
 
 const TYPE_SUFFIX = /\s+(?:precision|varying|with(?:out)?\s+time\s+zone)\b|\s*\([\d\s,]*\)|\[\]/;
@@ -33,6 +38,9 @@ const PART = new RegExp(`::\\s*\\w+(?:${TYPE_SUFFIX.source})*|${TOKEN.source}`, 
 const CONSTRAINT =
   /^(constraint|primary|not|null|unique|check|default|collate|references|generated|as|foreign)$/i;
 
+/** What `now()` becomes. */
+const NOW = "(current_timestamp)";
+
 const partOf = (space: string, text: string): Part => ({ space, text, forTypes: text });
 
 const is = (part: Part | undefined, word: string) => part?.text.toLowerCase() === word;
@@ -41,30 +49,53 @@ function joined(parts: readonly Part[], form: "text" | "forTypes" = "text"): str
   return parts.map((part) => part.space + part[form]).join("");
 }
 
-/** @throws {SqlError} If the statement has a type that SQLite cannot give its meaning. */
-export function translate(statement: Statement): Translation {
+/** The commands whose literals meet columns. Those of a view or a trigger stay as they are written. */
+const ON_ROWS = /^(SELECT|INSERT|UPDATE|DELETE)$/;
+
+/**
+ * @param meetings What is known of the literals, from the shape of an earlier translation.
+ * @throws {SqlError} If SQLite cannot give a type its meaning, or a literal does not fit its type.
+ */
+export function translate(statement: Statement, meetings: Meetings = new Map()): Translation {
   const { text, command } = statement;
   const definesColumns = command === "CREATE TABLE" || command === "ALTER TABLE";
-  if (!definesColumns && !/::|\bcast\b|\be'/i.test(text)) return { ...statement, forTypes: text };
-  const parts = definesColumns ? withColumnsTranslated(partsOf(text)) : partsOf(text);
+  if (!definesColumns && !/::|'|\b(cast|now)\b/i.test(text)) {
+    return { ...statement, forTypes: text };
+  }
+  const all = partsOf(text, ON_ROWS.test(command) ? meetings : undefined);
+  const parts = definesColumns ? withColumnsTranslated(all) : all;
   return { ...statement, text: joined(parts), forTypes: joined(parts, "forTypes") };
 }
 
-/** The parts of a statement, with its casts and its strings translated. */
-function partsOf(sql: string): Part[] {
+/** The parts of a statement, translated. Literals get names only if `meetings` is given. */
+function partsOf(sql: string, meetings: Meetings | undefined): Part[] {
   const levels: Part[][] = [[]];
   let end = 0;
+  let literals = 0;
+  // The target of ON CONFLICT must be the text of its index, with the literals of that text.
+  let isInTarget = false;
   for (const { 0: token, index } of sql.matchAll(PART)) {
     if (token.startsWith("--") || token.startsWith("/*")) continue;
     const space = sql.slice(end, index);
     end = index + token.length;
+    if (/^(conflict|do)$/i.test(token)) isInTarget = token.length > "do".length;
     if (token === "(") levels.push([]);
     const parts = levels.at(-1)!;
     if (token === ")" && levels.length > 1) addGroup(levels.pop()!, space, levels.at(-1)!);
     else if (token.startsWith("::")) parts.push(cast(takeOperand(parts), token.slice(2)));
-    else parts.push(partOf(space, /^e'/i.test(token) ? unescaped(token) : token));
+    else if (/^e?'[^]*'$/i.test(token) && !(space === "" && is(parts.at(-1), "x"))) {
+      const name = meetings && !isInTarget ? literalName(literals) : undefined;
+      literals++;
+      parts.push(literalPart(space, token, name, meetings?.get(name!)));
+    } else parts.push(partOf(space, token));
   }
   return levels.flat();
+}
+
+function literalPart(space: string, token: string, name?: string, meets?: PgType): Part {
+  const value = token.startsWith("'") ? token.slice(1, -1).replaceAll("''", "'") : unescaped(token);
+  const text = textLiteral(converted(value, meets));
+  return { space, text, forTypes: name ? `'${name}'` : text, literal: { value, meets } };
 }
 
 function groupOf(space: string, inner: readonly Part[], end = ""): Part {
@@ -73,6 +104,10 @@ function groupOf(space: string, inner: readonly Part[], end = ""): Part {
 }
 
 function addGroup([opening, ...inner]: readonly Part[], end: string, parts: Part[]): void {
+  if (inner.length === 0 && is(parts.at(-1), "now")) {
+    parts.push(partOf(parts.pop()!.space, NOW));
+    return;
+  }
   const as = inner.findLastIndex((part) => is(part, "as"));
   if (!is(parts.at(-1), "cast") || as < 1) {
     parts.push(groupOf(opening!.space, inner, end));
@@ -106,7 +141,8 @@ function cast(operand: readonly Part[], name: string): Part {
   const mark = `'${CAST_MARK.prefix}${type.name}'`;
   const forTypes = `${CAST_MARK.function}(${joined(operand, "forTypes")}, ${mark})`;
   const part = (text: string) => ({ space: operand[0]?.space || " ", text, forTypes });
-  if (operand.length === 1 && source.startsWith("'")) return part(literalOf(source, type));
+  const { literal } = operand.length === 1 ? operand[0]! : {};
+  if (literal) return part(textLiteral(converted(converted(literal.value, type), literal.meets)));
   if (type.castAs) return part(`cast(${joined(operand).trimStart()} as ${type.castAs})`);
   if (/^(\$\d+|null)$/i.test(source)) return part(source);
   throw new SqlError("42846", `only a string or a parameter can be cast to ${type.name}`, {
@@ -122,10 +158,16 @@ export function textLiteral(value: Value): string {
   return `(${value.toExponential().replace("Infinity", "1e999")})`;
 }
 
-function literalOf(source: string, type: PgType): string {
-  const value = type.parse(source.slice(1, -1).replaceAll("''", "'"));
-  if (value !== undefined) return textLiteral(value);
-  throw new SqlError("22P02", `${source.slice(0, 80)} is no value of the type ${type.name}`);
+/**
+ * A text in the form in which a type stores it. Any other value stays as it is.
+ *
+ * @throws {SqlError} If the text is no value of the type.
+ */
+export function converted(value: Value, type: PgType = TEXT): Value {
+  const result = typeof value === "string" ? type.parse(value) : value;
+  if (result !== undefined) return result;
+  const shown = textLiteral(value).slice(0, 80);
+  throw new SqlError("22P02", `${shown} is no value of the type ${type.name}`);
 }
 
 const ESCAPES: Readonly<Record<string, string>> = {
@@ -137,13 +179,31 @@ const ESCAPES: Readonly<Record<string, string>> = {
   "\\t": "\t",
 };
 
-/** A string with escapes, `E'...'`, as an ordinary string. */
+/** The value of a string with escapes, `E'...'`. */
 function unescaped(token: string): string {
   const replace = (escape: string) => {
     if (escape in ESCAPES) return ESCAPES[escape]!;
     throw new SqlError("0A000", `the escape ${escape} is not supported`);
   };
-  return textLiteral(token.slice(2, -1).replace(/\\[^]|''/g, replace));
+  return token.slice(2, -1).replace(/\\[^]|''/g, replace);
+}
+
+/** The name that PostgreSQL gives to a column, which SQLite names by the text of its expression. */
+export function columnNameOf(text: string): string {
+  if (text === NOW) return "now";
+  const [, name, inner] = /^(\w+)\(([^]*)\)$/.exec(text) ?? [];
+  if (name === undefined || !isBalanced(inner!)) return text;
+  if (name.toLowerCase() !== "cast") return name.toLowerCase();
+  return columnNameOf(inner!.replace(/ as \w+$/, "")).replace(/^\w+\.(\w+)$/, "$1");
+}
+
+function isBalanced(text: string): boolean {
+  let depth = 0;
+  for (const [token] of text.matchAll(TOKEN)) {
+    depth += Number(token === "(") - Number(token === ")");
+    if (depth < 0) return false;
+  }
+  return true;
 }
 
 // The columns of CREATE TABLE and ALTER TABLE.
@@ -172,8 +232,18 @@ function translatedColumns(list: readonly Part[]): Part[] {
     else if (knownType(type) === JSON_TEXT && end === name + 2) {
       parts[name + 1] = partOf(" ", `${type} text`);
     }
+    convertDefault(parts, end, typeNamed(type));
   }
   return parts;
+}
+
+/** Converts the literal that is the default of a column, whose constraints begin at `first`. */
+function convertDefault(parts: Part[], first: number, type: PgType | undefined): void {
+  for (let nth = first; nth < parts.length && !is(parts[nth], ","); nth++) {
+    const { literal } = parts[nth]!;
+    if (!literal || !is(parts[nth - 1], "default") || type?.oid === TEXT.oid) continue;
+    parts[nth] = partOf(" ", textLiteral(converted(literal.value, type)));
+  }
 }
 
 /** Turns a `serial` column into the one kind that SQLite counts in: an `integer primary key`. */

@@ -3,12 +3,15 @@
  * and our build lacks `sqlite3_column_decltype`. So this follows the declared types of columns through
  * the program that EXPLAIN prints, in which SQLite has resolved every name, view and subquery.
  *
- * A type that is inferred wrongly gives no wrong value, because each value is checked against its type.
+ * Each value of a result is checked against its type. A string literal, like a parameter, is converted
+ * to the type that it meets, because SQLite would compare `2030-01-31T10:00Z` with a time as text.
  * Source: sqlite.org/opcode.html, for the version of SQLite that is pinned.
  *
  * @module
  */
+import { SqlError } from "../sql/errors.ts";
 import {
+  AMONG_DATES,
   BOOLEAN,
   BYTEA,
   DATE,
@@ -16,8 +19,10 @@ import {
   INT2,
   INT4,
   INT8,
+  JSON_FIELD,
   type PgType,
   TEXT,
+  TIMESTAMP,
   TIMESTAMPTZ,
   typeNamed,
   UNTYPED,
@@ -45,11 +50,22 @@ export interface Bytecode {
   columnsOf(open: Instruction): readonly PgType[];
 }
 
+/** The name of a literal or of a parameter with a declared type, or a pair of such sets. */
+type Constants = string | readonly [Constants, Constants];
+
+/** The names in a set, without recursion, because a statement may insert many thousand rows. */
+function namesIn(constants: Constants | undefined): string[] {
+  const all = new Set(constants === undefined ? [] : [constants]);
+  for (const one of all) if (typeof one !== "string") all.add(one[0]).add(one[1]);
+  return [...all].filter((one) => typeof one === "string");
+}
+
 /** What a register may hold. Without a type, that is NULL or a parameter whose type is still open. */
 interface Content {
   readonly type?: PgType | undefined;
   /** The parameters without a declared type that it may be. */
   readonly parameters?: readonly number[];
+  readonly constants?: Constants | undefined;
   /** The fields of a record. */
   readonly fields?: readonly Content[];
   /** The registers that a field was made from. RETURNING reads those after the record is stored. */
@@ -71,6 +87,14 @@ interface Cursor {
  */
 export const CAST_MARK = { function: "instr", prefix: "cast as " } as const;
 
+/** For EXPLAIN, each string literal is replaced by its name. */
+export const literalName = (nth: number): string => `literal ${nth}`;
+
+const LITERAL = /^literal \d+$/;
+
+/** The name of a parameter with a declared type, by SQLite's index. */
+export const parameterName = (index: number): string => `parameter ${index}`;
+
 function table<Value>(...rows: (readonly [Value, string])[]): Map<string, Value> {
   return new Map(rows.flatMap(([value, names]) => names.split(" ").map((one) => [one, value])));
 }
@@ -89,16 +113,17 @@ const FUNCTIONS = table(
   [INT4, "length octet_length instr unicode sign like glob json_valid json_array_length charindex"],
   [INT8, "count changes total_changes last_insert_rowid random unixepoch"],
   [INT8, "row_number rank dense_rank ntile floor ceil"],
-  [FLOAT8, "avg total round julianday percent_rank cume_dist pi power square sqrt exp log log10"],
+  [FLOAT8, "avg total round julianday percent_rank cume_dist pi power square sqrt exp log10"],
   [FLOAT8, "sin cos tan asin acos atan atan2 sinh cosh tanh degrees radians stdev variance median"],
   [
     TEXT,
     "lower upper trim ltrim rtrim replace hex quote typeof printf format char concat concat_ws",
   ],
-  [TEXT, "group_concat string_agg date time datetime strftime current_time"],
+  [TEXT, "group_concat string_agg time strftime current_time"],
   [BYTEA, "randomblob zeroblob unhex"],
-  [DATE, "current_date"],
-  [TIMESTAMPTZ, "current_timestamp"],
+  [JSON_FIELD, "->> json_extract"],
+  [DATE, "current_date date"],
+  [TIMESTAMPTZ, "current_timestamp datetime"],
 );
 
 /** The functions that return one of their arguments, each with the number of those that count. */
@@ -112,20 +137,34 @@ const WIDTHS = [BOOLEAN, INT2, INT4, INT8, FLOAT8];
 
 const widthOf = (type: PgType) => WIDTHS.findIndex(({ oid }) => oid === type.oid);
 
+/** The types of dates and times, each of which holds those before it. */
+const MOMENTS: readonly (PgType | undefined)[] = [DATE, TIMESTAMP, TIMESTAMPTZ];
+
+const isMoment = (type: PgType | undefined) => MOMENTS.includes(type);
+
 /** The type that holds the values of two types. */
 function commonType(a: PgType | undefined, b: PgType | undefined): PgType | undefined {
   if (a === undefined || b === undefined || a === b) return a ?? b;
+  if (isMoment(a) && isMoment(b)) return MOMENTS.findLast((one) => one === a || one === b);
   if (widthOf(a) < 0 || widthOf(b) < 0) return a === TEXT || b === TEXT ? TEXT : UNTYPED;
   return WIDTHS[Math.max(widthOf(a), widthOf(b))];
 }
 
 /** The type of arithmetic. SQLite converts what is no number to an integer or to a float. */
 function arithmeticType(a: PgType | undefined, b: PgType | undefined): PgType {
+  if (isMoment(a) || isMoment(b)) {
+    throw new SqlError("42883", "SQLite has no arithmetic on dates and times", {
+      hint: "Use date(x, '-7 days'), or julianday(x) - julianday(y).",
+    });
+  }
   const type = commonType(a, b);
   return type === undefined || widthOf(type) < 0 ? FLOAT8 : commonType(type, INT4)!;
 }
 
-/** The types of the results, and of the parameters by SQLite's index, as far as they have any. */
+/**
+ * The types of the results, of the parameters by SQLite's index, and of what each constant is stored in
+ * or compared with, as far as they have any.
+ */
 export function inferTypes(program: Bytecode) {
   const inference = new Inference(program);
   const { instructions } = program;
@@ -133,15 +172,17 @@ export function inferTypes(program: Bytecode) {
   const constants = instructions[0]!.p2 || instructions.length;
   for (let address = constants; address < instructions.length; address++) inference.take(address);
   for (let address = 1; address < constants; address++) inference.take(address);
-  const { results, parameters } = inference;
-  return { results: results.map((one) => inference.typeOf(one)), parameters };
+  const { results, parameters, meetings } = inference;
+  return { results: results.map((one) => inference.typeOf(one)), parameters, meetings };
 }
 
 /** One pass over a program, in the order of its addresses. Loops add no types, and are not followed. */
 class Inference {
   results: readonly Content[] = [];
   readonly parameters = new Map<number, PgType>();
+  readonly meetings = new Map<string, PgType>();
   readonly #program: Bytecode;
+  readonly #storedAs = new Map<number, PgType>();
   #registers: Content[] = [];
   readonly #cursors = new Map<number, Cursor>();
   /** The registers of the branches that lead to an address, and of the rows of a coroutine. */
@@ -193,20 +234,47 @@ class Inference {
   #relate(a: Content = {}, b: Content = {}): void {
     this.#expect(a, this.typeOf(b));
     this.#expect(b, this.typeOf(a));
+    this.#meet(a, b);
+    this.#meet(b, a);
+  }
+
+  /** Notes the type that constants are compared with. A time is not cut to its date for that. */
+  #meet({ constants, type: own }: Content, other: Content): void {
+    const type = this.typeOf(other);
+    if (type === undefined || other.constants !== undefined && own !== TEXT) return;
+    const isTime = own === TIMESTAMP || own === TIMESTAMPTZ;
+    for (const name of namesIn(constants).filter((one) => !this.meetings.has(one))) {
+      this.meetings.set(name, type === DATE && isTime ? AMONG_DATES : type);
+    }
   }
 
   /** What is stored has the type of its column, whatever else it has met. */
-  #store({ parameters = [], origins = [] }: Content = {}, { type }: Content): void {
+  #store({ parameters = [], origins = [], constants }: Content = {}, { type }: Content): void {
     for (const register of origins) this.#set(register, { type, parameters });
+    for (const name of namesIn(constants)) this.meetings.set(name, type!);
     if (type === UNTYPED) return;
-    for (const one of parameters) this.parameters.set(one, type!);
+    for (const one of parameters) {
+      const other = this.#storedAs.get(one) ?? type;
+      if (other !== type && (isMoment(other) || isMoment(type))) {
+        const message = `a parameter is stored both as ${other!.name} and as ${type!.name}`;
+        throw new SqlError("42P08", message, { hint: "Send the value once for each column." });
+      }
+      this.#storedAs.set(one, type!);
+      this.parameters.set(one, type!);
+    }
   }
 
   /** What is one of two contents. */
   #either(a: Content = {}, b: Content = {}): Content {
     if (a === b) return a;
     const parameters = [...new Set([...a.parameters ?? [], ...b.parameters ?? []])];
-    return { type: commonType(a.type, b.type), parameters };
+    const constants = a.constants && b.constants && a.constants !== b.constants
+      ? [a.constants, b.constants] as const
+      : a.constants ?? b.constants;
+    // In `coalesce(at, '2030-01-31')`, the literal is a time too.
+    const typeBeside = (one: Content, other: Content) =>
+      one.type === TEXT && one.constants && isMoment(other.type) ? undefined : one.type;
+    return { type: commonType(typeBeside(a, b), typeBeside(b, a)), parameters, constants };
   }
 
   #eitherOfEach(a: readonly Content[], b: readonly Content[]): Content[] {
@@ -273,8 +341,10 @@ class Inference {
     if (opcode === "Insert") this.#store(this.#copyOf(p3), { type: INT4 });
   }
 
-  #followComparison({ opcode, p1, p3, p4 }: Instruction): void {
+  #followComparison({ opcode, p1, p2, p3, p4 }: Instruction): void {
     if (/^(Eq|Ne|Lt|Le|Gt|Ge)$/.test(opcode)) this.#relate(this.#get(p1), this.#get(p3));
+    if (/^(If|IfNot|Not|IsTrue|And|Or)$/.test(opcode)) this.#expect(this.#get(p1), BOOLEAN);
+    if (/^(And|Or)$/.test(opcode)) this.#expect(this.#get(p2), BOOLEAN);
     if (opcode === "MustBeInt") this.#expect(this.#get(p1), INT8);
     if (!/^(Seek(GE|GT|LE|LT|Rowid)|Idx(GE|GT|LE|LT)|Found|NotFound|NotExists)$/.test(opcode)) {
       return;
@@ -289,7 +359,7 @@ class Inference {
     if (RESULTS.has(opcode)) return this.#set(p2, { type: RESULTS.get(opcode) });
     switch (opcode) {
       case "String8":
-        return this.#set(p2, { type: TEXT, text: p4 });
+        return this.#set(p2, { type: TEXT, text: p4, constants: LITERAL.exec(p4)?.[0] });
       case "Null":
         return this.#set(p2, ...Array.from({ length: Math.max(p3 - p2, 0) + 1 }, () => ({})));
       case "SoftNull":
@@ -329,7 +399,7 @@ class Inference {
 
   #parameter(index: number): Content {
     const type = this.#program.declared.get(index);
-    return type === undefined ? { parameters: [index] } : { type };
+    return type === undefined ? { parameters: [index] } : { type, constants: parameterName(index) };
   }
 
   #calculate(a: Content, b: Content): Content {
@@ -344,10 +414,20 @@ class Inference {
     if (name === CAST_MARK.function && second.text?.startsWith(CAST_MARK.prefix)) {
       const type = typeNamed(second.text.slice(CAST_MARK.prefix.length));
       this.#expect(first, type);
+      if (type!.castAs) return { type };
+      // The translation casts a literal, which may then meet a time of another type.
+      if (first.text !== undefined) return { type, constants: first.constants };
+      for (const name of namesIn(first.constants)) this.meetings.set(name, type!);
       return { type };
+    }
+    if (name === "log") {
+      throw new SqlError("42883", "this build of SQLite takes log(x) for the natural logarithm", {
+        hint: "Write log10(x), or log10(x) / log10(exp(1)).",
+      });
     }
     const type = this.typeOf(first);
     if (name === "sum") return { type: arithmeticType(type ?? FLOAT8, INT8) };
+    if (name === "datetime" && (type === TIMESTAMP || type === DATE)) return { type: TIMESTAMP };
     if (name === "substr" || name === "substring") return { type: type === BYTEA ? BYTEA : TEXT };
     if (!CHOICES.has(name)) return { type: FUNCTIONS.get(name) ?? UNTYPED };
     if (CHOICES.get(name) === 1) return first;

@@ -151,7 +151,9 @@ describe("servePostgres", () => {
     async () => {
       const client = await login();
       assertEquals(await failure(client.query("pragma encoding = 'UTF-16'")), "0A000");
-      const { hint } = await assertRejects(() => client.query("select now()")) as { hint: string };
+      const { hint } = await assertRejects(() => client.query("select gen_random_uuid()")) as {
+        hint: string;
+      };
       assertStringIncludes(hint, "SQLite's");
     },
   );

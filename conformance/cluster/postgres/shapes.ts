@@ -4,8 +4,8 @@
  * @module
  */
 import type { SqliteConnection } from "../sql/connection.ts";
-import type { Translation } from "./dialect.ts";
-import { inferTypes, type Instruction, OPENS_TREE } from "./inference.ts";
+import { columnNameOf, type Meetings, type Translation } from "./dialect.ts";
+import { inferTypes, type Instruction, OPENS_TREE, parameterName } from "./inference.ts";
 import { INT4, type PgType, TEXT, typeNamed, typeOfOid, UNTYPED } from "./types.ts";
 
 /** A column of a result. */
@@ -19,10 +19,12 @@ export interface Shape {
   readonly columns: readonly Column[];
   /** The types of `$1`, `$2`... */
   readonly parameters: readonly PgType[];
+  /** The types other than text that literals meet, and that parameters such as `$1` meet. */
+  readonly meetings: Meetings;
 }
 
 /** The shape of a statement without results and parameters. */
-export const NO_SHAPE: Shape = { columns: [], parameters: [] };
+export const NO_SHAPE: Shape = { columns: [], parameters: [], meetings: new Map() };
 
 /** The most shapes that a connection remembers, and the longest statement that it remembers. */
 const CACHE = { shapes: 256, characters: 10_000 };
@@ -61,7 +63,7 @@ export class Shapes {
     const version = (await connection.execute("pragma schema_version")).rows[0]![0];
     if (version !== this.#schemaVersion || this.#shapes.size >= CACHE.shapes) this.forget();
     this.#schemaVersion = version;
-    const key = `${declared} ${statement.forTypes}`;
+    const key = `${declared} ${keyOf(statement)}`;
     const shape = this.#shapes.get(key) ?? await this.#find(connection, statement, declared);
     if (key.length <= CACHE.characters) this.#shapes.set(key, shape);
     return shape;
@@ -85,8 +87,16 @@ export class Shapes {
     for (const [index, type] of inferred.parameters) {
       parameters[parameterNumbers[index - 1]! - 1] = type;
     }
+    const meetings = new Map([...inferred.meetings].filter(([, { oid }]) => oid !== TEXT.oid));
+    for (const [nth, number] of parameterNumbers.entries()) {
+      const type = meetings.get(parameterName(nth + 1));
+      if (type !== undefined) meetings.set(`$${number}`, type);
+    }
     return {
-      columns: columns.map((name, nth) => ({ name, type: inferred.results[nth] ?? UNTYPED })),
+      meetings,
+      columns: columns.map((name, nth) => (
+        { name: columnNameOf(name), type: inferred.results[nth] ?? UNTYPED }
+      )),
       parameters: parameters.map((type) => type ?? UNTYPED),
     };
   }
@@ -103,6 +113,12 @@ export class Shapes {
     }
     return (open: Instruction) => this.#trees.get(nameOf(open))!;
   }
+}
+
+/** What statements with one shape have in common. That of a plain write ignores its constants. */
+function keyOf({ command, text, forTypes }: Translation): string {
+  const isPlainWrite = /^(INSERT|UPDATE|DELETE)$/.test(command) && !/\$|returning/i.test(forTypes);
+  return isPlainWrite ? forTypes.replace(/(?<=[(,=] ?)\d{1,9}\b(?!\.)/g, "0") : text + forTypes;
 }
 
 /** The program of a statement, without the programs of its triggers, whose addresses begin again. */

@@ -11,7 +11,7 @@ import { NO_RESULT, type SqliteSession, type StatementResult } from "../sql/sess
 import type { Statement } from "../sql/statements.ts";
 import { catalogQueryFor } from "./catalog.ts";
 import { type CommandTarget, sessionCommandOf } from "./commands.ts";
-import { translate, type Translation } from "./dialect.ts";
+import { converted, translate, type Translation } from "./dialect.ts";
 import { NO_SHAPE, type Shape, Shapes } from "./shapes.ts";
 import { INT8, type PgType, typeOfOid, utf8In, type Value } from "./types.ts";
 
@@ -39,6 +39,13 @@ const UNKNOWN_OID = 705;
 /** Did a client name a type by an OID? */
 export const isDeclared = (oid = 0): boolean => oid !== 0 && oid !== UNKNOWN_OID;
 
+/** How a statement is carried out: by SQLite, by an effect after that, or by both. */
+interface StatementPlan {
+  readonly source?: Statement;
+  readonly translation?: Translation;
+  readonly effect: (() => void) | undefined;
+}
+
 /** One client's session. */
 export class TypedSession {
   readonly #session: SqliteSession;
@@ -64,18 +71,18 @@ export class TypedSession {
   /** Runs a statement. If a value does not fit its column, the statement fails and has no effect. */
   async run(query: Query): Promise<Answer> {
     const { statement, declared, promised } = query;
-    const { translation, effect } = this.#plan(statement);
+    const { source, translation, effect } = this.#plan(statement);
     this.#isSchemaUnsettled ||= /^(CREATE|DROP|ALTER) /.test(statement.command);
     let shape = NO_SHAPE;
     const execute = async (connection: SqliteConnection): Promise<Result> => {
-      // As in PostgreSQL, BEGIN inside a transaction is no error.
-      const hasBegun = statement.command === "BEGIN" && connection.isInTransaction;
-      if (translation === undefined || hasBegun) return NO_RESULT;
+      if (translation === undefined) return NO_RESULT;
+      if (statement.command === "BEGIN") return await begin(connection, translation.text);
       if (hasShape(translation, declared)) {
         shape = await this.#shapes.of(connection, translation, declared);
       }
       if (promised) assertSameShape(shape, promised);
-      const result = await connection.execute(translation.text, valuesOf(query, shape));
+      const { text } = shape.meetings.size > 0 ? translate(source!, shape.meetings) : translation;
+      const result = await connection.execute(text, valuesOf(query, shape));
       assertFits(result, shape);
       return result;
     };
@@ -84,19 +91,34 @@ export class TypedSession {
     return { ...result, shape };
   }
 
-  #plan(statement: Statement): { translation?: Translation; effect?: (() => void) | undefined } {
+  #plan(statement: Statement): StatementPlan {
     if (this.#isSchemaUnsettled) this.#shapes.forget();
     if (this.#session.status === "idle") this.#isSchemaUnsettled = false;
     const command = sessionCommandOf(statement, this.#target);
     const text = command ? command.sql : catalogQueryFor(statement.text) ?? statement.text;
-    const translated = text !== undefined && { translation: translate({ ...statement, text }) };
-    return { ...translated, effect: command?.effect };
+    if (text === undefined) return { effect: command?.effect };
+    const source = { ...statement, text };
+    return { source, translation: translate(source), effect: command?.effect };
   }
 }
 
-/** Spares most writes the search for a shape. */
-function hasShape({ command, text }: Statement, declared: readonly number[]): boolean {
+/**
+ * As in PostgreSQL, BEGIN inside a transaction is no error. SQLite rejects BEGIN IMMEDIATE there only
+ * after it has taken the write lock, which the transaction keeps.
+ */
+async function begin(connection: SqliteConnection, text: string): Promise<Result> {
+  try {
+    return await connection.execute(text);
+  } catch (error) {
+    if (error instanceof SqlError && error.code === "25001") return NO_RESULT;
+    throw error;
+  }
+}
+
+/** Has a statement results, parameters or string literals, which need types? */
+function hasShape({ command, text, forTypes }: Translation, declared: readonly number[]): boolean {
   return /^(SELECT|PRAGMA|EXPLAIN|SHOW)$/.test(command) || declared.length > 0 ||
+    /^(INSERT|UPDATE|DELETE)$/.test(command) && forTypes.includes("'") ||
     /\$\d|\breturning\b/i.test(text);
 }
 
@@ -113,7 +135,7 @@ function assertSameShape(shape: Shape, promised: Shape): void {
   });
 }
 
-function valuesOf(query: Query, { parameters }: Shape): SqliteValue[] {
+function valuesOf(query: Query, { parameters, meetings }: Shape): SqliteValue[] {
   if (query.arguments.length > parameters.length) {
     const counts =
       `${query.arguments.length} parameters, and the statement has ${parameters.length}`;
@@ -135,12 +157,13 @@ function valuesOf(query: Query, { parameters }: Shape): SqliteValue[] {
     const type = parameters[nth]!;
     const text = isBinary ? undefined : utf8In(bytes);
     const value = isBinary ? type.decode(bytes) : text === undefined ? text : type.parse(text);
-    if (value !== undefined) return value;
+    if (value !== undefined) return converted(value, meetings.get(`$${nth + 1}`));
     throw misfit(
       `the parameter $${nth + 1}`,
       text ?? bytes,
       type,
-      "A parameter has the type of the column that it is stored in or compared with, unless a cast or the client gives it one.",
+      type.hint ??
+        "A parameter has the type of the column that it is stored in or compared with, unless a cast or the client gives it one.",
     );
   });
 }

@@ -22,7 +22,8 @@ const SCHEMA = `
 const pool = new InstancePool(REAL_CLOCK);
 
 async function start() {
-  const session = await new SqlEngine(new MemoryStorage(), pool).connect();
+  const engine = new SqlEngine(new MemoryStorage(), pool);
+  const session = await engine.connect();
   const typed = new TypedSession(session, {
     settings: new Settings(session, {}),
     prepared: new Map(),
@@ -46,7 +47,7 @@ async function start() {
   const failure = (sql: string, ...texts: string[]) =>
     assertRejects(() => run(sql, ...texts), SqlError);
   await run(SCHEMA);
-  return { typed, run, failure };
+  return { engine, session, typed, run, failure };
 }
 
 /** Each statement with the types of its columns, and after a bar those of its parameters. */
@@ -86,7 +87,10 @@ const SHAPES: Readonly<Record<string, string>> = {
   "update w set flag = true returning flag": "boolean",
   "delete from w where k = $1 returning *": "boolean bigint | bigint",
   "select name, rootpage from sqlite_schema": "text integer",
-  "select doc ->> 'a', value from t, json_each(doc)": "untyped untyped",
+  "select doc ->> 'a', value from t, json_each(doc)": "that untyped",
+  "select case when $1 then 1 end where not $2 or $3": "integer | boolean boolean boolean",
+  "select datetime(at), date(at) from own where coalesce(at, '2030-01-31') > $1":
+    "timestamptz date | timestamptz",
   "pragma page_count": "bigint",
 };
 
@@ -113,12 +117,12 @@ describe("the types of a statement follow from the schema, without any row", () 
 describe("a value that does not fit its type is an error", () => {
   it("a stored value that does not fit its column is refused with a cast that reads it", async () => {
     const { run, failure } = await start();
-    const misfits = { n: "4294967296", big: "'a'", b: "1", day: "'2030-02-30'" };
+    const misfits = { n: "4294967296", big: "lower('a')", b: "1", day: "lower('2030-02-30')" };
     for (const [column, value] of Object.entries(misfits)) {
       await run(`delete from t; insert into t (${column}) values (${value})`);
       const { hint } = await failure(`select ${column} from t`);
       assertEquals(await run(`select ${hint!.split(": ")[1]} from t`), [[
-        value.replaceAll("'", ""),
+        value.replace(/lower\('(.*)'\)/, "$1"),
       ]]);
     }
   });
@@ -139,6 +143,106 @@ describe("a value that does not fit its type is an error", () => {
       );
     }
   });
+});
+
+describe("a string literal has the type that it is stored in or compared with", () => {
+  const AT = "2030-01-31T10:00:00Z";
+
+  it("a time is the same as a literal and as a parameter, in any zone", async () => {
+    const { run } = await start();
+    await run(`insert into own values ('${AT}'), ('2030-01-31T13:00:00+01:00')`);
+    await run("insert into own values ($1)", AT);
+    assertEquals(await run("select count(*) from own where at = $1", AT), [["2"]]);
+    assertEquals(
+      await run(`select count(*) from own where at in ('${AT}', '2031-01-01', '2032-01-01')`),
+      [["2"]],
+    );
+    await run("delete from own where at > '2030-01-31T11:00Z'");
+    assertEquals(await run(`select count(*), '${AT}' from own where at <= '${AT}'`), [["2", AT]]);
+  });
+
+  it("a date equals the time of its midnight, and precedes the rest of its day", async () => {
+    const { run } = await start();
+    await run("insert into t (day) values ('2030-01-31T00:00:00'::timestamp)");
+    const matches = (condition: string) => run(`select count(*) from t where day ${condition}`);
+    assertEquals(await matches("= '2030-01-31T00:00:00'::timestamp"), [["1"]]);
+    assertEquals(await matches("< '2030-01-31T00:00:01'::timestamp"), [["1"]]);
+  });
+
+  it("a literal becomes a boolean or a blob, also as a default, and stays text in a text column", async () => {
+    const { run } = await start();
+    await run(
+      "create table u (a boolean default 'true', b bytea, s text, at timestamptz default now())",
+    );
+    const insert = String
+      .raw`insert into u (b, s) values ('\x01', 'true') returning a, b, s, x'02', at > '2020-01-01'`;
+    assertEquals(await run(insert), [["t", "\\x01", "true", "\\x02", "1"]]);
+  });
+
+  it("a literal that does not fit is not stored", async () => {
+    const { run, failure } = await start();
+    await run("insert into t (n, s) values (1, 'abc')");
+    assertEquals((await failure("insert into t (s, n) values (1, 'abc')")).code, "22P02");
+    assertEquals((await failure("select 1 from t where day > 'Jan 31 2030'")).code, "22P02");
+  });
+
+  it("the literals in the target of an upsert still match its partial index", async () => {
+    const { run } = await start();
+    await run("create unique index open on t (n) where free = 'open'");
+    const upsert =
+      "insert into t (n, free) values (1, 'open') on conflict (n) where free = 'open' do nothing";
+    assertEquals(await run(`${upsert}; ${upsert}; select count(*) from t`), [["1"]]);
+  });
+});
+
+it("a parameter that is compared with a JSON field is refused if it may be a text or a number", async () => {
+  const { run, failure } = await start();
+  const sql = `select 1 where '{"zip": "12345"}' ->> 'zip' = $1`;
+  assertStringIncludes((await failure(sql, "12345")).hint!, "$1::text");
+  assertEquals(await run(`${sql}::text`, "12345"), [["1"]]);
+});
+
+it("a parameter is not stored both as a date and as a time", async () => {
+  const { run, failure } = await start();
+  await run("create table u (day date, at timestamp)");
+  assertEquals((await failure("insert into u values ($1, $1)", "2030-01-31 10:00")).code, "42P08");
+});
+
+it("a parameter with a declared type is converted to the type of its column or its cast", async () => {
+  const { typed, run } = await start();
+  const time = { bytes: Buffer.from("2030-01-31 10:00"), isBinary: false };
+  const rowsOf = async (sql: string) => {
+    const query = { statement: splitStatements(sql)[0]!, declared: [1114], arguments: [time] };
+    return (await typed.run(query)).rows;
+  };
+  await rowsOf("insert into t (day) values ($1)");
+  assertEquals(await run("select count(*) from t where day = '2030-01-31'"), [["1"]]);
+  assertEquals(await rowsOf("select count(*) from t where day = $1::date"), [[1n]]);
+  assertEquals(await rowsOf("select count(*) from t where day = $1"), [[0n]]);
+});
+
+it("BEGIN IMMEDIATE takes the write lock inside a transaction that a driver has begun", async () => {
+  const { engine, session, run } = await start();
+  const other = await engine.connect();
+  other.timeouts.lock = 1;
+  await run("begin; begin immediate");
+  const insert = () => other.run({ text: "insert into w values (1, 1)", command: "INSERT" });
+  assertEquals((await assertRejects(insert, SqlError)).code, "55P03");
+  await session.close();
+});
+
+it("a call or a cast gives its column the name that PostgreSQL gives it", async () => {
+  const { typed } = await start();
+  const sql = "select count(*), max(n)::text, t.id::text, now(), abs(n) + abs(n), n as m from t";
+  const { columns } = await typed.describe(splitStatements(sql)[0]!, []);
+  assertEquals(columns.map(({ name }) => name), [
+    "count",
+    "max",
+    "id",
+    "now",
+    "abs(n) + abs(n)",
+    "m",
+  ]);
 });
 
 describe("what SQLite would take for something else is translated or refused", () => {
@@ -162,6 +266,9 @@ describe("what SQLite would take for something else is translated or refused", (
     ];
     const others = [
       "alter table t add column a money",
+      "alter table t add column a any",
+      "select day + 1 from t",
+      "select log(100)",
       "select s::date from t",
       "select cast(s as numeric) from t",
     ];

@@ -18,6 +18,8 @@ export interface PgType {
   readonly oid: number;
   /** The name under which SQLite converts a value to this type, if it can. */
   readonly castAs?: string;
+  /** What to do about a parameter that does not fit, if the usual advice is of no use. */
+  readonly hint?: string;
   holds(value: Value): boolean;
   parse(text: string): Value | undefined;
   decode(bytes: Buffer): Value | undefined;
@@ -125,6 +127,14 @@ export const UNTYPED: PgType = {
   decode: (bytes) => bytes,
 };
 
+/** The type of a field of a JSON document. A parameter's text does not say whether it means 5 or "5". */
+export const JSON_FIELD: PgType = {
+  ...TEXT,
+  name: "that of a JSON field",
+  hint: "The field may be a text, a number or a boolean. Say which, as in $1::text or $1::integer.",
+  parse: (text) => /^(-?\d+(\.\d+)?(e[+-]?\d+)?|true|false)$/.test(text) ? undefined : text,
+};
+
 export const BYTEA: PgType = {
   name: "bytea",
   oid: 17,
@@ -200,6 +210,12 @@ export const DATE: PgType = momentType("date", 1082);
 export const TIMESTAMP: PgType = momentType("timestamp", 1114);
 export const TIMESTAMPTZ: PgType = momentType("timestamptz", 1184);
 
+/** The form in which a moment compares rightly with the texts of dates: midnight is its date. */
+export const AMONG_DATES: PgType = {
+  ...TIMESTAMP,
+  parse: (text) => (TIMESTAMP.parse(text) as string | undefined)?.replace(/ 00:00:00$/, ""),
+};
+
 /** Each type with the names that a column or a cast can have. A length, as in `char(3)`, is ignored. */
 const NAMES: readonly (readonly [PgType, string])[] = [
   [INT2, "smallint, int2, tinyint"],
@@ -214,7 +230,7 @@ const NAMES: readonly (readonly [PgType, string])[] = [
   [TIMESTAMPTZ, "timestamptz, timestamp with time zone"],
   [UUID, "uuid"],
   [JSON_TEXT, "json, jsonb, json text, jsonb text"],
-  [UNTYPED, ", any"],
+  [UNTYPED, ""],
 ];
 
 /** The names of the types, for a hint. */
