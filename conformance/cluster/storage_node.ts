@@ -246,7 +246,7 @@ class StorageNode extends Worker {
         return this.#hasRecord(from, lsn) ? { event, pieces: this.#redoOf(from, lsn) } : undefined;
       }
       case "gossipRun": {
-        const pieces = this.#pages.redoIn(name, event.run, stepPages - 1);
+        const pieces = this.#pages.redoIn(name, this.#pages.startOf(name, event.run, stepPages));
         const last = contract.endOfRun({ wanted: event.run.last, packed: pieces.at(-1)!.lsn });
         return { event: { ...event, run: { ...event.run, last } }, pieces };
       }

@@ -45,6 +45,9 @@ const SPARE_PAGES = 256;
 /** For how many steps' worth of pages one step looks only at where their images are. */
 const SEARCHED_STEPS = 16;
 
+/** How many small pieces of redo are as much work as one page. */
+const PIECES_PER_PAGE = 8;
+
 /** A page gets a new image once it has this many changes since the last. */
 const LONGEST_CHAIN = 64;
 
@@ -230,19 +233,25 @@ export class PageStore {
     return rows.length < most ? pagesOf(rows) : undefined;
   }
 
-  /** The redo of the records in a span, in order. With `most`, only the first records of a long span. */
-  redoIn(segment: string, span: Span, most = -1): Piece[] {
-    const sql =
-      "select lsn from redo where layer = ? and lsn between ? and ? order by lsn limit 1 offset ?";
-    const ends = most < 0
-      ? []
-      : this.#inLayers(this.#layersOf(segment), span, sql, most).map(({ lsn }) =>
-        BigInt(lsn as number)
-      );
-    const part = { first: span.first, last: minLsn(span.last, ...ends) };
+  /** The part of a span whose records have about the bytes of some pages, and at least one record. */
+  startOf(segment: string, span: Span, pages: number): Span {
+    const sql = `select lsn, max(length(bytes), ?4) as size from redo
+      where layer = ?1 and lsn between ?2 and ?3 order by lsn limit ?5`;
+    const [least, most] = [PAGE_SIZE / PIECES_PER_PAGE, PIECES_PER_PAGE * pages];
+    const rows = this.#inLayers(this.#layersOf(segment), span, sql, least, most);
+    let left = pages * PAGE_SIZE;
+    for (const { lsn, size } of rows.sort((a, b) => Number(a.lsn) - Number(b.lsn))) {
+      left -= size as number;
+      if (left <= 0) return { first: span.first, last: BigInt(lsn as number) };
+    }
+    return span;
+  }
+
+  /** The redo of the records in a span, in order. */
+  redoIn(segment: string, span: Span): Piece[] {
     const rows = this.#inLayers(
       this.#layersOf(segment),
-      part,
+      span,
       "select * from redo where layer = ? and lsn between ? and ?",
     );
     const pieces = new Map(

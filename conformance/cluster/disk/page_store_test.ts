@@ -199,3 +199,13 @@ it("a page with a damaged record is not served", () =>
     database.update("update redo set bytes = x'0001000107'");
     assertThrows(() => family.read("v0/a1", 1), DiskDamage, "page 1 at LSN 1");
   }));
+
+it("one step of a log has many small records, or few large ones", () =>
+  withFamily((family, database) => {
+    for (let count = 0; count < 40; count++) family.write("v0/a1", 1);
+    const store = new PageStore(database);
+    const bytes = new Uint8Array(PAGE_SIZE);
+    store.addRedo("v0/a1", [41n, 42n, 43n].map((lsn) => ({ lsn, page: 1, bytes })));
+    const endFrom = (first: Lsn) => store.startOf("v0/a1", { first, last: 43n }, 2).last;
+    assertEquals([1n, 33n, 41n, 43n].map(endFrom), [16n, 41n, 42n, 43n]);
+  }));
