@@ -40,8 +40,11 @@ import type { Piece } from "./redo.ts";
 /** For how many steps' worth of changes a disk lists the pages, instead of naming all. */
 const LISTED_STEPS = 64;
 
-/** Commits go first: a disk rests between two steps of its own work, for this multiple of a step's time. */
-const SWEEP_REST = 5;
+/**
+ * Commits go first: a disk rests between two steps of its own work, for a multiple of a step's time.
+ * The nodes may share one machine, so together they take about a quarter of a core while records arrive.
+ */
+const SWEEP_REST = { idle: 5, busy: 24 };
 
 const nameOf = ({ volume, actor }: ActorId) => inVolume(volume, actor);
 
@@ -87,6 +90,7 @@ class StorageNode extends Worker {
     (one) => this.deliver(one),
   );
   #isSweepDue = false;
+  #hasStoredSinceSweep = false;
 
   constructor(options: HostOptions, database: Database) {
     super(options, new Trace(options, database.load("lines")));
@@ -209,6 +213,7 @@ class StorageNode extends Worker {
     } else if (pieces !== undefined) {
       // A late repetition of a collected record must not return to a page that is freed.
       this.#pages.addRedo(name, pieces.filter(({ lsn }) => lsn > after.context.collected));
+      this.#hasStoredSinceSweep = true;
     }
   }
 
@@ -230,7 +235,9 @@ class StorageNode extends Worker {
     this.#isSweepDue = this.#pages.sweep(this.options.limits.stepPages);
     this.endTurn();
     if (!this.#isSweepDue) return;
-    this.clock.after(SWEEP_REST * (this.clock.now() - began), () => {
+    const rest = this.#hasStoredSinceSweep ? SWEEP_REST.busy : SWEEP_REST.idle;
+    this.#hasStoredSinceSweep = false;
+    this.clock.after(rest * (this.clock.now() - began), () => {
       this.#isSweepDue = false;
       this.#sweep();
     });
