@@ -30,7 +30,8 @@ import {
 const LARGE = Number(Deno.args[0] ?? 1000);
 const SMALL = 10;
 const WINDOW = 10;
-const ROUNDS = 5;
+/** One failover may take three times as long as another, so a median needs many. */
+const ROUNDS = 11;
 /** The length of each run of the clients. Unit: seconds. */
 const SLICE = 3;
 
