@@ -184,6 +184,11 @@ export function foreign(sighting: Sighting): Finding {
   }));
 }
 
+/** The rule that makes an acknowledged value, or the tombstone of a delete, stay. */
+export function ruleOfSurvival(value: Scalar) {
+  return isTombstone(value) ? "deleted-values-stay-deleted" : "commit-is-never-lost";
+}
+
 /** What shows a loss, besides the last read. */
 interface Proof {
   /** A later value, with which the list has gone on. */
@@ -206,7 +211,7 @@ export function lost(
   const writer = list.writers.get(value)!.by;
   const fork = branch.departureFrom(writer.branch)?.fork;
   const origin = fork && branch.origin;
-  const rule = origin ? ruleAmong([origin.fork, last.by])! : "commit-is-never-lost";
+  const rule = origin ? ruleAmong([origin.fork, last.by])! : ruleOfSurvival(value);
   const explain = () => {
     const later = list.reads.filter(({ by }) => by.kind === "transaction" && writer.precedes(by));
     const first = later[later.findLastIndex((read) => list.valuesOf(read).includes(value)) + 1];
@@ -220,7 +225,7 @@ export function lost(
       : `the list went on without it, up to ${valueText(successor)}`;
     const deadline = nameOf(fork ?? read.by);
     return ofValue([list, read, value], rule, () => ({
-      name: isTombstone(value) ? "lost delete" : "lost commit",
+      name: isTombstone(value) ? "deleted values returned" : "lost commit",
       why: origin
         ? `the ${origin.kind} at line ${origin.line} has lost ${valueText(value)} from key ${key}`
         : isTombstone(value)
@@ -235,6 +240,39 @@ export function lost(
   const cost = origin ? last.by.line : writer.line;
   const finding = { rule, cost, readers: [last.by], explain };
   return successor === undefined ? { ...finding, isVoidedBy: "later read" } : finding;
+}
+
+/**
+ * Anomaly: a read has shown a transaction of unknown outcome, and a list has gone on without a value
+ * of that transaction.
+ *
+ * @param witness The read that has shown the transaction, with one of its values.
+ * @param successor A value that was appended to the list after that read had ended.
+ */
+export function halfATransaction(
+  [list, last, value]: Sighting,
+  witness: Sighting,
+  successor: Scalar,
+): Finding {
+  const [shownIn, shownBy, shown] = witness;
+  const writer = list.writers.get(value)!.by;
+  const later = list.writers.get(successor)!.by;
+  const readers = [shownBy.by, last.by];
+  const focus = [...focusOn(shownIn, [shown]), ...focusOn(list, [value, successor])];
+  const explain = () => ({
+    name: "half a transaction",
+    why: `${nameOf(writer)} has left ${shown} in key ${shownIn.key}, and not ${value} in key ` +
+      `${list.key}`,
+    operations: cited([writer, later, ...readers], focus),
+    given: [
+      `${appendText(shownIn, shown)}, and ${appendText(list, value)}`,
+      `${readText(shownIn, shownBy, [shown])}, and ended before ${nameOf(later)} began`,
+      appendText(list, successor),
+      readText(list, last, [successor]),
+    ],
+    so: [`${nameOf(writer)} has committed, but key ${list.key} has gone on without ${value}`],
+  });
+  return { rule: "transactions-are-atomic", cost: writer.line, readers, explain };
 }
 
 /** Anomaly: a read disagrees with the appends of its own transaction. */

@@ -13,7 +13,7 @@ import { Graph } from "./graph.ts";
 import type { History } from "./history.ts";
 import { allowsStaleReads, DEFAULT_LEVEL, type Level, LEVELS } from "./levels.ts";
 import type { List } from "./list.ts";
-import type { Operation } from "./operations.ts";
+import { isTombstone, type Operation } from "./operations.ts";
 import { CLAIMED_RULES, RULE_OF_LEVEL, type RuleName, rulesAt } from "./rules.ts";
 import { isOrdered, orderedLists } from "./values.ts";
 import {
@@ -58,6 +58,7 @@ export interface HistoryResult {
 const LOCAL_RULES: readonly RuleName[] = [
   "values-appear-once",
   "failed-never-appears",
+  "deleted-values-stay-deleted",
   "commit-is-never-lost",
 ];
 
@@ -210,30 +211,43 @@ class Check implements Attempt {
         this.#durability.note(list);
       }
     }
-    for (const key of doubtful) {
-      for (const fate of this.#durability.fatesIn(this.#versions.listsOf(key))) {
-        this.#takeFate(fate, key);
-      }
-    }
+    for (const key of doubtful) this.#takeFates(key);
+    for (const key of this.#durability.keysOfWitnessed) this.#checkHalves(key);
     for (const { reads } of sessions.values()) {
       this.#count("replica-never-goes-back", reads.length - 1);
     }
   }
 
-  #takeFate(fate: Fate, key: Scalar): void {
+  #checkHalves(key: Scalar): void {
+    for (const list of this.#versions.listsOf(key).values()) {
+      for (const [finding, shownIn] of this.#durability.halvesIn(list)) {
+        this.#report(finding, [key, shownIn]);
+      }
+    }
+  }
+
+  /** Where deleted values have returned, the values that they have replaced are no anomaly of their own. */
+  #takeFates(key: Scalar): void {
     const rule = "commit-is-never-lost";
-    if (fate === "kept" || "lost" in fate && fate.lost.rule === rule) this.#count(rule, 1);
-    if (fate === "kept") return;
-    if ("lost" in fate) {
-      this.lost.add(fate.commit.id);
-      this.#report(fate.lost, [key]);
-    } else if (fate.doubt.line < (this.#doubt?.line ?? Infinity)) this.#doubt = fate.doubt;
+    const fates = this.#durability.fatesIn(this.#versions.listsOf(key));
+    const ruleOf = (fate: Fate) => fate !== "kept" && "lost" in fate && fate.lost.rule;
+    const haveReturned = fates.some((fate) => ruleOf(fate) === "deleted-values-stay-deleted");
+    for (const fate of fates) {
+      const isReplaced = haveReturned && ruleOf(fate) === rule;
+      if (fate === "kept" || ruleOf(fate) === rule && !isReplaced) this.#count(rule, 1);
+      if (fate === "kept") continue;
+      if ("lost" in fate) {
+        this.lost.add(fate.commit.id);
+        if (!isReplaced) this.#report(fate.lost, [key]);
+      } else if (fate.doubt.line < (this.#doubt?.line ?? Infinity)) this.#doubt = fate.doubt;
+    }
   }
 
   /** Counts the checks that a list triggers. */
   #tally({ branch, reads, longest }: List): void {
     this.#count("values-appear-once", longest.length);
     this.#count("failed-never-appears", longest.length);
+    this.#count("deleted-values-stay-deleted", longest.filter(isTombstone).length);
     let onWriter = 0;
     let onReplica = 0;
     for (const { by, length } of reads) {

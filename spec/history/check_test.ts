@@ -77,6 +77,8 @@ const WRONG: readonly Anomaly[] = [
   ["a read returns one append twice", "values-appear-once", "duplicate write", "x+1; x=1,1"],
   ["a read sees a failed transaction",
     "failed-never-appears", "G1a (aborted read)", "failed x+1; x=1"],
+  ["deleted values return after a restart",
+    "deleted-values-stay-deleted", "deleted values returned", "x+1; x-1; crash n1; restart n1; x=1"],
   ["an acknowledged append is never read", "commit-is-never-lost", "lost commit", "x+1; x="],
   ["a later read lacks an append that was read before",
     "commit-is-never-lost", "lost commit", "x+1; x=1; x+2; x=2"],

@@ -93,8 +93,8 @@ export class ClaimCheck {
   /** Notes that the operator has waited in vain for the store's time to recover. */
   addTimeout(event: HistoryEvent): void {
     if (!this.#health.isStall(event)) return;
-    const { error, exits, starts } = event;
-    const patience = starts === undefined ? `${this.claims.recoverySeconds} s` : `${starts} starts`;
+    const { error, exits, starts, seconds = this.claims.recoverySeconds } = event;
+    const patience = starts === undefined ? `${seconds} s` : `${starts} starts`;
     const ended = Object.entries(exits ?? {}).map(([node, how]) => `${node} has ended with ${how}`);
     this.#report("store-makes-progress", {
       name: "stall",

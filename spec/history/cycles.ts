@@ -65,8 +65,11 @@ function evidenceOfWrites(
       longest.indexOf(value) > at || branch === to.branch && !longest.includes(value);
     const later = values.find(isLater);
     if (at < 0 || later === undefined) continue;
-    const text = `key ${key} has ${valueText(longest[at]!)} of ${nameOf(from)} before ` +
-      `${valueText(later)} of ${nameOf(to)}`;
+    const first = `${valueText(longest[at]!)} of ${nameOf(from)}`;
+    const second = `${valueText(later)} of ${nameOf(to)}`;
+    const text = longest.includes(later)
+      ? `key ${key} has ${first} before ${second}`
+      : `key ${key} has ${first}, and no read of it has ${second}, which has committed`;
     return { text, focus: [[key, longest[at]!], [key, later]] };
   }
 }

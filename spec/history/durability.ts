@@ -9,13 +9,13 @@
  * @module
  */
 import * as anomalies from "./anomalies.ts";
-import type { Finding } from "./citation.ts";
+import type { Finding, Sighting } from "./citation.ts";
 import type { Scalar } from "./event.ts";
 import type { Faults } from "./faults.ts";
 import type { History } from "./history.ts";
 import { allowsStaleReads, type Level } from "./levels.ts";
 import type { Append, List, Read } from "./list.ts";
-import type { Branch, Operation } from "./operations.ts";
+import { type Branch, isTombstone, type Operation } from "./operations.ts";
 
 /** The first line on which a history cannot decide a rule, and what it would have to record. */
 export interface Doubt {
@@ -118,6 +118,8 @@ export class Durability {
   readonly #awaitedValues: ReadonlyMap<Branch, number>;
   /** For each transaction, 1 if a read has returned one of its values. */
   readonly #isShown: Uint8Array;
+  /** For each transaction of unknown outcome that a read has shown, by its id: the first such read. */
+  readonly #witnesses = new Map<number, Sighting>();
 
   constructor({ operations, faults, awaitedValues }: History, level: Level) {
     this.#level = level;
@@ -127,10 +129,46 @@ export class Durability {
   }
 
   /** Notes the commits that the reads of a list show. */
-  note({ longest, writers }: List): void {
-    for (const value of longest) {
-      const append = writers.get(value);
-      if (append !== undefined) this.#isShown[append.by.id] = 1;
+  note(list: List): void {
+    for (const [index, value] of list.longest.entries()) {
+      const by = list.writers.get(value)?.by;
+      if (by === undefined) continue;
+      this.#isShown[by.id] = 1;
+      if (by.outcome === "unknown" && !isTombstone(value)) this.#noteWitness(by, list, index);
+    }
+  }
+
+  #noteWitness({ id }: Operation, list: List, index: number): void {
+    for (const read of list.reads) {
+      const isEarlier = read.by.ended < (this.#witnesses.get(id)?.[1].by.ended ?? Infinity);
+      const shows = read.length > index && !read.diverging && !read.by.isFork;
+      if (shows && isEarlier) this.#witnesses.set(id, [list, read, list.longest[index]!]);
+    }
+  }
+
+  /** The keys that the shown transactions of unknown outcome have used. */
+  get keysOfWitnessed(): Set<Scalar> {
+    const writers = this.#witnesses.values().map(([list, , value]) => list.writers.get(value)!.by);
+    return new Set(writers.flatMap(({ steps }) => steps.map(([, key]) => key)));
+  }
+
+  /**
+   * The values of shown transactions that a list has gone on without, each with the key that shows its
+   * transaction. A read that shows a transaction counts as its acknowledgement.
+   */
+  *halvesIn(list: List): Iterable<readonly [finding: Finding, shownIn: Scalar]> {
+    const order = new Set(list.longest);
+    const newest = list.appends.findLast(({ value }) => order.has(value));
+    const last = list.reads.find(({ length, diverging }) => !diverging && length === order.size);
+    if (newest === undefined || last === undefined) return;
+    for (const { by, value } of list.appends) {
+      const witness = this.#witnesses.get(by.id);
+      if (witness === undefined || order.has(value) || isTombstone(value)) continue;
+      if (!witness[1].by.precedes(newest.by)) continue;
+      yield [
+        anomalies.halfATransaction([list, last, value], witness, newest.value),
+        witness[0].key,
+      ];
     }
   }
 

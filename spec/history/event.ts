@@ -82,6 +82,8 @@ export interface HistoryEvent {
   readonly exits?: Readonly<Record<string, string>>;
   /** For `timeout`: how often the store was started in vain, if the operator gave up for that. */
   readonly starts?: number;
+  /** For `timeout`: how long the operator waited, if the store could not recover in the rest of its time. */
+  readonly seconds?: number;
   /** What a fault does to its node. With this field, `f` may be any name. */
   readonly effect?: Effect;
   /** The client or operator. A process runs one operation at a time. Default: 0. */

@@ -159,8 +159,10 @@ export class Health {
     return awaited === "return" && this.faulty.keys().every((node) => nodes.includes(node));
   }
 
+  /** Bad data counts as down only beside another fault, because a store must commit after all faults. */
   get #unreliable(): string[] {
-    return [...this.outOfService, ...this.impaired.keys()];
+    const { outOfService } = this;
+    return outOfService.size === 0 ? [] : [...outOfService, ...this.impaired.keys()];
   }
 }
 

@@ -45,6 +45,10 @@ export const RULES = {
     statement: "An acknowledged commit stays in its lists, and the final reads show it.",
     source: `${AURORA}, section 4.2.2`,
   },
+  "deleted-values-stay-deleted": {
+    statement: "The values that an acknowledged delete has removed do not return.",
+    source: `${AURORA}, section 4.2.2`,
+  },
   "transactions-are-atomic": {
     statement: "A transaction sees its own appends, and of another transaction all appends or " +
       "none; at read committed, within each read.",

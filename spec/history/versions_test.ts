@@ -30,7 +30,16 @@ const CORRECT: Readonly<Record<string, string>> = {
 
 /** Each history with the name of its first anomaly, and a part of the explanation. */
 const WRONG: Readonly<Record<string, readonly [history: string, name: string, why: string]>> = {
-  "a deleted key returns": [`x+1; x-1; ${RESTART}; x=1`, "lost delete", "values that were deleted"],
+  "a deleted key returns": [
+    `x+1; x-1; ${RESTART}; x=1`,
+    "deleted values returned",
+    "values that were deleted",
+  ],
+  "the values from before a delete replace a later one": [
+    `x+1; x+2; x-1,2; x+3; x=3; ${RESTART}; x=1,2`,
+    "deleted values returned",
+    "values that were deleted",
+  ],
   "a key that was written again after a delete is empty": [
     `x+1; x-1; x+2; ${RESTART}; x=`,
     "lost commit",
@@ -123,9 +132,13 @@ describe("the history checker follows keys through deletes and overwrites", () =
   });
 
   it("a loss is violated at read committed if each overwrite and delete has read all before it", () => {
-    for (const writes of ["x!1; x!1,2", "x+1; x-1"]) {
+    const rules = {
+      "x!1; x!1,2": "commit-is-never-lost",
+      "x+1; x-1": "deleted-values-stay-deleted",
+    };
+    for (const [writes, rule] of Object.entries(rules)) {
       const [first] = flawsOf(`${writes}; ${RESTART}; x=1`, "read-committed");
-      assertEquals([first!.rule, first!.verdict], ["commit-is-never-lost", "violated"], writes);
+      assertEquals([first!.rule, first!.verdict], [rule, "violated"], writes);
     }
   });
 
