@@ -12,6 +12,7 @@ import {
   type CheckOptions,
   hasHexLsns,
 } from "./check_trace.ts";
+import { withExpected } from "./expected.ts";
 import { findTraces, type InputTrace } from "./inputs.ts";
 import { areLogsOfOneRun, mergedTrace } from "./merge.ts";
 import {
@@ -234,7 +235,7 @@ async function checkFile(trace: InputTrace, how: CheckOptions, io: Io): Promise<
       { ...how, file, hasWholePast },
       showProgress,
     );
-    return trace.placed?.(report) ?? report;
+    return trace.placed?.(report) ?? await withExpected(report);
   } finally {
     status?.done();
   }

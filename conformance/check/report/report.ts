@@ -138,6 +138,8 @@ export interface FileReport {
   readonly unread?: number;
   /** For a client history: how many acknowledged commits the last reads show to be lost. */
   readonly lost?: number;
+  /** For a run of `drive` whose violations are all known failures: their causes. The run passes. */
+  readonly expected?: readonly string[];
   /** Counts of the commits without a durability promise; absent if there are none. */
   readonly unpromised?: UnpromisedCommits;
   /** The `system` of the header. */
@@ -208,8 +210,10 @@ export function reportOf(files: readonly FileReport[], allowUnknown = false): Re
 }
 
 /** Does the verdict on a trace allow exit code 0? */
-export function passes({ verdict, triggered }: FileReport, allowUnknown = false): boolean {
-  return verdict === "holds" || (allowUnknown && triggered && verdict === "unknown");
+export function passes(file: FileReport, allowUnknown = false): boolean {
+  const { verdict, triggered, expected } = file;
+  return verdict === "holds" || expected !== undefined ||
+    (allowUnknown && triggered && verdict === "unknown");
 }
 
 /** The names of the user's own invariants that none of the traces triggers. */

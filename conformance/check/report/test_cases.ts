@@ -67,7 +67,7 @@ function invariantCase(
   if (type === "holds") return { ...base, outcome: "passed", message: "", text: [] };
   if (violation !== undefined) {
     const text = violationLines(violationInTrace(file, invariant), PLAIN_PAGE);
-    return { ...base, outcome: "failed", message: violation.why, text };
+    return { ...base, outcome: file.expected ? "skipped" : "failed", message: violation.why, text };
   }
   if (untriggered.includes(invariant.id)) {
     const message = neverTriggered(invariant.id);

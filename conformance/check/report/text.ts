@@ -97,6 +97,16 @@ export function summaryText(
   const summary = files.length > 1
     ? `${isSpaced ? "\n" : ""}${runText(report, page, options)}`
     : "";
+  const causes = [...new Set(files.flatMap(({ expected = [] }) => expected))].map(printable);
+  if (verdict === "holds" && files.some(({ expected }) => expected)) {
+    const lines = labelled(
+      "expected",
+      ["every violation is a known failure", ...causes],
+      page,
+      "unsure",
+    );
+    return `${summary}\n${textOf(lines)}`;
+  }
   if (verdict === "holds") {
     const passed = totals.unknown > 0 ? "No violation was found." : "No invariant is violated.";
     return `${summary}\n${good(passed)}\n`;

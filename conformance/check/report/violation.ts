@@ -20,6 +20,8 @@ import { excerpt, type MarkedLine } from "./excerpt.ts";
 export interface Violation {
   /** The invariant, liveness requirement or rule that is violated. */
   readonly invariant: InvariantStatement;
+  /** What a reader wants to know before the argument. */
+  readonly lead?: readonly Row[];
   /** The line of a trace that shows the violation, and its place, such as `a.trace:14`. */
   readonly at?: MarkedLine & { readonly place: string };
   /** Why the invariant is violated. */
@@ -32,8 +34,9 @@ export interface Violation {
 
 /** Formats a violation in paragraphs: the invariant, the line, the argument, and the steps. */
 export function violationLines(violation: Violation, page: Page): string[] {
-  const { invariant, at, argument, steps = [], replay } = violation;
+  const { invariant, lead = [], at, argument, steps = [], replay } = violation;
   const paragraphs = [
+    labelledRows(lead, page),
     at ? [`  ${at.place}`, ...excerpt(at, page)] : [],
     labelledRows(argument, page),
     [...labelledRows(steps, page), ...replay ? [unwrappedRow("Replay", replay, page)] : []],
