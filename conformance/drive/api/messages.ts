@@ -169,12 +169,13 @@ export interface Reply {
   readonly outcome: "ok" | "failed" | "unknown" | "unsupported";
   /** Why the outcome is not `ok`. */
   readonly error?: string;
+  /** For `transact`: true if every server has exited by itself, so that no wait can help. */
+  readonly hasExited?: boolean;
   /** For `transact`: the list that each read returned, in order. An absent key reads as `[]`. */
   readonly reads?: readonly (readonly (number | string)[])[];
   /**
-   * For `writer`: the node that is the writer. For `transact` on a replica, optionally: the
-   * node that answered, which must then never go back to an earlier state while it has no
-   * fault.
+   * For `writer`: the node that is the writer. For `transact`, optionally: the node that
+   * answered. A replica must then never go back to an earlier state while it has no fault.
    */
   readonly node?: string;
   /** For `inspect`: every node, with instances and spares. */
@@ -183,6 +184,8 @@ export interface Reply {
   readonly bucket?: BucketReport;
   /** For `inspect`: whose rights the store has, such as `a user of its own on each node`. */
   readonly runsAs?: string;
+  /** For `inspect`: the names of the variants that the store has read in any run so far. */
+  readonly variantsRead?: readonly string[];
   /** For a request with `record`: the path of the node's data folder, as the store sees it. */
   readonly dir?: string;
   /**
@@ -209,6 +212,8 @@ export interface NodeReport {
   readonly exit?: string;
   /** The last lines that the node's programs have printed. */
   readonly log?: readonly string[];
+  /** The first line about an error that they have printed since the node's last fault or start. */
+  readonly firstError?: string;
   /** For each power cut in order, the files that it has changed. */
   readonly cuts?: readonly (readonly ChangedFile[])[];
 }

@@ -67,6 +67,8 @@ export class Interpreter {
   readonly mapped = new Set<string>();
   /** The paths that calls were working on when their process was killed. */
   readonly unsettled = new Set<string>();
+  /** The paths that were given to a file which no call has made in the folder, as by `O_TMPFILE`. */
+  readonly imported = new Set<string>();
   readonly #root: string;
   readonly #processes = new Map<string, Process>();
 
@@ -297,6 +299,7 @@ export class Interpreter {
       return add([path], entry, this.#linkAt(path, entry));
     }
     const entry = first ? this.disk.find(first) : undefined;
+    if (entry === undefined && second) this.imported.add(second);
     if (entry === undefined) return;
     if (verb === "unlink" || verb === "rmdir") add([first], entry, this.#linkAt(first));
     if (verb === "link") add([first, second], entry, this.#linkAt(second, entry));

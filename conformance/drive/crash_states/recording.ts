@@ -227,7 +227,7 @@ function matcherOf(patterns: readonly string[]): (path: string) => boolean {
 
 /** Compares the files that the calls have made with the real ones. */
 function doubtAbout(
-  { disk, mapped, unsettled }: Interpreter,
+  { disk, mapped, imported, unsettled }: Interpreter,
   end: DiskState,
   isScratch: (path: string) => boolean,
 ): string | undefined {
@@ -239,9 +239,12 @@ function doubtAbout(
   const [ours, real] = [disk, end].map((one) =>
     new Map(one.tree(isScratch).entries().filter(([, { kind }]) => kind === "file"))
   );
-  const wrong = [...real!.keys(), ...ours!.keys()].find((path) =>
-    !unsettled.has(path) && ours!.get(path)?.contents.hash !== real!.get(path)?.contents.hash
-  );
+  // A file that was deleted later leaves no difference, and was part of some crash states all the same.
+  const wrong = [...imported].find((path) => !isScratch(path)) ??
+    [...real!.keys(), ...ours!.keys()].find((path) =>
+      !unsettled.has(path) && ours!.get(path)?.contents.hash !== real!.get(path)?.contents.hash
+    );
   return wrong && `the recorded system calls do not explain the file ${wrong}: something has ` +
-      `changed it through mmap or io_uring, or has brought it in from outside \`dir\`. ${advice}`;
+      `changed it through mmap or io_uring, or has brought it in from outside \`dir\` or by ` +
+      `O_TMPFILE. ${advice}`;
 }

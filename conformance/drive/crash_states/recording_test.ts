@@ -157,3 +157,11 @@ describe("the persistence model loses only what a store has not synced", () => {
     ]);
   });
 });
+
+Deno.test("a recording does not explain a file that was linked in from O_TMPFILE, even if it is deleted", () => {
+  const { doubt } = recordingOf([
+    'linkat(AT_FDCWD</d>, "/proc/self/fd/3", AT_FDCWD</d>, "snapshot", AT_SYMLINK_FOLLOW) = 0',
+    'unlinkat(AT_FDCWD</d>, "snapshot", 0) = 0',
+  ]);
+  assertMatch(doubt!, /do not explain the file snapshot/);
+});

@@ -16,9 +16,6 @@ import type { CrashState, Recording } from "./recording.ts";
 /** The sizes of the first batch and of the others. A small first batch settles the failing groups early. */
 const BATCHES = { first: 44, later: 256 };
 
-/** The search ends at this number of failures with different causes. */
-const MOST_FAILURES = 5;
-
 /** How much a search does. */
 export interface Limits {
   /** The most folders to open for the states of the run. Crashes in recovery get a third as many. */
@@ -29,9 +26,11 @@ export interface Limits {
 
 /** What a search needs to know of a store. */
 export interface SearchOptions extends Limits {
+  /** The search ends at this number of failures with different causes. */
+  readonly mostFailures: number;
   /** False to try only kills. */
   readonly survivesPowerCuts: boolean;
-  /** Does a known failure excuse a trial? */
+  /** May a known failure excuse a trial? */
   readonly isExpected: (trial: Trial) => boolean;
   readonly onProgress: (text: string) => void;
 }
@@ -64,6 +63,11 @@ export class Search {
   constructor(tester: CrashTester, options: SearchOptions) {
     this.#tester = tester;
     this.#options = options;
+  }
+
+  /** How many different folders were opened. */
+  get folders(): number {
+    return this.#tester.folders.size;
   }
 
   /** Tries the states of a recording. Unless one fails, it then crashes recoveries from them too. */
@@ -133,7 +137,8 @@ export class Search {
     for (const [i, state] of queue.entries()) {
       if (this.#isSettled(state)) continue;
       const room = limit - tester.folders.size;
-      if (this.failures.length >= MOST_FAILURES || room <= 0 && !tester.isOpened(state)) {
+      const hasEnough = this.failures.length >= this.#options.mostFailures;
+      if (hasEnough || room <= 0 && !tester.isOpened(state)) {
         this.isSampled = true;
         return;
       }

@@ -38,6 +38,7 @@ async function searched() {
     folders: 20,
     recoveries: 0,
     survivesPowerCuts: true,
+    mostFailures: 4,
     isExpected: () => false,
     onProgress: (text) => progress.add(text),
   });

@@ -33,6 +33,8 @@ export interface CallRequest {
 export interface CallReply {
   readonly id: number;
   readonly reads?: Reads;
+  /** The names of the variants that the store has read in this process. */
+  readonly variantsRead?: readonly string[];
   readonly error?: { readonly name: string; readonly message: string };
 }
 

@@ -7,6 +7,7 @@ import { type EmbeddedStore, Rejected } from "../api/define_store.ts";
 import { messageWithCauses } from "../protocol/errors.ts";
 import { stringifyWithBigints } from "../protocol/json_lines.ts";
 import { performOn } from "../api/kinds.ts";
+import { variantsRead, watched } from "../api/variants_read.ts";
 import { SerialQueue } from "../protocol/serial_queue.ts";
 import {
   type CallReply,
@@ -44,7 +45,7 @@ class Connections {
     const key = `${connection} ${dir}`;
     if (this.#databases.has(key)) return this.#databases.get(key);
     if (bucket !== undefined) Object.assign((await import("node:process")).env, bucket.variables);
-    this.#databases.set(key, await this.#store.open(dir, bucket!, variant));
+    this.#databases.set(key, await this.#store.open(dir, bucket!, watched(variant)));
     return this.#databases.get(key);
   }
 
@@ -58,7 +59,7 @@ class Connections {
         : await this.#queueOf(connection).take(async () =>
           await perform(this.#store, await this.open(site, connection), call)
         );
-      return stringifyWithBigints({ id, reads });
+      return stringifyWithBigints({ id, reads, variantsRead: [...variantsRead] });
     } catch (error) {
       const { name = "Error" } = Object(error);
       const message = messageWithCauses(error);

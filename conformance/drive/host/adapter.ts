@@ -20,7 +20,7 @@ import {
 import { presentSlot } from "./batch.ts";
 import { type Beginning, TestbedCluster } from "./cluster.ts";
 import { crash } from "../testbed/faults/crash.ts";
-import { assertReconnects, assertSilent, type ProbeSite } from "./probes.ts";
+import { assertForgets, assertReconnects, assertSilent, type ProbeSite } from "./probes.ts";
 import { withTimeout } from "./timeout.ts";
 import { type Fault, FAULTS, requestOf } from "../testbed/faults/mod.ts";
 import { FIRST_CONNECTION } from "../embedded/calls.ts";
@@ -32,7 +32,9 @@ import { OpenTransactions } from "./open_transactions.ts";
 import { kindsOf, ON_VOLUMES, performOn } from "../api/kinds.ts";
 import { IS_EMBEDDED, Rejected, type ServerStore, Unsupported } from "../api/define_store.ts";
 import { frontendsAmong, nodesOf, tolerancesOf } from "./roles.ts";
+import { variantsRead } from "../api/variants_read.ts";
 import { copyTree } from "../testbed/files.ts";
+import { TEMPLATE } from "../testbed/machine.ts";
 import { runsAs, Testbed, type TestbedOptions } from "../testbed/testbed.ts";
 
 const RETRY_MS = 25;
@@ -177,6 +179,7 @@ class Driver {
   /** The one check that a store whose nodes are all dead answers no read. */
   #silence: Promise<void> | undefined;
   #hasLastTransactionFailed = false;
+  #hasProbedDisk = false;
   /** The trace that is being passed on in parts. */
   #events: readonly string[] = [];
   #firstVolume = "v1";
@@ -196,14 +199,46 @@ class Driver {
   }
 
   async reset(request: Requests["reset"]): Promise<Reply> {
+    if (!this.#hasProbedDisk) await this.#probeDisk(request);
+    return await this.#reset(request);
+  }
+
+  /** Checks once, in a run of its own, that a server of one node keeps its data on its disk. */
+  async #probeDisk({ volume, seed, logs, variant }: Requests["reset"]): Promise<void> {
+    this.#hasProbedDisk = true;
+    const store = this.#store;
+    if (nodesOf(store).length > 1 || IS_EMBEDDED in store || store.bucket) return;
+    const request = { volume, seed, logs, events: false, faults: [], ...variant && { variant } };
+    if ((await this.#reset(request)).outcome !== "ok") return;
+    const node = this.cluster.nodes[0]!;
+    if (!node.machine.hasLogs) return;
+    const emptyDisk = async () => {
+      await node.kill();
+      await node.machine.replaceDisk(TEMPLATE);
+      await node.start();
+      await this.#untilReady(volume);
+    };
+    await assertForgets(store, this.#siteOfProbes(), emptyDisk, this.#limits.transaction);
+  }
+
+  async #untilReady(volume: string): Promise<void> {
+    await this.#create();
+    if (!this.cluster.frontends.some((node) => node.shouldRun)) {
+      throw new Error("no server was started, because `start` has returned no command");
+    }
+    try {
+      await this.#retry("a read", () => this.transact({ volume, operations: [["read", 0]] }));
+    } catch (error) {
+      await this.#assertReconnects();
+      throw error;
+    }
+  }
+
+  async #reset(request: Requests["reset"]): Promise<Reply> {
     const { volume } = request;
     this.#firstVolume = volume;
-    return await this.#begin(request, async ({ frontends }) => {
-      await this.#create();
-      if (!frontends.some((node) => node.shouldRun)) {
-        throw new Error("no server was started, because `start` has returned no command");
-      }
-      await this.#retry("a read", () => this.transact({ volume, operations: [["read", 0]] }));
+    return await this.#begin(request, async () => {
+      await this.#untilReady(volume);
       await this.cluster.prepareFaults();
     });
   }
@@ -295,11 +330,20 @@ class Driver {
       const exit = cluster.nodes.find((node) => node.exit)?.exit;
       if (exit !== undefined) throw exit;
       if (performance.now() > deadline) {
-        const server = IS_EMBEDDED in this.#store ? [] : [await cluster.frontends[0]!.describe()];
-        throw new Error([`${what} still fails: ${error}`, ...server].join("\n  "));
+        const servers = IS_EMBEDDED in this.#store ? [] : await this.#describeServers();
+        throw new Error([`${what} still fails: ${error}`, ...servers].join("\n  "));
       }
       await sleep(RETRY_MS);
     }
+  }
+
+  /** Says whether a frontend listens, and what a server of each role has printed last. */
+  async #describeServers(): Promise<string[]> {
+    const { nodes, frontends: [frontend] } = this.cluster;
+    const all = [frontend!, ...nodes];
+    const logs = [...new Set(all.flatMap(({ roles }) => roles))]
+      .map((role) => all.find(({ roles }) => roles.includes(role))!.describeLog(role));
+    return [await frontend!.describePort(), ...logs];
   }
 
   async transact(request: Requests["transact"]): Promise<Reply> {
@@ -317,7 +361,8 @@ class Driver {
     const node = await cluster.findSpare(volume) ?? this.#route(name, replica);
     if (!node.isRunning) {
       this.#findWriter();
-      return { outcome: "failed", error: node.exit?.message ?? `${node.name} is down` };
+      const error = node.exit?.message ?? `${node.name} is down`;
+      return { outcome: "failed", error, hasExited: cluster.nodes.every(({ exit }) => exit) };
     }
     node.batch.noteTransaction();
     let reads: Reply["reads"];
@@ -466,17 +511,22 @@ class Driver {
     node.faults.overcome = count;
   }
 
-  async inspect({ keep }: Requests["inspect"]): Promise<Reply> {
+  /** @throws {AdapterError} If a healthy store fails its transactions only because of a stale client. */
+  async #assertReconnects(): Promise<void> {
     const isStuck = this.#hasLastTransactionFailed &&
       this.cluster.nodes.every((one) => one.isHealthy);
-    if (isStuck && this.#loadAgain !== undefined) {
-      const ms = Math.min(this.#limits.transaction, this.#limits.action / 3);
-      await assertReconnects(this.#store, this.#loadAgain, this.#siteOfProbes(), ms);
-    }
+    if (!isStuck || this.#loadAgain === undefined) return;
+    const ms = Math.min(this.#limits.transaction, this.#limits.action / 3);
+    await assertReconnects(this.#store, this.#loadAgain, this.#siteOfProbes(), ms);
+  }
+
+  async inspect({ keep }: Requests["inspect"]): Promise<Reply> {
+    await this.#assertReconnects();
     const nodes = await this.cluster?.inspect(keep) ?? [];
     this.cluster?.assertDisksSuffice();
     const bucket = this.cluster?.nodes[0]?.record.bucket?.report();
-    return { outcome: "ok", nodes, runsAs: runsAs(this.#options), ...bucket && { bucket } };
+    const facts = { runsAs: runsAs(this.#options), variantsRead: [...variantsRead] };
+    return { outcome: "ok", nodes, ...facts, ...bucket && { bucket } };
   }
 
   async events({ from = 0 }: Requests["events"]): Promise<Reply> {

@@ -10,6 +10,7 @@ import {
   type Requests,
   type Variant,
 } from "../api/adapter.ts";
+import { watched } from "../api/variants_read.ts";
 import type { Fault, FaultTarget } from "../testbed/faults/fault.ts";
 import { FAULTS, requestOf } from "../testbed/faults/mod.ts";
 import { DISK_GIB, type DiskKind } from "../testbed/disk.ts";
@@ -22,6 +23,7 @@ import { SerialQueue } from "../protocol/serial_queue.ts";
 import {
   type Cluster,
   type Eventually,
+  IS_EMBEDDED,
   type Node,
   Rejected,
   type ServerStore,
@@ -141,7 +143,9 @@ export class TestbedCluster implements Cluster {
     const first = Object.entries(this.#store.variants ?? {}).map((
       [name, [value]],
     ) => [name, value]);
-    return this.#variants.get(presentSlot.getStore() ?? 0) ?? Object.fromEntries(first);
+    const variant = this.#variants.get(presentSlot.getStore() ?? 0) ?? Object.fromEntries(first);
+    // The process of an embedded store gets a copy of all values, and watches that itself.
+    return IS_EMBEDDED in this.#store ? variant : watched(variant);
   }
 
   /** Sets the variant of the run that the running code serves. */

@@ -6,6 +6,7 @@
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { type Reads, Rejected } from "../api/define_store.ts";
+import { variantsRead } from "../api/variants_read.ts";
 import { bufferWrites, splitLines } from "../protocol/json_lines.ts";
 import type { CallReply, CallRequest, ServingPlace, Site } from "../embedded/calls.ts";
 
@@ -51,7 +52,8 @@ export class ProcessLink {
     return answer.promise;
   }
 
-  #settle({ id, reads, error }: CallReply): void {
+  #settle({ id, reads, error, variantsRead: names = [] }: CallReply): void {
+    for (const name of names) variantsRead.add(name);
     const { resolve, reject } = this.#open.get(id)!;
     this.#open.delete(id);
     if (error === undefined) resolve(reads ?? []);

@@ -127,13 +127,19 @@ export class TestbedNode implements Node, Placement {
     this.#assertUsable();
   }
 
-  /** Says where the node's server should listen, whether it does, and what it has printed last. */
-  async describe(): Promise<string> {
+  /** Says where the node's server should listen, and whether it does. */
+  async describePort(): Promise<string> {
     const place = `${this.host}:${this.port}, the node's \`host\` and \`port\``;
-    const state = await this.#isListening()
+    return await this.#isListening()
       ? `${this.name} listens on ${place}; the client must connect there`
       : `${this.name} does not listen on ${place}`;
-    return [`${state}. The end of its log:`, ...this.record.lastLines()].join("\n    ");
+  }
+
+  /** Quotes what the server of one of the node's roles has printed last. */
+  describeLog(role: string): string {
+    const lines = this.record.lastLines(role === this.roles[0] ? undefined : role);
+    const text = lines.join("\n    ") || "(empty)";
+    return `the end of the log of the ${role} on ${this.name}:\n    ${text}`;
   }
 
   #isListening(): Promise<boolean> {

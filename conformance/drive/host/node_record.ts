@@ -11,6 +11,7 @@ import {
   fstatSync,
   openSync,
   readSync,
+  statSync,
   writeFileSync,
 } from "node:fs";
 import { dirname } from "node:path";
@@ -30,6 +31,10 @@ const LOG_TAIL = 2 ** 15;
 
 const NOTE = "== testbed: ";
 
+/** How much of a log is searched for the first error. Unit: bytes. */
+const LOG_SEARCHED = 2 ** 20;
+const ABOUT_AN_ERROR = /\b(error|err|fatal|panic|exception|failed|corrupt\w*)\b/i;
+
 /** The record of a node. */
 export class NodeRecord {
   /** The folder of the run's data. */
@@ -42,6 +47,8 @@ export class NodeRecord {
   readonly #stem: string;
   readonly #onDisk: WriteWatch;
   readonly #elsewhere: WriteWatch;
+  /** The size of the log after the last line of the testbed. Unit: bytes. */
+  #lastNoteEnd = 0;
 
   /** @param logs The run's folder for logs. */
   constructor(name: string, machine: Machine, logs: string, dir = machine.disk.dir) {
@@ -56,6 +63,7 @@ export class NodeRecord {
   /** Adds a line of the testbed to the log. */
   note(line: string): void {
     appendFileSync(this.#logOf(), `${NOTE}${line.replaceAll("\n", " ")}\n`);
+    this.#lastNoteEnd = statSync(this.#logOf()).size;
   }
 
   /** Opens the node's log, or that of a role, for the output of a program. The caller closes it. */
@@ -69,9 +77,15 @@ export class NodeRecord {
 
   /** The last lines that the node's programs have printed to its log, or to that of a role. */
   lastLines(role?: string): string[] {
-    const lines = (unlessThrows(() => tailOf(this.#logOf(role))) ?? "").split("\n");
+    const lines = (unlessThrows(() => partOf(this.#logOf(role), LOG_TAIL)) ?? "").split("\n");
     const printed = lines.filter((line) => line.trim() !== "" && !line.startsWith(NOTE));
     return printed.slice(-LOG_LINES).map((line) => line.slice(0, LOG_COLUMNS));
+  }
+
+  /** Later errors often only follow from the first one. */
+  #firstError(): string | undefined {
+    const text = unlessThrows(() => partOf(this.#logOf(), LOG_SEARCHED, this.#lastNoteEnd)) ?? "";
+    return text.split("\n").find((line) => ABOUT_AN_ERROR.test(line))?.slice(0, LOG_COLUMNS);
   }
 
   #logOf(role?: string): string {
@@ -102,11 +116,13 @@ export class NodeRecord {
   report(): NodeReport {
     this.#onDisk.update();
     this.#elsewhere.update();
+    const firstError = this.#firstError();
     return {
       name: this.#name,
       hasWritten: this.#onDisk.changed.size > 0,
       writtenElsewhere: [...this.#elsewhere.changed],
       log: this.lastLines(),
+      ...firstError && { firstError },
       cuts: this.#machine.cuts,
     };
   }
@@ -121,13 +137,15 @@ export class NodeRecord {
   }
 }
 
-function tailOf(path: string): string {
+/** The text of at most `length` bytes of a file: from the offset `start`, or else its last. */
+function partOf(path: string, length: number, start?: number): string {
   const file = openSync(path, "r");
   try {
     const { size } = fstatSync(file);
-    const tail = Buffer.alloc(Math.min(size, LOG_TAIL));
-    readSync(file, tail, 0, tail.length, size - tail.length);
-    return stripVTControlCharacters(tail.toString());
+    const from = start ?? Math.max(0, size - length);
+    const part = Buffer.alloc(Math.min(length, size - from));
+    readSync(file, part, 0, part.length, from);
+    return stripVTControlCharacters(part.toString());
   } finally {
     closeSync(file);
   }

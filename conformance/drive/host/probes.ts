@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { AdapterError } from "../api/adapter.ts";
+import { AdapterError, type ListOperation } from "../api/adapter.ts";
 import type { Cluster, Node, ServerStore } from "../api/define_store.ts";
 import { withTimeout } from "./timeout.ts";
 
@@ -33,6 +33,37 @@ export async function assertSilent(store: ServerStore, site: ProbeSite): Promise
   throw new AdapterError(
     "`transact` answers a read while every node is dead\n" +
       "  let it throw the client's errors, and keep no data in the memory of the store's file",
+  );
+}
+
+/**
+ * No fault reaches the folder for logs, so a store that keeps its data there would pass every power cut.
+ * This check commits a value, and spoils the run.
+ *
+ * @param emptyDisk Kills the node, gives it an empty disk, and starts it again with the same logs.
+ * @param ms The time for each transaction.
+ * @throws {AdapterError} If the value is read after that.
+ */
+export async function assertForgets(
+  store: ServerStore,
+  { cluster, node, volume }: ProbeSite,
+  emptyDisk: () => Promise<unknown>,
+  ms: number,
+): Promise<void> {
+  const transact = (operation: ListOperation) =>
+    withTimeout(
+      ms,
+      (signal) => store.transact(node, [operation], { volume, replica: false, cluster, signal }),
+    );
+  const readAfterLoss = async () => {
+    await transact(store.overwrites ? ["overwrite", 0, 1, "[1]"] : ["append", 0, 1]);
+    await emptyDisk();
+    return (await transact(["read", 0]))[0];
+  };
+  if (!(await readAfterLoss().catch(() => []))?.length) return;
+  throw new AdapterError(
+    "the store still has its data after the node's disk was emptied\n" +
+      "  faults reach only `dir`: keep the store's data there, and not in `logs`",
   );
 }
 

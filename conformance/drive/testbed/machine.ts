@@ -180,6 +180,11 @@ export class Machine {
     keepFiles(this.folders.logs, to, isCodeCache);
   }
 
+  /** Has the store put a file into the folder for logs? */
+  get hasLogs(): boolean {
+    return filesOf(this.folders.logs, isCodeCache).size > 0;
+  }
+
   /** The files that the store has in its temporary folders, by the paths that it knows. */
   temporaryFiles(): Map<string, Stats> {
     return new Map(

@@ -91,13 +91,23 @@ export async function createTable(
   }
 }
 
-/** Reads a list. A row that is no longer JSON is returned as it is, and then counts as corrupt. */
+/** The query for the rows of a list, in order. */
+export function queryOfList(layout: Layout, key: number): string {
+  return `SELECT v FROM lists WHERE ${
+    key === 0 ? layout.firstRows : layout.rowsOf([key])
+  } ORDER BY id`;
+}
+
+const isValue = (value: unknown): value is number | string =>
+  Number.isInteger(value) || typeof value === "string" && !/^\d+$/.test(value);
+
+/** Reads a list. A row that holds no values, such as a `NULL`, is returned as it is, and then counts as corrupt. */
 export async function readList(session: SqlSession, layout: Layout, key: number) {
-  const rows = key === 0 ? layout.firstRows : layout.rowsOf([key]);
-  const texts = await columnOf(session, `SELECT v FROM lists WHERE ${rows} ORDER BY id`);
+  const texts = await columnOf(session, queryOfList(layout, key));
   return texts.flatMap((text): (number | string)[] => {
     try {
-      return JSON.parse(`[${text}]`);
+      const values: unknown[] = JSON.parse(`[${text}]`);
+      return values.length > 0 && values.every(isValue) ? values : [text];
     } catch {
       return [text];
     }

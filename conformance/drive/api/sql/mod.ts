@@ -74,6 +74,8 @@ export interface ServerSqlStore<State = unknown>
 export interface SqlDatabases {
   /** The store's folder. */
   readonly dir: string;
+  /** This run's value for each of the store's `variants`. */
+  readonly variant: Variant;
   /** The session on a database, which stays open. The database and its table are created if missing. */
   on(name: string): Promise<SqlSession>;
   /** Closes the session on a database, if it is open. */
@@ -132,7 +134,11 @@ class Databases implements SqlDatabases {
   readonly #connect: (path: string) => Promise<Lists>;
   readonly #open = new Map<string, Lists>();
 
-  constructor(readonly dir: string, connect: (path: string) => Promise<Lists>) {
+  constructor(
+    readonly dir: string,
+    readonly variant: Variant,
+    connect: (path: string) => Promise<Lists>,
+  ) {
     this.#connect = connect;
   }
 
@@ -172,6 +178,7 @@ function asEmbedded(
     async open(dir, _, variant) {
       const databases = new Databases(
         dir,
+        variant,
         async (path) => new Lists(await connect(path, variant), layoutOf(variant), dialect),
       );
       // The first start creates the first volume. A later one recovers it, unless it was deleted.

@@ -111,5 +111,18 @@ export const doubledBacktrack: StoreDefinition = storeWith(
 export const ignoresStatus: StoreDefinition = storeWith("ignores the status of a write");
 export const unconditional: StoreDefinition = storeWith("writes without a condition");
 
+/** Has one connection, and saves two marks whenever it opens. */
+export const openingLog: StoreDefinition = defineStore({
+  name: "a log that writes when it opens",
+  bucket: true,
+  transactionSize: 1,
+  async open(_, bucket) {
+    const log = new Log(bucket);
+    for (const mark of ["opened", "ready"]) await log.mark(mark);
+    return log;
+  },
+  transact: (log, operations) => log.transact(operations),
+});
+
 /** Asks for a bucket, and keeps its log on its disk. */
 export const elsewhere: StoreDefinition = { ...onDisk, bucket: true };

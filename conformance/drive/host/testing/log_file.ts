@@ -17,6 +17,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname } from "node:path";
+import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ListOperation } from "../../api/adapter.ts";
 import { defineStore, type StoreDefinition } from "../../api/define_store.ts";
@@ -91,6 +92,29 @@ export const textual: StoreDefinition = defineStore({
 export const unsynced: StoreDefinition = defineStore({
   ...CORRECT,
   transact: (log, operations) => transact(log, operations, false),
+});
+
+/** Exits in its sixth append, after two errors of which the second says nothing. */
+export const dying: StoreDefinition = defineStore({
+  ...CORRECT,
+  transact(log, operations) {
+    if (log.operations.length < 6) return transact(log, operations);
+    console.error(`error: the index is full${"\nclosing".repeat(8)}\nerror: closed`);
+    process.exit(7);
+  },
+});
+
+/** Answers every transaction with an error, if its file had a write when it was opened. */
+export const unreadable: StoreDefinition = defineStore({
+  name: "log",
+  timeoutSeconds: 0.25,
+  recoverySeconds: 3,
+  variants: { color: ["red", "green"] },
+  open: (dir, _, { color }) => ({ log: open(dir), isOld: open(dir).operations.length > 0, color }),
+  transact({ log, isOld }, operations) {
+    if (isOld) throw new Error("the file is malformed");
+    return transact(log, operations);
+  },
 });
 
 /** Deletes its file when a compaction begins, and writes the new one when it ends. */

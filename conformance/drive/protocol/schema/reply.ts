@@ -30,6 +30,9 @@ export const nodeReportSchema = z.object({
   log: z.array(z.string()).optional().describe(
     "The last lines that the node's programs have printed.",
   ),
+  firstError: z.string().optional().describe(
+    "The first line about an error that they have printed since the node's last fault or start.",
+  ),
   cuts: z.array(z.array(changedFileSchema)).optional().describe(
     "For each power cut in order, the files that it has changed.",
   ),
@@ -57,12 +60,15 @@ export const replySchema = z.object({
       "cannot do this, so the scenario is skipped.",
   ),
   error: z.string().optional().describe("Why the outcome is not `ok`."),
+  hasExited: z.boolean().optional().describe(
+    "For `transact`: true if every server has exited by itself, so that no wait can help.",
+  ),
   reads: z.array(z.array(Value)).optional().describe(
     "For `transact`: the list that each read returned, in order. An absent key reads as `[]`.",
   ),
   node: nameSchema.optional().describe(
-    "For `writer`: the node that is the writer. For `transact` on a replica, optionally: the " +
-      "node that answered, which must then never go back to an earlier state while it has no fault.",
+    "For `writer`: the node that is the writer. For `transact`, optionally: the node that " +
+      "answered. A replica must then never go back to an earlier state while it has no fault.",
   ),
   nodes: z.array(nodeReportSchema).optional().describe(
     "For `inspect`: every node, with instances and spares.",
@@ -70,6 +76,9 @@ export const replySchema = z.object({
   bucket: bucketReportSchema.optional().describe("For `inspect`, if the store has a bucket."),
   runsAs: z.string().optional().describe(
     "For `inspect`: whose rights the store has, such as `a user of its own on each node`.",
+  ),
+  variantsRead: z.array(z.string()).optional().describe(
+    "For `inspect`: the names of the variants that the store has read in any run so far.",
   ),
   dir: z.string().optional().describe(
     "For a request with `record`: the path of the node's data folder, as the store sees it.",

@@ -21,6 +21,21 @@ Deno.test("a correct log in a bucket survives each fault at each write of its ba
   assertEquals(serverFlaws, ["accepts If-Match on a missing key", "ignores If-Match on DELETE"]);
 });
 
+Deno.test("the second write with which a store of one connection opens meets each fault", async () => {
+  const faults = REQUEST_FAULTS.filter(({ needsCondition }) => !needsCondition).map(({ name }) =>
+    name
+  );
+  const restarts = faults.map((name) => `commit 1; crash all; during heal all at write 2 ${name}`);
+  const result = await resultOnTestbed(
+    storeNamed("openingLog"),
+    `clients 0; ${restarts.join("; ")}`,
+  );
+  assertEquals(
+    [result.verdict, ...faults.map((name) => result.faults[name])],
+    ["passed", ...faults.map(() => 1)],
+  );
+});
+
 /** For each planted bug: the step that shows it, the rule that it violates, and the request behind it. */
 const BUGS = {
   doubledCommit: ["commit 1 at write 1 lose-answer", "values-appear-once", /200, but ANSWERED 500/],
