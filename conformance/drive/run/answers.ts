@@ -26,6 +26,11 @@ function shapeOf(
   return [Math.min(writes, 2), Math.min(reads, 2), repeatsKey, deletes, isBulk].join();
 }
 
+/** The words of an error, without the paths and numbers that differ from run to run. */
+export function gistOf(error: string): string {
+  return (error.replace(/\S*\/\S*/g, "").match(/[a-z]{2,}/gi) ?? []).join(" ");
+}
+
 /** The replies of one run, by kind: the name of a request, `write`, `read` or `replica read`. */
 export class Answers {
   readonly #working = new Set<string>();
@@ -33,6 +38,8 @@ export class Answers {
   readonly #shapes = new Map<string, Failure | "works">();
   /** The last ordinary transaction that was `ok` on the writer. */
   lastWorking: readonly ListOperation[] | undefined;
+  /** The last reply to a transaction on the writer, or to a request that the history records. */
+  last: Reply | undefined;
 
   add(kind: string, { outcome, error }: Reply): void {
     if (outcome === "ok") this.#working.add(kind);
@@ -41,6 +48,7 @@ export class Answers {
 
   /** Adds the reply to a transaction on the writer. */
   addTransaction(operations: readonly ListOperation[], reply: Reply): void {
+    this.last = reply;
     for (const operation of operations) this.add(isWrite(operation) ? "write" : "read", reply);
     if (reply.outcome === "ok" && operations.length <= ORDINARY_SIZE) this.lastWorking = operations;
     // The final reads are bulk work, and stand for the smaller reads too.

@@ -138,6 +138,17 @@ export class Clients {
     return this.history.add(Object.assign(event, { time }));
   }
 
+  /** Undoes all that steps have set, and moves the clients to fresh keys. */
+  beginAnew(): void {
+    this.active = this.count;
+    this.isFullLoad = false;
+    this.hasCrossReads = false;
+    this.isPinnedReadOnly = false;
+    this.#pinned = undefined;
+    this.connections.inUse = "c1";
+    this.workload.takeFreshKeys();
+  }
+
   /** Starts the workload on a volume. */
   connect(volume: string): void {
     const clients = Array.from({ length: this.count }, () => ({ volume, due: -Infinity }));
@@ -292,8 +303,9 @@ export class Clients {
     }
     const lists = (reads ?? []).map((list) => this.#unpadded(list));
     const value = completionOf(operations, lists, begun.known);
-    const replica = request.replica && node !== undefined && { node };
-    const line = this.record({ ...eventOf("ok", process, request, value), ...replica });
+    const isNamed = node !== undefined &&
+      (request.replica || this.#connection.store.nodes.length > 1);
+    const line = this.record({ ...eventOf("ok", process, request, value), ...isNamed && { node } });
     if (operations.some(isWrite)) {
       this.commits.set(volume, (this.commits.get(volume) ?? 0) + 1);
       this.lastCommitAt.set(volume, this.#connection.now);

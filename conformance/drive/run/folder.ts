@@ -7,6 +7,7 @@ import { cp, mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { type HistoryEvent, toJepsen } from "../../../spec/history/mod.ts";
+import { EXPECTED_FILE } from "../../check/expected.ts";
 import { UsageError } from "../../cli/command.ts";
 import { readable } from "../../cli/files.ts";
 import { type Plan, WORKLOAD_LIMITS, type WorkloadSettings } from "../schedule/plan.ts";
@@ -50,6 +51,7 @@ export async function keepRun(
     "jepsen.edn": inBlocks(toJepsen(history)),
     [TRACE_FILE]: protocol?.trace instanceof Blob ? protocol.trace.stream() : protocol?.trace,
     "adapter.log": stderr || undefined,
+    [EXPECTED_FILE]: undefined,
   };
   await mkdir(folder, { recursive: true });
   for (const [name, text] of Object.entries(files)) {

@@ -7,7 +7,7 @@
 import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
 import { crash } from "../testbed/faults/crash.ts";
 import type { OnConnection, Requests } from "../api/adapter.ts";
-import type { ConnectionStep, Interception, VolumeOperation } from "../schedule/step.ts";
+import type { Interception, VolumeOperation } from "../schedule/step.ts";
 import { isRefusal, type Miss, unsupported } from "./miss.ts";
 import type { Nodes } from "./nodes.ts";
 import type { OperatorSession } from "./session.ts";
@@ -35,7 +35,8 @@ export async function intercept(
   const { clients, connection } = session;
   const on = (name: string) => connection.store.connections ? { connection: name } : {};
   const unfinished: VolumeOperation[] = [];
-  const perform = async (act: ConnectionStep, where: OnConnection) => {
+  const perform = async (act: Interception["operation"], where: OnConnection) => {
+    if (act.do === "heal") return await nodes.tryToHeal([...session.health.faulty.keys()]);
     if (act.do === "commit") return await transact(session, commitOf(session, where));
     if (isRefusal(await volumes.performOnce(act, where))) unfinished.push(act);
   };
@@ -43,7 +44,8 @@ export async function intercept(
   await session.drain();
   let isInGap = false;
   let hasEnded = false;
-  const trap = { ...on(VICTIM), write, fault: fault.name };
+  // A store opens its first connection when it starts.
+  const trap = { ...operation.do !== "heal" && on(VICTIM), write, fault: fault.name };
   connection.send("intercept", trap, ({ outcome }) => isInGap = outcome === "ok");
   const victim = perform(operation, on(VICTIM)).finally(() => hasEnded = true);
   const meanwhile = async () => {

@@ -11,10 +11,7 @@ import type { Reply } from "../api/adapter.ts";
 import { NodeLayout, type NodeSet } from "../schedule/node_sets.ts";
 import { admits } from "../schedule/state.ts";
 import { impossible, type Miss, missOf, missOfNodes, unsupported } from "./miss.ts";
-import type { OperatorSession } from "./session.ts";
-
-/** The number of timeouts without progress after which nodes that may have given up are revived. */
-const TIMEOUTS_BEFORE_REVIVAL = 3;
+import { type OperatorSession, TIMEOUTS_BEFORE_REVIVAL } from "./session.ts";
 
 /** The nodes of one run. */
 export class Nodes {
@@ -46,8 +43,11 @@ export class Nodes {
     this.layout = new NodeLayout(session.connection.store);
   }
 
-  /** Numbers the nodes starting with the writer. */
+  /** Begins a story: numbers the nodes starting with the writer, and forgets earlier stories. */
   async begin(): Promise<void> {
+    this.writers.clear();
+    this.hitSomeAt = Infinity;
+    this.#harmedWriter = undefined;
     const { connection: { store }, recovery } = this.#session;
     const writer = await this.#session.retry(() => recovery, () => this.writer());
     this.layout = new NodeLayout(store, writer ?? store.fixedLeader);
@@ -188,7 +188,7 @@ export class Nodes {
     const mayRefuse = new Set([...impaired.keys(), ...removed.keys()]);
     let miss: Miss | undefined;
     const attempt = async () => {
-      miss = await this.#tryToHeal(left());
+      miss = await this.tryToHeal(left());
       return miss === undefined;
     };
     const rescue = async (since: number) => {
@@ -219,7 +219,8 @@ export class Nodes {
     return removed.get(node) === "ok" ? "add-member" : "remove-member";
   }
 
-  async #tryToHeal(nodes: readonly string[]): Promise<Miss | undefined> {
+  /** Asks once for the return of some faulty nodes. */
+  async tryToHeal(nodes: readonly string[]): Promise<Miss | undefined> {
     const health = this.#health;
     const free = nodes.filter((node) => !health.isBusy(node));
     const replies = await this.#session.actAtOnce(
@@ -230,7 +231,7 @@ export class Nodes {
     if (miss === undefined && left.some((node) => health.isBusy(node))) {
       return impossible("another request for the node has not ended");
     }
-    if (miss === undefined) return left.length > 0 ? await this.#tryToHeal(left) : undefined;
+    if (miss === undefined) return left.length > 0 ? await this.tryToHeal(left) : undefined;
     // A damaged or removed node may refuse to start. It is then wiped, for the next attempt.
     const mayRefuse = (node: string) => health.impaired.has(node) || health.removed.has(node);
     await this.#wipeIfClaimed(left.filter((node) => mayRefuse(node) && !health.isBusy(node)));

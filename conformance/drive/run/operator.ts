@@ -42,6 +42,8 @@ export class Operator {
   readonly misses: MissedStep[] = [];
   /** A shape of transaction that the store fails even alone, while it commits others. */
   brokenShape: BrokenShape | undefined;
+  /** Called when a story of a chain has ended, and before the next begins. */
+  onEndOfStory = () => {};
   readonly #clients: Clients;
   readonly #volumes: Volumes;
   readonly #members: Members;
@@ -140,6 +142,13 @@ export class Operator {
         this.#clients.workload.wake();
         this.#clients.connections.inUse = step.connection;
         return undefined;
+      case "next-story":
+        await this.finish();
+        this.onEndOfStory();
+        if (this.session.hasStalled) return undefined;
+        await this.nodes.begin();
+        this.#clients.beginAnew();
+        return undefined;
       case "inject":
         return await this.nodes.harm(step.fault, await this.nodes.select(step.on));
       case "interrupt":
@@ -151,8 +160,10 @@ export class Operator {
       }
       default: {
         const miss = await this.#interruptions.measure(step, () => this.#perform(step));
-        const isInterrupted = miss?.kind === "unknown" && this.nodes.hasHadFault &&
-          "volume" in step && !isRemoval(step);
+        // A volume is of no use until its backtrack has ended, whatever has interrupted that.
+        const isInterrupted = miss?.kind === "unknown" &&
+          (this.nodes.hasHadFault || step.do === "backtrack") && "volume" in step &&
+          !isRemoval(step);
         if (!isInterrupted) return miss;
         this.#interrupted.push(step);
         return undefined;

@@ -38,9 +38,16 @@ export interface RunOptions {
   readonly wantsEvents?: boolean;
   /** The run's share of the machine, if other runs are beside it. */
   readonly cpuShare?: CpuShare | undefined;
+  /** The gists of the errors with which the store has stalled in earlier runs. */
+  readonly lastingErrors?: ReadonlySet<string>;
   /** Receives each place that the run reaches, such as "step 5" or "final reads". */
   readonly onPlace?: ((place: string) => void) | undefined;
 }
+
+/** What a run has done up to the end of one of its stories. */
+type Progress = Pick<Run, "happened" | "misses" | "commits" | "exercised"> & {
+  readonly line: number;
+};
 
 /** A run of a plan. Its history can be read even if one of its parts throws. */
 export class Run {
@@ -73,6 +80,8 @@ export class Run {
   bucket: BucketReport | undefined;
   /** Whose rights the store has, if the adapter can tell. */
   runsAs: string | undefined;
+  /** The names of the variants that the store's file has read so far, if the adapter can tell. */
+  variantsRead: readonly string[] | undefined;
   /** The verdicts on what the clients saw. */
   values: FileReport | undefined;
   /** The trace that the adapter passed along, and the verdicts of the monitor on it. */
@@ -84,6 +93,8 @@ export class Run {
   recording:
     | { readonly folder: string; readonly dir: string; readonly positions: Positions[] }
     | undefined;
+  /** The progress at the end of each story so far. Only a chain has several. */
+  readonly #ends: Progress[] = [];
   #operator!: Operator;
   #options: RunOptions = {};
   #hasLostWriter = false;
@@ -138,8 +149,10 @@ export class Run {
     const operator = new Operator(connection, this.plan, this.history, cpuShare);
     const { session, nodes } = operator;
     this.#operator = operator;
+    if (options.lastingErrors) session.lastingErrors = options.lastingErrors;
     this.answers = session.clients.answers;
     this.misses = operator.misses;
+    operator.onEndOfStory = () => this.#noteEndOfStory();
     await operator.begin();
     const taken = await this.#takeSteps();
     this.#hasLostWriter = session.hasStalled &&
@@ -147,13 +160,48 @@ export class Run {
     await operator.finish();
     if (session.hasStalled) this.#stepsBeforeStall = taken;
     // Every run ends with a restart, so that restart is no evidence of a fault or a mechanism.
+    this.#noteEndOfStory();
     this.happened = new Map(session.happened);
-    this.exercised = mechanismsOf(operator, { type: "ok", until: Infinity, hasLostWriter: false });
+    this.exercised = [...new Set(this.#ends.flatMap(({ exercised }) => exercised))];
     this.endOfSchedule = this.history.length;
     if (this.recording === undefined) return;
     // The history need not have this kill, because the closing restart begins with another.
     await connection.call("crash", { node: connection.store.nodes[0]!.name });
     await connection.call("inspect", { keep: this.recording.folder });
+  }
+
+  #noteEndOfStory(): void {
+    const { session: { happened, clients }, misses } = this.#operator;
+    const after = this.#ends.at(-1)?.line ?? 0;
+    const evidence = { type: "ok", after, until: Infinity, hasLostWriter: false } as const;
+    this.#ends.push({
+      line: this.history.length,
+      happened: new Map(happened),
+      misses: [...misses],
+      commits: clients.commits.values().reduce((sum, count) => sum + count, 0),
+      exercised: mechanismsOf(this.#operator, evidence),
+    });
+  }
+
+  /**
+   * A checked chain as the run of one of its stories: with the verdicts on the whole, but only with what
+   * that story has done. After a stall, a later story has done nothing.
+   *
+   * @param index The place of the story, from 0.
+   * @param plan The story's own plan.
+   */
+  asStory(index: number, plan: Plan): Run {
+    const end = this.#ends[index] ?? this.#ends.at(-1)!;
+    const start = index === 0 ? undefined : this.#ends[index - 1] ?? end;
+    const counts = [...end.happened]
+      .map(([action, count]) => [action, count - (start?.happened.get(action) ?? 0)] as const);
+    return Object.assign(new Run(plan, this.logs, this.history), this, {
+      plan: { ...plan, ...this.plan, ...plan.position && { position: plan.position } },
+      happened: new Map(counts.filter(([, count]) => count > 0)),
+      misses: end.misses.slice(start?.misses.length),
+      commits: end.commits - (start?.commits ?? 0),
+      exercised: end.exercised,
+    });
   }
 
   async #reset(connection: AdapterConnection): Promise<void> {
@@ -234,9 +282,10 @@ export class Run {
     this.lacksLargeValues = !connection.can("tick") && !clients.workload.values.isPadded;
     if (this.#options.wantsEvents) this.protocol = await monitored(connection);
     if (!connection.can("inspect")) return;
-    const { nodes = [], runsAs, bucket } = await connection.call("inspect", {});
+    const { nodes = [], runsAs, bucket, variantsRead } = await connection.call("inspect", {});
     this.nodes = nodes;
     this.runsAs = runsAs;
+    this.variantsRead = variantsRead;
     this.bucket = bucket;
   }
 

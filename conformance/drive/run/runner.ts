@@ -7,13 +7,14 @@ import { mkdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { temporaryFolder } from "../../cli/file_system.ts";
 import { Interrupted } from "../../cli/processes.ts";
-import { AdapterError } from "../api/adapter.ts";
+import { AdapterError, type Store } from "../api/adapter.ts";
 import { type ConcurrentRuns, WHOLE_CPU } from "./concurrent_runs.ts";
 import { DISKS, keepRun, type KeptRun } from "./folder.ts";
 import { Journal } from "./journal.ts";
 import { tryPadding } from "./padding.ts";
 import { Run } from "./run.ts";
 import { withSlowStart } from "./slow_start.ts";
+import { chained, chainFrom } from "../schedule/chains.ts";
 import { MAX_VALUE_SIZE, type Plan } from "../schedule/plan.ts";
 import { faultsIn } from "../schedule/step.ts";
 import { AdapterConnection, type Target } from "../protocol/connection.ts";
@@ -35,6 +36,8 @@ export interface Group {
   readonly concurrentRuns: ConcurrentRuns;
   /** The adapter, with the testbed around it if it needs one. */
   readonly target: Target;
+  /** The gists of the errors with which the store has stalled unexpectedly. They end later waits early. */
+  readonly lastingErrors: Set<string>;
   /** The seed of the first run in which the store has committed and read. */
   workingSeed?: number;
   /** Whether the store takes padded values, once a runner has begun to find out. */
@@ -58,6 +61,21 @@ export function fitsInBatch({ steps, isRecorded }: Plan): boolean {
   return faultsIn(steps).length === 0 && !overlaps && !isRecorded;
 }
 
+/** A run that has shared the store's processes with those of other plans. */
+export interface SharedRun {
+  readonly run: Run;
+  /** Present if the plans have followed one another in one run. */
+  readonly chain?: Chain;
+}
+
+/** A chain, which the runs of its plans have in common. */
+export interface Chain {
+  readonly whole: Run;
+  readonly plans: readonly Plan[];
+  /** True once one of the plans has violated a rule on its own. */
+  isExplained: boolean;
+}
+
 /** One instance of an adapter. `scenario` names the runs in errors and in saved folders. */
 export class Runner implements AsyncDisposable {
   connection: AdapterConnection;
@@ -66,8 +84,8 @@ export class Runner implements AsyncDisposable {
   readonly #scratch: Awaited<ReturnType<typeof temporaryFolder>>;
   /** The runs whose files are not removed yet. */
   #runs: Run[] = [];
-  /** The runs that a batch has made, until {@link takeFromBatch} hands them over. */
-  readonly #ahead = new Map<Plan, Run>();
+  /** The runs that a batch or a chain has made, until {@link takeShared} hands them over. */
+  readonly #ahead = new Map<Plan, SharedRun>();
   #count = 0;
   #mayBatch: boolean;
 
@@ -123,8 +141,8 @@ export class Runner implements AsyncDisposable {
 
   /** Removes the files of all runs but some. The store may still write to those of its last run. */
   forgetAllBut(...kept: readonly (Run | undefined)[]): void {
-    const all = [...kept, ...this.#ahead.values(), this.#runs.at(-1)];
-    const isKept = (run: Run) => all.includes(run);
+    const all = [...kept, ...this.#ahead.values().map(({ run }) => run), this.#runs.at(-1)];
+    const isKept = ({ logs }: Run) => all.some((run) => run?.logs === logs);
     const others = this.#runs.filter((run) => !isKept(run));
     this.#runs = this.#runs.filter(isKept);
     for (const { logs } of others) rmSync(dirname(logs), { recursive: true, force: true });
@@ -174,15 +192,33 @@ export class Runner implements AsyncDisposable {
   }
 
   /**
-   * Returns the run of the first of some plans, from a batch with the plans after it. Returns
-   * undefined if the plan must be run on its own.
+   * Returns the run of the first of some plans, from a batch or a chain with the plans after it.
+   * Returns undefined if the plan must be run on its own.
+   *
+   * @param store The store, with the failures that the user expects.
+   * @throws {AdapterError} If the adapter is at fault in a chain.
    */
-  async takeFromBatch(plans: readonly Plan[], onPlace: OnPlace): Promise<Run | undefined> {
-    const plan = plans[0]!;
-    if (!this.#ahead.has(plan)) await this.#runBatch(plans, onPlace);
-    const run = this.#ahead.get(plan);
-    this.#ahead.delete(plan);
-    return run;
+  async takeShared(
+    scenario: string,
+    [plan, ...others]: readonly Plan[],
+    store: Store,
+    onPlace: OnPlace,
+  ): Promise<SharedRun | undefined> {
+    const plans = [plan!, ...others.filter((one) => !this.#ahead.has(one))];
+    if (!this.#ahead.has(plan!)) await this.#runBatch(plans, onPlace);
+    if (!this.#ahead.has(plan!)) await this.#runChain(scenario, chainFrom(plans, store), onPlace);
+    const shared = this.#ahead.get(plan!);
+    this.#ahead.delete(plan!);
+    return shared;
+  }
+
+  async #runChain(scenario: string, plans: readonly Plan[], onPlace: OnPlace): Promise<void> {
+    if (plans.length < 2) return;
+    const whole = await this.run(scenario, chained(plans), onPlace);
+    const chain = { whole, plans, isExplained: false };
+    for (const [i, plan] of plans.entries()) {
+      this.#ahead.set(plan, { run: whole.asStory(i, plan), chain });
+    }
   }
 
   /** Carries out the first of some plans together, as far as they fit. */
@@ -207,7 +243,7 @@ export class Runner implements AsyncDisposable {
       });
       await withSlowStart(runs, { timeoutSeconds }, (run) => run.recover());
       for (const run of runs) run.check();
-      for (const [i, run] of runs.entries()) this.#ahead.set(batch[i]!, run);
+      for (const [i, run] of runs.entries()) this.#ahead.set(batch[i]!, { run });
     } catch (error) {
       if (!(error instanceof AdapterError)) throw error;
       // The store may keep state in its process, or need too much memory for a batch. Any other error
@@ -241,6 +277,7 @@ export class Runner implements AsyncDisposable {
       await run.execute(this.connection, {
         wantsEvents: !this.#options.valuesOnly,
         cpuShare,
+        lastingErrors: this.#group.lastingErrors,
         onPlace,
       });
       return run;

@@ -45,28 +45,28 @@ describe("runs without faults share one start of the store, in batches", () => {
   it("scenarios with one run each share a batch, and each gets its own verdict", async () => {
     const slots: number[] = [];
     const store = batchingStore(slots, () => "collects-marks");
-    const names = ["concurrent-commits", "backtrack-to-a-mark", "maintenance-keeps-marks"];
+    const names = ["backtrack-twice", "backtrack-to-a-mark", "maintenance-keeps-marks"];
     const { results } = await runScenarios(store, selectScenarios(names), { seed: 1 });
-    assertEquals(results.map(({ verdict }) => verdict), ["passed", "passed", "failed"]);
+    assertEquals(results.map(({ verdict }) => verdict), ["failed", "passed", "passed"]);
     assertEquals(slots, [0, 1, 2, -1]);
   });
 
   it("the progress of a later batch says how many runs of its scenario are done", async () => {
     let last = "";
-    const onProgress = (text: string) => last = text.includes("in batches") ? text : last;
+    const onProgress = (text: string) => last = text.includes("with other runs") ? text : last;
     await resultOf(batchingStore([], () => undefined), "short-sequences", {
       runs: 260,
       onProgress,
     });
-    assertStringIncludes(last, " of 260 done, in batches");
+    assertStringIncludes(last, " of 260 done, with other runs");
   });
 
   it("a batch reports its progress before any scenario has a verdict", async () => {
     const lines: string[] = [];
-    const scenarios = selectScenarios(["concurrent-commits", "backtrack-to-a-mark"]);
+    const scenarios = selectScenarios(["backtrack-to-a-mark", "backtrack-twice"]);
     const onProgress = (text: string) => lines.push(text);
     await runScenarios(batchingStore([], () => undefined), scenarios, { seed: 1, onProgress });
-    assert(lines.includes("concurrent-commits, in batches, run 2, final reads"), `${lines}`);
+    assert(lines.includes("backtrack-to-a-mark, with other runs, run 2, final reads"), `${lines}`);
   });
 
   it("a scenario has its verdict when its batch ends, before the next batch begins", async () => {

@@ -7,6 +7,7 @@
 import { type Effect, Health, type HistoryEvent } from "../../../spec/history/mod.ts";
 import type { Reply, Requests } from "../api/adapter.ts";
 import type { AdapterConnection } from "../protocol/connection.ts";
+import { gistOf } from "./answers.ts";
 import type { Clients } from "./clients.ts";
 import type { CpuShare } from "./concurrent_runs.ts";
 
@@ -25,6 +26,12 @@ export const RETRY = 0.2;
 /** The fraction of a timeout for which the operator waits for a store whose nodes are all dead. */
 const PATIENCE_WITHOUT_NODES = 0.05;
 
+/** The number of timeouts without progress after which nodes that may have given up are revived. */
+export const TIMEOUTS_BEFORE_REVIVAL = 3;
+
+/** The number of timeouts after which a hopeless wait ends. A revival comes first. */
+const TIMEOUTS_IF_HOPELESS = TIMEOUTS_BEFORE_REVIVAL + 1;
+
 /** The requests of one run. All times are in milliseconds, on the clock of the connection. */
 export class OperatorSession {
   /** The health of the nodes, by the requests that are recorded so far. */
@@ -37,6 +44,8 @@ export class OperatorSession {
   onAction: ((action: RecordedRequest) => void) | undefined;
   /** A time at which the present wait must end, if it is in the future. */
   alarm = -Infinity;
+  /** The gists of the errors with which the store has stalled in earlier runs. */
+  lastingErrors: ReadonlySet<string> = new Set();
   readonly #cpuShare: CpuShare;
   /** The processes of the history that have an open request of the operator. */
   readonly #busy = new Set<string>();
@@ -92,8 +101,19 @@ export class OperatorSession {
    */
   isOverdue(since: number, patience: number): boolean {
     const { now } = this.connection;
-    if (now - since < patience) return false;
-    return patience < this.recovery || now - this.#cpuShare.claim() >= patience;
+    if (now - since < this.#shortened(patience)) return false;
+    return this.#shortened(patience) < this.recovery || now - this.#cpuShare.claim() >= patience;
+  }
+
+  /**
+   * A wait is hopeless if no server runs and the operator starts none, or if the store answers with an
+   * error that it has kept up for its whole time to recover before.
+   */
+  #shortened(patience: number): number {
+    const { error = "", hasExited } = this.clients.answers.last ?? {};
+    const isHopeless = hasExited && this.health.faulty.size === 0 ||
+      this.lastingErrors.has(gistOf(error));
+    return isHopeless ? Math.min(patience, TIMEOUTS_IF_HOPELESS * this.timeout) : patience;
   }
 
   /** Runs the workload for `duration`, or until `isDone`. Returns whether `isDone` became true. */
@@ -132,7 +152,7 @@ export class OperatorSession {
       if (patience() > allowed) since = this.connection.now;
       allowed = patience();
       // If the time runs out during `rescue`, try once more: the store may have recovered meanwhile.
-      const isLate = this.connection.now - since >= allowed;
+      const isLate = this.connection.now - since >= this.#shortened(allowed);
       if (await rescue?.(since)) since = this.connection.now;
       else if (isLate && this.isOverdue(since, allowed)) return undefined;
       await this.work(Math.min(RETRY * this.timeout, allowed));
@@ -183,6 +203,7 @@ export class OperatorSession {
       const type = outcome === "unsupported" ? "failed" : outcome;
       this.#busy.delete(process);
       this.clients.answers.add(f, reply);
+      this.clients.answers.last = reply;
       end(type, this.clients.record({ type, ...request, ...error && { error } }));
       onReply(reply);
     });
@@ -203,20 +224,22 @@ export class OperatorSession {
   }
 
   /**
-   * Records that the operator has waited for the store's whole time to recover, in vain. The checker
-   * decides what that shows.
+   * Records that the operator has waited for the store's whole time to recover in vain, or until
+   * that was hopeless. The checker decides what that shows.
    */
   async giveUp(
     { error, ...what }:
       & Pick<HistoryEvent, "awaited" | "volume" | "mark" | "nodes">
       & { readonly error?: string | undefined },
   ): Promise<void> {
+    const waited = this.#shortened(this.recovery);
     const { nodes = [] } = this.connection.can("inspect") ? await this.ask("inspect", {}) : {};
     const exits = nodes.flatMap(({ name, exit }) => exit === undefined ? [] : [[name, exit]]);
     const event: HistoryEvent = {
       type: "timeout",
       ...what,
       ...error && { error },
+      ...waited < this.recovery && { seconds: waited / 1000 },
       ...exits.length > 0 && { exits: Object.fromEntries(exits) },
     };
     this.clients.record(event);

@@ -109,7 +109,10 @@ export class Volumes {
 
   /** Carries out one of the {@link restores}. No transaction may be open. */
   async restore(operation: Of<"backtrack" | "clone">): Promise<Miss | undefined> {
-    if (operation.do === "clone") return await this.perform(operation);
+    if (operation.do === "clone") {
+      const reply = await this.#nodes.insist(() => this.#attempt(operation), ["failed", "unknown"]);
+      return await this.#conclude(operation, reply, true);
+    }
     this.#clients.suspend(operation.volume);
     const miss = await this.repeat(operation);
     if (miss?.kind === "unsupported") this.#clients.resume(operation.volume);
@@ -155,9 +158,7 @@ export class Volumes {
         impossible(`it could not be repeated: ${miss!.reason}`);
     }
     const reply = await this.#nodes.insist(attempt, ["failed", "unknown"]);
-    // An exception from a backtrack that has never worked may be a mistake in the adapter.
-    const isLost = reply.outcome === "failed" || this.#clients.answers.works("backtrack");
-    return await this.#conclude(operation, reply, isLost);
+    return await this.#conclude(operation, reply, true);
   }
 
   /**

@@ -47,6 +47,18 @@ function maintaining({ maintenance }: Store): string {
 }
 
 export const CRASH_STATES: readonly Scenario[] = [
+  {
+    ...crashStatesOf(
+      "",
+      "ordered commit",
+      "",
+      () => "clients 0; commit 4; maintain v1 next; commit 1",
+    ),
+    name: "crash-states-sample",
+    summary:
+      "The store recovers from a small sample of the crashes in a few commits and a maintenance.",
+    isSample: true,
+  },
   crashStatesOf("commits", "ordered commit", "", () => "clients 0; commit 9"),
   crashStatesOf(
     "clients",

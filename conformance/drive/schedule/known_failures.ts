@@ -58,12 +58,14 @@ export function chainOf(steps: Schedule): string[] {
 /** The restart with which a run ends, as a step that a chain can end with. */
 const CLOSING_CRASH: Step = { do: "inject", fault: crash, on: { kind: "all" } };
 
+/** The steps of a plan, each as the links that it counts as. */
+export function linksIn({ steps, lacksRestart }: Plan): string[][] {
+  return [...steps.flatMap(partsOf), ...lacksRestart ? [] : [CLOSING_CRASH]].map(linksOf);
+}
+
 /** Does a plan have the links of a chain in order? Other steps may lie between them. */
-export function hasChain({ steps, lacksRestart }: Plan, { after }: KnownFailure): boolean {
-  return hasLinks(
-    [...steps.flatMap(partsOf), ...lacksRestart ? [] : [CLOSING_CRASH]].map(linksOf),
-    after,
-  );
+export function hasChain(plan: Plan, { after }: KnownFailure): boolean {
+  return hasLinks(linksIn(plan), after);
 }
 
 /** Do some actions have the links of a chain in order? Each action is the links that it counts as. */

@@ -52,7 +52,10 @@ function after({ name: fault, title }: Fault): Scenario[] {
       [mechanism],
       `A ${title} hits all nodes as soon as the ${name} has succeeded, and nothing is lost.`,
       `clients 0; ${steps}; ${fault} all; heal all; commit 2; ${proof}`,
-      { triesEachVariant: mechanism === BACKTRACK || mechanism === CLONES },
+      {
+        triesEachVariant: mechanism === BACKTRACK || mechanism === CLONES,
+        needsNewStore: name === "creation" || name === "first commit",
+      },
     )
   );
 }
@@ -63,6 +66,8 @@ function after({ name: fault, title }: Fault): Scenario[] {
 interface Interruptible {
   readonly name: string;
   readonly mechanism: Mechanism;
+  /** The subject of the crash states that have a crash at each write of the operation. */
+  readonly crashStates?: string;
   readonly start?: string;
   /**
    * The steps of a round, counted from 1. `hit` adds the fault to the operation, except in the first
@@ -77,22 +82,26 @@ const INTERRUPTIBLE: readonly Interruptible[] = [
   {
     name: "maintenance",
     mechanism: ORDER,
+    crashStates: "maintenance",
     round: (hit, _, maintenance) => `commit 8; ${hit(`maintain v1 ${maintenance}`)}`,
   },
   {
     name: "mark",
     mechanism: BACKTRACK,
+    crashStates: "backtracks",
     round: (hit, nth) => `commit 3; ${hit(`mark v1 m${nth}`)}; commit 2; backtrack v1 m${nth}`,
   },
   {
     name: "backtrack",
     mechanism: BACKTRACK,
+    crashStates: "backtracks",
     start: "commit 5; mark v1 m1",
     round: (hit) => `commit 12; ${hit("backtrack v1 m1")}`,
   },
   {
     name: "clone",
     mechanism: CLONES,
+    crashStates: "clones",
     round: (hit, nth) => `commit 3; ${hit(`clone v1 v${nth + 1}`)}; commit 1; idle v${nth + 1}`,
     optional: (nth) => `delete v${nth + 1}`,
   },
@@ -105,6 +114,7 @@ const INTERRUPTIBLE: readonly Interruptible[] = [
   {
     name: "recovery",
     mechanism: ORDER,
+    crashStates: "commits",
     round: (hit) => `commit 5; crash all; ${hit("heal all")}`,
   },
 ];
@@ -149,6 +159,7 @@ function during(fault: Fault): Scenario[] {
       "repeated, and nothing is lost.",
     mechanisms: [operation.mechanism],
     about: ["interrupt"],
+    coveredBy: operation.crashStates && `crash-states-of-${operation.crashStates}`,
     involves: operation.name === "maintenance" ? [fault.name, "maintain"] : [fault.name],
     plans(store, { seed }) {
       const hasForms = operation.name === "maintenance" && store.maintenance.length > 0;

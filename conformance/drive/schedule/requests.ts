@@ -18,7 +18,7 @@ const MOST_WRITES = 40;
 const START = "clients 0; use c2; commit 1; use c1; commit 1; mark v1 m1; commit 1";
 
 /** An operation whose writes meet the faults, and what a second connection does in the gap. */
-type Pair = readonly [operation: string, concurrent: string];
+type Pair = readonly [operation: string, concurrent?: string];
 
 function requestsOf(
   subject: string,
@@ -57,16 +57,18 @@ function familyOf(
   [operation, concurrent]: Pair,
   { connections }: Store,
 ): Omit<Plan, "seed">[] {
-  const meanwhile = connections ? ` while ${concurrent}` : "";
+  const meanwhile = connections && concurrent ? ` while ${concurrent}` : "";
   const family = `${fault} ${operation} ${meanwhile}`;
   const [step] = parseSchedule(`during ${operation} at write 1 ${fault}${meanwhile}`);
+  const before = parseSchedule(operation === RESTART ? "commit 1; crash all" : "");
   return Array.from(
     { length: MOST_WRITES },
-    (_, i) => ({ family, steps: [{ ...step as Interception, write: i + 1 }] }),
+    (_, i) => ({ family, steps: [...before, { ...step as Interception, write: i + 1 }] }),
   );
 }
 
 const COMMIT = "commit 1";
+const RESTART = "heal all";
 const BACKTRACK = "backtrack v1 m1";
 const maintenanceOf = ({ maintenance }: Store) => maintenance.map((name) => `maintain v1 ${name}`);
 
@@ -78,7 +80,7 @@ export const REQUEST_SCENARIOS: readonly Scenario[] = [
   requestsOf(
     "opening",
     "ordered commit",
-    () => [[COMMIT, COMMIT]],
+    () => [[RESTART], [COMMIT, COMMIT]],
     "clients 0; commit 2; crash all; heal all",
   ),
   requestsOf("marks", "backtrack", () => [["mark v1 m2", COMMIT]]),

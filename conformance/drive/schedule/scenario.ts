@@ -48,6 +48,14 @@ export interface Scenario {
   readonly isRandom?: boolean;
   /** True if each plan runs often enough to try every kind with every variant of the store. */
   readonly triesEachVariant?: boolean;
+  /** True if the scenario opens only a small sample of its crash states. */
+  readonly isSample?: boolean;
+  /** True if the scenario is about a store that has no data yet, and so cannot follow another. */
+  readonly needsNewStore?: boolean;
+  /** A scenario that tests all that this one does. If that one runs, this one is skipped. */
+  readonly coveredBy?: string | undefined;
+  /** The number of the one run that is wanted, from 1. Default: all runs. */
+  readonly run?: number;
   /** True if all runs have one plan, and a failure does not end them. */
   readonly isReplay?: boolean;
   /** The folder of a saved run whose crash state is opened, in place of a run of the plan. */
@@ -68,7 +76,8 @@ const WITHOUT = {
 } as const;
 
 /** The settings of a story. */
-export interface StoryOptions extends Pick<Scenario, "triggers" | "triesEachVariant"> {
+export interface StoryOptions
+  extends Pick<Scenario, "triggers" | "triesEachVariant" | "needsNewStore" | "coveredBy"> {
   /** What the store must claim. */
   readonly needs?: keyof typeof WITHOUT;
   /** The nodes that the store must claim to commit without. */

@@ -11,6 +11,7 @@ import { RANDOM } from "./random.ts";
 import { REQUEST_SCENARIOS } from "./requests.ts";
 import { MECHANISMS, type Scenario } from "./scenario.ts";
 import { SHORT_SEQUENCES } from "./sequences.ts";
+import { SHORT_SOAK } from "./soak.ts";
 import { OF_BACKUPS } from "./stories/backups.ts";
 import { ON_DISKS } from "./stories/disks.ts";
 import { WITH_MAINTENANCE } from "./stories/maintenance.ts";
@@ -18,19 +19,55 @@ import { OF_MECHANISMS } from "./stories/mechanisms.ts";
 import { WITH_MEMBER_CHANGES } from "./stories/members.ts";
 import { OF_RACES } from "./stories/races.ts";
 
-/** Every scenario, in the order in which they run. */
-export const SCENARIOS: readonly Scenario[] = [
-  ...CRASH_STATES,
+/**
+ * The scenarios of `--quick`, with which the whole suite begins. For their processor time, they find
+ * the most rows of `docs/reference/losses.md`, and every unsafe setting of the stores that ship.
+ */
+export const FIRST_TIER: readonly string[] = [
+  "power-cut-under-load",
+  "power-cut-after-creation",
+  "stale-commit-after-commits",
+  "stale-maintenance-after-commits",
+  "stale-mark-after-commits",
+  "stale-maintenance-after-a-restore",
+  "stale-commit-after-a-name-is-reused",
+  "maintenance-of-a-source",
+  "maintenance-right-after-a-backtrack",
+  "backtrack-forward",
+  "concurrent-commits",
+  "disk-full-then-power-cut",
+  "old-writer-returns",
+  "lagging-node-at-failover",
+  "lagging-node-returns-alone",
+  "no-commit-without-quorum",
+  "power-cut-after-clone",
+  "crash-states-sample",
+  "sync-fails-then-restart-and-power-cut",
+  "requests-of-commits",
+  "requests-of-backtracks",
+  "short-soak",
+];
+
+/** The families of scenarios, by the same measure. Random schedules find the least for their time. */
+const FAMILIES: readonly Scenario[] = [
+  ...ON_DISKS,
+  ...OF_BACKUPS,
+  ...WITH_MAINTENANCE,
   ...OF_MECHANISMS,
   ...OF_RACES,
-  ...OF_BACKUPS,
-  ...ON_DISKS,
-  ...WITH_MAINTENANCE,
-  ...WITH_MEMBER_CHANGES,
-  ...MATRIX,
+  ...CRASH_STATES,
   ...REQUEST_SCENARIOS,
-  ...RANDOM,
   SHORT_SEQUENCES,
+  ...MATRIX,
+  ...WITH_MEMBER_CHANGES,
+  SHORT_SOAK,
+  ...RANDOM,
+];
+
+/** Every scenario, in the order in which they run. */
+export const SCENARIOS: readonly Scenario[] = [
+  ...FIRST_TIER.map((first) => FAMILIES.find(({ name }) => name === first)!),
+  ...FAMILIES.filter(({ name }) => !FIRST_TIER.includes(name)),
 ];
 
 const hyphenated = (mechanism: string) => mechanism.replace(" ", "-");
@@ -41,6 +78,9 @@ const GROUPS = [
   ...MECHANISMS.map(hyphenated),
   ...new Set(ACTIONS.map(({ group }) => group)),
 ];
+
+/** The end of a word that selects one run. */
+const RUN = /:[1-9]\d*$/;
 
 /** The words that select a scenario. */
 function wordsOf({ name, isRandom, about, involves = [], mechanisms }: Scenario): string[] {
@@ -57,7 +97,7 @@ function wordsOf({ name, isRandom, about, involves = [], mechanisms }: Scenario)
 
 /**
  * Selects scenarios by name, by a mechanism such as `quorum-writes`, by a group of faults such as
- * `power-cuts`, or by `named` or `random`.
+ * `power-cuts`, or by `named` or `random`. `NAME:3` selects only the third run of a scenario.
  *
  * @param only The words that select. Default: all scenarios.
  * @param skip The words that leave scenarios out again.
@@ -70,10 +110,15 @@ export function selectScenarios(
   const names = [...GROUPS, ...SCENARIOS.map(({ name }) => name)];
   for (const words of [only, skip]) {
     if (!Array.isArray(words)) throw new TypeError(`expected an array of names, not "${words}"`);
-    const wrong = words.find((word) => !names.includes(word));
+    const plain = words === only ? words.map((word) => word.replace(RUN, "")) : words;
+    const wrong = plain.find((word) => !names.includes(word));
     if (wrong !== undefined) throw unknownName("scenario", wrong, names);
   }
   const matches = (scenario: Scenario, words: readonly string[]) =>
     wordsOf(scenario).some((word) => words.includes(word));
-  return SCENARIOS.filter((one) => matches(one, only) && !matches(one, skip));
+  return SCENARIOS.filter((one) => !matches(one, skip)).flatMap((scenario) => {
+    if (matches(scenario, only)) return scenario;
+    const word = only.find((one) => matches(scenario, [one.replace(RUN, "")]));
+    return word === undefined ? [] : { ...scenario, run: Number(word.split(":")[1]) };
+  });
 }

@@ -23,7 +23,7 @@ describe("`drive` enumerates all short sequences of operations over two connecti
     const store = { ...versionedStore(), maintain: () => ({ outcome: "failed" } as const) };
     await using suite = await Suite.open(store, { seed: 1 });
     const plans = SHORT_SEQUENCES.plans(suite.store, { seed: 1, runs: 10 });
-    const result = await suite.test(SHORT_SEQUENCES, plans);
+    const result = await suite.test(SHORT_SEQUENCES, { plans });
     assertEquals(result.verdict, "unknown");
   });
 

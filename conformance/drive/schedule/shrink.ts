@@ -21,6 +21,17 @@ export interface ShrunkSchedule {
   readonly isMinimal: boolean;
   /** The runs of the shrunk schedule. */
   readonly again: Recurrence;
+  /** For each variant with another value that was tried: true if the schedule has passed with that. */
+  readonly needsVariant?: Readonly<Record<string, boolean>>;
+}
+
+/** What shrinking may use. */
+export interface ShrinkLimits {
+  readonly isVirtual: boolean;
+  /** Real time, also for a store with virtual time. */
+  readonly seconds: number;
+  /** The variants that may be changed, each with its values. */
+  readonly variants?: readonly (readonly [name: string, values: readonly string[]])[];
 }
 
 /** The number of seeds to try per shorter schedule. Removing a step changes all later timing. */
@@ -45,12 +56,11 @@ function withoutClients(steps: Schedule): Schedule {
  *
  * @param fails Runs a plan, and returns whether it fails like the original. `isKept` is true if a
  * failing plan becomes the shortest so far.
- * @param limits `seconds` is real time, also for a store with virtual time.
  */
 export async function shrunk(
   first: Plan,
   fails: (plan: Plan, isKept: boolean) => Promise<boolean>,
-  { isVirtual, seconds }: { readonly isVirtual: boolean; readonly seconds: number },
+  { isVirtual, seconds, variants = [] }: ShrinkLimits,
 ): Promise<ShrunkSchedule> {
   const began = performance.now();
   const hasTime = (share: number) => performance.now() < began + share * seconds * 1000;
@@ -81,5 +91,18 @@ export async function shrunk(
     if (await adopt([...fixed, ...steps])) search.keep(steps);
     if (!hasTime(1 - SHARE_OF_REPEATS)) break;
   }
-  return { from: first.steps.length, isMinimal: search.isMinimal, again: await repeat(1) };
+  const again = await repeat(1);
+  const outcome = { from: first.steps.length, isMinimal: search.isMinimal, again };
+  // A pass says nothing about a variant if the failure is flaky.
+  if (variants.length === 0 || again.failures < again.runs) return outcome;
+  const needsVariant: Record<string, boolean> = {};
+  for (const [name, values] of variants) {
+    const other = values.find((value) => value !== best.variant?.[name]);
+    if (other === undefined || !hasTime(1)) continue;
+    needsVariant[name] = !await fails(
+      { ...best, variant: { ...best.variant, [name]: other } },
+      false,
+    );
+  }
+  return { ...outcome, needsVariant };
 }

@@ -13,7 +13,7 @@ import { pick } from "./templates.ts";
 import { MECHANISMS, type Scenario } from "./scenario.ts";
 import type { Schedule } from "./step.ts";
 import { parseSchedule } from "./step_grammar.ts";
-import { supportedSteps, whyUnsupported } from "./support.ts";
+import { supportedSteps, untestableIn, whyUnsupported } from "./support.ts";
 
 /** The name of the scenario. */
 export const SOAK = "soak";
@@ -99,6 +99,30 @@ function soakSchedule(store: Store, seed: number, seconds: number): Schedule {
   }
   return supportedSteps(steps, store);
 }
+
+/** The size of the short soak: its rounds, the commits before each fault, and its hot keys. */
+const SHORT = { rounds: 3, commits: 100, keys: 16 };
+
+/** A soak that counts commits, so that a seed gives the same schedule however fast the machine is. */
+export const SHORT_SOAK: Scenario = {
+  name: "short-soak",
+  summary: "A few hundred commits under full load, with faults and maintenance between them.",
+  mechanisms: ["ordered commit"],
+  about: [],
+  plans(store, { seed }) {
+    const random = new Random(seed);
+    const isUsable = (steps: Schedule) =>
+      untestableIn({ seed, steps }, store).length === 0 && steps.every((one) => one.do !== "wait");
+    const kinds = faultsOf(store).filter((forms) => forms.every(isUsable));
+    const rounds = Array.from({ length: SHORT.rounds }, (_, round) => [
+      ...parseSchedule(`commit ${SHORT.commits}`),
+      ...pick(random, kinds[round] ?? []) ?? [],
+      ...parseSchedule("commit 1; heal all; add-member all; maintain v1 next"),
+    ]);
+    const steps = supportedSteps([...parseSchedule("full-load; use any"), ...rounds.flat()], store);
+    return [{ seed, steps, workload: { keys: SHORT.keys } }];
+  },
+};
 
 /** The scenario of one run that lasts `seconds`, before its last reads. */
 export function soak(seconds: number): Scenario {

@@ -44,7 +44,7 @@ describe("a soak is one long run of a store under full load and repeated faults"
     assertEquals(appends.length, commits);
     const seconds = appends.at(-1).time / 1e9;
     assert(seconds >= 60 && seconds < 70, `${seconds}`);
-    const again = await suite.test(soak(60), [await readPlan(folder!)]);
+    const again = await suite.test(soak(60), { plans: [await readPlan(folder!)] });
     assertEquals(again.commits, commits);
   });
 

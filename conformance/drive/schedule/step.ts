@@ -59,7 +59,8 @@ export type ConnectionStep = { readonly do: "commit"; readonly count: 1 } | Volu
 /** An operation with a fault at one of its writes to object storage. */
 export interface Interception {
   readonly do: "intercept";
-  readonly operation: ConnectionStep;
+  /** A `heal` stands for the writes with which a store opens. */
+  readonly operation: ConnectionStep | { readonly do: "heal"; readonly on: NodeSet };
   /** The number of the write, from 1, among those that the fault can meet. */
   readonly write: number;
   readonly fault: RequestFault;
@@ -74,6 +75,7 @@ export type Step =
   | Injection
   | Interruption
   | Interception
+  | { readonly do: "next-story" }
   | { readonly do: "use"; readonly connection: string };
 
 /** The steps of one run. */

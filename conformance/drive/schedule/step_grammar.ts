@@ -13,9 +13,10 @@ const FAULT_NAMES = FAULTS.map(({ name }) => `"${name}"`).sort().reverse();
 
 const GRAMMAR = `Schedule {
   Step      = "during" Operation "at" number "%" Injection  -- interrupt
-            | "during" Act "at" "write" ordinal requestFault Concurrent? -- intercept
+            | "during" (Act | Opening) "at" "write" ordinal requestFault Concurrent? -- intercept
             | ("commit" | "wait" | "clients" | "bulk-insert") number -- count
-            | ("outlast" | "cross-reads" | "stay-reading" | "full-load" | "bulk-delete") -- word
+            | ("outlast" | "cross-reads" | "stay-reading" | "full-load" | "bulk-delete"
+                | "next-story")                             -- word
             | "client-on" set                               -- client
             | "idle" volume                                 -- idle
             | "use" ("c1" | "c2" | "any")                   -- use
@@ -25,6 +26,7 @@ const GRAMMAR = `Schedule {
   Concurrent     = "while" Act
   Act       = "commit" "1"                                  -- commit
             | OnVolume
+  Opening   = "heal" set
   OnVolume  = ("mark" | "backtrack") volume mark Kind?      -- mark
             | "clone" volume volume mark? Kind?             -- clone
             | "maintain" volume name                        -- maintain
@@ -78,6 +80,7 @@ function createParser() {
     }),
     Concurrent: (_, act) => value(act),
     Act_commit: (_commit, _one) => ({ do: "commit", count: 1 }),
+    Opening: (_, on) => ({ do: "heal", on: value(on) }),
     Step_count: (verb, count) => ({ do: text(verb), count: value(count) }),
     Step_word: (verb) => ({ do: text(verb) }),
     Step_idle: (_, volume) => ({ do: "idle", volume: text(volume) }),

@@ -37,7 +37,7 @@ const operation = fc.oneof(
 );
 const step = fc.oneof(
   steps("commit wait clients", { count: fc.nat() }),
-  steps("outlast cross-reads stay-reading full-load"),
+  steps("outlast cross-reads stay-reading full-load next-story"),
   steps("idle", { volume }),
   steps("use", { connection: fc.constantFrom("c1", "c2", "any") }),
   injection,

@@ -12,6 +12,7 @@ import type { Plan } from "./plan.ts";
 import { faultsIn, type KindedOperation, partsOf, type Schedule, type Step } from "./step.ts";
 
 const TOO_FEW_NODES = "the store has too few nodes";
+const NO_WRITER = "the store has no `writer`, so no fault can aim at its writer";
 
 function whyNoRequest(request: string, store: Store): string | undefined {
   if (store.capabilities.includes(request)) return undefined;
@@ -39,7 +40,8 @@ export function whyUnavailable(action: string, store: Store): string | undefined
 function whyNoTarget(set: NodeSet, fault: Fault, store: Store): string | undefined {
   if (set.kind === "writer") {
     const isEmpty = set.isInverted && store.nodes.length === 1;
-    return whyNoRequest("writer", store) ?? (isEmpty ? TOO_FEW_NODES : undefined);
+    if (!store.capabilities.includes("writer")) return NO_WRITER;
+    return isEmpty ? TOO_FEW_NODES : undefined;
   }
   if (set.kind === "losable" && store.tolerates.wiped === "none") {
     return "the store does not claim to survive a wiped disk";

@@ -18,7 +18,9 @@ function chains(name: string, fault: string, what: string): Scenario[] {
   const begin = `commit 5; ${fault} all; commit 100; heal all`;
   const end = "commit 10; cut-power all";
   return [
-    story(name, [ORDER], `No commit is lost when ${what} for a while.`, `${begin}; commit 10`),
+    story(name, [ORDER], `No commit is lost when ${what} for a while.`, `${begin}; commit 10`, {
+      coveredBy: `${name}-then-power-cut`,
+    }),
     story(
       `${name}-then-power-cut`,
       [ORDER],

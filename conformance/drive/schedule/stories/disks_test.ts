@@ -66,8 +66,8 @@ describe("the power-cut scenarios catch a missing fsync, which process crashes d
 describe("under disk faults, a store may reject commits or stop, but must not lose an acknowledged commit", () => {
   it("a store that carries on as if a failed disk write had succeeded fails only scenarios that restart it", async () => {
     assertEquals(Object.keys(await notPassed({ onDiskFault: "builds-on-it" }, "disk-faults")), [
-      "disk-full-then-restart-and-power-cut",
       "sync-fails-then-restart-and-power-cut",
+      "disk-full-then-restart-and-power-cut",
       "sync-fails-in-an-az",
     ]);
   });

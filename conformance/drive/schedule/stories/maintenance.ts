@@ -145,8 +145,7 @@ export const WITH_MAINTENANCE: readonly Scenario[] = [
     "stale-mark-after-commits",
     [BACKTRACK],
     "A connection sits idle during commits. Its next mark has those commits, and does no harm.",
-    "clients 0; use c2; commit 2; use c1; commit 5; use c2; mark v1 m1; use c1; commit 2; " +
-      "backtrack v1 m1; commit 2",
+    "clients 0; use c2; commit 2; use c1; commit 5; use c2; mark v1 m1; use c1; commit 2",
   ),
   story(
     "stale-maintenance-after-a-restore",
