@@ -16,12 +16,12 @@ export interface VerdictRow {
 /** A label, and the lines beside it. */
 export type LabelledLines = readonly [label: string, lines: readonly string[]];
 
-/** A scenario that has violated a rule, whether or not that was expected. */
+/** The scenarios that have failed by one cause, or one that has failed as expected. */
 export interface FailureSheet extends VerdictRow {
   readonly statement: string;
   /** The anomaly, in one line. */
   readonly why: string;
-  /** The schedule, and the cause of a known failure. */
+  /** What was lost, what caused it, and in which scenarios. */
   readonly summary: readonly LabelledLines[];
   readonly evidence: readonly LabelledLines[];
   /** The command that replays the saved run. */
@@ -34,6 +34,7 @@ export interface ReportSheet {
   readonly suite: VerdictRow;
   /** Why the suite has stopped early, what it has left untested, and the faults that it has made. */
   readonly notes: readonly LabelledLines[];
+  /** The mechanisms that the store has. */
   readonly mechanisms: readonly VerdictRow[];
   readonly failures: readonly FailureSheet[];
   /** The scenarios that have not passed, worst first. Skipped ones are summed up by their reason. */

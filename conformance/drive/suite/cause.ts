@@ -1,76 +1,107 @@
 /**
- * Decides whether the violations of a run are known failures. One is excused only if the run has
- * taken its chain, the violation comes after the chain's first link, and it goes away whichever link is taken
- * out.
+ * Decides whether the violations of a run are known failures, whatever has made the run: a story, a
+ * crash state or a fault of a request. One is excused only if the run has taken its chain, the
+ * violation comes after the chain's first link, and it goes away whichever link is taken out.
  *
  * @module
  */
+import type { HistoryEvent } from "../../../spec/history/mod.ts";
+import { type FileReport, violatedIn } from "../../check/report/report.ts";
 import { faultNamed, requestOf } from "../testbed/faults/mod.ts";
 import type { KnownFailure } from "../api/adapter.ts";
-import type { Run } from "../run/run.ts";
-import { brokenChains, type FailureKind, hasChain, kindOf } from "../schedule/known_failures.ts";
-import type { Plan } from "../schedule/plan.ts";
+import {
+  type FailureKind,
+  hasLinks,
+  kindOf,
+  knownFailureText,
+} from "../schedule/known_failures.ts";
+
+/** What the decision needs of a checked run. */
+export interface CheckedRun {
+  /** The operator's requests, each with its line in the history. */
+  readonly actions: readonly (Pick<HistoryEvent, "f"> & { readonly line: number })[];
+  /** The faults and operations that have happened, each as the links that it counts as. */
+  readonly links: readonly (readonly string[])[];
+  readonly values: FileReport;
+  /** The names of the violated rules, those of the protocol included. */
+  readonly rules: readonly string[];
+}
+
+/** A run without one link of a chain. A text says why there is none that proves anything. */
+export type Control<Run> = Run | string;
+
+/** How the runs of one origin are read, and repeated without a link. */
+export interface Experiment<Run> {
+  checked(run: Run): CheckedRun;
+  /** One control for each link of a chain whose absence needs a run. */
+  controlsOf(run: Run, known: KnownFailure): AsyncIterable<Control<Run>>;
+}
 
 /** What has caused the violations of a run. */
-export interface Cause {
+export interface Cause<Run> {
   /** The run that shows an unexpected failure best, or else the first run. */
   readonly run: Run;
   /** The rules that this run violates and that no known failure excuses. */
   readonly unexpected: readonly string[];
   /** The known failures that have happened. */
   readonly known: readonly KnownFailure[];
+  /** Why it stays unknown whether a known failure is the cause, if it does. */
+  readonly doubt?: string | undefined;
 }
 
-/** The rules of one kind that a run violates. */
-export function violatedOfKind({ violated }: Run, kind: FailureKind): string[] {
-  return violated.map(({ id }) => id).filter((rule) => kindOf(rule) === kind);
-}
-
-/** Has a run's history shown a violation of some rules before the first link of a chain began? */
-function isTooEarly(
-  { history, values }: Run,
-  rules: readonly string[],
-  [link = ""]: readonly string[],
-) {
+/** Has a history shown a loss before the first link of a chain began? */
+function isTooEarly({ actions, values }: CheckedRun, { kind, after: [link = ""] }: KnownFailure) {
   const fault = faultNamed(link);
   const request = fault ? requestOf(fault) : link.split(":")[0];
-  const begun = history.actions.find(({ f }) => f === request)?.line ?? 0;
+  const begun = actions.find(({ f }) => f === request)?.line ?? 0;
   // A stall cites the last progress, which may lie before its cause.
-  return values!.invariants.some(({ id, violation }) =>
-    rules.includes(id) && kindOf(id) === "loss" && violation!.line < begun
+  return kind === "loss" &&
+    violatedIn(values).some(({ id, violation }) => kindOf(id) === kind && violation!.line < begun);
+}
+
+/** The first known failure of a kind that the history of a run allows as the cause. */
+export function suspectOf(
+  run: CheckedRun,
+  kind: FailureKind,
+  all: readonly KnownFailure[],
+): KnownFailure | undefined {
+  return all.find((one) =>
+    one.kind === kind && hasLinks(run.links, one.after) && !isTooEarly(run, one)
   );
 }
 
-/** Finds the cause of a run's violations. `rerun` carries out a plan with a broken chain. */
-export async function causeOf(
+/** Finds the cause of a run's violations. */
+export async function causeOf<Run>(
   first: Run,
   all: readonly KnownFailure[],
-  rerun: (plan: Plan) => Promise<Run>,
-): Promise<Cause> {
+  { checked, controlsOf }: Experiment<Run>,
+): Promise<Cause<Run>> {
   const known: KnownFailure[] = [];
-  const suspectOf = (run: Run, kind: FailureKind) =>
-    all.find((one) =>
-      one.kind === kind && hasChain(run.taken, one) &&
-      !isTooEarly(run, violatedOfKind(run, kind), one.after)
-    );
-  const findUnexpected = async (run: Run): Promise<Cause | undefined> => {
-    const rules = run.violated.map(({ id }) => id);
-    const unexpected = rules.filter((rule) => suspectOf(run, kindOf(rule)) === undefined);
+  let doubt: string | undefined;
+  const findUnexpected = async (run: Run): Promise<Cause<Run> | undefined> => {
+    const facts = checked(run);
+    const unexpected = facts.rules.filter((rule) => !suspectOf(facts, kindOf(rule), all));
     if (unexpected.length > 0) return { run, unexpected, known };
-    for (const kind of new Set(rules.map(kindOf))) {
-      const suspect = suspectOf(run, kind)!;
+    for (const kind of new Set(facts.rules.map(kindOf))) {
+      const suspect = suspectOf(facts, kind, all)!;
       let needsChain = true;
-      for (const plan of brokenChains(run.plan, suspect)) {
-        const again = await rerun(plan);
+      for await (const control of controlsOf(run, suspect)) {
+        if (typeof control === "string") {
+          doubt ??= `this may be the known ${knownFailureText(suspect)}, but the run without one ` +
+            `of its links proves nothing: ${control}`;
+          needsChain = false;
+          continue;
+        }
         // Whatever fails without the chain has another cause, which may also be known.
-        const other = await findUnexpected(again);
+        const other = await findUnexpected(control);
         if (other !== undefined) return other;
-        needsChain = violatedOfKind(again, kind).length === 0;
-        if (!needsChain) break;
+        if (checked(control).rules.every((rule) => kindOf(rule) !== kind)) continue;
+        needsChain = false;
+        break;
       }
       if (needsChain) known.push(suspect);
     }
     return undefined;
   };
-  return await findUnexpected(first) ?? { run: first, unexpected: [], known };
+  return await findUnexpected(first) ?? { run: first, unexpected: [], known, doubt };
 }

@@ -1,6 +1,6 @@
-import { assert, assertEquals, assertRejects } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { inTempFolder } from "../../cli/testing/commands.ts";
+import { inTempFolder, runCli } from "../../cli/testing/commands.ts";
 import { losingStore } from "../testing/losing_stores.ts";
 import { diskStore, resultOf, resultOfSchedule } from "../testing/stores.ts";
 import { type Adapter, AdapterError, type KnownFailure } from "../api/adapter.ts";
@@ -95,6 +95,33 @@ describe("a known failure excuses a run only if the run needs the whole chain of
     const { verdict } = await resultOfSchedule({ ...store, transact }, `commit 30; ${WITH_CHAIN}`);
     assertEquals(verdict, "failed");
   });
+
+  it("a loss is unknown, and not expected, if the run without a link of its chain proves nothing", async () => {
+    const knownFailures = [{ ...KNOWN, after: ["mark", "cut-power"] }];
+    const store = losingStore(["cut-power"], { knownFailures });
+    let cuts = 0;
+    const cutsOnce: Adapter = {
+      ...store,
+      "cut-power"(request: { node: string }) {
+        cuts++;
+        return cuts > 3 ? { outcome: "failed" } : store["cut-power"]!(request);
+      },
+    };
+    const { verdict, reason } = await resultOf(cutsOnce, "power-cut-after-mark");
+    assertEquals(verdict, "unknown");
+    assertMatch(reason!, /proves nothing: "cut-power all" did not happen/);
+  });
+
+  it("`check` passes a saved run whose violations are expected, and no other", () =>
+    inTempFolder(async (out) => {
+      const checked = async (chain: string) => {
+        const { folder } = await resultOfSchedule(storeWith(chain), WITH_CHAIN, { out });
+        return await runCli("check", folder!);
+      };
+      const expected = await checked(CHAIN);
+      assertMatch(expected.out, /expected +every violation is a known failure\n +It trusts/);
+      assertEquals([expected.code, (await checked("fail-sync cut-power")).code], [0, 1]);
+    }));
 
   it("a second loss is reported although the known one happens in the same run", async () => {
     const steps = `${WITH_CHAIN}; commit 2; fill-disk all`;

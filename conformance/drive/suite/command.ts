@@ -3,8 +3,7 @@
  *
  * @module
  */
-import { stat, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { stat } from "node:fs/promises";
 import { pathToFileURL } from "node:url";
 import {
   type CommandModule,
@@ -19,28 +18,28 @@ import {
   UsageError,
 } from "../../cli/command.ts";
 import { redoubt, shipped } from "../../cli/installation.ts";
-import { type Io, pageFor, PLAIN_PAGE, shellQuoted, textOf } from "../../cli/terminal.ts";
-import { storesIn } from "../stores/import_store.ts";
+import { type Io, pageFor, shellQuoted } from "../../cli/terminal.ts";
+import { type StoreModule, storesIn } from "../stores/import_store.ts";
 import { SHIPPED_STORES, shippedStore } from "../stores/mod.ts";
 import type { StoreSource } from "../host/task.ts";
 import { runScenarios } from "./jobs.ts";
 import { printedProgress } from "./report/progress.ts";
 import type { Store, Target } from "../protocol/connection.ts";
 import { AdapterError, type KnownFailure, type Variant } from "../api/adapter.ts";
-import { failureLines } from "./report/failure.ts";
+import { completeFolders } from "./failure_folders.ts";
+import { listScenarios } from "./list.ts";
 import { type DriveReport, driveReport, type Findings } from "./report/report.ts";
 import { reportSheet } from "./report/sheet.ts";
 import { scenarioCasesOf } from "./report/test_cases.ts";
-import { driveReportText, scenarioText } from "./report/text.ts";
+import { driveReportText } from "./report/text.ts";
 import type { ScenarioResult } from "./result.ts";
 import { ACTIONS } from "../schedule/actions.ts";
 import { readKnownFailures } from "../schedule/known_failures.ts";
 import { replayScenario } from "../schedule/replay.ts";
-import { stepText } from "../schedule/step.ts";
 import { readPlan } from "../run/folder.ts";
 import { WORKLOAD_LIMITS, type WorkloadSettings } from "../schedule/plan.ts";
 import type { Scenario } from "../schedule/scenario.ts";
-import { selectScenarios } from "../schedule/select.ts";
+import { FIRST_TIER, selectScenarios } from "../schedule/select.ts";
 import { soak } from "../schedule/soak.ts";
 import { openPart } from "./shard.ts";
 import { SHRINK_SECONDS, type SuiteOptions } from "./suite.ts";
@@ -63,11 +62,20 @@ import { verdictOfJobs } from "../../cli/shards.ts";
 const GROUPS = [...new Set(ACTIONS.map(({ group }) => group))].join(", ");
 
 const options = {
+  quick: {
+    type: "boolean",
+    summary: "Runs only the first tier, which finds most bugs for its time",
+  },
+  time: {
+    type: "string",
+    value: "DURATION",
+    summary: "Ends the suite after 90s, 10m or 2h, and until then goes on with new seeds",
+  },
   only: {
     type: "list",
     value: "NAME,...",
     summary:
-      `Runs only these: scenarios, mechanisms such as quorum-writes, ${GROUPS}, named or random`,
+      `Runs only these: scenarios, one run of them as NAME:3, mechanisms such as quorum-writes, ${GROUPS}, named or random`,
   },
   skip: { type: "list", value: "NAME,...", summary: "Leaves these out, in the words of --only" },
   runs: {
@@ -167,6 +175,7 @@ const options = {
       "expect",
       "out",
       "keep",
+      "verbose",
       "json",
       "junit",
       "html",
@@ -179,6 +188,7 @@ const options = {
   },
   out: { type: "string", value: "DIR", summary: "Where runs are saved (default: counterexamples)" },
   keep: { type: "boolean", summary: "Also saves runs that pass, each with its history for Jepsen" },
+  verbose: { type: "boolean", summary: "Also says what was skipped and why, as --only does" },
   json: { type: "boolean", summary: "Prints the report as JSON" },
   junit: { type: "string", value: "FILE", summary: "Also writes the report as JUnit XML" },
   html: {
@@ -186,7 +196,14 @@ const options = {
     value: "FILE",
     summary: "Also writes the report as a page, with timelines",
   },
-  list: { type: "boolean", summary: "Lists the scenarios", besides: ["only", "skip", "json"] },
+  list: {
+    type: "boolean",
+    summary: "Lists the scenarios; with a store, those that it gets, and their schedules",
+    besides: [
+      ..."only skip quick json seed runs variant".split(" "),
+      ..."mutant misconfig disk damage-files expect".split(" "),
+    ],
+  },
   ...SHARD_OPTIONS,
   campaign: { type: "boolean", summary: "Gives each shard all scenarios and a seed of its own" },
 } as const satisfies Options;
@@ -211,6 +228,8 @@ type Values = OptionValues<typeof options>;
 interface Chosen {
   readonly open: () => Promise<Target | StoreSource>;
   readonly args: readonly string[];
+  /** The store's file, if it has one. */
+  readonly source?: StoreModule;
   /** The options that the store has even if the command line lacks them. */
   readonly defaults?: Pick<SuiteOptions, "damageFiles" | "workload">;
 }
@@ -223,10 +242,21 @@ async function run(args: string[], terminal: Io): Promise<number> {
   const { own, program } = splitAtDashes(args);
   const { values, positionals } = readArguments(own, options);
   const io = reportingBeside([values.junit, values.html], terminal);
-  if (values.list) return list(selectScenarios(values.only, values.skip), values, io);
+  const isWithoutStore = positionals.length + program.length === 0;
+  if (values.list && isWithoutStore) {
+    return await listScenarios(await chosenScenarios(values), values.json, io);
+  }
   const adapter = await chosenAdapter(positionals, program, values);
   const scenarios = await chosenScenarios(values);
   const expected = values.expect === undefined ? [] : await readKnownFailures(values.expect);
+  if (values.list) {
+    const options = { ...suiteOptionsOf(values, adapter), seed: values.seed ?? 1, expected };
+    return await listScenarios(scenarios, values.json, io, {
+      subject: await adapter.open(),
+      options,
+    });
+  }
+  const seconds = values.time === undefined ? undefined : secondsIn("time", values.time);
   if (values.junit !== undefined) await tryOutput(values.junit, "JUnit report");
   if (values.html !== undefined) await tryOutput(values.html, "page of the explorer");
   if (values.out !== undefined) await tryFolder(values.out);
@@ -237,9 +267,10 @@ async function run(args: string[], terminal: Io): Promise<number> {
     io,
     "the store is stopped, and the report is incomplete",
     async (signal) => {
-      const driving = { values, seed: part.seed, expected, replayOf, signal };
+      const driving = { values, seed: part.seed, seconds, expected, replayOf, signal };
       const selected = part.scenarios;
-      const findings = await driveAll(adapter, selected, driving, io);
+      const found = await driveAll(adapter, selected, driving, io);
+      const findings = { ...found, results: await withFolders(found, adapter, driving) };
       const again = redoubt(["drive", ...args].map(shellQuoted).join(" "));
       const report = driveReport(selected, findings, again);
       await printReport(report, findings.interruption, driving, io);
@@ -263,26 +294,35 @@ function splitAtDashes(args: readonly string[]): { own: string[]; program: strin
 }
 
 const SECONDS_PER_UNIT: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600 };
-const MAX_SOAK_HOURS = 72;
+const MAX_HOURS = 72;
+
+/** @throws {UsageError} If the value of an option is no duration. */
+function secondsIn(option: string, duration: string): number {
+  const [, count, unit = ""] = /^(\d+(?:\.\d+)?)([smh])$/.exec(duration) ?? [];
+  const seconds = Number(count) * SECONDS_PER_UNIT[unit]!;
+  if (seconds > 0 && seconds <= MAX_HOURS * 3600) return seconds;
+  throw new UsageError(
+    `--${option} takes a duration of up to ${MAX_HOURS}h, such as 90s or 10m, not ${duration}`,
+  );
+}
 
 async function chosenScenarios(
-  { only, skip, replay, open, soak: duration }: Values,
+  { only, skip, quick, time, replay, open, soak: duration }: Values,
 ): Promise<Scenario[]> {
   if (replay !== undefined) {
     const { scenario, ...plan } = await readPlan(replay);
     return [{ ...replayScenario(plan, scenario), ...open && { opens: replay } }];
   }
   if (open) throw new UsageError("--open needs the folder of a crash state: --open --replay DIR");
-  const selected = selectScenarios(only, skip);
-  if (selected.length === 0) throw new UsageError("--only and --skip leave no scenario");
+  const selected = selectScenarios(only, skip)
+    .filter(({ name }) => !quick || FIRST_TIER.includes(name));
+  if (selected.length === 0) {
+    throw new UsageError(`${quick ? "--quick, " : ""}--only and --skip leave no scenario`);
+  }
   if (duration === undefined) return selected;
-  if (only !== undefined) throw new UsageError("--soak runs no scenarios, so it takes no --only");
-  const [, count, unit = ""] = /^(\d+(?:\.\d+)?)([smh])$/.exec(duration) ?? [];
-  const seconds = Number(count) * SECONDS_PER_UNIT[unit]!;
-  if (seconds > 0 && seconds <= MAX_SOAK_HOURS * 3600) return [soak(seconds)];
-  throw new UsageError(
-    `--soak takes a duration of up to ${MAX_SOAK_HOURS}h, such as 90s or 10m, not ${duration}`,
-  );
+  const [other] = Object.entries({ only, quick, time }).find(([, value]) => value) ?? [];
+  if (other) throw new UsageError(`--soak runs no scenarios, so it takes no --${other}`);
+  return [soak(secondsIn("soak", duration))];
 }
 
 function workloadOf({ keys, clients, "value-size": valueSize }: Values): WorkloadSettings {
@@ -293,16 +333,6 @@ function variantOf({ variant = [] }: Values): Variant {
   const pairs = variant.map((pair) => pair.split("="));
   if (pairs.every(({ length }) => length === 2)) return Object.fromEntries(pairs);
   throw new UsageError(`--variant takes pairs such as layout=index, not ${variant.join()}`);
-}
-
-function listed({ name, summary, mechanisms, script }: Scenario) {
-  return { name, summary, mechanisms, ...script && { steps: script.map(stepText) } };
-}
-
-function list(scenarios: readonly Scenario[], { json }: Values, io: Io): number {
-  if (json) io.out(resultsAsJson(scenarios.map(listed)));
-  else io.out(scenarios.map((one) => scenarioText(one, pageFor(io))).join("\n"));
-  return EXIT.holds;
 }
 
 async function chosenAdapter(
@@ -340,7 +370,7 @@ async function chosenAdapter(
     const [path = "", variant] = name.split("#");
     await readable(path, stat(path));
     const source = { url: pathToFileURL(path).href, ...variant && { name: variant } };
-    return { open: () => Promise.resolve(source), args: [...flags, name] };
+    return { open: () => Promise.resolve(source), source, args: [...flags, name] };
   }
   if (!Object.hasOwn(ADAPTERS, name)) {
     const { message } = unknownName("adapter", name, Object.keys(ADAPTERS));
@@ -372,10 +402,10 @@ async function namedAdapter(
   }
   const source = shippedStore(name, setting);
   const open = () => Promise.resolve(source);
-  if (setting === undefined) return { open, settings: [] };
+  if (setting === undefined) return { open, source, settings: [] };
   try {
     const stores = await storesIn(source.url);
-    return { open, settings: [...stores.keys()].filter((one) => one !== "default") };
+    return { open, source, settings: [...stores.keys()].filter((one) => one !== "default") };
   } catch (error) {
     if (!(error instanceof AdapterError)) throw error;
     // A missing server is an error of the suite, which `--json` and `--junit` must report.
@@ -392,9 +422,28 @@ function shrinkSecondsOf({ shrink, soak, replay }: Values): number | undefined {
 interface Driving {
   readonly values: Values;
   readonly seed: number;
+  /** The value of `--time`. */
+  readonly seconds: number | undefined;
   readonly expected: readonly KnownFailure[];
   readonly replayOf: (folder: string) => string;
   readonly signal: AbortSignal;
+}
+
+function suiteOptionsOf(values: Values, { defaults }: Chosen): Omit<SuiteOptions, "seed"> {
+  return {
+    runs: values.runs,
+    states: values.states,
+    skip: values.skip,
+    failFast: values["fail-fast"],
+    fileSystem: values.disk as FileSystem | undefined,
+    damageFiles: values["damage-files"] || defaults?.damageFiles,
+    valuesOnly: values["values-only"],
+    out: values.out ?? "counterexamples",
+    keep: values.keep,
+    workload: { ...defaults?.workload, ...workloadOf(values) },
+    variant: variantOf(values),
+    shrinkSeconds: shrinkSecondsOf(values),
+  };
 }
 
 /** Runs the scenarios, and prints their results as they come. An error or an interrupt ends them. */
@@ -404,27 +453,19 @@ async function driveAll(
   { values, ...driving }: Driving,
   io: Io,
 ): Promise<Findings & { readonly interruption?: Interrupted }> {
-  const progress = printedProgress(io, scenarios.length, values.json ?? false, driving.replayOf);
+  const progress = printedProgress(io, values.json ?? false);
   const results: ScenarioResult[] = [];
   let store: Store | undefined;
   try {
     return await runScenarios(await adapter.open(), scenarios, {
       ...driving,
       ...progress,
-      runs: values.runs,
-      states: values.states,
-      skip: values.skip,
+      ...suiteOptionsOf(values, adapter),
       jobs: values.jobs,
-      failFast: values["fail-fast"],
-      fileSystem: values.disk as FileSystem | undefined,
-      damageFiles: values["damage-files"] || adapter.defaults?.damageFiles,
-      valuesOnly: values["values-only"],
-      out: values.out ?? "counterexamples",
-      keep: values.keep,
-      workload: { ...adapter.defaults?.workload, ...workloadOf(values) },
-      variant: variantOf(values),
-      shrinkSeconds: shrinkSecondsOf(values),
-      onStart: (started) => store = started,
+      onStart(started, applicable) {
+        store = started;
+        progress.onStart(started, applicable);
+      },
       onResult(result) {
         results.push(result);
         progress.onResult(result);
@@ -439,25 +480,35 @@ async function driveAll(
   }
 }
 
+/** Completes the folders of the failures, and returns the results with their scripts. */
+async function withFolders(
+  { store, results }: Findings,
+  adapter: Chosen,
+  { values: { disk: fileSystem = "ext4" }, replayOf, signal }: Driving,
+): Promise<readonly ScenarioResult[]> {
+  if (store === undefined) return results;
+  const options = { store, source: adapter.source, replayOf, fileSystem, signal };
+  return await completeFolders(results, options);
+}
+
 /** Writes the files first, because Ctrl-C may also have ended the reader of standard output. */
 async function printReport(
   report: DriveReport,
   interruption: Interrupted | undefined,
-  { values: { json, junit, expect, "allow-unknown": allowUnknown }, replayOf }: Driving,
+  { values, replayOf }: Driving,
   io: Io,
 ): Promise<void> {
-  for (const scenario of report.scenarios) {
-    if (!scenario.failure || !scenario.folder) continue;
-    const explanation = textOf(failureLines(scenario, PLAIN_PAGE, replayOf));
-    await writeFile(join(scenario.folder, "explanation.txt"), explanation);
-  }
+  const { json, junit, expect: expectFile, "allow-unknown": allowUnknown } = values;
+  const { verbose, only, replay, soak } = values;
+  const hasRun = report.scenarios.some(({ runs }) => runs > 0);
+  const isBrief = hasRun && !(verbose || only || replay || soak);
   if (junit !== undefined) {
     const cases = scenarioCasesOf(report, { allowUnknown, replayOf }, interruption?.message);
     await writeOutput(junit, "JUnit report", toJunit([cases]), io);
   }
   if (json) io.out(resultsAsJson(report));
-  else if (report.scenarios.some(({ runs }) => runs > 0) || !report.error) {
-    io.out(driveReportText(report, pageFor(io), expect));
+  else if (hasRun || !report.error) {
+    io.out(driveReportText(report, pageFor(io), { expectFile, isBrief, replayOf }));
   }
   if (junit !== undefined) reportWritten([junit], io);
 }

@@ -8,9 +8,15 @@ const pathOf = (file: string) => fileURLToPath(new URL(file, import.meta.url));
 const LOG_FILE = pathOf("../host/testing/log_file.ts");
 
 /** Asserts the exit code of one scenario on a store of `log_file.ts`, and a part of the output. */
-async function assertEnds(store: string, scenario: string, code: number, output: RegExp) {
+async function assertEnds(
+  store: string,
+  scenario: string,
+  code: number,
+  output: RegExp,
+  shrink = 0,
+) {
   await using folder = await temporaryFolder();
-  const options = ["--only", scenario, "--shrink", "0", "--out", folder.path];
+  const options = ["--only", scenario, "--shrink", `${shrink}`, "--out", folder.path];
   const result = await runCli("drive", `${LOG_FILE}#${store}`, ...options);
   assertMatch(result.out + result.err, output);
   assertEquals(result.code, code);
@@ -42,6 +48,18 @@ Deno.test("a store that never syncs fails by its crash states where the machine 
   assertMatch(new TextDecoder().decode(stdout), /Cause +write\(log, .*\) was not synced before/);
   assertEquals(code, 1);
 });
+
+Deno.test("a store that has exited stalls without a wait for its time to recover, and shows its first error", () =>
+  assertEnds("dying", "concurrent-commits", 1, /in 4 s[^]*n1: error: the index is full/));
+
+Deno.test("a store that keeps up one error is not awaited again, and its variant is found not to matter", () =>
+  assertEnds(
+    "unreadable",
+    "all-nodes-crash",
+    1,
+    /in 1 s[^]*with another color, it failed too/,
+    60,
+  ));
 
 Deno.test("a store whose compaction deletes its file for 200 ms fails when a crash interrupts that", () =>
   assertEnds("unsafeCompaction", "crash-during-maintenance", 1, /commit-is-never-lost/));

@@ -1,6 +1,8 @@
-import { assertEquals, assertMatch } from "@std/assert";
+import { assert, assertEquals, assertMatch } from "@std/assert";
 import { NEEDS_ROOT } from "../api/adapter.ts";
 import { inTempFolder, runCli } from "../../cli/testing/commands.ts";
+import { FIRST_TIER } from "../schedule/select.ts";
+import type { DriveReport } from "./report/report.ts";
 import { shellStore } from "../testing/shell_store.ts";
 
 Deno.test("the simulated cluster passes the scenario in which an AZ goes down", async () => {
@@ -57,4 +59,48 @@ Deno.test("`drive` exits with 0 for an untested claim with `--allow-unknown` or 
 
 Deno.test("`drive --allow-unknown` does not exit with 0 if nothing at all was tested", async () => {
   assertEquals((await driveWithoutRoot("--allow-unknown", "--skip", "all-nodes-crash")).code, 2);
+});
+
+Deno.test("`drive --quick` runs the first tier, and its summary fits on one screen", async () => {
+  const { code, out } = await runCli("drive", "--quick", "--", ...shellStore({}));
+  const names = [...out.matchAll(/^ {2}passed +(\S+)/gm)].map(([, name]) => name!);
+  assertEquals([code, names.filter((name) => !FIRST_TIER.includes(name))], [0, []]);
+  assert(names.includes("short-soak"));
+  assert(out.slice(out.indexOf("\n\n")).split("\n").length < 24, out);
+});
+
+Deno.test("`drive --time` goes on with new seeds, and a scenario that it cuts off is no pass", async () => {
+  const reportOn = async (hooks: { pause?: string }) => {
+    const options = [
+      "--json",
+      "--time",
+      "5s",
+      "--only",
+      "all-nodes-crash,operations-under-pause,random-node-faults",
+    ];
+    const { code, out } = await runCli("drive", ...options, "--", ...shellStore({}, hooks));
+    return { code, ...JSON.parse(out) as DriveReport };
+  };
+  const fast = await reportOn({});
+  assertEquals([fast.code, fast.isTimeUp], [0, true]);
+  assert(fast.scenarios.some(({ seed, verdict }) => seed === 100_001 && verdict === "passed"));
+  const hanging = await reportOn({ pause: "continue" });
+  assertEquals(hanging.scenarios.at(-1)!.verdict, "unfinished");
+});
+
+Deno.test("`drive --list` with a store shows the runs that it gets, and `NAME:2` selects one", async () => {
+  const runsOf = async (only: string) => {
+    const { out } = await runCli(
+      "drive",
+      "--list",
+      "--json",
+      "--only",
+      only,
+      "--",
+      ...shellStore({}),
+    );
+    return JSON.parse(out).flatMap(({ runs }: { runs: string[][] }) => runs);
+  };
+  const all = await runsOf("random-node-faults,clone-diverges");
+  assertEquals([all.length, await runsOf("random-node-faults:2")], [4, [all[1]]]);
 });

@@ -27,23 +27,27 @@ describe("scenarios check a store at the consistency level that it declares", ()
     const store = snapshotStore({ connections: true, inheritsMarks: true, reusesNames: true });
     const { results } = await runScenarios(store, once, options);
     const others = results.filter(({ verdict, reason }) =>
-      verdict !== "passed" && reason !== "the store is not on the testbed"
+      verdict !== "passed" && reason !== "the store is not on the testbed" &&
+      !reason?.startsWith("covered by")
     );
-    assertEquals(others.map(({ name, reason, failure }) => [name, reason ?? failure?.rules]), [
-      ["replica-reads", "the store has no replicas"],
-      ["replica-misses-a-backtrack", "the store has no replicas"],
-      ["window-passes-after-a-backtrack", "the adapter has no expire"],
-      ["flushed-marks-across-a-backtrack", "the adapter has no shut-down"],
-      ["marks-across-a-bulk-delete", "the store has no `deletes`"],
-      ["marks-outlive-expiry", "the adapter has no expire"],
-      ["bulk-delete-then-crash", "the store has no `deletes`"],
-      ["close-after-recovery", "the adapter has no shut-down"],
-      ["close-then-power-cut", "the adapter has no shut-down"],
-      ["disk-full-then-close", "the adapter has no shut-down"],
-      ["older-disk-returns-at-once", NO_OLDER_DISKS],
-      ["older-disk-meets-a-lagging-node", NO_OLDER_DISKS],
-      ["random-older-disks", NO_OLDER_DISKS],
-    ]);
+    assertEquals(
+      others.map(({ name, reason, failure }) => [name, reason ?? failure?.rules]).sort(),
+      [
+        ["replica-reads", "the store has no replicas"],
+        ["replica-misses-a-backtrack", "the store has no replicas"],
+        ["window-passes-after-a-backtrack", "the adapter has no expire"],
+        ["flushed-marks-across-a-backtrack", "the adapter has no shut-down"],
+        ["marks-across-a-bulk-delete", "the store has no `deletes`"],
+        ["marks-outlive-expiry", "the adapter has no expire"],
+        ["bulk-delete-then-crash", "the store has no `deletes`"],
+        ["close-after-recovery", "the adapter has no shut-down"],
+        ["close-then-power-cut", "the adapter has no shut-down"],
+        ["disk-full-then-close", "the adapter has no shut-down"],
+        ["older-disk-returns-at-once", NO_OLDER_DISKS],
+        ["older-disk-meets-a-lagging-node", NO_OLDER_DISKS],
+        ["random-older-disks", NO_OLDER_DISKS],
+      ].sort(),
+    );
   });
 
   for (const consistency of ["serializable", "strict-serializable"] as const) {
@@ -75,7 +79,7 @@ describe("scenarios check a store at the consistency level that it declares", ()
     inTempFolder(async (out) => {
       const store = snapshotStore({ consistency: "serializable" });
       const result = await resultOf(store, "concurrent-commits", { out });
-      const command = failureLines(result, PLAIN_PAGE, () => "").at(-1)!.replace(/.* check /, "");
+      const command = failureLines(result, PLAIN_PAGE, () => "").at(-2)!.replace(/.* check /, "");
       assertEquals(command, result.folder);
       const { code, out: text } = await runCli("check", command);
       assertEquals([code, /VIOLATED +writer-is-serializable/.test(text)], [1, true], text);

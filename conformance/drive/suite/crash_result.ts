@@ -6,8 +6,11 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { type HistoryEvent, isWrite } from "../../../spec/history/mod.ts";
+import { saveExpected } from "../../check/expected.ts";
 import { violatedIn } from "../../check/report/report.ts";
 import { UsageError } from "../../cli/command.ts";
+import { Interrupted } from "../../cli/processes.ts";
+import { type Cause, causeOf, type CheckedRun, type Experiment, suspectOf } from "./cause.ts";
 import { callsText, type CrashCause, crashCauseOf } from "../crash_states/cause.ts";
 import { PAGE } from "../crash_states/contents.ts";
 import type { Tree } from "../crash_states/disk.ts";
@@ -17,12 +20,12 @@ import { type CrashState, readCalls, Recording } from "../crash_states/recording
 import type { RecoveryContext } from "../crash_states/recovery.ts";
 import { type Limits, Search } from "../crash_states/search.ts";
 import { expectedAfter } from "../crash_states/expected_state.ts";
-import type { KnownFailure, NodeReport, Store } from "../api/adapter.ts";
+import type { NodeReport, Store } from "../api/adapter.ts";
 import type { CrashStates, Failure, ScenarioResult } from "./result.ts";
 import { DISKS } from "../run/folder.ts";
 import { HISTORY_FILE, type Run } from "../run/run.ts";
 import type { Runner } from "../run/runner.ts";
-import { chainOf, hasLinks, kindOf } from "../schedule/known_failures.ts";
+import { brokenChains, chainOf, kindOf } from "../schedule/known_failures.ts";
 import type { Plan } from "../schedule/plan.ts";
 import { stepText } from "../schedule/step.ts";
 import { BEFORE } from "../testbed/strace.ts";
@@ -38,9 +41,16 @@ type SavedCrash = CrashCause & { readonly line: number };
 /** A folder with more data counts as large. Unit: bytes. */
 const LARGE = 2 ** 22;
 
+/** The limits of a sample, which fills the first batch of a search. */
+const SAMPLE: Limits = { folders: 44, recoveries: 4 };
+
+/** A search ends at this number of failures with different causes. */
+const MOST_FAILURES = 5;
+
 /** A start of a server costs ten times as much as a recovery in a batch, and a large folder more again. */
-function limitsFor(mayBatch: boolean, last: Tree): Limits {
+function limitsFor(mayBatch: boolean, last: Tree, isSample = false): Limits {
   const size = last.values().reduce((sum, { contents }) => sum + PAGE * contents.pages.size, 0);
+  if (isSample) return mayBatch && size <= LARGE ? SAMPLE : { folders: 12, recoveries: 1 };
   if (size > LARGE) return { folders: 30, recoveries: 2 };
   return mayBatch ? { folders: 300, recoveries: 24 } : { folders: 90, recoveries: 4 };
 }
@@ -52,8 +62,17 @@ export interface CrashOptions {
   readonly store: Store;
   /** The most folders to open. Default: by the size of the store. */
   readonly states?: number | undefined;
+  /** True to open only a small sample by default. */
+  readonly isSample?: boolean | undefined;
+  /** True to end the search at its first failure. */
+  readonly failFast?: boolean | undefined;
   readonly onProgress: (text: string) => void;
+  /** Receives the result of a search that an interrupt ends after it has found a failure. */
+  readonly onFailure?: ((result: ScenarioResult) => void) | undefined;
 }
+
+/** A trial, with the plan of its recording. */
+type Found = Trial & { readonly plan: Plan };
 
 /** The keys of a history and one more, and values that are new to it and to a repeat of its run. */
 function recoveryContextOf(
@@ -89,29 +108,92 @@ export async function withCrashStates(
   run: Run,
   options: CrashOptions,
 ): Promise<ScenarioResult> {
-  const { runner, store, states, onProgress } = options;
   if (run.nodes.length > 1) {
     const reason = "crash states are those of one node, and the store has used a spare";
     return { ...passed, verdict: "skipped", reason };
   }
+  const search = await searchIn(passed, run, options);
+  if (typeof search === "string") return { ...passed, verdict: "unknown", reason: search };
+  const experiment = experimentOf(passed, options);
+  const causes = [];
+  for (const trial of search.expected) {
+    causes.push(
+      await causeOf({ ...trial, plan: run.plan }, options.store.knownFailures, experiment),
+    );
+  }
+  return await resultOf(passed, search, causes, run.plan, options);
+}
+
+/** Searches the crash states of a run. Returns the reason if they are no evidence. */
+async function searchIn(
+  passed: ScenarioResult,
+  run: Run,
+  options: CrashOptions,
+): Promise<Search | string> {
+  const { runner, store, states, isSample, failFast, onProgress, onFailure } = options;
   const recording = recordingOf(run, store);
-  const unknown = (reason: string) => ({ ...passed, verdict: "unknown", reason } as const);
-  if (recording.doubt !== undefined) return unknown(recording.doubt);
+  if (recording.doubt !== undefined) return recording.doubt;
   const context = recoveryContextOf(recording.events, run.plan);
   const mayBatch = store.batches && !recording.isBoundToPath;
   const tester = new CrashTester(runner.connection, context, dirname(run.logs), mayBatch);
   const last = recording.points.at(-1)!.states[0]!;
   const doubt = await doubtAboutCopies(tester, last, run, passed.name, runner);
-  if (doubt !== undefined) return unknown(doubt);
+  if (doubt !== undefined) return doubt;
   const search = new Search(tester, {
-    ...limitsFor(mayBatch, treeOf(last)),
+    ...limitsFor(mayBatch, treeOf(last), isSample),
     ...states && { folders: states },
+    mostFailures: failFast ? 1 : MOST_FAILURES,
     survivesPowerCuts: store.survivesPowerCuts,
-    isExpected: (trial) => knownFailureOf(trial, store) !== undefined,
+    isExpected: (trial) =>
+      trial.rules.every((rule) => suspectOf(checked(trial), kindOf(rule), store.knownFailures)),
     onProgress,
   });
-  await runner.withCpuShare(() => search.run(recording));
-  return await resultOf(passed, search, tester.folders.size, run.plan, options);
+  await runner.withCpuShare(() => search.run(recording)).catch(async (error) => {
+    const hasFound = error instanceof Interrupted && search.failures.length > 0;
+    if (hasFound) onFailure?.(await resultOf(passed, search, [], run.plan, options));
+    throw error;
+  });
+  return search;
+}
+
+function checked({ events, report, rules }: Trial): CheckedRun {
+  const actions = events.map((event, i) => ({ ...event, line: i + 1 }))
+    .filter(({ type, value }) => type === "invoke" && value === undefined);
+  const links = actions.map(({ f, operation, kind }) => [f!, `${f}:${operation ?? kind}`]);
+  return { actions, links, values: report, rules };
+}
+
+/**
+ * Takes each link of a chain out of a crash state. Without the state's own fault there is only the
+ * recorded run, which has passed.
+ */
+function experimentOf(passed: ScenarioResult, options: CrashOptions): Experiment<Found> {
+  const searchWithout = async (found: Found, plan: Plan) => {
+    const run = await options.runner.run(passed.name, plan);
+    if (run.violated.length > 0) return `it violates ${run.violated[0]!.id} without a crash`;
+    const search = await searchIn(passed, run, { ...options, onFailure: undefined });
+    if (typeof search === "string") return search;
+    const [failure] = [...search.failures, ...search.expected];
+    return failure ? { ...failure, plan } : { ...found, rules: [] };
+  };
+  return {
+    checked,
+    async *controlsOf(found, known) {
+      const own = found.events.filter(({ process }) => process === "fault").map(({ f }) => f);
+      for (const [i, plan] of brokenChains(found.plan, known).entries()) {
+        if (own.includes(known.after[i])) continue;
+        yield known.after[i] === "crash" ? withoutRestart(found) : await searchWithout(found, plan);
+      }
+    },
+  };
+}
+
+/** A trial up to the kill in its recovery. */
+function withoutRestart(found: Found): Found {
+  const end = found.events.findIndex(({ f }, i) => i >= found.line && f === "crash");
+  const events = found.events.slice(0, end);
+  const report = reportOn(events);
+  return { ...found, events, report, rules: violatedIn(report).map(({ id }) => id) };
 }
 
 /**
@@ -135,69 +217,51 @@ async function doubtAboutCopies(
     "that it needs in `dir`: not in `state`, and not in a file that `scratch` names";
 }
 
-/** The known failure whose chain is in a trial's history before its recovery, if there is one. */
-function knownFailureOf({ events, rules, line }: Trial, store: Store): KnownFailure | undefined {
-  const actions = events.slice(0, line).filter(({ type }) => type === "invoke");
-  const links = actions.map(({ f, operation, kind }) => [f!, `${f}:${operation ?? kind}`]);
-  const excusing = (rule: string) =>
-    store.knownFailures.find(({ kind, after }) =>
-      kind === kindOf(rule) && hasLinks([...links, ["crash"]], after)
-    );
-  return rules.every(excusing) ? excusing(rules[0]!) : undefined;
-}
-
+/** @param causes The causes of the trials that known failures may excuse. */
 async function resultOf(
   passed: ScenarioResult,
   search: Search,
-  folders: number,
+  causes: readonly Cause<Found>[],
   plan: Plan,
-  { runner, store }: CrashOptions,
+  { runner }: CrashOptions,
 ): Promise<ScenarioResult> {
-  const { points, states, checked, recoveries, checkedInRecovery, failures, expected } = search;
   const isStall = ({ rules }: Trial) => Number(kindOf(rules[0]!) === "stall");
-  const shown = failures.length > 0
-    ? failures.toSorted((a, b) => isStall(a) - isStall(b))
-    : expected.slice(0, 1);
+  const failures = [
+    ...search.failures.map((trial) => ({ ...trial, plan })),
+    ...causes.filter(({ unexpected }) => unexpected.length > 0).map(({ run }) => run),
+  ].sort((a, b) => isStall(a) - isStall(b));
+  const shown = failures.length > 0 ? failures : causes.slice(0, 1).map(({ run }) => run);
   const saved: CrashStates["otherFailures"][number][] = [];
-  for (const [i, trial] of shown.entries()) {
+  for (const [i, found] of shown.entries()) {
     const label = `${passed.name}-${plan.seed}${i > 0 ? `-${i + 1}` : ""}`;
-    saved.push({ ...crashCauseOf(trial), ...await save(runner, passed.name, label, plan, trial) });
+    saved.push({ ...crashCauseOf(found), ...await save(runner, passed.name, label, found) });
   }
-  const crashStates = {
-    points,
-    states,
-    checked,
-    isSampled: search.isSampled,
-    folders,
-    recoveries,
-    checkedInRecovery,
-    notes: search.notes.map(crashCauseOf).filter(({ fix }) =>
-      !saved.some((one) => one.fix === fix)
-    ),
-    otherFailures: saved.slice(1),
-  };
-  const known = new Set(expected.map((trial) => knownFailureOf(trial, store)!));
+  const known = [...new Set(causes.flatMap(({ known }) => known))];
   const result = {
     ...passed,
-    faults: { ...passed.faults, load: checked },
-    crashStates,
-    ...known.size > 0 && { expected: [...known].map((one) => ({ ...one, happened: true })) },
+    faults: { ...passed.faults, load: search.checked },
+    crashStates: summaryOf(search, saved),
+    ...known.length > 0 && { expected: known.map((one) => ({ ...one, happened: true })) },
   };
-  if (failures.length === 0 && search.doubt !== undefined) {
-    return { ...result, verdict: "unknown", reason: `in recovery, ${search.doubt}` };
-  }
+  const reason = causes.find(({ doubt }) => doubt)?.doubt ??
+    (search.doubt && `in recovery, ${search.doubt}`);
+  if (failures.length === 0 && reason) return { ...result, verdict: "unknown", reason };
   if (shown.length === 0) return result;
   const { folder, ...crash } = saved[0]!;
-  const { events, line, alone } = shown[0]!;
-  const failure = failureOf(plan, events, line, alone!.node, crash);
-  return failures.length > 0
-    ? { ...result, verdict: "failed", failure, ...folder && { folder } }
-    : {
-      ...result,
-      verdict: "expected",
-      failure: { ...failure, unexpected: [] },
-      ...folder && { folder },
-    };
+  const { events, line, alone, plan: its } = shown[0]!;
+  const failure = failureOf(its, events, line, alone!.node, crash);
+  const kept = { ...result, ...folder && { folder } };
+  if (failures.length > 0) return { ...kept, verdict: "failed", failure };
+  if (folder) await saveExpected(folder, failure.rules, known);
+  return { ...kept, verdict: "expected", failure: { ...failure, unexpected: [] } };
+}
+
+function summaryOf(search: Search, saved: CrashStates["otherFailures"]): CrashStates {
+  const { points, states, checked, isSampled, folders, recoveries, checkedInRecovery } = search;
+  const notes = search.notes.map(crashCauseOf)
+    .filter(({ fix }) => !saved.some((one) => one.fix === fix));
+  const counts = { points, states, checked, isSampled, folders, recoveries, checkedInRecovery };
+  return { ...counts, notes, otherFailures: saved.slice(1) };
 }
 
 /** @param line The last line of the history before the recovery. */
@@ -226,8 +290,8 @@ function failureOf(
   };
 }
 
-async function save(runner: Runner, scenario: string, label: string, plan: Plan, trial: Trial) {
-  const { events: history, state, line, alone } = trial;
+async function save(runner: Runner, scenario: string, label: string, trial: Found) {
+  const { events: history, state, line, alone, plan } = trial;
   const folder = await runner.keep(scenario, { plan, history, logs: alone!.logs }, label);
   if (folder === undefined) return {};
   new StagingFolder(join(folder, DISKS, encodeURIComponent(alone!.node.name))).show(treeOf(state));

@@ -6,78 +6,92 @@
 import type { StoreSource } from "../host/task.ts";
 import type { Store, Target } from "../protocol/connection.ts";
 import type { ScenarioResult } from "./result.ts";
-import { fitsInBatch } from "../run/runner.ts";
-import { hasChain } from "../schedule/known_failures.ts";
-import type { Plan } from "../schedule/plan.ts";
 import type { Scenario } from "../schedule/scenario.ts";
 import { Suite, type SuiteOptions } from "./suite.ts";
+import { inGroups, runnableIn, type Task, tasksOf } from "./tasks.ts";
 
 /** How a list of scenarios is run. */
 export interface JobOptions extends SuiteOptions {
   /** How many scenarios run at once. Default: what the adapter's hello says. */
   readonly jobs?: number | undefined;
-  /** True to stop after the first unexpected failure. */
-  readonly failFast?: boolean | undefined;
-  /** Receives what the store says about itself, before any scenario runs. */
-  readonly onStart?: (store: Store) => void;
-  /**
-   * Receives each result once, even if an error ends the suite: a failure as soon as it is shrunk,
-   * and the others in the order of the scenarios.
-   */
+  /** The time after which the suite ends. Until then it goes on with new seeds. Unit: seconds. */
+  readonly seconds?: number | undefined;
+  /** Receives what the store says about itself, and how many scenarios will run on it. */
+  readonly onStart?: (store: Store, applicable: number) => void;
+  /** Receives each result once, as soon as it is final, or when an error ends the suite. */
   readonly onResult?: (result: ScenarioResult) => void;
 }
 
-/** The results so far, by the index of their scenario. */
+/** What a suite has found when it has ended without an error. */
+export interface SuiteResults {
+  readonly store: Store;
+  /** The results in the order of the scenarios, and then those with new seeds. */
+  readonly results: readonly ScenarioResult[];
+  /** True if the option `seconds` has ended the suite. */
+  readonly isTimeUp: boolean;
+}
+
+/** The results so far, by their tasks. */
 class Results {
-  readonly #all: (ScenarioResult | undefined)[];
-  readonly #handedOver = new Set<number>();
+  readonly #all = new Map<Task, ScenarioResult | undefined>();
+  readonly #handedOver = new Set<Task>();
   readonly #onResult: JobOptions["onResult"];
 
-  constructor(length: number, onResult: JobOptions["onResult"]) {
-    this.#all = Array.from({ length });
+  constructor(onResult: JobOptions["onResult"]) {
     this.#onResult = onResult;
   }
 
   /** Is a failure being shrunk? */
   get isShrinking(): boolean {
-    return this.#all.some((one, i) => one?.verdict === "failed" && !this.#handedOver.has(i));
+    return this.#all.entries()
+      .some(([task, one]) => one?.verdict === "failed" && !this.#handedOver.has(task));
   }
 
-  get hasFailure(): boolean {
-    return this.#all.some((one) => one?.verdict === "failed");
+  /** The names of the scenarios that have failed. */
+  get failed(): string[] {
+    return [...this.#all.values()].flatMap((one) => one?.verdict === "failed" ? one.name : []);
   }
 
-  /** Notes a failure whose shrinking has not ended. */
-  note(index: number, failure: ScenarioResult): void {
-    this.#all[index] = failure;
+  /** Gives some tasks their places among the results. */
+  expect(tasks: readonly Task[]): void {
+    for (const task of tasks) this.#all.set(task, undefined);
   }
 
-  /** Takes a final result, and hands over those that are due. */
-  add(index: number, result: ScenarioResult): void {
-    this.#all[index] = result;
-    for (const [i, one] of this.#all.entries()) {
-      if (one === undefined) break;
-      if (one.verdict !== "failed") this.#handOver(i);
-    }
-    if (result.verdict === "failed") this.#handOver(index);
+  /** Notes a result that stands if its task ends early. A failure gives way only to a shorter one. */
+  note(task: Task, result: ScenarioResult): void {
+    if (this.#all.get(task)?.verdict === "failed" && result.verdict !== "failed") return;
+    this.#all.set(task, { ...result, ...task.seed !== undefined && { seed: task.seed } });
+  }
+
+  /** Takes a final result, and hands it over. */
+  add(task: Task, result: ScenarioResult): void {
+    this.note(task, result);
+    this.#handOver(task);
   }
 
   /** Hands over the remaining results, and returns all. */
   close(): ScenarioResult[] {
-    for (const i of this.#all.keys()) this.#handOver(i);
-    return this.#all.filter((one) => one !== undefined);
+    for (const task of this.#all.keys()) this.#handOver(task);
+    return [...this.#all.values()].filter((one) => one !== undefined);
   }
 
-  #handOver(index: number): void {
-    const result = this.#all[index];
-    if (result === undefined || this.#handedOver.has(index)) return;
-    this.#handedOver.add(index);
+  #handOver(task: Task): void {
+    const result = this.#all.get(task);
+    if (result === undefined || this.#handedOver.has(task)) return;
+    this.#handedOver.add(task);
     this.#onResult?.(result);
   }
 }
 
-/** The reason for which `failFast` stops the scenarios that still run. */
+/** The reasons for which the suite stops the scenarios that still run, without an error. */
 const FAILED_FAST = Symbol("failed fast");
+const TIME_IS_UP = Symbol("time is up");
+
+/** The longest time for which the first instance works alone, so that the first verdict comes early. */
+const HEAD_START_MS = 2000;
+
+/** The distance between the seeds of the suite's rounds. The seeds of a campaign lie between them. */
+const ROUND_STRIDE = 100_000;
 
 /**
  * Starts the adapter, runs the scenarios, and stops it. An adapter object has only one instance.
@@ -88,97 +102,78 @@ export async function runScenarios(
   subject: Target | StoreSource,
   scenarios: readonly Scenario[],
   options: JobOptions,
-): Promise<{ readonly store: Store; readonly results: readonly ScenarioResult[] }> {
+): Promise<SuiteResults> {
+  const began = performance.now();
   const stop = new AbortController();
   const signal = AbortSignal.any([stop.signal, ...options.signal ? [options.signal] : []]);
-  const results = new Results(scenarios.length, options.onResult);
-  const onFailure = (failure: ScenarioResult) => {
-    results.note(scenarios.findIndex(({ name }) => name === failure.name), failure);
-    options.onFailure?.(failure);
-  };
-  const first = await Suite.open(subject, { ...options, signal, onFailure });
+  const results = new Results(options.onResult);
+  const first = await Suite.open(subject, { ...options, signal });
   const { store } = first;
-  options.onStart?.(store);
   const tasks = await tasksOn(first, scenarios);
-  const applicable = tasks.filter(({ plans }) => typeof plans !== "string");
-  const jobs = "hello" in subject ? 1 : Math.min(options.jobs ?? store.jobs, applicable.length);
-  const ordered = jobs > 1 ? longFirst(tasks, store) : tasks;
-  const queue = inGroups(ordered, store.batches ? GROUP : 1).values();
+  const applicable = tasks.filter((task) => runnableIn(task, store).length > 0);
+  options.onStart?.(store, applicable.length);
+  const queue = groupsInTurn(first, tasks, results, options);
+  const headStart = Promise.withResolvers<void>();
+  signal.addEventListener("abort", () => headStart.resolve());
   const work = async (opening: Suite | Promise<Suite>) => {
     await using suite = await opening;
-    for (const group of queue) {
-      for (const [i, { scenario, index, plans }] of group.entries()) {
-        const later = group.slice(i + 1).flatMap((task) => task.plans as Plan[]);
-        results.add(index, await suite.test(scenario, plans, later));
-        if (!options.failFast || !results.hasFailure) continue;
+    // A loop over the generator itself would close it for all when this instance leaves the loop.
+    for (const group of Iterator.from({ next: () => queue.next() })) {
+      for (const [i, task] of group.entries()) {
+        const later = group.slice(i + 1).flatMap((one) => runnableIn(one, store));
+        const onPartial = (result: ScenarioResult) => results.note(task, result);
+        results.add(task, await suite.test(task.scenario, { ...task, later, onPartial }));
+        if (applicable.includes(task)) headStart.resolve();
+        if (!options.failFast || results.failed.length === 0) continue;
         if (!results.isShrinking) stop.abort(FAILED_FAST);
         return;
       }
     }
   };
-  const others = Array.from({ length: jobs - 1 }, () => first.openAnother());
+  const jobs = "hello" in subject ? 1 : Math.min(options.jobs ?? store.jobs, applicable.length);
+  const others = Array.from(
+    { length: jobs - 1 },
+    () => headStart.promise.then(() => first.openAnother()),
+  );
+  const headStartTimer = setTimeout(headStart.resolve, HEAD_START_MS);
+  const timer = options.seconds &&
+    setTimeout(() => stop.abort(TIME_IS_UP), began + 1000 * options.seconds - performance.now());
   await Promise.all([first, ...others].map((one) => work(one).catch((error) => stop.abort(error))));
+  clearTimeout(timer);
+  clearTimeout(headStartTimer);
   const all = results.close();
-  if (stop.signal.reason !== FAILED_FAST) stop.signal.throwIfAborted();
-  return { store, results: all };
-}
-
-/** A scenario, its place among the results, and its plans or the reason why it has none. */
-interface Task {
-  readonly scenario: Scenario;
-  readonly index: number;
-  readonly plans: readonly Plan[] | string;
+  const { reason } = stop.signal;
+  if (reason !== FAILED_FAST && reason !== TIME_IS_UP) stop.signal.throwIfAborted();
+  return { store, results: all, isTimeUp: reason === TIME_IS_UP };
 }
 
 /** Plans the scenarios. If that fails, the suite is closed. */
 async function tasksOn(suite: Suite, scenarios: readonly Scenario[]): Promise<Task[]> {
   try {
-    return scenarios.map((scenario, index) => ({
-      scenario,
-      index,
-      plans: suite.plansOf(scenario),
-    }));
+    return tasksOf(suite, scenarios);
   } catch (error) {
     await suite[Symbol.asyncDispose]();
     throw error;
   }
 }
 
-/** The number of steps in all runs from which a scenario counts as long. */
-const LONG_SCENARIO = 200;
-
-/**
- * Moves the long scenarios to the front, so that none runs alone at the end. The others keep their
- * order, in which their results are due. A known failure is long, because it is run again without
- * each link of its chain, and so is a run with crash states.
- */
-function longFirst(tasks: readonly Task[], { knownFailures }: Store): Task[] {
-  const isRepeated = (plan: Plan) =>
-    plan.isRecorded || knownFailures.some((known) => hasChain(plan, known));
-  const isLong = ({ plans }: Task) =>
-    typeof plans !== "string" &&
-    (plans.flatMap(({ steps }) => steps).length >= LONG_SCENARIO || plans.some(isRepeated));
-  return tasks.toSorted((a, b) => Number(isLong(b)) - Number(isLong(a)));
-}
-
-/** The most scenarios that share a batch. */
-const GROUP = 16;
-
-/** Gathers the scenarios whose few runs fit in a batch. Each other scenario is a group of its own. */
-function inGroups(tasks: readonly Task[], size: number): Task[][] {
-  const groups: Task[][] = [];
-  let open: Task[] = [];
-  for (const task of tasks) {
-    const { plans } = task;
-    const isPlain = typeof plans !== "string" && !task.scenario.isRandom &&
-      !task.scenario.isReplay && plans.every(fitsInBatch);
-    if (!isPlain) {
-      groups.push([task]);
-      continue;
-    }
-    if (open.length === size) open = [];
-    if (open.length === 0) groups.push(open);
-    open.push(task);
+/** The groups of some tasks. With `seconds`, those that run and have not failed come again and again. */
+function* groupsInTurn(
+  suite: Suite,
+  first: readonly Task[],
+  results: Results,
+  options: JobOptions,
+) {
+  const isRunnable = (task: Task) => runnableIn(task, suite.store).length > 0;
+  let tasks = first;
+  for (let round = 1; tasks.length > 0; round++) {
+    results.expect(tasks);
+    // Those that cannot run come first, so that a suite that ends early does not count them as not run.
+    yield* tasks.filter((task) => !isRunnable(task)).map((task) => [task]);
+    yield* inGroups(tasks.filter(isRunnable), suite.store);
+    if (options.seconds === undefined) return;
+    const again = tasks.filter(isRunnable).map(({ scenario }) => scenario)
+      .filter(({ name }) => !results.failed.includes(name));
+    tasks = tasksOf(suite, again, options.seed + ROUND_STRIDE * round);
   }
-  return groups;
 }

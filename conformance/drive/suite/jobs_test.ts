@@ -1,9 +1,9 @@
-import { assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { capturedIo } from "../../cli/terminal.ts";
 import { temporaryFolder } from "../../cli/file_system.ts";
 import { shellStore } from "../testing/shell_store.ts";
-import { diskStore, majorityStore } from "../testing/stores.ts";
+import { declarationsOf, diskStore, majorityStore } from "../testing/stores.ts";
 import { runScenarios } from "./jobs.ts";
 import { printedProgress } from "./report/progress.ts";
 import { AdapterError } from "../api/adapter.ts";
@@ -29,7 +29,7 @@ describe("`drive` runs scenarios in parallel, each on its own instance of the ad
   const scenarios = ["crash all", "pause all", "clone v1 v2", "wait 0"].map(scenarioOf);
   const names = scenarios.map(({ name }) => name);
 
-  it("results of parallel scenarios are reported in scenario order, even if the first ends last", async () => {
+  it("each result is reported when it is final, and all are returned in the order of the scenarios", async () => {
     await using folder = await temporaryFolder();
     const wait = "if mkdir first 2>/dev/null; then until [ -e go ]; do sleep 0.02; done; fi";
     const adapter = program(folder.path, 2, wait, ":");
@@ -37,12 +37,12 @@ describe("`drive` runs scenarios in parallel, each on its own instance of the ad
     const { results } = await runScenarios(adapter, scenarios, {
       ...OPTIONS,
       // The first scenario cannot go on until another instance has reached the last one.
-      onProgress(name) {
+      onResult({ name }) {
+        reported.push(name);
         if (name === "wait 0") Deno.writeTextFileSync(`${folder.path}/go`, "");
       },
-      onResult: ({ name }) => reported.push(name),
     });
-    assertEquals([reported, results.map(({ name }) => name)], [names, names]);
+    assertEquals([reported.at(-1), results.map(({ name }) => name)], [names[0], names]);
     assertEquals(logOf(folder.path), ["end", "end", "start", "start"]);
   });
 
@@ -81,7 +81,7 @@ describe("`drive` runs scenarios in parallel, each on its own instance of the ad
 
 it("a failed scenario is printed before it is shrunk, and `--fail-fast` then stops the run", async () => {
   const { io, written } = capturedIo();
-  const progress = printedProgress(io, 2, false, () => "");
+  const progress = printedProgress(io, false);
   const scenarios = selectScenarios(["power-cut-after-first-commit", "power-cut-after-restart"]);
   const { results } = await runScenarios(diskStore({ unsynced: ["first-commit"] }), scenarios, {
     ...OPTIONS,
@@ -98,13 +98,14 @@ it("a failed scenario is printed before it is shrunk, and `--fail-fast` then sto
   });
   assertEquals(results.map(({ verdict }) => verdict), ["failed"]);
   assertMatch(written.err, /^shrinking power-cut-after-first-commit: 5 of 5 steps left, run 1\n/);
-  assertMatch(written.out, /VIOLATED[^]*Shrunk/);
+  assert(results[0]!.failure!.shrunk);
 });
 
-it("under `--json`, a pipe gets lines of progress while scenarios pass", () => {
+it("under `--json`, a pipe gets lines of progress while scenarios pass", async () => {
   const { io, written } = capturedIo();
   let now = 0;
-  const progress = printedProgress(io, 3, true, () => "", () => now);
+  const progress = printedProgress(io, true, () => now);
+  progress.onStart(await declarationsOf(majorityStore()), 3);
   for (const name of ["first", "second", "third"]) {
     progress.onProgress(name);
     now += 15_000;
@@ -125,7 +126,7 @@ it("under `--json`, a pipe gets lines of progress while scenarios pass", () => {
 it("a pipe gets a line of progress while one scenario runs for long", () => {
   const { io, written } = capturedIo();
   let now = 0;
-  const progress = printedProgress(io, 1, false, () => "", () => now);
+  const progress = printedProgress(io, false, () => now);
   for (const step of [1, 2, 3, 4]) {
     now += 4000;
     progress.onProgress(`soak, step ${step}`);

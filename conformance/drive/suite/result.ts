@@ -16,9 +16,17 @@ import type { Recurrence, ShrunkSchedule } from "../schedule/shrink.ts";
  * - `expected`: rules are violated, but only through known failures.
  * - `unknown`: nothing committed, a step did not happen, or a required rule was not triggered.
  * - `untested`: the store claims what the scenario tests, but this machine lacks one of its faults.
- * - `skipped`: the store does not claim what the scenario tests.
+ * - `unfinished`: the suite has ended during the scenario.
+ * - `skipped`: the store does not claim what the scenario tests, or another scenario covers it.
  */
-export type ScenarioVerdict = "passed" | "failed" | "expected" | "unknown" | "untested" | "skipped";
+export type ScenarioVerdict =
+  | "passed"
+  | "failed"
+  | "expected"
+  | "unknown"
+  | "untested"
+  | "unfinished"
+  | "skipped";
 
 /** The run that failed a scenario. */
 export interface Failure extends Omit<Plan, "steps"> {
@@ -45,6 +53,8 @@ export interface Failure extends Omit<Plan, "steps"> {
   readonly protocol?: FileReport;
   /** What has become of each node, if the adapter can tell. */
   readonly nodes: readonly NodeReport[];
+  /** For a store of several nodes: the node that has answered each cited transaction, by its line. */
+  readonly answeredBy?: Readonly<Record<number, string>>;
   /** What has happened in the run's bucket, if the store has one. */
   readonly bucket?: BucketReport;
   /** Present if the run was shrunk. */
@@ -81,6 +91,8 @@ export function decisiveRules({ rules, unexpected }: Failure): readonly string[]
 export interface ScenarioResult {
   /** The name of the scenario. */
   readonly name: string;
+  /** The seed, if the scenario was run again with a new one because time was left. */
+  readonly seed?: number;
   /** The name of the store. */
   readonly store: string;
   /** The mechanisms that the verdict counts for. A pass or a failure needs a run that used them. */
@@ -114,6 +126,10 @@ export interface ScenarioResult {
   readonly serverFlaws?: readonly string[];
   /** Whose rights the store had, if the adapter can tell. */
   readonly runsAs?: string;
+  /** The names of the variants that the store's file has read so far, if the adapter can tell. */
+  readonly variantsRead?: readonly string[];
+  /** The command of the script that shows the failure without Redoubt, if there is one. */
+  readonly script?: string;
   /** The folder in which the scenario's run is saved. */
   readonly folder?: string;
 }

@@ -8,7 +8,7 @@ import { type Io, PLAIN_PAGE } from "../../cli/terminal.ts";
 import { type JobResult, openShard, shardPlaceOf, type ShardValues } from "../../cli/shards.ts";
 import { failureLines } from "./report/failure.ts";
 import type { DriveReport } from "./report/report.ts";
-import { scenarioLine } from "./report/text.ts";
+import { scenarioLine, unreadVariantsText } from "./report/text.ts";
 import type { ScenarioResult } from "./result.ts";
 import { ACTIONS } from "../schedule/actions.ts";
 import { type Scenario, SEED_STRIDE } from "../schedule/scenario.ts";
@@ -57,6 +57,7 @@ export async function openPart(
       const results = [
         ...report.scenarios.map((one) => resultOf(one, replayOf, values["allow-unknown"])),
         ...unfinishedIn(report),
+        ...values["allow-unknown"] ? [] : unreadVariantsIn(report),
       ].map((one) => ({ ...one, job: `${one.job} (seed ${seed})` }));
       await shard?.save(results, io);
       return results;
@@ -70,6 +71,7 @@ const JOB_VERDICTS = {
   untested: "unknown",
   expected: "holds",
   passed: "holds",
+  unfinished: "skipped",
   skipped: "skipped",
 } as const;
 
@@ -92,9 +94,17 @@ function resultOf(scenario: ScenarioResult, replayOf: ReplayOf, allowUnknown = f
   };
 }
 
-/** The scenarios that were not run, and the adapter's error if that was the cause. */
-function unfinishedIn({ notRun, error }: DriveReport): JobResult[] {
-  const jobs = notRun.map((job): JobResult => ({ job, verdict: "unknown", text: "" }));
+function unreadVariantsIn(report: DriveReport): JobResult[] {
+  return unreadVariantsText(report).map((text) => ({ job: "variants", verdict: "unknown", text }));
+}
+
+/** The scenarios that have not ended although time was left, and the adapter's error if that was the cause. */
+function unfinishedIn({ notRun, scenarios, isTimeUp, error }: DriveReport): JobResult[] {
+  const cutOff = scenarios.filter(({ verdict }) => verdict === "unfinished").map(({ name }) =>
+    name
+  );
+  const jobs = (isTimeUp ? [] : [...notRun, ...cutOff])
+    .map((job): JobResult => ({ job, verdict: "unknown", text: "" }));
   if (error === undefined) return jobs;
   return [...jobs, { job: "the adapter", verdict: "unreadable", text: `error: ${error}` }];
 }

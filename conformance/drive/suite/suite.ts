@@ -1,20 +1,33 @@
 /**
- * Runs scenarios on one adapter, gives each a verdict, and shrinks the first failure.
+ * Runs scenarios on one adapter, gives each a verdict, and shrinks the first failure of each cause.
  *
  * @module
  */
+import { saveExpected } from "../../check/expected.ts";
+import { violatedIn } from "../../check/report/report.ts";
+import { UsageError } from "../../cli/command.ts";
+import { Interrupted } from "../../cli/processes.ts";
 import { countOf } from "../../cli/terminal.ts";
-import { type Cause, causeOf, violatedOfKind } from "./cause.ts";
+import { type Cause, causeOf, type Control, type Experiment } from "./cause.ts";
 import { openSaved, withCrashStates } from "./crash_result.ts";
 import type { StoreSource } from "../host/task.ts";
+import { NO_ANSWER } from "../host/timeout.ts";
 import { testbedCommand } from "./launch.ts";
 import { AdapterError, type KnownFailure, type Store, type Variant } from "../api/adapter.ts";
 import { decisiveRules, type Failure, type ScenarioResult } from "./result.ts";
+import { gistOf } from "../run/answers.ts";
 import { ConcurrentRuns } from "../run/concurrent_runs.ts";
 import type { Run } from "../run/run.ts";
-import { type Group, Runner, type RunnerOptions } from "../run/runner.ts";
+import { type Group, Runner, type RunnerOptions, type SharedRun } from "../run/runner.ts";
 import { withoutGroups } from "../schedule/actions.ts";
-import { chainOf, kindOf, mistakeInChains } from "../schedule/known_failures.ts";
+import {
+  brokenChains,
+  chainOf,
+  type FailureKind,
+  kindOf,
+  linksIn,
+  mistakeInChains,
+} from "../schedule/known_failures.ts";
 import type { Plan, WorkloadSettings } from "../schedule/plan.ts";
 import { type Budget, hasVirtualTime, type Scenario } from "../schedule/scenario.ts";
 import { shrunk } from "../schedule/shrink.ts";
@@ -22,9 +35,10 @@ import { stepText } from "../schedule/step.ts";
 import { untestableIn } from "../schedule/support.ts";
 import { assertListed, varied } from "../schedule/variants.ts";
 import type { Target } from "../protocol/connection.ts";
+import { hasCauseOf } from "./same_cause.ts";
 import { Tally } from "./tally.ts";
 import type { FileSystem } from "../testbed/disk.ts";
-import { blamed, blamedFor, type RunVerdict, verdictOf } from "./verdict.ts";
+import { blamed, blamedFor, type RunVerdict, verdictOf, whyNoControl } from "./verdict.ts";
 
 /** The default time for shrinking a failure. Unit: seconds. */
 export const SHRINK_SECONDS = 30;
@@ -55,18 +69,30 @@ export interface SuiteOptions extends RunnerOptions, Budget {
   readonly states?: number | undefined;
   /** True to keep the last run of every scenario, and not only failures. */
   readonly keep?: boolean | undefined;
+  /** True to stop after the first unexpected failure. */
+  readonly failFast?: boolean | undefined;
   /** Called before each run and each step. */
   readonly onProgress?: (text: string) => void;
-  /** Called as soon as a run fails unexpectedly, and again if an error ends its shrinking. */
+  /** Called as soon as a run fails unexpectedly. */
   readonly onFailure?: (result: ScenarioResult) => void;
   /** Called before each run that shrinks or repeats a failure, with the shortest failure so far. */
   readonly onShrinking?: (text: string) => void;
 }
 
+/** The circumstances of one scenario in a suite. */
+export interface TestOptions {
+  /** The plans, or the reason why there are none. Default: those for the suite's seed. */
+  readonly plans?: readonly Plan[] | string;
+  /** The plans of the scenarios that are tested next, which may share a batch or a chain. */
+  readonly later?: readonly Plan[];
+  /** Receives each result that stands if an error or an interrupt ends the scenario. */
+  readonly onPartial?: (result: ScenarioResult) => void;
+}
+
 /** What the suites that run side by side have in common. */
 interface Team extends Group {
-  /** True once a failure has been shrunk. Later failures mostly have the same cause. */
-  hasShrunk: boolean;
+  /** The first failure of each cause. Only these are shrunk. */
+  readonly causes: Failure[];
 }
 
 /** A run, and its verdict. */
@@ -82,6 +108,8 @@ export class Suite implements AsyncDisposable {
   readonly #runner: Runner;
   readonly #options: SuiteOptions;
   readonly #team: Team;
+  /** The listener of the scenario that is being tested. */
+  #onPartial: TestOptions["onPartial"];
 
   private constructor(runner: Runner, options: SuiteOptions, team: Team) {
     const { skip = [], damageFiles, expected = [] } = options;
@@ -100,7 +128,8 @@ export class Suite implements AsyncDisposable {
     const target = isSource
       ? await testbedCommand(subject as StoreSource, options.fileSystem)
       : subject as Target;
-    const team = { concurrentRuns: new ConcurrentRuns(), target, hasShrunk: false };
+    const lastingErrors = new Set<string>();
+    const team = { concurrentRuns: new ConcurrentRuns(), target, lastingErrors, causes: [] };
     const suite = new Suite(await Runner.open(team, options), options, team);
     const mistake = mistakeInChains(suite.store.knownFailures, suite.store);
     if (mistake === undefined && !suite.#runner.connection.can("start")) return suite;
@@ -123,12 +152,18 @@ export class Suite implements AsyncDisposable {
   /**
    * The plans of a scenario, or the reason why it does not apply to the store.
    *
-   * @throws {UsageError} If the options or a saved plan name a variant that the store lacks.
+   * @throws {UsageError} If the options or a saved plan name a variant or a run that the store lacks.
    */
-  plansOf(scenario: Scenario): readonly Plan[] | string {
-    const plans = scenario.plans(this.store, this.#options);
+  plansOf(scenario: Scenario, seed = this.#options.seed): readonly Plan[] | string {
+    const budget = { ...this.#options, seed };
+    const plans = scenario.plans(this.store, budget);
     if (typeof plans === "string") return plans;
-    return varied(scenario, plans, this.store, this.#options).map((plan) => {
+    const all = varied(scenario, plans, this.store, budget);
+    const { run, name } = scenario;
+    if (run !== undefined && run > all.length) {
+      throw new UsageError(`${name} has ${countOf(all.length, "run")}, and no run ${run}`);
+    }
+    return all.filter((_, i) => i + 1 === (run ?? i + 1)).map((plan) => {
       assertListed(plan.variant ?? {}, this.store);
       const workload = { ...plan.workload, ...this.#options.workload };
       return Object.keys(workload).length > 0 ? { ...plan, workload } : plan;
@@ -139,14 +174,13 @@ export class Suite implements AsyncDisposable {
    * Runs a scenario until a run fails. It goes on after a known failure, which could otherwise hide
    * another one, and a replay goes on to count its failures.
    *
-   * @param later The plans of the scenarios that are tested next, which may share a batch with these.
    * @throws {AdapterError} If the adapter is at fault. The history so far is kept.
    */
   async test(
     scenario: Scenario,
-    plans = this.plansOf(scenario),
-    later: readonly Plan[] = [],
+    { plans = this.plansOf(scenario), later = [], onPartial }: TestOptions = {},
   ): Promise<ScenarioResult> {
+    this.#onPartial = onPartial;
     const tally = new Tally(scenario, this.store);
     if (typeof plans === "string") {
       return {
@@ -159,9 +193,13 @@ export class Suite implements AsyncDisposable {
     const untestable = plans.filter((plan) => untestableIn(plan, this.store).length > 0);
     for (const plan of untestable) tally.addUntested(plan);
     const runnable = plans.filter((plan) => !untestable.includes(plan));
-    const result = scenario.opens !== undefined && runnable.length > 0
-      ? await openSaved(tally.result, scenario.opens, runnable[0]!, this.#crashOptions(scenario))
-      : await this.#runAll(scenario, this.#trials(scenario, runnable, later), tally);
+    const testing = scenario.opens !== undefined && runnable.length > 0
+      ? openSaved(tally.result, scenario.opens, runnable[0]!, this.#crashOptions(scenario))
+      : this.#runAll(scenario, this.#trials(scenario, runnable, later), tally);
+    const result = await testing.catch((error) => {
+      if (error instanceof Interrupted) onPartial?.(unfinished(tally.result));
+      throw error;
+    });
     this.#runner.forgetAllBut();
     return result;
   }
@@ -171,15 +209,12 @@ export class Suite implements AsyncDisposable {
     trials: AsyncIterable<Trial>,
     tally: Tally,
   ): Promise<ScenarioResult> {
-    let shown: Cause | undefined;
+    let shown: Cause<Run> | undefined;
     for await (const { run, verdict } of trials) {
       tally.add(run, verdict);
       if (verdict.verdict === "violated" && !shown?.unexpected.length) {
-        const cause = await causeOf(
-          run,
-          this.store.knownFailures,
-          (plan) => this.#run(scenario, plan, "without a link of a known failure"),
-        );
+        const cause = await causeOf(run, this.store.knownFailures, this.#experimentOf(scenario));
+        if (cause.doubt !== undefined) tally.addDoubt(run, cause.doubt);
         for (const known of cause.known) tally.seen.add(known);
         if (shown === undefined || cause.unexpected.length > 0) shown = cause;
       }
@@ -188,15 +223,41 @@ export class Suite implements AsyncDisposable {
     }
     const result = await this.#conclude(scenario, tally, shown);
     if (result.verdict !== "passed" || tally.last?.recording === undefined) return result;
-    return await withCrashStates(result, tally.last, this.#crashOptions(scenario));
+    const searched = await withCrashStates(result, tally.last, this.#crashOptions(scenario));
+    if (searched.verdict === "failed") this.#team.causes.push(searched.failure!);
+    return searched;
+  }
+
+  #experimentOf(scenario: Scenario): Experiment<Run> {
+    const controlOf = (plan: Plan, first: Run) => this.#controlOf(scenario, plan, first);
+    return {
+      checked: ({ history: { actions }, taken, values, violated }) => (
+        { actions, links: linksIn(taken), values: values!, rules: violated.map(({ id }) => id) }
+      ),
+      async *controlsOf(run, known) {
+        for (const plan of brokenChains(run.plan, known)) yield await controlOf(plan, run);
+      },
+    };
+  }
+
+  /** Runs a plan with a broken chain, again while the run proves nothing. */
+  async #controlOf(scenario: Scenario, plan: Plan, first: Run): Promise<Control<Run>> {
+    for (let attempt = 1;; attempt++) {
+      const control = await this.#run(scenario, plan, "without a link of a known failure");
+      const doubt = whyNoControl(control, first);
+      if (doubt === undefined || attempt === ATTEMPTS) return doubt ?? control;
+    }
   }
 
   #crashOptions(scenario: Scenario) {
     const onProgress = (text: string) => this.#report(scenario, text);
-    return { runner: this.#runner, store: this.store, states: this.#options.states, onProgress };
+    const { states, failFast } = this.#options;
+    const onFailure = this.#onPartial;
+    const options = { states, failFast, isSample: scenario.isSample, onProgress, onFailure };
+    return { runner: this.#runner, store: this.store, ...options };
   }
 
-  /** Carries out plans, in batches where the store allows that. */
+  /** Carries out plans, in batches or chains where the store allows that. */
   async *#trials(
     scenario: Scenario,
     plans: readonly Plan[],
@@ -209,28 +270,37 @@ export class Suite implements AsyncDisposable {
       const place = plan.family === undefined ? count : stepText(plan.steps.at(-1)!);
       this.#report(scenario, place);
       const done = i > 0 ? `${i} of ${plans.length} done` : "";
-      const onPlace = (place: string) => this.#report(scenario, done, "in batches", place);
-      const run = scenario.isReplay
+      const onPlace = (place: string) => this.#report(scenario, done, "with other runs", place);
+      const waiting = [...plans.slice(i), ...later];
+      const shared = scenario.isReplay
         ? undefined
-        : await this.#runner.takeFromBatch([...plans.slice(i), ...later], onPlace);
-      const inBatch = run && this.#trialOf(scenario, run);
-      if (
-        inBatch && inBatch.verdict.verdict !== "violated" && inBatch.verdict.verdict !== "unknown"
-      ) {
-        yield inBatch;
+        : await this.#runner.takeShared(scenario.name, waiting, this.store, onPlace);
+      const trial = shared && this.#trialOf(scenario, shared.run);
+      if (trial && trial.verdict.verdict !== "violated" && trial.verdict.verdict !== "unknown") {
+        yield trial;
         continue;
       }
-      // Only a run of its own can accuse a store.
       const alone = await this.#settle(scenario, plan, place);
       const isIdle = !scenario.about.some((action) => alone.run.happened.has(action));
       if (plan.family !== undefined && isIdle) exhausted.add(plan.family);
-      if (inBatch?.verdict.verdict === "violated" && alone.verdict.verdict !== "violated") {
-        this.#runner.endBatches();
-        yield doubtAbout(inBatch.run) ?? alone;
-      } else {
-        yield alone;
-      }
+      yield trial?.verdict.verdict === "violated" ? this.#split(plan, shared!, alone) : alone;
     }
+  }
+
+  /**
+   * The trial of a plan that has violated a rule together with others, and has then run alone. A batch
+   * cannot accuse a store. A chain is a run like any other, and stands if none of its plans fails alone.
+   */
+  #split(plan: Plan, { run, chain }: SharedRun, alone: Trial): Trial {
+    const failsAlone = alone.verdict.verdict === "violated";
+    if (chain !== undefined) {
+      chain.isExplained ||= failsAlone;
+      const stands = !chain.isExplained && plan === chain.plans.at(-1);
+      return stands ? { run: chain.whole, verdict: { verdict: "violated" } } : alone;
+    }
+    if (failsAlone) return alone;
+    this.#runner.endBatches();
+    return doubtAbout(run) ?? alone;
   }
 
   #trialOf(scenario: Scenario, run: Run): Trial {
@@ -260,7 +330,7 @@ export class Suite implements AsyncDisposable {
     return this.#runner.run(scenario.name, plan, (step) => this.#report(scenario, place, step));
   }
 
-  async #conclude(scenario: Scenario, tally: Tally, shown?: Cause): Promise<ScenarioResult> {
+  async #conclude(scenario: Scenario, tally: Tally, shown?: Cause<Run>): Promise<ScenarioResult> {
     const { runs, failures, last, inconclusive } = tally;
     const totals = { ...tally.result, ...scenario.isReplay && { replays: { runs, failures } } };
     const labelOf = ({ plan }: Run) =>
@@ -283,21 +353,31 @@ export class Suite implements AsyncDisposable {
     const result = await describe(shown.run, shown.unexpected);
     if (shown.unexpected.length > 0) return await this.#shrink(scenario, shown, result, describe);
     // A known failure does not make up for the runs that are unknown or untested.
-    if (totals.verdict === "unknown" || totals.verdict === "untested") return totals;
+    if (totals.verdict === "untested") return totals;
+    if (totals.verdict === "unknown") {
+      return { ...totals, ...await keep(inconclusive ?? shown.run) };
+    }
+    if (result.folder) await saveExpected(result.folder, result.failure!.rules, shown.known);
     return { ...result, verdict: "expected", mechanisms: blamedFor(tally.seen) };
   }
 
-  /** Reports an unexpected failure. The suite's first one is also shrunk, if `shrinkSeconds` is set. */
+  /** Reports an unexpected failure. The first of each cause is also shrunk, if `shrinkSeconds` is set. */
   async #shrink(
     scenario: Scenario,
-    { run: first, unexpected: [rule] }: Cause,
+    { run: first, unexpected: [rule] }: Cause<Run>,
     firstResult: ScenarioResult,
     describe: (run: Run, unexpected: readonly string[]) => Promise<ScenarioResult>,
   ): Promise<ScenarioResult> {
     const { shrinkSeconds: seconds, onFailure, onShrinking } = this.#options;
+    this.#onPartial?.(firstResult);
     onFailure?.(firstResult);
-    if (seconds === undefined || this.#team.hasShrunk) return firstResult;
-    this.#team.hasShrunk = true;
+    const { causes, lastingErrors } = this.#team;
+    // A server's error says little, because it is often that of a client which cannot connect.
+    const error = this.store.batches && kindOf(rule!) === "stall" && errorOfStall(first);
+    if (error) lastingErrors.add(gistOf(error));
+    if (causes.some((one) => hasCauseOf(firstResult.failure!, one))) return firstResult;
+    const place = causes.push(firstResult.failure!) - 1;
+    if (seconds === undefined) return firstResult;
     let shortest = first;
     let result = firstResult;
     let tries = 0;
@@ -316,16 +396,19 @@ export class Suite implements AsyncDisposable {
       this.#runner.forgetAllBut(shortest);
       return rules.length > 0;
     };
-    const limits = { isVirtual: hasVirtualTime(this.store), seconds };
+    const fixed = this.#options.variant ?? {};
+    const variants = Object.entries(this.store.variants).filter(([name]) => !(name in fixed));
+    const limits = { isVirtual: hasVirtualTime(this.store), seconds, variants };
     const outcome = await shrunk(first.plan, failsAgain, limits).catch((error) => {
       // The saved run may be shorter by now than the one that was reported.
-      onFailure?.(result);
+      this.#onPartial?.(result);
       if (!(error instanceof AdapterError)) throw error;
       throw new AdapterError(
         `${error.message}\n  ${scenario.name} had violated ${rule} before that`,
       );
     });
     const failure = { ...result.failure!, shrunk: outcome };
+    causes[place] = failure;
     const isShrunk = outcome.isMinimal || shortest !== first;
     return {
       ...result,
@@ -344,6 +427,38 @@ function doubtAbout(run: Run): Trial | undefined {
   const reason = `a run violated ${rule} while it shared its process with other runs, but not ` +
     "alone: keep all state in what `open` returns, or look for a rare bug";
   return rule === undefined ? undefined : { run, verdict: { verdict: "unknown", reason } };
+}
+
+/** The error with which a store has answered during a stall, if it has answered. */
+function errorOfStall({ history }: Run): string | undefined {
+  const [, { error } = {}] = history.entries().find(([, { type }]) => type === "timeout") ?? [];
+  return error?.includes(NO_ANSWER) ? undefined : error;
+}
+
+/** The nodes that have answered the transactions which a run's violations cite, by their lines. */
+function nodesOfCited({ history, values }: Run): Record<number, string> {
+  const cited = new Set(
+    violatedIn(values!).flatMap(({ violation }) => [...violation!.before, violation!])
+      .map(({ line }) => line),
+  );
+  const served = history.entries()
+    .filter(([line, { type, f, node }]) => cited.has(line) && type === "ok" && f === "txn" && node);
+  return Object.fromEntries(served.map(([line, { node }]) => [line, node!]));
+}
+
+/** The result of a scenario that was cut off. Its finished runs count, and it is no pass. */
+function unfinished(result: ScenarioResult): ScenarioResult {
+  if (result.verdict !== "passed") return result;
+  return {
+    ...result,
+    verdict: "unfinished",
+    reason: `cut off after ${countOf(result.runs, "run")}`,
+  };
+}
+
+/** The rules of one kind that a run violates. */
+function violatedOfKind({ violated }: Run, kind: FailureKind): string[] {
+  return violated.map(({ id }) => id).filter((rule) => kindOf(rule) === kind);
 }
 
 function mayHaveLost({ values }: Run): boolean {
@@ -369,6 +484,7 @@ function failureOf(run: Run, unexpected: readonly string[]): Failure {
     values: run.values!,
     ...run.protocol && { protocol: run.protocol.report },
     nodes: run.nodes,
+    answeredBy: nodesOfCited(run),
     ...run.bucket && { bucket: run.bucket },
   };
 }

@@ -21,7 +21,7 @@ Deno.test("a soak is checked while it runs, and ends early at a violation", asyn
   await using suite = await Suite.open(inventing, { seed: 1 });
   const day = soak(86_400);
   const [plan] = suite.plansOf(day) as readonly Plan[];
-  const { failure } = await suite.test(day, [plan!]);
+  const { failure } = await suite.test(day, { plans: [plan!] });
   assert(failure!.rules.includes("values-appear-once"), `${failure!.rules}`);
   assert(failure!.steps.length < plan!.steps.length / 10);
 });

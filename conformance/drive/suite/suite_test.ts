@@ -67,6 +67,20 @@ describe("a scenario passes only if the fault was injected and the store kept it
     assertEquals((await resultOf(lopsided(), "az-down")).failure?.rules, ["store-makes-progress"]);
   });
 
+  it("a scenario fails if the restore of a mark keeps throwing while no fault is in force", async () => {
+    const throwing = () => ({ outcome: "unknown", error: "no such backup" }) as const;
+    const { backtrack: _, ...withoutBacktrack } = diskStore();
+    for (
+      const store of [{ ...diskStore(), backtrack: throwing }, {
+        ...withoutBacktrack,
+        clone: throwing,
+      }]
+    ) {
+      const { failure } = await resultOfSchedule(store, "commit 3; mark v1 m1");
+      assertEquals(failure?.rules, ["store-makes-progress"]);
+    }
+  });
+
   it("a store that never commits ends the test with its own error, whatever the scenario", async () => {
     const transact = () => ({ outcome: "failed", error: "no such file: a.db" }) as const;
     for (const name of ["az-down", "power-cut-after-creation"]) {

@@ -66,6 +66,12 @@ export class Tally {
     for (const action of untestableIn(plan, this.#store)) this.#untested.add(action);
   }
 
+  /** Notes that the cause of a run's violation stays unknown. */
+  addDoubt(run: Run, reason: string): void {
+    this.inconclusive ??= run;
+    if (outranks("unknown", this.#verdict?.verdict)) this.#verdict = { verdict: "unknown", reason };
+  }
+
   /** Adds a run with its verdict. */
   add(run: Run, { verdict, reason = "" }: RunVerdict): void {
     this.#last = run;
@@ -96,7 +102,7 @@ export class Tally {
     const { verdict, reason } = this.#conclusion;
     const expected = [...this.#tried].map((one) => ({ ...one, happened: this.seen.has(one) }));
     const untested = hasCrashStates(this.#store) ? [] : [...this.#untested];
-    const { runsAs, plan, bucket, lacksLargeValues } = this.#last ?? {};
+    const { runsAs, plan, bucket, lacksLargeValues, variantsRead } = this.#last ?? {};
     return {
       name: this.#scenario.name,
       store: this.#store.name,
@@ -115,6 +121,7 @@ export class Tally {
       ...expected.length > 0 && { expected },
       ...bucket && { serverFlaws: bucket.flaws },
       ...runsAs && { runsAs },
+      ...variantsRead && { variantsRead },
     };
   }
 

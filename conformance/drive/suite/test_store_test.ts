@@ -33,7 +33,7 @@ describe("`scenarioSteps` turns scenarios into the steps of a test", () => {
     await assertRejects(
       steps,
       Error,
-      "No scenario applies to this adapter: the store is not on the testbed; the adapter has no clone",
+      "No scenario applies to this adapter: the adapter has no ",
     );
   });
 

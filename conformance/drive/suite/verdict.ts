@@ -6,6 +6,8 @@
  */
 import { RULE_OF_LEVEL } from "../../../spec/history/mod.ts";
 import type { KnownFailure, Store } from "../api/adapter.ts";
+import { isRefusal } from "../run/miss.ts";
+import type { MissedStep } from "../run/operator.ts";
 import type { Run } from "../run/run.ts";
 import { hasMechanism, type Mechanism, MECHANISMS, type Scenario } from "../schedule/scenario.ts";
 import { actionsIn, stepText } from "../schedule/step.ts";
@@ -78,13 +80,29 @@ export function verdictOf(scenario: Scenario, run: Run, store: Store): RunVerdic
   );
   const miss = misses.find(({ kind }) => kind === "unsupported") ?? misses[0];
   if (miss !== undefined) {
-    const reason = `"${stepText(miss.step)}" did not happen: ${miss.reason}`;
+    const reason = missText(miss);
     return miss.kind === "unsupported" ? { verdict: "skipped", reason } : unknown(reason, run);
   }
   const reason = gapIn(scenario, run, store);
   if (reason !== undefined) return unknown(reason, run);
   if (!isIdle) return { verdict: "passed" };
   return { ...unknown(`no run has had any of: ${about.join(", ")}`, run), verdict: "idle" };
+}
+
+/** Why a run without a link of a known failure shows nothing about the first run, if it does not. */
+export function whyNoControl(control: Run, first: Run): string | undefined {
+  if (control.violated.length > 0) return undefined;
+  const missed = first.misses.map(({ step }) => stepText(step));
+  const miss = control.misses.find((one) => isRefusal(one) && !missed.includes(stepText(one.step)));
+  if (miss !== undefined) return missText(miss);
+  return control.doubt ?? control.values!.invariants.find(({ id }) => id === DURABILITY)?.undecided
+    ?.reason;
+}
+
+const DURABILITY = "commit-is-never-lost";
+
+function missText({ step, reason }: MissedStep): string {
+  return `"${stepText(step)}" did not happen: ${reason}`;
 }
 
 /** Adds to the reason the adapter's errors for the kinds of request that never worked. */
@@ -105,7 +123,7 @@ function gapIn({ triggers, script }: Scenario, run: Run, store: Store): string |
   }
   const required = triggers === "consistency" ? RULE_OF_LEVEL[store.consistency] : triggers;
   const idle = run.values!.invariants.find(({ id, verdict }) =>
-    verdict !== "holds" && (id === required || id === "commit-is-never-lost")
+    verdict !== "holds" && (id === required || id === DURABILITY)
   );
   return idle && (idle.undecided?.reason ?? `no read triggered ${idle.id}`);
 }

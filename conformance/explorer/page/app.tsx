@@ -16,7 +16,6 @@ import { TraceView } from "./trace.tsx";
 import { Walk } from "./walk.tsx";
 
 const VIEWS = {
-  ...opening.report && { Report: "report" },
   Stories: "story=",
   Charts: "chart=quorum-write",
   Live: LIVE,
@@ -26,6 +25,10 @@ const VIEWS = {
   Claims: "claims",
 };
 
+/** A page with the report of `drive` is about the user's store, and not about the model. */
+const TABS = opening.report ? { Report: "report", Traces: VIEWS.Traces } : VIEWS;
+const SUBJECT = opening.report?.suite.name ?? "a model of Amazon Aurora’s storage";
+
 function App() {
   const place = placeOrProblem(useAddress() || opening.start || VIEWS.Stories);
   const { value: catalogue = [] } = useAnswer("once", engine.catalogue);
@@ -34,10 +37,10 @@ function App() {
     <>
       <header class="top">
         <h1>
-          Redoubt <small>a model of Amazon Aurora’s storage</small>
+          Redoubt <small>{SUBJECT}</small>
         </h1>
         <nav>
-          {Object.entries(VIEWS).map(([name, address]) => (
+          {Object.entries(TABS).map(([name, address]) => (
             <a key={name} href={`#${address}`} aria-current={name === viewOf(place) && "page"}>
               {name}
             </a>
@@ -81,6 +84,7 @@ function placeOrProblem(address: string): PageLocation | { problem: string } {
   }
 }
 
+if (opening.report) document.title = `Redoubt: ${SUBJECT}`;
 const app = document.getElementById("app")!;
 // Preact would leave the notice that the page is loading.
 app.replaceChildren();

@@ -30,6 +30,7 @@ export function ReportPage({ sheet }: { sheet: ReportSheet | undefined }) {
           <Verdict word={suite.verdict} /> {suite.name} <small>{suite.detail}</small>
         </p>
       </section>
+      {failures.map((one, i) => <Failure key={one.name} {...one} isOpen={i === 0} />)}
       <div class="columns">
         <Panel name="verdicts" title="Mechanisms">
           <Verdicts rows={mechanisms} />
@@ -38,7 +39,6 @@ export function ReportPage({ sheet }: { sheet: ReportSheet | undefined }) {
           <Labelled rows={notes} />
         </Panel>
       </div>
-      {failures.map((one, i) => <Failure key={one.name} {...one} isOpen={i === 0} />)}
       <Panel name="verdicts" title="Scenarios">
         <Verdicts rows={notPassed} />
         {passed.length > 0 && (
@@ -103,11 +103,11 @@ function Failure(
           <Recordings folder={folder} />
         </span>
       </header>
+      <Labelled rows={summary} />
       <p>
         <em>{detail}:</em> {explained(why)}.
       </p>
       <p class="quiet">The rule: {explained(statement)}</p>
-      <Labelled rows={summary} />
       {replay && (
         <dl>
           <dt>Replay</dt>

@@ -1,11 +1,11 @@
 /**
- * The explanation of a failed run: the anomaly, what was lost, the state of the nodes, and how to see
- * it again.
+ * The explanation of a failed run: what was lost, what caused it, the argument, the state of the nodes,
+ * and how to see it again.
  *
  * @module
  */
 import { join } from "node:path";
-import { violatedIn } from "../../../check/report/report.ts";
+import { type ReportedViolation, violatedIn } from "../../../check/report/report.ts";
 import { redoubt } from "../../../cli/installation.ts";
 import {
   countOf,
@@ -27,6 +27,8 @@ import type { ChangedFile, NodeReport } from "../../api/adapter.ts";
 import type { Failure, ScenarioResult } from "../result.ts";
 import { DISKS } from "../../run/folder.ts";
 import type { Recurrence, ShrunkSchedule } from "../../schedule/shrink.ts";
+import { chainOf, kindOf } from "../../schedule/known_failures.ts";
+import { parseStep } from "../../schedule/step_grammar.ts";
 import { variantText } from "../../schedule/variants.ts";
 import { causeRows } from "./crash_states.ts";
 import { faultNamed } from "../../testbed/faults/mod.ts";
@@ -39,6 +41,13 @@ const LOG_LINES = { exited: 6, running: 2 };
 const LOG_COLUMNS = 160;
 /** The most changed files that a failure shows. */
 const FILES_SHOWN = 8;
+
+/** The most faults and operations that a cause names, and the most scenarios that an entry does. */
+const CAUSES_SHOWN = 8;
+const SCENARIOS_SHOWN = 6;
+
+/** The name of a failure's report in its folder. */
+export const REPORT_FILE = "report.md";
 
 const MISTAKE_IN_FILE = "a mistake in the store's file, which would look the same:";
 
@@ -60,9 +69,29 @@ function shrunkText({ steps }: Failure, { from, isMinimal, again }: ShrunkSchedu
     `Run again, it failed ${recurrenceText(again)}.`;
 }
 
-function nodeLines({ name, exit, log = [] }: NodeReport): string[] {
-  const lines = [...new Set(log)].slice(-(exit ? LOG_LINES.exited : LOG_LINES.running))
-    .map((line) => `${name}: ${printable(line.slice(0, LOG_COLUMNS))}`);
+/** A failure's variant, and which parts of it matter. */
+function variantLines({ variant, shrunk }: Failure): string[] {
+  const findings = Object.entries(shrunk?.needsVariant ?? {}).map(([name, isNeeded]) =>
+    `with another ${name}, it ${isNeeded ? "passed" : "failed too"}`
+  );
+  return variant ? [[variantText(variant), ...findings].join("; ")] : [];
+}
+
+/** The nodes behind the transactions that a violation cites. */
+function answeredText({ answeredBy = {} }: Failure, harm: ReportedViolation | undefined): string[] {
+  const named = (harm ? [...harm.before, harm] : []).filter(({ line }) => line in answeredBy);
+  return named.length === 0
+    ? []
+    : [named.map(({ line }) => `T${line} by ${printable(answeredBy[line]!)}`).join(", ")];
+}
+
+/** Beside a loss, the errors of a node that runs are mostly the harmless ones of its start. */
+function nodeLines({ name, exit, log = [], ...node }: NodeReport, isStall: boolean): string[] {
+  const firstError = exit || isStall ? node.firstError : undefined;
+  const last = [...new Set(log)].slice(-(exit ? LOG_LINES.exited : LOG_LINES.running));
+  const lines =
+    (firstError === undefined || last.includes(firstError) ? last : [firstError, ...last])
+      .map((line) => `${name}: ${printable(line.slice(0, LOG_COLUMNS))}`);
   return exit ? [`${name} has ended with ${printable(exit)}`, ...lines] : lines;
 }
 
@@ -89,34 +118,77 @@ function cutLines(nodes: readonly NodeReport[]): string[] {
 }
 
 function evidenceRows(failure: Failure, isHarm: boolean): Row[] {
-  const { values, protocol, commits, nodes, bucket } = failure;
+  const { values, protocol, nodes, bucket } = failure;
   const causes = isHarm && protocol ? violatedIn(protocol).slice(0, 1) : [];
   const broken = causes.map((one) =>
     `${titleOf(one)}: ${printable(one.violation!.why)} (${protocol!.file}:${one.violation!.line})`
   );
   const hints = storeFileHints(failure);
-  const all = countOf(commits, "acknowledged commit");
   return [
-    ["Lost", values.lost ? `${formatCount(values.lost)} of ${all}` : []],
+    ["Answered", answeredText(failure, harmOf(failure))],
     ["Protocol", broken],
     ["Clients", values.verdict === "violated" ? [] : "saw nothing wrong in this run"],
     ["Power cut", cutLines(nodes)],
     ["Requests", bucket?.writes.map(printable) ?? []],
     ["Usual fix", REQUEST_FAULTS.find(({ name }) => failure.chain.includes(name))?.fix ?? []],
-    ["Logs", nodes.flatMap(nodeLines)],
+    ["Logs", nodes.flatMap((node) => nodeLines(node, kindOf(failure.rules[0]!) === "stall"))],
     // Only a store on the testbed has a file, and only that reports its nodes.
     ["Rule out", hints.length > 0 && nodes.length > 0 ? [MISTAKE_IN_FILE, ...hints] : []],
   ];
 }
 
-type Failed = Pick<ScenarioResult, "failure" | "folder" | "replays" | "crashStates">;
+type Failed = Pick<ScenarioResult, "failure" | "folder" | "replays" | "crashStates" | "script">;
 
-/** Explains a failure by its first rule. */
+/** The violation of a failure's first rule, if its clients have seen it. */
+export function harmOf({ rules: [rule], values }: Failure): ReportedViolation | undefined {
+  return values.invariants.find(({ id }) => id === rule)?.violation;
+}
+
+/** What a failure has cost the store's user. */
+export function lossText(failure: Failure): string {
+  const { rules: [rule], values: { lost }, commits } = failure;
+  const harm = harmOf(failure);
+  if (lost) return `${formatCount(lost)} of ${countOf(commits, "acknowledged commit")}`;
+  if (harm === undefined) return "nothing that clients saw, but the protocol is broken";
+  const why = printable(harm.why);
+  if (rule !== "store-makes-progress") return `correct answers (${why})`;
+  return `access to the data (${why.replace("stall: after this, ", "")})`;
+}
+
+/** Was a failure's first rule violated only after the last step of its schedule? */
+function isAfterRestart(failure: Failure): boolean {
+  return (harmOf(failure)?.line ?? 0) > failure.endOfSchedule;
+}
+
+/** The faults and operations that have led to a failure. */
+export function causeText(failure: Failure): string {
+  const { steps, shrunk, crash } = failure;
+  if (crash !== undefined) return printable(crash.cause);
+  const links = steps.filter((step) => chainOf([parseStep(step)]).length > 0);
+  const omitted = links.length - CAUSES_SHOWN;
+  const shown = omitted > 1 ? [`${omitted} earlier steps`, ...links.slice(omitted)] : links;
+  if (isAfterRestart(failure)) shown.push("the restart that ends every run");
+  if (shown.length === 0) return "no fault and no operation: transactions are enough";
+  return shown.join(", then ") + (shrunk?.isMinimal || shown.length === 1 ? "" : "; fewer may do");
+}
+
+function seenText(all: readonly ScenarioResult[]): string[] {
+  const names = all.slice(0, SCENARIOS_SHOWN).map(({ name }) => name);
+  const rest = all.length > names.length ? `, and ${all.length - names.length} more` : "";
+  return all.length > 1 ? [`${countOf(all.length, "scenario")}: ${names.join(", ")}${rest}`] : [];
+}
+
+/**
+ * Explains a failure by its first rule.
+ *
+ * @param sameCause All failures that seem to have this cause.
+ */
 export function explanationOf(
   { failure, folder, replays, crashStates }: Failed,
   replayOf?: (folder: string) => string,
+  sameCause: readonly ScenarioResult[] = [],
 ): Violation {
-  const { rules: [rule], values, protocol, steps, seed, variant, shrunk, nodes, crash } = failure!;
+  const { rules: [rule], values, protocol, steps, seed, shrunk, nodes, crash } = failure!;
   const isHarm = violatedIn(values).some(({ id }) => id === rule);
   const { consistency, ...report } = isHarm ? values : protocol!;
   // A stall or a missing quorum is no matter of the consistency level.
@@ -129,21 +201,23 @@ export function explanationOf(
   const all = violatedIn(file);
   const first = all.find(({ id }) => id === rule)!;
   const violation = violationInTrace(file, first, all.filter((one) => one !== first));
-  const isAfterRestart = isHarm && first.violation!.line > failure!.endOfSchedule;
-  const ending = isAfterRestart ? ", then the restart and the restores that end every run" : "";
+  const ending = isAfterRestart(failure!)
+    ? ", then the restart and the restores that end every run"
+    : "";
   const disks = nodes.length > 0 && failure!.bucket === undefined
     ? `, with the contents of the disks in ${DISKS}/`
     : "";
   return {
     ...violation,
-    argument: [
-      ...violation.argument,
-      ...evidenceRows(failure!, isHarm),
-      ...crash ? causeRows(crash, crashStates) : [],
+    lead: [
+      ["Lost", lossText(failure!)],
+      ...crash ? causeRows(crash, crashStates) : [["Cause", causeText(failure!)] as const],
+      ["Seen in", seenText(sameCause)],
     ],
+    argument: [...violation.argument, ...evidenceRows(failure!, isHarm)],
     steps: [
       ["Schedule", `${scheduleText(steps)}${ending} (seed ${seed})`],
-      ["Variant", variant ? variantText(variant) : []],
+      ["Variant", variantLines(failure!)],
       ["Replayed", replays ? `it failed ${recurrenceText(replays)}` : []],
       ["Shrunk", shrunk ? shrunkText(failure!, shrunk) : []],
       ["Kept in", folder ? `${folder}${disks}` : []],
@@ -152,18 +226,25 @@ export function explanationOf(
   };
 }
 
-/** Formats a failure. */
+/** Formats a failure. The parameters are those of {@link explanationOf}. */
 export function failureLines(
   result: Failed,
   page: Page,
   replayOf?: (folder: string) => string,
+  sameCause?: readonly ScenarioResult[],
 ): string[] {
-  const lines = violationLines(explanationOf(result, replayOf), page);
-  const { folder, failure, crashStates } = result;
+  const lines = violationLines(explanationOf(result, replayOf, sameCause), page);
+  const { folder, failure, crashStates, script } = result;
   if (folder === undefined || replayOf === undefined) return lines;
   const open = replayOf(folder).replace("--replay", "--open --replay");
   const hasState = failure!.crash !== undefined && crashStates !== undefined;
-  return [...lines, ...hasState ? [unwrappedRow("Open", open, page)] : [], checkRow(folder, page)];
+  return [
+    ...lines,
+    ...hasState ? [unwrappedRow("Open", open, page)] : [],
+    checkRow(folder, page),
+    ...script ? [unwrappedRow("Script", script, page)] : [],
+    unwrappedRow("Report", join(folder, REPORT_FILE), page),
+  ];
 }
 
 /** The command that checks a saved run again. */
@@ -189,13 +270,11 @@ const OF_TRANSACTIONS =
  * a mistake from a bug of the store, so the report asks the user to rule it out.
  */
 function storeFileHints(failure: Failure): string[] {
-  const { rules: [rule], values, unprovoked, chain, steps, endOfSchedule } = failure;
-  const violation = values.invariants.find(({ id }) => id === rule)?.violation;
-  if (violation === undefined || rule === "store-makes-progress" || failure.crash) return [];
+  const { rules: [rule], unprovoked, chain, steps } = failure;
+  if (harmOf(failure) === undefined || rule === "store-makes-progress" || failure.crash) return [];
   const hints: string[] = [];
-  const hasNoFault = !chain.some((link) => faultNamed(link) ?? requestFaultNamed(link)) &&
-    violation.line <= endOfSchedule;
-  if (hasNoFault || unprovoked.includes(rule!)) {
+  const hasNoFault = !chain.some((link) => faultNamed(link) ?? requestFaultNamed(link));
+  if ((hasNoFault || unprovoked.includes(rule!)) && !isAfterRestart(failure)) {
     hints.push(`No fault came first. ${WITHOUT_FAULTS[rule!] ?? OF_TRANSACTIONS}.`);
   }
   if (steps.some((step) => /^during .*%/.test(step))) {

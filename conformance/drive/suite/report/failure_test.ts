@@ -1,12 +1,15 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { capturedIo, PLAIN_PAGE } from "../../../cli/terminal.ts";
+import { PLAIN_PAGE } from "../../../cli/terminal.ts";
 import { inTempFolder } from "../../../cli/testing/commands.ts";
 import { losingStore } from "../../testing/losing_stores.ts";
 import { diskStore, resultOfSchedule } from "../../testing/stores.ts";
 import type { Adapter } from "../../api/adapter.ts";
 import { failureLines } from "./failure.ts";
-import { printedProgress } from "./progress.ts";
+import { driveReport } from "./report.ts";
+import { driveReportText } from "./text.ts";
+import { runScenarios } from "../jobs.ts";
+import { selectScenarios } from "../../schedule/select.ts";
 
 /** A node that has exited after a power cut, and whose disk has one file. */
 const inspect: Adapter["inspect"] = ({ keep }) => {
@@ -66,16 +69,26 @@ describe("a failure explains itself", () => {
     assert(!(await textOf("cut-power", LOSS)).includes("Rule out"));
   });
 
-  it("five failures are explained, and a later one only if it violates another rule", async () => {
-    const loss = await resultOfSchedule(losingStore(["cut-power"]), LOSS);
-    const neverRestarting: Adapter = { ...diskStore(), restart: () => ({ outcome: "failed" }) };
-    const stall = await resultOfSchedule(neverRestarting, LOSS);
-    const { io, written } = capturedIo();
-    const progress = printedProgress(io, 7, false, () => "");
-    for (const result of [...Array(6).fill(loss), stall]) progress.onResult(result);
-    assertEquals(written.out.match(/(?<=VIOLATED +)\S+/g), [
-      ...Array(5).fill("commit-is-never-lost"),
-      "store-makes-progress",
+  it("a failure opens with what was lost and its cause, also if that is the closing restart", async () => {
+    const result = await resultOfSchedule({ ...losingStore(["crash"]), inspect }, "commit 3");
+    const text = failureLines(result, PLAIN_PAGE).join("\n");
+    assertMatch(text, /Lost +\d+ of .*\n +Cause +the restart that ends every run\n[^]*Given/);
+    assert(!text.includes("No fault came first"), text);
+  });
+
+  it("the failures of one cause are one entry with a count, and another cause has its own", async () => {
+    const scenarios = selectScenarios([
+      "power-cut-under-load",
+      "power-cut-after-restart",
+      "power-cut-after-failover",
+      "disk-full",
     ]);
+    const store = losingStore(["cut-power", "fill-disk"]);
+    const findings = await runScenarios(store, scenarios, { seed: 1, shrinkSeconds: 60 });
+    const report = driveReport(scenarios, findings, "");
+    assertEquals(report.causes.map(({ length }) => length), [3, 1]);
+    const text = driveReportText(report, PLAIN_PAGE);
+    assertEquals(text.match(/^VIOLATED/gm)!.length, 2);
+    assertMatch(text, /Cause +cut-power all\n +Seen in +3 scenarios: power-cut-under-load/);
   });
 });

@@ -1,16 +1,12 @@
 /**
- * What `drive` prints while it runs: progress, a line for each scenario, and its failures.
+ * What `drive` prints while it runs: progress, and a line for each verdict.
  *
  * @module
  */
-import { type Io, pageFor, statusLine, textOf } from "../../../cli/terminal.ts";
+import { type Io, pageFor, statusLine } from "../../../cli/terminal.ts";
 import type { JobOptions } from "../jobs.ts";
 import type { ScenarioResult } from "../result.ts";
-import { failureLines } from "./failure.ts";
 import { isSummedUp, scenarioLine } from "./text.ts";
-
-/** The number of failures that are explained in any case. A later one must violate another rule. */
-const FAILURES_EXPLAINED = 5;
 
 /** The least time between two lines of progress in a pipe. Unit: milliseconds. */
 const PIPE_MS = 5000;
@@ -20,7 +16,7 @@ const SILENCE_MS = 10_000;
 
 /** The callbacks that print a suite's progress, and `done`, which clears the progress line. */
 export type Progress =
-  & Required<Pick<JobOptions, "onProgress" | "onShrinking" | "onFailure" | "onResult">>
+  & Required<Pick<JobOptions, "onStart" | "onProgress" | "onShrinking" | "onFailure" | "onResult">>
   & { readonly done: () => void };
 
 /**
@@ -29,22 +25,20 @@ export type Progress =
  */
 export function printedProgress(
   io: Io,
-  total: number,
   isJson: boolean,
-  replayOf: (folder: string) => string,
   now = () => performance.now(),
 ): Progress {
   const status = statusLine(io);
   const page = pageFor(io);
   const announced = new Set<string>();
-  const explained = new Set<string>();
+  let total = 1;
   let finished = 0;
-  let failures = 0;
   let lastLine = -Infinity;
   let silentSince = now();
   const announce = (result: ScenarioResult) => {
+    // A scenario that has failed does not run again with a new seed.
     if (announced.has(result.name) || isSummedUp(result)) return;
-    announced.add(result.name);
+    if (result.verdict === "failed") announced.add(result.name);
     if (isJson && result.verdict !== "failed") return;
     silentSince = now();
     status.done();
@@ -53,8 +47,11 @@ export function printedProgress(
   };
   return {
     done: status.done,
+    onStart(_, applicable) {
+      total = applicable;
+    },
     onProgress(text) {
-      const line = `${finished + 1}/${total}  ${text}`;
+      const line = `${finished % total + 1}/${total}  ${text}`;
       status.show(() => line);
       if (io.terminal || now() - silentSince < SILENCE_MS) return;
       silentSince = now();
@@ -68,18 +65,8 @@ export function printedProgress(
     },
     onFailure: announce,
     onResult(result) {
-      finished++;
+      if (!isSummedUp(result)) finished++;
       announce(result);
-      if (isJson || result.verdict !== "failed") return;
-      const { rules, crash } = result.failure!;
-      // The scenarios with crash states mostly find the same cause.
-      const rule = crash?.fix ?? rules[0]!;
-      if (crash !== undefined && explained.has(rule)) return;
-      failures++;
-      if (failures > FAILURES_EXPLAINED && explained.has(rule) && !result.failure!.shrunk) return;
-      explained.add(rule);
-      status.done();
-      io.out(textOf(["", ...failureLines(result, page, replayOf), ""]));
     },
   };
 }

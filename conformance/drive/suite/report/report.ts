@@ -6,6 +6,7 @@
 import type { Level } from "../../../../spec/history/mod.ts";
 import { type KnownFailure, NEEDS_ROOT, type Store } from "../../api/adapter.ts";
 import { decisiveRules, type ScenarioResult, type ScenarioVerdict } from "../result.ts";
+import { byCause } from "../same_cause.ts";
 import { ACTIONS } from "../../schedule/actions.ts";
 import { type Mechanism, MECHANISMS, type Scenario } from "../../schedule/scenario.ts";
 import { lackFor, whyUnavailable } from "../../schedule/support.ts";
@@ -22,14 +23,20 @@ export interface DriveReport {
   /** Whose rights the store had, if the adapter can tell. */
   readonly runsAs?: string;
   /**
-   * The worst verdict. It is `unknown` if every scenario is skipped or one was not run, and `error` if
-   * there is an `error`.
+   * The worst verdict. It is `unknown` if no scenario has run to its end, or if one has not although
+   * time was left, and `error` if there is an `error`.
    */
   readonly verdict: ScenarioVerdict | "error";
   /** The adapter's error that ended the suite. */
   readonly error?: string;
-  /** The scenarios that have no result, because of an error, an interrupt or `--fail-fast`. */
+  /** The scenarios that have no result, because of an error, an interrupt, `--fail-fast` or `--time`. */
   readonly notRun: readonly string[];
+  /** Present if `--time` has ended the suite. */
+  readonly isTimeUp?: true;
+  /** The names of the failed scenarios, in one list for each cause. The first of a list explains it. */
+  readonly causes: readonly (readonly string[])[];
+  /** The store's variants that its file has never read, so that no run has tested their values. */
+  readonly unreadVariants: readonly string[];
   readonly mechanisms: readonly { readonly name: Mechanism; readonly verdict: ScenarioVerdict }[];
   /** Every kind of fault, so that a pass says what it is worth. */
   readonly faults: readonly ReportedFault[];
@@ -63,6 +70,7 @@ export const BY_SEVERITY: readonly ScenarioVerdict[] = [
   "untested",
   "expected",
   "passed",
+  "unfinished",
   "skipped",
 ];
 
@@ -80,6 +88,7 @@ export interface Findings {
   /** Absent if the adapter did not start. */
   readonly store?: Store | undefined;
   readonly results: readonly ScenarioResult[];
+  readonly isTimeUp?: boolean;
   /** The message of the adapter's error that ended the suite. */
   readonly error?: string | undefined;
 }
@@ -91,14 +100,21 @@ export interface Findings {
  */
 export function driveReport(
   selected: readonly Scenario[],
-  { store, results, error }: Findings,
+  { store, results, error, isTimeUp }: Findings,
   command: string,
 ): DriveReport {
-  const resultOf = ({ name }: Scenario) => results.find((one) => one.name === name);
-  const scenarios = withoutBystanders(selected.flatMap((one) => resultOf(one) ?? []));
+  const resultOf = ({ name }: Scenario) =>
+    results.find((one) => one.name === name && one.seed === undefined);
+  const scenarios = withoutBystanders([
+    ...selected.flatMap((one) => resultOf(one) ?? []),
+    ...results.filter(({ seed }) => seed !== undefined),
+  ]);
   const notRun = selected.filter((one) => !resultOf(one)).map(({ name }) => name);
   const worst = worstOf(scenarios);
-  const isOpen = worst === "skipped" || worst !== "failed" && notRun.length > 0;
+  const unreadVariants = store ? unreadVariantsOf(scenarios, store) : [];
+  const isCutOff = notRun.length > 0 || scenarios.some(({ verdict }) => verdict === "unfinished");
+  const isOpen = worst === "skipped" || worst === "unfinished" ||
+    worst !== "failed" && (isCutOff && !isTimeUp || unreadVariants.length > 0);
   const runsAs = scenarios.find((one) => one.runsAs)?.runsAs;
   const serverFlaws = scenarios.find((one) => one.serverFlaws)?.serverFlaws;
   return {
@@ -109,6 +125,9 @@ export function driveReport(
     verdict: error ? "error" : isOpen ? "unknown" : worst,
     ...error && { error },
     notRun,
+    ...isTimeUp && { isTimeUp },
+    causes: byCause(scenarios).map((same) => same.map(({ name }) => name)),
+    unreadVariants,
     mechanisms: MECHANISMS.map((name) => ({ name, verdict: worstOf(testing(name, scenarios)) })),
     faults: store ? faultsOf(scenarios, store) : [],
     untested: store ? untestedClaims(scenarios, store, command) : [],
@@ -127,6 +146,12 @@ function withoutBystanders(results: readonly ScenarioResult[]): ScenarioResult[]
       ? { ...one, mechanisms: ["ordered commit"] }
       : one
   );
+}
+
+function unreadVariantsOf(scenarios: readonly ScenarioResult[], { variants }: Store): string[] {
+  const known = scenarios.flatMap(({ variantsRead }) => variantsRead ? [variantsRead] : []);
+  if (known.length === 0) return [];
+  return Object.keys(variants).filter((name) => !known.flat().includes(name));
 }
 
 function faultsOf(scenarios: readonly ScenarioResult[], store: Store): ReportedFault[] {

@@ -150,7 +150,9 @@ describe("the report of `drive` distinguishes a store's known failures from new 
     const scenarios = selectScenarios(["power-cut-after-first-commit"]);
     const findings = await runScenarios(store(), scenarios, { seed: 1, shrinkSeconds: 60 });
     assertMatch(
-      driveReportText(driveReport(scenarios, findings, ""), PLAIN_PAGE, "known.txt"),
+      driveReportText(driveReport(scenarios, findings, ""), PLAIN_PAGE, {
+        expectFile: "known.txt",
+      }),
       /to known.txt:\n {2}loss after cut-power\n/,
     );
   });

@@ -12,6 +12,7 @@ import type {
 } from "../../../explorer/report_sheet.ts";
 import type { ScenarioResult } from "../result.ts";
 import { crashStateRows } from "./crash_states.ts";
+import { byCause } from "../same_cause.ts";
 import { explanationOf } from "./failure.ts";
 import { BY_SEVERITY, type DriveReport } from "./report.ts";
 import {
@@ -22,7 +23,9 @@ import {
   serverText,
   sizeText,
   summedUp,
+  unreadVariantsText,
   variantsText,
+  whyNotRun,
 } from "./text.ts";
 
 type ReplayOf = (folder: string) => string;
@@ -38,16 +41,22 @@ function rowOf(scenario: ScenarioResult): VerdictRow {
   return { name, verdict, folder, detail: detailOf(scenario) };
 }
 
-function failureOf(scenario: ScenarioResult, replayOf: ReplayOf): FailureSheet {
-  const { invariant, at, argument, steps = [], replay } = explanationOf(scenario, replayOf);
+/** The entry for the failures with one cause. */
+function failureOf(same: readonly ScenarioResult[], replayOf: ReplayOf): FailureSheet {
+  const scenario = same[0]!;
+  const { invariant, lead = [], at, argument, steps = [], replay } = explanationOf(
+    scenario,
+    replayOf,
+    same,
+  );
   const known = scenario.verdict === "expected" ? scenario.expected! : [];
   const causes = known.filter(({ happened }) => happened).map(({ cause }) => cause);
   return {
     ...rowOf(scenario),
     statement: invariant.statement,
     why: at!.why,
-    summary: linesOf([["Cause", causes], ...steps]),
-    evidence: linesOf(argument),
+    summary: linesOf([...lead, ["Known", causes]]),
+    evidence: linesOf([...argument, ...steps]),
     replay,
   };
 }
@@ -59,9 +68,12 @@ function notesOf(report: DriveReport): LabelledLines[] {
     ["Error", error?.split("\n") ?? []],
     [
       "Not run",
-      notRun.length > 0 ? `${countOf(notRun.length, "scenario")}: the suite stopped early` : [],
+      notRun.length > 0 ? `${countOf(notRun.length, "scenario")}: ${whyNotRun(report)}` : [],
     ],
-    ["Untested", untested.map(({ faults, reason }) => `${faults.join(", ")}: ${reason}`)],
+    ["Untested", [
+      ...untested.map(({ faults, reason }) => `${faults.join(", ")}: ${reason}`),
+      ...unreadVariantsText(report),
+    ]],
     ["Faults", happened.map(({ name, count }) => `${name} ${count}`).join(", ") || "none"],
     ...crashStateRows(report),
     ["Variants", variantsText(report)],
@@ -78,6 +90,7 @@ export function reportSheet(report: DriveReport, replayOf: ReplayOf): ReportShee
   const rank = (one: ScenarioResult) => BY_SEVERITY.indexOf(one.verdict);
   const listed = [...scenarios.filter((one) => !isSummedUp(one)), ...summedUp(scenarios)]
     .sort((a, b) => rank(a) - rank(b));
+  const expected = listed.filter(({ verdict }) => verdict === "expected").map((one) => [one]);
   return {
     suite: {
       name: store,
@@ -85,8 +98,9 @@ export function reportSheet(report: DriveReport, replayOf: ReplayOf): ReportShee
       detail: consistency ? `${consistency}, ${sizeText(scenarios)}` : "",
     },
     notes: notesOf(report),
-    mechanisms: mechanisms.map((one) => ({ ...one, detail: countsText(one.name, scenarios) })),
-    failures: listed.filter(({ failure }) => failure).map((one) => failureOf(one, replayOf)),
+    mechanisms: mechanisms.filter(({ verdict }) => verdict !== "skipped")
+      .map((one) => ({ ...one, detail: countsText(one.name, scenarios) })),
+    failures: [...byCause(scenarios), ...expected].map((same) => failureOf(same, replayOf)),
     notPassed: listed.filter(({ verdict }) => verdict !== "passed").map(rowOf),
     passed: listed.filter(({ verdict }) => verdict === "passed").map(rowOf),
   };

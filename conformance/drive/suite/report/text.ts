@@ -15,12 +15,13 @@ import {
   unwrappedRow,
 } from "../../../cli/terminal.ts";
 import type { ScenarioResult, ScenarioVerdict } from "../result.ts";
+import { byCause } from "../same_cause.ts";
 import { kindOf, knownFailureText } from "../../schedule/known_failures.ts";
 import type { Mechanism, Scenario } from "../../schedule/scenario.ts";
 import { SCENARIOS } from "../../schedule/select.ts";
-import { stepText } from "../../schedule/step.ts";
+import { type Schedule, stepText } from "../../schedule/step.ts";
 import { crashStateRows, extentText } from "./crash_states.ts";
-import { checkRow, recurrenceText } from "./failure.ts";
+import { checkRow, failureLines, recurrenceText, REPORT_FILE } from "./failure.ts";
 import { BY_SEVERITY, type DriveReport, knownFailuresIn, testing } from "./report.ts";
 
 /** The word and style of each verdict. */
@@ -30,6 +31,7 @@ const VERDICTS: Readonly<Record<ScenarioVerdict, readonly [word: string, look: k
   untested: ["untested", "unsure"],
   expected: ["expected", "unsure"],
   passed: ["passed", "good"],
+  unfinished: ["cut off", "unsure"],
   skipped: ["skipped", "faint"],
 };
 
@@ -50,7 +52,8 @@ export function detailOf(result: ScenarioResult): string {
 
 /** One scenario in one line. */
 export function scenarioLine(scenario: ScenarioResult, { style }: Page): string {
-  const detail = style.faint(detailOf(scenario));
+  const seed = scenario.seed === undefined ? "" : `; seed ${scenario.seed}`;
+  const detail = style.faint(detailOf(scenario) + seed);
   return `  ${verdictWord(scenario.verdict, style)}  ${scenario.name.padEnd(40)}  ${detail}\n`;
 }
 
@@ -59,37 +62,88 @@ export function isSummedUp({ verdict, runs }: ScenarioResult): boolean {
   return verdict === "skipped" || verdict === "untested" && runs === 0;
 }
 
-/** Formats a scenario for `drive --list`. */
-export function scenarioText({ name, mechanisms, summary, script }: Scenario, page: Page): string {
+/** Formats a scenario for `drive --list`, with the schedules of its runs if those are known. */
+export function scenarioText(
+  { name, mechanisms, summary, run }: Scenario,
+  schedules: readonly Schedule[],
+  page: Page,
+): string {
+  const labelOf = (i: number) => schedules.length > 1 || run ? `Run ${run ?? i + 1}` : "Schedule";
   return textOf([
     `${page.style.strong(name)}  ${page.style.faint(mechanisms.join(", "))}`,
     ...indented(summary, page),
-    ...labelled("Schedule", script?.map(stepText).join("; ") ?? [], page, "faint"),
+    ...schedules.flatMap((steps, i) =>
+      labelled(labelOf(i), steps.map(stepText).join("; "), page, "faint")
+    ),
   ]);
 }
 
+/** What the end of a report has besides its verdicts. */
+export interface DriveTextOptions {
+  /** The file of `--expect`, for which a line is suggested. */
+  readonly expectFile?: string | undefined;
+  /** True to leave out what was skipped and why, the saved runs, and how the faults were made. */
+  readonly isBrief?: boolean;
+  readonly replayOf?: (folder: string) => string;
+}
+
 /**
- * Formats the end of a report: what was skipped, the saved runs, the known failures, the table of
- * mechanisms, and the faults.
- *
- * @param expectFile The file of `--expect`, for which a line is suggested.
+ * Formats the end of a report: an entry for each cause of failures, what was skipped or not run, the
+ * known failures, the table of mechanisms, and the faults.
  */
-export function driveReportText(report: DriveReport, page: Page, expectFile?: string): string {
-  const { scenarios, notRun } = report;
-  const kept = scenarios.flatMap(({ folder }) => folder ? `  ${folder}` : []);
+export function driveReportText(
+  report: DriveReport,
+  page: Page,
+  options: DriveTextOptions = {},
+): string {
+  const { expectFile, isBrief, replayOf } = options;
+  const { scenarios } = report;
+  const causes = byCause(scenarios);
+  const skipped = summedUp(scenarios).filter(({ verdict }) => !isBrief || verdict !== "skipped");
+  const kept = scenarios.filter(({ verdict }) => !isBrief || verdict === "unknown")
+    .flatMap(({ folder }) => folder ? `  ${folder}` : []);
   const paragraphs = [
-    kept.length > 0 ? ["Runs that are kept, each failure with its explanation.txt:", ...kept] : [],
+    ...causes.map((same) =>
+      failureLines(same.find(({ script }) => script) ?? same[0]!, page, replayOf, same)
+    ),
+    kept.length > 0 ? [`Runs that are kept, each failure with its ${REPORT_FILE}:`, ...kept] : [],
     ...knownFailuresIn(scenarios).map((known) => knownLines(known, page)),
     expectFile === undefined ? [] : linesToExpect(scenarios, expectFile),
-    notRun.length > 0 ? [`Stopped early: ${countOf(notRun.length, "scenario")} not run.`] : [],
+    notRunLines(report, page),
     tableLines(report, page),
-    faultLines(report, page),
+    isBrief ? briefFaultLines(report, page) : faultLines(report, page),
+    labelled("Untested", unreadVariantsText(report), page, "unsure"),
     untestedLines(report, page),
   ];
   return textOf([
-    ...summedUp(scenarios).map((one) => scenarioLine(one, page)),
+    ...skipped.map((one) => scenarioLine(one, page)),
     ...paragraphs.flatMap((lines) => lines.length > 0 ? ["", ...lines] : []),
   ]);
+}
+
+/** The most scenarios that the terminal names as not run. */
+const NOT_RUN_SHOWN = 6;
+
+/** Why a suite has left some scenarios out. */
+export function whyNotRun({ isTimeUp }: DriveReport): string {
+  return isTimeUp ? "the time was up" : "the suite stopped early";
+}
+
+function notRunLines(report: DriveReport, page: Page): string[] {
+  const { notRun } = report;
+  if (notRun.length === 0) return [];
+  const more = notRun.length - NOT_RUN_SHOWN;
+  const names = notRun.slice(0, NOT_RUN_SHOWN).join(", ") +
+    (more > 0 ? `, and ${more} more, which --json lists` : "");
+  const text = `${countOf(notRun.length, "scenario")}, because ${whyNotRun(report)}: ${names}`;
+  return labelled("Not run", text, page, "unsure");
+}
+
+/** Says which variants no run has tested. */
+export function unreadVariantsText({ unreadVariants }: DriveReport): string[] {
+  return unreadVariants.map((name) =>
+    `the variant ${name}: the store's file never reads it, so all its values ran alike`
+  );
 }
 
 /** One result for each reason why scenarios did not run. */
@@ -149,7 +203,10 @@ export function countsText(mechanism: Mechanism, scenarios: readonly ScenarioRes
     const { length } = own.filter(({ verdict }) => verdict === wanted);
     return length === 0 ? [] : `${length} ${wanted === "expected" ? "expected to fail" : wanted}`;
   });
-  return counts.join(", ") || whyNoVerdict(mechanism, scenarios);
+  if (own.length === 0) return whyNoVerdict(mechanism, scenarios);
+  if (own.some(({ verdict }) => verdict !== "skipped")) return counts.join(", ");
+  const reasons = [...Map.groupBy(own, detailOf)].sort(([, a], [, b]) => b.length - a.length);
+  return reasons[0]![0];
 }
 
 /** The table of mechanism against verdict. */
@@ -184,8 +241,9 @@ export function omissionsText({ faults, untested, scenarios }: DriveReport): str
 }
 
 /** How many runs each of the store's variants and kinds has had: a line for each subject. */
-export function variantsText({ scenarios }: DriveReport): string[] {
-  const counts = scenarios.flatMap(({ variants = {} }) => Object.entries(variants));
+export function variantsText({ scenarios, unreadVariants }: DriveReport): string[] {
+  const counts = scenarios.flatMap(({ variants = {} }) => Object.entries(variants))
+    .filter(([variant]) => !unreadVariants.includes(variant.split("=")[0]!));
   const totals = [...Map.groupBy(counts, ([variant]) => variant)].map(([variant, all]) => {
     const [subject, value] = variant.split(/[=:]/);
     return {
@@ -208,15 +266,30 @@ export function serverText({ serverFlaws }: DriveReport): string[] {
 /** A space at which a line is not wrapped. */
 const NO_BREAK = "\u00a0";
 
-/** Formats the faults that happened, and one line for each reason why others did not. */
-function faultLines(report: DriveReport, page: Page): string[] {
-  const { faults, runsAs } = report;
+function happenedLines({ faults }: DriveReport, page: Page): string[] {
   const tested = faults.filter(({ count }) => count > 0).map(({ name, count }) =>
     `${name} ${count}`.replaceAll(" ", NO_BREAK)
   );
-  const happened = labelled("Faults", tested.join(", ") || "none", page);
+  return labelled("Faults", tested.join(", ") || "none", page)
+    .map((line) => line.replaceAll(NO_BREAK, " "));
+}
+
+/** Formats the faults that happened, and counts what the rest of the report has. */
+function briefFaultLines(report: DriveReport, page: Page): string[] {
+  const skipped = report.scenarios.filter(({ verdict }) => verdict === "skipped").length;
+  const absent = report.faults.filter(({ count }) => count === 0).length;
+  const rest = `${countOf(absent, "kind")} of fault and ${countOf(skipped, "scenario")}`;
   return [
-    ...happened.map((line) => line.replaceAll(NO_BREAK, " ")),
+    ...happenedLines(report, page),
+    ...labelled("Without", `${rest}; --verbose says which, and why`, page),
+  ];
+}
+
+/** Formats the faults that happened, and one line for each reason why others did not. */
+function faultLines(report: DriveReport, page: Page): string[] {
+  const { runsAs } = report;
+  return [
+    ...happenedLines(report, page),
     ...labelledRows(crashStateRows(report), page),
     ...labelled("Variants", variantsText(report), page),
     ...labelled("Without", omissionsText(report), page),

@@ -1,0 +1,52 @@
+/**
+ * Completes the folder of each failure for the maintainers of its store: a report, the store's file,
+ * and for each cause a script that runs without Redoubt, where one can.
+ *
+ * @module
+ */
+import { writeFile } from "node:fs/promises";
+import { join, relative } from "node:path";
+import type { Store } from "../api/adapter.ts";
+import type { StoreModule } from "../stores/import_store.ts";
+import { REPORT_FILE } from "./report/failure.ts";
+import { type ReportContext, reportMarkdown } from "./report/markdown.ts";
+import type { ScenarioResult } from "./result.ts";
+import { byCause } from "./same_cause.ts";
+import { keepStore, mayHaveScript, writeScript } from "./script/mod.ts";
+
+/** The most failures of one cause whose script is tried. */
+const TRIALS = 3;
+
+/** What the folders need besides the results. */
+export interface FolderOptions extends Pick<ReportContext, "replayOf" | "fileSystem"> {
+  readonly store: Store;
+  /** The store's file, if it has one. */
+  readonly source: StoreModule | undefined;
+  /** After an interrupt, no script is tried. */
+  readonly signal: AbortSignal;
+}
+
+/** Writes the files, and returns the results with the commands of their scripts. */
+export async function completeFolders(
+  results: readonly ScenarioResult[],
+  { store, source, signal, ...context }: FolderOptions,
+): Promise<ScenarioResult[]> {
+  const saved = results.filter(({ failure, folder }) => failure && folder);
+  const expected = saved.filter(({ verdict }) => verdict === "expected").map((one) => [one]);
+  const completed = new Map<ScenarioResult, ScenarioResult>();
+  for (const sameCause of [...byCause(saved), ...expected]) {
+    let trials = TRIALS;
+    for (const result of sameCause) {
+      const copy = source && keepStore(result.folder!, source);
+      const isTried = copy && trials > 0 && !signal.aborted &&
+        mayHaveScript(result.failure!, store);
+      const script = isTried ? await writeScript(result, source, store) : undefined;
+      if (isTried) trials = script === undefined ? trials - 1 : 0;
+      completed.set(result, { ...result, ...script && { script } });
+      const storeFile = copy && relative(result.folder!, copy.main);
+      const text = reportMarkdown(completed.get(result)!, { ...context, sameCause, storeFile });
+      await writeFile(join(result.folder!, REPORT_FILE), text);
+    }
+  }
+  return results.map((one) => completed.get(one) ?? one);
+}

@@ -1,0 +1,44 @@
+/**
+ * Sorts failures by their cause, as far as their schedules show it, so that one bug is reported once.
+ *
+ * @module
+ */
+import { kindOf } from "../schedule/known_failures.ts";
+import { faultNamed } from "../testbed/faults/mod.ts";
+import type { Failure, ScenarioResult } from "./result.ts";
+
+/** The faults and operations that a failure may need. A crash state needs only those at its crash. */
+function needsOf({ chain, crash }: Failure): Set<string> {
+  if (crash === undefined) return new Set(chain);
+  return new Set([chain.at(-1)!, ...chain.filter((link) => crash.when.includes(` ${link} `))]);
+}
+
+/**
+ * Does a failure have all that an earlier one has needed, and the same sort of harm? After a fault, lost
+ * data violates one rule or another, depending on what reads it first.
+ */
+export function hasCauseOf(failure: Failure, earlier: Failure): boolean {
+  if (failure.crash && earlier.crash) return fixOf(failure) === fixOf(earlier);
+  const needs = needsOf(earlier);
+  const harmOf = ({ rules: [rule] }: Failure) => [...needs].some(faultNamed) ? kindOf(rule!) : rule;
+  return harmOf(failure) === harmOf(earlier) && needs.isSubsetOf(new Set(failure.chain));
+}
+
+function fixOf({ crash }: Failure): string {
+  return crash!.fix.replace(/\d+/g, "N");
+}
+
+/** The unexpected failures among some results, in one list for each cause. The first of a list explains it. */
+export function byCause(results: readonly ScenarioResult[]): ScenarioResult[][] {
+  // A crash state names the call that is at fault, and a shrunk schedule the steps.
+  const rankOf = ({ failure }: ScenarioResult) => failure!.crash ? 0 : failure!.shrunk ? 1 : 2;
+  const failed = results.filter(({ verdict }) => verdict === "failed")
+    .sort((a, b) => rankOf(a) - rankOf(b));
+  const causes: ScenarioResult[][] = [];
+  for (const result of failed) {
+    const same = causes.find(([first]) => hasCauseOf(result.failure!, first!.failure!));
+    if (same === undefined) causes.push([result]);
+    else same.push(result);
+  }
+  return causes;
+}

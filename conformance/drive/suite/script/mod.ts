@@ -1,0 +1,169 @@
+/**
+ * Writes the script that shows a failure of one node without Redoubt, and tries it once.
+ *
+ * @module
+ */
+import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { dirname, join, relative } from "node:path";
+import process from "node:process";
+import { fileURLToPath } from "node:url";
+import { type HistoryEvent, isWrite } from "../../../../spec/history/mod.ts";
+import { runToEnd } from "../../../cli/processes.ts";
+import { shellQuoted } from "../../../cli/terminal.ts";
+import type { Store } from "../../api/adapter.ts";
+import { type LayoutName, LAYOUTS } from "../../api/sql/layouts.ts";
+import { gistOf } from "../../run/answers.ts";
+import { DISKS } from "../../run/folder.ts";
+import { HISTORY_FILE } from "../../run/run.ts";
+import { Values } from "../../run/workload/values.ts";
+import { kindOf } from "../../schedule/known_failures.ts";
+import type { StoreModule } from "../../stores/import_store.ts";
+import { faultNamed } from "../../testbed/faults/mod.ts";
+import { causeText, harmOf, lossText } from "../report/failure.ts";
+import type { Failure, ScenarioResult } from "../result.ts";
+import { type Calls, plainCalls, schemaOf, sqlCalls } from "./calls.ts";
+import { copyStore, type StoreCopy } from "./store_files.ts";
+import { SERVER_SUPPORT } from "./server_support.ts";
+import { LIBRARY_SUPPORT, sqlSupport, SUPPORT } from "./support.ts";
+import { Transcript } from "./transcript.ts";
+
+/** The folder of the script and of the store's files, in the folder of a failure. */
+const FOLDER = "reproduce";
+const SCRIPT_FILE = "reproduce.mjs";
+const SUPPORT_FILE = "support.mjs";
+
+/** The time that the trial of a script may take. */
+const TRIAL_MS = 90_000;
+
+/** The faults that a script can make. */
+const KILLS = ["crash", "close"];
+
+/**
+ * Copies a store's own files into the folder of a failure, unless they are remote or too many.
+ *
+ * @param isForScript True if the copy is to import the support of a script, and not Redoubt.
+ */
+export function keepStore(
+  folder: string,
+  { url }: StoreModule,
+  isForScript = false,
+): StoreCopy | undefined {
+  rmSync(join(folder, FOLDER), { recursive: true, force: true });
+  if (!url.startsWith("file:")) return undefined;
+  const support = isForScript ? join(folder, FOLDER, SUPPORT_FILE) : undefined;
+  return copyStore(fileURLToPath(url), join(folder, FOLDER, "store"), support);
+}
+
+/** Could a script show a failure? It makes no fault but kills, and expects that no read is stale. */
+export function mayHaveScript(failure: Failure, { bucket, consistency }: Store): boolean {
+  const needsOnlyKills = failure.chain.every((link) => !faultNamed(link) || KILLS.includes(link));
+  return failure.nodes.length === 1 && !bucket &&
+    consistency === "strict-serializable" &&
+    harmOf(failure) !== undefined && (failure.crash !== undefined || needsOnlyKills);
+}
+
+/** The call that a store has failed again and again, if its failure is a stall. */
+function stalledCallIn(events: readonly HistoryEvent[], { rules: [rule] }: Failure) {
+  if (kindOf(rule!) !== "stall") return undefined;
+  const end = events.findIndex(({ type }) => type === "timeout");
+  return events.slice(0, end).findLast(({ error }) => error !== undefined);
+}
+
+async function processesOf(events: readonly HistoryEvent[], failure: Failure, calls: Calls) {
+  const transcript = new Transcript(calls);
+  const stalled = stalledCallIn(events, failure);
+  const crash = failure.crash ? events.findLastIndex((one) => one.process === "fault") + 1 : 0;
+  const end = stalled ? events.indexOf(stalled) + 1 : harmOf(failure)!.line;
+  for (const event of events.slice(0, crash)) transcript.assume(event);
+  for (const event of events.slice(crash, end)) {
+    if (event.type === "ok" || event === stalled) await transcript.add(event);
+  }
+  // The read that has shown the harm may be part of a write, whose reads the script does not check.
+  const { value = [], ...last } = events[end - 1]!;
+  if (value.some(isWrite)) {
+    await transcript.add({ ...last, value: value.map(([, key]) => ["read", key]) });
+  }
+  return transcript.processes;
+}
+
+function scriptText(
+  { store, failure }: ScenarioResult,
+  { file, name, isSql }: { file: string; name: string; isSql: boolean },
+  processes: readonly (readonly string[])[],
+): string {
+  const helpers = [
+    "expect",
+    "padded",
+    "reproduce",
+    "storeIn",
+    ...isSql ? ["attempt", "list", "sql"] : [],
+  ];
+  const isStall = kindOf(failure!.rules[0]!) === "stall";
+  return [
+    `// ${store} loses ${lossText(failure!)}.`,
+    `// Cause: ${causeText(failure!)}.`,
+    ...failure!.crash ? ['// The folder "files" has what the crash has left.'] : [],
+    `import * as file from "./${file}";`,
+    `import { ${helpers.sort().join(", ")} } from "./${SUPPORT_FILE}";`,
+    "",
+    `const store = storeIn(file, ${JSON.stringify(name)});`,
+    `const variant = ${JSON.stringify(failure!.variant ?? {})};`,
+    ...isSql ? ['const BEGIN = store.dialect?.beginWrite ?? "BEGIN";'] : [],
+    "",
+    "// Each function is one start of the store on the same folder, and ends with SIGKILL.",
+    `await reproduce(import.meta.filename, { isErrorTheBug: ${isStall} }, [`,
+    ...processes.flatMap((
+      lines,
+    ) => ["  async (dir) => {", ...lines.map((one) => `    ${one}`), "  },"]),
+    "]);",
+    "",
+  ].join("\n");
+}
+
+/** How many characters at the end of an error tell it from others. */
+const ERROR_ENDING = 20;
+
+/**
+ * Writes the script of a saved failure beside the copy of its store. Returns its command if it shows the
+ * failure, and otherwise removes it.
+ */
+export async function writeScript(
+  result: ScenarioResult,
+  source: StoreModule,
+  { batches: isEmbedded }: Store,
+): Promise<string | undefined> {
+  const [folder, failure] = [result.folder!, result.failure!];
+  const { main, isSql } = keepStore(folder, source, true)!;
+  const { name = "default" } = source;
+  const script = join(folder, FOLDER, SCRIPT_FILE);
+  const files = join(folder, FOLDER, "files");
+  const events: HistoryEvent[] = readFileSync(join(folder, HISTORY_FILE), "utf8").trimEnd()
+    .split("\n").map((line) => JSON.parse(line));
+  const values = new Values(failure.workload ?? {});
+  const layout = LAYOUTS[failure.variant?.["layout"] as LayoutName];
+  const calls = isSql && layout ? sqlCalls(values, layout) : plainCalls(values);
+  const store = {
+    file: relative(dirname(script), main),
+    name,
+    isSql: isSql && layout !== undefined,
+  };
+  writeFileSync(script, scriptText(result, store, await processesOf(events, failure, calls)));
+  const support = join(folder, FOLDER, SUPPORT_FILE);
+  // A file may define a SQL store beside the one that has failed.
+  const ofSql = isSql ? sqlSupport(layout ? await schemaOf(layout) : []) : "";
+  writeFileSync(support, SUPPORT + (isEmbedded ? LIBRARY_SUPPORT : SERVER_SUPPORT) + ofSql);
+  const disk = join(folder, DISKS, encodeURIComponent(failure.nodes[0]!.name));
+  if (failure.crash && existsSync(disk)) {
+    cpSync(disk, files, { recursive: true, verbatimSymlinks: true });
+  }
+  const flags = process.versions.deno ? ["run", "-A"] : ["--experimental-strip-types"];
+  const { success, stderr } = await runToEnd(process.execPath, [...flags, script], {
+    timeout: TRIAL_MS,
+  });
+  const { error } = stalledCallIn(events, failure) ?? {};
+  const isSame = gistOf(stderr).includes(error ? gistOf(error).slice(-ERROR_ENDING) : "The bug");
+  const program = process.versions.deno ? "deno" : "node";
+  if (!success && isSame) return [program, ...flags, shellQuoted(script)].join(" ");
+  keepStore(folder, source);
+  return undefined;
+}

@@ -1,0 +1,147 @@
+/**
+ * The text of the module that a script imports, and that a store's file imports in place of Redoubt.
+ *
+ * @module
+ */
+
+/** The part for every store. */
+export const SUPPORT =
+  `// What reproduce.mjs and the store's file need besides the store's own packages.
+import { spawnSync } from "node:child_process";
+import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import process from "node:process";
+
+class Rejected extends Error {}
+class Unsupported extends Error {}
+export { defineStore, Rejected, Unsupported };
+
+/** Finds a store among the exports of its file. */
+export function storeIn(file, name) {
+  const all = Object.values(file);
+  return file[name] ?? all.find((group) => group?.[name])?.[name] ?? all.find((one) => one?.open);
+}
+
+/** A number with random letters after it, as a text of some size. */
+export function padded(number, size) {
+  let text = number + ":";
+  for (let state = number; text.length < size; text += (state % 36).toString(36)) {
+    state = state * 48271 % 2147483647;
+  }
+  return text;
+}
+
+class WrongAnswer extends Error {}
+
+/** Throws unless a list has each acknowledged number once, and at most the optional ones besides. */
+export function expect(place, list, acknowledged, optional = []) {
+  const seen = list.map((value) => Number.parseInt(value));
+  const sorted = (numbers) => numbers.toSorted((a, b) => a - b).join();
+  if (sorted(seen.filter((one) => !optional.includes(one))) === sorted(acknowledged)) return;
+  throw new WrongAnswer(place + " should have [" + acknowledged + "], but has [" + seen + "]");
+}
+
+/**
+ * Runs each function in a process of its own, on one temporary folder, and ends each process with
+ * SIGKILL. The folder begins as a copy of "files", if that exists. Exits with 1 for the bug, with 0
+ * without it, and with 2 for any other error.
+ */
+export async function reproduce(script, { isErrorTheBug }, processes) {
+  const [index, folder] = process.argv.slice(2);
+  if (index !== undefined) {
+    const error = await processes[index](folder).catch((error) => error);
+    await killServer();
+    if (error !== undefined) {
+      console.error(error instanceof WrongAnswer ? "The bug: " + error.message : error);
+      process.exit(error instanceof WrongAnswer || isErrorTheBug ? 1 : 2);
+    }
+    process.kill(process.pid, "SIGKILL");
+  }
+  const temporary = mkdtempSync(join(tmpdir(), "reproduce-"));
+  const dir = join(temporary, "data");
+  const files = join(dirname(script), "files");
+  if (existsSync(files)) cpSync(files, dir, { recursive: true, verbatimSymlinks: true });
+  else mkdirSync(dir);
+  const flags = process.versions.deno ? ["run", "-A"] : process.execArgv;
+  const options = { stdio: "inherit", timeout: 60_000 };
+  let code = 0;
+  for (let next = 0; code === 0 && next < processes.length; next++) {
+    const { status, signal } = spawnSync(process.execPath, [...flags, script, "" + next, dir], options);
+    if (signal !== "SIGKILL") code = status ?? 2;
+  }
+  rmSync(temporary, { recursive: true, force: true });
+  if (code === 0) console.log("The store has passed: the bug is not there.");
+  process.exit(code);
+}
+`;
+
+/** The part for an embedded store. */
+export const LIBRARY_SUPPORT = `
+const defineStore = (store) => store;
+const killServer = () => {};
+
+/** Opens the databases of a SQL library. */
+const sqlOpener = ({ connect }) => (dir, _, variant) => (
+  { dir, variant, connect: (name) => connect(dir + "/" + name, variant) }
+);
+`;
+
+/**
+ * The part for a store of `defineSqlStore`.
+ *
+ * @param schema The statements that create the table, as templates that may use the variable `text`.
+ */
+export function sqlSupport(schema: readonly string[]): string {
+  return `
+export { attempt, defineSqlStore, list, sql };
+
+/** Makes a store of a function that connects to a database. */
+function defineSqlStore({ maintenance = {}, ...store }) {
+  const text = store.dialect?.text ?? "TEXT";
+  const schema = [${schema.map((sql) => `\n    \`${sql}\`,`).join("")}
+  ];
+  async function open(...place) {
+    const target = await sqlOpener(store)(...place);
+    const sessions = new Map();
+    async function on(name) {
+      if (sessions.has(name) && sessions.get(name).isOpen?.() !== false) return sessions.get(name);
+      sessions.set(name, await target.connect(name));
+      for (const statement of schema) await sessions.get(name).query(statement);
+      return sessions.get(name);
+    }
+    async function close(name) {
+      await sessions.get(name)?.close();
+      sessions.delete(name);
+    }
+    await on("v1");
+    return { ...target, on, close, sessions };
+  }
+  async function close(databases) {
+    for (const name of databases.sessions.keys()) await databases.close(name);
+    await databases.shutDown?.();
+  }
+  const own = Object.entries(maintenance).map(([name, one]) => [
+    name,
+    typeof one === "string" ? (databases, { volume }) => sql(databases, volume, [one]) : one,
+  ]);
+  return { ...store, open, close, maintenance: Object.fromEntries(own) };
+}
+
+/** Runs statements on a database. */
+async function sql({ on }, name, statements) {
+  for (const statement of statements) await (await on(name)).query(statement);
+}
+
+/** Runs statements, of which some are meant to fail. */
+async function attempt(databases, name, statements) {
+  for (const statement of statements) await sql(databases, name, [statement]).catch(() => {});
+}
+
+/** The values in the rows of a query. */
+async function list({ on }, name, query) {
+  const rows = await (await on(name)).query(query);
+  return rows.flatMap(({ v }) => String(v).replaceAll('"', "").split(","));
+}
+`;
+}

@@ -1,0 +1,59 @@
+import { assert, assertEquals } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import type { Adapter } from "../api/adapter.ts";
+import { story } from "../schedule/scenario.ts";
+import { losingStore } from "../testing/losing_stores.ts";
+import { diskStore } from "../testing/stores.ts";
+import { selectScenarios } from "../schedule/select.ts";
+import { runScenarios } from "./jobs.ts";
+
+/** A store in real time, as only those get chains, and the number of its resets. */
+function counted({ tick: _, ...store }: Adapter) {
+  const count = { resets: 0 };
+  const reset: Adapter["reset"] = (request) => {
+    count.resets++;
+    return store.reset(request);
+  };
+  return { store: { ...store, reset }, count };
+}
+
+const STORIES = ["commit 1", "commit 2; crash node2", "commit 2; failover", "commit 2; wipe node3"]
+  .map((steps) => story(steps, ["quorum writes"], "", steps));
+
+describe("stories on a cluster share one run", () => {
+  it("a chain resets the store once, and gives each story only its own faults", async () => {
+    const { store, count } = counted(diskStore());
+    const { results } = await runScenarios(store, STORIES, { seed: 1 });
+    assertEquals(results.map(({ verdict, faults }) => [verdict, faults]), [
+      ["passed", {}],
+      ["passed", { crash: 1 }],
+      ["passed", { failover: 1 }],
+      ["passed", { wipe: 1 }],
+    ]);
+    // The trial of padding and the first story have a run of their own.
+    assertEquals(count.resets, 3);
+  });
+
+  it("a chain that fails is split, and only the story that fails alone is blamed", async () => {
+    const { results } = await runScenarios(counted(losingStore(["failover"])).store, STORIES, {
+      seed: 1,
+    });
+    assertEquals(results.map(({ verdict }) => verdict), ["passed", "passed", "failed", "passed"]);
+  });
+
+  it("a chain is reported as the failure if none of its stories fails alone", async () => {
+    const { store } = counted(losingStore(["failover wipe"]));
+    const { results } = await runScenarios(store, STORIES, { seed: 1 });
+    assert(results.at(-1)!.failure!.steps.includes("next-story"));
+  });
+});
+
+it("a scenario is skipped only while the one that covers it runs", async () => {
+  const reasonWith = async (...only: string[]) =>
+    (await runScenarios(diskStore(), selectScenarios(only), { seed: 1 })).results.at(-1)!.reason;
+  assertEquals(await reasonWith("disk-full"), undefined);
+  assertEquals(
+    await reasonWith("disk-full", "disk-full-then-power-cut"),
+    "covered by disk-full-then-power-cut",
+  );
+});
