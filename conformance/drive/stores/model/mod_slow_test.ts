@@ -113,7 +113,7 @@ describe("`drive model` passes the correct cluster, and catches mutants", () => 
     assertEquals(failure!.rules[0], "backtrack-restores-mark");
     assertEquals(failure!.protocol?.verdict, "violated");
     assert(failure!.shrunk?.isMinimal && !failure!.steps.includes("wait 1"));
-    const again = await suite.test(scenario, [await readPlan(folder!)]);
+    const again = await suite.test(scenario, { plans: [await readPlan(folder!)] });
     assertEquals(Deno.readTextFileSync(`${again.folder}/history.jsonl`), first);
   });
 

@@ -52,7 +52,7 @@ async function catchOf(mutant: string, limit: number): Promise<Catch> {
   const options = { ...MODEL_DEFAULTS, seed: 1, valuesOnly: true };
   await using suite = await Suite.open(open({ mutant }), options);
   for (const { scenario, plan, run } of runsFor(mutant, suite)) {
-    const { failure } = await suite.test(scenario, [plan]).catch(withoutVerdict);
+    const { failure } = await suite.test(scenario, { plans: [plan] }).catch(withoutVerdict);
     const seconds = Math.ceil(processorSeconds() - began);
     if (seconds > limit) break;
     if (failure) return { scenario: scenario.name, run, rule: failure.rules[0]!, seconds };
