@@ -19,6 +19,10 @@ const OF_DRIVE: Examples<Step["do"]> = {
   "bulk-insert": ["bulk-insert 64", "writes 64 new keys"],
   "bulk-delete": ["bulk-delete", "deletes many keys"],
   "client-on": ["client-on node2", "one more client sends its transactions to this node"],
+  "next-story": [
+    "next-story",
+    "ends all faults, reads all keys, numbers the nodes anew, and moves the clients to fresh keys",
+  ],
   "stay-reading": ["stay-reading", "from now on, the client that stays with a node only reads"],
   "cross-reads": ["cross-reads", "from now on, transactions provoke write skew"],
   "full-load": [
@@ -43,7 +47,7 @@ const OF_DRIVE: Examples<Step["do"]> = {
   ],
   intercept: [
     "during commit 1 at write 2 hold while commit 1",
-    "a [fault of a request](faults.md#faults-of-requests), with a second connection in its gap",
+    "a [fault of a request](faults.md#faults-of-requests), with a second connection in its gap; `during heal all` meets the writes of the opening",
   ],
 };
 
