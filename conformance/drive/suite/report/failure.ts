@@ -144,11 +144,18 @@ export function harmOf({ rules: [rule], values }: Failure): ReportedViolation | 
   return values.invariants.find(({ id }) => id === rule)?.violation;
 }
 
+/** For the rules whose losses may spare the source: where the commits are missing. */
+const PLACES_OF_LOSS: Readonly<Record<string, string>> = {
+  "backtrack-restores-mark": " in a restored backup",
+  "clone-keeps-fork-state": " in a clone",
+};
+
 /** What a failure has cost the store's user. */
 export function lossText(failure: Failure): string {
   const { rules: [rule], values: { lost }, commits } = failure;
   const harm = harmOf(failure);
-  if (lost) return `${formatCount(lost)} of ${countOf(commits, "acknowledged commit")}`;
+  const place = PLACES_OF_LOSS[rule!] ?? "";
+  if (lost) return `${formatCount(lost)} of ${countOf(commits, "acknowledged commit")}${place}`;
   if (harm === undefined) return "nothing that clients saw, but the protocol is broken";
   const why = printable(harm.why);
   if (rule !== "store-makes-progress") return `correct answers (${why})`;
@@ -164,12 +171,16 @@ function isAfterRestart(failure: Failure): boolean {
 export function causeText(failure: Failure): string {
   const { steps, shrunk, crash } = failure;
   if (crash !== undefined) return printable(crash.cause);
-  const links = steps.filter((step) => chainOf([parseStep(step)]).length > 0);
+  const isUse = (step: string) => parseStep(step).do === "use";
+  const links = steps.filter((step) => chainOf([parseStep(step)]).length > 0 && !isUse(step));
   const omitted = links.length - CAUSES_SHOWN;
   const shown = omitted > 1 ? [`${omitted} earlier steps`, ...links.slice(omitted)] : links;
-  if (isAfterRestart(failure)) shown.push("the restart that ends every run");
-  if (shown.length === 0) return "no fault and no operation: transactions are enough";
-  return shown.join(", then ") + (shrunk?.isMinimal || shown.length === 1 ? "" : "; fewer may do");
+  const isOfMark = failure.rules[0] === "backtrack-restores-mark";
+  const ending = isOfMark ? "the restore of each mark" : "the restart";
+  if (isAfterRestart(failure)) shown.push(`${ending} that ends every run`);
+  const text = shown.join(", then ") || "no fault and no operation: transactions are enough";
+  const connections = steps.some(isUse) ? ", with two connections" : "";
+  return text + connections + (shrunk?.isMinimal || shown.length <= 1 ? "" : "; fewer may do");
 }
 
 function seenText(all: readonly ScenarioResult[]): string[] {
