@@ -29,7 +29,7 @@ const WRITTEN = {
   [`check ${POSTGRESQL} --html`]: [LIT, `✕ ${PROMOTION}`],
   [`explore ${POSTGRESQL} --out`]: [LIT, `✕ ${PROMOTION}`],
   "drive model --mutant ack-at-three --values-only --shrink 0 --only no-commit-without-quorum --html":
-    [".failure", /commit-needs-quorum.*crash all-but-losable1.*drive --replay/],
+    [".failure", /crash all-but-losable1.*commit-needs-quorum.*drive --replay/],
   "drive model --only az-down,disk-faults --html": [
     ".verdicts",
     /skipped\d+ scenarios.*1 scenario passed/,

@@ -3,7 +3,6 @@
  *
  * @module
  */
-import { machine, release, type } from "node:os";
 import process from "node:process";
 import { VERSION } from "../../../cli/installation.ts";
 import { countOf, formatCount, PLAIN_PAGE } from "../../../cli/terminal.ts";
@@ -124,7 +123,7 @@ export function reportMarkdown(result: ScenarioResult, context: ReportContext): 
     ),
     Versions: [
       `- ${result.store}`,
-      `- ${type()} ${release()} on ${machine()}, ${deno ? `Deno ${deno}` : `Node.js ${node}`}`,
+      `- ${deno ? `Deno ${deno}` : `Node.js ${node}`} on ${process.platform} ${process.arch}`,
       `- Found by Redoubt ${VERSION}, in the scenario \`${result.name}\``,
     ],
     Settings: settingLines(failure, context.fileSystem),
