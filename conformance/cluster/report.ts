@@ -61,7 +61,8 @@ function sizeOf(pages: number): string {
 }
 
 function volumeLines(volume: Volume, style: Style): string[] {
-  const { id, writer, replicas, groups, epoch, pages } = volume;
+  const { id, writer, recoveredBy, replicas, groups, epoch, pages } = volume;
+  const noWriter = recoveredBy ? `no writer until ${recoveredBy} has recovered it` : "no writer";
   const instances = [
     ...writer ? [[writer.instance, "writer", writer.actor, `${writer.vdl}`, ""]] : [],
     ...replicas.map((
@@ -76,7 +77,7 @@ function volumeLines(volume: Volume, style: Style): string[] {
   return [
     ...endpointLines(volume, style),
     `  ${pages === undefined ? "" : `${sizeOf(pages)}, `}${id} in traces, volume epoch ${epoch}${
-      writer ? "" : `, ${style.bad("no writer")}`
+      writer ? "" : `, ${style.bad(noWriter)}`
     }${repairs.length > 0 ? `, ${style.unsure(`repairing ${repairs.join(" and ")}`)}` : ""}`,
     "",
     ...instances.length > 0

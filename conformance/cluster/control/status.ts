@@ -63,6 +63,8 @@ export interface VolumeStatus {
   readonly pages?: number;
   /** Absent while the volume is being recovered. */
   readonly writer?: InstanceStatus;
+  /** The instance that is recovering the volume, if one is. */
+  readonly recoveredBy?: string;
   readonly replicas: readonly InstanceStatus[];
   readonly groups: readonly GroupState[];
 }
@@ -105,7 +107,7 @@ function volumeStatusOf(control: ControlPlane, volume: VolumeId, entry: VolumeEn
     id: volume,
     epoch: registry.inventory.started[volume] ?? 0,
     ...pages !== undefined && { pages },
-    ...writer && { writer },
+    ...writer ? { writer } : latest && { recoveredBy: latest.process },
     replicas: replicas.flatMap(serving),
     groups: GROUPS.flatMap((pg) => groupStateOf(control, volume, pg, pgcls?.[pg])),
   };

@@ -1,5 +1,6 @@
 /** Drives the reference cluster on the testbed. Needs root, so only `deno task test:live` runs it. */
-import { assertCaught, assertPasses } from "../../testing/adapters.ts";
+import { assertEquals } from "@std/assert";
+import { assertCaught, assertPasses, resultOnTestbed } from "../../testing/adapters.ts";
 import { shippedStore } from "../mod.ts";
 
 /** These have all five mechanisms, a repair, and the hardest faults of disks. */
@@ -12,6 +13,11 @@ const SAMPLE = [
 
 Deno.test("the cluster passes a sample of the scenarios, by values and by protocol", (t) =>
   assertPasses(t, shippedStore("cluster"), SAMPLE));
+
+Deno.test("the cluster's operator replaces a promoted instance that cannot reach the storage nodes", async () => {
+  const schedule = "commit 1; isolate all-but-az1; crash writer; heal az3; heal writer; commit 1";
+  assertEquals((await resultOnTestbed(shippedStore("cluster"), schedule)).verdict, "passed");
+});
 
 Deno.test("the cluster undoes nothing when its recovery ignores the target of a backtrack", () =>
   assertCaught(

@@ -52,7 +52,11 @@ export function referenceCluster(mutant?: string): StoreDefinition {
     connect,
     route: (node, volume, { state }) => state.writerOf(volume, node),
     dialect: CLUSTER_DIALECT,
-    writer: async (_, { state }) => (await state.volumes())[0]?.writer?.instance,
+    // An instance that is cut off from the storage nodes never ends its recovery, and must be replaced.
+    async writer(_, { state }) {
+      const [first] = await state.volumes();
+      return first?.writer?.instance ?? first?.recoveredBy;
+    },
     failover: ({ state }) => state.failOver(),
     repair: admit,
     addMember: admit,
