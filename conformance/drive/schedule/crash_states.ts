@@ -59,6 +59,13 @@ export const CRASH_STATES: readonly Scenario[] = [
       "The store recovers from a small sample of the crashes in a few commits and a maintenance.",
     isSample: true,
   },
+  {
+    ...crashStatesOf("", "clones", "clone v1 v2", () => "clients 0; commit 1; clone v1 v2"),
+    name: "crash-states-sample-of-clones",
+    summary: "The store recovers from a small sample of the crashes in and after a clone.",
+    isSample: true,
+    coveredBy: "power-cut-after-clone",
+  },
   crashStatesOf("commits", "ordered commit", "", () => "clients 0; commit 9"),
   crashStatesOf(
     "clients",

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { unknownName } from "../../cli/command.ts";
+import { unknownName, UsageError } from "../../cli/command.ts";
 import { ACTIONS } from "./actions.ts";
 import { CRASH_STATES } from "./crash_states.ts";
 import { MATRIX } from "./matrix.ts";
@@ -42,6 +42,7 @@ export const FIRST_TIER: readonly string[] = [
   "no-commit-without-quorum",
   "power-cut-after-clone",
   "crash-states-sample",
+  "crash-states-sample-of-clones",
   "sync-fails-then-restart-and-power-cut",
   "requests-of-commits",
   "requests-of-backtracks",
@@ -101,7 +102,7 @@ function wordsOf({ name, isRandom, about, involves = [], mechanisms }: Scenario)
  *
  * @param only The words that select. Default: all scenarios.
  * @param skip The words that leave scenarios out again.
- * @throws {UsageError} If a word matches nothing.
+ * @throws {UsageError} If a word matches nothing, or two words select runs of one scenario.
  */
 export function selectScenarios(
   only: readonly string[] = GROUPS,
@@ -118,7 +119,10 @@ export function selectScenarios(
     wordsOf(scenario).some((word) => words.includes(word));
   return SCENARIOS.filter((one) => !matches(one, skip)).flatMap((scenario) => {
     if (matches(scenario, only)) return scenario;
-    const word = only.find((one) => matches(scenario, [one.replace(RUN, "")]));
+    const [word, other] = only.filter((one) => matches(scenario, [one.replace(RUN, "")]));
+    if (other !== undefined) {
+      throw new UsageError(`${word} and ${other}: select one run of a scenario, or all its runs`);
+    }
     return word === undefined ? [] : { ...scenario, run: Number(word.split(":")[1]) };
   });
 }

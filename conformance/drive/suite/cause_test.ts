@@ -77,6 +77,32 @@ describe("a known failure excuses a run only if the run needs the whole chain of
     assertEquals((await resultOfSchedule(stuckOnce, steps)).verdict, "failed");
   });
 
+  it("a loss is not excused if the run without a link of its chain ends in a known stall", async () => {
+    const knownFailures = [
+      { kind: "loss", after: ["maintain", "cut-power"], cause: "It forgets." },
+      { kind: "stall", after: ["maintain"], cause: "It hangs." },
+    ] as const;
+    const store = losingStore(["maintain cut-power"], { knownFailures });
+    let isStuck = false;
+    const setting =
+      <Request, Answer>(value: boolean, handle: (request: Request) => Answer) =>
+      (request: Request) => {
+        isStuck = value;
+        return handle(request);
+      };
+    const stuckUntilCut: Adapter = {
+      ...store,
+      reset: setting(false, store.reset),
+      maintain: setting(true, store.maintain!),
+      "cut-power": setting(false, store["cut-power"]!),
+      transact: (request) => isStuck ? { outcome: "failed" } : store.transact(request),
+    };
+    const steps = "clients 0; commit 3; maintain v1 all; cut-power all";
+    const { verdict, reason } = await resultOfSchedule(stuckUntilCut, steps);
+    assertEquals(verdict, "unknown");
+    assertMatch(reason!, /a known stall has prevented its last reads/);
+  });
+
   it("a later failed sync counts as the power cut of a known chain, because it may restart the machine", async () => {
     const steps = "commit 3; fail-sync all; crash all; heal all; commit 2; fail-sync all";
     const { verdict } = await resultOfSchedule(storeWith("fail-sync crash fail-sync"), steps);

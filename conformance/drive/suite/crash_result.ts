@@ -25,9 +25,10 @@ import type { CrashStates, Failure, ScenarioResult } from "./result.ts";
 import { DISKS } from "../run/folder.ts";
 import { HISTORY_FILE, type Run } from "../run/run.ts";
 import type { Runner } from "../run/runner.ts";
-import { brokenChains, chainOf, kindOf } from "../schedule/known_failures.ts";
+import { brokenChains, chainOf, type FailureKind, kindOf } from "../schedule/known_failures.ts";
 import type { Plan } from "../schedule/plan.ts";
 import { stepText } from "../schedule/step.ts";
+import { whyNoControl } from "./verdict.ts";
 import { BEFORE } from "../testbed/strace.ts";
 import { Values } from "../run/workload/values.ts";
 
@@ -114,7 +115,7 @@ export async function withCrashStates(
   }
   const search = await searchIn(passed, run, options);
   if (typeof search === "string") return { ...passed, verdict: "unknown", reason: search };
-  const experiment = experimentOf(passed, options);
+  const experiment = experimentOf(passed, run, options);
   const causes = [];
   for (const trial of search.expected) {
     causes.push(
@@ -167,11 +168,16 @@ function checked({ events, report, rules }: Trial): CheckedRun {
  * Takes each link of a chain out of a crash state. Without the state's own fault there is only the
  * recorded run, which has passed.
  */
-function experimentOf(passed: ScenarioResult, options: CrashOptions): Experiment<Found> {
-  const searchWithout = async (found: Found, plan: Plan) => {
+function experimentOf(
+  passed: ScenarioResult,
+  first: Run,
+  options: CrashOptions,
+): Experiment<Found> {
+  const searchWithout = async (found: Found, plan: Plan, kind: FailureKind) => {
     const run = await options.runner.run(passed.name, plan);
     if (run.violated.length > 0) return `it violates ${run.violated[0]!.id} without a crash`;
-    const search = await searchIn(passed, run, { ...options, onFailure: undefined });
+    const search = whyNoControl(run, first, kind, options.store) ??
+      await searchIn(passed, run, { ...options, onFailure: undefined });
     if (typeof search === "string") return search;
     const [failure] = [...search.failures, ...search.expected];
     return failure ? { ...failure, plan } : { ...found, rules: [] };
@@ -182,7 +188,9 @@ function experimentOf(passed: ScenarioResult, options: CrashOptions): Experiment
       const own = found.events.filter(({ process }) => process === "fault").map(({ f }) => f);
       for (const [i, plan] of brokenChains(found.plan, known).entries()) {
         if (own.includes(known.after[i])) continue;
-        yield known.after[i] === "crash" ? withoutRestart(found) : await searchWithout(found, plan);
+        yield known.after[i] === "crash"
+          ? withoutRestart(found)
+          : await searchWithout(found, plan, known.kind);
       }
     },
   };

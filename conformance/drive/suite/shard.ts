@@ -98,13 +98,14 @@ function unreadVariantsIn(report: DriveReport): JobResult[] {
   return unreadVariantsText(report).map((text) => ({ job: "variants", verdict: "unknown", text }));
 }
 
-/** The scenarios that have not ended although time was left, and the adapter's error if that was the cause. */
+/** The scenarios that have not ended, and the adapter's error if that was the cause. */
 function unfinishedIn({ notRun, scenarios, isTimeUp, error }: DriveReport): JobResult[] {
   const cutOff = scenarios.filter(({ verdict }) => verdict === "unfinished").map(({ name }) =>
     name
   );
-  const jobs = (isTimeUp ? [] : [...notRun, ...cutOff])
-    .map((job): JobResult => ({ job, verdict: "unknown", text: "" }));
+  const jobs: JobResult[] = isTimeUp
+    ? notRun.map((job) => ({ job, verdict: "skipped", text: "not run: the time was up" }))
+    : [...notRun, ...cutOff].map((job) => ({ job, verdict: "unknown", text: "" }));
   if (error === undefined) return jobs;
   return [...jobs, { job: "the adapter", verdict: "unreadable", text: `error: ${error}` }];
 }

@@ -195,9 +195,11 @@ export class Suite implements AsyncDisposable {
     const runnable = plans.filter((plan) => !untestable.includes(plan));
     const testing = scenario.opens !== undefined && runnable.length > 0
       ? openSaved(tally.result, scenario.opens, runnable[0]!, this.#crashOptions(scenario))
-      : this.#runAll(scenario, this.#trials(scenario, runnable, later), tally);
-    const result = await testing.catch((error) => {
-      if (error instanceof Interrupted) onPartial?.(unfinished(tally.result));
+      : this.#runAll(scenario, this.#trials(scenario, runnable, later, tally), tally);
+    const result = await testing.catch(async (error) => {
+      if (error instanceof Interrupted) {
+        onPartial?.(unfinished(await this.#conclude(scenario, tally)));
+      }
       throw error;
     });
     this.#runner.forgetAllBut();
@@ -229,22 +231,29 @@ export class Suite implements AsyncDisposable {
   }
 
   #experimentOf(scenario: Scenario): Experiment<Run> {
-    const controlOf = (plan: Plan, first: Run) => this.#controlOf(scenario, plan, first);
+    const controlOf = this.#controlOf.bind(this, scenario);
     return {
       checked: ({ history: { actions }, taken, values, violated }) => (
         { actions, links: linksIn(taken), values: values!, rules: violated.map(({ id }) => id) }
       ),
       async *controlsOf(run, known) {
-        for (const plan of brokenChains(run.plan, known)) yield await controlOf(plan, run);
+        for (const plan of brokenChains(run.plan, known)) {
+          yield await controlOf(plan, run, known.kind);
+        }
       },
     };
   }
 
   /** Runs a plan with a broken chain, again while the run proves nothing. */
-  async #controlOf(scenario: Scenario, plan: Plan, first: Run): Promise<Control<Run>> {
+  async #controlOf(
+    scenario: Scenario,
+    plan: Plan,
+    first: Run,
+    kind: FailureKind,
+  ): Promise<Control<Run>> {
     for (let attempt = 1;; attempt++) {
       const control = await this.#run(scenario, plan, "without a link of a known failure");
-      const doubt = whyNoControl(control, first);
+      const doubt = whyNoControl(control, first, kind, this.store);
       if (doubt === undefined || attempt === ATTEMPTS) return doubt ?? control;
     }
   }
@@ -262,6 +271,7 @@ export class Suite implements AsyncDisposable {
     scenario: Scenario,
     plans: readonly Plan[],
     later: readonly Plan[],
+    tally: Tally,
   ): AsyncGenerator<Trial> {
     const exhausted = new Set<string | undefined>();
     for (const [i, plan] of plans.entries()) {
@@ -280,7 +290,11 @@ export class Suite implements AsyncDisposable {
         yield trial;
         continue;
       }
-      const alone = await this.#settle(scenario, plan, place);
+      const alone = await this.#settle(scenario, plan, place).catch((error) => {
+        const [rule] = shared?.run.violated ?? [];
+        if (rule) tally.addDoubt(shared!.chain?.whole ?? shared!.run, cutOffText(rule.id));
+        throw error;
+      });
       const isIdle = !scenario.about.some((action) => alone.run.happened.has(action));
       if (plan.family !== undefined && isIdle) exhausted.add(plan.family);
       yield trial?.verdict.verdict === "violated" ? this.#split(plan, shared!, alone) : alone;
@@ -427,6 +441,10 @@ function doubtAbout(run: Run): Trial | undefined {
   const reason = `a run violated ${rule} while it shared its process with other runs, but not ` +
     "alone: keep all state in what `open` returns, or look for a rare bug";
   return rule === undefined ? undefined : { run, verdict: { verdict: "unknown", reason } };
+}
+
+function cutOffText(rule: string): string {
+  return `a run violated ${rule} together with other runs, and the suite ended before it ran alone`;
 }
 
 /** The error with which a store has answered during a stall, if it has answered. */

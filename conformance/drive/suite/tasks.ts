@@ -16,6 +16,8 @@ import type { Suite } from "./suite.ts";
 export interface Task {
   readonly scenario: Scenario;
   readonly plans: readonly Plan[] | string;
+  /** Present if another scenario covers this one: the plans for the case that it shows nothing. */
+  readonly coveredPlans?: readonly Plan[];
   /** Present unless the task has the suite's own seed. */
   readonly seed?: number;
 }
@@ -41,7 +43,7 @@ export function tasksOf(suite: Suite, scenarios: readonly Scenario[], seed?: num
   return tasks.map((task) => {
     const { plans, scenario: { coveredBy = "" } } = task;
     const isCovered = typeof plans !== "string" && running.includes(coveredBy);
-    return isCovered ? { ...task, plans: `covered by ${coveredBy}` } : task;
+    return isCovered ? { ...task, plans: `covered by ${coveredBy}`, coveredPlans: plans } : task;
   });
 }
 

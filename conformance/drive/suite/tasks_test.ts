@@ -1,5 +1,6 @@
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
+import { Interrupted } from "../../cli/processes.ts";
 import type { Adapter } from "../api/adapter.ts";
 import { story } from "../schedule/scenario.ts";
 import { losingStore } from "../testing/losing_stores.ts";
@@ -46,6 +47,20 @@ describe("stories on a cluster share one run", () => {
     const { results } = await runScenarios(store, STORIES, { seed: 1 });
     assert(results.at(-1)!.failure!.steps.includes("next-story"));
   });
+
+  it("a chain that has failed leaves an unknown verdict if the suite ends before it is split", async () => {
+    const { store, count } = counted(losingStore(["failover"]));
+    const stop = new AbortController();
+    const verdicts: string[] = [];
+    await assertRejects(() =>
+      runScenarios(store, STORIES, {
+        seed: 1,
+        signal: stop.signal,
+        onProgress: () => count.resets > 3 && stop.abort(),
+        onResult: ({ verdict }) => verdicts.push(verdict),
+      }), Interrupted);
+    assertEquals(verdicts, ["passed", "unknown"]);
+  });
 });
 
 it("a scenario is skipped only while the one that covers it runs", async () => {
@@ -56,4 +71,11 @@ it("a scenario is skipped only while the one that covers it runs", async () => {
     await reasonWith("disk-full", "disk-full-then-power-cut"),
     "covered by disk-full-then-power-cut",
   );
+});
+
+it("a covered scenario runs after all if the one that covers it has shown nothing", async () => {
+  const store: Adapter = { ...diskStore(), "cut-power": () => ({ outcome: "unsupported" }) };
+  const scenarios = selectScenarios(["disk-full", "disk-full-then-power-cut"]);
+  const { results } = await runScenarios(store, scenarios, { seed: 1 });
+  assertEquals(results.map(({ verdict }) => verdict), ["skipped", "passed"]);
 });

@@ -9,6 +9,7 @@ import type { KnownFailure, Store } from "../api/adapter.ts";
 import { isRefusal } from "../run/miss.ts";
 import type { MissedStep } from "../run/operator.ts";
 import type { Run } from "../run/run.ts";
+import { type FailureKind, hasChain, kindOf } from "../schedule/known_failures.ts";
 import { hasMechanism, type Mechanism, MECHANISMS, type Scenario } from "../schedule/scenario.ts";
 import { actionsIn, stepText } from "../schedule/step.ts";
 
@@ -89,9 +90,24 @@ export function verdictOf(scenario: Scenario, run: Run, store: Store): RunVerdic
   return { ...unknown(`no run has had any of: ${about.join(", ")}`, run), verdict: "idle" };
 }
 
-/** Why a run without a link of a known failure shows nothing about the first run, if it does not. */
-export function whyNoControl(control: Run, first: Run): string | undefined {
-  if (control.violated.length > 0) return undefined;
+/**
+ * Why a run without a link of a known failure shows nothing about the first run, if it does not.
+ *
+ * @param kind The kind of that known failure.
+ */
+export function whyNoControl(
+  control: Run,
+  first: Run,
+  kind: FailureKind,
+  { knownFailures }: Store,
+): string | undefined {
+  if (control.violated.length > 0) {
+    const isOnlyKnownStall = control.violated.every(({ id }) => kindOf(id) === "stall") &&
+      knownFailures.some((one) => one.kind === "stall" && hasChain(control.taken, one));
+    return kind === "loss" && isOnlyKnownStall
+      ? "a known stall has prevented its last reads"
+      : undefined;
+  }
   const missed = first.misses.map(({ step }) => stepText(step));
   const miss = control.misses.find((one) => isRefusal(one) && !missed.includes(stepText(one.step)));
   if (miss !== undefined) return missText(miss);

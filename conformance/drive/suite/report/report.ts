@@ -148,10 +148,16 @@ function withoutBystanders(results: readonly ScenarioResult[]): ScenarioResult[]
   );
 }
 
-function unreadVariantsOf(scenarios: readonly ScenarioResult[], { variants }: Store): string[] {
+/** The operations besides transactions in which a store's file may read a variant. */
+const OPERATIONS = ["maintain", "mark", "backtrack", "clone"];
+
+/** Nothing can be said unless each of the store's operations has run. */
+function unreadVariantsOf(scenarios: readonly ScenarioResult[], store: Store): string[] {
+  const hasRun = (operation: string) => scenarios.some(({ faults }) => faults[operation]);
+  const isComplete = OPERATIONS.filter((one) => store.capabilities.includes(one)).every(hasRun);
   const known = scenarios.flatMap(({ variantsRead }) => variantsRead ? [variantsRead] : []);
-  if (known.length === 0) return [];
-  return Object.keys(variants).filter((name) => !known.flat().includes(name));
+  if (known.length === 0 || !isComplete) return [];
+  return Object.keys(store.variants).filter((name) => !known.flat().includes(name));
 }
 
 function faultsOf(scenarios: readonly ScenarioResult[], store: Store): ReportedFault[] {

@@ -182,3 +182,13 @@ describe("the report of `drive` distinguishes a store's known failures from new 
     assertEquals(scenario.expected, [{ ...knownFailures[0], happened: true }]);
   });
 });
+
+it("a variant counts as unread only once each of the store's operations has run without reading it", async () => {
+  const { mark: _m, backtrack: _b, clone: _c, ...store } = diskStore({}, {
+    variants: { level: ["1", "2"] },
+  });
+  const adapter: Adapter = { ...store, inspect: () => ({ outcome: "ok", variantsRead: [] }) };
+  const unreadIn = async (name: string) => (await reportOn(adapter, name)).report.unreadVariants;
+  assertEquals(await unreadIn("all-nodes-crash"), []);
+  assertEquals(await unreadIn("power-cut-after-maintenance"), ["level"]);
+});
