@@ -21,7 +21,7 @@ export class ServerExited extends Error {
     const advice = how.startsWith("exit code 0") ? "; a server must stay in the foreground" : "";
     super(
       `${node} ended with ${how}${advice}\n  its command: ${command.join(" ")}\n` +
-        `  the end of its log:\n    ${log.join("\n    ") || "(empty)"}`,
+        `  the end of its log:\n    ${[...new Set(log)].join("\n    ") || "(empty)"}`,
     );
     this.how = how;
     this.log = log;

@@ -7,7 +7,6 @@ import { cp, mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { type HistoryEvent, toJepsen } from "../../../spec/history/mod.ts";
-import { EXPECTED_FILE } from "../../check/expected.ts";
 import { UsageError } from "../../cli/command.ts";
 import { readable } from "../../cli/files.ts";
 import { type Plan, WORKLOAD_LIMITS, type WorkloadSettings } from "../schedule/plan.ts";
@@ -51,15 +50,13 @@ export async function keepRun(
     "jepsen.edn": inBlocks(toJepsen(history)),
     [TRACE_FILE]: protocol?.trace instanceof Blob ? protocol.trace.stream() : protocol?.trace,
     "adapter.log": stderr || undefined,
-    [EXPECTED_FILE]: undefined,
   };
+  await rm(folder, { recursive: true, force: true });
   await mkdir(folder, { recursive: true });
   for (const [name, text] of Object.entries(files)) {
-    const path = join(folder, name);
-    await (text === undefined ? rm(path, { force: true }) : writeFile(path, text));
+    if (text !== undefined) await writeFile(join(folder, name), text);
   }
   for (const [name, source] of [["logs", logs], [DISKS, join(dirname(logs), DISKS)]] as const) {
-    await rm(join(folder, name), { recursive: true, force: true });
     if (existsSync(source)) await cp(source, join(folder, name), { recursive: true });
   }
 }

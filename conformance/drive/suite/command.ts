@@ -39,7 +39,7 @@ import { replayScenario } from "../schedule/replay.ts";
 import { readPlan } from "../run/folder.ts";
 import { WORKLOAD_LIMITS, type WorkloadSettings } from "../schedule/plan.ts";
 import type { Scenario } from "../schedule/scenario.ts";
-import { FIRST_TIER, selectScenarios } from "../schedule/select.ts";
+import { FIRST_TIER, SCENARIOS, selectScenarios } from "../schedule/select.ts";
 import { soak } from "../schedule/soak.ts";
 import { openPart } from "./shard.ts";
 import { SHRINK_SECONDS, type SuiteOptions } from "./suite.ts";
@@ -230,6 +230,8 @@ interface Chosen {
   readonly args: readonly string[];
   /** The store's file, if it has one. */
   readonly source?: StoreModule;
+  /** The path of that file, if the last of the `args` names it. */
+  readonly path?: string;
   /** The options that the store has even if the command line lacks them. */
   readonly defaults?: Pick<SuiteOptions, "damageFiles" | "workload">;
 }
@@ -261,8 +263,7 @@ async function run(args: string[], terminal: Io): Promise<number> {
   if (values.html !== undefined) await tryOutput(values.html, "page of the explorer");
   if (values.out !== undefined) await tryFolder(values.out);
   const part = await openPart(args, values, scenarios);
-  const replayOf = (folder: string) =>
-    redoubt(["drive", "--replay", folder, ...adapter.args].map(shellQuoted).join(" "));
+  const replayOf = (folder: string) => replayCommand(adapter, folder);
   return await untilInterrupted(
     io,
     "the store is stopped, and the report is incomplete",
@@ -286,6 +287,12 @@ async function run(args: string[], terminal: Io): Promise<number> {
   );
 }
 
+/** The command that replays a saved run. A `copy` of the user's file takes the place of that file. */
+function replayCommand({ args, path }: Chosen, folder: string, copy?: string): string {
+  const store = path && copy ? args.with(-1, copy + args.at(-1)!.slice(path.length)) : args;
+  return redoubt(["drive", "--replay", folder, ...store].map(shellQuoted).join(" "));
+}
+
 /** Separates the arguments of `drive` from the program that follows `--`. */
 function splitAtDashes(args: readonly string[]): { own: string[]; program: string[] } {
   const dashes = args.indexOf("--");
@@ -306,6 +313,8 @@ function secondsIn(option: string, duration: string): number {
   );
 }
 
+const LATER_TIERS = SCENARIOS.map(({ name }) => name).filter((name) => !FIRST_TIER.includes(name));
+
 async function chosenScenarios(
   { only, skip, quick, time, replay, open, soak: duration }: Values,
 ): Promise<Scenario[]> {
@@ -314,6 +323,8 @@ async function chosenScenarios(
     return [{ ...replayScenario(plan, scenario), ...open && { opens: replay } }];
   }
   if (open) throw new UsageError("--open needs the folder of a crash state: --open --replay DIR");
+  const later = quick && only?.find((word) => LATER_TIERS.includes(word.split(":")[0]!));
+  if (later) throw new UsageError(`--quick does not have the scenario ${later}`);
   const selected = selectScenarios(only, skip)
     .filter(({ name }) => !quick || FIRST_TIER.includes(name));
   if (selected.length === 0) {
@@ -370,7 +381,7 @@ async function chosenAdapter(
     const [path = "", variant] = name.split("#");
     await readable(path, stat(path));
     const source = { url: pathToFileURL(path).href, ...variant && { name: variant } };
-    return { open: () => Promise.resolve(source), source, args: [...flags, name] };
+    return { open: () => Promise.resolve(source), source, path, args: [...flags, name] };
   }
   if (!Object.hasOwn(ADAPTERS, name)) {
     const { message } = unknownName("adapter", name, Object.keys(ADAPTERS));
@@ -484,11 +495,17 @@ async function driveAll(
 async function withFolders(
   { store, results }: Findings,
   adapter: Chosen,
-  { values: { disk: fileSystem = "ext4" }, replayOf, signal }: Driving,
+  { values, signal }: Driving,
 ): Promise<readonly ScenarioResult[]> {
   if (store === undefined) return results;
-  const options = { store, source: adapter.source, replayOf, fileSystem, signal };
-  return await completeFolders(results, options);
+  return await completeFolders(results, {
+    store,
+    source: adapter.source,
+    setting: values.mutant ?? adapter.source?.name,
+    replayOf: (folder, copy) => replayCommand(adapter, folder, copy),
+    fileSystem: values.disk ?? "ext4",
+    signal,
+  });
 }
 
 /** Writes the files first, because Ctrl-C may also have ended the reader of standard output. */

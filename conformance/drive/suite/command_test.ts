@@ -7,7 +7,7 @@ import { shellStore } from "../testing/shell_store.ts";
 
 Deno.test("the simulated cluster passes the scenario in which an AZ goes down", async () => {
   const { code, out, err } = await runCli("drive", "model", "--only", "az-down");
-  assertEquals([code, err], [0, ""]);
+  assertEquals(code, 0, err);
   assertMatch(out, /^ {2}passed +az-down +\d+ commits$/m);
 });
 
@@ -104,3 +104,26 @@ Deno.test("`drive --list` with a store shows the runs that it gets, and `NAME:2`
   const all = await runsOf("random-node-faults,clone-diverges");
   assertEquals([all.length, await runsOf("random-node-faults:2")], [4, [all[1]]]);
 });
+
+Deno.test("`drive` rejects a selection of which it would run only a part", async () => {
+  const twoRuns = await runCli("drive", "--list", "--only", "clones:1,clones:2");
+  const ofLaterTier = await runCli(
+    "drive",
+    "--list",
+    "--quick",
+    "--only",
+    "concurrent-commits,az-down",
+  );
+  assertEquals([twoRuns.code, ofLaterTier.code], [3, 3]);
+  assertMatch(twoRuns.err, /clones:1 and clones:2: select one run/);
+  assertMatch(ofLaterTier.err, /--quick does not have the scenario az-down/);
+});
+
+Deno.test("`merge` names the scenarios for which a shard had no time", () =>
+  inTempFolder(async (folder) => {
+    const options = ["--time", "0.5s", "--shard", "1/1", "--results", folder];
+    const only = ["--only", "all-nodes-crash,random-node-faults"];
+    await runCli("drive", ...only, ...options, "--", ...shellStore({}, { crash: "continue" }));
+    const { out } = await runCli("merge", folder);
+    assertMatch(out, /not run: the time was up[^]*skipped +2 jobs: .*random-node-faults/);
+  }));

@@ -12,13 +12,20 @@ import { REPORT_FILE } from "./report/failure.ts";
 import { type ReportContext, reportMarkdown } from "./report/markdown.ts";
 import type { ScenarioResult } from "./result.ts";
 import { byCause } from "./same_cause.ts";
-import { keepStore, mayHaveScript, writeScript } from "./script/mod.ts";
+import { mayHaveScript, writeScript } from "./script/mod.ts";
+import { copyStore } from "./script/store_files.ts";
+import { lackFor } from "../schedule/support.ts";
 
 /** The most failures of one cause whose script is tried. */
 const TRIALS = 3;
 
+/** The folder of the copy of the store's files, in the folder of a failure. */
+const STORE_FOLDER = "store";
+
 /** What the folders need besides the results. */
-export interface FolderOptions extends Pick<ReportContext, "replayOf" | "fileSystem"> {
+export interface FolderOptions extends Pick<ReportContext, "replayOf" | "setting"> {
+  /** The file system of the testbed's disks. */
+  readonly fileSystem: string;
   readonly store: Store;
   /** The store's file, if it has one. */
   readonly source: StoreModule | undefined;
@@ -29,15 +36,17 @@ export interface FolderOptions extends Pick<ReportContext, "replayOf" | "fileSys
 /** Writes the files, and returns the results with the commands of their scripts. */
 export async function completeFolders(
   results: readonly ScenarioResult[],
-  { store, source, signal, ...context }: FolderOptions,
+  { store, source, signal, ...options }: FolderOptions,
 ): Promise<ScenarioResult[]> {
+  const hasOwnDisks = source !== undefined && lackFor("cut-power", store) === undefined;
+  const context = { ...options, fileSystem: hasOwnDisks ? options.fileSystem : undefined };
   const saved = results.filter(({ failure, folder }) => failure && folder);
   const expected = saved.filter(({ verdict }) => verdict === "expected").map((one) => [one]);
   const completed = new Map<ScenarioResult, ScenarioResult>();
   for (const sameCause of [...byCause(saved), ...expected]) {
     let trials = TRIALS;
     for (const result of sameCause) {
-      const copy = source && keepStore(result.folder!, source);
+      const copy = source && copyStore(source, join(result.folder!, STORE_FOLDER));
       const isTried = copy && trials > 0 && !signal.aborted &&
         mayHaveScript(result.failure!, store);
       const script = isTried ? await writeScript(result, source, store) : undefined;

@@ -28,6 +28,7 @@ import type { Failure, ScenarioResult } from "../result.ts";
 import { DISKS } from "../../run/folder.ts";
 import type { Recurrence, ShrunkSchedule } from "../../schedule/shrink.ts";
 import { chainOf, kindOf } from "../../schedule/known_failures.ts";
+import { type Step, stepText } from "../../schedule/step.ts";
 import { parseStep } from "../../schedule/step_grammar.ts";
 import { variantText } from "../../schedule/variants.ts";
 import { causeRows } from "./crash_states.ts";
@@ -93,6 +94,12 @@ function nodeLines({ name, exit, log = [], ...node }: NodeReport, isStall: boole
     (firstError === undefined || last.includes(firstError) ? last : [firstError, ...last])
       .map((line) => `${name}: ${printable(line.slice(0, LOG_COLUMNS))}`);
   return exit ? [`${name} has ended with ${printable(exit)}`, ...lines] : lines;
+}
+
+/** The first error of a node that has exited, which mostly says why it does not start. */
+function errorsOfExited(nodes: readonly NodeReport[]): string[] {
+  return nodes.filter(({ exit, firstError }) => exit && firstError).slice(0, 1)
+    .map(({ name, firstError }) => `${name}: ${printable(firstError!.slice(0, LOG_COLUMNS))}`);
 }
 
 function changeText({ path, before, after }: ChangedFile): string {
@@ -167,12 +174,17 @@ function isAfterRestart(failure: Failure): boolean {
   return (harmOf(failure)?.line ?? 0) > failure.endOfSchedule;
 }
 
-/** The faults and operations that have led to a failure. */
-export function causeText(failure: Failure): string {
+/**
+ * The faults and operations that have led to a failure.
+ *
+ * @param textOf Names one of them.
+ */
+export function causeText(failure: Failure, textOf: (step: Step) => string = stepText): string {
   const { steps, shrunk, crash } = failure;
   if (crash !== undefined) return printable(crash.cause);
   const isUse = (step: string) => parseStep(step).do === "use";
-  const links = steps.filter((step) => chainOf([parseStep(step)]).length > 0 && !isUse(step));
+  const links = steps.filter((step) => chainOf([parseStep(step)]).length > 0 && !isUse(step))
+    .map((step) => textOf(parseStep(step)));
   const omitted = links.length - CAUSES_SHOWN;
   const shown = omitted > 1 ? [`${omitted} earlier steps`, ...links.slice(omitted)] : links;
   const isOfMark = failure.rules[0] === "backtrack-restores-mark";
@@ -222,6 +234,7 @@ export function explanationOf(
     ...violation,
     lead: [
       ["Lost", lossText(failure!)],
+      ["Error", kindOf(rule!) === "stall" ? errorsOfExited(nodes) : []],
       ...crash ? causeRows(crash, crashStates) : [["Cause", causeText(failure!)] as const],
       ["Seen in", seenText(sameCause)],
     ],

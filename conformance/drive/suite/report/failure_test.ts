@@ -1,11 +1,13 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
+import { existsSync } from "node:fs";
 import { PLAIN_PAGE } from "../../../cli/terminal.ts";
 import { inTempFolder } from "../../../cli/testing/commands.ts";
 import { losingStore } from "../../testing/losing_stores.ts";
 import { diskStore, resultOfSchedule } from "../../testing/stores.ts";
 import type { Adapter } from "../../api/adapter.ts";
 import { failureLines } from "./failure.ts";
+import { reportMarkdown } from "./markdown.ts";
 import { driveReport } from "./report.ts";
 import { driveReportText } from "./text.ts";
 import { runScenarios } from "../jobs.ts";
@@ -39,6 +41,40 @@ describe("a failure explains itself", () => {
       assertMatch(text, /a, index: 1 byte before, absent after\n/);
       assertMatch(text, /Logs +a has ended with exit code 3\n +a: opening\n +a: bad checksum\n/);
       assertEquals(Deno.readTextFileSync(`${result.folder}/disks/a/wal`), "half a record");
+    }));
+
+  it("a failure's report.md names the setting, and has no path of this machine", () =>
+    inTempFolder(async (out) => {
+      const node = { name: "a", hasWritten: true, log: [`cannot read ${out}/data/wal`] };
+      const store: Adapter = {
+        ...losingStore(["cut-power"]),
+        inspect: () => ({ outcome: "ok", nodes: [node] }),
+      };
+      const result = await resultOfSchedule(store, LOSS, { out });
+      const text = reportMarkdown(result, {
+        sameCause: [result],
+        setting: "no-sync",
+        fileSystem: undefined,
+        storeFile: "store/mine.ts",
+        replayOf: (folder, copy) => `drive --replay ${folder} ${copy}`,
+      });
+      assertMatch(
+        text,
+        /^# disk \(no-sync\) loses 3 of \d+ acknowledged commits: power cut on node1\n/,
+      );
+      assertMatch(
+        text,
+        /cannot read \.\.\.\/wal\n[^]*drive --replay FOLDER FOLDER\/store\/mine.ts/,
+      );
+      assert(!text.includes(out), text);
+    }));
+
+  it("a run that is saved again leaves no report of the earlier run in its folder", () =>
+    inTempFolder(async (out) => {
+      const { folder } = await resultOfSchedule(losingStore(["cut-power"]), LOSS, { out });
+      Deno.writeTextFileSync(`${folder}/report.md`, "loses commits");
+      assertEquals((await resultOfSchedule(diskStore(), LOSS, { out, keep: true })).folder, folder);
+      assert(!existsSync(`${folder}/report.md`));
     }));
 
   it("a stall names the nodes that have exited, and does not say that all are in service", async () => {

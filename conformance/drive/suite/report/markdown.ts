@@ -6,7 +6,7 @@
 import process from "node:process";
 import { VERSION } from "../../../cli/installation.ts";
 import { countOf, formatCount, PLAIN_PAGE } from "../../../cli/terminal.ts";
-import { violationLines } from "../../../check/report/violation.ts";
+import { type Violation, violationLines } from "../../../check/report/violation.ts";
 import { nodeSetText } from "../../schedule/node_sets.ts";
 import { type Step, stepText } from "../../schedule/step.ts";
 import { parseStep } from "../../schedule/step_grammar.ts";
@@ -18,15 +18,35 @@ import { causeText, explanationOf, lossText, recurrenceText } from "./failure.ts
 export interface ReportContext {
   /** All failures that seem to have the same cause. */
   readonly sameCause: readonly ScenarioResult[];
-  readonly replayOf: (folder: string) => string;
-  /** The file system of the testbed's disks. */
-  readonly fileSystem: string;
+  /** The command that replays a run, with a copy of the store's file if one is given. */
+  readonly replayOf: (folder: string, copy?: string) => string;
+  /** The unsafe setting, the mutant or the named export that the user has chosen, if any. */
+  readonly setting: string | undefined;
+  /** The file system of the store's disks, if the testbed has made them. */
+  readonly fileSystem: string | undefined;
   /** The path of the copy of the store's file, relative to the report. */
   readonly storeFile: string | undefined;
 }
 
-const OF_SAVED_FILES = "It opens the files that the crash has left, so it shows a fix to the " +
-  "recovery, and not one to how those files are written.";
+const OF_SAVED_FILES = "It opens the files that this version has left in the crash. So it passes " +
+  "after a fix to the recovery, but a fix to how the files are written needs the replay below.";
+
+const WITHOUT_SCRIPT = "There is no script: one can make no fault but the kill of a single node, " +
+  "and is offered only if it has shown the failure.";
+
+/** What stands for the report's own folder in a command. */
+const FOLDER = "FOLDER";
+
+/** All but the last name of an absolute path. */
+const PARENT_FOLDERS = /(?<![\w.:/-])(?:file:\/\/)?(?:\/[\w.@+-]+){2,}(?=\/[\w.@+-])/g;
+
+/** A fault or an operation in the title, for a reader who does not know Redoubt. */
+function nameOf(step: Step): string {
+  if (step.do === "inject") return `${step.fault.title} on ${nodeSetText(step.on)}`;
+  if (step.do === "maintain") return `maintenance (${step.operation})`;
+  const names: Record<string, string> = { mark: "backup", backtrack: "restore", clone: "copy" };
+  return names[step.do] ?? stepText(step);
+}
 
 /** A step for a reader who does not know Redoubt. */
 function stepInWords(step: Step): string {
@@ -35,7 +55,7 @@ function stepInWords(step: Step): string {
       return `Commit ${countOf(step.count, "transaction")}.`;
     case "clients":
       return step.count === 0
-        ? "From now on, one client works, and only when a step commits."
+        ? "From now on, no client works in the background."
         : `From now on, ${countOf(step.count, "client")} work all the time.`;
     case "bulk-insert":
       return `Write ${countOf(step.count, "new key")}.`;
@@ -60,25 +80,32 @@ function stepInWords(step: Step): string {
   }
 }
 
+const FINAL_READS = "Commit a few more transactions, and read every key.";
+
 function stepLines({ steps, crash }: Failure): string[] {
   const ending = crash
     ? [
+      ...crash.after ? [`Start the store again, given that ${crash.after}.`] : [],
       `Crash ${crash.when}, and start the store on the files that the crash has left.`,
-      "Read every key.",
+      FINAL_READS,
     ]
-    : ["Read every key. Kill and restart the store, read again, and restore each backup."];
+    : [FINAL_READS, "Kill and restart the store, read again, and restore each backup."];
   return [...steps.map(parseStep).map(stepInWords), ...ending].map((text, i) =>
     `${i + 1}. ${text}`
   );
 }
 
-function settingLines({ variant, workload = {}, seed, values }: Failure, fileSystem: string) {
+function settingLines(
+  { variant, workload = {}, seed, values }: Failure,
+  { setting, fileSystem }: ReportContext,
+) {
   const size = workload.valueSize ?? workload.maxValueSize;
   return [
-    `- Claimed consistency: ${values.consistency?.level}`,
+    ...setting ? [`- Configuration: \`${setting}\`, as the store's file defines it`] : [],
+    `- Checked for the consistency level ${values.consistency?.level}`,
     ...variant ? [`- Variant: ${variantText(variant)}`] : [],
     ...size ? [`- Values: up to ${formatCount(size)} bytes`] : [],
-    `- File system: ${fileSystem}`,
+    ...fileSystem ? [`- File system: ${fileSystem}`] : [],
     `- Seed: ${seed}`,
   ];
 }
@@ -91,7 +118,9 @@ function recurrenceLines({ failure, replays }: ScenarioResult, { sameCause }: Re
     ? "The store failed again when it was started alone on the same files."
     : "These steps failed once, and were not run again.";
   const others = sameCause.length - 1;
-  return [others > 0 ? `${how} ${countOf(others, "other scenario")} failed alike.` : how];
+  return [
+    others > 0 ? `${how} ${countOf(others, "other scenario")} may have the same cause.` : how,
+  ];
 }
 
 function reproductionLines(
@@ -100,21 +129,40 @@ function reproductionLines(
 ): string[] {
   const { storeFile, replayOf } = context;
   const file = storeFile ? [`\`${storeFile}\` opens the store, and has all its settings.`] : [];
-  const replay = ["With Redoubt:", "", "```sh", replayOf(folder!), "```"];
-  if (script === undefined) return [...file, ...replay];
+  const replay = [
+    `With Redoubt, where \`${FOLDER}\` is the folder of this report:`,
+    ...codeBlock("sh", [replayOf(FOLDER, storeFile && `${FOLDER}/${storeFile}`)]),
+  ];
+  if (script === undefined) return [...file, WITHOUT_SCRIPT, ...replay];
   return [
     ...file,
-    "This script needs only the store's packages. It exits with 1 while the bug is there.",
+    "This script needs only the store's packages. It exits with 1 while the bug is there, with 0 " +
+    "without it, and with 2 for any other error.",
     ...failure!.crash ? [OF_SAVED_FILES] : [],
-    ...["", "```sh", script.replace(`${folder}/`, ""), "```", ""],
+    ...codeBlock("sh", [script.replace(`${folder}/`, "")]),
+    "",
     ...replay,
   ];
 }
 
-/** The text of the report on a failure whose run is saved. */
+function codeBlock(language: string, lines: readonly string[]): string[] {
+  return ["", `\`\`\`${language}`, ...lines, "```"];
+}
+
+/** The argument, without its source: that is a paper on another store. */
+function seenLines(violation: Violation): string[] {
+  const invariant = { ...violation.invariant, source: "" };
+  const lines = violationLines({ ...violation, invariant }, PLAIN_PAGE);
+  const [name, line] = /\bT(\d+)\b/.exec(lines.join("\n")) ?? [];
+  const key = name
+    ? ` \`${name}\` is the transaction that ends on line ${line} of \`history.jsonl\`.`
+    : "";
+  return [`${violation.at!.why}.${key}`, ...codeBlock("text", lines)];
+}
+
+/** The text of the report on a failure whose run is saved. It has no path of this machine. */
 export function reportMarkdown(result: ScenarioResult, context: ReportContext): string {
   const failure = result.failure!;
-  // Without its folder, the explanation has no path of this machine.
   const { lead = [], ...explanation } = explanationOf({ failure });
   const { deno, node } = process.versions;
   const sections: Record<string, readonly string[]> = {
@@ -126,25 +174,21 @@ export function reportMarkdown(result: ScenarioResult, context: ReportContext): 
       `- ${deno ? `Deno ${deno}` : `Node.js ${node}`} on ${process.platform} ${process.arch}`,
       `- Found by Redoubt ${VERSION}, in the scenario \`${result.name}\``,
     ],
-    Settings: settingLines(failure, context.fileSystem),
+    Settings: settingLines(failure, context),
     Steps: [
       "Each key holds a list, and each write adds a new number to it.",
       "",
       ...stepLines(failure),
     ],
     Expected: [explanation.invariant.statement],
-    Seen: [
-      `${
-        explanation.at!.why
-      }. \`T12\` is the transaction that ends on line 12 of \`history.jsonl\`.`,
-      ...["", "```text", ...violationLines(explanation, PLAIN_PAGE), "```"],
-    ],
+    Seen: seenLines(explanation),
     "How often": recurrenceLines(result, context),
     "To reproduce": reproductionLines(result, context),
   };
-  const title = `# ${result.store} loses ${lossText(failure)}: ${causeText(failure)}`;
+  const store = context.setting ? `${result.store} (${context.setting})` : result.store;
+  const title = `# ${store} loses ${lossText(failure)}: ${causeText(failure, nameOf)}`;
   const body = Object.entries(sections).flatMap((
     [name, lines],
   ) => ["", `## ${name}`, "", ...lines]);
-  return `${[title, ...body].join("\n")}\n`;
+  return `${[title, ...body].join("\n").replace(PARENT_FOLDERS, "...")}\n`;
 }

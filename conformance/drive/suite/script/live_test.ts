@@ -1,6 +1,6 @@
 /** Tests the scripts that `drive` writes for failures, in a folder without Redoubt. Needs root. */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { cpSync, readFileSync } from "node:fs";
+import { cpSync, readFileSync, rmSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { temporaryFolder } from "../../../cli/file_system.ts";
 import { runCli } from "../../../cli/testing/commands.ts";
@@ -42,4 +42,13 @@ Deno.test("the script for a crash state opens the files that the crash has left"
   const store = `${pathOf("../../host/testing/planted.ts")}#unsyncedLog`;
   assertMatch(await copyScript(store, "crash-states-sample", copy.path), /was not synced/);
   assertMatch((await runScript(copy.path)).errors, /The bug: key \d+ of v1 should have/);
+});
+
+Deno.test("a script exits with 2, and not with 1, if its store does not load", async () => {
+  await using copy = await temporaryFolder();
+  await copyScript(`${pathOf("testing/stores.ts")}#library`, "all-nodes-crash", copy.path);
+  rmSync(`${copy.path}/store`, { recursive: true });
+  const { code, errors } = await runScript(copy.path);
+  assertEquals(code, 2);
+  assertStringIncludes(errors, "The store does not load");
 });

@@ -6,7 +6,6 @@
 import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import process from "node:process";
-import { fileURLToPath } from "node:url";
 import { type HistoryEvent, isWrite } from "../../../../spec/history/mod.ts";
 import { runToEnd } from "../../../cli/processes.ts";
 import { shellQuoted } from "../../../cli/terminal.ts";
@@ -22,7 +21,7 @@ import { faultNamed } from "../../testbed/faults/mod.ts";
 import { causeText, harmOf, lossText } from "../report/failure.ts";
 import type { Failure, ScenarioResult } from "../result.ts";
 import { type Calls, plainCalls, schemaOf, sqlCalls } from "./calls.ts";
-import { copyStore, type StoreCopy } from "./store_files.ts";
+import { copyStore } from "./store_files.ts";
 import { SERVER_SUPPORT } from "./server_support.ts";
 import { LIBRARY_SUPPORT, sqlSupport, SUPPORT } from "./support.ts";
 import { Transcript } from "./transcript.ts";
@@ -37,22 +36,6 @@ const TRIAL_MS = 90_000;
 
 /** The faults that a script can make. */
 const KILLS = ["crash", "close"];
-
-/**
- * Copies a store's own files into the folder of a failure, unless they are remote or too many.
- *
- * @param isForScript True if the copy is to import the support of a script, and not Redoubt.
- */
-export function keepStore(
-  folder: string,
-  { url }: StoreModule,
-  isForScript = false,
-): StoreCopy | undefined {
-  rmSync(join(folder, FOLDER), { recursive: true, force: true });
-  if (!url.startsWith("file:")) return undefined;
-  const support = isForScript ? join(folder, FOLDER, SUPPORT_FILE) : undefined;
-  return copyStore(fileURLToPath(url), join(folder, FOLDER, "store"), support);
-}
 
 /** Could a script show a failure? It makes no fault but kills, and expects that no read is stale. */
 export function mayHaveScript(failure: Failure, { bucket, consistency }: Store): boolean {
@@ -86,9 +69,17 @@ async function processesOf(events: readonly HistoryEvent[], failure: Failure, ca
   return transcript.processes;
 }
 
+/** How many words at the end of an error tell it from others. */
+const LAST_WORDS = 4;
+
+function wordsOf(error: string): string {
+  return gistOf(error).split(" ").slice(-LAST_WORDS).join(" ");
+}
+
 function scriptText(
   { store, failure }: ScenarioResult,
   { file, name, isSql }: { file: string; name: string; isSql: boolean },
+  error: string | undefined,
   processes: readonly (readonly string[])[],
 ): string {
   const helpers = [
@@ -98,20 +89,19 @@ function scriptText(
     "storeIn",
     ...isSql ? ["attempt", "list", "sql"] : [],
   ];
-  const isStall = kindOf(failure!.rules[0]!) === "stall";
+  const bug = error === undefined ? "{}" : `{ errorWith: "${wordsOf(error)}" }`;
   return [
     `// ${store} loses ${lossText(failure!)}.`,
     `// Cause: ${causeText(failure!)}.`,
     ...failure!.crash ? ['// The folder "files" has what the crash has left.'] : [],
-    `import * as file from "./${file}";`,
     `import { ${helpers.sort().join(", ")} } from "./${SUPPORT_FILE}";`,
     "",
-    `const store = storeIn(file, ${JSON.stringify(name)});`,
+    `const store = await storeIn("./${file}", ${JSON.stringify(name)});`,
     `const variant = ${JSON.stringify(failure!.variant ?? {})};`,
     ...isSql ? ['const BEGIN = store.dialect?.beginWrite ?? "BEGIN";'] : [],
     "",
     "// Each function is one start of the store on the same folder, and ends with SIGKILL.",
-    `await reproduce(import.meta.filename, { isErrorTheBug: ${isStall} }, [`,
+    `await reproduce(import.meta.filename, ${bug}, [`,
     ...processes.flatMap((
       lines,
     ) => ["  async (dir) => {", ...lines.map((one) => `    ${one}`), "  },"]),
@@ -120,12 +110,9 @@ function scriptText(
   ].join("\n");
 }
 
-/** How many characters at the end of an error tell it from others. */
-const ERROR_ENDING = 20;
-
 /**
- * Writes the script of a saved failure beside the copy of its store. Returns its command if it shows the
- * failure, and otherwise removes it.
+ * Writes the script of a saved failure, with a copy of its store that imports no Redoubt. Returns its
+ * command if it shows the failure, and otherwise removes it.
  */
 export async function writeScript(
   result: ScenarioResult,
@@ -133,7 +120,8 @@ export async function writeScript(
   { batches: isEmbedded }: Store,
 ): Promise<string | undefined> {
   const [folder, failure] = [result.folder!, result.failure!];
-  const { main, isSql } = keepStore(folder, source, true)!;
+  const support = join(folder, FOLDER, SUPPORT_FILE);
+  const { main, isSql } = copyStore(source, join(folder, FOLDER, "store"), support)!;
   const { name = "default" } = source;
   const script = join(folder, FOLDER, SCRIPT_FILE);
   const files = join(folder, FOLDER, "files");
@@ -147,8 +135,11 @@ export async function writeScript(
     name,
     isSql: isSql && layout !== undefined,
   };
-  writeFileSync(script, scriptText(result, store, await processesOf(events, failure, calls)));
-  const support = join(folder, FOLDER, SUPPORT_FILE);
+  const { error } = stalledCallIn(events, failure) ?? {};
+  writeFileSync(
+    script,
+    scriptText(result, store, error, await processesOf(events, failure, calls)),
+  );
   // A file may define a SQL store beside the one that has failed.
   const ofSql = isSql ? sqlSupport(layout ? await schemaOf(layout) : []) : "";
   writeFileSync(support, SUPPORT + (isEmbedded ? LIBRARY_SUPPORT : SERVER_SUPPORT) + ofSql);
@@ -157,13 +148,9 @@ export async function writeScript(
     cpSync(disk, files, { recursive: true, verbatimSymlinks: true });
   }
   const flags = process.versions.deno ? ["run", "-A"] : ["--experimental-strip-types"];
-  const { success, stderr } = await runToEnd(process.execPath, [...flags, script], {
-    timeout: TRIAL_MS,
-  });
-  const { error } = stalledCallIn(events, failure) ?? {};
-  const isSame = gistOf(stderr).includes(error ? gistOf(error).slice(-ERROR_ENDING) : "The bug");
+  const { stderr } = await runToEnd(process.execPath, [...flags, script], { timeout: TRIAL_MS });
   const program = process.versions.deno ? "deno" : "node";
-  if (!success && isSame) return [program, ...flags, shellQuoted(script)].join(" ");
-  keepStore(folder, source);
+  if (stderr.includes("The bug:")) return [program, ...flags, shellQuoted(script)].join(" ");
+  rmSync(join(folder, FOLDER), { recursive: true });
   return undefined;
 }

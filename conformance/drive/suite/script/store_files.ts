@@ -7,6 +7,7 @@ import { mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join, relative, resolve, sep } from "node:path";
 import { fileURLToPath } from "node:url";
 import { ROOT } from "../../../cli/installation.ts";
+import type { StoreModule } from "../../stores/import_store.ts";
 
 /** A quoted path that is relative, or the name of Redoubt's module for stores. */
 const REFERENCE = /(?<=["'])(?:\.\.?\/[^"'\n]+|(?:npm:|jsr:)?@redoubt\/redoubt[^"'\n]*)(?=["'])/g;
@@ -51,11 +52,17 @@ function textsFrom(main: string): Map<string, string> | undefined {
 }
 
 /**
- * Copies a store into a folder, unless it is too large.
+ * Copies a store into a folder, unless it is remote or too large.
  *
  * @param support The path of the module that the copies import in place of Redoubt, if any.
  */
-export function copyStore(main: string, folder: string, support?: string): StoreCopy | undefined {
+export function copyStore(
+  { url }: StoreModule,
+  folder: string,
+  support?: string,
+): StoreCopy | undefined {
+  if (!url.startsWith("file:")) return undefined;
+  const main = fileURLToPath(url);
   const texts = textsFrom(main);
   if (texts === undefined) return undefined;
   let top = dirname(main);

@@ -18,7 +18,11 @@ class Unsupported extends Error {}
 export { defineStore, Rejected, Unsupported };
 
 /** Finds a store among the exports of its file. */
-export function storeIn(file, name) {
+export async function storeIn(path, name) {
+  const file = await import(path).catch((error) => {
+    console.error("The store does not load. Are its packages installed?", error.message);
+    process.exit(2);
+  });
   const all = Object.values(file);
   return file[name] ?? all.find((group) => group?.[name])?.[name] ?? all.find((one) => one?.open);
 }
@@ -42,19 +46,30 @@ export function expect(place, list, acknowledged, optional = []) {
   throw new WrongAnswer(place + " should have [" + acknowledged + "], but has [" + seen + "]");
 }
 
+/** The exit code of a process that has met the bug. An uncaught error gives 1. */
+const BUG = 10;
+
+/** The words of an error and of its causes, without paths and numbers. */
+function wordsOf(error) {
+  const words = String(error?.message ?? error).replace(/\\S*\\/\\S*/g, "").match(/[a-z]{2,}/gi) ?? [];
+  return [...words, ...error?.cause ? [wordsOf(error.cause)] : []].join(" ");
+}
+
 /**
  * Runs each function in a process of its own, on one temporary folder, and ends each process with
  * SIGKILL. The folder begins as a copy of "files", if that exists. Exits with 1 for the bug, with 0
- * without it, and with 2 for any other error.
+ * without it, and with 2 for any other error. The bug is a wrong answer, or an error that has the
+ * words "errorWith".
  */
-export async function reproduce(script, { isErrorTheBug }, processes) {
+export async function reproduce(script, { errorWith }, processes) {
   const [index, folder] = process.argv.slice(2);
   if (index !== undefined) {
     const error = await processes[index](folder).catch((error) => error);
     await killServer();
     if (error !== undefined) {
-      console.error(error instanceof WrongAnswer ? "The bug: " + error.message : error);
-      process.exit(error instanceof WrongAnswer || isErrorTheBug ? 1 : 2);
+      const isBug = error instanceof WrongAnswer || errorWith && wordsOf(error).includes(errorWith);
+      console.error(isBug ? "The bug:" : "Another error:", error instanceof WrongAnswer ? error.message : error);
+      process.exit(isBug ? BUG : 2);
     }
     process.kill(process.pid, "SIGKILL");
   }
@@ -68,7 +83,7 @@ export async function reproduce(script, { isErrorTheBug }, processes) {
   let code = 0;
   for (let next = 0; code === 0 && next < processes.length; next++) {
     const { status, signal } = spawnSync(process.execPath, [...flags, script, "" + next, dir], options);
-    if (signal !== "SIGKILL") code = status ?? 2;
+    if (signal !== "SIGKILL") code = status === BUG ? 1 : 2;
   }
   rmSync(temporary, { recursive: true, force: true });
   if (code === 0) console.log("The store has passed: the bug is not there.");
