@@ -216,6 +216,13 @@ Deno.test("without root, crash states test the claim about power cuts, and a cor
     assertMatch(stdout, /Method +crash states from recorded system calls/);
   }));
 
+Deno.test("without root, the first tier finds a copy that a power cut empties", () =>
+  inTempFolder(async (folder) => {
+    const store = ["sqlite", "--misconfig", "synchronous-full"];
+    const { stdout, stderr } = await driveAsUser(folder, ...store, "--quick", "--only", "clones");
+    assertMatch(stdout, /FAILED +crash-states-sample-of-clones/, stdout + stderr);
+  }));
+
 Deno.test("without root, etcd passes the crash and partition scenarios, and power cuts are untested", () =>
   inTempFolder(async (folder) => {
     const only = "writer-crashes,partial-partition,power-cut-under-load";
