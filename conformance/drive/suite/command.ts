@@ -230,7 +230,7 @@ interface Chosen {
   readonly args: readonly string[];
   /** The store's file, if it has one. */
   readonly source?: StoreModule;
-  /** The path of that file, if the last of the `args` names it. */
+  /** The path of the user's store file, which the last of the `args` names. */
   readonly path?: string;
   /** The options that the store has even if the command line lacks them. */
   readonly defaults?: Pick<SuiteOptions, "damageFiles" | "workload">;

@@ -16,7 +16,7 @@ import type { Suite } from "./suite.ts";
 export interface Task {
   readonly scenario: Scenario;
   readonly plans: readonly Plan[] | string;
-  /** Present if another scenario covers this one: the plans for the case that it shows nothing. */
+  /** The plans of a covered scenario. They run only if its cover ends as unknown or skipped. */
   readonly coveredPlans?: readonly Plan[];
   /** Present unless the task has the suite's own seed. */
   readonly seed?: number;

@@ -177,7 +177,7 @@ function isAfterRestart(failure: Failure): boolean {
 /**
  * The faults and operations that have led to a failure.
  *
- * @param textOf Names one of them.
+ * @param textOf Gives the name of a fault or an operation.
  */
 export function causeText(failure: Failure, textOf: (step: Step) => string = stepText): string {
   const { steps, shrunk, crash } = failure;

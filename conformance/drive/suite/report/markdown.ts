@@ -34,7 +34,7 @@ const OF_SAVED_FILES = "It opens the files that this version has left in the cra
 const WITHOUT_SCRIPT = "There is no script: one can make no fault but the kill of a single node, " +
   "and is offered only if it has shown the failure.";
 
-/** What stands for the report's own folder in a command. */
+/** The placeholder for the report's own folder in the replay command. */
 const FOLDER = "FOLDER";
 
 /** All but the last name of an absolute path. */
@@ -149,7 +149,7 @@ function codeBlock(language: string, lines: readonly string[]): string[] {
   return ["", `\`\`\`${language}`, ...lines, "```"];
 }
 
-/** The argument, without its source: that is a paper on another store. */
+/** The section "Seen". It omits the rule's source, which is about Aurora and not about this store. */
 function seenLines(violation: Violation): string[] {
   const invariant = { ...violation.invariant, source: "" };
   const lines = violationLines({ ...violation, invariant }, PLAIN_PAGE);

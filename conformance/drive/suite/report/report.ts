@@ -151,7 +151,7 @@ function withoutBystanders(results: readonly ScenarioResult[]): ScenarioResult[]
 /** The operations besides transactions in which a store's file may read a variant. */
 const OPERATIONS = ["maintain", "mark", "backtrack", "clone"];
 
-/** Nothing can be said unless each of the store's operations has run. */
+/** The variants that the store's file has not read. Empty until each of its operations has run. */
 function unreadVariantsOf(scenarios: readonly ScenarioResult[], store: Store): string[] {
   const hasRun = (operation: string) => scenarios.some(({ faults }) => faults[operation]);
   const isComplete = OPERATIONS.filter((one) => store.capabilities.includes(one)).every(hasRun);
