@@ -59,21 +59,27 @@ export async function startStorageNode(
   warn: (line: string) => void,
 ): Promise<void> {
   const open = () => new StorageNode(options, new Database(options));
-  let node: StorageNode;
-  try {
-    node = open();
-  } catch (error) {
-    if (!isDamage(error)) throw error;
+  // SQLite reports a failed read as corruption too, so damage counts only if it shows twice.
+  const first = nodeOrDamage(open);
+  let node = first instanceof Error ? nodeOrDamage(open) : first;
+  if (node instanceof Error) {
     const aside = `${options.dir}.damaged`;
-    options.platform.moveFolder(options.dir, aside);
+    options.platform.setAside(options.dir, aside);
     warn(
-      `the disk is damaged (${
-        (error as Error).message
-      }). It is kept as ${aside}, and the node is repaired from its peers`,
+      `the disk is damaged (${node.message}). It is kept as ${aside}, and the node is repaired from its peers`,
     );
     node = open();
   }
   await node.start();
+}
+
+function nodeOrDamage(open: () => StorageNode): StorageNode | Error {
+  try {
+    return open();
+  } catch (error) {
+    if (isDamage(error)) return error as Error;
+    throw error;
+  }
 }
 
 class StorageNode extends Worker {

@@ -41,7 +41,7 @@ export class FileDisk implements SqliteDisk {
     if (unlock === undefined) throw new Error(`another process uses ${dir}`);
     this.#unlock = unlock;
     const path = join(dir, "database");
-    if (fs.existsSync(`${path}-wal`)) {
+    if (fs.statSync(`${path}-wal`, { throwIfNoEntry: false })) {
       fs.writeFileSync(`${path}-wal`, fs.readFileSync(`${path}-wal`), { flag: "r+", flush: true });
     }
     this.#counter = fs.openSync(join(dir, "commits"), fs.constants.O_RDWR | fs.constants.O_CREAT);

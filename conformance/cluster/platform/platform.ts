@@ -86,8 +86,11 @@ export interface Platform {
   moveFile(from: string, to: string): void;
   /** Opens or creates the database in a folder. Throws if another process has it open. */
   openDisk(dir: string): SqliteDisk;
-  /** Renames a folder, and removes any folder that had the new name. */
-  moveFolder(from: string, to: string): void;
+  /**
+   * Renames the folder of a damaged database, and removes any folder that had the new name. Throws if
+   * one of its files cannot be read, because the damage may then be an error that passes.
+   */
+  setAside(from: string, to: string): void;
   /** Lets work go on that nobody waits for. Its failure ends the process. */
   detach(work: Promise<unknown>): void;
 }

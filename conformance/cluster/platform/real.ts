@@ -52,6 +52,18 @@ function openFile(path: string): AppendFile {
   };
 }
 
+/** Reads a file of any size to its end. */
+function readThrough(path: string): void {
+  const file = fs.openSync(path, "r");
+  const buffer = Buffer.alloc(2 ** 20);
+  try {
+    let length = 1;
+    while (length > 0) length = fs.readSync(file, buffer);
+  } finally {
+    fs.closeSync(file);
+  }
+}
+
 /** The runtime's own clocks, randomness, sockets and files. */
 export const REAL_PLATFORM: Platform = {
   clock: REAL_CLOCK,
@@ -62,10 +74,11 @@ export const REAL_PLATFORM: Platform = {
     return { endpoint: await listen(server, at), close: () => server.close() };
   },
   openFile,
-  readFile: (path) => fs.existsSync(path) ? fs.readFileSync(path) : undefined,
+  readFile: (path) => fs.statSync(path, { throwIfNoEntry: false }) && fs.readFileSync(path),
   moveFile: (from, to) => fs.renameSync(from, to),
   openDisk: (dir) => new FileDisk(dir),
-  moveFolder(from, to) {
+  setAside(from, to) {
+    for (const name of fs.readdirSync(from)) readThrough(`${from}/${name}`);
     fs.rmSync(to, { recursive: true, force: true });
     fs.renameSync(from, to);
   },

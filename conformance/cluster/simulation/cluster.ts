@@ -223,7 +223,7 @@ export class VirtualCluster implements Disposable {
         this.#disks.set(dir, disk);
         return disk.openBy(process, () => around(random, this.#options.prices.sync));
       },
-      moveFolder: (from, to) => {
+      setAside: (from, to) => {
         this.#removeDisk(to);
         this.#disks.set(to, this.#disks.get(from)!);
         this.#disks.delete(from);

@@ -147,6 +147,8 @@ class Peers {
 
 export const storageNode: StoreDefinition = defineStore({
   name: "a storage node of the cluster",
+  // `Peers` takes any answer for that of its last question.
+  backgroundMaintenance: false,
   open: (dir) => new Peers().open(dir),
   transact: (peers, operations) => peers.transact(operations),
   maintenance: { collect: (peers) => peers.collect() },
