@@ -35,7 +35,7 @@ export interface Claims {
   /** How long the store may take to commit again after a fault. Unit: seconds. */
   readonly recoverySeconds: number;
   /**
-   * True if transactions may overlap a backtrack, which takes effect at one instant. Otherwise a
+   * True if operations may overlap a backtrack, which takes effect at one instant. Otherwise a
    * transaction that is open when a backtrack begins counts as undone, and none may begin during one.
    */
   readonly backtracksOnline?: boolean;

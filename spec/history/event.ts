@@ -115,6 +115,8 @@ export interface HistoryEvent {
   readonly peers?: readonly string[];
   /** Which packets of `node` a partition drops: `in`, `out` or `both`. It is not checked. */
   readonly direction?: string;
+  /** The system call that a fault has met, such as `read(db/000003.log)`. It is not checked. */
+  readonly call?: string;
   /** Why the outcome is not `ok`. It is not checked. */
   readonly error?: string;
   /** The time since the run began. It is not checked. Unit: nanoseconds. */
@@ -123,6 +125,9 @@ export interface HistoryEvent {
 
 /** The volume that exists when a history begins. It is empty. */
 export const FIRST_VOLUME = "v1";
+
+/** A second volume that exists from the start, and is empty. It shares nothing with the first. */
+export const BYSTANDER = "bystander";
 
 /** The operations that end the fault of a node. */
 export const REMEDIES: readonly string[] = ["restart", "heal", "add-member"];

@@ -11,11 +11,13 @@ export { type Effect, kills, losesData } from "./effects.ts";
 export { Health } from "./health.ts";
 export { EventReader, readEvents } from "./edn.ts";
 export {
+  BYSTANDER,
   FIRST_VOLUME,
   HistoryError,
   type HistoryEvent,
   isWrite,
   listOf,
+  REMEDIES,
   type Scalar,
   type Step,
   valueOf,

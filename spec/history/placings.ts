@@ -1,6 +1,6 @@
 /**
- * Transactions that overlap a backtrack of their volume. A backtrack takes effect at one instant, so
- * each of them belongs before it, and is undone, or after it. A history is correct if some choice of
+ * Transactions, marks and clones that overlap a backtrack of their volume. A backtrack takes effect at
+ * one instant, so each of them belongs before it, or after it. A history is correct if some choice of
  * sides is, and each choice is a history without such overlaps.
  *
  * @module
@@ -12,6 +12,9 @@ export type Entry = readonly [line: number, event: HistoryEvent];
 
 /** The most choices that are tried for one history. */
 const MOST_PLACINGS = 256;
+
+/** The operations whose result depends on their side of a backtrack. */
+const ON_ONE_SIDE = ["txn", "mark", "clone"];
 
 /** An operation, by the indices of its invocation and its completion. */
 interface Span {
@@ -85,7 +88,8 @@ export function placingsOf(entries: readonly Entry[], skipped = 0): (readonly En
   const backtrack = spans.filter(({ verb }) => verb === "backtrack")[skipped];
   if (backtrack === undefined || backtrack.end === entries.length) return [entries];
   const overlapping = spans.filter(({ verb, volume, begin, end }) =>
-    verb === "txn" && volume === backtrack.volume && begin < backtrack.end && end > backtrack.begin
+    ON_ONE_SIDE.includes(verb) && volume === backtrack.volume && begin < backtrack.end &&
+    end > backtrack.begin
   );
   const [line, { type }] = entries[backtrack.end]!;
   const tooMany = new HistoryError(

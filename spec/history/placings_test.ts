@@ -54,6 +54,19 @@ describe("a backtrack takes effect at one instant, and an overlapping transactio
     assertEquals(passes(BEGIN, ...read(1), ...read(1, 2), END, ...read(1)), false);
   });
 
+  it("a clone inside a backtrack has the state before it or after it, and no other", () => {
+    const clone = (type: HistoryEvent["type"]) => ({ type, f: "clone", process: 8, as: "v2" });
+    const having = (...list: number[]) =>
+      passes(
+        BEGIN,
+        clone("invoke"),
+        END,
+        clone("ok"),
+        ...read(...list).map((one) => ({ ...one, volume: "v2" })),
+      );
+    assertEquals([having(1), having(1, 2), having()], [true, true, false]);
+  });
+
   it("a backtrack with an unknown outcome may have taken effect, and one that has failed has not", () => {
     const repeated = [BEGIN, END, ...read(1)];
     assertEquals(passes(BEGIN, ...read(1), operator("unknown", "backtrack"), ...repeated), true);
