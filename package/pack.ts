@@ -53,6 +53,7 @@ const npmManifest = {
       "fast-check",
       "jiti",
       "junit-report-builder",
+      "koffi",
       "leven",
       "ohm-js",
       "pg",

@@ -14,6 +14,7 @@ import { runToEnd } from "./processes.ts";
 export const PROGRAMS = {
   host: "conformance/drive/host/main.ts",
   embed: "conformance/drive/embedded/main.ts",
+  gate: "conformance/drive/testbed/gate/main.ts",
   node: "conformance/cluster/node.ts",
   mutated_node: "conformance/cluster/mutated_node.ts",
 } as const;
@@ -36,7 +37,11 @@ export function commandOf(program: Program, v8Flags: readonly string[] = []): st
     const flags = ["--experimental-strip-types", "--no-warnings", ...v8Flags];
     return [process.execPath, ...flags, fileURLToPath(url)];
   }
-  const flags = ["--allow-all", ...denoFlags(), ...v8Flags.map((flag) => `--v8-flags=${flag}`)];
+  const flags = [
+    "--allow-all",
+    ...denoFlags(),
+    ...v8Flags.length > 0 ? [`--v8-flags=${v8Flags.join()}`] : [],
+  ];
   return [process.execPath, "run", ...flags, url.href];
 }
 

@@ -122,8 +122,11 @@ export async function inSandbox(
     view,
     confine(command, tracer) {
       giveTo(user, folders.data);
-      if (!programs.has(command[0]!)) showProgram(command[0]!, view, folders.home);
-      programs.add(command[0]!);
+      // The launcher of the gate has its program after a `--`.
+      for (const program of new Set([command[0]!, command[command.indexOf("--") + 1] ?? ""])) {
+        if (!programs.has(program)) showProgram(program, view, folders.home);
+        programs.add(program);
+      }
       for (const word of command) showPathIn(word, view, folders.home);
       view.apply();
       return { command: [...prefix, ...tracer, ...command], cwd: "/", env };

@@ -23,6 +23,7 @@ import {
 } from "./confinement.ts";
 import type { Disk, DiskKind } from "./disk.ts";
 import { copyFiles, copyTree, filesOf, type IsSkipped, removeEntries } from "./files.ts";
+import type { Gate } from "./gate/gate.ts";
 import type { TestbedNetwork } from "./network.ts";
 import type { Processes } from "./processes.ts";
 import { BEFORE, openOutput, STRACE } from "./strace.ts";
@@ -84,6 +85,8 @@ export class Machine {
   began = 0;
   /** The folder into which the system calls of this run's programs are recorded, if they are. */
   recording: string | undefined;
+  /** The gate behind which this run's programs start, if they do. */
+  gate: Gate | undefined;
   /** Further variables for the environment of this run's programs. */
   variables: Readonly<Record<string, string>> = {};
   readonly #confinement: Confinement;
@@ -113,11 +116,21 @@ export class Machine {
 
   /** Starts a program in the data folder, whose files then all belong to the machine's user. */
   spawn(program: Command, output: number | "pipe"): ChildProcess {
-    const { recording } = this;
-    const { command, ...confined } = this.#confinement.confine(program, recording ? STRACE : []);
-    const options = { ...confined, env: { ...confined.env, ...this.variables } };
+    const { recording, gate } = this;
+    const gated = gate?.around(program);
+    const { command, ...confined } = this.#confinement.confine(
+      gated?.command ?? program,
+      recording ? STRACE : [],
+    );
+    const env = { ...confined.env, ...this.variables, ...gated?.variables };
+    const options = { ...confined, env };
     if (recording === undefined) {
-      return this.processes.spawn(command, { ...options, stdio: ["ignore", output, output] });
+      const child = this.processes.spawn(command, {
+        ...options,
+        stdio: ["ignore", output, output],
+      });
+      gate?.serve(child);
+      return child;
     }
     const before = `${recording}/${BEFORE}`;
     if (!existsSync(before)) copyTree(this.disk.dir, before);
@@ -131,6 +144,7 @@ export class Machine {
   async reset(kind: DiskKind, copy = TEMPLATE): Promise<void> {
     this.cuts = [];
     this.recording = undefined;
+    this.gate = undefined;
     this.disk.kind = kind;
     rmSync(this.#afterCut, { recursive: true, force: true });
     removeEntries(this.folders.logs, isCodeCache);

@@ -59,9 +59,22 @@ export function missingTools(tools: readonly Tool[], path = PATH): string | unde
  * @throws {AdapterError} If the program fails.
  */
 export async function runTool(program: string, ...args: readonly string[]): Promise<string> {
-  const { success, stdout, stderr } = await runToEnd(program, args, { env: SYSTEM_ENV });
+  const { success, stdout, stderr } = await outputOf(program, args);
   if (!success) throw new AdapterError(`a command of the testbed failed: ${stderr.trim()}`);
   return stdout;
+}
+
+/** On Deno, the streams of `node:child_process` take longer than most tools do. */
+async function outputOf(program: string, args: readonly string[]): ReturnType<typeof runToEnd> {
+  if (!("Deno" in globalThis)) return await runToEnd(program, args, { env: SYSTEM_ENV });
+  const options = { args: [...args], env: SYSTEM_ENV, clearEnv: true };
+  try {
+    const { success, stdout, stderr } = await new Deno.Command(program, options).output();
+    const decoder = new TextDecoder();
+    return { success, stdout: decoder.decode(stdout), stderr: decoder.decode(stderr) };
+  } catch (error) {
+    return { success: false, stdout: "", stderr: (error as Error).message };
+  }
 }
 
 /** Like {@link runTool}, for a shell script that sees `args` as `$1`, `$2` and so on. */

@@ -16,7 +16,7 @@ import {
 import { tmpdir } from "node:os";
 import { dirname } from "node:path";
 import process from "node:process";
-import { AdapterError, NEEDS_ROOT } from "../api/adapter.ts";
+import { AdapterError, type Command, NEEDS_ROOT } from "../api/adapter.ts";
 import {
   asCaller,
   asUser,
@@ -27,8 +27,10 @@ import {
   type Readable,
 } from "./confinement.ts";
 import { Disk, type FileSystem, isNearlyFull } from "./disk.ts";
+import { Gate } from "./gate/gate.ts";
 import { type Feature, Machine, makeFolders } from "./machine.ts";
 import { OWN_ADDRESS, TestbedNetwork } from "./network.ts";
+import { SETS_OWN_USER } from "./own_user.ts";
 import { NamespaceProcesses, PlainProcesses } from "./processes.ts";
 import { type Isolation, missingTools, NAMESPACE_TOOLS, runTool, shell } from "./system.ts";
 
@@ -43,6 +45,8 @@ export interface TestbedOptions {
   readonly readable: Readable;
   /** What this machine needs to record system calls, if it lacks anything. */
   readonly whyNoStrace?: string | undefined;
+  /** The command of the program that starts another behind the gate. */
+  readonly launcher: Command;
 }
 
 /** The number of ports that belong to each machine. */
@@ -146,6 +150,11 @@ export class Testbed {
     this.#service = await this.#build(SERVICE);
     await this.#service.reset("folder");
     return this.#service;
+  }
+
+  /** Makes a gate for the programs of one run. */
+  gate(): Promise<Gate> {
+    return Gate.open([...this.options.launcher, SETS_OWN_USER]);
   }
 
   /** The address at which the machines reach this process. */

@@ -223,6 +223,14 @@ Deno.test("without root, the first tier finds a copy that a power cut empties", 
     assertMatch(stdout, /FAILED +crash-states-sample-of-clones/, stdout + stderr);
   }));
 
+Deno.test("without root, the first tier fails a store that takes an unreadable log for an empty one", () =>
+  inTempFolder(async (folder) => {
+    const store = "clone/conformance/drive/suite/script/testing/forgetful_log.ts";
+    const options = ["--quick", "--fail-fast", "--shrink", "0"];
+    const { stdout, stderr } = await driveAsUser(folder, store, ...options);
+    assertMatch(stdout, /FAILED +failed-calls-sample[^]*Fix +only ENOENT/, stdout + stderr);
+  }));
+
 Deno.test("without root, etcd passes the crash and partition scenarios, and power cuts are untested", () =>
   inTempFolder(async (folder) => {
     const only = "writer-crashes,partial-partition,power-cut-under-load";

@@ -48,6 +48,7 @@ describe("`drive` says which faults it cannot inject on this machine, and why", 
     fileSystem: "ext4",
     isRoot: false,
     readable: { files: [], folders: [] },
+    launcher: [],
   } as const;
 
   it("`drive` tells a non-root user that power cuts and disk faults need root", () => {

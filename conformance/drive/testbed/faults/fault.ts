@@ -16,6 +16,8 @@ export interface FaultTarget {
   readonly peers: ReadonlyMap<string, string>;
   /** Kills the node's processes. Its server starts again when its faults have ended. */
   kill(): Promise<void>;
+  /** Starts the node's servers. Throws if one exits. */
+  start(): Promise<void>;
   /** Shuts the store down cleanly on the node. Throws if the shutdown fails. */
   close(): Promise<void>;
   /** Adds a line to the node's log. */

@@ -13,6 +13,7 @@ import { fillDisk } from "./fill_disk.ts";
 import { isolate } from "./isolate.ts";
 import { blockIn, blockOut, bridge, partition } from "./partition.ts";
 import { pause } from "./pause.ts";
+import { relaunch } from "./relaunch.ts";
 import { revertDisk, snapshotDisk } from "./revert_disk.ts";
 import { wipe } from "./wipe.ts";
 
@@ -32,6 +33,7 @@ export const FAULTS: readonly Fault[] = [
   cutPower,
   fillDisk,
   failSync,
+  relaunch,
   damage,
   snapshotDisk,
   revertDisk,

@@ -1,0 +1,144 @@
+/**
+ * The testbed's end of the gate: it sees each call that a node's programs make on a file, and lets the
+ * call pass unless a trap is set.
+ *
+ * @module
+ */
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
+import { readdirSync, readlinkSync } from "node:fs";
+import process from "node:process";
+import { text } from "node:stream/consumers";
+import { setImmediate as yieldToEvents } from "node:timers/promises";
+import type { Command } from "../../api/adapter.ts";
+import { backOff, unlessThrows } from "../system.ts";
+import { Libc } from "./libc.ts";
+import { FILE_SYSCALLS, type FileSyscall, OWN } from "./system_calls.ts";
+import { borrow, WaitingCall } from "./waiting_call.ts";
+import { INSTALLS_FILTER, IS_GATED } from "./words.ts";
+
+const RECEIVE = 0xc0502100;
+const SET_FLAGS = 0x40082104;
+/** Switches between caller and gate on one processor. Kernels before 6.6 ignore the request. */
+const SYNC_WAKE_UP = 1;
+const POLLIN = 1;
+const POLLHUP = 16;
+
+/** The number of words in a `struct seccomp_notif`. */
+const NOTIFICATION_WORDS = 10;
+
+/** Calls come in bursts, so the gate waits a moment for the next before it turns to other work. */
+const MOMENT = new BigInt64Array([0n, 200_000n]);
+const BURST_MS = 2;
+
+/** Node.js does not exit while one of its threads waits. */
+const LONGEST_WAIT_MS = 100;
+
+const ADOPTION_POLL_MS = 10;
+
+/** The time in which the program of a probe must end. */
+const PROBE_MS = 10_000;
+
+/** Answers the calls that wait at a gate. */
+export interface Gatekeeper {
+  decide(call: WaitingCall): void;
+}
+
+/** The gate of one machine. */
+export class Gate {
+  /** Without a keeper, every call passes. */
+  keeper: Gatekeeper | undefined;
+  readonly #libc: Libc;
+  readonly #launcher: Command;
+  readonly #kinds: ReadonlyMap<number | undefined, FileSyscall>;
+
+  private constructor(libc: Libc, launcher: Command) {
+    this.#libc = libc;
+    this.#launcher = launcher;
+    this.#kinds = new Map(FILE_SYSCALLS.map((kind) => [kind.numbers[libc.architecture], kind]));
+  }
+
+  /** @param launcher The command of `main.ts`. */
+  static async open(launcher: Command): Promise<Gate> {
+    return new Gate(await Libc.load(), launcher);
+  }
+
+  /** May this process copy descriptors at all? A container may refuse that. */
+  mayBorrow(): boolean {
+    const copy = borrow(this.#libc, process.pid, 1);
+    return this.#libc.syscall(OWN.close, copy) === 0;
+  }
+
+  /** The command and the further variables that start a program behind the gate. */
+  around(program: Command): { command: Command; variables: Record<string, string> } {
+    if (program.includes(INSTALLS_FILTER)) {
+      return { command: program, variables: { [IS_GATED]: "1" } };
+    }
+    return { command: [...this.#launcher, "--", ...program], variables: {} };
+  }
+
+  /** Answers the calls of a program and of its descendants, until all have ended. */
+  async serve(child: ChildProcess): Promise<void> {
+    const listener = await this.#listenerOf(child);
+    if (listener === undefined) return;
+    const libc = this.#libc;
+    libc.syscall(OWN.ioctl, listener, SET_FLAGS, SYNC_WAKE_UP);
+    const entry = new Int16Array([listener, 0, POLLIN, 0]);
+    const has = (event: number) => (entry[3]! & event) !== 0;
+    const isReady = () => libc.syscall(OWN.ppoll, entry, 1, MOMENT.slice()) > 0;
+    let since = performance.now();
+    while (!has(POLLHUP)) {
+      if (has(POLLIN)) this.#receive(listener);
+      const isLong = performance.now() > since + BURST_MS;
+      if (isLong) await yieldToEvents();
+      const hasNext = isReady();
+      if (!hasNext) await libc.poll(entry, LONGEST_WAIT_MS);
+      if (isLong || !hasNext) since = performance.now();
+    }
+    libc.syscall(OWN.close, listener);
+  }
+
+  async #listenerOf(child: ChildProcess): Promise<number | undefined> {
+    const began = performance.now();
+    while (child.pid !== undefined && child.exitCode === null && child.signalCode === null) {
+      const descriptor = listenerIn(child.pid);
+      const listener = descriptor === undefined ? -1 : borrow(this.#libc, child.pid, descriptor);
+      if (listener >= 0) return listener;
+      await backOff(began, ADOPTION_POLL_MS);
+    }
+    return undefined;
+  }
+
+  #receive(listener: number): void {
+    const notification = new BigUint64Array(NOTIFICATION_WORDS);
+    // The caller may have been killed meanwhile.
+    if (this.#libc.syscall(OWN.ioctl, listener, RECEIVE, notification) < 0) return;
+    const kind = this.#kinds.get(Number(BigInt.asUintN(32, notification[2]!)))!;
+    const call = new WaitingCall(this.#libc, listener, notification, kind);
+    if (this.keeper === undefined) call.pass();
+    else this.keeper.decide(call);
+  }
+}
+
+/** The descriptor of a process's listener, once the process has installed its filter. */
+function listenerIn(pid: number): number | undefined {
+  const linkOf = (name: string) => unlessThrows(() => readlinkSync(`/proc/${pid}/fd/${name}`));
+  const names = unlessThrows(() => readdirSync(`/proc/${pid}/fd`)) ?? [];
+  return names.map(Number).findLast((one) => linkOf(`${one}`) === "anon_inode:seccomp notify");
+}
+
+/** What this machine needs for the gate, if it lacks anything. A program is tried behind one. */
+export async function whyNoGate(launcher: Command): Promise<string | undefined> {
+  const need = "needs Linux 5.19 with glibc, on x86-64 or arm64";
+  if (process.platform !== "linux") return need;
+  const gate = await Gate.open(launcher).catch(({ message }: Error) => `${need}: ${message}`);
+  if (typeof gate === "string") return gate.split("\n")[0];
+  if (!gate.mayBorrow()) return "needs pidfd_getfd (in Docker: --cap-add=SYS_PTRACE)";
+  const [program, ...args] = gate.around(["true"]).command;
+  const options = { timeout: PROBE_MS, killSignal: "SIGKILL" } as const;
+  const child = spawn(program!, args, { ...options, stdio: ["ignore", "ignore", "pipe"] });
+  gate.serve(child);
+  const [errors, [code]] = await Promise.all([text(child.stderr), once(child, "close")]);
+  if (code === 0) return undefined;
+  return code === null ? "needs the right to trace its own children" : `${need}: ${errors.trim()}`;
+}

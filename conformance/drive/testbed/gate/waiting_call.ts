@@ -1,0 +1,159 @@
+/**
+ * A system call that waits at the gate: what it is about, and the answers that it can get.
+ *
+ * @module
+ */
+import { readFileSync, readlinkSync, statSync } from "node:fs";
+import { resolve } from "node:path";
+import { unlessThrows } from "../system.ts";
+import type { CallNumbers, Libc, SyscallArgument } from "./libc.ts";
+import { type FileSyscall, OWN } from "./system_calls.ts";
+
+const SEND = 0xc0182101;
+const CONTINUE = 1n;
+const AT_FDCWD = -100;
+const O_CREAT = 0o100n;
+const O_TRUNC = 0o1000n;
+const O_APPEND = 0o2000;
+
+/** Unit: bytes. */
+const PAGE = 4096;
+const PATH_MAX = 4096;
+
+/** The calls with one buffer, each with the place of the argument that is its offset, if any. */
+const WITH_BUFFER = new Map([["read", -1], ["write", -1], ["pread64", 3], ["pwrite64", 3]]);
+
+/** The places of `f_bfree` and `f_bavail` among the words of a `struct statfs`, and their number. */
+const STATFS = { free: 3, available: 4, words: 15 };
+
+/** Returns a copy of a descriptor of another process, or -1. The caller closes it. */
+export function borrow(libc: Libc, pid: number, descriptor: number): number {
+  const handle = libc.syscall(OWN.pidfd_open, pid);
+  const copy = libc.syscall(OWN.pidfd_getfd, handle, descriptor);
+  libc.syscall(OWN.close, handle);
+  return copy;
+}
+
+/** One `struct seccomp_notif`. The call waits until one of the methods that answer is called. */
+export class WaitingCall {
+  readonly kind: FileSyscall;
+  readonly #libc: Libc;
+  readonly #listener: number;
+  readonly #id: bigint;
+  readonly #thread: number;
+  readonly #args: BigUint64Array;
+
+  constructor(libc: Libc, listener: number, notification: BigUint64Array, kind: FileSyscall) {
+    this.kind = kind;
+    this.#libc = libc;
+    this.#listener = listener;
+    this.#id = notification[0]!;
+    this.#thread = Number(BigInt.asUintN(32, notification[1]!));
+    this.#args = notification.slice(4);
+  }
+
+  get #descriptor(): number {
+    const { descriptor } = this.kind;
+    return descriptor === undefined ? AT_FDCWD : Number(BigInt.asIntN(32, this.#args[descriptor]!));
+  }
+
+  /** The path of the call's file. It may begin with the root of the caller's view of the files. */
+  path(): string {
+    const bytes = new Uint8Array(this.kind.path === undefined ? 0 : PATH_MAX);
+    if (bytes.length > 0) this.#copy(OWN.process_vm_readv, bytes, this.#args[this.kind.path!]!);
+    const path = new TextDecoder().decode(bytes.subarray(0, bytes.indexOf(0)));
+    if (path.startsWith("/")) return resolve(path);
+    const link = this.#descriptor === AT_FDCWD ? "cwd" : `fd/${this.#descriptor}`;
+    const base = unlessThrows(() => readlinkSync(`/proc/${this.#thread}/${link}`)) ?? "";
+    return base.startsWith("/") ? resolve(base.replace(/ \(deleted\)$/, ""), path) : "";
+  }
+
+  /** For an `open`: may it create the file, and does it empty the file? */
+  get flags(): { readonly creates: boolean; readonly empties: boolean } {
+    const flags = this.kind.name === "open" ? this.#args[this.kind.path! + 1]! : 0n;
+    return { creates: (flags & O_CREAT) !== 0n, empties: (flags & O_TRUNC) !== 0n };
+  }
+
+  /**
+   * The bytes up to a page boundary near the middle of a read or a write, where a bad block or a full
+   * disk can end the call. Undefined if the call crosses no boundary.
+   */
+  shortCount(): number | undefined {
+    const place = WITH_BUFFER.get(this.kind.syscall);
+    if (place === undefined) return undefined;
+    return unlessThrows(() => {
+      const { size } = statSync(`/proc/${this.#thread}/fd/${this.#descriptor}`);
+      const offset = place < 0 ? this.#position(size) : Number(this.#args[place]);
+      const asked = Number(this.#args[2]);
+      const count = this.kind.name === "read" ? Math.min(asked, size - offset) : asked;
+      const first = PAGE - offset % PAGE;
+      const pages = Math.max(0, Math.floor((count / 2 - first) / PAGE));
+      return first < count ? first + pages * PAGE : undefined;
+    });
+  }
+
+  #position(size: number): number {
+    const info = readFileSync(`/proc/${this.#thread}/fdinfo/${this.#descriptor}`, "utf8");
+    const [, position, flags] = /pos:\s*(\d+)\s*flags:\s*(\d+)/.exec(info)!;
+    const appends = this.kind.name === "write" && (Number.parseInt(flags!, 8) & O_APPEND) !== 0;
+    return appends ? size : Number(position);
+  }
+
+  /** Lets the kernel carry the call out. */
+  pass(): void {
+    this.#answer(0, 0, CONTINUE);
+  }
+
+  /** Returns an error. The call has no effect. */
+  fail(errno: number): void {
+    this.#answer(0, errno);
+  }
+
+  /** Moves only the first bytes of a read or a write. Returns false, and no answer, if it cannot. */
+  cutShort(): boolean {
+    const bytes = new Uint8Array(this.shortCount() ?? 0);
+    if (bytes.length === 0) return false;
+    const buffer = this.#args[1]!;
+    if (this.kind.name === "write") this.#copy(OWN.process_vm_readv, bytes, buffer);
+    const count = this.#inItsStead(bytes, bytes.length, this.#args[3]!);
+    if (count <= 0) return false;
+    if (this.kind.name === "read") this.#copy(OWN.process_vm_writev, bytes, buffer);
+    this.#answer(count, 0);
+    return true;
+  }
+
+  /** Answers a `statfs` as the file system of a folder would, but without a free block. */
+  reportNoSpace(folder: string): void {
+    const result = new BigUint64Array(STATFS.words);
+    this.#libc.syscall(OWN.statfs, new TextEncoder().encode(`${folder}\0`), result);
+    result.fill(0n, STATFS.free, STATFS.available + 1);
+    this.#copy(OWN.process_vm_writev, result, this.#args[1]!);
+    this.#answer(0, 0);
+  }
+
+  /** Makes the call on the same open file, so that the caller's position in the file moves too. */
+  #inItsStead(...args: readonly SyscallArgument[]): number {
+    const status = unlessThrows(() => readFileSync(`/proc/${this.#thread}/status`, "utf8")) ?? "";
+    const copy = borrow(
+      this.#libc,
+      Number(/Tgid:\s*(\d+)/.exec(status)?.[1] ?? 0),
+      this.#descriptor,
+    );
+    const result = this.#libc.syscall(this.kind.numbers, copy, ...args);
+    this.#libc.syscall(OWN.close, copy);
+    return result;
+  }
+
+  /** Copies bytes from or to an address of the caller. */
+  #copy(direction: CallNumbers, bytes: ArrayBufferView, address: bigint): void {
+    const length = BigInt(bytes.byteLength);
+    const vectors = new BigUint64Array([this.#libc.addressOf(bytes), length, address, length]);
+    this.#libc.syscall(direction, this.#thread, vectors, 1, vectors.subarray(2), 1);
+  }
+
+  #answer(value: number, errno: number, flags = 0n): void {
+    const error = BigInt.asUintN(32, BigInt(-errno));
+    const response = new BigUint64Array([this.#id, BigInt(value), error | flags << 32n]);
+    this.#libc.syscall(OWN.ioctl, this.#listener, SEND, response);
+  }
+}
