@@ -14,6 +14,10 @@ export default defineSqlStore({
       },
     };
   },
-  dialect: { savepoints: false },
+  dialect: {
+    savepoints: false,
+    smallCache: false,
+    upsert: "ON CONFLICT (id) DO UPDATE SET v = excluded.v",
+  },
   maintenance: { checkpoint: "CHECKPOINT", "force-checkpoint": "FORCE CHECKPOINT" },
 });

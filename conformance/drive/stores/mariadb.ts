@@ -86,16 +86,20 @@ const KINDS: Record<string, Kind> = {
     },
   },
   table: {
-    save: backUp,
-    async restore(node, mark, source) {
+    async save(node, mark) {
+      await sh(node, `mariadb-dump ${CLIENT} --no-data --result-file=marks/${mark}.sql test`);
+      await backUp(node, mark);
+    },
+    async restore(node, mark) {
       await prepare(node, [mark], "--export");
       await read(node, "ls /tmp/ready/test/lists.ibd");
-      if (node !== source) {
-        await sql(node, await sh(source, `mariadb-dump ${CLIENT} --no-data --compact test`));
+      const tables = (await sh(node, "ls /tmp/ready/test")).match(/\w+(?=\.ibd)/g)!;
+      await sh(node, `mariadb ${CLIENT} test < marks/${mark}.sql`);
+      for (const table of tables) {
+        await sql(node, `ALTER TABLE ${table} DISCARD TABLESPACE`);
+        await sh(node, `cp /tmp/ready/test/${table}.ibd /tmp/ready/test/${table}.cfg data/test`);
+        await sql(node, `ALTER TABLE ${table} IMPORT TABLESPACE`);
       }
-      await sql(node, "ALTER TABLE lists DISCARD TABLESPACE");
-      await sh(node, "cp /tmp/ready/test/lists.ibd /tmp/ready/test/lists.cfg data/test");
-      await sql(node, "ALTER TABLE lists IMPORT TABLESPACE");
     },
   },
 };
@@ -110,7 +114,11 @@ function mariaDb(kinds: string[]) {
     Object.fromEntries(kinds.map((name) => [name, make(KINDS[name]!)]));
   return defineSqlStore({
     name: "MariaDB 10.11.19",
-    dialect: { text: "LONGTEXT" },
+    dialect: {
+      text: "LONGTEXT",
+      upsert: "ON DUPLICATE KEY UPDATE v = VALUES(v)",
+      replace: "REPLACE",
+    },
     async install(node) {
       await install(node);
       await node.run(["mkdir", "marks"]);

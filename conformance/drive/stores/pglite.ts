@@ -8,5 +8,6 @@ export default defineSqlStore({
     const db = await PGlite.create(path);
     return { query: async (sql) => (await db.query(sql)).rows, close: () => db.close() };
   },
+  dialect: { smallCache: false, upsert: "ON CONFLICT (id) DO UPDATE SET v = excluded.v" },
   maintenance: { checkpoint: "CHECKPOINT", "vacuum-full": "VACUUM FULL lists" },
 });

@@ -16,6 +16,10 @@ export default withSerializedCalls(defineSqlStore({
     await db.exec("PRAGMA synchronous = FULL");
     return { query: async (sql) => (await db.prepare(sql)).all(), close: () => db.close() };
   },
+  dialect: {
+    upsert: "ON CONFLICT (id) DO UPDATE SET v = excluded.v",
+    replace: "INSERT OR REPLACE",
+  },
   mark: (files, { volume, mark }) => copy(files, volume, `${volume}.${mark}`),
   clone: (files, { volume, as, mark }) => copy(files, mark ? `${volume}.${mark}` : volume, as),
   maintenance: {

@@ -1,13 +1,14 @@
 /**
  * The ways in which lists are stored in the table `lists`. All have the same columns: the primary key
- * `id`, the list's key `k`, and the text `v`. Two transactions that append to one list write the same
- * `id`, and so conflict at every level that forbids a lost update.
+ * `id`, the list's key `k`, the text `v`, and spare ones for changes of the schema. Two transactions
+ * that append to one list write the same `id`, and so conflict at every level that forbids a lost update.
  *
  * The rows of undone work have negative keys. They are read with key 0, so that any which stay are seen.
  *
  * @module
  */
-import { attempt, columnOf, type SqlSession } from "./session.ts";
+import { wayFor } from "../define_store.ts";
+import { attempt, columnOf, type SqlDialect, type SqlSession } from "./session.ts";
 
 /** One way to store lists. A value is given as JSON. */
 export interface Layout {
@@ -17,19 +18,49 @@ export interface Layout {
   rowsOf(keys: readonly number[]): string;
   /** The condition that selects the rows of key 0, and those of undone work. */
   readonly firstRows: string;
-  append(session: SqlSession, key: number, value: string): Promise<unknown>;
+  /** The statements that append a value to a list. The session may be asked what the list has. */
+  append(session: SqlSession, append: Append, dialect: SqlDialect): Promise<string[]>;
+}
+
+/** An append. `text` is the value as JSON, with its padding. */
+export interface Append {
+  readonly key: number;
+  readonly value: number;
+  readonly text: string;
+}
+
+/** A row as an append leaves it. */
+interface Row {
+  readonly id: number;
+  readonly text: string;
+  readonly exists: boolean;
 }
 
 /** In the layouts with a row for each value, the ids of a key begin at the key times this. */
 const STRIDE = 1000;
 
-const insert = (session: SqlSession, id: number, key: number, value: string) =>
-  Promise.resolve(session.query(`INSERT INTO lists (id, k, v) VALUES (${id}, ${key}, '${value}')`));
-
-async function appendRow(this: Layout, session: SqlSession, key: number, value: string) {
+async function appendRow(this: Layout, session: SqlSession, append: Append, dialect: SqlDialect) {
+  const { key, text } = append;
   const sql = `SELECT count(*) AS v FROM lists WHERE ${this.rowsOf([key])}`;
   const [length] = await columnOf(session, sql);
-  return await insert(session, key * STRIDE + Number(length), key, value);
+  return statementsFor({ id: key * STRIDE + Number(length), text, exists: false }, append, dialect);
+}
+
+/** The statements that write a row, in one of the store's ways. */
+function statementsFor(
+  row: Row,
+  { key, value }: Append,
+  { upsert, replace }: SqlDialect,
+): string[] {
+  const into = (v: string) => `INTO lists (id, k, v) VALUES (${row.id}, ${key}, '${v}')`;
+  const update = `UPDATE lists SET v = '${row.text}' WHERE id = ${row.id}`;
+  const plain = row.exists ? update : `INSERT ${into(row.text)}`;
+  return wayFor(value, [
+    [plain],
+    row.exists ? [update] : [`INSERT ${into("unfinished")}`, update],
+    [upsert ? `INSERT ${into(row.text)} ${upsert}` : plain],
+    [replace ? `${replace} ${into(row.text)}` : plain],
+  ]);
 }
 
 const among = (column: string, keys: readonly number[]) =>
@@ -50,10 +81,10 @@ export const LAYOUTS = {
     indexes: [],
     rowsOf: (keys) => among("id", keys),
     firstRows: "id <= 0",
-    async append(session, key, value) {
-      const [old] = await columnOf(session, `SELECT v FROM lists WHERE id = ${key}`);
-      if (old === undefined) return await insert(session, key, key, value);
-      return await session.query(`UPDATE lists SET v = '${old},${value}' WHERE id = ${key}`);
+    async append(session, append, dialect) {
+      const old = await columnOf(session, `SELECT v FROM lists WHERE id = ${append.key}`);
+      const row = { id: append.key, text: [...old, append.text].join(), exists: old.length > 0 };
+      return statementsFor(row, append, dialect);
     },
   },
   /** A row for each value, found by a secondary index. */
@@ -70,7 +101,8 @@ export type LayoutName = keyof typeof LAYOUTS;
 
 /** The statement that creates the table, unless it exists. `text` is the SQL type of `v`. */
 export function tableStatement(text = "TEXT"): string {
-  const columns = `id INTEGER PRIMARY KEY, k INTEGER NOT NULL, v ${text} NOT NULL`;
+  const columns = "spare1 INTEGER DEFAULT 1, id INTEGER PRIMARY KEY, k INTEGER NOT NULL, " +
+    `spare2 INTEGER DEFAULT 2, v ${text} NOT NULL`;
   return `CREATE TABLE IF NOT EXISTS lists (${columns})`;
 }
 
@@ -101,9 +133,13 @@ export function queryOfList(layout: Layout, key: number): string {
 const isValue = (value: unknown): value is number | string =>
   Number.isInteger(value) || typeof value === "string" && !/^\d+$/.test(value);
 
-/** Reads a list. A row that holds no values, such as a `NULL`, is returned as it is, and then counts as corrupt. */
+/** Reads a list. */
 export async function readList(session: SqlSession, layout: Layout, key: number) {
-  const texts = await columnOf(session, queryOfList(layout, key));
+  return valuesIn(await columnOf(session, queryOfList(layout, key)));
+}
+
+/** The values in some rows. A row that holds none, such as a `NULL`, stays as it is, and then counts as corrupt. */
+export function valuesIn(texts: readonly string[]): (number | string)[] {
   return texts.flatMap((text): (number | string)[] => {
     try {
       const values: unknown[] = JSON.parse(`[${text}]`);

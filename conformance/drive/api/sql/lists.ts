@@ -8,7 +8,7 @@
  */
 import type { ListOperation } from "../adapter.ts";
 import { type Reads, Rejected } from "../define_store.ts";
-import { createTable, type Layout, readList } from "./layouts.ts";
+import { createTable, type Layout, readList, valuesIn } from "./layouts.ts";
 import { attempt, columnOf, type SqlDialect, type SqlSession } from "./session.ts";
 
 /** An expression that spoils nearly every value, and keeps its size. */
@@ -19,6 +19,22 @@ const CHANGES = [
   `UPDATE lists SET v = ${SPOILED}`,
   "INSERT INTO lists (id, k, v) SELECT -1 - id, -1, v FROM lists WHERE id % 2 = 0",
   "DELETE FROM lists WHERE k % 2 = 1",
+];
+
+/**
+ * Adds a last column, drops the first spare one, moves the names of the others up, and writes half of
+ * the rows. A long default makes rows outgrow their pages when they are rewritten. These statements
+ * also work on whatever a crash among them has left. MySQL names the table of an index.
+ */
+const SCHEMA_CHANGES = [
+  "DROP INDEX lists_spare",
+  "DROP INDEX lists_spare ON lists",
+  `ALTER TABLE lists ADD COLUMN spare3 VARCHAR(100) DEFAULT '${"spare".repeat(20)}'`,
+  "ALTER TABLE lists DROP COLUMN spare1",
+  "ALTER TABLE lists RENAME COLUMN spare2 TO spare1",
+  "ALTER TABLE lists RENAME COLUMN spare3 TO spare2",
+  "UPDATE lists SET spare2 = id WHERE k % 2 = 0",
+  "CREATE INDEX lists_spare ON lists (spare2, k)",
 ];
 
 /** The table of lists, on one connection. */
@@ -96,7 +112,10 @@ export class Lists {
       for (const [kind, key, value, padded] of operations) {
         if (kind === "read") reads.push(await readList(session, layout, key));
         else if (kind === "delete") doomed.push(key);
-        else await layout.append(session, key, JSON.stringify(padded ?? value));
+        else {
+          const append = { key, value, text: JSON.stringify(padded ?? value) };
+          await this.#runAll(await layout.append(session, append, this.#dialect));
+        }
       }
       if (doomed.length > 0) {
         await session.query(`DELETE FROM lists WHERE ${layout.rowsOf(doomed)}`);
@@ -104,6 +123,29 @@ export class Lists {
       return reads;
     };
     return this.#inTransaction(work, "COMMIT", this.#beginningOf(operations, replica));
+  }
+
+  /** Runs appends and reads on the table `bystander`, in which each key gets one value. */
+  async transactOnBystander(operations: readonly ListOperation[], replica = false): Promise<Reads> {
+    const { session } = this;
+    if (operations.some(([kind]) => kind !== "read")) {
+      const columns = `k INTEGER PRIMARY KEY, v ${this.#dialect.text ?? "TEXT"} NOT NULL`;
+      await session.query(`CREATE TABLE IF NOT EXISTS bystander (${columns})`);
+    }
+    const work = async () => {
+      const reads = [];
+      for (const [kind, key, value, padded] of operations) {
+        if (kind === "read") {
+          reads.push(valuesIn(await columnOf(session, `SELECT v FROM bystander WHERE k = ${key}`)));
+        } else {
+          await session.query(
+            `INSERT INTO bystander VALUES (${key}, '${JSON.stringify(padded ?? value)}')`,
+          );
+        }
+      }
+      return reads;
+    };
+    return await this.#inTransaction(work, "COMMIT", this.#beginningOf(operations, replica));
   }
 
   /** Changes the whole table in a transaction, and rolls that back. */
@@ -140,11 +182,17 @@ export class Lists {
     }
   }
 
-  /** Adds a column, and drops it if the store can. Its name is new, because a crash may leave it. */
+  /**
+   * Makes those changes of the schema that the store accepts. They stay.
+   *
+   * @throws The store's last error, if it accepts none.
+   */
   async changeSchema(): Promise<void> {
-    const column = `extra_${Date.now()}_${Math.floor(performance.now() * 1000)}`;
-    await this.session.query(`ALTER TABLE lists ADD COLUMN ${column} INTEGER DEFAULT 7`);
-    await attempt(this.session, `ALTER TABLE lists DROP COLUMN ${column}`);
+    const errors: unknown[] = [];
+    for (const sql of SCHEMA_CHANGES) {
+      await this.#runAll([sql]).catch((error) => errors.push(error));
+    }
+    if (errors.length === SCHEMA_CHANGES.length) throw errors.at(-1);
   }
 }
 

@@ -69,6 +69,36 @@ Deno.test("a SQL transaction is rejected after a rollback, and unknown after an 
   assert(!(await errorAt("COMMIT") instanceof Rejected));
 });
 
+Deno.test("a change of the schema drops a column that is not the last, and leaves its changes", async () => {
+  const lists = await filled(LAYOUTS.rows);
+  const namesIn = async (pragma: string) =>
+    (await lists.session.query(`PRAGMA ${pragma}(lists)`) as { name: string }[]).map(({ name }) =>
+      name
+    );
+  await lists.changeSchema();
+  assertEquals(await namesIn("table_info"), ["id", "k", "spare1", "v", "spare2"]);
+  await lists.changeSchema();
+  assertEquals(await namesIn("table_info"), ["id", "k", "v", "spare1", "spare2"]);
+  assertEquals(await namesIn("index_list"), ["lists_spare"]);
+  assertEquals(await contentsOf(lists), CONTENTS);
+});
+
+Deno.test("the appends of a run mix insert, update, and the upsert and replace of a dialect", async () => {
+  const database = new DatabaseSync(":memory:");
+  const used = new Set<string | undefined>();
+  const query = (sql: string) => {
+    used.add(/ON CONFLICT|REPLACE|UPDATE lists/.exec(sql)?.[0]);
+    return database.prepare(sql).all();
+  };
+  const dialect = { upsert: "ON CONFLICT (id) DO UPDATE SET v = excluded.v", replace: "REPLACE" };
+  const lists = new Lists({ query, close() {} }, LAYOUTS.value, dialect);
+  await lists.create();
+  const values = Array.from({ length: 20 }, (_, nth) => 6 * nth + 6);
+  for (const value of values) await lists.transact([["append", 1, value]]);
+  assertEquals(await lists.transact([["read", 1]]), [values]);
+  assertEquals(used, new Set([undefined, "ON CONFLICT", "REPLACE", "UPDATE lists"]));
+});
+
 Deno.test("a SQL session that returns its rows as arrays is refused before the first transaction", async () => {
   const lists = new Lists({ query: () => [[1]], close() {} }, LAYOUTS.rows, {});
   await assertRejects(() => lists.create(), TypeError, "an object for each row");

@@ -1,9 +1,11 @@
 /**
  * Defines a store that speaks SQL, from a function that connects to it. The module brings the
- * transactions, deletes, three layouts as the variant `layout`, and the work that must change nothing.
+ * transactions, deletes, three layouts as the variant `layout`, a small cache as the variant `cache`,
+ * a bystander, and the work that must change nothing.
  *
  * @module
  */
+import { BYSTANDER, FIRST_VOLUME } from "../../../../spec/history/event.ts";
 import type { Requests, Variant } from "../adapter.ts";
 import {
   type Cluster,
@@ -19,7 +21,7 @@ import {
 } from "../define_store.ts";
 import { type LayoutName, LAYOUTS } from "./layouts.ts";
 import { Lists, undoneWorkOf } from "./lists.ts";
-import type { SqlDialect, SqlSession } from "./session.ts";
+import { attempt, SMALL_CACHE, type SqlDialect, type SqlSession } from "./session.ts";
 
 export type { SqlDialect, SqlSession };
 
@@ -105,13 +107,27 @@ export function defineSqlStore(store: EmbeddedSqlStore | ServerSqlStore): StoreD
       `defineSqlStore: the layout ${wrong} is not one of ${Object.keys(LAYOUTS)}`,
     );
   }
-  const common = { deletes: true, variants: { ...store.variants, layout } };
+  const { smallCache = store.start === undefined } = store.dialect ?? {};
+  const variants = { ...smallCache && { cache: ["default", "small"] }, ...store.variants, layout };
+  const common = { deletes: true, bystander: true, variants };
   return store.start !== undefined
     ? defineStore({ ...common, ...asServer(store), variants: common.variants })
     : defineStore({ ...common, ...asEmbedded(store), variants: common.variants });
 }
 
-const layoutOf = ({ layout }: Variant) => LAYOUTS[layout as LayoutName];
+/** Prepares a new session for a variant. If that fails, the session is closed. */
+async function listsOn(session: SqlSession, variant: Variant, dialect: SqlDialect): Promise<Lists> {
+  const { smallCache } = dialect;
+  try {
+    if (variant["cache"] === "small") {
+      await (smallCache ? session.query(smallCache) : attempt(session, SMALL_CACHE));
+    }
+  } catch (error) {
+    await session.close();
+    throw error;
+  }
+  return new Lists(session, LAYOUTS[variant["layout"] as LayoutName], dialect);
+}
 
 /** A store's own maintenance and the undone work. `within` runs work on a volume's table. */
 function maintenanceOf<Target>(
@@ -175,11 +191,13 @@ function asEmbedded(
 ): EmbeddedStore<Databases> {
   return {
     ...store,
+    // A session runs one transaction at a time.
+    backgroundMaintenance: false,
     async open(dir, _, variant) {
       const databases = new Databases(
         dir,
         variant,
-        async (path) => new Lists(await connect(path, variant), layoutOf(variant), dialect),
+        async (path) => await listsOn(await connect(path, variant), variant, dialect),
       );
       // The first start creates the first volume. A later one recovers it, unless it was deleted.
       await databases.listsOn("v1");
@@ -187,7 +205,9 @@ function asEmbedded(
     },
     close: (databases) => databases.closeAll(),
     transact: async (databases, operations, { volume }) =>
-      await (await databases.listsOn(volume)).transact(operations),
+      volume === BYSTANDER
+        ? await (await databases.listsOn(FIRST_VOLUME)).transactOnBystander(operations)
+        : await (await databases.listsOn(volume)).transact(operations),
     maintenance: maintenanceOf<Databases>(
       maintenance,
       dialect,
@@ -292,7 +312,7 @@ function asServer(
   const runs = new WeakMap<Cluster, Sessions>();
   const sessionsOf = (cluster: Cluster) => {
     const open = async (node: Node, volume: string) =>
-      new Lists(await connect(node, volume, cluster), layoutOf(cluster.variant), dialect);
+      await listsOn(await connect(node, volume, cluster), cluster.variant, dialect);
     if (!runs.has(cluster)) runs.set(cluster, new Sessions(open));
     return runs.get(cluster)!;
   };
@@ -303,11 +323,17 @@ function asServer(
       const writer = await writerAfter(node, store, cluster);
       await sessionsOf(cluster).use(writer, { volume: "v1" }, (lists) => lists.create());
     },
-    async transact(node, operations, options) {
+    async transact(node, operations, given) {
+      const isBystander = given.volume === BYSTANDER;
+      const options = isBystander ? { ...given, volume: FIRST_VOLUME } : given;
       const { cluster, volume, replica } = options;
       const sessions = sessionsOf(cluster);
       const runOn = (one: Node) =>
-        sessions.use(one, options, (lists) => lists.transact(operations, replica));
+        sessions.use(
+          one,
+          options,
+          (lists) => lists[isBystander ? "transactOnBystander" : "transact"](operations, replica),
+        );
       if (replica) return await (readReplica?.(node, () => runOn(node), options) ?? runOn(node));
       const writer = await routed(node, volume, cluster).catch(asRejected);
       const reads = await runOn(writer);

@@ -31,9 +31,24 @@ export interface SqlDialect {
   begin?(transaction: { keys: readonly number[]; replica: boolean }): readonly string[];
   /** The type of a column for up to a megabyte of text. Default: `TEXT`. */
   readonly text?: string;
+  /**
+   * The clause that makes an `INSERT` an upsert, such as `ON CONFLICT (id) DO UPDATE SET v = excluded.v`.
+   * Some writes then use it. Leave it out below snapshot isolation, where it would lose updates.
+   */
+  readonly upsert?: string;
+  /** Like `upsert`, the words that take the place of `INSERT`, such as `INSERT OR REPLACE`. */
+  readonly replace?: string;
+  /**
+   * The statement that makes a session's cache small, for the variant `cache=small`; or false for no
+   * such variant. Default: false for a server. For a library, SQLite's pragma, whose error is ignored.
+   */
+  readonly smallCache?: string | false;
   /** False if the store has no savepoints. Default: true. */
   readonly savepoints?: boolean;
 }
+
+/** The default of `smallCache`: ten pages, in SQLite and in the libraries that follow it. */
+export const SMALL_CACHE = "PRAGMA cache_size = 10";
 
 /** Runs a query, and returns the column `v` of each row. */
 export async function columnOf(session: SqlSession, sql: string): Promise<string[]> {

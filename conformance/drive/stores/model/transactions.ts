@@ -19,7 +19,7 @@ function insertOf(rows: readonly (readonly [key: number, value: string])[]): str
 /** SQLite numbers the rows, so that an append needs no read before it. */
 const LAYOUT: Layout = {
   ...LAYOUTS.index,
-  append: async (session, key, value) => await session.query(insertOf([[key, value]])),
+  append: (_, { key, text }) => Promise.resolve([insertOf([[key, text]])]),
 };
 
 /** The table of lists on a session. */

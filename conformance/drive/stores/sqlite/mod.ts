@@ -45,7 +45,11 @@ function sqlite(synchronous: "normal" | "full" | "extra"): StoreDefinition {
       return { query: (sql) => database.prepare(sql).all(), close: () => database.close() };
     },
     // A writer takes its lock at once, because SQLite does not wait when a reader asks for it later.
-    dialect: { beginWrite: "BEGIN IMMEDIATE" },
+    dialect: {
+      beginWrite: "BEGIN IMMEDIATE",
+      upsert: "ON CONFLICT (id) DO UPDATE SET v = excluded.v",
+      replace: "INSERT OR REPLACE",
+    },
     mark: (databases, { volume, mark }) => copy(databases, volume, `${volume}.${mark}`),
     expire: ({ dir }, { volume, mark }) => removeAll(dir, `${volume}.${mark}.`),
     // This restores in one transaction. A file copied over the database would meet the old log.
