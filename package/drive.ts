@@ -7,7 +7,9 @@
 export type {
   Adapter,
   BucketReport,
+  CallPoint,
   ChangedFile,
+  FileCall,
   Handler,
   Hello,
   Kinds,
@@ -56,4 +58,5 @@ export {
   type StoreDefinition,
   type TransactionOptions,
   Unsupported,
+  wayFor,
 } from "../conformance/drive/api/define_store.ts";

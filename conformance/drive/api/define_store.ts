@@ -89,7 +89,7 @@ export interface Cluster<State = unknown> {
 
 /** What a request says about a transaction, beyond its operations. */
 export interface TransactionOptions extends OnConnection {
-  /** The volume: `v1`, or the name of a clone. */
+  /** The volume: `v1`, the name of a clone, or `bystander` if the store has one. */
   readonly volume: string;
   /** True if the transaction only reads. The node may lag, but not go back. Needs `replicas`. */
   readonly replica: boolean;
@@ -118,6 +118,9 @@ export interface StoreBasics<Target> extends
     | "name"
     | "consistency"
     | "survivesPowerCuts"
+    | "survivesFailedCalls"
+    | "backgroundMaintenance"
+    | "bystander"
     | "scratch"
     | "knownFailures"
     | "connections"
@@ -233,7 +236,10 @@ export interface ServerStore<State = unknown>
   events?(cluster: Cluster<NoInfer<State>>): Eventually<readonly string[]>;
 }
 
-/** A store that is a library. It runs in processes of its own, one call at a time on a connection. */
+/**
+ * A store that is a library. It runs in processes of its own, one call at a time on a connection.
+ * Without `connections`, each maintenance operation runs beside the other calls.
+ */
 export interface EmbeddedStore<Database> extends Omit<StoreBasics<Database>, "connections"> {
   /**
    * `true` tests several connections, whose calls overlap in two processes. With `"one-process"`, for
@@ -291,6 +297,14 @@ export function defineStore(store: ServerStore | EmbeddedStore<unknown>): StoreD
   const mistake = mistakeInDefinition(store);
   if (mistake !== undefined) throw new TypeError(`defineStore: ${mistake}`);
   return { ...store, isStoreDefinition: true };
+}
+
+/**
+ * Chooses one of a store's ways to write, such as insert, upsert and replace, so that a run mixes
+ * them. The same value always gets the same way, whatever its size.
+ */
+export function wayFor<Way>(value: number, ways: readonly Way[]): Way {
+  return ways[(Math.imul(value, 0x9e3779b1) >>> 16) % ways.length]!;
 }
 
 /** Did {@link defineStore} return this value? */

@@ -32,6 +32,11 @@ export interface Hello {
    */
   readonly survivesPowerCuts?: boolean;
   /**
+   * False if the store does not claim to keep its commits when a system call on its files
+   * fails. Default: `true`.
+   */
+  readonly survivesFailedCalls?: boolean;
+  /**
    * The files in a node's folder that hold no data, such as `*-shm` or `logs/*`. Crash states
    * leave them out. A pattern without a slash matches in every folder.
    */
@@ -72,6 +77,16 @@ export interface Hello {
   readonly reusesNames?: boolean;
   /** The operations that `maintain` accepts, such as `compact`: small letters, digits, hyphens. */
   readonly maintenance?: readonly string[];
+  /**
+   * False if maintenance must take turns with the other requests of its connection. Default:
+   * `true`.
+   */
+  readonly backgroundMaintenance?: boolean;
+  /**
+   * True if `transact` accepts the volume `bystander`: another table, database or bucket,
+   * which is filled once and then only read. Default: `false`.
+   */
+  readonly bystander?: boolean;
   /** The kinds of mark, backtrack and clone. */
   readonly kinds?: Kinds;
   /** The settings, layouts or calls among which each run draws, each with its values. */
@@ -182,6 +197,11 @@ export interface Reply {
   readonly nodes?: readonly NodeReport[];
   /** For `inspect`, if the store has a bucket. */
   readonly bucket?: BucketReport;
+  /**
+   * For `intercept-call`: the call that is met. For `release`: the calls since that one, or
+   * all if no call was named.
+   */
+  readonly calls?: readonly FileCall[];
   /** For `inspect`: whose rights the store has, such as `a user of its own on each node`. */
   readonly runsAs?: string;
   /** For `inspect`: the names of the variants that the store has read in any run so far. */
@@ -238,6 +258,26 @@ export interface BucketReport {
   readonly flaws: readonly string[];
 }
 
+/** A system call that a store has made on its files. */
+export interface FileCall {
+  /** The kind of call, such as `open`, `read` or `sync`. */
+  readonly name: string;
+  /** The path in the node's folder, with `*` for numbers and random names. */
+  readonly path: string;
+  /** The number of the call among those with this name and path. */
+  readonly number: number;
+  /** The system call, as `strace` names it. */
+  readonly syscall: string;
+  /** The real path in the node's folder. */
+  readonly file: string;
+  /** True if the call changes or syncs a file or a folder. */
+  readonly changes: boolean;
+  /** True if the call can fail on a full disk. */
+  readonly needsRoom: boolean;
+  /** True if the call reads or writes across a page boundary. */
+  readonly spansPages: boolean;
+}
+
 /** A program and its arguments. No shell reads them. */
 export type Command = readonly string[];
 
@@ -261,6 +301,16 @@ export type Variant = Readonly<Record<string, string>>;
  * key.
  */
 export type ListOperation = readonly [kind: "append", key: number, value: number, padded?: string] | readonly [kind: "overwrite", key: number, value: number, list: string] | readonly [kind: "read", key: number] | readonly [kind: "delete", key: number];
+
+/** One system call on a store's files, in one step. */
+export interface CallPoint {
+  /** The kind of call, such as `open`, `read` or `sync`. */
+  readonly name: string;
+  /** The path in the node's folder, with `*` for numbers and random names. */
+  readonly path: string;
+  /** The number of the call among those with this name and path. */
+  readonly number: number;
+}
 
 /** The requests by name, each with its fields. */
 export interface Requests {
@@ -286,8 +336,8 @@ export interface Requests {
     /**
      * Only if the hello has `batches`: the number of this run in its batch. Slot 0 begins a
      * batch, and any other adds a run with data of its own. Every request of the run has its
-     * `slot`, and those of several runs overlap. Their only fault is one `crash` each, after all
-     * have committed. It need not kill a process that has not served the run.
+     * `slot`, and those of several runs overlap. Their only fault of a node is `crash`, while no
+     * other request is open. It need not kill a process that has not served the run.
      */
     readonly slot?: number;
   };
@@ -334,6 +384,8 @@ export interface Requests {
     readonly connection?: string;
     /** The name of the volume. */
     readonly volume: string;
+    /** True if the request is meant to overlap another one on a volume. It may wait for that one. */
+    readonly overlaps?: true;
     /** The name of the mark. */
     readonly mark: string;
     /** One of the hello's `kinds` of this request, if it has any. */
@@ -348,10 +400,15 @@ export interface Requests {
     readonly connection?: string;
     /** The name of the volume. */
     readonly volume: string;
+    /** True if the request is meant to overlap another one on a volume. It may wait for that one. */
+    readonly overlaps?: true;
     /** The name of the mark. */
     readonly mark: string;
   };
-  /** Takes a volume back to one of its marks. No transaction runs on it meanwhile. */
+  /**
+   * Takes a volume back to one of its marks. A transaction runs on it meanwhile only on
+   * another named connection.
+   */
   readonly backtrack: {
     /**
      * The client connection, if the hello has `connections`. Open it when it is first named, and
@@ -360,6 +417,8 @@ export interface Requests {
     readonly connection?: string;
     /** The name of the volume. */
     readonly volume: string;
+    /** True if the request is meant to overlap another one on a volume. It may wait for that one. */
+    readonly overlaps?: true;
     /** The name of the mark. */
     readonly mark: string;
     /** One of the hello's `kinds` of this request, if it has any. */
@@ -374,6 +433,8 @@ export interface Requests {
     readonly connection?: string;
     /** The name of the volume. */
     readonly volume: string;
+    /** True if the request is meant to overlap another one on a volume. It may wait for that one. */
+    readonly overlaps?: true;
     /** The name of the new volume. */
     readonly as: string;
     /** The mark to clone. Default: the current state. */
@@ -390,6 +451,8 @@ export interface Requests {
     readonly connection?: string;
     /** The name of the volume. */
     readonly volume: string;
+    /** True if the request is meant to overlap another one on a volume. It may wait for that one. */
+    readonly overlaps?: true;
   };
   /** Runs an operation of maintenance. No read and no mark may change by it. */
   readonly maintain: {
@@ -400,6 +463,8 @@ export interface Requests {
     readonly connection?: string;
     /** The name of the volume. */
     readonly volume: string;
+    /** True if the request is meant to overlap another one on a volume. It may wait for that one. */
+    readonly overlaps?: true;
     /** One of the hello's `maintenance`. */
     readonly operation: string;
   };
@@ -477,6 +542,14 @@ export interface Requests {
     readonly node: string;
   };
   /**
+   * A fault of a node: restart on a faulty disk. Its processes are killed and started again.
+   * Its disk stays full, or failing.
+   */
+  readonly relaunch: {
+    /** The name of the node. */
+    readonly node: string;
+  };
+  /**
    * A fault of a node: damaged file. It is killed, and one of its files has a bit flipped or
    * its tail cut off.
    */
@@ -532,7 +605,23 @@ export interface Requests {
      */
     readonly fault: string;
   };
-  /** Ends the gap of an `intercept`, or withdraws its fault. */
+  /**
+   * Watches the system calls on the files of a store's one node, and puts a fault at one of
+   * them. It is `ok` once that call has come, and `failed` if `release` comes first. `reset`
+   * announces it among the faults. The testbed answers this request.
+   */
+  readonly "intercept-call": {
+    /** Without a call, the calls are only watched. */
+    readonly call?: CallPoint;
+    /**
+     * `error-once`: The call fails with EIO. `short-count`: The read or the write moves only its
+     * first pages. `no-space`: Until the step ends, all that needs room fails with ENOSPC, and
+     * no block is free. `error-stays`: Until the step ends, that call on that file fails with
+     * EIO. `no-descriptor`: The open fails with EMFILE. `hold`: The call waits.
+     */
+    readonly fault?: string;
+  };
+  /** Ends an `intercept` or an `intercept-call`, or withdraws its fault. */
   readonly release: Record<never, never>;
   /**
    * Like `reset`, for a store of one node, which starts on a given state of its disk. The
@@ -579,6 +668,7 @@ export const HELLO_DEFAULTS: Required<Omit<Hello, "name" | "nodes" | "fixedLeade
   roles: {},
   consistency: "strict-serializable",
   survivesPowerCuts: true,
+  survivesFailedCalls: true,
   scratch: [],
   knownFailures: [],
   unavailable: {},
@@ -592,6 +682,8 @@ export const HELLO_DEFAULTS: Required<Omit<Hello, "name" | "nodes" | "fixedLeade
   inheritsMarks: false,
   reusesNames: false,
   maintenance: [],
+  backgroundMaintenance: true,
+  bystander: false,
   kinds: {},
   variants: {},
   deletes: false,

@@ -56,7 +56,7 @@ class Connections {
       if (this.#isClosing) throw new Rejected("the store is closed");
       const reads = call === "close"
         ? await this.#close()
-        : await this.#queueOf(connection).take(async () =>
+        : await this.#queueOf(connection, call).take(async () =>
           await perform(this.#store, await this.open(site, connection), call)
         );
       return stringifyWithBigints({ id, reads, variantsRead: [...variantsRead] });
@@ -78,10 +78,14 @@ class Connections {
   /**
    * Where the store has two processes, the calls inside each take turns: a call that blocks on a lock
    * would stop the whole process, and with it the holder of the lock. So do the calls for different
-   * runs of a batch, which a store's file need not keep apart.
+   * runs of a batch, which a store's file need not keep apart. On a store's only connection, each
+   * maintenance operation has a queue of its own, as if it had a thread.
    */
-  #queueOf(connection: string): SerialQueue {
-    const key = this.#store.connections === "one-process" ? connection : "";
+  #queueOf(connection: string, [name, request]: StoreCall): SerialQueue {
+    const { connections, backgroundMaintenance = true } = this.#store;
+    const isInBackground = name === "maintain" && backgroundMaintenance && !connections;
+    const shared = connections === "one-process" ? connection : "";
+    const key = isInBackground ? request.operation : shared;
     const queue = this.#queues.get(key) ?? new SerialQueue();
     this.#queues.set(key, queue);
     return queue;

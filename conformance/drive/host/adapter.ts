@@ -6,6 +6,8 @@
  */
 import { inspect } from "node:util";
 import { sleep } from "../../cli/processes.ts";
+import { callFaultNamed, HOLD } from "../testbed/gate/faults.ts";
+import { Trap } from "../testbed/gate/trap.ts";
 import { requestFaultNamed } from "../testbed/faults/of_requests.ts";
 import type { ObjectStorage } from "../testbed/s3/storage.ts";
 import {
@@ -50,6 +52,10 @@ const NO_MAINTENANCE = { maintain: "the store has no `maintenance`" };
 /** The subject of the operator's calls on volumes, which take turns. */
 const VOLUMES = "volumes";
 
+function subjectOf({ overlaps }: Requests["delete"]): string {
+  return overlaps ? "overlap" : VOLUMES;
+}
+
 /** Loads a new copy of a store's file. */
 type LoadAgain = () => Promise<ServerStore>;
 
@@ -70,8 +76,8 @@ export function testbedAdapter(
   ]);
   const onVolumes = ON_VOLUMES.map((verb) => [
     verb,
-    (request: { readonly volume: string }) =>
-      driver.act(VOLUMES, (cluster) => performOn(store, verb, cluster, request)),
+    (request: Requests["delete"]) =>
+      driver.act(subjectOf(request), (cluster) => performOn(store, verb, cluster, request)),
   ]);
   const handlers: Omit<Adapter, "hello"> = {
     ...Object.fromEntries([...faults, ...onVolumes]),
@@ -79,6 +85,7 @@ export function testbedAdapter(
     load: (request) => driver.load(request),
     transact: (request) => driver.transact(request),
     intercept: (request) => driver.intercept(request),
+    "intercept-call": (request) => driver.interceptCall(request),
     release: () => driver.release(),
     writer: () => driver.writer(),
     inspect: (request) => driver.inspect(request),
@@ -89,7 +96,10 @@ export function testbedAdapter(
     "add-member": ({ node }) => driver.restore(node),
     failover: ({ to }) => driver.failOver(to),
     maintain: (request) =>
-      driver.act(VOLUMES, (cluster) => store.maintenance![request.operation]!(cluster, request)),
+      driver.act(
+        subjectOf(request),
+        (cluster) => store.maintenance![request.operation]!(cluster, request),
+      ),
   };
   return {
     ...inSlots(handlers),
@@ -107,11 +117,11 @@ function inSlots<Handlers extends object>(handlers: Handlers): Handlers {
   return Object.fromEntries(entries);
 }
 
-function helloOf(store: ServerStore, options: TestbedOptions): Hello {
+async function helloOf(store: ServerStore, options: TestbedOptions): Promise<Hello> {
   const nodes = nodesOf(store);
   const declared = declarationsOf(store);
   const hasOneWriter = store.fixedLeader !== undefined || frontendsAmong(nodes).length === 1;
-  const faults = declareFaults(nodes.length, {
+  const faults = await declareFaults(nodes.length, {
     canRepair: store.repair !== undefined,
     claimsWipes: declared.tolerates.wiped !== "none",
     hasBucket: Boolean(store.bucket),
@@ -171,6 +181,8 @@ class Driver {
   #testbed: Promise<Testbed> | undefined;
   /** Present from the first run of a store with a bucket. */
   #objects: ObjectStorage | undefined;
+  /** The trap of the last `intercept-call`. */
+  #trap: Trap | undefined;
   /** The node that was last seen as the writer. */
   #writer: TestbedNode | undefined;
   #isLooking = false;
@@ -309,9 +321,20 @@ class Driver {
     return { outcome: isInGap ? "ok" : "failed" };
   }
 
+  interceptCall({ call, fault = HOLD }: Requests["intercept-call"]): Promise<Reply> {
+    const { dir, machine: { gate } } = this.cluster.nodes[0]!;
+    if (gate === undefined) throw new AdapterError("intercept-call must be announced by `reset`");
+    this.#trap = new Trap(dir, call && { call, fault: callFaultNamed(fault) ?? HOLD });
+    gate.keeper = this.#trap;
+    return this.#trap.met;
+  }
+
   release(): Reply {
-    this.#objects!.proxy.release();
-    return { outcome: "ok" };
+    const { gate } = this.cluster.nodes[0]!.machine;
+    this.#objects?.proxy.release();
+    if (gate?.keeper === undefined) return { outcome: "ok" };
+    gate.keeper = undefined;
+    return { outcome: "ok", calls: this.#trap!.release() };
   }
 
   /** Creates the store's tables. */

@@ -4,6 +4,7 @@
  * @module
  */
 import { type Fault, FAULTS, requestOf } from "../testbed/faults/mod.ts";
+import { whyNoGate } from "../testbed/gate/gate.ts";
 import { missingFeatures, type TestbedOptions } from "../testbed/testbed.ts";
 
 /** The parts of a hello that concern faults, each by the name of the request. */
@@ -20,13 +21,13 @@ const IN_BUCKET = "the store keeps its data in a bucket";
 const CLAIM_WITHOUT_REPAIR = "the store claims `tolerates.wiped`, and needs `repair` to test that";
 
 /** Sorts the faults for a store with a number of nodes. */
-export function declareFaults(
+export async function declareFaults(
   nodes: number,
   { canRepair, claimsWipes, hasBucket, canClose }: Readonly<
     Record<"canRepair" | "claimsWipes" | "hasBucket" | "canClose", boolean>
   >,
   options: TestbedOptions,
-): DeclaredFaults {
+): Promise<DeclaredFaults> {
   const missing = missingFeatures(options);
   const capabilities = new Set<string>();
   const unavailable: Record<string, string> = {};
@@ -48,8 +49,13 @@ export function declareFaults(
   else unavailable["intercept"] = "the store has no `bucket`";
   if (nodes > 1 || hasBucket) {
     unavailable["load"] = hasBucket ? IN_BUCKET : "the store has several nodes";
-  } else capabilities.add("load");
-  if (capabilities.has("load") && options.whyNoStrace) untestable["load"] = options.whyNoStrace;
+    unavailable["intercept-call"] = unavailable["load"];
+  } else {
+    capabilities.add("load").add("intercept-call").add("release");
+    const lack = await whyNoGate(options.launcher);
+    if (lack !== undefined) untestable["intercept-call"] = lack;
+    if (options.whyNoStrace) untestable["load"] = options.whyNoStrace;
+  }
   return { capabilities: [...capabilities], unavailable, untestable };
 }
 

@@ -29,6 +29,7 @@ export async function openLocalTestbed(store: ServerStore): Promise<Bed> {
     fileSystem: "ext4",
     isRoot: false,
     readable: { files: [], folders: [] },
+    launcher: ["false"],
   } as const;
   const adapter = testbedAdapter(store, options) as Required<Adapter>;
   const nextRun = async () => {

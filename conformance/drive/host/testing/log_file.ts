@@ -7,8 +7,8 @@
 import {
   appendFileSync,
   closeSync,
-  existsSync,
   fsyncSync,
+  mkdirSync,
   openSync,
   readFileSync,
   renameSync,
@@ -38,7 +38,7 @@ function sync(path: string): void {
 
 function open(dir: string): Log {
   const path = `${dir}/log`;
-  if (!existsSync(path)) writeFileSync(path, "");
+  appendFileSync(path, "");
   sync(path);
   sync(dir);
   const lines = readFileSync(path, "utf8").split("\n").slice(0, -1);
@@ -138,4 +138,63 @@ export const safeCompaction: StoreDefinition = defineStore({
       rewrite(log);
     },
   },
+});
+
+const WITH_OLD_COPY = {
+  ...CORRECT,
+  maintenance: {
+    async compact({ path, operations }: Log) {
+      const old = [...operations];
+      await sleep(COMPACTION_MS);
+      rewrite({ path, operations: old });
+    },
+  },
+};
+
+/** Writes what it had when a compaction began, and so drops the commits made meanwhile. */
+export const racingCompaction: StoreDefinition = defineStore(WITH_OLD_COPY);
+
+/** Has that compaction too, which is right if nothing runs beside it. */
+export const exclusiveCompaction: StoreDefinition = defineStore({
+  ...WITH_OLD_COPY,
+  backgroundMaintenance: false,
+});
+
+/** Is killed by a signal if its file cannot be opened, and never answers after any other error. */
+export const fragile: StoreDefinition = defineStore({
+  ...CORRECT,
+  timeoutSeconds: 0.5,
+  open(dir) {
+    try {
+      return open(dir);
+    } catch (error) {
+      if ((error as Error).message.includes("/log")) process.kill(process.pid, "SIGKILL");
+      return new Promise<Log>(() => {});
+    }
+  },
+});
+
+/** Empties its file to make room, if it cannot write a note when it opens. */
+export const makingRoom: StoreDefinition = defineStore({
+  ...CORRECT,
+  open(dir) {
+    try {
+      writeFileSync(`${dir}/opened-${Date.now()}`, "x".repeat(2 ** 16));
+    } catch {
+      writeFileSync(`${dir}/log`, "");
+    }
+    return open(dir);
+  },
+});
+
+/** Keeps a bystander in a second file, which its compaction takes for garbage. */
+export const collectingBystander: StoreDefinition = defineStore({
+  name: "log",
+  bystander: true,
+  open(dir) {
+    mkdirSync(`${dir}/other`, { recursive: true });
+    return { v1: open(dir), bystander: open(`${dir}/other`) };
+  },
+  transact: (logs, operations, { volume }) => transact(logs[volume as "v1"], operations),
+  maintenance: { collect: ({ bystander }) => writeFileSync(bystander.path, "") },
 });

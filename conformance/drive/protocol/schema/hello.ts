@@ -107,6 +107,9 @@ export const helloSchema = only({
   survivesPowerCuts: z.boolean().default(true).describe(
     "False if the store does not claim to keep its commits through a power cut or a failed sync.",
   ),
+  survivesFailedCalls: z.boolean().default(true).describe(
+    "False if the store does not claim to keep its commits when a system call on its files fails.",
+  ),
   scratch: z.array(z.string().min(1)).default([]).describe(
     "The files in a node's folder that hold no data, such as `*-shm` or `logs/*`. Crash states " +
       "leave them out. A pattern without a slash matches in every folder.",
@@ -138,6 +141,13 @@ export const helloSchema = only({
   reusesNames: flag("True if a clone can take the name of a deleted volume."),
   maintenance: z.array(Maintenance).default([]).describe(
     "The operations that `maintain` accepts, such as `compact`: small letters, digits, hyphens.",
+  ),
+  backgroundMaintenance: z.boolean().default(true).describe(
+    "False if maintenance must take turns with the other requests of its connection.",
+  ),
+  bystander: flag(
+    "True if `transact` accepts the volume `bystander`: another table, database or bucket, which " +
+      "is filled once and then only read.",
   ),
   kinds: kindsSchema.default({}).describe("The kinds of mark, backtrack and clone."),
   variants: z.record(Word, Words).default({}).describe(

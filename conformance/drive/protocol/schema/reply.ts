@@ -48,6 +48,23 @@ export const bucketReportSchema = z.object({
   flaws: z.array(z.string()).describe("What the S3 server gets wrong."),
 }).meta({ id: "BucketReport", description: "What has happened in the bucket since `reset`." });
 
+export const callPointSchema = z.object({
+  name: nameSchema.describe("The kind of call, such as `open`, `read` or `sync`."),
+  path: z.string().describe(
+    "The path in the node's folder, with `*` for numbers and random names.",
+  ),
+  number: z.int().min(1).describe("The number of the call among those with this name and path."),
+}).meta({ id: "CallPoint", description: "One system call on a store's files, in one step." });
+
+export const fileCallSchema = z.object({
+  ...callPointSchema.shape,
+  syscall: z.string().describe("The system call, as `strace` names it."),
+  file: z.string().describe("The real path in the node's folder."),
+  changes: z.boolean().describe("True if the call changes or syncs a file or a folder."),
+  needsRoom: z.boolean().describe("True if the call can fail on a full disk."),
+  spansPages: z.boolean().describe("True if the call reads or writes across a page boundary."),
+}).meta({ id: "FileCall", description: "A system call that a store has made on its files." });
+
 const AS_APPENDED = "must be a whole number: return numbers, as they were appended";
 
 /** A value that was read. Only a padded value is text, and it never consists of digits alone. */
@@ -74,6 +91,10 @@ export const replySchema = z.object({
     "For `inspect`: every node, with instances and spares.",
   ),
   bucket: bucketReportSchema.optional().describe("For `inspect`, if the store has a bucket."),
+  calls: z.array(fileCallSchema).optional().describe(
+    "For `intercept-call`: the call that is met. For `release`: the calls since that one, or all " +
+      "if no call was named.",
+  ),
   runsAs: z.string().optional().describe(
     "For `inspect`: whose rights the store has, such as `a user of its own on each node`.",
   ),

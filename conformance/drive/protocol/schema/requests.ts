@@ -6,8 +6,10 @@
 import * as z from "zod";
 import { kills } from "../../../../spec/history/effects.ts";
 import { type Fault, FAULTS, requestOf } from "../../testbed/faults/mod.ts";
+import { CALL_FAULTS, HOLD } from "../../testbed/gate/faults.ts";
 import { REQUEST_FAULTS } from "../../testbed/faults/of_requests.ts";
 import { nameSchema } from "./parts.ts";
+import { callPointSchema } from "./reply.ts";
 
 /** One kind of request. */
 export interface RequestKind {
@@ -63,7 +65,13 @@ export const onConnectionSchema = z.object({
 const node = nameSchema.describe("The name of the node.");
 const volume = nameSchema.describe("The name of the volume.");
 const mark = nameSchema.describe("The name of the mark.");
-const onVolume = { ...onConnectionSchema.shape, volume };
+const onVolume = {
+  ...onConnectionSchema.shape,
+  volume,
+  overlaps: z.literal(true).optional().describe(
+    "True if the request is meant to overlap another one on a volume. It may wait for that one.",
+  ),
+};
 const kind = nameSchema.optional().describe(
   "One of the hello's `kinds` of this request, if it has any.",
 );
@@ -94,15 +102,16 @@ export const REQUIRED_REQUESTS: RequestKinds = {
       slot: z.int().optional().describe(
         "Only if the hello has `batches`: the number of this run in its batch. Slot 0 begins a " +
           "batch, and any other adds a run with data of its own. Every request of the run has its " +
-          "`slot`, and those of several runs overlap. Their only fault is one `crash` each, after " +
-          "all have committed. It need not kill a process that has not served the run.",
+          "`slot`, and those of several runs overlap. Their only fault of a node is `crash`, " +
+          "while no other request is open. It need not kill a process that has not served the run.",
       ),
     },
   },
   transact: {
     summary: "Runs a transaction on the writer of a volume. The reply has `reads`.",
     fields: {
-      ...onVolume,
+      ...onConnectionSchema.shape,
+      volume,
       operations: z.array(listOperationSchema).min(1).describe("The operations, in order."),
       node: nameSchema.optional().describe(
         "The node to which this client is connected, such as a former writer, which may reject it; " +
@@ -142,7 +151,8 @@ const OPERATIONS: RequestKinds = {
     needs: ["mark"],
   },
   backtrack: {
-    summary: "Takes a volume back to one of its marks. No transaction runs on it meanwhile.",
+    summary: "Takes a volume back to one of its marks. A transaction runs on it meanwhile only " +
+      "on another named connection.",
     fields: { ...onVolume, mark, kind },
     needs: ["mark"],
   },
@@ -189,7 +199,7 @@ const ENDS_OF_FAULTS: RequestKinds = {
   },
 };
 
-const ON_OBJECT_STORAGE: RequestKinds = {
+const INSIDE_OPERATIONS: RequestKinds = {
   intercept: {
     summary:
       "Puts a fault at a later write to the store's bucket. It is `ok` once that write is in " +
@@ -205,7 +215,24 @@ const ON_OBJECT_STORAGE: RequestKinds = {
     },
     needs: ["release"],
   },
-  release: { summary: "Ends the gap of an `intercept`, or withdraws its fault.", fields: {} },
+  "intercept-call": {
+    summary:
+      "Watches the system calls on the files of a store's one node, and puts a fault at one " +
+      "of them. It is `ok` once that call has come, and `failed` if `release` comes first. `reset` " +
+      "announces it among the faults. The testbed answers this request.",
+    fields: {
+      call: callPointSchema.optional().describe("Without a call, the calls are only watched."),
+      fault: nameSchema.optional().describe(
+        CALL_FAULTS.map(({ name, summary }) => `\`${name}\`: ${summary}`).join(" ") +
+          ` \`${HOLD}\`: The call waits.`,
+      ),
+    },
+    needs: ["release"],
+  },
+  release: {
+    summary: "Ends an `intercept` or an `intercept-call`, or withdraws its fault.",
+    fields: {},
+  },
 };
 
 const ABOUT_THE_RUN: RequestKinds = {
@@ -270,7 +297,7 @@ export const OPTIONAL_REQUESTS: RequestKinds = {
   ...OPERATIONS,
   ...FAULT_REQUESTS,
   ...ENDS_OF_FAULTS,
-  ...ON_OBJECT_STORAGE,
+  ...INSIDE_OPERATIONS,
   ...ABOUT_THE_RUN,
 };
 
