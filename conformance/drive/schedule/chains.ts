@@ -8,14 +8,19 @@ import type { Store } from "../api/adapter.ts";
 import { hasChain } from "./known_failures.ts";
 import type { Plan } from "./plan.ts";
 import { hasVirtualTime } from "./scenario.ts";
-import { faultsIn, partsOf, type Step } from "./step.ts";
+import { faultsIn, isCompound, partsOf, type Step } from "./step.ts";
 
 /** The most plans in a chain. Each ends by reading the keys of all plans before it too. */
 export const LONGEST_CHAIN = 8;
 
-/** Marks and clones stay, and a later story could not use their names. */
+/** More keys would be read and rewritten by each later story, and could fill the disks. */
+const MOST_KEYS = 128;
+
+/** Marks, clones and the bystander stay, and a later story could not use their names. */
 function leavesVolumesAsTheyAre(step: Step): boolean {
-  return step.do !== "intercept" && (!("volume" in step) || step.do === "maintain");
+  if (isCompound(step) || step.do === "fill-bystander") return false;
+  if (step.do === "bulk-insert") return step.count <= MOST_KEYS;
+  return !("volume" in step) || step.do === "maintain";
 }
 
 /**

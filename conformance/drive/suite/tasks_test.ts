@@ -35,6 +35,13 @@ describe("stories on a cluster share one run", () => {
     assertEquals(count.resets, 3);
   });
 
+  it("a story with much data joins no chain, whose later stories would all rewrite that data", async () => {
+    const { store, count } = counted(diskStore());
+    const large = story("large", ["quorum writes"], "", "bulk-insert 200");
+    await runScenarios(store, [...STORIES, large], { seed: 1 });
+    assertEquals(count.resets, 4);
+  });
+
   it("a chain that fails is split, and only the story that fails alone is blamed", async () => {
     const { results } = await runScenarios(counted(losingStore(["failover"])).store, STORIES, {
       seed: 1,

@@ -28,6 +28,12 @@ function chains(name: string, fault: string, what: string): Scenario[] {
       `${begin}; ${end}`,
     ),
     story(
+      `${name}-through-a-restart`,
+      [ORDER],
+      `A store that starts while ${what} gives up none of its commits.`,
+      `commit 20; ${fault} all; relaunch all; commit 5; heal all; commit 5`,
+    ),
+    story(
       `${name}-then-restart-and-power-cut`,
       [ORDER],
       `The commits of processes that restart after ${what} survive a power cut.`,

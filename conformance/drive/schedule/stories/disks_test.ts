@@ -6,9 +6,11 @@ import type { Adapter } from "../../api/adapter.ts";
 import { Suite } from "../../suite/suite.ts";
 import { selectScenarios } from "../select.ts";
 
-/** The named scenarios that some words select, if a store without `close` can take them. */
+/** The named scenarios that some words select, unless they need `close` or `relaunch`. */
 const named = (...words: string[]) =>
-  selectScenarios(words).filter(({ script, about }) => script && !about.includes("close"));
+  selectScenarios(words).filter(({ script, about }) =>
+    script && !about.includes("close") && !about.includes("relaunch")
+  );
 
 const STALL = "store-makes-progress";
 const POWER_CUTS = named("power-cuts").map(({ name }) => name);
