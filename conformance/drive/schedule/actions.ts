@@ -5,6 +5,7 @@
  * @module
  */
 import { FAULTS, requestOf } from "../testbed/faults/mod.ts";
+import { CALL_FAULTS } from "../testbed/gate/faults.ts";
 import { REQUEST_FAULTS } from "../testbed/faults/of_requests.ts";
 import type { Store } from "../api/adapter.ts";
 
@@ -24,6 +25,8 @@ export const ACTIONS: readonly Action[] = [
   ...FAULTS,
   { name: "load", title: "crash state", group: "crash-states" },
   ...REQUEST_FAULTS.map(({ name }) => ({ name, title: "fault of a request", group: "requests" })),
+  ...CALL_FAULTS.map(({ name }) => ({ name, title: "failed call", group: "failed-calls" })),
+  { name: "overlap", title: "overlap", group: "overlaps" },
   { name: "use", title: "stale connection", group: "stale-connections" },
   { name: "remove-member", title: "change of members", group: "members" },
   { name: "add-member", title: "change of members", group: "members" },
@@ -37,13 +40,16 @@ const OF_MECHANISM: Readonly<Record<string, readonly string[]>> = {
   requests: ["intercept"],
 };
 
+/** The actions that are no requests of their own, and so no capabilities. */
+const WITHOUT_REQUEST = [...CALL_FAULTS.map(({ name }) => name), "overlap"];
+
 /** A store that does not declare the actions of some groups, so that no schedule has them. */
 export function withoutGroups(store: Store, groups: readonly string[], reason: string): Store {
   const names = ACTIONS.filter(({ group }) => groups.includes(group)).map(({ name }) => name);
   const requests = FAULTS.filter(({ group }) => groups.includes(group)).map(requestOf);
   const operations = groups.flatMap((group) => OF_MECHANISM[group] ?? []);
   const withheld = [...names, ...requests, ...operations].filter((name) =>
-    store.capabilities.includes(name)
+    store.capabilities.includes(name) || WITHOUT_REQUEST.includes(name)
   );
   const reasons = Object.fromEntries(withheld.map((name) => [name, reason]));
   return {

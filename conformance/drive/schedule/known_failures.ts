@@ -9,10 +9,11 @@ import { unknownName, UsageError } from "../../cli/command.ts";
 import { readable } from "../../cli/files.ts";
 import { crash } from "../testbed/faults/crash.ts";
 import { FAULTS } from "../testbed/faults/mod.ts";
+import { CALL_FAULTS } from "../testbed/gate/faults.ts";
 import { REQUEST_FAULTS } from "../testbed/faults/of_requests.ts";
 import type { KnownFailure, Store } from "../api/adapter.ts";
 import type { Plan } from "./plan.ts";
-import { actionOf, hasKinds, partsOf, type Schedule, type Step } from "./step.ts";
+import { actionOf, hasKinds, isCompound, partsOf, type Schedule, type Step } from "./step.ts";
 
 /** A stall violates `store-makes-progress`. The violation of any other rule counts as a loss. */
 export type FailureKind = KnownFailure["kind"];
@@ -23,14 +24,14 @@ export function kindOf(rule: string): FailureKind {
 }
 
 const OPERATIONS =
-  "mark expire backtrack clone delete maintain failover remove-member add-member use";
+  "mark expire backtrack clone delete maintain failover remove-member add-member use overlap";
 
 /** The links that a chain can have. One such as `maintain:compact` or `mark:full` names one kind. */
 function linksFor({ maintenance, kinds }: Pick<Store, "maintenance" | "kinds">): string[] {
   const operations = Object.entries({ maintain: maintenance, ...kinds })
     .flatMap(([verb, names]) => names.map((name) => `${verb}:${name}`));
   return [
-    ...[...FAULTS, ...REQUEST_FAULTS].map(({ name }) => name),
+    ...[...FAULTS, ...REQUEST_FAULTS, ...CALL_FAULTS].map(({ name }) => name),
     ...OPERATIONS.split(" "),
     ...operations,
   ];
@@ -89,7 +90,7 @@ function brokenAt(steps: Schedule, chain: readonly string[], index: number): Sch
   return steps.flatMap((step) => {
     const parts = partsOf(step);
     const kept = parts.filter(isKept);
-    return kept.length === parts.length ? [step] : kept.filter((part) => part.do !== "intercept");
+    return kept.length === parts.length ? [step] : kept.filter((part) => !isCompound(part));
   });
 }
 

@@ -63,7 +63,7 @@ describe("randomly generated schedules contain only steps that the store under t
     const without = (all: string[], some: string[]) =>
       all.filter((one) => !some.includes(one)).sort();
     const every = await faultsOf({});
-    const lacking = ["close", "isolate", "pause", "revert-disk", "snapshot-disk"];
+    const lacking = ["close", "isolate", "pause", "relaunch", "revert-disk", "snapshot-disk"];
     assertEquals(without(FAULTS.map(({ name }) => name), every), lacking);
     const claimed = await faultsOf({ survivesPowerCuts: false }, { damageFiles: false });
     assertEquals(without(every, claimed), ["cut-power", "damage", "fail-sync"]);

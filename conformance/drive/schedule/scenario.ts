@@ -5,12 +5,12 @@
  * @module
  */
 import type { RuleName, Tolerance } from "../../../spec/history/mod.ts";
-import type { Store } from "../api/adapter.ts";
+import type { FileCall, Store } from "../api/adapter.ts";
 import { NodeLayout } from "./node_sets.ts";
 import type { Plan } from "./plan.ts";
 import { actionsIn, type Schedule } from "./step.ts";
 import { parseSchedule } from "./step_grammar.ts";
-import { whyUnsupported } from "./support.ts";
+import { supportedSteps, whyUnsupported } from "./support.ts";
 
 /** The five mechanisms, as the report lists them. */
 export const MECHANISMS = [
@@ -32,6 +32,14 @@ export interface Budget {
   readonly seed: number;
   /** The number of runs of a random scenario. Default: what the scenario chooses for the store. */
   readonly runs?: number | undefined;
+  /** The most crash states, failed calls or overlaps of a scenario. Default: by the kind of store. */
+  readonly states?: number | undefined;
+}
+
+/** A run that has passed, and the system calls of its step `watch`. */
+export interface Watched {
+  readonly plan: Plan;
+  readonly calls: readonly FileCall[];
 }
 
 /** A test of a store. */
@@ -64,6 +72,10 @@ export interface Scenario {
   readonly script?: Schedule;
   /** What a run must trigger besides `commit-is-never-lost`: a rule, or that of the store's level. */
   readonly triggers?: RuleName | "consistency";
+  /** True if a run counts only if an operation has overlapped a transaction or another operation. */
+  readonly needsOverlap?: boolean;
+  /** The plans of further runs, at the system calls that the runs of `plans` have watched. */
+  followUps?(watched: readonly Watched[], store: Store, budget: Budget): readonly Plan[];
   /** The plans of the runs, or the reason why the scenario does not apply to the store. */
   plans(store: Store, budget: Budget): readonly Plan[] | string;
 }
@@ -76,8 +88,13 @@ const WITHOUT = {
 } as const;
 
 /** The settings of a story. */
-export interface StoryOptions
-  extends Pick<Scenario, "triggers" | "triesEachVariant" | "needsNewStore" | "coveredBy"> {
+export interface StoryOptions extends
+  Pick<
+    Scenario,
+    "triggers" | "triesEachVariant" | "needsNewStore" | "coveredBy" | "needsOverlap"
+  > {
+  /** The steps before the story's own, of which a store takes those that it can. */
+  readonly begins?: string;
   /** What the store must claim. */
   readonly needs?: keyof typeof WITHOUT;
   /** The nodes that the store must claim to commit without. */
@@ -92,7 +109,7 @@ export function story(
   mechanisms: readonly Mechanism[],
   summary: string,
   steps: string,
-  { needs, down = "none", seeds = 1, ...settings }: StoryOptions = {},
+  { needs, down = "none", seeds = 1, begins = "", ...settings }: StoryOptions = {},
 ): Scenario {
   const script = parseSchedule(steps);
   return {
@@ -108,10 +125,8 @@ export function story(
         whyNoMechanism(store, mechanisms) ?? whyNotTolerated(store, down);
       if (reason !== undefined) return reason;
       const length = hasVirtualTime(store) ? seeds : 1;
-      return Array.from(
-        { length },
-        (_, nth) => ({ seed: seed + SEED_STRIDE * nth, steps: script }),
-      );
+      const steps = [...supportedSteps(parseSchedule(begins), store), ...script];
+      return Array.from({ length }, (_, nth) => ({ seed: seed + SEED_STRIDE * nth, steps }));
     },
   };
 }

@@ -6,12 +6,15 @@
 import { unknownName, UsageError } from "../../cli/command.ts";
 import { ACTIONS } from "./actions.ts";
 import { CRASH_STATES } from "./crash_states.ts";
+import { FAILED_CALLS } from "./failed_calls.ts";
 import { MATRIX } from "./matrix.ts";
+import { OVERLAPS } from "./overlaps.ts";
 import { RANDOM } from "./random.ts";
 import { REQUEST_SCENARIOS } from "./requests.ts";
 import { MECHANISMS, type Scenario } from "./scenario.ts";
 import { SHORT_SEQUENCES } from "./sequences.ts";
 import { SHORT_SOAK } from "./soak.ts";
+import { AGEING } from "./stories/ageing.ts";
 import { OF_BACKUPS } from "./stories/backups.ts";
 import { ON_DISKS } from "./stories/disks.ts";
 import { WITH_MAINTENANCE } from "./stories/maintenance.ts";
@@ -41,6 +44,7 @@ export const FIRST_TIER: readonly string[] = [
   "lagging-node-returns-alone",
   "no-commit-without-quorum",
   "power-cut-after-clone",
+  "failed-calls-sample",
   "crash-states-sample",
   "crash-states-sample-of-clones",
   "sync-fails-then-restart-and-power-cut",
@@ -51,12 +55,15 @@ export const FIRST_TIER: readonly string[] = [
 
 /** The families of scenarios, by the same measure. Random schedules find the least for their time. */
 const FAMILIES: readonly Scenario[] = [
+  ...FAILED_CALLS,
   ...ON_DISKS,
   ...OF_BACKUPS,
   ...WITH_MAINTENANCE,
   ...OF_MECHANISMS,
   ...OF_RACES,
+  ...AGEING,
   ...CRASH_STATES,
+  ...OVERLAPS,
   ...REQUEST_SCENARIOS,
   SHORT_SEQUENCES,
   ...MATRIX,

@@ -23,7 +23,7 @@ describe("a generator of schedules takes only the steps that a store can carry o
       return FAULTS.filter((next) => admits(health, "a", next)).map(({ name }) => name);
     };
     assertEquals(after("crash"), ["wipe", "cut-power", "damage", "revert-disk"]);
-    assertEquals(after("fail-sync"), ["crash", "cut-power"]);
+    assertEquals(after("fail-sync"), ["crash", "cut-power", "relaunch"]);
     assertEquals(after("partition"), ["cut-power"]);
     assertEquals(after("damage"), ["wipe"]);
     assertEquals(after("wipe"), []);

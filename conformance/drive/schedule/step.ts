@@ -6,13 +6,16 @@
  */
 import { crash } from "../testbed/faults/crash.ts";
 import type { Fault } from "../testbed/faults/mod.ts";
+import type { CallFault } from "../testbed/gate/faults.ts";
 import type { RequestFault } from "../testbed/faults/of_requests.ts";
+import type { CallPoint } from "../api/adapter.ts";
 import { type NodeSet, nodeSetText } from "./node_sets.ts";
 
 /** A step that only the clients take. */
 export type LoadStep =
   | { readonly do: "commit" | "wait" | "clients" | "bulk-insert"; readonly count: number }
   | { readonly do: "outlast" | "cross-reads" | "stay-reading" | "full-load" | "bulk-delete" }
+  | { readonly do: "read" | "fill-bystander" }
   | { readonly do: "client-on"; readonly on: NodeSet }
   | { readonly do: "idle"; readonly volume: string };
 
@@ -68,13 +71,41 @@ export interface Interception {
   readonly concurrent?: ConnectionStep;
 }
 
+/** A step whose system calls can be met. A `heal` stands for a recovery and the reads after it. */
+export type CallingStep = Interception["operation"] | { readonly do: "read" };
+
+/** A step whose system calls on the store's files are noted, so that later runs can meet them. */
+export interface Watch {
+  readonly do: "watch";
+  readonly operation: CallingStep;
+}
+
+/** A step with a fault at one of its system calls. One commit and reads follow, each tried once. */
+export interface FailedCall {
+  readonly do: "fail-call";
+  readonly operation: CallingStep;
+  readonly at: CallPoint;
+  readonly fault: CallFault;
+}
+
+/** An operation with a second one inside it, on another connection if the store has several. */
+export interface Overlap {
+  readonly do: "overlap";
+  readonly operation: ConnectionStep;
+  /** The call that waits while the second operation runs, or a moment as in an {@link Interruption}. */
+  readonly at: CallPoint | number;
+  readonly concurrent: ConnectionStep;
+}
+
+/** A step that has an operation in it. */
+export type CompoundStep = Interruption | Interception | Watch | FailedCall | Overlap;
+
 /** One step of a schedule. */
 export type Step =
   | LoadStep
   | StepOperation
   | Injection
-  | Interruption
-  | Interception
+  | CompoundStep
   | { readonly do: "next-story" }
   | { readonly do: "use"; readonly connection: string };
 
@@ -94,6 +125,14 @@ export function stepText(step: Step): string {
         stepText(step.operation)
       } at write ${step.write} ${step.fault.name}${meanwhile}`;
     }
+    case "watch":
+      return `watch ${stepText(step.operation)}`;
+    case "fail-call":
+      return `during ${stepText(step.operation)} at ${pointText(step.at)} ${step.fault.name}`;
+    case "overlap":
+      return `during ${stepText(step.operation)} at ${pointText(step.at)} ${
+        stepText(step.concurrent)
+      }`;
     case "commit":
     case "wait":
     case "clients":
@@ -126,22 +165,36 @@ export function stepText(step: Step): string {
   }
 }
 
+function pointText(at: CallPoint | number): string {
+  return typeof at === "number" ? `${at}%` : `${at.name}(${at.path}) ${at.number}`;
+}
+
+/** Has a step an operation in it? */
+export function isCompound(step: Step): step is CompoundStep {
+  return "operation" in step && typeof step.operation === "object";
+}
+
+/** Does a step need the store's programs to run behind the gate? */
+export function needsGate(step: Step): boolean {
+  return step.do === "watch" || "at" in step && typeof step.at === "object";
+}
+
 /** Is a step an operation of which a store may have several kinds? */
 export function hasKinds(step: Step): step is KindedOperation {
   return step.do === "mark" || step.do === "backtrack" || step.do === "clone";
 }
 
-/** The steps that a step consists of. Among those of an interception, itself stands for its fault. */
+/** The steps that a step consists of. A compound step among them stands for its own fault. */
 export function partsOf(step: Step): Exclude<Step, Interruption>[] {
-  if (step.do === "intercept") {
-    const parts: Exclude<Step, Interruption>[] = [step.operation, step];
-    if (step.concurrent) parts.push(step.concurrent);
+  if (!isCompound(step)) return [step];
+  if (step.do === "interrupt") return [step.operation, step.by, { do: "heal", on: step.by.on }];
+  const parts: Exclude<Step, Interruption>[] = [step.operation, step];
+  if ("concurrent" in step && step.concurrent) parts.push(step.concurrent);
+  if (step.do === "intercept" && step.fault.kills) {
     const on = { kind: "all" } as const;
-    if (step.fault.kills) parts.push({ do: "inject", fault: crash, on }, { do: "heal", on });
-    return parts;
+    parts.push({ do: "inject", fault: crash, on }, { do: "heal", on });
   }
-  if (step.do !== "interrupt") return [step];
-  return [step.operation, step.by, { do: "heal", on: step.by.on }];
+  return parts;
 }
 
 /** The name by which reports count a step: that of its fault, or else its verb. */

@@ -5,6 +5,7 @@
  */
 import { grammar, type Node, type Semantics } from "ohm-js";
 import { faultNamed, FAULTS } from "../testbed/faults/mod.ts";
+import { CALL_FAULTS, callFaultNamed } from "../testbed/gate/faults.ts";
 import { REQUEST_FAULTS, requestFaultNamed } from "../testbed/faults/of_requests.ts";
 import type { Schedule, Step } from "./step.ts";
 
@@ -14,9 +15,13 @@ const FAULT_NAMES = FAULTS.map(({ name }) => `"${name}"`).sort().reverse();
 const GRAMMAR = `Schedule {
   Step      = "during" Operation "at" number "%" Injection  -- interrupt
             | "during" (Act | Opening) "at" "write" ordinal requestFault Concurrent? -- intercept
+            | "during" Calling "at" CallPoint callFault     -- failCall
+            | "during" Act "at" (Moment | CallPoint) Act    -- overlap
+            | "watch" Calling                               -- watch
             | ("commit" | "wait" | "clients" | "bulk-insert") number -- count
             | ("outlast" | "cross-reads" | "stay-reading" | "full-load" | "bulk-delete"
-                | "next-story")                             -- word
+                | "next-story" | "fill-bystander")          -- word
+            | Read
             | "client-on" set                               -- client
             | "idle" volume                                 -- idle
             | "use" ("c1" | "c2" | "any")                   -- use
@@ -27,13 +32,17 @@ const GRAMMAR = `Schedule {
   Act       = "commit" "1"                                  -- commit
             | OnVolume
   Opening   = "heal" set
+  Read      = "read"
+  Calling   = Act | Opening | Read
+  CallPoint = name "(" path ")" ordinal
+  Moment    = number "%"
   OnVolume  = ("mark" | "backtrack") volume mark Kind?      -- mark
             | "clone" volume volume mark? Kind?             -- clone
             | "maintain" volume name                        -- maintain
-  Kind      = "by" name
-  Operation = OnVolume
             | "expire" volume mark                          -- expire
             | "delete" volume                               -- delete
+  Kind      = "by" name
+  Operation = OnVolume
             | "failover" set?                               -- failover
             | ("heal" | "remove-member" | "add-member") set -- nodes
 
@@ -47,6 +56,8 @@ const GRAMMAR = `Schedule {
             | ("node" | "az" | "losable" | "revertible") ordinal -- plain
 
   requestFault = ${REQUEST_FAULTS.map(({ name }) => `"${name}"`).join(" | ")}
+  callFault = ${CALL_FAULTS.map(({ name }) => `"${name}"`).join(" | ")}
+  path (a path)                 = (~")" any)+
   volume (a volume, such as v1) = "v" digit+
   mark (a mark, such as m1)     = "m" digit+
   name (a name)                 = (lower | digit | "-")+
@@ -78,6 +89,23 @@ function createParser() {
       fault: requestFaultNamed(text(fault)),
       ...concurrent && { concurrent: value(concurrent) },
     }),
+    Step_failCall: (_during, operation, _at, at, fault) => (
+      {
+        do: "fail-call",
+        operation: value(operation),
+        at: value(at),
+        fault: callFaultNamed(text(fault)),
+      }
+    ),
+    Step_overlap: (_during, operation, _at, at, concurrent) => (
+      { do: "overlap", operation: value(operation), at: value(at), concurrent: value(concurrent) }
+    ),
+    Step_watch: (_, operation) => ({ do: "watch", operation: value(operation) }),
+    CallPoint: (name, _open, path, _close, number) => (
+      { name: text(name), path: text(path), number: value(number) }
+    ),
+    Moment: (number, _) => value(number),
+    Read: (_) => ({ do: "read" }),
     Concurrent: (_, act) => value(act),
     Act_commit: (_commit, _one) => ({ do: "commit", count: 1 }),
     Opening: (_, on) => ({ do: "heal", on: value(on) }),
@@ -98,10 +126,10 @@ function createParser() {
       ...mark && { mark: text(mark) },
       ...kind && value(kind),
     }),
-    Operation_expire: (_, volume, mark) => (
+    OnVolume_expire: (_, volume, mark) => (
       { do: "expire", volume: text(volume), mark: text(mark) }
     ),
-    Operation_delete: (_, volume) => ({ do: "delete", volume: text(volume) }),
+    OnVolume_delete: (_, volume) => ({ do: "delete", volume: text(volume) }),
     OnVolume_maintain: (_, volume, name) => (
       { do: "maintain", volume: text(volume), operation: text(name) }
     ),

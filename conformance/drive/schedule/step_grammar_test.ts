@@ -2,6 +2,7 @@ import { assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import fc from "fast-check";
 import { faultNamed, FAULTS } from "../testbed/faults/mod.ts";
+import { CALL_FAULTS } from "../testbed/gate/faults.ts";
 import { type Step, stepText } from "./step.ts";
 import { parseSchedule, parseStep } from "./step_grammar.ts";
 
@@ -35,9 +36,24 @@ const operation = fc.oneof(
   steps("failover"),
   steps("heal remove-member add-member", { on }),
 );
+const act = fc.oneof(
+  steps("commit", { count: fc.constant(1) }),
+  steps("mark backtrack expire", { volume, mark }),
+  steps("clone", { volume, as: volume }),
+  steps("delete", { volume }),
+);
+const calling = fc.oneof(act, steps("read"), steps("heal", { on }));
+const call = fc.record({
+  name: fc.constantFrom("read", "write"),
+  path: fc.constantFrom(".", "db/*.log"),
+  number: ordinal,
+}).map((one) => ({ ...one }));
 const step = fc.oneof(
+  steps("watch", { operation: calling }),
+  steps("fail-call", { operation: calling, at: call, fault: fc.constantFrom(...CALL_FAULTS) }),
+  steps("overlap", { operation: act, at: fc.oneof(call, fc.nat(100)), concurrent: act }),
   steps("commit wait clients", { count: fc.nat() }),
-  steps("outlast cross-reads stay-reading full-load next-story"),
+  steps("outlast cross-reads stay-reading full-load next-story read fill-bystander"),
   steps("idle", { volume }),
   steps("use", { connection: fc.constantFrom("c1", "c2", "any") }),
   injection,

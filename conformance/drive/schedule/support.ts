@@ -5,18 +5,36 @@
  */
 import { Health, losesData } from "../../../spec/history/mod.ts";
 import { type Fault, faultNamed, requestOf } from "../testbed/faults/mod.ts";
+import { callFaultNamed } from "../testbed/gate/faults.ts";
 import { requestFaultNamed } from "../testbed/faults/of_requests.ts";
 import type { Store } from "../api/adapter.ts";
 import { NodeLayout, type NodeSet } from "./node_sets.ts";
 import type { Plan } from "./plan.ts";
-import { faultsIn, type KindedOperation, partsOf, type Schedule, type Step } from "./step.ts";
+import {
+  faultsIn,
+  isCompound,
+  type KindedOperation,
+  needsGate,
+  type Overlap,
+  partsOf,
+  type Schedule,
+  type Step,
+  stepText,
+} from "./step.ts";
 
 const TOO_FEW_NODES = "the store has too few nodes";
+const NO_CLAIM_ON_CALLS = "the store does not claim to survive a failed system call";
 const NO_WRITER = "the store has no `writer`, so no fault can aim at its writer";
+
+/** Why two operations cannot overlap. */
+export const TAKES_TURNS = "the store's calls take turns, because it has no `connections`";
+
+/** The request that all steps at system calls need. */
+export const GATE = "intercept-call";
 
 function whyNoRequest(request: string, store: Store): string | undefined {
   if (store.capabilities.includes(request)) return undefined;
-  const isOfTestbed = request === "load" || request === "intercept";
+  const isOfTestbed = ["load", "intercept", GATE].includes(request);
   return store.unavailable[request] ??
     (isOfTestbed ? "the store is not on the testbed" : `the adapter has no ${request}`);
 }
@@ -29,6 +47,11 @@ export function whyUnavailable(action: string, store: Store): string | undefined
       (fault.spares && store.nodes.length <= fault.spares ? TOO_FEW_NODES : undefined);
   }
   if (requestFaultNamed(action) !== undefined) return whyNoRequest("intercept", store);
+  if (callFaultNamed(action) !== undefined) {
+    const unclaimed = store.survivesFailedCalls ? undefined : NO_CLAIM_ON_CALLS;
+    return store.unavailable[action] ?? unclaimed ?? whyNoRequest(GATE, store);
+  }
+  if (action === "overlap") return store.unavailable[action];
   if (action === "interrupt") return undefined;
   if (action === "use") return store.connections ? undefined : "the adapter has no connections";
   // A removed node is wiped before it is added again.
@@ -66,6 +89,18 @@ function whyNoClientOn(set: NodeSet, store: Store): string | undefined {
   return hasFrontend ? undefined : "the store's storage nodes take no transactions";
 }
 
+/**
+ * Any two requests overlap on two connections. On one, maintenance runs beside the others, and the
+ * transactions of a server beside all but a backtrack.
+ */
+function whyNoOverlap({ operation, concurrent }: Overlap, store: Store): string | undefined {
+  const verbs: string[] = [operation.do, concurrent.do];
+  const isTwice = stepText(operation) === stepText(concurrent);
+  const isInBackground = store.backgroundMaintenance && verbs.includes("maintain") && !isTwice;
+  const isOnServer = !store.batches && verbs.includes("commit") && !verbs.includes("backtrack");
+  return store.connections || isInBackground || isOnServer ? undefined : TAKES_TURNS;
+}
+
 function whyUnsupportedAlone(step: Step, store: Store): string | undefined {
   switch (step.do) {
     case "inject":
@@ -73,6 +108,15 @@ function whyUnsupportedAlone(step: Step, store: Store): string | undefined {
     case "intercept":
       return whyUnavailable(step.fault.name, store) ??
         (step.concurrent && whyUnavailable("use", store));
+    case "watch":
+      return whyNoRequest(GATE, store);
+    case "fail-call":
+      return whyUnavailable(step.fault.name, store);
+    case "overlap":
+      return whyUnavailable(step.do, store) ?? whyNoOverlap(step, store) ??
+        (needsGate(step) ? whyNoRequest(GATE, store) : undefined);
+    case "fill-bystander":
+      return store.bystander ? undefined : "the store has no `bystander`";
     case "remove-member":
       return whyUnavailable(step.do, store) ?? whyNoTarget(step.on, faultNamed("wipe")!, store);
     case "maintain": {
@@ -113,12 +157,15 @@ export function supportedSteps(steps: Schedule, store: Store): Schedule {
 /** What this machine needs for a fault or an operation, if it lacks anything. */
 export function lackFor(action: string, { untestable }: Store): string | undefined {
   const fault = faultNamed(action);
+  if (callFaultNamed(action) !== undefined) return untestable[GATE];
   return untestable[fault ? requestOf(fault) : action];
 }
 
 /** The actions of a plan that this machine cannot carry out. */
 export function untestableIn({ steps, isRecorded }: Plan, store: Store): string[] {
-  const actions = [...faultsIn(steps).map(({ name }) => name), ...isRecorded ? ["load"] : []];
+  const actions = faultsIn(steps).map(({ name }) => name);
+  if (isRecorded) actions.push("load");
+  if (steps.some(needsGate)) actions.push(GATE);
   return actions.filter((action) => lackFor(action, store) !== undefined);
 }
 
@@ -131,7 +178,7 @@ export function hasCrashStates(store: Store): boolean {
 export function withNamedMaintenance(steps: Schedule, { maintenance }: Store): Schedule {
   let turns = 0;
   const named = (step: Step): Step[] => {
-    if (step.do === "interrupt") {
+    if (isCompound(step)) {
       return named(step.operation).map((operation) => ({ ...step, operation } as Step));
     }
     if (step.do !== "maintain" || maintenance.length === 0) return [step];

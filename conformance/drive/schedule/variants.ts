@@ -11,7 +11,7 @@ import { canRestore, kindsFor } from "../api/kinds.ts";
 import type { Store, Variant } from "../api/adapter.ts";
 import type { Plan } from "./plan.ts";
 import type { Scenario } from "./scenario.ts";
-import { hasKinds, partsOf, type Schedule, type Step } from "./step.ts";
+import { hasKinds, isCompound, partsOf, type Schedule, type Step } from "./step.ts";
 
 /** Chooses one of some names. `subject` tells the choices of one run apart. */
 type Chooser = (subject: string, names: readonly string[]) => string;
@@ -27,7 +27,7 @@ function kindsOfMark(mark: string | undefined, steps: Schedule, store: Store): r
 function withKinds(steps: Schedule, store: Store, choose: Chooser): Schedule {
   const markKinds = new Map<string | undefined, string | undefined>();
   const named = (step: Step): Step => {
-    if (step.do === "interrupt" || step.do === "intercept") {
+    if (isCompound(step)) {
       const concurrent = "concurrent" in step && { concurrent: named(step.concurrent!) };
       return { ...step, operation: named(step.operation), ...concurrent } as Step;
     }

@@ -1,0 +1,38 @@
+import { assertEquals, assertMatch } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import type { Hello } from "../api/adapter.ts";
+import { runScenarios } from "../suite/jobs.ts";
+import { driveReport } from "../suite/report/report.ts";
+import { diskStore } from "../testing/stores.ts";
+import { samplesOfLike } from "./points.ts";
+import { selectScenarios } from "./select.ts";
+
+const failed = () => ({ outcome: "failed" }) as const;
+
+/** The report on a store that has the requests of the gate, for one story and the failed calls. */
+async function reportOn(hello: Partial<Hello>) {
+  const store = { ...diskStore({}, hello), "intercept-call": failed, release: failed };
+  const scenarios = selectScenarios(["all-nodes-crash", "failed-calls-sample"]);
+  return driveReport(scenarios, await runScenarios(store, scenarios, { seed: 1 }), "drive");
+}
+
+describe("the scenarios with failed calls say when they have not run", () => {
+  it("a machine that refuses the gate gives a note, and the suite still passes", async () => {
+    const { verdict, notes } = await reportOn({ untestable: { "intercept-call": "needs Linux" } });
+    assertEquals(verdict, "passed");
+    assertMatch(notes.join(), /^failed-calls-sample: not tested, because .* it needs Linux$/);
+  });
+
+  it("a store can decline the claim, and then gets no note", async () => {
+    const { scenarios: [first], notes } = await reportOn({ survivesFailedCalls: false });
+    assertEquals([first!.verdict, notes], ["skipped", []]);
+    assertMatch(first!.reason!, /does not claim to survive a failed system call/);
+  });
+});
+
+it("of like calls, the first, the last and the second to the fourth are tried", () => {
+  const call = { name: "read", path: "log", syscall: "read", file: "log" };
+  const facts = { changes: false, needsRoom: false, spansPages: false };
+  const calls = Array.from({ length: 9 }, (_, i) => ({ ...call, ...facts, number: i + 1 }));
+  assertEquals(samplesOfLike(calls).flat().map(({ number }) => number), [1, 9, 2, 3, 4]);
+});
