@@ -8,6 +8,7 @@
  * @module
  */
 import { kindOf } from "../schedule/known_failures.ts";
+import { inTurns } from "../schedule/points.ts";
 import { shapeOf } from "./interpreter.ts";
 import { type CrashTester, type Trial } from "./tester.ts";
 import { isBinding } from "./persistence.ts";
@@ -15,6 +16,9 @@ import type { CrashState, Recording } from "./recording.ts";
 
 /** The sizes of the first batch and of the others. A small first batch settles the failing groups early. */
 const BATCHES = { first: 44, later: 256 };
+
+/** How many states the search for a cause opens together. Alone, a stall takes several starts. */
+const AHEAD = 16;
 
 /** How much a search does. */
 export interface Limits {
@@ -146,7 +150,8 @@ export class Search {
         this.#options.onProgress(`state ${this.checked + 1} of ${this.states}`);
         if (tester.mayBatch) {
           const batchSize = this.checked === 0 ? BATCHES.first : BATCHES.later;
-          await tester.openTogether(this.#unopened(queue.slice(i), Math.min(room, batchSize)));
+          const open = queue.slice(i).values().filter((one) => !this.#isSettled(one));
+          await tester.openTogether(this.#unopened(open, Math.min(room, batchSize)));
         }
       }
       await this.#try(state);
@@ -160,11 +165,11 @@ export class Search {
   }
 
   /** The first of some states that need a recovery of their own. */
-  #unopened(states: readonly CrashState[], count: number): CrashState[] {
+  #unopened(states: Iterable<CrashState>, count: number): CrashState[] {
     const chosen = new Map<string, CrashState>();
     for (const state of states) {
       if (chosen.size === count) break;
-      if (this.#isSettled(state) || this.#tester.isOpened(state)) continue;
+      if (this.#tester.isOpened(state)) continue;
       chosen.set(this.#tester.keyOf(state), state);
     }
     return [...chosen.values()];
@@ -236,11 +241,23 @@ export class Search {
     for (const state of neighboursOf(trial.state)) {
       const folders = this.#tester.folders.size;
       this.#options.onProgress(`looking for the cause of state ${this.checked}, folder ${folders}`);
+      if (this.#tester.mayBatch && !this.#tester.isOpened(state)) {
+        await this.#tester.openTogether(this.#unopened(reachableFrom(state, neighboursOf), AHEAD));
+      }
       const other = await this.#tester.check(state);
       const isWeaker = this.#isNote(other) && !this.#isNote(trial);
       if (other.rules.length > 0 && !isWeaker) return await this.#follow(other, neighboursOf);
     }
     return trial;
+  }
+}
+
+/** A state, its neighbours, theirs and so on, the nearest first. */
+function* reachableFrom(first: CrashState, neighboursOf: (state: CrashState) => CrashState[]) {
+  const found = new Set([first]);
+  for (const state of found) {
+    yield state;
+    for (const neighbour of neighboursOf(state)) found.add(neighbour);
   }
 }
 
@@ -256,10 +273,4 @@ function earlierThan({ point, damage }: CrashState): CrashState[] {
   return (point.previous?.states ?? []).filter(({ damage: { act, manner } }) =>
     act === undefined || act === damage.act && manner === damage.manner
   );
-}
-
-/** The first item of each list, then the second of each, and so on. */
-function inTurns<Item>(lists: readonly (readonly Item[])[]): Item[] {
-  const numbered = lists.flatMap((list) => list.map((item, turn) => ({ item, turn })));
-  return numbered.sort((a, b) => a.turn - b.turn).map(({ item }) => item);
 }
