@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { BYSTANDER } from "../../../spec/history/mod.ts";
 import type { ListOperation, Requests } from "../api/adapter.ts";
 import { awaitCommits } from "./commits.ts";
 import type { Miss } from "./miss.ts";
@@ -45,6 +46,15 @@ export async function sendInBulk(
       : `a write fails even alone (${error})`;
     return { kind: "failed", reason };
   }
+}
+
+/** Writes the bystander's values, which nothing changes afterwards. */
+export async function fillBystander(session: OperatorSession): Promise<Miss | undefined> {
+  const { clients } = session;
+  const requests = clients.workload.fillBystander()
+    .map((operations) => ({ volume: BYSTANDER, operations, ...clients.connections.next() }));
+  if (!(await sendUntilFailure(session, requests, 1)).hasFailed) return undefined;
+  return { kind: "failed", reason: clients.answers.errorOf("write") ?? "no error is given" };
 }
 
 /**

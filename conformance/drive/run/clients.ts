@@ -17,6 +17,7 @@ import type { Plan } from "../schedule/plan.ts";
 import { Answers } from "./answers.ts";
 import { ClientConnections } from "./workload/client_connections.ts";
 import type { Journal } from "./journal.ts";
+import { LoadWatch } from "./workload/load_watch.ts";
 import { completionOf, invocationOf } from "./workload/values.ts";
 import { type SentTransaction, Workload } from "./workload/workload.ts";
 
@@ -81,6 +82,7 @@ export class Clients {
   readonly answers = new Answers();
   readonly connections: ClientConnections;
   readonly workload: Workload;
+  readonly load: LoadWatch;
   readonly #connection: AdapterConnection;
   readonly #onCommit: (line: number) => void;
   readonly #began: number;
@@ -112,6 +114,7 @@ export class Clients {
     this.connections = new ClientConnections(connection.store.connections, new Random(seed + 1));
     this.#began = connection.now;
     this.workload = new Workload(seed, connection.store, workload);
+    this.load = new LoadWatch(connection.store.batches);
     this.count = workload.clients ?? connection.store.clients;
     this.active = this.count;
   }
@@ -135,6 +138,7 @@ export class Clients {
   record(event: HistoryEvent): number {
     const time = Math.round((this.#connection.now - this.#began) * 1e3) * 1e3;
     this.workload.observe(event);
+    this.load.observe(event);
     return this.history.add(Object.assign(event, { time }));
   }
 
@@ -271,7 +275,11 @@ export class Clients {
   /** The transactions that read every key of a volume, on a new connection. */
   readsOfAll(volume: string): Requests["transact"][] {
     const connection = this.connections.fresh();
-    return this.workload.readsOfAll().map((operations) => ({ volume, operations, ...connection }));
+    return this.workload.readsOfAll(volume).map((operations) => ({
+      volume,
+      operations,
+      ...connection,
+    }));
   }
 
   /** Begins one transaction. */

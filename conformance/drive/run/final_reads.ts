@@ -4,7 +4,7 @@
  * @module
  */
 import type { Scalar } from "../../../spec/history/mod.ts";
-import type { Schedule, Step } from "../schedule/step.ts";
+import { isCompound, type Schedule, type Step } from "../schedule/step.ts";
 import { acknowledgedOn } from "./acknowledged.ts";
 import type { Completion } from "./clients.ts";
 import { NodeReads } from "./node_reads.ts";
@@ -124,7 +124,7 @@ export function discardedDuring(first: Step, later: Schedule): string[] {
     if (step.do === "remove-member") remedies.add("add-member");
     if ("on" in step && step.on.kind === "all") remedies.delete(step.do);
     if (remedies.size === 0) break;
-    const operation = step.do === "interrupt" ? step.operation : step;
+    const operation = isCompound(step) ? step.operation : step;
     if (operation.do === "backtrack" || operation.do === "delete") volumes.push(operation.volume);
   }
   return volumes;

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Interruption, StepOperation } from "../schedule/step.ts";
+import type { ConnectionStep, Interruption, StepOperation } from "../schedule/step.ts";
 import type { Miss } from "./miss.ts";
 import type { Nodes } from "./nodes.ts";
 import type { OperatorSession } from "./session.ts";
@@ -36,7 +36,7 @@ export class Interruptions {
     this.#nodes = nodes;
   }
 
-  #kindOf(operation: StepOperation): string {
+  #kindOf(operation: StepOperation | ConnectionStep): string {
     if (operation.do === "maintain") return `maintain ${operation.operation}`;
     if (operation.do !== "heal") return operation.do;
     return this.#session.health.erased.size > 0 ? "repair" : "recovery";
@@ -68,6 +68,13 @@ export class Interruptions {
     return undefined;
   }
 
+  /** The time from the start of an operation to a percentage of its duration. Unit: milliseconds. */
+  delayOf(operation: StepOperation | ConnectionStep, percent: number): number {
+    const duration = this.#durations.get(this.#kindOf(operation)) ??
+      ASSUMED_DURATION * this.#session.timeout;
+    return Math.round(duration * percent / 100);
+  }
+
   /** Notes a commit, whose transaction began on a history line. */
   noteCommit(line: number): void {
     if (this.#unfinished === undefined || line <= this.#unfinished.line) return;
@@ -83,13 +90,12 @@ export class Interruptions {
   async interrupt({ operation, at, by }: Interruption, perform: Perform) {
     const session = this.#session;
     const { connection, clients } = session;
-    const duration = this.#durations.get(this.#kindOf(operation)) ??
-      ASSUMED_DURATION * session.timeout;
+    const delay = this.delayOf(operation, at);
     this.#unfinished = undefined;
     const targets = await this.#nodes.select(by.on);
     const hasBegun = Promise.withResolvers<boolean>();
     using _ = this.#onFirstRequest(operation, () => {
-      session.alarm = connection.now + Math.round(duration * at / 100);
+      session.alarm = connection.now + delay;
       hasBegun.resolve(true);
     });
     let endedOn: number | undefined;

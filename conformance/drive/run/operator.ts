@@ -3,17 +3,27 @@
  *
  * @module
  */
-import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
+import { BYSTANDER, FIRST_VOLUME } from "../../../spec/history/mod.ts";
 import { crash } from "../testbed/faults/crash.ts";
+import type { ListOperation } from "../api/adapter.ts";
 import type { Plan } from "../schedule/plan.ts";
-import type { Interruption, LoadStep, Schedule, Step, StepOperation } from "../schedule/step.ts";
+import type {
+  CompoundStep,
+  Interruption,
+  LoadStep,
+  Schedule,
+  Step,
+  StepOperation,
+  VolumeOperation,
+} from "../schedule/step.ts";
 import { whyUnsupported } from "../schedule/support.ts";
 import type { AdapterConnection } from "../protocol/connection.ts";
-import { sendInBulk } from "./bulk.ts";
+import { fillBystander, sendInBulk } from "./bulk.ts";
 import { Clients } from "./clients.ts";
 import { awaitCommits, NO_INSTANCE, outlast } from "./commits.ts";
 import type { CpuShare } from "./concurrent_runs.ts";
 import { assertEmpty, type BrokenShape, findBrokenShape } from "./sanity_checks.ts";
+import { type CallLog, failCall, watch } from "./failed_calls.ts";
 import { discardedDuring, readAll } from "./final_reads.ts";
 import { intercept } from "./interceptions.ts";
 import { Interruptions } from "./interruptions.ts";
@@ -21,7 +31,9 @@ import type { Journal } from "./journal.ts";
 import { Members } from "./members.ts";
 import { impossible, isRefusal, type Miss, missOf, unsupported } from "./miss.ts";
 import { Nodes } from "./nodes.ts";
+import { overlap } from "./overlaps.ts";
 import { OperatorSession } from "./session.ts";
+import { SingleAttempts } from "./single_attempts.ts";
 import { Volumes } from "./volumes.ts";
 
 /** A step that did not happen. */
@@ -30,6 +42,9 @@ export interface MissedStep extends Miss {
   /** True if the store was asked for the step while no node had a fault. */
   readonly wasPromised: boolean;
 }
+
+/** A step whose requests are each made once. */
+type StepInside = Exclude<CompoundStep, Interruption>;
 
 /** A removal is not repeated, because nothing is promised of its subject once it has begun. */
 const isRemoval = (operation: StepOperation) =>
@@ -40,6 +55,7 @@ export class Operator {
   readonly session: OperatorSession;
   readonly nodes: Nodes;
   readonly misses: MissedStep[] = [];
+  readonly calls: CallLog = {};
   /** A shape of transaction that the store fails even alone, while it commits others. */
   brokenShape: BrokenShape | undefined;
   /** Called when a story of a chain has ended, and before the next begins. */
@@ -50,11 +66,13 @@ export class Operator {
   readonly #interruptions: Interruptions;
   /** The operations that a fault has interrupted. They are repeated once all faults have ended. */
   #interrupted: StepOperation[] = [];
+  #hasBystander = false;
 
   constructor(connection: AdapterConnection, plan: Plan, history: Journal, cpuShare: CpuShare) {
     const onCommit = (line: number) => this.#interruptions.noteCommit(line);
     this.#clients = new Clients(connection, history, plan, onCommit);
-    this.session = new OperatorSession(connection, this.#clients, cpuShare);
+    const hasOverlaps = plan.steps.some((step) => step.do === "overlap");
+    this.session = new OperatorSession(connection, this.#clients, cpuShare, hasOverlaps);
     this.nodes = new Nodes(this.session, plan.seed, () => this.#volumes.finishBacktracks());
     this.#volumes = new Volumes(this.session, this.nodes);
     this.#members = new Members(this.session, this.nodes);
@@ -153,11 +171,19 @@ export class Operator {
         return await this.nodes.harm(step.fault, await this.nodes.select(step.on));
       case "interrupt":
         return await this.#interrupt(step);
-      case "intercept": {
-        const { miss, unfinished } = await intercept(step, this.session, this.nodes, this.#volumes);
-        this.#interrupted.push(...unfinished);
-        return miss;
-      }
+      case "read":
+        await this.session.drain();
+        await readAll(this.session, FIRST_VOLUME, this.session.patience);
+        return undefined;
+      case "fill-bystander":
+        if (this.#hasBystander) return impossible("the bystander is filled");
+        this.#hasBystander = true;
+        return await fillBystander(this.session);
+      case "intercept":
+      case "watch":
+      case "fail-call":
+      case "overlap":
+        return await this.#takeInside(step);
       default: {
         const miss = await this.#interruptions.measure(step, () => this.#perform(step));
         // A volume is of no use until its backtrack has ended, whatever has interrupted that.
@@ -169,6 +195,48 @@ export class Operator {
         return undefined;
       }
     }
+  }
+
+  /** Takes a step that puts something inside an operation. The clients rest meanwhile. */
+  async #takeInside(step: StepInside): Promise<Miss | undefined> {
+    const { session } = this;
+    const attempts = new SingleAttempts(
+      session,
+      this.nodes,
+      this.#volumes,
+      () => this.#writeIn(step),
+    );
+    using _ = this.#clients.resting();
+    await session.drain();
+    const miss = await this.#takeWith(attempts, step);
+    // An operation may lose against the one that overlaps it, but a volume needs its backtrack to end.
+    const isRepeated = (one: VolumeOperation) =>
+      step.do !== "overlap" ||
+      one.do === "backtrack" && !this.#clients.volumes.includes(one.volume);
+    this.#interrupted.push(...attempts.unfinished.filter(isRepeated));
+    return miss;
+  }
+
+  #takeWith(attempts: SingleAttempts, step: StepInside): Promise<Miss | undefined> {
+    switch (step.do) {
+      case "intercept":
+        return intercept(step, attempts);
+      case "watch":
+        return watch(step, attempts, this.calls);
+      case "fail-call":
+        return failCall(step, attempts, this.calls);
+      case "overlap":
+        return overlap(step, attempts, (at) => this.#interruptions.delayOf(step.operation, at));
+    }
+  }
+
+  /** Two commits write one key if the store allows that, so that they conflict. */
+  #writeIn(step: CompoundStep): ListOperation {
+    const { workload } = this.#clients;
+    if (step.do === "intercept") return workload.writeTo(FIRST_VOLUME, 0);
+    // An overwrite would bring back the values that a backtrack beside it undoes.
+    const isBlind = step.do === "overlap" && this.session.connection.store.overwrites;
+    return isBlind ? workload.writeTo(FIRST_VOLUME) : workload.largeWrite(FIRST_VOLUME);
   }
 
   async #changeLoad(step: LoadStep): Promise<Miss | undefined> {
@@ -323,8 +391,11 @@ export class Operator {
 
   async #readEverything(): Promise<void> {
     const { session, nodes } = this;
-    if (this.#clients.hasVolume(FIRST_VOLUME)) await nodes.writer();
-    for (const volume of this.#clients.volumes) {
+    const hasFirst = this.#clients.hasVolume(FIRST_VOLUME);
+    if (hasFirst) await nodes.writer();
+    // A store may keep the bystander in the files of the first volume.
+    const bystanders = this.#hasBystander && hasFirst ? [BYSTANDER] : [];
+    for (const volume of [...this.#clients.volumes, ...bystanders]) {
       const since = session.connection.now;
       if (await readAll(session, volume, session.hasStalled ? session.timeout : session.recovery)) {
         continue;

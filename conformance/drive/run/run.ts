@@ -12,14 +12,16 @@ import { type FileReport, type InvariantReport, violatedIn } from "../../check/r
 import { requestOf } from "../testbed/faults/mod.ts";
 import type { BucketReport, NodeReport } from "../api/adapter.ts";
 import type { Plan } from "../schedule/plan.ts";
+import { beginsPart } from "../schedule/points.ts";
 import type { Mechanism } from "../schedule/scenario.ts";
-import { faultsIn, type Schedule, type Step } from "../schedule/step.ts";
-import { withNamedMaintenance } from "../schedule/support.ts";
+import { faultsIn, needsGate, type Schedule, type Step } from "../schedule/step.ts";
+import { GATE, withNamedMaintenance } from "../schedule/support.ts";
 import type { AdapterConnection } from "../protocol/connection.ts";
 import { type Positions, positionsIn } from "../testbed/strace.ts";
 import { Answers } from "./answers.ts";
 import { type CpuShare, WHOLE_CPU } from "./concurrent_runs.ts";
 import { brokenShapeText, UNUSED_BUCKET, unusedDisksText } from "./sanity_checks.ts";
+import type { CallLog } from "./failed_calls.ts";
 import { Journal } from "./journal.ts";
 import { mechanismsOf } from "./mechanisms.ts";
 import { type MissedStep, Operator } from "./operator.ts";
@@ -53,6 +55,8 @@ type Progress = Pick<Run, "happened" | "misses" | "commits" | "exercised"> & {
 export class Run {
   /** The steps that did not happen. */
   misses: readonly MissedStep[] = [];
+  /** What the run has seen of the store's system calls. */
+  calls: CallLog = {};
   /** How many transactions with a write were acknowledged. */
   commits = 0;
   /** True if a store with real bytes has not kept the padding of its values. */
@@ -116,6 +120,11 @@ export class Run {
     return { ...this.plan, steps: this.#stepsBeforeStall, lacksRestart: true };
   }
 
+  /** Has the store missed a deadline that its claims promise? */
+  get hasStalled(): boolean {
+    return this.#operator?.session.hasStalled ?? false;
+  }
+
   /** Has the writer carried out both a write and a read? If not, the adapter may be at fault. */
   get hasWorked(): boolean {
     return this.answers.works("write") && this.answers.works("read");
@@ -140,6 +149,11 @@ export class Run {
 
   /** Resets the store, takes the schedule, heals every node and reads everything. */
   async record(connection: AdapterConnection, options: RunOptions = {}): Promise<void> {
+    await Array.fromAsync(this.recordInParts(connection, options));
+  }
+
+  /** Like {@link record}, with a pause between the parts of the schedule. */
+  async *recordInParts(connection: AdapterConnection, options: RunOptions): AsyncGenerator<void> {
     const { cpuShare = WHOLE_CPU } = options;
     const steps = withNamedMaintenance(this.plan.steps, connection.store);
     this.plan = { ...this.plan, steps };
@@ -152,9 +166,10 @@ export class Run {
     if (options.lastingErrors) session.lastingErrors = options.lastingErrors;
     this.answers = session.clients.answers;
     this.misses = operator.misses;
+    this.calls = operator.calls;
     operator.onEndOfStory = () => this.#noteEndOfStory();
     await operator.begin();
-    const taken = await this.#takeSteps();
+    const taken = yield* this.#takeSteps();
     this.#hasLostWriter = session.hasStalled &&
       nodes.writers.values().some((node) => session.health.faulty.has(node));
     await operator.finish();
@@ -213,7 +228,7 @@ export class Run {
       seed,
       logs: this.logs,
       events: this.#options.wantsEvents!,
-      faults: [...new Set(faultsIn(steps).map(requestOf))],
+      faults: [...new Set(faultsIn(steps).map(requestOf)), ...steps.some(needsGate) ? [GATE] : []],
       ...isRecorded && { record: folder },
       ...variant && { variant },
     });
@@ -225,7 +240,7 @@ export class Run {
   }
 
   /** Returns the steps that it has taken. */
-  async #takeSteps(): Promise<Schedule> {
+  async *#takeSteps(): AsyncGenerator<void, Schedule> {
     const { session } = this.#operator;
     const { seconds, ...plan } = this.plan;
     const began = session.connection.now;
@@ -234,6 +249,7 @@ export class Run {
     for (const [i, step] of plan.steps.entries()) {
       const passed = (session.connection.now - began) / 1000;
       if (passed >= (seconds ?? Infinity) || session.hasStalled) break;
+      if (beginsPart(plan.steps, i)) yield;
       this.#options.cpuShare?.release();
       const place = seconds === undefined
         ? `step ${i + 1}`
@@ -243,6 +259,7 @@ export class Run {
       await this.#operator.take(step, plan.steps.slice(i + 1));
       if (seconds !== undefined && await this.#hasFailedSoFar()) break;
     }
+    if (beginsPart(plan.steps, plan.steps.length)) yield;
     this.#options.onPlace?.("final reads");
     return taken;
   }

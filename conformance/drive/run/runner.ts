@@ -8,15 +8,14 @@ import { dirname, join } from "node:path";
 import { temporaryFolder } from "../../cli/file_system.ts";
 import { Interrupted } from "../../cli/processes.ts";
 import { AdapterError, type Store } from "../api/adapter.ts";
+import { batchFrom, runTogether } from "./batch.ts";
 import { type ConcurrentRuns, WHOLE_CPU } from "./concurrent_runs.ts";
 import { DISKS, keepRun, type KeptRun } from "./folder.ts";
 import { Journal } from "./journal.ts";
 import { tryPadding } from "./padding.ts";
 import { Run } from "./run.ts";
-import { withSlowStart } from "./slow_start.ts";
 import { chained, chainFrom } from "../schedule/chains.ts";
 import { MAX_VALUE_SIZE, type Plan } from "../schedule/plan.ts";
-import { faultsIn } from "../schedule/step.ts";
 import { AdapterConnection, type Target } from "../protocol/connection.ts";
 
 /** How runs are carried out and saved. */
@@ -46,20 +45,6 @@ export interface Group {
 
 /** Receives the place that a run or a batch has reached, such as "run 3, step 5". */
 type OnPlace = (place: string) => void;
-
-/** The most runs that share one start of the store's processes. */
-const BATCH = 256;
-
-/** A batch ends after this time, because a slow store is often large, and all its runs stay open. */
-const BATCH_MS = 15_000;
-
-/** A run in a batch has no fault, and no calls that must overlap on two connections. */
-export function fitsInBatch({ steps, isRecorded }: Plan): boolean {
-  const overlaps = steps.some((step) =>
-    step.do === "intercept" || step.do === "use" && step.connection === "any"
-  );
-  return faultsIn(steps).length === 0 && !overlaps && !isRecorded;
-}
 
 /** A run that has shared the store's processes with those of other plans. */
 export interface SharedRun {
@@ -223,26 +208,19 @@ export class Runner implements AsyncDisposable {
 
   /** Carries out the first of some plans together, as far as they fit. */
   async #runBatch(plans: readonly Plan[], onPlace: OnPlace): Promise<void> {
-    const some = plans.slice(0, this.#mayBatch ? BATCH : 0);
-    const end = some.findIndex((plan) => !fitsInBatch(plan));
-    const batch = end < 0 ? some : some.slice(0, end);
+    const batch = this.#mayBatch ? batchFrom(plans) : [];
     if (batch.length < 2) return;
     const fitted = await Promise.all(batch.map((plan) => this.#fitted(plan)));
     using cpuShare = await this.#group.concurrentRuns.enter();
-    const runs: Run[] = [];
-    const deadline = performance.now() + BATCH_MS;
     try {
-      const { timeoutSeconds } = this.connection.store;
-      const isOver = () => performance.now() > deadline;
-      await withSlowStart(fitted, { timeoutSeconds, isOver }, (plan, slot) => {
-        runs[slot] = this.#newRun(plan);
-        return runs[slot].record(this.connection.inSlot(slot), {
-          cpuShare,
-          onPlace: (place) => onPlace(`run ${slot + 1}, ${place}`),
-        });
-      });
-      await withSlowStart(runs, { timeoutSeconds }, (run) => run.recover());
-      for (const run of runs) run.check();
+      const runs = await runTogether(
+        fitted,
+        this.connection,
+        (plan) => this.#newRun(plan),
+        (slot) => (
+          { cpuShare, onPlace: (place) => onPlace(`run ${slot + 1}, ${place}`) }
+        ),
+      );
       for (const [i, run] of runs.entries()) this.#ahead.set(batch[i]!, { run });
     } catch (error) {
       if (!(error instanceof AdapterError)) throw error;

@@ -52,18 +52,21 @@ export class OperatorSession {
   /** The one wait for replies, which overlapping waits share. */
   #waiting: Promise<void> | undefined;
 
+  /** @param hasOverlaps True if the schedule runs operations inside each other. */
   constructor(
     readonly connection: AdapterConnection,
     readonly clients: Clients,
     cpuShare: CpuShare,
+    hasOverlaps = false,
   ) {
     const { consistency, nodes, instances, fixedLeader, tolerates, recoverySeconds } =
       connection.store;
     const claims = { consistency, nodes, instances, fixedLeader, tolerates, recoverySeconds };
     const { bucket, connections } = connection.store;
+    const backtracksOnline = bucket && connections || hasOverlaps;
     clients.record({
       type: "claims",
-      claims: { ...claims, ...bucket && connections && { backtracksOnline: true } },
+      claims: { ...claims, ...backtracksOnline && { backtracksOnline } },
     });
     this.health = new Health(claims);
     this.#cpuShare = cpuShare;
@@ -129,6 +132,12 @@ export class OperatorSession {
       await this.#waiting;
     }
     return true;
+  }
+
+  /** Runs the workload for a time that may be shorter than a tick. */
+  async pause(duration: number): Promise<void> {
+    this.alarm = this.connection.now + duration;
+    await this.work(duration);
   }
 
   /**
@@ -210,8 +219,8 @@ export class OperatorSession {
   }
 
   /** Records a fault that has begun without a request of its own. */
-  noteFault(f: string, node: string, effect: Effect): void {
-    const request = { process: this.#freeProcess(), f, node, effect };
+  noteFault(f: string, node: string, effect: Effect, call?: string): void {
+    const request = { process: this.#freeProcess(), f, node, effect, ...call && { call } };
     this.clients.record({ type: "invoke", ...request });
     const end = this.health.begin({ type: "invoke", ...request });
     end("ok", this.clients.record({ type: "ok", ...request }));

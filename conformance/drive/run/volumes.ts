@@ -5,7 +5,7 @@
  */
 import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
 import { canRestore, kindsFor, RESTORES } from "../api/kinds.ts";
-import type { OnConnection, Reply } from "../api/adapter.ts";
+import type { Reply, Requests } from "../api/adapter.ts";
 import type { VolumeOperation } from "../schedule/step.ts";
 import type { Clients } from "./clients.ts";
 import { compareNodes, readAll } from "./final_reads.ts";
@@ -24,6 +24,9 @@ interface Mark {
 
 /** The numbers in the names that the operator makes up begin above this one. */
 const SPARE_NAMES = 1000;
+
+/** How a request on a volume is sent. */
+export type Sending = Omit<Requests["delete"], "volume">;
 
 type Of<Verb> = VolumeOperation & { readonly do: Verb };
 
@@ -125,11 +128,14 @@ export class Volumes {
   }
 
   /** Makes one attempt at an operation on a connection, even while transactions are open. */
-  async performOnce(operation: VolumeOperation, where: OnConnection): Promise<Miss | undefined> {
+  async performOnce(operation: VolumeOperation, where: Sending): Promise<Miss | undefined> {
     const reason = this.#whyImpossible(operation);
     if (reason !== undefined) return impossible(reason);
     const { do: f, ...fields } = operation;
+    if (f === "delete") this.#clients.suspend(operation.volume);
     const reply = await this.#session.act(f, { ...fields, ...where } as never);
+    const isUnchanged = reply.outcome === "failed" || reply.outcome === "unsupported";
+    if (f === "delete" && isUnchanged) this.#clients.resume(operation.volume);
     if (f === "backtrack" && reply.outcome === "unknown") {
       this.#clients.suspend(operation.volume);
       this.#halfDone.set(operation.volume, operation);
@@ -235,6 +241,8 @@ export class Volumes {
     if (operation.do === "expire" && mayHaveHappened) this.#marks.set(operation.mark, undefined);
     if (miss === undefined) {
       this.#session.count(operation.do);
+      const isUnderLoad = operation.do === "maintain" && this.#clients.active > 0;
+      if (isUnderLoad && this.#clients.load.hasOverlapped) this.#session.count("overlap");
       if (operation.do === "backtrack") this.#endBacktrack(operation as Of<"backtrack">);
       if (operation.do === "delete") this.#forget(operation.volume);
     }

@@ -12,6 +12,7 @@
  * @module
  */
 import {
+  BYSTANDER,
   FIRST_VOLUME,
   type HistoryEvent,
   isWrite,
@@ -45,6 +46,9 @@ const LEAST_RARITY = 0.01;
 /** A hot key gets large values only among the first writes, because all its reads return them. */
 const LARGE_ON_HOT = { most: 1 / 3, writes: 2 };
 
+/** The keys of the bystander are the first of the other volumes, which a misplaced write would meet. */
+const BYSTANDER_KEYS = 12;
+
 /** What a workload needs to know of its store. */
 export type WorkloadClaims = Pick<Store, "transactionSize" | "deletes" | "overwrites">;
 
@@ -74,6 +78,7 @@ export class Workload {
     this.#store = store;
     this.#hasOneWriter = store.overwrites || store.deletes && store.transactionSize === 1;
     this.#volumes.set(FIRST_VOLUME, new Keys(this.keys, seed));
+    this.#volumes.set(BYSTANDER, new Keys(0, seed));
   }
 
   /** Decides whether the next transaction of a volume is for a replica. */
@@ -158,9 +163,27 @@ export class Workload {
     return inBatches(doomed, size).map((some) => this.#deletes(some));
   }
 
-  /** The transactions that read every key. */
-  readsOfAll(): ListOperation[][] {
-    const reads = Array.from({ length: this.keys }, (_, key) => ["read", key] as const);
+  /** The transactions that fill the bystander. */
+  fillBystander(): ListOperation[][] {
+    const keys = this.#on(BYSTANDER);
+    const writes = Array.from(
+      { length: BYSTANDER_KEYS },
+      (_, key) => this.#write(keys, key, key % SIZE_COUNT),
+    );
+    return inBatches(writes, this.#store.transactionSize);
+  }
+
+  /** A write of the largest size, if possible to a key that has a value. */
+  largeWrite(volume: string): ListOperation {
+    const keys = this.#on(volume);
+    const key = keys.warm.find((one) => this.#canWrite(keys, one)) ?? this.#take(keys);
+    return this.#write(keys, key, SIZE_COUNT - 1);
+  }
+
+  /** The transactions that read every key of a volume. */
+  readsOfAll(volume: string): ListOperation[][] {
+    const length = volume === BYSTANDER ? BYSTANDER_KEYS : this.keys;
+    const reads = Array.from({ length }, (_, key) => ["read", key] as const);
     return inBatches(reads, this.#store.transactionSize);
   }
 

@@ -1,0 +1,93 @@
+/**
+ * A batch: runs of an embedded store that share its processes, each in a folder of its own. All take
+ * one part of their schedules before any takes the next, so that one kill and one start serve them all.
+ *
+ * @module
+ */
+import type { AdapterConnection } from "../protocol/connection.ts";
+import type { Plan } from "../schedule/plan.ts";
+import { beginsPart, isInsideOperation } from "../schedule/points.ts";
+import { faultsIn, needsGate, type Schedule } from "../schedule/step.ts";
+import { crash } from "../testbed/faults/crash.ts";
+import type { Run, RunOptions } from "./run.ts";
+import { withSlowStart } from "./slow_start.ts";
+
+/** The most runs in a batch. */
+const LARGEST = 256;
+
+/** No run begins after this time, because a slow store is often large, and all its runs stay open. */
+const BATCH_MS = 15_000;
+
+/**
+ * A run in a batch has no calls that must overlap by chance, and no fault of a node. Only around a
+ * failed call may it have kills, whose moment is of no interest there.
+ */
+export function fitsInBatch({ steps, isRecorded }: Plan): boolean {
+  const overlaps = steps.some((step) =>
+    step.do === "intercept" || step.do === "use" && step.connection === "any"
+  );
+  const hasFault = faultsIn(steps).some((fault) => fault !== crash || !steps.some(needsGate));
+  return !hasFault && !overlaps && !isRecorded;
+}
+
+/** The first of some plans, as far as they fit in one batch. They have like parts, and all or none need the gate. */
+export function batchFrom(plans: readonly Plan[]): Plan[] {
+  const sortOf = ({ steps }: Plan) => `${steps.some(needsGate)} ${partsAlone(steps)}`;
+  const some = plans.slice(0, LARGEST);
+  const end = some.findIndex((plan) => !fitsInBatch(plan) || sortOf(plan) !== sortOf(some[0]!));
+  return end < 0 ? some : some.slice(0, end);
+}
+
+/**
+ * For each part of a schedule, whether the runs take it one at a time. A failed call may end the process,
+ * and a held one must meet no request of another run.
+ */
+function partsAlone(steps: Schedule): boolean[] {
+  const alone = [false];
+  for (const [i, step] of steps.entries()) {
+    if (beginsPart(steps, i)) alone.push(false);
+    if (isInsideOperation(step)) alone[alone.length - 1] = true;
+  }
+  return alone;
+}
+
+/**
+ * Carries out the first of some plans together, and returns their checked runs.
+ *
+ * @param optionsFor Gives the options of the run in a slot.
+ */
+export async function runTogether(
+  plans: readonly Plan[],
+  connection: AdapterConnection,
+  newRun: (plan: Plan) => Run,
+  optionsFor: (slot: number) => RunOptions,
+): Promise<Run[]> {
+  const deadline = performance.now() + BATCH_MS;
+  const { timeoutSeconds } = connection.store;
+  const alone = partsAlone(plans[0]!.steps);
+  const limitsIn = (part: number) => ({ timeoutSeconds, most: alone[part] ? 1 : Infinity });
+  const runs: Run[] = [];
+  const paused = new Map<Run, AsyncGenerator<void>>();
+  // One cause stalls many trials, each for its whole time to recover, so the later ones are given up.
+  const isWanted = (run: Run) =>
+    !alone.includes(true) || !runs.slice(0, runs.indexOf(run)).some(({ hasStalled }) => hasStalled);
+  const goOn = async (run: Run) => {
+    if (!isWanted(run) || (await paused.get(run)!.next()).done) paused.delete(run);
+  };
+  const isOver = () => performance.now() > deadline || !isWanted(runs.at(-1)!);
+  await withSlowStart(plans, { ...limitsIn(0), isOver }, (plan, slot) => {
+    const run = newRun(plan);
+    runs[slot] = run;
+    paused.set(run, run.recordInParts(connection.inSlot(slot), optionsFor(slot)));
+    return goOn(run);
+  });
+  for (let part = 1; paused.size > 0; part++) {
+    await withSlowStart([...paused.keys()], limitsIn(part), goOn);
+  }
+  await withSlowStart(runs, { timeoutSeconds }, async (run) => {
+    if (isWanted(run)) await run.recover();
+  });
+  const finished = runs.filter(isWanted);
+  for (const run of finished) run.check();
+  return finished;
+}

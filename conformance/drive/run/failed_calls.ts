@@ -1,0 +1,101 @@
+/**
+ * Watches the system calls of a step, or makes one of them fail.
+ *
+ * @module
+ */
+import type { FileCall, Reply } from "../api/adapter.ts";
+import { NO_ANSWER } from "../host/timeout.ts";
+import type { CallingStep, FailedCall, Watch } from "../schedule/step.ts";
+import { crash } from "../testbed/faults/crash.ts";
+import { type Miss, unsupported } from "./miss.ts";
+import type { SingleAttempts } from "./single_attempts.ts";
+
+/** A call that a fault has met, and what the store has done then. */
+export interface CallHit {
+  readonly call: FileCall;
+  /** The name of the fault. */
+  readonly fault: string;
+  /**
+   * - `refused`: a request of the step has failed.
+   * - `went on`: all its requests have succeeded.
+   * - `ignored a sync`: they have, although the call was a sync, and was not repeated.
+   * - `exited`, `crashed`: the store's process has ended by itself, or by a signal.
+   * - `hung`: a request has got no answer.
+   */
+  readonly reaction: "refused" | "went on" | "ignored a sync" | "exited" | "crashed" | "hung";
+}
+
+/** What the steps of a run have seen at the gate. */
+export interface CallLog {
+  /** The calls of the last step `watch`. */
+  watched?: readonly FileCall[];
+  /** The last call that has failed. */
+  hit?: CallHit;
+}
+
+/** A call as `read(db/000003.log)`. */
+export function callText({ name, file }: FileCall): string {
+  return `${name}(${file})`;
+}
+
+/** A store may put its recovery off until its first request. */
+async function perform(step: CallingStep, attempts: SingleAttempts): Promise<boolean> {
+  const where = attempts.on("c1");
+  return await attempts.perform(step, where) &&
+    (step.do !== "heal" || await attempts.readAll(where));
+}
+
+/** Takes a step, and notes its calls. That alone tests nothing, so the step counts as missed. */
+export async function watch(step: Watch, attempts: SingleAttempts, log: CallLog): Promise<Miss> {
+  attempts.session.connection.send("intercept-call", {}, () => {});
+  await perform(step.operation, attempts);
+  log.watched = (await attempts.session.ask("release", {})).calls!;
+  return unsupported("the store makes no such call on its files");
+}
+
+/** Takes a step with a failed call. The node then counts as faulty until it is healed or killed. */
+export async function failCall(
+  { operation, at, fault }: FailedCall,
+  attempts: SingleAttempts,
+  log: CallLog,
+): Promise<Miss | undefined> {
+  const { session, nodes } = attempts;
+  let call: FileCall | undefined;
+  const onReply = ({ calls }: Reply) => {
+    call = calls?.[0];
+    if (call) session.noteFault(fault.name, nodes.layout.all[0]!, "disk", callText(call));
+  };
+  session.connection.send("intercept-call", { call: at, fault: fault.name }, onReply);
+  const hasSucceeded = await perform(operation, attempts);
+  const { calls: later = [] } = await session.ask("release", {});
+  if (call === undefined) return unsupported("the store has not made that call again");
+  session.count(fault.name);
+  const reaction = await reactionOf(hasSucceeded, attempts);
+  const { name, file } = call;
+  const isUnsynced = name === "sync" &&
+    !later.some((one) => one.name === name && one.file === file);
+  // Maintenance promises nothing by its success.
+  const isIgnored = reaction === "went on" && isUnsynced && operation.do !== "maintain";
+  log.hit = { call, fault: fault.name, reaction: isIgnored ? "ignored a sync" : reaction };
+  // In a batch, a process that hangs would keep the next run waiting.
+  if (reaction === "hung") await nodes.harm(crash, nodes.layout.all);
+  return undefined;
+}
+
+/** Commits and reads once more. A log may be intact until the next commit overwrites it. */
+async function reactionOf(
+  hasSucceeded: boolean,
+  attempts: SingleAttempts,
+): Promise<CallHit["reaction"]> {
+  const { session } = attempts;
+  const isSilent = () => session.clients.answers.last?.error?.includes(NO_ANSWER);
+  let isWell = hasSucceeded;
+  for (const step of [{ do: "commit", count: 1 }, { do: "read" }] as const) {
+    if (isSilent()) return "hung";
+    isWell = await perform(step, attempts) && isWell;
+  }
+  if (isSilent()) return "hung";
+  const exit = isWell ? undefined : (await session.ask("inspect", {})).nodes![0]!.exit;
+  if (exit !== undefined) return exit.startsWith("SIG") ? "crashed" : "exited";
+  return hasSucceeded ? "went on" : "refused";
+}

@@ -1,0 +1,91 @@
+/** Puts failed calls and other operations inside those of real processes. Needs root. */
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import { sourceOf } from "../stores/import_store.ts";
+import { shippedStore } from "../stores/mod.ts";
+import { assertCaught, assertPasses, resultOnTestbed, resultsOf } from "../testing/adapters.ts";
+
+const SEGMENTS = "../stores/testing/segment_log.ts";
+const LOG_FILE = "../host/testing/log_file.ts";
+
+const storeIn = (path: string) => sourceOf(new URL(path, import.meta.url));
+
+const MISTAKES = {
+  "unreadable-log-is-empty": ["failed-calls-sample", /^(open|stat|read) error-once$/],
+  "short-read-is-the-end": ["failed-calls-sample", /^read short-count$/],
+  "failed-write-is-continued": ["failed-calls-of-commits", /^(write|sync) /],
+} as const;
+
+for (const [bug, [scenario, hit]] of Object.entries(MISTAKES)) {
+  Deno.test(`a failed call finds the planted bug ${bug}, and the failure names the call`, async () => {
+    const [result] = await resultsOf(storeIn(`${SEGMENTS}#${bug}`), [scenario]);
+    const { call, fault } = result!.failure!.failedCall!;
+    assertMatch(`${call.name} ${fault}`, hit);
+    assertMatch(call.file, /^log-/);
+  });
+}
+
+for (const bug of ["drops-commits", "drops-a-flush", "undoes-a-backtrack"]) {
+  Deno.test(`an overlap finds the planted race in which a compaction ${bug}`, async () => {
+    const store = storeIn(`${SEGMENTS}#compaction-${bug}`);
+    const [result] = await resultsOf(store, ["overlaps-of-maintenance"], { states: 36 });
+    assert(result!.failure?.chain.includes("overlap"), result!.verdict);
+  });
+}
+
+Deno.test("the log with segments passes its failed calls and overlaps if it has no bug", async () => {
+  const only = ["failed-calls-of-recovery", "failed-calls-of-commits", "overlaps-of-maintenance"];
+  const results = await resultsOf(storeIn(SEGMENTS), only, { states: 24 });
+  assertEquals(results.map(({ verdict }) => verdict), ["passed", "passed", "passed"]);
+  assert(results.at(-1)!.faults["overlap"]! > 0);
+});
+
+Deno.test("SQLite passes failed calls and overlaps, on two connections in two processes", async () => {
+  const results = await resultsOf(shippedStore("sqlite"), ["failed-calls", "overlaps"], {
+    states: 6,
+  });
+  assertEquals(results.filter(({ verdict }) => verdict !== "passed"), []);
+});
+
+Deno.test("a storage node of the cluster, which is a server, passes the sample of failed calls", (t) =>
+  assertPasses(t, storeIn("../stores/cluster/testing/storage_node.ts"), ["failed-calls-sample"]));
+
+Deno.test("a store that crashes or hangs after a failed call passes, with notes", async () => {
+  const [result] = await resultsOf(storeIn(`${LOG_FILE}#fragile`), ["failed-calls-sample"]);
+  const reactions = new Set(result!.notedCalls!.map(({ reaction }) => reaction));
+  assertEquals([result!.verdict, reactions], ["passed", new Set(["crashed", "hung"])]);
+});
+
+Deno.test("a call that a store no longer makes is not counted as a fault", async () => {
+  const schedule = "commit 1; during commit 1 at write(gone) 1 error-once";
+  const { verdict, faults } = await resultOnTestbed(storeIn(SEGMENTS), schedule);
+  assertEquals([verdict, faults], ["skipped", {}]);
+});
+
+Deno.test("a compaction that drops the commits made meanwhile fails under load", () =>
+  assertCaught(
+    storeIn(`${LOG_FILE}#racingCompaction`),
+    "maintenance-under-load",
+    "commit-is-never-lost",
+  ));
+
+Deno.test("maintenance that takes turns with the clients does not count as tested under load", async () => {
+  const [result] = await resultsOf(storeIn(`${LOG_FILE}#exclusiveCompaction`), [
+    "maintenance-under-load",
+  ]);
+  assertEquals(result!.verdict, "skipped");
+  assertMatch(result!.reason!, /nothing has overlapped/);
+});
+
+Deno.test("a store that gives up its log when it starts on a full disk loses commits", () =>
+  assertCaught(
+    storeIn(`${LOG_FILE}#makingRoom`),
+    "disk-full-through-a-restart",
+    "commit-is-never-lost",
+  ));
+
+Deno.test("a maintenance that empties the bystander loses its commits", () =>
+  assertCaught(
+    storeIn(`${LOG_FILE}#collectingBystander`),
+    "much-data-with-busy-clients",
+    "commit-is-never-lost",
+  ));
