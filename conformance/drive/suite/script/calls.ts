@@ -104,7 +104,11 @@ export function sqlCalls(values: Values, layout: Layout): Calls {
     if (kind !== "append") return [queryOfList(layout, key)];
     const old = before.length > 0 ? [before.map(textOf).join()] : [];
     const answer = (query: string) => query.includes("count(*)") ? [before.length] : old;
-    return statementsOf((session) => layout.append(session, key, textOf(value)), answer);
+    const append = { key, value: Number(value), text: textOf(value) };
+    const work = async (session: SqlSession) => {
+      for (const sql of await layout.append(session, append, {})) session.query(sql);
+    };
+    return statementsOf(work, answer);
   };
   return {
     async transaction(place, steps) {

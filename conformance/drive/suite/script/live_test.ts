@@ -44,6 +44,19 @@ Deno.test("the script for a crash state opens the files that the crash has left"
   assertMatch((await runScript(copy.path)).errors, /The bug: key \d+ of v1 should have/);
 });
 
+Deno.test("the script for a failed call repeats it with strace, and exits with 0 after the fix", async () => {
+  await using copy = await temporaryFolder();
+  const report = await copyScript(
+    pathOf("testing/forgetful_log.ts"),
+    "failed-calls-sample",
+    copy.path,
+  );
+  assertMatch(report, /during recovery, \w+\(log\) failed once with EIO[^]*only ENOENT means/);
+  const { code, errors } = await runScript(copy.path);
+  assertMatch(errors, /With strace -e inject=\w+:error=EIO[^]*The bug: key \d+ of v1/);
+  assertEquals([code, (await runScript(copy.path, { FIXED: "1" })).code], [1, 0]);
+});
+
 Deno.test("a script exits with 2, and not with 1, if its store does not load", async () => {
   await using copy = await temporaryFolder();
   await copyScript(`${pathOf("testing/stores.ts")}#library`, "all-nodes-crash", copy.path);

@@ -6,18 +6,21 @@
 import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import process from "node:process";
+import { inspect } from "node:util";
 import { type HistoryEvent, isWrite } from "../../../../spec/history/mod.ts";
 import { runToEnd } from "../../../cli/processes.ts";
 import { shellQuoted } from "../../../cli/terminal.ts";
 import type { Store } from "../../api/adapter.ts";
 import { type LayoutName, LAYOUTS } from "../../api/sql/layouts.ts";
 import { gistOf } from "../../run/answers.ts";
+import type { CallHit } from "../../run/failed_calls.ts";
 import { DISKS } from "../../run/folder.ts";
 import { HISTORY_FILE } from "../../run/run.ts";
 import { Values } from "../../run/workload/values.ts";
 import { kindOf } from "../../schedule/known_failures.ts";
 import type { StoreModule } from "../../stores/import_store.ts";
 import { faultNamed } from "../../testbed/faults/mod.ts";
+import { callFaultNamed } from "../../testbed/gate/faults.ts";
 import { causeText, harmOf, lossText } from "../report/failure.ts";
 import type { Failure, ScenarioResult } from "../result.ts";
 import { type Calls, plainCalls, schemaOf, sqlCalls } from "./calls.ts";
@@ -37,10 +40,11 @@ const TRIAL_MS = 90_000;
 /** The faults that a script can make. */
 const KILLS = ["crash", "close"];
 
-/** Could a script show a failure? It makes no fault but kills, and expects that no read is stale. */
+/** Could a script show a failure? It makes no fault but kills and errors, and expects that no read is stale. */
 export function mayHaveScript(failure: Failure, { bucket, consistency }: Store): boolean {
   const needsOnlyKills = failure.chain.every((link) => !faultNamed(link) || KILLS.includes(link));
-  return failure.nodes.length === 1 && !bucket &&
+  const isShort = failure.failedCall && !callFaultNamed(failure.failedCall.fault)!.error;
+  return failure.nodes.length === 1 && !bucket && !isShort &&
     consistency === "strict-serializable" &&
     harmOf(failure) !== undefined && (failure.crash !== undefined || needsOnlyKills);
 }
@@ -53,20 +57,30 @@ function stalledCallIn(events: readonly HistoryEvent[], { rules: [rule] }: Failu
 }
 
 async function processesOf(events: readonly HistoryEvent[], failure: Failure, calls: Calls) {
-  const transcript = new Transcript(calls);
+  const transcript = new Transcript(calls, failure.failedCall !== undefined);
   const stalled = stalledCallIn(events, failure);
   const crash = failure.crash ? events.findLastIndex((one) => one.process === "fault") + 1 : 0;
   const end = stalled ? events.indexOf(stalled) + 1 : harmOf(failure)!.line;
   for (const event of events.slice(0, crash)) transcript.assume(event);
+  let faulty: number | undefined;
   for (const event of events.slice(crash, end)) {
-    if (event.type === "ok" || event === stalled) await transcript.add(event);
+    const isRefusal = faulty !== undefined && ["failed", "unknown"].includes(event.type);
+    if (event.call !== undefined) faulty = transcript.presentProcess();
+    else if (event.type === "ok" || event === stalled) await transcript.add(event);
+    else if (isRefusal && faulty === transcript.presentProcess()) await transcript.attempt(event);
   }
   // The read that has shown the harm may be part of a write, whose reads the script does not check.
   const { value = [], ...last } = events[end - 1]!;
   if (value.some(isWrite)) {
     await transcript.add({ ...last, value: value.map(([, key]) => ["read", key]) });
   }
-  return transcript.processes;
+  return { processes: transcript.processes, faulty };
+}
+
+/** What `strace` needs to make a call fail in one process of a script. */
+function failingIn(process: number, { call: { syscall, file }, fault }: CallHit) {
+  const { error, lasts } = callFaultNamed(fault)!;
+  return { process, syscall, file, error, lasts: lasts !== undefined };
 }
 
 /** How many words at the end of an error tell it from others. */
@@ -80,7 +94,7 @@ function scriptText(
   { store, failure }: ScenarioResult,
   { file, name, isSql }: { file: string; name: string; isSql: boolean },
   error: string | undefined,
-  processes: readonly (readonly string[])[],
+  { processes, faulty }: Awaited<ReturnType<typeof processesOf>>,
 ): string {
   const helpers = [
     "expect",
@@ -88,8 +102,12 @@ function scriptText(
     "reproduce",
     "storeIn",
     ...isSql ? ["attempt", "list", "sql"] : [],
+    ...faulty === undefined ? [] : ["mayFail"],
   ];
-  const bug = error === undefined ? "{}" : `{ errorWith: "${wordsOf(error)}" }`;
+  const bug = inspect({
+    ...error && { errorWith: wordsOf(error) },
+    ...faulty !== undefined && { failing: failingIn(faulty, failure!.failedCall!) },
+  }, { breakLength: Infinity });
   return [
     `// ${store} loses ${lossText(failure!)}.`,
     `// Cause: ${causeText(failure!)}.`,

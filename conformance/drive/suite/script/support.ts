@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { SMALL_CACHE } from "../../api/sql/session.ts";
 
 /** The part for every store. */
 export const SUPPORT =
@@ -15,7 +16,9 @@ import process from "node:process";
 
 class Rejected extends Error {}
 class Unsupported extends Error {}
-export { defineStore, Rejected, Unsupported };
+export { defineStore, Rejected, Unsupported, wayFor };
+
+const wayFor = (value, ways) => ways[(Math.imul(value, 0x9e3779b1) >>> 16) % ways.length];
 
 /** Finds a store among the exports of its file. */
 export async function storeIn(path, name) {
@@ -55,37 +58,69 @@ function wordsOf(error) {
   return [...words, ...error?.cause ? [wordsOf(error.cause)] : []].join(" ");
 }
 
-/**
- * Runs each function in a process of its own, on one temporary folder, and ends each process with
- * SIGKILL. The folder begins as a copy of "files", if that exists. Exits with 1 for the bug, with 0
- * without it, and with 2 for any other error. The bug is a wrong answer, or an error that has the
- * words "errorWith".
- */
-export async function reproduce(script, { errorWith }, processes) {
-  const [index, folder] = process.argv.slice(2);
-  if (index !== undefined) {
-    const error = await processes[index](folder).catch((error) => error);
-    await killServer();
-    if (error !== undefined) {
-      const isBug = error instanceof WrongAnswer || errorWith && wordsOf(error).includes(errorWith);
-      console.error(isBug ? "The bug:" : "Another error:", error instanceof WrongAnswer ? error.message : error);
-      process.exit(isBug ? BUG : 2);
-    }
-    process.kill(process.pid, "SIGKILL");
+/** Makes a call that the store may refuse, because one of its system calls fails. */
+export async function mayFail(call) {
+  await call().catch((error) => {
+    if (error instanceof WrongAnswer) throw error;
+  });
+}
+
+/** Runs one function in this process, and ends the process. */
+async function runOne(work, folder, errorWith) {
+  const error = await work(folder).catch((error) => error);
+  await killServer();
+  if (error !== undefined) {
+    const isBug = error instanceof WrongAnswer || errorWith && wordsOf(error).includes(errorWith);
+    console.error(isBug ? "The bug:" : "Another error:", error instanceof WrongAnswer ? error.message : error);
+    process.exit(isBug ? BUG : 2);
   }
+  process.kill(process.pid, "SIGKILL");
+}
+
+/** Starts a process for each function, on a new folder. prefixOf gives the words before its command. */
+function runAll(script, count, prefixOf) {
   const temporary = mkdtempSync(join(tmpdir(), "reproduce-"));
   const dir = join(temporary, "data");
   const files = join(dirname(script), "files");
   if (existsSync(files)) cpSync(files, dir, { recursive: true, verbatimSymlinks: true });
   else mkdirSync(dir);
   const flags = process.versions.deno ? ["run", "-A"] : process.execArgv;
-  const options = { stdio: "inherit", timeout: 60_000 };
-  let code = 0;
-  for (let next = 0; code === 0 && next < processes.length; next++) {
-    const { status, signal } = spawnSync(process.execPath, [...flags, script, "" + next, dir], options);
+  let [code, output] = [0, ""];
+  for (let next = 0; code === 0 && next < count; next++) {
+    const [program, ...args] = [...prefixOf(next, dir), process.execPath, ...flags, script, "" + next, dir];
+    const { status, signal, stderr, error } = spawnSync(program, args, { encoding: "utf8", timeout: 60_000 });
+    output += error?.code === "ENOENT" ? program + " is not installed.\\n" : stderr;
     if (signal !== "SIGKILL") code = status === BUG ? 1 : 2;
   }
   rmSync(temporary, { recursive: true, force: true });
+  return { code, output };
+}
+
+/** strace counts the calls of each thread from its start, so each number is tried until none is met. */
+function runWithFailingCall(script, count, { process: faulty, syscall, file, error, lasts }) {
+  for (let when = 1; ; when++) {
+    const inject = "inject=" + syscall + ":error=" + error + ":when=" + when + (lasts ? "+" : "");
+    const options = ["-f", "-qq", "-Z", "-e", "signal=none", "-e", "trace=" + syscall, "-e", inject];
+    const result = runAll(script, count, (next, dir) => next === faulty ? ["strace", ...options, "-P", join(dir, file), "-P", file] : []);
+    if (result.code === 1) return { code: 1, output: "With strace -e " + inject + " -P " + file + ":\\n" + result.output };
+    if (result.output.includes("(INJECTED)")) continue;
+    return when > 1 ? result : { code: 2, output: result.output + "strace has met no such call.\\n" };
+  }
+}
+
+/**
+ * Runs each function in a process of its own, on one temporary folder, and ends each process with
+ * SIGKILL. The folder begins as a copy of "files", if that exists. Exits with 1 for the bug, with 0
+ * without it, and with 2 for any other error. The bug is a wrong answer, or an error that has the
+ * words "errorWith". In the process of "failing", one system call fails, and no error is the bug.
+ */
+export async function reproduce(script, { errorWith, failing }, processes) {
+  const [index, folder] = process.argv.slice(2);
+  if (index !== undefined) await runOne(processes[index], folder, Number(index) !== failing?.process && errorWith);
+  const { code, output } = failing
+    ? runWithFailingCall(script, processes.length, failing)
+    : runAll(script, processes.length, () => []);
+  process.stderr.write(output);
   if (code === 0) console.log("The store has passed: the bug is not there.");
   process.exit(code);
 }
@@ -122,6 +157,7 @@ function defineSqlStore({ maintenance = {}, ...store }) {
     async function on(name) {
       if (sessions.has(name) && sessions.get(name).isOpen?.() !== false) return sessions.get(name);
       sessions.set(name, await target.connect(name));
+      if (target.variant.cache === "small") await attempt({ on }, name, [store.dialect?.smallCache ?? "${SMALL_CACHE}"]);
       for (const statement of schema) await sessions.get(name).query(statement);
       return sessions.get(name);
     }

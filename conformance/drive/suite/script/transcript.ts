@@ -8,6 +8,7 @@ import {
   FIRST_VOLUME,
   type HistoryEvent,
   isWrite,
+  REMEDIES,
   type Scalar,
   valueOf,
 } from "../../../../spec/history/mod.ts";
@@ -30,11 +31,30 @@ export class Transcript {
   /** The written keys of each volume and mark. One whose creation has no known outcome is absent. */
   readonly #states = new Map([[FIRST_VOLUME, new Map<Scalar, Contents>()]]);
   readonly #doubtful = new Set<string>();
-  /** The open connections of the present process, if one runs. */
+  /** The connections that the present process has named, if one runs. */
   #connections: Set<string> | undefined;
+  /** Those of them that a call which must succeed has opened. */
+  readonly #opened = new Set<string>();
 
-  constructor(calls: Calls) {
+  /** @param opensLate True to open a connection with each call until that has succeeded. */
+  constructor(calls: Calls, readonly opensLate = false) {
     this.#calls = calls;
+  }
+
+  /** Returns the index of the present process, and begins one if none runs. */
+  presentProcess(): number {
+    if (this.#connections === undefined) this.processes.push([]);
+    this.#connections ??= new Set();
+    return this.processes.length - 1;
+  }
+
+  /** Adds a call that has not succeeded, and need not. The script must open its connections late. */
+  async attempt(event: HistoryEvent): Promise<void> {
+    const { volume, connection = FIRST_CONNECTION } = event;
+    if (!this.#isUsable(event)) return;
+    const lines = [...this.#open(connection), ...volume ? await this.#linesOf(event) : []];
+    this.#write(["await mayFail(async () => {", ...lines.map((line) => `  ${line}`), "});"]);
+    this.assume(event);
   }
 
   /** Notes an event that is no part of the script, because the files of a crash state have its effect. */
@@ -58,31 +78,40 @@ export class Transcript {
 
   /** Adds the call that an event has ended, as if it had succeeded. */
   async add(event: HistoryEvent): Promise<void> {
-    const { f, volume, value, connection = FIRST_CONNECTION } = event;
-    if (f === "restart") return this.#open(FIRST_CONNECTION);
+    const { f, volume, connection = FIRST_CONNECTION } = event;
+    if (REMEDIES.includes(f!)) return this.#write(this.opensLate ? [] : this.#open(connection));
     if (volume === undefined) return this.#end(f === "shut-down");
     if (!this.#isUsable(event)) return;
-    this.#open(connection);
-    const place = { connection, volume };
-    const lines = value === undefined
-      ? await this.#calls.operation(place, event)
-      : value.some(isWrite)
-      ? await this.#calls.transaction(place, this.#onLists(event))
-      : value.flatMap(([, key]) => this.#expectation(place, key));
-    this.processes.at(-1)!.push(...lines);
+    this.#write([...this.#open(connection), ...await this.#linesOf(event)]);
+    this.#opened.add(connection);
     this.#apply(event);
+  }
+
+  async #linesOf(event: HistoryEvent): Promise<string[]> {
+    const { volume, value, connection = FIRST_CONNECTION } = event;
+    const place = { connection, volume: volume! };
+    if (value === undefined) return await this.#calls.operation(place, event);
+    if (value.some(isWrite)) return await this.#calls.transaction(place, this.#onLists(event));
+    return value.flatMap(([, key]) => this.#expectation(place, key));
+  }
+
+  #write(lines: readonly string[]): void {
+    this.processes[this.presentProcess()]!.push(...lines);
   }
 
   #isUsable({ volume = FIRST_VOLUME, mark = "", as = "" }: HistoryEvent): boolean {
     return this.#states.has(volume) && !this.#doubtful.has(mark) && !this.#doubtful.has(as);
   }
 
-  #open(connection: string): void {
-    if (this.#connections === undefined) this.processes.push([]);
-    this.#connections ??= new Set();
-    if (this.#connections.has(connection)) return;
-    this.#connections.add(connection);
-    this.processes.at(-1)!.push(`const ${connection} = await store.open(dir, undefined, variant);`);
+  /** The lines that open a connection, unless it is certainly open. */
+  #open(connection: string): string[] {
+    this.presentProcess();
+    const isNew = !this.#connections!.has(connection);
+    this.#connections!.add(connection);
+    const opening = "await store.open(dir, undefined, variant);";
+    if (!this.opensLate) return isNew ? [`const ${connection} = ${opening}`] : [];
+    if (isNew) this.#write([`let ${connection};`]);
+    return this.#opened.has(connection) ? [] : [`${connection} ??= ${opening}`];
   }
 
   #end(isClean: boolean): void {
@@ -90,6 +119,7 @@ export class Transcript {
       this.processes.at(-1)!.push(`await store.close(${connection});`);
     }
     this.#connections = undefined;
+    this.#opened.clear();
   }
 
   /** A key that nothing has written shows nothing. */
