@@ -236,5 +236,9 @@ async function testHeavyCommands(t: Deno.TestContext, sh: Shell): Promise<void> 
         assertStringIncludes(await sh(line, 1), "commit-is-never-lost");
       },
     );
+    await t.step(`\`${redoubt} drive\` makes the system calls of SQLite fail`, async () => {
+      const line = `${redoubt} drive sqlite --only failed-calls-sample --states 3`;
+      assertStringIncludes(await sh(line), "failed call 3");
+    });
   }
 }

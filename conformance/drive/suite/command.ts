@@ -95,7 +95,7 @@ const options = {
     type: "number",
     value: "N",
     to: 1_000_000,
-    summary: "The folders that each scenario with crash states opens (default: 30 to 300)",
+    summary: "The most crash states, failed calls or held writes of a scenario (default: 6 to 300)",
   },
   "allow-unknown": {
     type: "boolean",

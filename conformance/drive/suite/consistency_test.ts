@@ -43,6 +43,8 @@ describe("scenarios check a store at the consistency level that it declares", ()
         ["close-after-recovery", "the adapter has no shut-down"],
         ["close-then-power-cut", "the adapter has no shut-down"],
         ["disk-full-then-close", "the adapter has no shut-down"],
+        ["disk-full-through-a-restart", "the adapter has no relaunch"],
+        ["sync-fails-through-a-restart", "the adapter has no relaunch"],
         ["older-disk-returns-at-once", NO_OLDER_DISKS],
         ["older-disk-meets-a-lagging-node", NO_OLDER_DISKS],
         ["random-older-disks", NO_OLDER_DISKS],

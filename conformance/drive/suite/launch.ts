@@ -15,6 +15,7 @@ import type { HostTask, StoreSource } from "../host/task.ts";
 import { AdapterError } from "../api/adapter.ts";
 import type { FileSystem } from "../testbed/disk.ts";
 import type { Command } from "../api/define_store.ts";
+import { INSTALLS_FILTER } from "../testbed/gate/words.ts";
 import { SETS_OWN_USER } from "../testbed/own_user.ts";
 import { whyNoStrace } from "../testbed/strace.ts";
 import { type Isolation, missingTools, NAMESPACE_TOOLS } from "../testbed/system.ts";
@@ -38,6 +39,9 @@ const PREFIXES: Readonly<Record<Isolation, Command>> = {
   none: [],
 };
 
+/** The host makes short-lived garbage, and threads that collect it cost more than they save. */
+const HOST_FLAGS = ["--single-threaded-gc", "--min-semi-space-size=32"];
+
 /** The time that a store's file has to load, which may include downloads. */
 const LOAD_MS = 300_000;
 
@@ -50,19 +54,20 @@ export async function testbedCommand(
   source: StoreSource,
   fileSystem: FileSystem = "ext4",
 ): Promise<Command> {
-  const command = commandOf("host");
+  const command = commandOf("host", HOST_FLAGS);
   const [lack] = await Promise.all([
     whyNoStrace(),
     assertLoads(source, command),
     // The testbed has no route out, and its programs and the store may import packages on demand.
-    download(["host", "embed"], "url" in source ? [source.url] : []),
+    download(["host", "embed", "gate"], "url" in source ? [source.url] : []),
   ]);
   const isRoot = process.getuid?.() === 0;
   const isolation = await bestIsolation(isRoot);
   const outerNamespace = (await runToEnd("readlink", ["/proc/self/ns/mnt"])).stdout.trim();
   const readable = readableFor(source, denoConfig());
-  const options = { isolation, outerNamespace, fileSystem, isRoot, readable, whyNoStrace: lack };
-  const embed = [...commandOf("embed"), SETS_OWN_USER];
+  const machine = { isolation, outerNamespace, fileSystem, isRoot, whyNoStrace: lack };
+  const options = { ...machine, readable, launcher: commandOf("gate") };
+  const embed = [...commandOf("embed"), SETS_OWN_USER, INSTALLS_FILTER];
   const task: HostTask = { job: "serve", source, options, embed };
   return [...PREFIXES[isolation], ...command, JSON.stringify(task)];
 }

@@ -6,6 +6,7 @@
 import type { FileReport } from "../../check/report/report.ts";
 import type { CrashCause } from "../crash_states/cause.ts";
 import type { BucketReport, KnownFailure, NodeReport } from "../api/adapter.ts";
+import type { CallHit } from "../run/failed_calls.ts";
 import type { Plan } from "../schedule/plan.ts";
 import type { Mechanism } from "../schedule/scenario.ts";
 import type { Recurrence, ShrunkSchedule } from "../schedule/shrink.ts";
@@ -57,6 +58,8 @@ export interface Failure extends Omit<Plan, "steps"> {
   readonly answeredBy?: Readonly<Record<number, string>>;
   /** What has happened in the run's bucket, if the store has one. */
   readonly bucket?: BucketReport;
+  /** The system call that has failed, if one has. */
+  readonly failedCall?: CallHit;
   /** Present if the run was shrunk. */
   readonly shrunk?: ShrunkSchedule;
   /** Present if the history is that of a crash state. */
@@ -120,6 +123,8 @@ export interface ScenarioResult {
   readonly failure?: Failure;
   /** Present if the scenario has tried crash states. */
   readonly crashStates?: CrashStates;
+  /** The failed calls at which the store has crashed or hung, or has ignored a sync. None is a failure. */
+  readonly notedCalls?: readonly CallHit[];
   /** For a replay: how often it ran, and how often it violated a rule. */
   readonly replays?: Recurrence;
   /** What the S3 server gets wrong, if the store has a bucket. */

@@ -19,9 +19,14 @@ function needsOf({ chain, crash }: Failure): Set<string> {
  */
 export function hasCauseOf(failure: Failure, earlier: Failure): boolean {
   if (failure.crash && earlier.crash) return fixOf(failure) === fixOf(earlier);
+  if (failure.failedCall && earlier.failedCall) return callOf(failure) === callOf(earlier);
   const needs = needsOf(earlier);
   const harmOf = ({ rules: [rule] }: Failure) => [...needs].some(faultNamed) ? kindOf(rule!) : rule;
   return harmOf(failure) === harmOf(earlier) && needs.isSubsetOf(new Set(failure.chain));
+}
+
+function callOf({ failedCall }: Failure): string {
+  return `${failedCall!.call.name} ${failedCall!.call.path}`;
 }
 
 function fixOf({ crash }: Failure): string {

@@ -29,7 +29,7 @@ import {
   mistakeInChains,
 } from "../schedule/known_failures.ts";
 import type { Plan, WorkloadSettings } from "../schedule/plan.ts";
-import { type Budget, hasVirtualTime, type Scenario } from "../schedule/scenario.ts";
+import { type Budget, hasVirtualTime, type Scenario, type Watched } from "../schedule/scenario.ts";
 import { shrunk } from "../schedule/shrink.ts";
 import { stepText } from "../schedule/step.ts";
 import { untestableIn } from "../schedule/support.ts";
@@ -65,8 +65,6 @@ export interface SuiteOptions extends RunnerOptions, Budget {
   readonly damageFiles?: boolean | undefined;
   /** The file system of the testbed's disks. Default: ext4. */
   readonly fileSystem?: FileSystem | undefined;
-  /** The most folders that a scenario opens for its crash states. Default: by the size of the store. */
-  readonly states?: number | undefined;
   /** True to keep the last run of every scenario, and not only failures. */
   readonly keep?: boolean | undefined;
   /** True to stop after the first unexpected failure. */
@@ -195,7 +193,7 @@ export class Suite implements AsyncDisposable {
     const runnable = plans.filter((plan) => !untestable.includes(plan));
     const testing = scenario.opens !== undefined && runnable.length > 0
       ? openSaved(tally.result, scenario.opens, runnable[0]!, this.#crashOptions(scenario))
-      : this.#runAll(scenario, this.#trials(scenario, runnable, later, tally), tally);
+      : this.#runAll(scenario, this.#allTrials(scenario, runnable, later, tally), tally);
     const result = await testing.catch(async (error) => {
       if (error instanceof Interrupted) {
         onPartial?.(unfinished(await this.#conclude(scenario, tally)));
@@ -264,6 +262,31 @@ export class Suite implements AsyncDisposable {
     const onFailure = this.#onPartial;
     const options = { states, failFast, isSample: scenario.isSample, onProgress, onFailure };
     return { runner: this.#runner, store: this.store, ...options };
+  }
+
+  /** Carries out the plans of a scenario, and then those that follow from the calls they have watched. */
+  async *#allTrials(
+    scenario: Scenario,
+    plans: readonly Plan[],
+    later: readonly Plan[],
+    tally: Tally,
+  ): AsyncGenerator<Trial> {
+    const watched: Watched[] = [];
+    for await (const trial of this.#trials(scenario, plans, later, tally)) {
+      const { plan, calls: { watched: calls }, violated } = trial.run;
+      if (calls !== undefined && violated.length === 0) watched.push({ plan, calls });
+      yield trial;
+    }
+    if (scenario.followUps === undefined || watched.length === 0) return;
+    const budget = { ...this.#options, seed: plans[0]!.seed };
+    const followUps = scenario.followUps(watched, this.store, budget);
+    const withKinds = varied(
+      { ...scenario, triesEachVariant: false },
+      followUps,
+      this.store,
+      budget,
+    );
+    yield* this.#trials(scenario, withKinds, [], tally);
   }
 
   /** Carries out plans, in batches or chains where the store allows that. */
@@ -504,5 +527,6 @@ function failureOf(run: Run, unexpected: readonly string[]): Failure {
     nodes: run.nodes,
     answeredBy: nodesOfCited(run),
     ...run.bucket && { bucket: run.bucket },
+    ...run.calls.hit && { failedCall: run.calls.hit },
   };
 }

@@ -5,6 +5,7 @@
  */
 import type { KnownFailure, Store } from "../api/adapter.ts";
 import type { ScenarioResult } from "./result.ts";
+import type { CallHit } from "../run/failed_calls.ts";
 import type { Run } from "../run/run.ts";
 import { hasChain } from "../schedule/known_failures.ts";
 import type { Plan } from "../schedule/plan.ts";
@@ -15,6 +16,9 @@ import { type RunVerdict, testable } from "./verdict.ts";
 
 /** Of the verdicts on the runs without a violation, the one that comes first here stands. */
 const PRECEDENCE = ["unknown", "passed", "skipped", "idle"] as const;
+
+/** What a store may do after a failed call, although its maintainers will want to know. */
+const NOTED: readonly CallHit["reaction"][] = ["crashed", "hung", "ignored a sync"];
 
 type Ranked = typeof PRECEDENCE[number];
 
@@ -41,6 +45,7 @@ export class Tally {
   readonly #tried = new Set<KnownFailure>();
   /** The actions for which this machine could not run a plan. */
   readonly #untested = new Set<string>();
+  readonly #notedCalls: CallHit[] = [];
   #commits = 0;
   #last: Run | undefined;
   #verdict: { readonly verdict: Ranked; readonly reason: string } | undefined;
@@ -80,6 +85,8 @@ export class Tally {
     else if (outranks(verdict, this.#verdict?.verdict)) this.#verdict = { verdict, reason };
     if (verdict !== "passed" && verdict !== "violated") return;
     this.runs++;
+    const { hit } = run.calls;
+    if (hit !== undefined && NOTED.includes(hit.reaction)) this.#notedCalls.push(hit);
     this.#commits += run.commits;
     for (const [action, count] of run.happened) {
       this.#faults[action] = (this.#faults[action] ?? 0) + count;
@@ -119,6 +126,7 @@ export class Tally {
       ...plan?.position && { reached: plan.position },
       ...untested.length > 0 && { untested },
       ...expected.length > 0 && { expected },
+      ...this.#notedCalls.length > 0 && { notedCalls: this.#notedCalls },
       ...bucket && { serverFlaws: bucket.flaws },
       ...runsAs && { runsAs },
       ...variantsRead && { variantsRead },

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Store } from "../api/adapter.ts";
-import { fitsInBatch } from "../run/runner.ts";
+import { fitsInBatch } from "../run/batch.ts";
 import { fitsInChain, LONGEST_CHAIN } from "../schedule/chains.ts";
 import type { Plan } from "../schedule/plan.ts";
 import type { Scenario } from "../schedule/scenario.ts";
@@ -51,9 +51,9 @@ export function tasksOf(suite: Suite, scenarios: readonly Scenario[], seed?: num
 const LARGEST_BATCH = 16;
 
 function canShare(task: Task, store: Store): boolean {
-  const { isRandom, isReplay, triggers, needsNewStore } = task.scenario;
+  const { isRandom, isReplay, triggers, needsNewStore, followUps } = task.scenario;
   const plans = runnableIn(task, store);
-  if (plans.length === 0 || isRandom || isReplay) return false;
+  if (plans.length === 0 || isRandom || isReplay || followUps) return false;
   if (store.batches) return plans.every(fitsInBatch);
   // In a chain, another story could trigger the rule that a story is about.
   return !triggers && !needsNewStore && plans.every((plan) => fitsInChain(plan, store));

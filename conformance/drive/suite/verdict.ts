@@ -8,9 +8,11 @@ import { RULE_OF_LEVEL } from "../../../spec/history/mod.ts";
 import type { KnownFailure, Store } from "../api/adapter.ts";
 import { isRefusal } from "../run/miss.ts";
 import type { MissedStep } from "../run/operator.ts";
+import { NO_OVERLAP } from "../run/overlaps.ts";
 import type { Run } from "../run/run.ts";
 import { type FailureKind, hasChain, kindOf } from "../schedule/known_failures.ts";
 import { hasMechanism, type Mechanism, MECHANISMS, type Scenario } from "../schedule/scenario.ts";
+import { isInsideOperation } from "../schedule/points.ts";
 import { actionsIn, stepText } from "../schedule/step.ts";
 
 /** The verdict on a run. */
@@ -81,11 +83,18 @@ export function verdictOf(scenario: Scenario, run: Run, store: Store): RunVerdic
   );
   const miss = misses.find(({ kind }) => kind === "unsupported") ?? misses[0];
   if (miss !== undefined) {
-    const reason = missText(miss);
-    return miss.kind === "unsupported" ? { verdict: "skipped", reason } : unknown(reason, run);
+    if (miss.kind !== "unsupported") return unknown(missText(miss), run);
+    // One of many such steps stands for all, so its text would mislead.
+    return {
+      verdict: "skipped",
+      reason: isInsideOperation(miss.step) ? miss.reason : missText(miss),
+    };
   }
   const reason = gapIn(scenario, run, store);
   if (reason !== undefined) return unknown(reason, run);
+  if (scenario.needsOverlap && !run.happened.has("overlap")) {
+    return { verdict: "skipped", reason: NO_OVERLAP };
+  }
   if (!isIdle) return { verdict: "passed" };
   return { ...unknown(`no run has had any of: ${about.join(", ")}`, run), verdict: "idle" };
 }

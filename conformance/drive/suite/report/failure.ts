@@ -24,7 +24,7 @@ import {
 } from "../../../check/report/violation.ts";
 import { REQUEST_FAULTS, requestFaultNamed } from "../../testbed/faults/of_requests.ts";
 import type { ChangedFile, NodeReport } from "../../api/adapter.ts";
-import type { Failure, ScenarioResult } from "../result.ts";
+import type { CrashStates, Failure, ScenarioResult } from "../result.ts";
 import { DISKS } from "../../run/folder.ts";
 import type { Recurrence, ShrunkSchedule } from "../../schedule/shrink.ts";
 import { chainOf, kindOf } from "../../schedule/known_failures.ts";
@@ -32,6 +32,7 @@ import { type Step, stepText } from "../../schedule/step.ts";
 import { parseStep } from "../../schedule/step_grammar.ts";
 import { variantText } from "../../schedule/variants.ts";
 import { causeRows } from "./crash_states.ts";
+import { failedCallRows, failedCallText } from "./failed_calls.ts";
 import { faultNamed } from "../../testbed/faults/mod.ts";
 
 /** The most steps that a failure shows. Its folder has all. */
@@ -182,6 +183,7 @@ function isAfterRestart(failure: Failure): boolean {
 export function causeText(failure: Failure, textOf: (step: Step) => string = stepText): string {
   const { steps, shrunk, crash } = failure;
   if (crash !== undefined) return printable(crash.cause);
+  if (failure.failedCall !== undefined) return failedCallText(failure);
   const isUse = (step: string) => parseStep(step).do === "use";
   const links = steps.filter((step) => chainOf([parseStep(step)]).length > 0 && !isUse(step))
     .map((step) => textOf(parseStep(step)));
@@ -193,6 +195,11 @@ export function causeText(failure: Failure, textOf: (step: Step) => string = ste
   const text = shown.join(", then ") || "no fault and no operation: transactions are enough";
   const connections = steps.some(isUse) ? ", with two connections" : "";
   return text + connections + (shrunk?.isMinimal || shown.length <= 1 ? "" : "; fewer may do");
+}
+
+function causeRowsOf(failure: Failure, search: CrashStates | undefined): Row[] {
+  if (failure.crash !== undefined) return causeRows(failure.crash, search);
+  return failure.failedCall ? failedCallRows(failure) : [["Cause", causeText(failure)]];
 }
 
 function seenText(all: readonly ScenarioResult[]): string[] {
@@ -211,7 +218,7 @@ export function explanationOf(
   replayOf?: (folder: string) => string,
   sameCause: readonly ScenarioResult[] = [],
 ): Violation {
-  const { rules: [rule], values, protocol, steps, seed, shrunk, nodes, crash } = failure!;
+  const { rules: [rule], values, protocol, steps, seed, shrunk, nodes } = failure!;
   const isHarm = violatedIn(values).some(({ id }) => id === rule);
   const { consistency, ...report } = isHarm ? values : protocol!;
   // A stall or a missing quorum is no matter of the consistency level.
@@ -235,7 +242,7 @@ export function explanationOf(
     lead: [
       ["Lost", lossText(failure!)],
       ["Error", kindOf(rule!) === "stall" ? errorsOfExited(nodes) : []],
-      ...crash ? causeRows(crash, crashStates) : [["Cause", causeText(failure!)] as const],
+      ...causeRowsOf(failure!, crashStates),
       ["Seen in", seenText(sameCause)],
     ],
     argument: [...violation.argument, ...evidenceRows(failure!, isHarm)],
@@ -296,14 +303,21 @@ const OF_TRANSACTIONS =
 function storeFileHints(failure: Failure): string[] {
   const { rules: [rule], unprovoked, chain, steps } = failure;
   if (harmOf(failure) === undefined || rule === "store-makes-progress" || failure.crash) return [];
+  if (failure.failedCall) return ["The call may be the file's own, such as an `existsSync`."];
   const hints: string[] = [];
   const hasNoFault = !chain.some((link) => faultNamed(link) ?? requestFaultNamed(link));
   if ((hasNoFault || unprovoked.includes(rule!)) && !isAfterRestart(failure)) {
     hints.push(`No fault came first. ${WITHOUT_FAULTS[rule!] ?? OF_TRANSACTIONS}.`);
   }
-  if (steps.some((step) => /^during .*%/.test(step))) {
+  if (steps.some((step) => parseStep(step).do === "interrupt")) {
     hints.push(
       "An interrupted operation is called again, and must cope with what it has left behind.",
+    );
+  }
+  if (chain.includes("overlap") || chain.includes("maintain") && !steps.includes("clients 0")) {
+    hints.push(
+      "Maintenance runs beside other calls, and so do two connections. If the store forbids " +
+        "that, declare `backgroundMaintenance: false`, and no `connections`.",
     );
   }
   if (rule === "failed-never-appears") {

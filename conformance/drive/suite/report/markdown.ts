@@ -31,8 +31,8 @@ export interface ReportContext {
 const OF_SAVED_FILES = "It opens the files that this version has left in the crash. So it passes " +
   "after a fix to the recovery, but a fix to how the files are written needs the replay below.";
 
-const WITHOUT_SCRIPT = "There is no script: one can make no fault but the kill of a single node, " +
-  "and is offered only if it has shown the failure.";
+const WITHOUT_SCRIPT = "There is no script: one can make no fault but the kill of a single node " +
+  "and the error of a call, and is offered only if it has shown the failure.";
 
 /** The placeholder for the report's own folder in the replay command. */
 const FOLDER = "FOLDER";
@@ -75,6 +75,20 @@ function stepInWords(step: Step): string {
       return `Make the database ${step.as} as a copy of ${step.mark ?? step.volume}.`;
     case "maintain":
       return `Run the maintenance \`${step.operation}\` on the database ${step.volume}.`;
+    case "fail-call": {
+      const { operation, at: { name, path, number }, fault } = step;
+      return `${stepInWords(operation)} Its \`${name}\` number ${number} on \`${path}\` has a ` +
+        `fault. ${fault.summary} Then try one commit, and read.`;
+    }
+    case "overlap": {
+      const { operation, at, concurrent } = step;
+      const moment = typeof at === "number"
+        ? "Before that has ended"
+        : `While its \`${at.name}\` number ${at.number} on \`${at.path}\` waits`;
+      return `${stepInWords(operation)} ${moment}: ${stepInWords(concurrent)}`;
+    }
+    case "read":
+      return "Read every key.";
     default:
       return `\`${stepText(step)}\``;
   }
@@ -82,14 +96,16 @@ function stepInWords(step: Step): string {
 
 const FINAL_READS = "Commit a few more transactions, and read every key.";
 
-function stepLines({ steps, crash }: Failure): string[] {
+const FINAL_RESTART = "Kill and restart the store, read again, and restore each backup.";
+
+function stepLines({ steps, crash, lacksRestart }: Failure): string[] {
   const ending = crash
     ? [
       ...crash.after ? [`Start the store again, given that ${crash.after}.`] : [],
       `Crash ${crash.when}, and start the store on the files that the crash has left.`,
       FINAL_READS,
     ]
-    : [FINAL_READS, "Kill and restart the store, read again, and restore each backup."];
+    : [FINAL_READS, ...lacksRestart ? [] : [FINAL_RESTART]];
   return [...steps.map(parseStep).map(stepInWords), ...ending].map((text, i) =>
     `${i + 1}. ${text}`
   );
@@ -139,6 +155,7 @@ function reproductionLines(
     "This script needs only the store's packages. It exits with 1 while the bug is there, with 0 " +
     "without it, and with 2 for any other error.",
     ...failure!.crash ? [OF_SAVED_FILES] : [],
+    ...failure!.failedCall ? ["It also needs `strace`, which makes the call fail."] : [],
     ...codeBlock("sh", [script.replace(`${folder}/`, "")]),
     "",
     ...replay,

@@ -10,6 +10,9 @@ import { byCause } from "../same_cause.ts";
 import { ACTIONS } from "../../schedule/actions.ts";
 import { type Mechanism, MECHANISMS, type Scenario } from "../../schedule/scenario.ts";
 import { lackFor, whyUnavailable } from "../../schedule/support.ts";
+import { whyNoWatch } from "../../schedule/points.ts";
+import { NO_OVERLAP } from "../../run/overlaps.ts";
+import { notesOnCalls } from "./failed_calls.ts";
 
 /** What `drive --json` prints. */
 export interface DriveReport {
@@ -42,6 +45,8 @@ export interface DriveReport {
   readonly faults: readonly ReportedFault[];
   /** The store's claims that this machine could not test. */
   readonly untested: readonly UntestedClaim[];
+  /** What the reader should know, although it changes no verdict. */
+  readonly notes: readonly string[];
   readonly scenarios: readonly ScenarioResult[];
 }
 
@@ -131,8 +136,18 @@ export function driveReport(
     mechanisms: MECHANISMS.map((name) => ({ name, verdict: worstOf(testing(name, scenarios)) })),
     faults: store ? faultsOf(scenarios, store) : [],
     untested: store ? untestedClaims(scenarios, store, command) : [],
+    notes: store ? notesOf(scenarios, store) : [],
     scenarios,
   };
+}
+
+function notesOf(scenarios: readonly ScenarioResult[], store: Store): string[] {
+  const reasons = [whyNoWatch(store), NO_OVERLAP].flatMap((why) => {
+    const names = scenarios.filter(({ reason }) => why && reason === why).map(({ name }) => name);
+    const subject = names.length > 1 ? `${names[0]} and ${names.length - 1} more` : names[0];
+    return subject === undefined ? [] : `${subject}: not tested, because ${why}`;
+  });
+  return [...reasons, ...notesOnCalls(scenarios)];
 }
 
 /**

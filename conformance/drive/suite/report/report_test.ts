@@ -39,14 +39,15 @@ describe("the report of `drive` says which faults were injected, and why the oth
     assertEquals(unwrapped(text.slice(text.indexOf("  Faults"))), [
       "  Faults    crash 3",
       "  Without   maintenance, wiped disk, complete partition, partial partition, one-way partition, " +
-      "full disk, change of members, interrupted operation: in no scenario that ran",
+      "full disk, overlap, change of members, interrupted operation: in no scenario that ran",
       "            clean close: the adapter has no shut-down",
       "            pause: the adapter has no pause",
       "            isolation: needs nft",
       "            power cut, failed sync: the store does not claim to survive power cuts",
+      "            restart on a faulty disk: the adapter has no relaunch",
       "            damaged file: off unless --damage-files is given",
       "            disk snapshot, older disk: the store does not claim to survive a disk with older contents",
-      "            crash state, fault of a request: the store is not on the testbed",
+      "            crash state, fault of a request, failed call: the store is not on the testbed",
       "            stale connection: the adapter has no connections",
     ]);
   });

@@ -74,6 +74,7 @@ function notesOf(report: DriveReport): LabelledLines[] {
       ...untested.map(({ faults, reason }) => `${faults.join(", ")}: ${reason}`),
       ...unreadVariantsText(report),
     ]],
+    ["Note", report.notes],
     ["Faults", happened.map(({ name, count }) => `${name} ${count}`).join(", ") || "none"],
     ...crashStateRows(report),
     ["Variants", variantsText(report)],

@@ -21,8 +21,15 @@ import type { Mechanism, Scenario } from "../../schedule/scenario.ts";
 import { SCENARIOS } from "../../schedule/select.ts";
 import { type Schedule, stepText } from "../../schedule/step.ts";
 import { crashStateRows, extentText } from "./crash_states.ts";
+import { UNSEEN } from "./failed_calls.ts";
 import { checkRow, failureLines, recurrenceText, REPORT_FILE } from "./failure.ts";
-import { BY_SEVERITY, type DriveReport, knownFailuresIn, testing } from "./report.ts";
+import {
+  BY_SEVERITY,
+  type DriveReport,
+  knownFailuresIn,
+  type ReportedFault,
+  testing,
+} from "./report.ts";
 
 /** The word and style of each verdict. */
 const VERDICTS: Readonly<Record<ScenarioVerdict, readonly [word: string, look: keyof Style]>> = {
@@ -112,6 +119,7 @@ export function driveReportText(
     notRunLines(report, page),
     tableLines(report, page),
     isBrief ? briefFaultLines(report, page) : faultLines(report, page),
+    labelled("Note", report.notes, page),
     labelled("Untested", unreadVariantsText(report), page, "unsure"),
     untestedLines(report, page),
   ];
@@ -285,12 +293,15 @@ function briefFaultLines(report: DriveReport, page: Page): string[] {
   ];
 }
 
+const isFailedCall = ({ name, count }: ReportedFault) => name === "failed call" && count > 0;
+
 /** Formats the faults that happened, and one line for each reason why others did not. */
 function faultLines(report: DriveReport, page: Page): string[] {
   const { runsAs } = report;
   return [
     ...happenedLines(report, page),
     ...labelledRows(crashStateRows(report), page),
+    ...labelled("Calls", report.faults.some(isFailedCall) ? UNSEEN : [], page),
     ...labelled("Variants", variantsText(report), page),
     ...labelled("Without", omissionsText(report), page),
     ...labelled("S3 server", serverText(report), page),
