@@ -12,7 +12,7 @@ export default defineStore({
     return db;
   },
   close: (db) => db.close(),
-  // Calls come one at a time, so reads followed by one batch are a transaction.
+  // Transactions come one at a time, so reads followed by one batch are a transaction.
   async transact(db, operations) {
     const changed = new Map<string, List>();
     const reads = [];

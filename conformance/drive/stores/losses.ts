@@ -43,6 +43,13 @@ const AFTER_A_FAILED_SYNC = {
   rules: LOST,
 } as const;
 
+/** What the losses after a failed call in a recovery have in common. */
+const AFTER_A_FAILED_CALL = {
+  breaks: "expectation",
+  options: "--only failed-calls-sample",
+  rules: LOST,
+} as const;
+
 /** All losses, by system. */
 export const LOSSES: readonly Loss[] = [
   {
@@ -207,6 +214,16 @@ export const LOSSES: readonly Loss[] = [
     script: "galera_node_does_not_start_after_a_state_transfer_and_a_power_cut",
   },
   {
+    ...AFTER_A_FAILED_CALL,
+    system: "DuckDB",
+    version: "1.5.6",
+    title: "a failed `access` empties the database",
+    claim: "the defaults",
+    cause: "DuckDB takes EIO for a missing file, and writes a new database over the old one.",
+    known: "[in part](https://github.com/duckdb/duckdb/issues/3438)",
+    store: "duckdb.ts",
+  },
+  {
     system: "Garage",
     version: "2.2.0",
     title: "writes are lost in a power cut of all nodes",
@@ -343,6 +360,16 @@ export const LOSSES: readonly Loss[] = [
     options: "--only power-cut-after-creation",
     rules: UNREADABLE,
     script: "leveldb_new_database_does_not_open_after_a_power_cut",
+  },
+  {
+    ...AFTER_A_FAILED_CALL,
+    system: "LevelDB",
+    version: "1.20",
+    title: "a failed `access` deletes all tables",
+    claim: "the defaults of classic-level, which create a missing database",
+    cause:
+      "LevelDB takes EIO for a missing `CURRENT`. It creates a new database, and removes the old tables as garbage.",
+    store: "leveldb.ts",
   },
   {
     system: "LMDB",
@@ -512,6 +539,17 @@ export const LOSSES: readonly Loss[] = [
     script: "nats_follower_discards_acknowledged_messages_after_a_full_disk",
   },
   {
+    ...AFTER_A_FAILED_CALL,
+    system: "NATS",
+    version: "2.15.1",
+    title: "a failed `stat` deletes a stream",
+    claim: "one server, with `sync_interval: always`",
+    cause:
+      "After EIO, the server cannot recreate the stream at its start. It logs one warning, and removes the stream's folder.",
+    store: "nats_alone.ts",
+    rules: UNREADABLE,
+  },
+  {
     system: "NeDB",
     version: "0.8.9",
     title: "a kill during loading empties the file",
@@ -536,6 +574,15 @@ export const LOSSES: readonly Loss[] = [
     options: "--only disk-full-for-moments",
     rules: LOST,
     script: "nedb_shows_a_refused_insert_and_loses_the_acknowledged_one_after_it",
+  },
+  {
+    ...AFTER_A_FAILED_CALL,
+    system: "NeDB",
+    version: "0.8.9",
+    title: "a failed `access` empties the file",
+    claim: "data is kept when the process ends",
+    cause: "Loading takes EIO for a missing file, and goes on with an empty one.",
+    store: "nedb.ts",
   },
   {
     system: "PGlite",
@@ -618,6 +665,17 @@ export const LOSSES: readonly Loss[] = [
     store: "turso.ts",
   },
   {
+    ...AFTER_A_FAILED_CALL,
+    system: "Turso",
+    version: "0.8.4",
+    title: "a short read drops the end of the log",
+    claim: "`synchronous = FULL`",
+    cause:
+      "Recovery takes a read that returns only some pages for the end of the log, and the next commit overwrites the rest.",
+    store: "turso.ts",
+    script: "turso_drops_the_end_of_its_log_after_a_short_read",
+  },
+  {
     system: "Valkey",
     version: "9.1.0",
     title: "writes after a torn transaction are lost at the next restart",
@@ -640,6 +698,16 @@ export const LOSSES: readonly Loss[] = [
     store: "valkey/mod.ts",
     rules: [...LOST, ...UNREADABLE],
     script: "valkey_log_is_corrupt_after_a_failed_sync_and_a_power_cut",
+  },
+  {
+    ...AFTER_A_FAILED_CALL,
+    system: "Valkey",
+    version: "9.1.0",
+    title: "a failed `stat` starts the server without its keys",
+    claim: "`appendfsync always`",
+    cause: "Valkey takes EIO for a missing `appendonlydir`, and replaces the manifest of its log.",
+    store: "valkey/mod.ts",
+    script: "valkey_starts_empty_after_one_failed_stat",
   },
 ];
 
