@@ -76,3 +76,12 @@ export function formatUsages([here, other]: readonly Usage[]): string {
   return `${format(here!)}; other revision ${format(other)}; ` +
     `${ratio("seconds")} x its time, ${ratio("megabytes")} x its memory`;
 }
+
+/** The unit of the times in `/proc`, per second. */
+const TICKS = 100;
+
+/** The processor time of all processes that this one has waited for, and of theirs. Unit: seconds. */
+export function childSeconds(): number {
+  const fields = Deno.readTextFileSync("/proc/self/stat").split(") ").at(-1)!.split(" ");
+  return (Number(fields[13]) + Number(fields[14])) / TICKS;
+}

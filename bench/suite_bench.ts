@@ -7,10 +7,7 @@
  *
  * @module
  */
-import { HERE } from "./revisions.ts";
-
-/** The unit of the times in `/proc`, per second. */
-const TICKS = 100;
+import { childSeconds, HERE } from "./revisions.ts";
 
 const VERDICT = /^ {2}(passed|expected) /m;
 
@@ -21,16 +18,10 @@ interface Times {
   readonly firstVerdict: number;
 }
 
-/** The processor time of all processes that this one has waited for, and of theirs. Unit: seconds. */
-function childSeconds(): number {
-  const fields = Deno.readTextFileSync("/proc/self/stat").split(") ").at(-1)!.split(" ");
-  return (Number(fields[13]) + Number(fields[14])) / TICKS;
-}
-
 /** Runs `drive` in a revision. Throws unless it exits with 0. */
 async function drive(folder: string, ...options: string[]): Promise<Times> {
   const out = await Deno.makeTempDir();
-  const args = ["run", "-A", "--no-check", "conformance/cli.ts", "drive", ...options, "--out", out];
+  const args = ["task", "-q", "drive", ...options, "--out", out];
   const start = { time: performance.now(), processor: childSeconds() };
   const elapsed = () => (performance.now() - start.time) / 1000;
   const child = new Deno.Command(Deno.execPath(), {
