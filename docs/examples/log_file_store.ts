@@ -1,11 +1,11 @@
-import { appendFileSync, existsSync, readFileSync } from "node:fs";
+import { appendFileSync, readFileSync } from "node:fs";
 import { defineStore, type ListOperation } from "@redoubt/redoubt/drive";
 
 export default defineStore({
   name: "a log file",
   open(dir) {
     const path = `${dir}/log`;
-    const lines = existsSync(path) ? readFileSync(path, "utf8").split("\n").slice(0, -1) : [];
+    const lines = readFileSync(path, { encoding: "utf8", flag: "a+" }).split("\n").slice(0, -1);
     return { path, log: lines.flatMap((line): ListOperation[] => JSON.parse(line)) };
   },
   transact({ path, log }, operations) {

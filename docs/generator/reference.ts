@@ -50,6 +50,7 @@ import type { Effect } from "../../spec/history/mod.ts";
 import { HOST_MUTANTS } from "../../conformance/cluster/mutants.ts";
 import { catchResultOf } from "../../conformance/drive/stores/model/catches.ts";
 import { FAULTS } from "../../conformance/drive/testbed/faults/mod.ts";
+import { CALL_FAULTS } from "../../conformance/drive/testbed/gate/faults.ts";
 import { REQUEST_FAULTS } from "../../conformance/drive/testbed/faults/of_requests.ts";
 import { page, table } from "./markdown.ts";
 import { protocolFiles } from "./protocol/mod.ts";
@@ -274,6 +275,12 @@ function faultsPage(): string {
     table(
       ["Fault", "What happens", "What a store does against it"],
       REQUEST_FAULTS.map(({ name, summary, fix }) => [`\`${name}\``, summary, fix]),
+    ),
+    "## Faults of calls",
+    "The faults of one [system call](../faults_at_every_write.md#failed-calls) on a store's files.",
+    table(
+      ["Fault", "What happens", "What it needs on a real machine"],
+      CALL_FAULTS.map(({ name, summary, needs }) => [`\`${name}\``, summary, needs]),
     ),
   );
 }

@@ -18,6 +18,11 @@ const OF_DRIVE: Examples<Step["do"]> = {
   idle: ["idle v2", "stops transactions on a volume"],
   "bulk-insert": ["bulk-insert 64", "writes 64 new keys"],
   "bulk-delete": ["bulk-delete", "deletes many keys"],
+  read: ["read", "reads every key of `v1`"],
+  "fill-bystander": [
+    "fill-bystander",
+    "writes the bystander, which every run then reads at its end",
+  ],
   "client-on": ["client-on node2", "one more client sends its transactions to this node"],
   "next-story": [
     "next-story",
@@ -48,6 +53,15 @@ const OF_DRIVE: Examples<Step["do"]> = {
   intercept: [
     "during commit 1 at write 2 hold while commit 1",
     "a [fault of a request](faults.md#faults-of-requests), with a second connection in its gap; `during heal all` meets the writes of the opening",
+  ],
+  watch: ["watch heal all", "notes the system calls of an operation, for the next two steps"],
+  "fail-call": [
+    "during heal all at read(db/*.log) 2 error-once",
+    "the second such call has a [fault](faults.md#faults-of-calls); one commit and reads follow",
+  ],
+  overlap: [
+    "during maintain v1 compact at sync(db/*.ldb) 1 commit 1",
+    "a second operation runs while that call is held; or, as `at 30%`, from that moment",
   ],
 };
 

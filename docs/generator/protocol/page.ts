@@ -11,7 +11,11 @@ import {
   tolerancesSchema,
 } from "../../../conformance/drive/protocol/schema/hello.ts";
 import * as onTestbed from "../../../conformance/drive/protocol/schema/on_testbed.ts";
-import { nodeReportSchema, replySchema } from "../../../conformance/drive/protocol/schema/reply.ts";
+import {
+  fileCallSchema,
+  nodeReportSchema,
+  replySchema,
+} from "../../../conformance/drive/protocol/schema/reply.ts";
 import {
   type RequestKinds,
   REQUESTS,
@@ -36,7 +40,7 @@ export function protocolPage(): string {
     requestsTable(REQUESTS),
     "## Replies",
     fieldsTable(replySchema.shape),
-    ...namedType(nodeReportSchema),
+    ...[nodeReportSchema, fileCallSchema].flatMap(namedType),
     "## On the testbed",
     "The testbed adds these fields to every request:",
     fieldsTable(onTestbed.addedFieldsSchema.shape),
