@@ -41,7 +41,7 @@ describe("`drive model` passes the correct cluster, and catches mutants", () => 
     assert(seen.size >= 13 && !isLine({ id: 1, op: "crash" }), [...seen].join());
   });
 
-  it("`drive model` skips only the scenarios with failing disks, or with features that the cluster lacks", async () => {
+  it("`drive model` skips only the scenarios with failing disks or system calls, or with features that the cluster lacks", async () => {
     await using suite = await Suite.open(open(), { seed: 1, ...MODEL_DEFAULTS });
     assertEquals(
       selectScenarios().filter((one) => typeof suite.plansOf(one) === "string").map(({ name }) =>
@@ -49,7 +49,7 @@ describe("`drive model` passes the correct cluster, and catches mutants", () => 
       ),
       selectScenarios([
         ...["disk-faults", "older-disks", "stale-connections", "crash-states", "requests"],
-        "backtrack-to-an-inherited-mark",
+        ...["failed-calls", "overlaps", "backtrack-to-an-inherited-mark"],
         ...["node-is-used-right-after-crash", "node-is-used-right-after-isolation"],
         ...["flushed-marks-across-a-backtrack", "close-after-recovery", "close-then-power-cut"],
       ]).map(({ name }) => name),
