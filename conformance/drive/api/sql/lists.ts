@@ -21,20 +21,26 @@ const CHANGES = [
   "DELETE FROM lists WHERE k % 2 = 1",
 ];
 
+/** A long default makes rows outgrow their pages when they are rewritten. */
+const ADD_COLUMN = `ALTER TABLE lists ADD COLUMN spare3 VARCHAR(100) DEFAULT '${
+  "spare".repeat(20)
+}'`;
+
 /**
- * Adds a last column, drops the first spare one, moves the names of the others up, and writes half of
- * the rows. A long default makes rows outgrow their pages when they are rewritten. These statements
- * also work on whatever a crash among them has left. MySQL names the table of an index.
+ * Drops the first spare column, moves the names of the others up, writes half of the rows, and adds a
+ * column. The new column comes last, because a later sync can hide that it is not durable. These
+ * statements also work on whatever a crash among them has left. MySQL names the table of an index.
  */
 const SCHEMA_CHANGES = [
   "DROP INDEX lists_spare",
   "DROP INDEX lists_spare ON lists",
-  `ALTER TABLE lists ADD COLUMN spare3 VARCHAR(100) DEFAULT '${"spare".repeat(20)}'`,
+  ADD_COLUMN,
   "ALTER TABLE lists DROP COLUMN spare1",
   "ALTER TABLE lists RENAME COLUMN spare2 TO spare1",
   "ALTER TABLE lists RENAME COLUMN spare3 TO spare2",
   "UPDATE lists SET spare2 = id WHERE k % 2 = 0",
   "CREATE INDEX lists_spare ON lists (spare2, k)",
+  ADD_COLUMN,
 ];
 
 /** The table of lists, on one connection. */

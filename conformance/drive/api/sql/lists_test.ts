@@ -76,9 +76,9 @@ Deno.test("a change of the schema drops a column that is not the last, and leave
       name
     );
   await lists.changeSchema();
-  assertEquals(await namesIn("table_info"), ["id", "k", "spare1", "v", "spare2"]);
+  assertEquals(await namesIn("table_info"), ["id", "k", "spare1", "v", "spare2", "spare3"]);
   await lists.changeSchema();
-  assertEquals(await namesIn("table_info"), ["id", "k", "v", "spare1", "spare2"]);
+  assertEquals(await namesIn("table_info"), ["id", "k", "v", "spare1", "spare2", "spare3"]);
   assertEquals(await namesIn("index_list"), ["lists_spare"]);
   assertEquals(await contentsOf(lists), CONTENTS);
 });
