@@ -38,6 +38,12 @@ async function isPending(promise: Promise<unknown>): Promise<boolean> {
   return await Promise.race([promise.then(() => false, () => false), sleep(10, true)]);
 }
 
+/** Waits until storage has been given `count` writes. A busy machine can take long for a statement. */
+async function untilWrites(storage: MemoryStorage, count: number): Promise<void> {
+  for (let waits = 0; storage.writes < count && waits < 1000; waits++) await sleep(10);
+  assertEquals(storage.writes, count);
+}
+
 /** An engine with the empty table `t`, and three sessions. */
 async function start() {
   const storage = new MemoryStorage();
@@ -149,8 +155,8 @@ describe("durability", () => {
     const { storage, a, b } = await start();
     storage.hold();
     const answers = [a, b].map((session) => run(session, "insert into t (v) values (0)"));
+    await untilWrites(storage, 3);
     assert(await isPending(Promise.race(answers)));
-    assertEquals(storage.writes, 3);
     storage.release();
     await Promise.all(answers);
   });
@@ -170,7 +176,7 @@ describe("durability", () => {
     const { storage, engine, a, b, c } = await start();
     storage.hold();
     const answers = [failure(run(a, "insert into t (k) values (1)")), failure(keys(b))];
-    await sleep(10);
+    await untilWrites(storage, 2);
     storage.close("a newer writer took over");
     assertEquals(await Promise.all(answers), ["40003", "57P01"]);
     assertStringIncludes(c.ended.reason.message, "a newer writer took over");
