@@ -38,14 +38,14 @@ export function callText({ name, file }: FileCall): string {
   return `${name}(${file})`;
 }
 
-/** A store may put its recovery off until its first request. */
+/** Takes a step. A restart is followed by reads, because a store may recover only at its first request. */
 async function perform(step: CallingStep, attempts: SingleAttempts): Promise<boolean> {
   const where = attempts.on("c1");
   return await attempts.perform(step, where) &&
     (step.do !== "heal" || await attempts.readAll(where));
 }
 
-/** Takes a step, and notes its calls. That alone tests nothing, so the step counts as missed. */
+/** Takes a step, and records its system calls in `log`. No call fails, so the step counts as missed. */
 export async function watch(step: Watch, attempts: SingleAttempts, log: CallLog): Promise<Miss> {
   attempts.session.connection.send("intercept-call", {}, () => {});
   await perform(step.operation, attempts);

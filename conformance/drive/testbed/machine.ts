@@ -85,7 +85,7 @@ export class Machine {
   began = 0;
   /** The folder into which the system calls of this run's programs are recorded, if they are. */
   recording: string | undefined;
-  /** The gate behind which this run's programs start, if they do. */
+  /** The gate that intercepts the system calls of this run's programs, if the run needs one. */
   gate: Gate | undefined;
   /** Further variables for the environment of this run's programs. */
   variables: Readonly<Record<string, string>> = {};

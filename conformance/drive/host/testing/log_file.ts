@@ -151,16 +151,16 @@ const WITH_OLD_COPY = {
   },
 };
 
-/** Writes what it had when a compaction began, and so drops the commits made meanwhile. */
+/** A store whose compaction writes the state from its start, and so drops concurrent commits. */
 export const racingCompaction: StoreDefinition = defineStore(WITH_OLD_COPY);
 
-/** Has that compaction too, which is right if nothing runs beside it. */
+/** A store with the same compaction as {@link racingCompaction}, which is safe because it runs alone. */
 export const exclusiveCompaction: StoreDefinition = defineStore({
   ...WITH_OLD_COPY,
   backgroundMaintenance: false,
 });
 
-/** Is killed by a signal if its file cannot be opened, and never answers after any other error. */
+/** A store that dies of a signal if its file cannot be opened, and hangs after any other error. */
 export const fragile: StoreDefinition = defineStore({
   ...CORRECT,
   timeoutSeconds: 0.5,

@@ -23,7 +23,7 @@ const PATH_MAX = 4096;
 /** The calls with one buffer, each with the place of the argument that is its offset, if any. */
 const WITH_BUFFER = new Map([["read", -1], ["write", -1], ["pread64", 3], ["pwrite64", 3]]);
 
-/** The places of `f_bfree` and `f_bavail` among the words of a `struct statfs`, and their number. */
+/** The offsets of `f_bfree` and `f_bavail` in a `struct statfs`, and its size. Unit: 64-bit words. */
 const STATFS = { free: 3, available: 4, words: 15 };
 
 /** Returns a copy of a descriptor of another process, or -1. The caller closes it. */

@@ -5,8 +5,8 @@
  * @module
  */
 
-/** The word in a command which says that the program can do so. Any other is started by `main.ts`. */
+/** The argument that marks a program which installs the gate's filter itself. `main.ts` starts all others. */
 export const INSTALLS_FILTER = "--installs-filter";
 
-/** The variable that tells such a program to do so. */
+/** The environment variable that tells a program with {@link INSTALLS_FILTER} to install the filter. */
 export const IS_GATED = "REDOUBT_GATED";
