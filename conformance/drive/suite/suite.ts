@@ -487,9 +487,9 @@ function nodesOfCited({ history, values }: Run): Record<number, string> {
   return Object.fromEntries(served.map(([line, { node }]) => [line, node!]));
 }
 
-/** The result of a scenario that was cut off. Its finished runs count, and it is no pass. */
+/** The result of a scenario that was cut off. Its finished runs count, but cannot pass it or skip it. */
 function unfinished(result: ScenarioResult): ScenarioResult {
-  if (result.verdict !== "passed") return result;
+  if (result.verdict !== "passed" && result.verdict !== "skipped") return result;
   return {
     ...result,
     verdict: "unfinished",
