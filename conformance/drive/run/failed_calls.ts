@@ -20,7 +20,7 @@ export interface CallHit {
    * - `went on`: all its requests have succeeded.
    * - `ignored a sync`: they have, although the call was a sync, and was not repeated.
    * - `exited`, `crashed`: the store's process has ended by itself, or by a signal.
-   * - `hung`: a request has got no answer.
+   * - `hung`: the store has given no answer for its whole time to recover.
    */
   readonly reaction: "refused" | "went on" | "ignored a sync" | "exited" | "crashed" | "hung";
 }
@@ -38,11 +38,25 @@ export function callText({ name, file }: FileCall): string {
   return `${name}(${file})`;
 }
 
+/** How a step has ended. */
+type Outcome = "succeeded" | "failed" | "hung";
+
 /** Takes a step. A restart is followed by reads, because a store may recover only at its first request. */
-async function perform(step: CallingStep, attempts: SingleAttempts): Promise<boolean> {
+async function perform(step: CallingStep, attempts: SingleAttempts): Promise<Outcome> {
+  const { session } = attempts;
   const where = attempts.on("c1");
-  return await attempts.perform(step, where) &&
+  const isSilent = () => session.clients.answers.last?.error?.includes(NO_ANSWER);
+  const hasSucceeded = await attempts.perform(step, where) &&
     (step.do !== "heal" || await attempts.readAll(where));
+  if (!isSilent()) return hasSucceeded ? "succeeded" : "failed";
+  // A store that misses a client's timeout may only be slow.
+  const endsWithReads = step.do === "heal" || step.do === "read";
+  const outcome = await session.retry<Outcome>(() => session.recovery, async () => {
+    const isRead = await attempts.readAll(where);
+    if (isSilent()) return false;
+    return isRead && endsWithReads ? "succeeded" : "failed";
+  });
+  return outcome ?? "hung";
 }
 
 /** Takes a step, and records its system calls in `log`. No call fails, so the step counts as missed. */
@@ -66,11 +80,11 @@ export async function failCall(
     if (call) session.noteFault(fault.name, nodes.layout.all[0]!, "disk", callText(call));
   };
   session.connection.send("intercept-call", { call: at, fault: fault.name }, onReply);
-  const hasSucceeded = await perform(operation, attempts);
+  const outcome = await perform(operation, attempts);
   const { calls: later = [] } = await session.ask("release", {});
   if (call === undefined) return unsupported("the store has not made that call again");
   session.count(fault.name);
-  const reaction = await reactionOf(hasSucceeded, attempts);
+  const reaction = await reactionOf(outcome, attempts);
   const { name, file } = call;
   const isUnsynced = name === "sync" &&
     !later.some((one) => one.name === name && one.file === file);
@@ -83,19 +97,14 @@ export async function failCall(
 }
 
 /** Commits and reads once more. A log may be intact until the next commit overwrites it. */
-async function reactionOf(
-  hasSucceeded: boolean,
-  attempts: SingleAttempts,
-): Promise<CallHit["reaction"]> {
-  const { session } = attempts;
-  const isSilent = () => session.clients.answers.last?.error?.includes(NO_ANSWER);
-  let isWell = hasSucceeded;
+async function reactionOf(first: Outcome, attempts: SingleAttempts): Promise<CallHit["reaction"]> {
+  const outcomes = [first];
   for (const step of [{ do: "commit", count: 1 }, { do: "read" }] as const) {
-    if (isSilent()) return "hung";
-    isWell = await perform(step, attempts) && isWell;
+    if (!outcomes.includes("hung")) outcomes.push(await perform(step, attempts));
   }
-  if (isSilent()) return "hung";
-  const exit = isWell ? undefined : (await session.ask("inspect", {})).nodes![0]!.exit;
+  if (outcomes.includes("hung")) return "hung";
+  if (!outcomes.includes("failed")) return "went on";
+  const { exit } = (await attempts.session.ask("inspect", {})).nodes![0]!;
   if (exit !== undefined) return exit.startsWith("SIG") ? "crashed" : "exited";
-  return hasSucceeded ? "went on" : "refused";
+  return first === "succeeded" ? "went on" : "refused";
 }

@@ -1,5 +1,5 @@
 /** Puts failed calls and other operations inside those of real processes. Needs root. */
-import { assert, assertEquals, assertMatch } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { sourceOf } from "../stores/import_store.ts";
 import { shippedStore } from "../stores/mod.ts";
 import { assertCaught, assertPasses, resultOnTestbed, resultsOf } from "../testing/adapters.ts";
@@ -53,6 +53,25 @@ Deno.test("a store that crashes or hangs after a failed call passes, with notes"
   const [result] = await resultsOf(storeIn(`${LOG_FILE}#fragile`), ["failed-calls-sample"]);
   const reactions = new Set(result!.notedCalls!.map(({ reaction }) => reaction));
   assertEquals([result!.verdict, reactions], ["passed", new Set(["crashed", "hung"])]);
+});
+
+Deno.test("a store that recovers slowly after a failed call has not hung", async () => {
+  const store = storeIn(`${LOG_FILE}#slowToRecover`);
+  const [result] = await resultsOf(store, ["failed-calls-sample"], { states: 2 });
+  assertEquals([result!.verdict, result!.notedCalls], ["passed", undefined]);
+});
+
+Deno.test("failed calls that are cut off after the watching run are unfinished, and not skipped", async () => {
+  const stop = new AbortController();
+  const verdicts: string[] = [];
+  await assertRejects(() =>
+    resultsOf(storeIn(SEGMENTS), ["failed-calls-sample"], {
+      signal: stop.signal,
+      onProgress: (text) => /run 1 of/.test(text) && stop.abort(),
+      onResult: ({ verdict }) => verdicts.push(verdict),
+    })
+  );
+  assertEquals(verdicts, ["unfinished"]);
 });
 
 Deno.test("a call that a store no longer makes is not counted as a fault", async () => {

@@ -9,6 +9,5 @@ export default defineSqlStore({
     return { query: async (sql) => (await db.query(sql)).rows, close: () => db.close() };
   },
   dialect: { smallCache: false, upsert: "ON CONFLICT (id) DO UPDATE SET v = excluded.v" },
-  survivesFailedCalls: false,
   maintenance: { checkpoint: "CHECKPOINT", "vacuum-full": "VACUUM FULL lists" },
 });

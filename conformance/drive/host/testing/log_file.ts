@@ -164,6 +164,7 @@ export const exclusiveCompaction: StoreDefinition = defineStore({
 export const fragile: StoreDefinition = defineStore({
   ...CORRECT,
   timeoutSeconds: 0.5,
+  recoverySeconds: 3,
   open(dir) {
     try {
       return open(dir);
@@ -171,6 +172,17 @@ export const fragile: StoreDefinition = defineStore({
       if ((error as Error).message.includes("/log")) process.kill(process.pid, "SIGKILL");
       return new Promise<Log>(() => {});
     }
+  },
+});
+
+/** A correct store that needs longer to open an old file than a client waits for an answer. */
+export const slowToRecover: StoreDefinition = defineStore({
+  ...CORRECT,
+  timeoutSeconds: 0.25,
+  async open(dir) {
+    const log = open(dir);
+    if (log.operations.length > 0) await sleep(700);
+    return log;
   },
 });
 
