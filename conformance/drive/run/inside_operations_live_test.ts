@@ -2,6 +2,7 @@
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { sourceOf } from "../stores/import_store.ts";
 import { shippedStore } from "../stores/mod.ts";
+import { causeText } from "../suite/report/failure.ts";
 import { assertCaught, assertPasses, resultOnTestbed, resultsOf } from "../testing/adapters.ts";
 
 const SEGMENTS = "../stores/testing/segment_log.ts";
@@ -29,6 +30,7 @@ for (const bug of ["drops-commits", "drops-a-flush", "undoes-a-backtrack"]) {
     const store = storeIn(`${SEGMENTS}#compaction-${bug}`);
     const [result] = await resultsOf(store, ["overlaps-of-maintenance"], { states: 36 });
     assert(result!.failure?.chain.includes("overlap"), result!.verdict);
+    assertMatch(causeText(result!.failure!), / inside the maintenance compact/);
   });
 }
 

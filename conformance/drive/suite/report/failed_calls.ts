@@ -1,11 +1,11 @@
 /**
- * What a report says about failed system calls: the cause of a failure, and the notes.
+ * What a report says about failed system calls and overlaps: the cause of a failure, and the notes.
  *
  * @module
  */
 import { countOf, printable, type Row } from "../../../cli/terminal.ts";
 import { type CallHit, callText } from "../../run/failed_calls.ts";
-import { type FailedCall, stepText } from "../../schedule/step.ts";
+import { type CallingStep, type FailedCall, type Overlap, stepText } from "../../schedule/step.ts";
 import { parseStep } from "../../schedule/step_grammar.ts";
 import { callFaultNamed } from "../../testbed/gate/faults.ts";
 import type { Failure, ScenarioResult } from "../result.ts";
@@ -36,11 +36,25 @@ export function failedCallText({ steps, failedCall }: Failure): string {
   const { operation } = steps.map(parseStep).findLast((step) =>
     step.do === "fail-call"
   ) as FailedCall;
-  const moments: Record<string, string> = { heal: "recovery", read: "a read", commit: "a commit" };
-  return printable(
-    `during ${moments[operation.do] ?? stepText(operation)}, ${hitText(failedCall!)}`,
-  );
+  return printable(`during ${nounFor(operation)}, ${hitText(failedCall!)}`);
 }
+
+/** An operation for a reader who does not know the steps. */
+function nounFor(operation: CallingStep): string {
+  if (operation.do === "maintain") return `the maintenance ${operation.operation}`;
+  const nouns: Record<string, string> = { heal: "recovery", read: "a read", commit: "a commit" };
+  return nouns[operation.do] ?? stepText(operation);
+}
+
+/** An overlap as a cause: `a commit inside the maintenance compact, just before its sync(log.tmp)`. */
+export function overlapText({ operation, at, concurrent }: Overlap): string {
+  const moment = typeof at === "number" ? "" : `, just before its ${at.name}(${at.path})`;
+  return `${nounFor(concurrent)} inside ${nounFor(operation)}${moment}`;
+}
+
+/** The usual fix for a failure after an overlap. */
+export const FIX_OF_RACES = "an operation has acted on a state that the other has changed " +
+  "meanwhile. Hold a lock from the read of that state to the last write, or check it again there";
 
 function fixFor({ call: { name, file, changes }, fault }: CallHit): string {
   if (callFaultNamed(fault)!.error === undefined) {
@@ -53,7 +67,7 @@ function fixFor({ call: { name, file, changes }, fault }: CallHit): string {
   }
   const mistake = name === "read" || name === "list"
     ? `do not take an error for the end of ${file}, or for damage that can be cut off`
-    : `only ENOENT means that ${file} is absent, and existsSync hides every other error`;
+    : `only ENOENT means that ${file} is absent; a catch-all or a test for existence hides other errors`;
   return `${mistake}. Pass the error on, and change no file`;
 }
 

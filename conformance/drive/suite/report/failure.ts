@@ -32,7 +32,7 @@ import { type Step, stepText } from "../../schedule/step.ts";
 import { parseStep } from "../../schedule/step_grammar.ts";
 import { variantText } from "../../schedule/variants.ts";
 import { causeRows } from "./crash_states.ts";
-import { failedCallRows, failedCallText } from "./failed_calls.ts";
+import { failedCallRows, failedCallText, FIX_OF_RACES, overlapText } from "./failed_calls.ts";
 import { faultNamed } from "../../testbed/faults/mod.ts";
 
 /** The most steps that a failure shows. Its folder has all. */
@@ -50,6 +50,9 @@ const SCENARIOS_SHOWN = 6;
 
 /** The name of a failure's report in its folder. */
 export const REPORT_FILE = "report.md";
+
+/** The folder of the script and of its copy of the store's files, in the folder of a failure. */
+export const SCRIPT_FOLDER = "reproduce";
 
 const MISTAKE_IN_FILE = "a mistake in the store's file, which would look the same:";
 
@@ -186,7 +189,7 @@ export function causeText(failure: Failure, textOf: (step: Step) => string = ste
   if (failure.failedCall !== undefined) return failedCallText(failure);
   const isUse = (step: string) => parseStep(step).do === "use";
   const links = steps.filter((step) => chainOf([parseStep(step)]).length > 0 && !isUse(step))
-    .map((step) => textOf(parseStep(step)));
+    .map(parseStep).map((step) => step.do === "overlap" ? overlapText(step) : textOf(step));
   const omitted = links.length - CAUSES_SHOWN;
   const shown = omitted > 1 ? [`${omitted} earlier steps`, ...links.slice(omitted)] : links;
   const isOfMark = failure.rules[0] === "backtrack-restores-mark";
@@ -199,7 +202,9 @@ export function causeText(failure: Failure, textOf: (step: Step) => string = ste
 
 function causeRowsOf(failure: Failure, search: CrashStates | undefined): Row[] {
   if (failure.crash !== undefined) return causeRows(failure.crash, search);
-  return failure.failedCall ? failedCallRows(failure) : [["Cause", causeText(failure)]];
+  if (failure.failedCall !== undefined) return failedCallRows(failure);
+  const isRace = failure.chain.includes("overlap") && failure.shrunk?.isMinimal;
+  return [["Cause", causeText(failure)], ["Usual fix", isRace ? FIX_OF_RACES : []]];
 }
 
 function seenText(all: readonly ScenarioResult[]): string[] {
@@ -303,7 +308,9 @@ const OF_TRANSACTIONS =
 function storeFileHints(failure: Failure): string[] {
   const { rules: [rule], unprovoked, chain, steps } = failure;
   if (harmOf(failure) === undefined || rule === "store-makes-progress" || failure.crash) return [];
-  if (failure.failedCall) return ["The call may be the file's own, such as an `existsSync`."];
+  if (failure.failedCall) {
+    return ["The failed call may be one that the file makes, and not the store."];
+  }
   const hints: string[] = [];
   const hasNoFault = !chain.some((link) => faultNamed(link) ?? requestFaultNamed(link));
   if ((hasNoFault || unprovoked.includes(rule!)) && !isAfterRestart(failure)) {

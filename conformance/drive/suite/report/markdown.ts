@@ -12,7 +12,7 @@ import { type Step, stepText } from "../../schedule/step.ts";
 import { parseStep } from "../../schedule/step_grammar.ts";
 import { variantText } from "../../schedule/variants.ts";
 import type { Failure, ScenarioResult } from "../result.ts";
-import { causeText, explanationOf, lossText, recurrenceText } from "./failure.ts";
+import { causeText, explanationOf, lossText, recurrenceText, SCRIPT_FOLDER } from "./failure.ts";
 
 /** What a report needs besides its failure. */
 export interface ReportContext {
@@ -31,8 +31,8 @@ export interface ReportContext {
 const OF_SAVED_FILES = "It opens the files that this version has left in the crash. So it passes " +
   "after a fix to the recovery, but a fix to how the files are written needs the replay below.";
 
-const WITHOUT_SCRIPT = "There is no script: one can make no fault but the kill of a single node " +
-  "and the error of a call, and is offered only if it has shown the failure.";
+const WITHOUT_SCRIPT = "There is no script for this failure. A script can kill a single node and " +
+  "make a call fail, but cannot repeat other faults or a race.";
 
 /** The placeholder for the report's own folder in the replay command. */
 const FOLDER = "FOLDER";
@@ -77,8 +77,11 @@ function stepInWords(step: Step): string {
       return `Run the maintenance \`${step.operation}\` on the database ${step.volume}.`;
     case "fail-call": {
       const { operation, at: { name, path, number }, fault } = step;
-      return `${stepInWords(operation)} Its \`${name}\` number ${number} on \`${path}\` has a ` +
-        `fault. ${fault.summary} Then try one commit, and read.`;
+      const action = operation.do === "heal"
+        ? "Start the store, and read every key."
+        : stepInWords(operation);
+      return `${action} Meanwhile, \`${name}\` number ${number} on \`${path}\` goes wrong. ` +
+        `${fault.summary} Then try one commit, and read.`;
     }
     case "overlap": {
       const { operation, at, concurrent } = step;
@@ -96,16 +99,22 @@ function stepInWords(step: Step): string {
 
 const FINAL_READS = "Commit a few more transactions, and read every key.";
 
-const FINAL_RESTART = "Kill and restart the store, read again, and restore each backup.";
+const FINAL_RESTART = "Kill and restart the store, and read again.";
 
-function stepLines({ steps, crash, lacksRestart }: Failure): string[] {
+const FINAL_RESTORES = "Restore each backup, and read it.";
+
+function stepLines({ steps, chain, crash, lacksRestart }: Failure): string[] {
   const ending = crash
     ? [
       ...crash.after ? [`Start the store again, given that ${crash.after}.`] : [],
       `Crash ${crash.when}, and start the store on the files that the crash has left.`,
       FINAL_READS,
     ]
-    : [FINAL_READS, ...lacksRestart ? [] : [FINAL_RESTART]];
+    : [
+      FINAL_READS,
+      ...lacksRestart ? [] : [FINAL_RESTART],
+      ...chain.includes("mark") ? [FINAL_RESTORES] : [],
+    ];
   return [...steps.map(parseStep).map(stepInWords), ...ending].map((text, i) =>
     `${i + 1}. ${text}`
   );
@@ -153,7 +162,8 @@ function reproductionLines(
   return [
     ...file,
     "This script needs only the store's packages. It exits with 1 while the bug is there, with 0 " +
-    "without it, and with 2 for any other error.",
+    "without it, and with 2 for any other error. It loads its own copy of the store's file, " +
+    `\`${SCRIPT_FOLDER}/${storeFile}\`, so try a fix there.`,
     ...failure!.crash ? [OF_SAVED_FILES] : [],
     ...failure!.failedCall ? ["It also needs `strace`, which makes the call fail."] : [],
     ...codeBlock("sh", [script.replace(`${folder}/`, "")]),

@@ -30,6 +30,7 @@ for (const name of ["library", "sqlLibrary", "server", "sqlServer"]) {
     const store = `${pathOf("testing/stores.ts")}#${name}`;
     const report = await copyScript(store, "all-nodes-crash", copy.path);
     assertStringIncludes(report, "deno run -A reproduce/reproduce.mjs");
+    assertStringIncludes(report, "own copy of the store's file, `reproduce/store/stores.ts`");
     const { code, errors } = await runScript(copy.path);
     assertMatch(errors, /The bug: key \d+ of v1 should have/);
     assertEquals(code, 1);

@@ -21,7 +21,7 @@ import { kindOf } from "../../schedule/known_failures.ts";
 import type { StoreModule } from "../../stores/import_store.ts";
 import { faultNamed } from "../../testbed/faults/mod.ts";
 import { callFaultNamed } from "../../testbed/gate/faults.ts";
-import { causeText, harmOf, lossText } from "../report/failure.ts";
+import { causeText, harmOf, lossText, SCRIPT_FOLDER } from "../report/failure.ts";
 import type { Failure, ScenarioResult } from "../result.ts";
 import { type Calls, plainCalls, schemaOf, sqlCalls } from "./calls.ts";
 import { copyStore } from "./store_files.ts";
@@ -29,8 +29,6 @@ import { SERVER_SUPPORT } from "./server_support.ts";
 import { LIBRARY_SUPPORT, sqlSupport, SUPPORT } from "./support.ts";
 import { Transcript } from "./transcript.ts";
 
-/** The folder of the script and of the store's files, in the folder of a failure. */
-const FOLDER = "reproduce";
 const SCRIPT_FILE = "reproduce.mjs";
 const SUPPORT_FILE = "support.mjs";
 
@@ -138,11 +136,11 @@ export async function writeScript(
   { batches: isEmbedded }: Store,
 ): Promise<string | undefined> {
   const [folder, failure] = [result.folder!, result.failure!];
-  const support = join(folder, FOLDER, SUPPORT_FILE);
-  const { main, isSql } = copyStore(source, join(folder, FOLDER, "store"), support)!;
+  const support = join(folder, SCRIPT_FOLDER, SUPPORT_FILE);
+  const { main, isSql } = copyStore(source, join(folder, SCRIPT_FOLDER, "store"), support)!;
   const { name = "default" } = source;
-  const script = join(folder, FOLDER, SCRIPT_FILE);
-  const files = join(folder, FOLDER, "files");
+  const script = join(folder, SCRIPT_FOLDER, SCRIPT_FILE);
+  const files = join(folder, SCRIPT_FOLDER, "files");
   const events: HistoryEvent[] = readFileSync(join(folder, HISTORY_FILE), "utf8").trimEnd()
     .split("\n").map((line) => JSON.parse(line));
   const values = new Values(failure.workload ?? {});
@@ -169,6 +167,6 @@ export async function writeScript(
   const { stderr } = await runToEnd(process.execPath, [...flags, script], { timeout: TRIAL_MS });
   const program = process.versions.deno ? "deno" : "node";
   if (stderr.includes("The bug:")) return [program, ...flags, shellQuoted(script)].join(" ");
-  rmSync(join(folder, FOLDER), { recursive: true });
+  rmSync(join(folder, SCRIPT_FOLDER), { recursive: true });
   return undefined;
 }
