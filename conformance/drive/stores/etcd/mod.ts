@@ -40,6 +40,11 @@ const AFTER_FAILED_SYNC =
 
 const KNOWN_FAILURES = [
   { kind: "loss", after: ["fail-sync", "cut-power"], cause: AFTER_FAILED_SYNC },
+  {
+    kind: "stall",
+    after: ["fail-sync", "cut-power"],
+    cause: `${AFTER_FAILED_SYNC} The members may then commit two histories, and stop answering.`,
+  },
 ] as const;
 
 const RETRY_MS = 25;
