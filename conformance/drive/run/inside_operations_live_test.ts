@@ -82,6 +82,24 @@ Deno.test("a call that a store no longer makes is not counted as a fault", async
   assertEquals([verdict, faults], ["skipped", {}]);
 });
 
+Deno.test("a maintenance is repeated in the process in which one of its calls has failed", async () => {
+  const store = storeIn(`${LOG_FILE}#forgetfulCompaction`);
+  const [result] = await resultsOf(store, ["failed-calls-of-maintenance"]);
+  assertMatch(result!.failure!.steps.join("; "), /error-once; maintain v1 compact; crash all$/);
+});
+
+Deno.test("reads run inside a maintenance that is held", async () => {
+  const store = storeIn(`${LOG_FILE}#blindInCompaction`);
+  const [result] = await resultsOf(store, ["overlaps-of-maintenance"]);
+  assertEquals(result!.verdict, "failed");
+});
+
+Deno.test("a synchronous store has no overlap, and its trials are reported as such", async () => {
+  const [result] = await resultsOf(storeIn(`${LOG_FILE}#synchronous`), ["overlaps-of-maintenance"]);
+  assertEquals(result!.verdict, "skipped");
+  assertMatch(result!.reached!, /^(\d+) of \1 held writes, of which \1 did not happen$/);
+});
+
 Deno.test("a compaction that drops the commits made meanwhile fails under load", () =>
   assertCaught(
     storeIn(`${LOG_FILE}#racingCompaction`),

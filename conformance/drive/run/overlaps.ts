@@ -36,13 +36,22 @@ export async function overlap(
     session.connection.send("intercept-call", trap, ({ outcome }) => hasCome = outcome === "ok");
   }
   const first = attempts.perform(operation, attempts.on("c1")).finally(() => hasFirstEnded = true);
+  const performSecond = async () => {
+    const where = attempts.on("c2");
+    // A store's reads may take no lock, where its commits wait for the maintenance.
+    if (isHeld && operation.do === "maintain" && concurrent.do === "commit") {
+      await attempts.readAll(where);
+    }
+    if (!await attempts.perform(concurrent, { ...where, overlaps: true })) return;
+    // Two answers that arrive together may be seen in either order.
+    await session.pause(1);
+    hasOverlapped = !hasFirstEnded;
+  };
   const meanwhile = async () => {
     // Without a pause, the second request could overtake the first on its way to the store.
     if (!isHeld) await session.pause(Math.max(1, delayOf(at)));
     else await session.work(Infinity, () => hasCome || hasFirstEnded);
-    const second = attempts.perform(concurrent, { ...attempts.on("c2"), overlaps: true })
-      .then((hasSucceeded) => hasOverlapped = hasSucceeded && !hasFirstEnded)
-      .finally(() => hasSecondEnded = true);
+    const second = performSecond().finally(() => hasSecondEnded = true);
     if (isHeld) {
       await session.work(HOLD_MS, () => hasSecondEnded || hasFirstEnded);
       await session.ask("release", {});

@@ -38,10 +38,12 @@ function rankOf({ name }: FileCall): number {
 function trialsOf({ plan, calls }: Watched, fault: CallFault): Plan[] {
   const { before, watch: { operation } } = splitAtWatch(plan);
   const fitting = calls.filter(fault.fits).sort((a, b) => rankOf(a) - rankOf(b));
-  return inTurns(samplesOfLike(fitting)).map((at) => ({
-    ...plan,
-    steps: [...before, { do: "fail-call", operation, at, fault }, ...parseSchedule("crash all")],
-  }));
+  return inTurns(samplesOfLike(fitting)).map((at, i) => {
+    // A second maintenance may build on what the first has forgotten, or hide what it has damaged.
+    const again = operation.do === "maintain" && i % 2 === 1 ? [operation] : [];
+    const failing = { do: "fail-call", operation, at, fault } as const;
+    return { ...plan, steps: [...before, failing, ...again, ...parseSchedule("crash all")] };
+  });
 }
 
 /** Half of the trials are single errors, and the other faults share the rest. */
@@ -90,7 +92,8 @@ function failedCallsOf(
     followUps(watched, _, { seed, states = limit }) {
       const all = inTurns(rotated(watched, seed).map(trialsFor));
       // The variants of a store mostly make the same calls, and take turns at those.
-      const alike = [...Map.groupBy(all, ({ steps }) => stepText(steps.at(-2)!)).values()];
+      const failingIn = ({ steps }: Plan) => stepText(steps.find((one) => one.do === "fail-call")!);
+      const alike = [...Map.groupBy(all, failingIn).values()];
       return sampleOf(alike.map((plans, i) => plans[i % plans.length]!), states, "failed calls");
     },
   };

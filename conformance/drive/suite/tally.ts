@@ -46,6 +46,8 @@ export class Tally {
   /** The actions for which this machine could not run a plan. */
   readonly #untested = new Set<string>();
   readonly #notedCalls: CallHit[] = [];
+  /** The runs of an enumeration that have tested nothing, such as a call that did not come again. */
+  #inVain = 0;
   #commits = 0;
   #last: Run | undefined;
   #verdict: { readonly verdict: Ranked; readonly reason: string } | undefined;
@@ -83,6 +85,7 @@ export class Tally {
     if (verdict === "unknown") this.inconclusive ??= run;
     if (verdict === "violated") this.failures++;
     else if (outranks(verdict, this.#verdict?.verdict)) this.#verdict = { verdict, reason };
+    if (verdict === "skipped" && run.plan.position !== undefined) this.#inVain++;
     if (verdict !== "passed" && verdict !== "violated") return;
     this.runs++;
     const { hit } = run.calls;
@@ -109,6 +112,7 @@ export class Tally {
     const { verdict, reason } = this.#conclusion;
     const expected = [...this.#tried].map((one) => ({ ...one, happened: this.seen.has(one) }));
     const untested = hasCrashStates(this.#store) ? [] : [...this.#untested];
+    const inVain = this.#inVain > 0 ? `, of which ${this.#inVain} did not happen` : "";
     const { runsAs, plan, bucket, lacksLargeValues, variantsRead } = this.#last ?? {};
     return {
       name: this.#scenario.name,
@@ -123,7 +127,7 @@ export class Tally {
       faults: this.#faults,
       ...Object.keys(this.#variants).length > 0 && { variants: this.#variants },
       ...lacksLargeValues && { lacksLargeValues },
-      ...plan?.position && { reached: plan.position },
+      ...plan?.position && { reached: plan.position + inVain },
       ...untested.length > 0 && { untested },
       ...expected.length > 0 && { expected },
       ...this.#notedCalls.length > 0 && { notedCalls: this.#notedCalls },

@@ -15,6 +15,7 @@ import {
   rmSync,
   writeFileSync,
 } from "node:fs";
+import { writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname } from "node:path";
 import process from "node:process";
@@ -158,6 +159,44 @@ export const racingCompaction: StoreDefinition = defineStore(WITH_OLD_COPY);
 export const exclusiveCompaction: StoreDefinition = defineStore({
   ...WITH_OLD_COPY,
   backgroundMaintenance: false,
+});
+
+/** A store whose calls never overlap, because none of them waits for a promise. */
+export const synchronous: StoreDefinition = defineStore({
+  ...CORRECT,
+  maintenance: { compact: rewrite },
+});
+
+/** A store whose reads find nothing while a compaction writes its new file. */
+export const blindInCompaction: StoreDefinition = defineStore({
+  name: "log",
+  open: (dir) => ({ log: open(dir), isCompacting: false }),
+  transact(store, operations) {
+    const reads = transact(store.log, operations);
+    return store.isCompacting ? reads.map(() => []) : reads;
+  },
+  maintenance: {
+    async compact(store) {
+      store.isCompacting = true;
+      await writeFile(`${store.log.path}.index`, "");
+      store.isCompacting = false;
+    },
+  },
+});
+
+/** A store whose failed compaction forgets the entries that it has taken, so that the next one drops them. */
+export const forgetfulCompaction: StoreDefinition = defineStore({
+  name: "log",
+  open: (dir) => ({ log: open(dir), taken: 0 }),
+  transact: ({ log }, operations) => transact(log, operations),
+  maintenance: {
+    compact(store) {
+      const operations = store.log.operations.slice(store.taken);
+      store.taken = store.log.operations.length;
+      rewrite({ ...store.log, operations });
+      store.taken = 0;
+    },
+  },
 });
 
 /** A store that dies of a signal if its file cannot be opened, and hangs after any other error. */

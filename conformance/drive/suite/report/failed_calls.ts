@@ -21,7 +21,7 @@ const REACTIONS: Readonly<Record<CallHit["reaction"], string>> = {
 
 /** What the gate does not see. */
 export const UNSEEN =
-  "reads and writes of mapped memory are not seen, and io_uring is refused with ENOSYS";
+  "reads and writes of mapped memory are not seen, io_uring is refused with ENOSYS, and calls with several buffers are never short";
 
 /** A call and its answer: `read(db/000003.log) failed with EIO`. */
 export function hitText({ call, fault }: CallHit): string {
@@ -61,7 +61,7 @@ function fixFor({ call: { name, file, changes }, fault }: CallHit): string {
     return `check how many bytes the ${name} has moved, and repeat it for the rest` +
       (name === "read" ? "; only 0 bytes mean that the file ends" : "");
   }
-  if (changes && name !== "open") {
+  if (changes || name === "close") {
     return `check the result of that ${name}. After an error, acknowledge nothing that depends on ` +
       `it, and repair ${file} before using it again`;
   }

@@ -41,7 +41,7 @@ export const CALL_FAULTS: readonly CallFault[] = [
   {
     name: "no-space",
     summary: "Until the step ends, all that needs room fails with ENOSPC, and no block is free.",
-    needs: "no bad disk: a full one is enough",
+    needs: "no bad disk: a full one is enough, or for an overwrite a full one that copies on write",
     error: "ENOSPC",
     lasts: "growing",
     fits: ({ name, needsRoom }) => needsRoom || name === "statfs",

@@ -21,11 +21,16 @@ const OTHER_CHANGES = ["sync", "truncate", "unlink"];
 const MOST_CALLS = 10_000;
 
 /** The parts of a path that change from run to run, and the characters that a step cannot have. */
-const VARYING = /[0-9a-f-]{16,}|(?<=tmp|temp)\w{6,}|\d+|[^\w./@+=,-]+/gi;
+const VARYING = [
+  /[\da-f-]{16,}|(?<=tmp|temp)\w{6,}/gi,
+  // A long word with a letter after a digit is mostly a random name.
+  /(?<![a-z\d])(?=[a-z\d]{6})[a-z]*\d+[a-z][a-z\d]*/gi,
+  /\d+|[^\w./@+=,-]+/g,
+];
 
 /** A path with `*` for its numbers and its random names. */
 export function patternOf(path: string): string {
-  return path.replace(VARYING, "*").replace(/\*+/g, "*");
+  return VARYING.reduce((text, part) => text.replace(part, "*"), path).replace(/\*+/g, "*");
 }
 
 /** A call, and what happens to it. */

@@ -6,6 +6,8 @@ it("the pattern of a path has a star for each number, random name and character 
   const patterns = {
     "db/000003.log": "db/*.log",
     "log-8c910a28-5783-480d-bdd5-56e097b6984d": "log*",
+    "data.k3j9xq2mzpa.tmp": "data.*.tmp",
+    "ib_logfile0": "ib_logfile*",
     "data/.tmpXk3fQz": "data/.tmp*",
     "jetstream/$G/a (1); b": "jetstream/*G/a*b",
   };
