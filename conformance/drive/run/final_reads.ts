@@ -14,12 +14,14 @@ import { type OperatorSession, RETRY } from "./session.ts";
  * Reads every key of a volume on which no transaction is open: on the writer, and then on each node.
  *
  * @param patience How long to wait for the next successful read. Unit: milliseconds.
+ * @param revive Restarts the nodes that may have given up, if one lags. Returns whether it has.
  * @returns False if that time has passed.
  */
 export async function readAll(
   session: OperatorSession,
   volume: string,
   patience: number,
+  revive?: () => Promise<boolean>,
 ): Promise<boolean> {
   const { clients: { commits }, health, connection: { store } } = session;
   const nodeReads = new NodeReads(session, volume);
@@ -32,6 +34,7 @@ export async function readAll(
   const behind = await nodeReads.run(health.inService, isLive ? session.recovery : session.timeout);
   // During a fault, a store does not claim that the other nodes catch up.
   if (behind.length > 0 && isLive && health.outOfService.size === 0) {
+    if (await revive?.()) return await readAll(session, volume, patience);
     const error = session.clients.answers.errorOf("replica read");
     await session.giveUp({ awaited: "catch-up", volume, nodes: behind, error });
   }

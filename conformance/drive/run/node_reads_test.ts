@@ -3,7 +3,7 @@ import { describe, it } from "@std/testing/bdd";
 import { Random } from "../../../checker/mod.ts";
 import { followerStore } from "../testing/followers.ts";
 import { declarationsOf, resultOf, runOf, runOfPlan } from "../testing/stores.ts";
-import { type Hello, HELLO_DEFAULTS } from "../api/adapter.ts";
+import { type Adapter, type Hello, HELLO_DEFAULTS } from "../api/adapter.ts";
 import { SCENARIOS } from "../schedule/select.ts";
 import type { Plan } from "../schedule/plan.ts";
 import { stepText } from "../schedule/step.ts";
@@ -151,4 +151,25 @@ describe("a follower is read before a fault that lasts until its commits are dis
     assert(!await readsBeforeCrash("crash node3; heal all; delete v2"));
     assert(!await readsBeforeCrash("crash node3; delete v2", { readsOnEveryNode: false }));
   });
+});
+
+it("a follower that gives up after a disk fault is restarted, and does not count as lagging", async () => {
+  const store = followerStore({});
+  let hasGivenUp = false;
+  const adapter: Adapter = {
+    ...store,
+    "fill-disk": () => ({ outcome: "ok" }),
+    heal() {
+      hasGivenUp = true;
+      return { outcome: "ok" };
+    },
+    restart(request) {
+      hasGivenUp = false;
+      return store.restart!(request);
+    },
+    transact: (request) =>
+      hasGivenUp && request.node === "c" ? { outcome: "failed" } : store.transact(request),
+  };
+  const { history } = await runOf(adapter, "commit 2; fill-disk node3; heal all");
+  assertEquals([...history].filter(({ type }) => type === "timeout"), []);
 });

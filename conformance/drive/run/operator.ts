@@ -397,9 +397,8 @@ export class Operator {
     const bystanders = this.#hasBystander && hasFirst ? [BYSTANDER] : [];
     for (const volume of [...this.#clients.volumes, ...bystanders]) {
       const since = session.connection.now;
-      if (await readAll(session, volume, session.hasStalled ? session.timeout : session.recovery)) {
-        continue;
-      }
+      const patience = session.hasStalled ? session.timeout : session.recovery;
+      if (await readAll(session, volume, patience, () => nodes.revive(since))) continue;
       if (session.hasStalled) continue;
       // A store may still commit after a disk fault, and give up a moment later.
       if (await nodes.revive(since)) return await this.finish();
