@@ -9,6 +9,10 @@ SELECT 'store' AS polled;
 -- group
 SELECT 'zk' AS pg, 'zk1,zk2,zk3' AS members, '2/all' AS write, '2/all' AS read;
 
+-- initial
+-- The ensemble has begun empty, so an acknowledged zxid before the first one in the logs is lost.
+SELECT 0 AS lsn;
+
 -- 2/3 for the zxid 0x200000003: the epoch of the leader, and its counter.
 CREATE MACRO lsn_of(zxid) AS format('{:x}/{:x}', zxid >> 32, zxid & 4294967295);
 
