@@ -18,6 +18,7 @@ const OF_DRIVE: Examples<Step["do"]> = {
   idle: ["idle v2", "stops transactions on a volume"],
   "bulk-insert": ["bulk-insert 64", "writes 64 new keys"],
   "bulk-delete": ["bulk-delete", "deletes many keys"],
+  "outgrow-log": ["outgrow-log", "commits as much as the store's `trimsLogAfter` says"],
   read: ["read", "reads every key of `v1`"],
   "fill-bystander": [
     "fill-bystander",
@@ -48,13 +49,16 @@ const OF_DRIVE: Examples<Step["do"]> = {
   maintain: ["maintain v1 compact", "runs one maintenance operation, `all`, or the `next` in turn"],
   interrupt: [
     "during mark v1 m1 at 30% crash all",
-    "a fault begins inside an operation and is healed; the operation is repeated",
+    "a fault begins inside an operation and is healed; the operation is repeated. The moment may be a system call of the fault's node",
   ],
   intercept: [
     "during commit 1 at write 2 hold while commit 1",
     "a [fault of a request](faults.md#faults-of-requests), with a second connection in its gap; `during heal all` meets the writes of the opening",
   ],
-  watch: ["watch heal all", "notes the system calls of an operation, for the next two steps"],
+  watch: [
+    "watch heal all",
+    "notes the system calls of an operation, for the next two steps; `on node2` chooses a node",
+  ],
   "fail-call": [
     "during heal all at read(db/*.log) 2 error-once",
     "the second such call has a [fault](faults.md#faults-of-calls); one commit and reads follow",

@@ -117,6 +117,7 @@ export interface StoreBasics<Target> extends
     Hello,
     | "name"
     | "consistency"
+    | "commitsTo"
     | "survivesPowerCuts"
     | "survivesFailedCalls"
     | "backgroundMaintenance"
@@ -135,8 +136,8 @@ export interface StoreBasics<Target> extends
     | "recoverySeconds"
   > {
   /**
-   * Gives the store an empty S3 bucket for each run, and puts faults at its writes. `true` starts
-   * MinIO behind it. A function returns the command of another server.
+   * Gives the store an empty S3 bucket for each run, and puts faults at its requests. `true` starts
+   * MinIO behind it. A function returns the command of another server. See also `commitsTo`.
    */
   readonly bucket?: boolean | ((place: ServerPlace) => Command);
   /**
@@ -175,7 +176,7 @@ export interface ServerStore<State = unknown>
   extends
     StoreBasics<Cluster<NoInfer<State>>>,
     Role<NoInfer<State>>,
-    Pick<Hello, "replicas" | "fixedLeader"> {
+    Pick<Hello, "replicas" | "fixedLeader" | "trimsLogAfter"> {
   /** The main role always holds data. */
   readonly holdsData?: never;
   /** The further roles by name, such as instances without data, or a second daemon on a node. */

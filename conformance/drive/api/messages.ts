@@ -57,11 +57,24 @@ export interface Hello {
    * Default: `false`.
    */
   readonly batches?: boolean;
-  /**
-   * Only with the capability `start`: true if the store keeps its data in an S3 bucket.
-   * Default: `false`.
-   */
+  /** Only with the capability `start`: true if the store has an S3 bucket. Default: `false`. */
   readonly bucket?: boolean;
+  /**
+   * Where a commit is when it is acknowledged. With `disks`, a bucket is an archive. With
+   * `bucket`, which is the default of an embedded store that has one, no disk gets a fault.
+   * Default: `disks`.
+   */
+  readonly commitsTo?: "disks" | "bucket";
+  /**
+   * How many commits, or how many bytes of values, a member must miss to find the log trimmed,
+   * so that it catches up by a snapshot. Choose settings that make this small.
+   */
+  readonly trimsLogAfter?: {
+    /**  */
+    readonly commits?: number;
+    /**  */
+    readonly bytes?: number;
+  };
   /** True if `transact` accepts `replica`. Default: `false`. */
   readonly replicas?: boolean;
   /** True if `transact` accepts `replica` together with any of the `nodes`. Default: `false`. */
@@ -226,6 +239,8 @@ export interface NodeReport {
   readonly name: string;
   /** True if the store has changed a file on the node's disk while it was serving. */
   readonly hasWritten: boolean;
+  /** If the run can delay syncs: how many it has delayed. */
+  readonly slowSyncs?: number;
   /** Some of the files that the store has changed in temporary folders, while it was serving. */
   readonly writtenElsewhere?: readonly string[];
   /** How a server ended, such as `exit code 1`, if it did so by itself and is still down. */
@@ -570,6 +585,14 @@ export interface Requests {
     readonly node: string;
   };
   /**
+   * A fault of a node: slow disk. Each sync takes three times a client's timeout, and
+   * succeeds.
+   */
+  readonly "slow-sync": {
+    /** The name of the node. */
+    readonly node: string;
+  };
+  /**
    * Ends every fault of a killed node, and starts it. A wiped node is `ok` once the store has
    * repaired it. A node that already runs is `ok`.
    */
@@ -586,8 +609,8 @@ export interface Requests {
     readonly node: string;
   };
   /**
-   * Puts a fault at a later write to the store's bucket. It is `ok` once that write is in its
-   * gap, and `failed` if `release` comes first. The testbed answers this request.
+   * Puts a fault at a later request to the store's bucket. It is `ok` once that request is in
+   * its gap, and `failed` if `release` comes first. The testbed answers this request.
    */
   readonly intercept: {
     /**
@@ -595,22 +618,25 @@ export interface Requests {
      * keep it open, with all that it has cached, until the process that holds it dies.
      */
     readonly connection?: string;
-    /** The number of the write, among those that the fault can meet. */
+    /** The number of the request, among those that the fault can meet. */
     readonly write: number;
     /**
      * `lose-answer`: The write is applied, and answered with 500. `drop`: The write is not
      * applied, and answered with 500. `hold`: The write arrives late. `conflict`: The
      * conditional write is not applied, and answered with 409. `die`: The write is applied, and
-     * the client is killed before the answer.
+     * the client is killed before the answer. `fail-read`: The read or the listing is answered
+     * with 500.
      */
     readonly fault: string;
   };
   /**
-   * Watches the system calls on the files of a store's one node, and puts a fault at one of
-   * them. It is `ok` once that call has come, and `failed` if `release` comes first. `reset`
-   * announces it among the faults. The testbed answers this request.
+   * Watches the system calls on the files of a node, and puts a fault at one of them. It is
+   * `ok` once that call has come, and `failed` if `release` comes first. `reset` announces it
+   * among the faults. The testbed answers this request.
    */
   readonly "intercept-call": {
+    /** The name of the node. Default: the first. */
+    readonly node?: string;
     /** Without a call, the calls are only watched. */
     readonly call?: CallPoint;
     /**
@@ -676,6 +702,8 @@ export const HELLO_DEFAULTS: Required<Omit<Hello, "name" | "nodes" | "fixedLeade
   jobs: 1,
   batches: false,
   bucket: false,
+  commitsTo: "disks",
+  trimsLogAfter: {},
   replicas: false,
   readsOnEveryNode: false,
   connections: false,

@@ -28,6 +28,7 @@ const OF_SERVERS = [
   "fixedLeader",
   "replicas",
   "readsOnEveryNode",
+  "trimsLogAfter",
 ] as const;
 
 /** The fields of a hello that an embedded store does not declare. */
@@ -85,6 +86,7 @@ export function mistakeInDefinition(definition: unknown): string | undefined {
   }
   const lonely = NEEDS.find(([one, other]) => store[one] && !store[other]);
   if (lonely !== undefined) return `\`${lonely[0]}\` needs \`${lonely[1]}\``;
+  if (store["commitsTo"] === "bucket" && !store["bucket"]) return "`commitsTo` needs a `bucket`";
   const { maintenance = {} } = store;
   if (isFunction(maintenance) || !Object.values(Object(maintenance)).every(isFunction)) {
     return "`maintenance` maps names to functions, as in { compact: (db) => db.compact() }";

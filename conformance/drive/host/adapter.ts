@@ -7,6 +7,7 @@
 import { inspect } from "node:util";
 import { sleep } from "../../cli/processes.ts";
 import { callFaultNamed, HOLD } from "../testbed/gate/faults.ts";
+import type { Gate } from "../testbed/gate/gate.ts";
 import { Trap } from "../testbed/gate/trap.ts";
 import { requestFaultNamed } from "../testbed/faults/of_requests.ts";
 import type { ObjectStorage } from "../testbed/s3/storage.ts";
@@ -125,6 +126,7 @@ async function helloOf(store: ServerStore, options: TestbedOptions): Promise<Hel
     canRepair: store.repair !== undefined,
     claimsWipes: declared.tolerates.wiped !== "none",
     hasBucket: Boolean(store.bucket),
+    usesDisks: store.commitsTo !== "bucket",
     canClose: store.close !== undefined,
   }, options);
   const actions = ["writer", "failover", ...ON_VOLUMES, "events"] as const;
@@ -181,8 +183,8 @@ class Driver {
   #testbed: Promise<Testbed> | undefined;
   /** Present from the first run of a store with a bucket. */
   #objects: ObjectStorage | undefined;
-  /** The trap of the last `intercept-call`. */
-  #trap: Trap | undefined;
+  /** The trap of the `intercept-call` that has not been released, and its gate. */
+  #trapped: { readonly trap: Trap; readonly gate: Gate } | undefined;
   /** The node that was last seen as the writer. */
   #writer: TestbedNode | undefined;
   #isLooking = false;
@@ -321,20 +323,23 @@ class Driver {
     return { outcome: isInGap ? "ok" : "failed" };
   }
 
-  interceptCall({ call, fault = HOLD }: Requests["intercept-call"]): Promise<Reply> {
-    const { dir, machine: { gate } } = this.cluster.nodes[0]!;
+  interceptCall({ node, call, fault = HOLD }: Requests["intercept-call"]): Promise<Reply> {
+    const { cluster } = this;
+    const { dir, machine: { gate } } = node ? cluster.named(node) : cluster.nodes[0]!;
     if (gate === undefined) throw new AdapterError("intercept-call must be announced by `reset`");
-    this.#trap = new Trap(dir, call && { call, fault: callFaultNamed(fault) ?? HOLD });
-    gate.keeper = this.#trap;
-    return this.#trap.met;
+    const trap = new Trap(dir, call && { call, fault: callFaultNamed(fault) ?? HOLD });
+    this.#trapped = { trap, gate };
+    gate.keeper = trap;
+    return trap.met;
   }
 
   release(): Reply {
-    const { gate } = this.cluster.nodes[0]!.machine;
     this.#objects?.proxy.release();
-    if (gate?.keeper === undefined) return { outcome: "ok" };
+    if (this.#trapped === undefined) return { outcome: "ok" };
+    const { trap, gate } = this.#trapped;
+    this.#trapped = undefined;
     gate.keeper = undefined;
-    return { outcome: "ok", calls: this.#trap!.release() };
+    return { outcome: "ok", calls: trap.release() };
   }
 
   /** Creates the store's tables. */

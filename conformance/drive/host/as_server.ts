@@ -37,6 +37,7 @@ export function asServer(embedded: EmbeddedStore<unknown>, commandOf: CommandOf)
     .map((verb) => [verb, withKindsOf(store[verb], forward(verb))]);
   const operations = Object.keys(store.maintenance ?? {});
   return {
+    commitsTo: store.bucket ? "bucket" : "disks",
     ...store,
     ...Object.fromEntries(actions),
     [IS_EMBEDDED]: true,

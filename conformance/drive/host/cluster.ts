@@ -122,7 +122,8 @@ export class TestbedCluster implements Cluster {
     const kind = diskKindFor(testbed, cluster.#faults, (slot ?? record ?? image) !== undefined);
     await cluster.#addNodes(image ? EMPTY : store.setUp ? SET_UP : TEMPLATE, kind);
     cluster.nodes[0]!.machine.recording = record;
-    if (faults.includes("intercept-call")) cluster.nodes[0]!.machine.gate = await testbed.gate();
+    const hasGates = faults.includes("intercept-call");
+    for (const { machine } of hasGates ? cluster.nodes : []) machine.gate = await testbed.gate();
     cluster.#needsEvidence = image === undefined;
     return cluster;
   }
@@ -248,6 +249,7 @@ export class TestbedCluster implements Cluster {
     return {
       machine: node.machine,
       peers: new Map(others.map(({ name, host }) => [name, host])),
+      timeout: 1000 * (this.#store.timeoutSeconds ?? HELLO_DEFAULTS.timeoutSeconds),
       kill: () => node.kill(),
       start: () => node.start(),
       close: () => node.close(this.#recoveryMs, () => this.#store.close!(node, this)),

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { SEVERAL_NODES } from "../api/adapter.ts";
 import { type Fault, FAULTS, requestOf } from "../testbed/faults/mod.ts";
 import { whyNoGate } from "../testbed/gate/gate.ts";
 import { missingFeatures, type TestbedOptions } from "../testbed/testbed.ts";
@@ -17,24 +18,28 @@ export interface DeclaredFaults {
   readonly untestable: Readonly<Record<string, string>>;
 }
 
-const IN_BUCKET = "the store keeps its data in a bucket";
+const IN_BUCKET = "the store commits to its bucket";
 const CLAIM_WITHOUT_REPAIR = "the store claims `tolerates.wiped`, and needs `repair` to test that";
+
+/** What decides which faults a store can have. */
+type Traits = Readonly<
+  Record<"canRepair" | "claimsWipes" | "hasBucket" | "usesDisks" | "canClose", boolean>
+>;
 
 /** Sorts the faults for a store with a number of nodes. */
 export async function declareFaults(
   nodes: number,
-  { canRepair, claimsWipes, hasBucket, canClose }: Readonly<
-    Record<"canRepair" | "claimsWipes" | "hasBucket" | "canClose", boolean>
-  >,
+  { canRepair, claimsWipes, hasBucket, usesDisks, canClose }: Traits,
   options: TestbedOptions,
 ): Promise<DeclaredFaults> {
-  const missing = missingFeatures(options);
+  const gate = usesDisks ? await whyNoGate(options.launcher) : undefined;
+  const missing = { ...missingFeatures(options), gate };
   const capabilities = new Set<string>();
   const unavailable: Record<string, string> = {};
   const untestable: Record<string, string> = {};
   for (const fault of FAULTS) {
     const request = requestOf(fault);
-    const ofStore = hasBucket && fault.isOnDisk
+    const ofStore = !usesDisks && fault.isOnDisk
       ? IN_BUCKET
       : fault.isClean && !canClose
       ? "the store has no `close`"
@@ -47,13 +52,13 @@ export async function declareFaults(
   }
   if (hasBucket) capabilities.add("intercept").add("release");
   else unavailable["intercept"] = "the store has no `bucket`";
-  if (nodes > 1 || hasBucket) {
-    unavailable["load"] = hasBucket ? IN_BUCKET : "the store has several nodes";
-    unavailable["intercept-call"] = unavailable["load"];
-  } else {
-    capabilities.add("load").add("intercept-call").add("release");
-    const lack = await whyNoGate(options.launcher);
-    if (lack !== undefined) untestable["intercept-call"] = lack;
+  if (usesDisks) capabilities.add("intercept-call").add("release");
+  else unavailable["intercept-call"] = IN_BUCKET;
+  if (gate !== undefined) untestable["intercept-call"] = gate;
+  if (nodes > 1) unavailable["load"] = SEVERAL_NODES;
+  else if (hasBucket) unavailable["load"] = "a crash state would lack the state of the bucket";
+  else {
+    capabilities.add("load");
     if (options.whyNoStrace) untestable["load"] = options.whyNoStrace;
   }
   return { capabilities: [...capabilities], unavailable, untestable };
@@ -64,7 +69,7 @@ function needsRepair({ effect }: Fault): boolean {
 }
 
 function whyUnavailable(fault: Fault, nodes: number, survivesWipes: boolean) {
-  if (nodes === 1 && (needsRepair(fault) || fault.needs === "network")) {
+  if (nodes === 1 && (needsRepair(fault) || fault.needs === "network" || fault.needs === "gate")) {
     return "the store has one node";
   }
   return needsRepair(fault) && !survivesWipes ? "the store has no `repair`" : undefined;

@@ -124,6 +124,7 @@ export class NodeRecord {
       log: this.lastLines(),
       ...firstError && { firstError },
       cuts: this.#machine.cuts,
+      ...this.#machine.gate && { slowSyncs: this.#machine.gate.slowSyncs },
     };
   }
 

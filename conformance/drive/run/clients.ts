@@ -70,6 +70,8 @@ export class Clients {
   /** When each volume last acknowledged a commit. Unit: milliseconds. */
   readonly lastCommitAt = new Map<string, number>();
 
+  /** The size of the values that all volumes have acknowledged. Unit: bytes. */
+  writtenBytes = 0;
   /** The number of active clients per volume. */
   active: number;
   /** True if the clients may begin any number of transactions. */
@@ -122,6 +124,11 @@ export class Clients {
   /** The volumes that clients use. */
   get volumes(): string[] {
     return [...this.#clients.keys()];
+  }
+
+  /** How many transactions with a write all volumes have acknowledged. */
+  get totalCommits(): number {
+    return this.commits.values().reduce((sum, count) => sum + count, 0);
   }
 
   /** Does a volume exist, even if it is in the middle of a backtrack? */
@@ -316,6 +323,9 @@ export class Clients {
     const line = this.record({ ...eventOf("ok", process, request, value), ...isNamed && { node } });
     if (operations.some(isWrite)) {
       this.commits.set(volume, (this.commits.get(volume) ?? 0) + 1);
+      for (const [, , value, text] of operations) {
+        this.writtenBytes += `${text ?? value ?? ""}`.length;
+      }
       this.lastCommitAt.set(volume, this.#connection.now);
       this.#newestCommit = Math.max(this.#newestCommit, transaction.line);
       this.#onCommit(transaction.line);

@@ -7,6 +7,7 @@ import type { FileCall, Reply } from "../api/adapter.ts";
 import { NO_ANSWER } from "../host/timeout.ts";
 import type { CallingStep, FailedCall, Watch } from "../schedule/step.ts";
 import { crash } from "../testbed/faults/crash.ts";
+import { awaitCatchUp } from "./catch_up.ts";
 import { type Miss, unsupported } from "./miss.ts";
 import type { SingleAttempts } from "./single_attempts.ts";
 
@@ -61,9 +62,12 @@ async function perform(step: CallingStep, attempts: SingleAttempts): Promise<Out
 
 /** Takes a step, and records its system calls in `log`. No call fails, so the step counts as missed. */
 export async function watch(step: Watch, attempts: SingleAttempts, log: CallLog): Promise<Miss> {
-  attempts.session.connection.send("intercept-call", {}, () => {});
+  const { session, nodes } = attempts;
+  const [node] = step.on ? await nodes.select(step.on) : [];
+  session.connection.send("intercept-call", { ...node && { node } }, () => {});
   await perform(step.operation, attempts);
-  log.watched = (await attempts.session.ask("release", {})).calls!;
+  if (node !== undefined) await awaitCatchUp(session);
+  log.watched = (await session.ask("release", {})).calls!;
   return unsupported("the store makes no such call on its files");
 }
 

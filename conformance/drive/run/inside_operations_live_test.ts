@@ -76,6 +76,13 @@ Deno.test("failed calls that are cut off after the watching run are unfinished, 
   assertEquals(verdicts, ["unfinished"]);
 });
 
+Deno.test("a store that does not start behind the gate skips its failed calls, and the suite goes on", async () => {
+  const only = ["failed-calls-sample", "all-nodes-crash"];
+  const [calls, crash] = await resultsOf(storeIn(`${LOG_FILE}#withoutGate`), only);
+  assertEquals([calls!.verdict, crash!.verdict], ["skipped", "passed"]);
+  assertMatch(calls!.reason!, /may need io_uring/);
+});
+
 Deno.test("a call that a store no longer makes is not counted as a fault", async () => {
   const schedule = "commit 1; during commit 1 at write(gone) 1 error-once";
   const { verdict, faults } = await resultOnTestbed(storeIn(SEGMENTS), schedule);

@@ -38,7 +38,7 @@ export async function intercept(
     return isHit;
   };
   const [isHit] = await Promise.all([meanwhile(), performing]);
-  if (!isHit) return unsupported(`the store made no write ${write} of that kind`);
+  if (!isHit) return unsupported(`the store made no ${fault.meets} number ${write}`);
   session.count(fault.name);
   return await nodes.heal(nodes.layout.all);
 }

@@ -5,6 +5,7 @@
  * @module
  */
 import type { ConnectionStep, Interruption, StepOperation } from "../schedule/step.ts";
+import { interruptAtCall } from "./catch_up.ts";
 import type { Miss } from "./miss.ts";
 import type { Nodes } from "./nodes.ts";
 import type { OperatorSession } from "./session.ts";
@@ -89,6 +90,9 @@ export class Interruptions {
    */
   async interrupt({ operation, at, by }: Interruption, perform: Perform) {
     const session = this.#session;
+    if (typeof at === "object") {
+      return await interruptAtCall(at, by, perform, { session, nodes: this.#nodes });
+    }
     const { connection, clients } = session;
     const delay = this.delayOf(operation, at);
     this.#unfinished = undefined;

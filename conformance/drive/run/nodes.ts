@@ -127,12 +127,17 @@ export class Nodes {
     return this.#harmedWriter === undefined ? [] : [this.#harmedWriter];
   }
 
-  /** Injects a fault into those of the named nodes that can have it. */
-  async harm(fault: Fault, named: readonly string[]): Promise<Miss | undefined> {
+  /**
+   * Injects a fault into those of the named nodes that can have it.
+   *
+   * @param running A node that is known to run, even if its restart has not been answered.
+   */
+  async harm(fault: Fault, named: readonly string[], running?: string): Promise<Miss | undefined> {
     const health = this.#health;
     const { storage } = this.layout;
     // A node that is being restarted counts as faulty, and may be killed again.
-    const mayBeRunning = (node: string) => fault.effect === "death" && !health.dead.has(node);
+    const mayBeRunning = (node: string) =>
+      node === running || fault.effect === "death" && !health.dead.has(node);
     const nodes = named.filter((node) =>
       admits(health, node, fault) || mayBeRunning(node) && health.isBusy(node)
     );
@@ -160,11 +165,14 @@ export class Nodes {
     const others = this.layout.all.filter((node) => !nodes.includes(node));
     const seed = this.#seed + this.#session.clients.history.length;
     const details = fault.fieldsFor?.({ others, seed });
-    const { effect } = fault;
+    const { effect, effectOnWriter } = fault;
+    const writer = effectOnWriter && await this.writer();
+    const effectOn = (node: string) =>
+      writer && writer !== node ? effect : effectOnWriter ?? effect;
     this.hasHadFault ||= nodes.length > 0;
-    const replies = await this.#session.actAtOnce(
-      nodes.map((node) => ({ f: requestOf(fault), fields: { node, ...details }, effect })),
-    );
+    const replies = await this.#session.actAtOnce(nodes.map((node) => (
+      { f: requestOf(fault), fields: { node, ...details }, effect: effectOn(node) }
+    )));
     return replies.map(missOf).find(Boolean);
   }
 

@@ -19,6 +19,7 @@ import type {
 import { whyUnsupported } from "../schedule/support.ts";
 import type { AdapterConnection } from "../protocol/connection.ts";
 import { fillBystander, sendInBulk } from "./bulk.ts";
+import { outgrowLog } from "./catch_up.ts";
 import { Clients } from "./clients.ts";
 import { awaitCommits, NO_INSTANCE, outlast } from "./commits.ts";
 import type { CpuShare } from "./concurrent_runs.ts";
@@ -175,6 +176,8 @@ export class Operator {
         await this.session.drain();
         await readAll(this.session, FIRST_VOLUME, this.session.patience);
         return undefined;
+      case "outgrow-log":
+        return await outgrowLog(this.session, this.nodes);
       case "fill-bystander":
         if (this.#hasBystander) return impossible("the bystander is filled");
         this.#hasBystander = true;

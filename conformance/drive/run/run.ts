@@ -193,7 +193,7 @@ export class Run {
       line: this.history.length,
       happened: new Map(happened),
       misses: [...misses],
-      commits: clients.commits.values().reduce((sum, count) => sum + count, 0),
+      commits: clients.totalCommits,
       exercised: mechanismsOf(this.#operator, evidence),
     });
   }
@@ -295,7 +295,7 @@ export class Run {
     if (this.#operator.hasRestored) {
       this.exercised = [...new Set([...this.exercised, "backtrack" as const])];
     }
-    this.commits = clients.commits.values().reduce((sum, count) => sum + count, 0);
+    this.commits = clients.totalCommits;
     this.lacksLargeValues = !connection.can("tick") && !clients.workload.values.isPadded;
     if (this.#options.wantsEvents) this.protocol = await monitored(connection);
     if (!connection.can("inspect")) return;
@@ -323,12 +323,13 @@ export class Run {
     const { brokenShape } = this.#operator;
     const isBroken = brokenShape && !this.answers.hasShapeWorked(brokenShape.operations);
     if (isClean && isBroken) return brokenShapeText(brokenShape);
-    if (this.bucket !== undefined) {
-      return this.commits > 0 && !this.bucket.hasWritten ? UNUSED_BUCKET : undefined;
+    if (this.#operator.session.connection.store.commitsTo === "bucket") {
+      return this.commits > 0 && !this.bucket?.hasWritten ? UNUSED_BUCKET : undefined;
     }
     const hadDiskFault = this.recording !== undefined ||
       faultsIn(this.plan.steps).some(({ name, isOnDisk }) => isOnDisk && this.happened.has(name));
-    return this.commits > 0 ? unusedDisksText(this.nodes, isClean && hadDiskFault) : undefined;
+    if (this.commits === 0) return undefined;
+    return unusedDisksText(this.nodes, isClean && hadDiskFault, this.bucket);
   }
 
   #suspectsOf(rule: InvariantReport): readonly Mechanism[] {

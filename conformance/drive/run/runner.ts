@@ -15,6 +15,8 @@ import { Journal } from "./journal.ts";
 import { tryPadding } from "./padding.ts";
 import { Run } from "./run.ts";
 import { chained, chainFrom } from "../schedule/chains.ts";
+import { needsGate } from "../schedule/step.ts";
+import { NOT_BEHIND_GATE } from "../schedule/support.ts";
 import { MAX_VALUE_SIZE, type Plan } from "../schedule/plan.ts";
 import { AdapterConnection, type Target } from "../protocol/connection.ts";
 
@@ -60,6 +62,9 @@ export interface Chain {
   /** True once one of the plans has violated a rule on its own. */
   isExplained: boolean;
 }
+
+/** The store works, but not while its system calls are intercepted. */
+export class NotBehindGate extends Error {}
 
 /** One instance of an adapter. `scenario` names the runs in errors and in saved folders. */
 export class Runner implements AsyncDisposable {
@@ -265,10 +270,24 @@ export class Runner implements AsyncDisposable {
         const kept = await this.keep(scenario, run, `${scenario}-${plan.seed}-unfinished`);
         if (kept) throw new Interrupted(`${error.message}, with the unchecked history in ${kept}`);
       }
-      throw error instanceof AdapterError
-        ? await this.#keepUnfinished(scenario, run, error)
-        : error;
+      if (!(error instanceof AdapterError)) throw error;
+      if (run.history.length === 0 && plan.steps.some(needsGate)) {
+        await this.#blameGate(scenario, plan);
+      }
+      throw await this.#keepUnfinished(scenario, run, error);
     }
+  }
+
+  /**
+   * Finds out why a store has not started behind the gate.
+   *
+   * @throws {NotBehindGate} If the store starts without the gate.
+   * @throws {AdapterError} If the store does not start at all.
+   */
+  async #blameGate(scenario: string, plan: Plan): Promise<never> {
+    await this.#restartAdapter();
+    await this.#execute(scenario, { ...plan, steps: [], lacksRestart: true });
+    throw new NotBehindGate(NOT_BEHIND_GATE);
   }
 
   /**

@@ -5,7 +5,7 @@
  * @module
  */
 import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
-import type { ListOperation, NodeReport } from "../api/adapter.ts";
+import type { BucketReport, ListOperation, NodeReport } from "../api/adapter.ts";
 import { invocationOf } from "./workload/values.ts";
 import type { Completion } from "./clients.ts";
 import { awaitCommits } from "./commits.ts";
@@ -102,15 +102,19 @@ export function brokenShapeText({ operations, error }: BrokenShape): string {
 export function unusedDisksText(
   nodes: readonly NodeReport[],
   hasPassedDiskFault: boolean,
+  bucket: BucketReport | undefined,
 ): string | undefined {
   if (nodes.length === 0 || nodes.some(({ hasWritten }) => hasWritten)) return undefined;
   const [elsewhere] = nodes.flatMap(({ writtenElsewhere = [] }) => writtenElsewhere);
   if (elsewhere === undefined && !hasPassedDiskFault) return undefined;
   const where = elsewhere === undefined ? "" : `; it wrote to ${elsewhere}`;
-  return `acknowledged commits, but wrote nothing to any node's disk${where}\n` +
-    "  faults reach only `dir`, the folder that each node is given: keep the store's data there";
+  const advice = bucket?.hasWritten
+    ? 'if all its data is in its bucket, declare `commitsTo: "bucket"`'
+    : "faults reach only `dir`, the folder that each node is given: keep the store's data there";
+  return `acknowledged commits, but wrote nothing to any node's disk${where}\n  ${advice}`;
 }
 
-/** The advice for a store with a bucket that it does not use. It completes "the adapter ...". */
+/** The advice for a store that does not commit to its bucket. It completes "the adapter ...". */
 export const UNUSED_BUCKET = "acknowledged commits, but wrote nothing to its bucket\n" +
-  "  faults reach only the bucket and the endpoint that each connection is given: use both";
+  "  faults reach only the bucket and the endpoint that each connection is given: use both\n" +
+  '  if the bucket is an archive, declare `commitsTo: "disks"`';

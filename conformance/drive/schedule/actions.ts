@@ -31,6 +31,7 @@ export const ACTIONS: readonly Action[] = [
   { name: "remove-member", title: "change of members", group: "members" },
   { name: "add-member", title: "change of members", group: "members" },
   { name: "interrupt", title: "interrupted operation", group: "interruptions" },
+  { name: "outgrow-log", title: "trimmed log", group: "catch-up" },
 ];
 
 /** The requests that only one mechanism or group makes, by the word that selects it. */
@@ -41,7 +42,7 @@ const OF_MECHANISM: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** The actions that are no requests of their own, and so no capabilities. */
-const WITHOUT_REQUEST = [...CALL_FAULTS.map(({ name }) => name), "overlap"];
+const WITHOUT_REQUEST = [...CALL_FAULTS.map(({ name }) => name), "overlap", "outgrow-log"];
 
 /** A store that does not declare the actions of some groups, so that no schedule has them. */
 export function withoutGroups(store: Store, groups: readonly string[], reason: string): Store {

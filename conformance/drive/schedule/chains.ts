@@ -18,19 +18,19 @@ const MOST_KEYS = 128;
 
 /** Marks, clones and the bystander stay, and a later story could not use their names. */
 function leavesVolumesAsTheyAre(step: Step): boolean {
-  if (isCompound(step) || step.do === "fill-bystander") return false;
+  if (isCompound(step) || step.do === "fill-bystander" || step.do === "outgrow-log") return false;
   if (step.do === "bulk-insert") return step.count <= MOST_KEYS;
   return !("volume" in step) || step.do === "maintain";
 }
 
 /**
  * Can a plan be part of a chain? Its faults must end with it, and must not need the slow disks that
- * can fail a sync. It must not begin a known failure, which would excuse the later stories.
+ * can fail a sync, nor the gate. It must not begin a known failure, which would excuse the later stories.
  */
 export function fitsInChain(plan: Plan, store: Store): boolean {
   const { steps, seconds, isRecorded } = plan;
   const lasts = faultsIn(steps).some(({ effect, needs }) =>
-    effect === "damage" || effect === "rollback" || needs === "strict"
+    effect === "damage" || effect === "rollback" || needs === "strict" || needs === "gate"
   );
   const beginsKnown = store.knownFailures.some((known) =>
     hasChain(plan, { ...known, after: known.after.slice(0, 1) })

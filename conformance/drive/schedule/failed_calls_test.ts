@@ -7,11 +7,20 @@ import { diskStore } from "../testing/stores.ts";
 import { samplesOfLike } from "./points.ts";
 import { selectScenarios } from "./select.ts";
 
+const ONE_NODE = {
+  nodes: [{ name: "a", az: "a" }],
+  tolerates: { down: "none", wiped: "none" },
+} as const;
+
 const failed = () => ({ outcome: "failed" }) as const;
 
 /** The report on a store that has the requests of the gate, for one story and the failed calls. */
 async function reportOn(hello: Partial<Hello>) {
-  const store = { ...diskStore({}, hello), "intercept-call": failed, release: failed };
+  const store = {
+    ...diskStore({}, { ...ONE_NODE, ...hello }),
+    "intercept-call": failed,
+    release: failed,
+  };
   const scenarios = selectScenarios(["all-nodes-crash", "failed-calls-sample"]);
   return driveReport(scenarios, await runScenarios(store, scenarios, { seed: 1 }), "drive");
 }

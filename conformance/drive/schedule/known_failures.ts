@@ -24,7 +24,8 @@ export function kindOf(rule: string): FailureKind {
 }
 
 const OPERATIONS =
-  "mark expire backtrack clone delete maintain failover remove-member add-member use overlap";
+  "mark expire backtrack clone delete maintain failover remove-member add-member use overlap " +
+  "outgrow-log";
 
 /** The links that a chain can have. One such as `maintain:compact` or `mark:full` names one kind. */
 function linksFor({ maintenance, kinds }: Pick<Store, "maintenance" | "kinds">): string[] {

@@ -5,7 +5,7 @@
  * @module
  */
 import { Random } from "../../../checker/mod.ts";
-import { type Fault, FAULTS } from "../testbed/faults/mod.ts";
+import { DRAWN_FAULTS, type Fault } from "../testbed/faults/mod.ts";
 import type { Store } from "../api/adapter.ts";
 import {
   hasVirtualTime,
@@ -204,7 +204,7 @@ function under({ name, title, effect }: Fault): Scenario {
   };
 }
 
-const SUDDEN = FAULTS.filter(({ isClean }) => !isClean);
+const SUDDEN = DRAWN_FAULTS.filter(({ isClean }) => !isClean);
 const DEATHS = SUDDEN.filter(({ effect }) => effect === "death");
 const STANDING = SUDDEN.filter(({ effect }) => !["none", "damage", "rollback"].includes(effect));
 

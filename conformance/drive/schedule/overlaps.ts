@@ -11,7 +11,13 @@ import { inTurns, rotated, sampleOf, samplesOfLike, splitAtWatch, whyNoWatch } f
 import type { Mechanism, Scenario, Watched } from "./scenario.ts";
 import { type ConnectionStep, type Schedule, type Step, stepText } from "./step.ts";
 import { parseSchedule, parseStep } from "./step_grammar.ts";
-import { GATE, supportedSteps, TAKES_TURNS, whyUnavailable, whyUnsupported } from "./support.ts";
+import {
+  supportedSteps,
+  TAKES_TURNS,
+  whyNoGateAlone,
+  whyUnavailable,
+  whyUnsupported,
+} from "./support.ts";
 
 /** An operation, and the steps that make what it acts on. */
 interface Operation {
@@ -100,7 +106,7 @@ function overlapsOf(
     plans(store, { seed, states = limit }) {
       const firsts = operationsOf(store, 1)
         .filter((first) => first.step.do === verb && pairsAt(first, 0, store).length > 0);
-      const reason = whyUnavailable(GATE, store) ?? whyUnavailable("overlap", store) ??
+      const reason = whyNoGateAlone(store) ?? whyUnavailable("overlap", store) ??
         (verb === "commit" ? undefined : whyUnavailable(verb, store));
       if (reason !== undefined || firsts.length === 0) return reason ?? TAKES_TURNS;
       const together = inTurns(

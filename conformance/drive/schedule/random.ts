@@ -6,7 +6,7 @@
  */
 import { crc32 } from "node:zlib";
 import { Random } from "../../../checker/mod.ts";
-import { FAULTS } from "../testbed/faults/mod.ts";
+import { DRAWN_FAULTS } from "../testbed/faults/mod.ts";
 import type { Store } from "../api/adapter.ts";
 import * as templates from "./templates.ts";
 import { drawValues, pick, type StepTemplate } from "./templates.ts";
@@ -44,7 +44,7 @@ function topic(
   return { name, mechanism, subject, about, templates };
 }
 
-const [NODE_FAULTS, ...OTHER_FAULTS] = [...Map.groupBy(FAULTS, ({ group }) => group)].map(
+const [NODE_FAULTS, ...OTHER_FAULTS] = [...Map.groupBy(DRAWN_FAULTS, ({ group }) => group)].map(
   ([group, all]) => {
     const faults = all.filter(({ effect }) => effect !== "none");
     const isOnOneDisk = faults.every(({ effect, isOnDisk }) =>

@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertNotEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { diskStore, resultOf, rulesOf, runOfPlan } from "../testing/stores.ts";
-import { FAULTS } from "../testbed/faults/mod.ts";
+import { DRAWN_FAULTS } from "../testbed/faults/mod.ts";
 import { type Hello, NEEDS_ROOT } from "../api/adapter.ts";
 import { Suite, type SuiteOptions } from "../suite/suite.ts";
 import { NodeLayout } from "./node_sets.ts";
@@ -64,7 +64,7 @@ describe("randomly generated schedules contain only steps that the store under t
       all.filter((one) => !some.includes(one)).sort();
     const every = await faultsOf({});
     const lacking = ["close", "isolate", "pause", "relaunch", "revert-disk", "snapshot-disk"];
-    assertEquals(without(FAULTS.map(({ name }) => name), every), lacking);
+    assertEquals(without(DRAWN_FAULTS.map(({ name }) => name), every), lacking);
     const claimed = await faultsOf({ survivesPowerCuts: false }, { damageFiles: false });
     assertEquals(without(every, claimed), ["cut-power", "damage", "fail-sync"]);
     const chosen = await faultsOf({}, { skip: ["disk-faults"] });

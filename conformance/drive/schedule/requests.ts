@@ -1,9 +1,9 @@
 /**
- * The scenarios that put each fault of a request at each write of each operation to object storage.
+ * The scenarios that put each fault of a request at each request of each operation to object storage.
  *
  * @module
  */
-import { REQUEST_FAULTS } from "../testbed/faults/of_requests.ts";
+import { REQUEST_FAULTS, type RequestFault } from "../testbed/faults/of_requests.ts";
 import type { Store } from "../api/adapter.ts";
 import type { Plan } from "./plan.ts";
 import type { Mechanism, Scenario } from "./scenario.ts";
@@ -20,6 +20,11 @@ const START = "clients 0; use c2; commit 1; use c1; commit 1; mark v1 m1; commit
 /** An operation whose writes meet the faults, and what a second connection does in the gap. */
 type Pair = readonly [operation: string, concurrent?: string];
 
+/** A store that commits to its bucket reads it all the time, and each read would be a run. */
+function faultsFor({ commitsTo }: Store): RequestFault[] {
+  return REQUEST_FAULTS.filter(({ meets }) => meets !== "read" || commitsTo === "disks");
+}
+
 function requestsOf(
   subject: string,
   mechanism: Mechanism,
@@ -28,19 +33,20 @@ function requestsOf(
 ): Scenario {
   return {
     name: `requests-of-${subject}`,
-    summary: `Each fault of a request to object storage, at each write of the store's ${subject}.`,
+    summary:
+      `Each fault of a request to object storage, at each request of the store's ${subject}.`,
     mechanisms: [mechanism],
     about: REQUEST_FAULTS.map(({ name }) => name),
     plans(store, { seed }) {
-      const reasons = pairsFor(store).map((pair) =>
-        whyUnsupported(parseSchedule(pair.join(";")), store)
-      );
-      const pairs = pairsFor(store).filter((_, i) => reasons[i] === undefined);
+      const all = pairsFor(store);
+      const reasons = all.map((pair) => whyUnsupported(stepsOf(pair), store));
+      const pairs = all.filter((_, i) => reasons[i] === undefined);
+      const without = subject === "commits" ? ON_DISKS : "the store has no `maintenance`";
       const reason = whyUnavailable(REQUEST_FAULTS[0]!.name, store) ??
-        (pairs.length === 0 ? reasons[0] ?? "the store has no `maintenance`" : undefined);
+        (pairs.length === 0 ? reasons[0] ?? without : undefined);
       if (reason !== undefined) return reason;
       const first = supportedSteps(parseSchedule(start), store);
-      return REQUEST_FAULTS.flatMap(({ name }) =>
+      return faultsFor(store).flatMap(({ name }) =>
         pairs.flatMap((pair) =>
           familyOf(name, pair, store).map((plan) => (
             { ...plan, seed, steps: [...first, ...plan.steps] }
@@ -60,7 +66,7 @@ function familyOf(
   const meanwhile = connections && concurrent ? ` while ${concurrent}` : "";
   const family = `${fault} ${operation} ${meanwhile}`;
   const [step] = parseSchedule(`during ${operation} at write 1 ${fault}${meanwhile}`);
-  const before = parseSchedule(operation === RESTART ? "commit 1; crash all" : "");
+  const before = parseSchedule(BEFORE[operation] ?? "");
   return Array.from(
     { length: MOST_WRITES },
     (_, i) => ({ family, steps: [...before, { ...step as Interception, write: i + 1 }] }),
@@ -69,19 +75,36 @@ function familyOf(
 
 const COMMIT = "commit 1";
 const RESTART = "heal all";
+const REPAIR = "heal losable2";
+
+/** The steps that an operation needs directly before it. */
+const BEFORE: Readonly<Record<string, string>> = {
+  [RESTART]: "commit 1; crash all",
+  [REPAIR]: "wipe losable2",
+};
+
+const stepsOf = (pair: Pair) => parseSchedule([BEFORE[pair[0]], ...pair].join(";"));
+
+const ON_DISKS = "the store commits to its disks";
+
+/** Leaves out the pairs whose fault is in a commit, if commits make no request. */
+const ifInBucket = ({ commitsTo }: Store, pairs: readonly Pair[]) =>
+  commitsTo === "bucket" ? pairs : [];
+
 const BACKTRACK = "backtrack v1 m1";
 const maintenanceOf = ({ maintenance }: Store) => maintenance.map((name) => `maintain v1 ${name}`);
 
-/** Leaves out the pairs that differ only in their concurrent step, if the store has one connection. */
-const ifShared = ({ connections }: Store, pairs: readonly Pair[]) => connections ? pairs : [];
+/** Also leaves out the pairs that differ only in their concurrent step, if the store has one connection. */
+const ifShared = (store: Store, pairs: readonly Pair[]) =>
+  store.connections ? ifInBucket(store, pairs) : [];
 
 export const REQUEST_SCENARIOS: readonly Scenario[] = [
-  requestsOf("commits", "ordered commit", () => [[COMMIT, COMMIT]]),
+  requestsOf("commits", "ordered commit", (store) => ifInBucket(store, [[COMMIT, COMMIT]])),
   requestsOf(
     "opening",
     "ordered commit",
-    () => [[RESTART], [COMMIT, COMMIT]],
-    "clients 0; commit 2; crash all; heal all",
+    (store) => [[RESTART], ...ifInBucket(store, [[COMMIT, COMMIT]])],
+    "clients 0; commit 2; maintain v1 next; crash all; heal all",
   ),
   requestsOf("marks", "backtrack", () => [["mark v1 m2", COMMIT]]),
   requestsOf(
@@ -95,5 +118,11 @@ export const REQUEST_SCENARIOS: readonly Scenario[] = [
     "ordered commit",
     (store) =>
       maintenanceOf(store).flatMap((one) => [[one, COMMIT], ...ifShared(store, [[COMMIT, one]])]),
+  ),
+  requestsOf(
+    "repairs",
+    "quorum writes",
+    () => [[REPAIR]],
+    "clients 0; commit 5; mark v1 m1; maintain v1 all; commit 2",
   ),
 ];

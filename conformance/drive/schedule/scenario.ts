@@ -8,7 +8,8 @@ import type { RuleName, Tolerance } from "../../../spec/history/mod.ts";
 import type { FileCall, Store } from "../api/adapter.ts";
 import { NodeLayout } from "./node_sets.ts";
 import type { Plan } from "./plan.ts";
-import { actionsIn, type Schedule } from "./step.ts";
+import { whyNoWatch } from "./points.ts";
+import { actionsIn, needsGate, type Schedule } from "./step.ts";
 import { parseSchedule } from "./step_grammar.ts";
 import { supportedSteps, whyUnsupported } from "./support.ts";
 
@@ -93,8 +94,6 @@ export interface StoryOptions extends
     Scenario,
     "triggers" | "triesEachVariant" | "needsNewStore" | "coveredBy" | "needsOverlap"
   > {
-  /** The steps before the story's own, of which a store takes those that it can. */
-  readonly begins?: string;
   /** What the store must claim. */
   readonly needs?: keyof typeof WITHOUT;
   /** The nodes that the store must claim to commit without. */
@@ -103,29 +102,34 @@ export interface StoryOptions extends
   readonly seeds?: number;
 }
 
-/** Makes a scenario with a fixed schedule, whose steps are separated by semicolons. */
+/**
+ * Makes a scenario with a fixed schedule, whose steps are separated by semicolons. A step that ends with
+ * `?` is left out for a store that cannot take it.
+ */
 export function story(
   name: string,
   mechanisms: readonly Mechanism[],
   summary: string,
   steps: string,
-  { needs, down = "none", seeds = 1, begins = "", ...settings }: StoryOptions = {},
+  { needs, down = "none", seeds = 1, ...settings }: StoryOptions = {},
 ): Scenario {
-  const script = parseSchedule(steps);
+  const script = parseSchedule(steps.replaceAll("?", ""));
+  const required = parseSchedule(steps.replace(/[^;]*\?/g, ""));
   return {
     name,
     summary,
     mechanisms,
     script,
-    about: actionsIn(script),
+    about: actionsIn(required),
     ...settings,
     plans(store, { seed }) {
       const unclaimed = needs !== undefined && !store[needs] ? WITHOUT[needs] : undefined;
-      const reason = whyUnsupported(script, store) ?? unclaimed ??
-        whyNoMechanism(store, mechanisms) ?? whyNotTolerated(store, down);
+      const reason = whyUnsupported(required, store) ?? unclaimed ??
+        whyNoMechanism(store, mechanisms) ?? whyNotTolerated(store, down) ??
+        (script.some(needsGate) ? whyNoWatch(store) : undefined);
       if (reason !== undefined) return reason;
       const length = hasVirtualTime(store) ? seeds : 1;
-      const steps = [...supportedSteps(parseSchedule(begins), store), ...script];
+      const steps = supportedSteps(script, store);
       return Array.from({ length }, (_, nth) => ({ seed: seed + SEED_STRIDE * nth, steps }));
     },
   };

@@ -5,6 +5,7 @@
  */
 import { unknownName, UsageError } from "../../cli/command.ts";
 import { ACTIONS } from "./actions.ts";
+import { CATCH_UP } from "./catch_up.ts";
 import { CRASH_STATES } from "./crash_states.ts";
 import { FAILED_CALLS } from "./failed_calls.ts";
 import { MATRIX } from "./matrix.ts";
@@ -20,6 +21,7 @@ import { ON_DISKS } from "./stories/disks.ts";
 import { WITH_MAINTENANCE } from "./stories/maintenance.ts";
 import { OF_MECHANISMS } from "./stories/mechanisms.ts";
 import { WITH_MEMBER_CHANGES } from "./stories/members.ts";
+import { AFTER_OVERTAKES } from "./stories/overtakes.ts";
 import { OF_RACES } from "./stories/races.ts";
 
 /**
@@ -61,6 +63,8 @@ const FAMILIES: readonly Scenario[] = [
   ...WITH_MAINTENANCE,
   ...OF_MECHANISMS,
   ...OF_RACES,
+  ...AFTER_OVERTAKES,
+  ...CATCH_UP,
   ...AGEING,
   ...CRASH_STATES,
   ...OVERLAPS,

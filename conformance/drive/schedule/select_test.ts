@@ -21,7 +21,10 @@ describe("`drive --only` selects scenarios by name, by mechanism or by kind of f
       namesOf("disk-faults"),
       matching(/^disk-full|^sync-fails|full-disk|failed-sync|disk-faults|fill-disk|fail-sync/),
     );
-    assertEquals(namesOf("interruptions"), matching(/^(crash|power-cut)-during|interruptions/));
+    assertEquals(
+      namesOf("interruptions"),
+      matching(/^(crash|power-cut)-during|interruptions|^catch-up-at/),
+    );
     assertEquals(namesOf("damaged-files"), matching(/damage/));
   });
 

@@ -15,7 +15,7 @@ import { type NodeSet, nodeSetText } from "./node_sets.ts";
 export type LoadStep =
   | { readonly do: "commit" | "wait" | "clients" | "bulk-insert"; readonly count: number }
   | { readonly do: "outlast" | "cross-reads" | "stay-reading" | "full-load" | "bulk-delete" }
-  | { readonly do: "read" | "fill-bystander" }
+  | { readonly do: "read" | "fill-bystander" | "outgrow-log" }
   | { readonly do: "client-on"; readonly on: NodeSet }
   | { readonly do: "idle"; readonly volume: string };
 
@@ -51,20 +51,23 @@ export interface Injection {
 export interface Interruption {
   readonly do: "interrupt";
   readonly operation: StepOperation;
-  /** When the fault begins. Unit: percent of the time that the operation last took in the run. */
-  readonly at: number;
+  /**
+   * When the fault begins: at a percentage of the time that the operation last took in the run, or at a
+   * system call of the fault's first node, which waits meanwhile.
+   */
+  readonly at: number | CallPoint;
   readonly by: Injection;
 }
 
 /** What one connection does in one request. */
 export type ConnectionStep = { readonly do: "commit"; readonly count: 1 } | VolumeOperation;
 
-/** An operation with a fault at one of its writes to object storage. */
+/** An operation with a fault at one of its requests to object storage. */
 export interface Interception {
   readonly do: "intercept";
   /** A `heal` stands for the writes with which a store opens. */
   readonly operation: ConnectionStep | { readonly do: "heal"; readonly on: NodeSet };
-  /** The number of the write, from 1, among those that the fault can meet. */
+  /** The number of the request, from 1, among those that the fault can meet. */
   readonly write: number;
   readonly fault: RequestFault;
   /** What a second connection does while the write is in its gap. It then reads every key. */
@@ -78,6 +81,8 @@ export type CallingStep = Interception["operation"] | { readonly do: "read" };
 export interface Watch {
   readonly do: "watch";
   readonly operation: CallingStep;
+  /** For a store of several nodes: the first of these is watched, until a while after the step. */
+  readonly on?: NodeSet;
 }
 
 /** A step with a fault at one of its system calls. One commit and reads follow, each tried once. */
@@ -118,15 +123,14 @@ export function stepText(step: Step): string {
     case "inject":
       return `${step.fault.name} ${nodeSetText(step.on)}`;
     case "interrupt":
-      return `during ${stepText(step.operation)} at ${step.at}% ${stepText(step.by)}`;
+      return `during ${stepText(step.operation)} at ${pointText(step.at)} ${stepText(step.by)}`;
     case "intercept": {
       const meanwhile = step.concurrent ? ` while ${stepText(step.concurrent)}` : "";
-      return `during ${
-        stepText(step.operation)
-      } at write ${step.write} ${step.fault.name}${meanwhile}`;
+      const point = `${step.fault.meets === "read" ? "read" : "write"} ${step.write}`;
+      return `during ${stepText(step.operation)} at ${point} ${step.fault.name}${meanwhile}`;
     }
     case "watch":
-      return `watch ${stepText(step.operation)}`;
+      return `watch ${stepText(step.operation)}${step.on ? ` on ${nodeSetText(step.on)}` : ""}`;
     case "fail-call":
       return `during ${stepText(step.operation)} at ${pointText(step.at)} ${step.fault.name}`;
     case "overlap":
@@ -176,6 +180,7 @@ export function isCompound(step: Step): step is CompoundStep {
 
 /** Does a step need the store's programs to run behind the gate? */
 export function needsGate(step: Step): boolean {
+  if (step.do === "inject") return step.fault.needs === "gate";
   return step.do === "watch" || "at" in step && typeof step.at === "object";
 }
 

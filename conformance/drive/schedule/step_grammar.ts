@@ -13,14 +13,14 @@ import type { Schedule, Step } from "./step.ts";
 const FAULT_NAMES = FAULTS.map(({ name }) => `"${name}"`).sort().reverse();
 
 const GRAMMAR = `Schedule {
-  Step      = "during" Operation "at" number "%" Injection  -- interrupt
-            | "during" (Act | Opening) "at" "write" ordinal requestFault Concurrent? -- intercept
+  Step      = "during" Operation "at" (Moment | CallPoint) Injection -- interrupt
+            | "during" (Act | Opening) "at" ("write" | "read") ordinal requestFault Concurrent? -- intercept
             | "during" Calling "at" CallPoint callFault     -- failCall
             | "during" Act "at" (Moment | CallPoint) Act    -- overlap
-            | "watch" Calling                               -- watch
+            | "watch" Calling Place?                        -- watch
             | ("commit" | "wait" | "clients" | "bulk-insert") number -- count
             | ("outlast" | "cross-reads" | "stay-reading" | "full-load" | "bulk-delete"
-                | "next-story" | "fill-bystander")          -- word
+                | "next-story" | "fill-bystander" | "outgrow-log") -- word
             | Read
             | "client-on" set                               -- client
             | "idle" volume                                 -- idle
@@ -32,6 +32,7 @@ const GRAMMAR = `Schedule {
   Act       = "commit" "1"                                  -- commit
             | OnVolume
   Opening   = "heal" set
+  Place     = "on" set
   Read      = "read"
   Calling   = Act | Opening | Read
   CallPoint = name "(" path ")" ordinal
@@ -71,7 +72,7 @@ const value = (node: Node) => node["value"]();
 function createParser() {
   const rules = grammar(GRAMMAR);
   const semantics: Semantics = rules.createSemantics().addOperation("value", {
-    Step_interrupt: (_during, operation, _at, at, _percent, by) => (
+    Step_interrupt: (_during, operation, _at, at, by) => (
       { do: "interrupt", operation: value(operation), at: value(at), by: value(by) }
     ),
     Step_intercept: (
@@ -100,7 +101,10 @@ function createParser() {
     Step_overlap: (_during, operation, _at, at, concurrent) => (
       { do: "overlap", operation: value(operation), at: value(at), concurrent: value(concurrent) }
     ),
-    Step_watch: (_, operation) => ({ do: "watch", operation: value(operation) }),
+    Step_watch: (_, operation, { children: [place] }) => (
+      { do: "watch", operation: value(operation), ...place && { on: value(place) } }
+    ),
+    Place: (_, on) => value(on),
     CallPoint: (name, _open, path, _close, number) => (
       { name: text(name), path: text(path), number: value(number) }
     ),

@@ -7,7 +7,7 @@ import { Health, losesData } from "../../../spec/history/mod.ts";
 import { type Fault, faultNamed, requestOf } from "../testbed/faults/mod.ts";
 import { callFaultNamed } from "../testbed/gate/faults.ts";
 import { requestFaultNamed } from "../testbed/faults/of_requests.ts";
-import type { Store } from "../api/adapter.ts";
+import { SEVERAL_NODES, type Store } from "../api/adapter.ts";
 import { NodeLayout, type NodeSet } from "./node_sets.ts";
 import type { Plan } from "./plan.ts";
 import {
@@ -29,6 +29,10 @@ const NO_WRITER = "the store has no `writer`, so no fault can aim at its writer"
 /** Why two operations cannot overlap. */
 export const TAKES_TURNS = "the store's calls take turns, because it has no `connections`";
 
+/** Why a store's system calls cannot be intercepted, although the machine allows that. */
+export const NOT_BEHIND_GATE =
+  "the store does not start while its system calls are intercepted: it may need io_uring or AIO";
+
 /** The request that all steps at system calls need. */
 export const GATE = "intercept-call";
 
@@ -37,6 +41,12 @@ function whyNoRequest(request: string, store: Store): string | undefined {
   const isOfTestbed = ["load", "intercept", GATE].includes(request);
   return store.unavailable[request] ??
     (isOfTestbed ? "the store is not on the testbed" : `the adapter has no ${request}`);
+}
+
+/** Why the calls of a store of one node cannot be intercepted, if they cannot. */
+export function whyNoGateAlone(store: Store): string | undefined {
+  const isAlone = new NodeLayout(store).all.length === 1;
+  return whyNoRequest(GATE, store) ?? (isAlone ? undefined : SEVERAL_NODES);
 }
 
 /** Why a store cannot have a fault or take an operation at all, if it cannot. */
@@ -49,10 +59,15 @@ export function whyUnavailable(action: string, store: Store): string | undefined
   if (requestFaultNamed(action) !== undefined) return whyNoRequest("intercept", store);
   if (callFaultNamed(action) !== undefined) {
     const unclaimed = store.survivesFailedCalls ? undefined : NO_CLAIM_ON_CALLS;
-    return store.unavailable[action] ?? unclaimed ?? whyNoRequest(GATE, store);
+    return store.unavailable[action] ?? unclaimed ?? whyNoGateAlone(store);
   }
   if (action === "overlap") return store.unavailable[action];
   if (action === "interrupt") return undefined;
+  if (action === "outgrow-log") {
+    const isDeclared = Object.keys(store.trimsLogAfter).length > 0;
+    return store.unavailable[action] ??
+      (isDeclared ? undefined : "the store has no `trimsLogAfter`");
+  }
   if (action === "use") return store.connections ? undefined : "the adapter has no connections";
   // A removed node is wiped before it is added again.
   if (action !== "remove-member") return whyNoRequest(action, store);
@@ -109,12 +124,12 @@ function whyUnsupportedAlone(step: Step, store: Store): string | undefined {
       return whyUnavailable(step.fault.name, store) ??
         (step.concurrent && whyUnavailable("use", store));
     case "watch":
-      return whyNoRequest(GATE, store);
+      return step.on ? whyNoRequest(GATE, store) : whyNoGateAlone(store);
     case "fail-call":
       return whyUnavailable(step.fault.name, store);
     case "overlap":
       return whyUnavailable(step.do, store) ?? whyNoOverlap(step, store) ??
-        (needsGate(step) ? whyNoRequest(GATE, store) : undefined);
+        (needsGate(step) ? whyNoGateAlone(store) : undefined);
     case "fill-bystander":
       return store.bystander ? undefined : "the store has no `bystander`";
     case "remove-member":
@@ -132,6 +147,7 @@ function whyUnsupportedAlone(step: Step, store: Store): string | undefined {
     case "backtrack":
     case "clone":
       return whyUnavailable(step.do, store) ?? whyNoKind(step, store);
+    case "outgrow-log":
     case "add-member":
     case "failover":
     case "expire":
@@ -146,7 +162,9 @@ function whyUnsupportedAlone(step: Step, store: Store): string | undefined {
 /** Why a store cannot take all of some steps, if it cannot. The answer is the same on every machine. */
 export function whyUnsupported(steps: Schedule, store: Store): string | undefined {
   const parts = steps.flatMap(partsOf);
-  return parts.values().map((step) => whyUnsupportedAlone(step, store)).find(Boolean);
+  const holdsCall = steps.some((step) => step.do === "interrupt" && needsGate(step));
+  return parts.values().map((step) => whyUnsupportedAlone(step, store)).find(Boolean) ??
+    (holdsCall ? whyNoRequest(GATE, store) : undefined);
 }
 
 /** Those of some steps that a store can take. */

@@ -5,7 +5,7 @@
  */
 import { losesData } from "../../../spec/history/mod.ts";
 import type { Random } from "../../../checker/mod.ts";
-import { type Fault, FAULTS } from "../testbed/faults/mod.ts";
+import { DRAWN_FAULTS, type Fault } from "../testbed/faults/mod.ts";
 import { nodeSetText } from "./node_sets.ts";
 import type { ScheduleState } from "./state.ts";
 
@@ -123,7 +123,7 @@ export function templatesOf(fault: Fault): StepTemplate[] {
 }
 
 /** The faults that keep all synced data, and take a node out of service. */
-const OUTAGES = FAULTS.filter(({ effect, isClean }) =>
+const OUTAGES = DRAWN_FAULTS.filter(({ effect, isClean }) =>
   effect !== "none" && !losesData(effect) && !isClean
 );
 
@@ -158,7 +158,7 @@ export const MAINTENANCE: readonly StepTemplate[] = [
   (v) => `${MARK(v)}; ${COMMIT(v)}; ${MAINTAIN(v)}; ${BACKTRACK(v)}`,
   (v) => `${CLONE(v)}; ${COMMIT(v)}; ${MAINTAIN(v)}`,
   (v) => `clients 0; ${MAINTAIN(v)}; cut-power all; heal all; clients ${v.count}`,
-  ...FAULTS.filter(({ effect }) => effect === "disk").map(({ name }): StepTemplate => (v) =>
+  ...DRAWN_FAULTS.filter(({ effect }) => effect === "disk").map(({ name }): StepTemplate => (v) =>
     `${name} all; ${MAINTAIN(v)}; heal all`
   ),
 ];

@@ -28,7 +28,7 @@ describe("scenarios check a store at the consistency level that it declares", ()
     const { results } = await runScenarios(store, once, options);
     const others = results.filter(({ verdict, reason }) =>
       verdict !== "passed" && reason !== "the store is not on the testbed" &&
-      !reason?.startsWith("covered by")
+      reason !== "the store has no `trimsLogAfter`" && !reason?.startsWith("covered by")
     );
     assertEquals(
       others.map(({ name, reason, failure }) => [name, reason ?? failure?.rules]).sort(),
@@ -45,6 +45,8 @@ describe("scenarios check a store at the consistency level that it declares", ()
         ["disk-full-then-close", "the adapter has no shut-down"],
         ["disk-full-through-a-restart", "the adapter has no relaunch"],
         ["sync-fails-through-a-restart", "the adapter has no relaunch"],
+        ["slow-disk-is-hidden", "the adapter has no slow-sync"],
+        ["slow-disk-of-the-writer", "the adapter has no slow-sync"],
         ["older-disk-returns-at-once", NO_OLDER_DISKS],
         ["older-disk-meets-a-lagging-node", NO_OLDER_DISKS],
         ["random-older-disks", NO_OLDER_DISKS],

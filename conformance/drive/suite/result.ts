@@ -7,6 +7,7 @@ import type { FileReport } from "../../check/report/report.ts";
 import type { CrashCause } from "../crash_states/cause.ts";
 import type { BucketReport, KnownFailure, NodeReport } from "../api/adapter.ts";
 import type { CallHit } from "../run/failed_calls.ts";
+import type { Slowdown } from "../run/slowdown.ts";
 import type { Plan } from "../schedule/plan.ts";
 import type { Mechanism } from "../schedule/scenario.ts";
 import type { Recurrence, ShrunkSchedule } from "../schedule/shrink.ts";
@@ -129,6 +130,12 @@ export interface ScenarioResult {
   readonly replays?: Recurrence;
   /** What the S3 server gets wrong, if the store has a bucket. */
   readonly serverFlaws?: readonly string[];
+  /** True if the store has written to its bucket in a counted run. */
+  readonly hasUsedBucket?: true;
+  /** If the store has `events`: the number of checks of each invariant of the protocol. */
+  readonly protocolChecks?: Readonly<Record<string, number>>;
+  /** What a slow node has done to the commits, if a run has had one. */
+  readonly slowdown?: Slowdown;
   /** Whose rights the store had, if the adapter can tell. */
   readonly runsAs?: string;
   /** The names of the variants that the store's file has read so far, if the adapter can tell. */

@@ -8,7 +8,7 @@ import { type Io, PLAIN_PAGE } from "../../cli/terminal.ts";
 import { type JobResult, openShard, shardPlaceOf, type ShardValues } from "../../cli/shards.ts";
 import { failureLines } from "./report/failure.ts";
 import type { DriveReport } from "./report/report.ts";
-import { scenarioLine, unreadVariantsText } from "./report/text.ts";
+import { scenarioLine, unusedText } from "./report/text.ts";
 import type { ScenarioResult } from "./result.ts";
 import { ACTIONS } from "../schedule/actions.ts";
 import { type Scenario, SEED_STRIDE } from "../schedule/scenario.ts";
@@ -57,7 +57,7 @@ export async function openPart(
       const results = [
         ...report.scenarios.map((one) => resultOf(one, replayOf, values["allow-unknown"])),
         ...unfinishedIn(report),
-        ...values["allow-unknown"] ? [] : unreadVariantsIn(report),
+        ...values["allow-unknown"] ? [] : unusedIn(report),
       ].map((one) => ({ ...one, job: `${one.job} (seed ${seed})` }));
       await shard?.save(results, io);
       return results;
@@ -94,8 +94,8 @@ function resultOf(scenario: ScenarioResult, replayOf: ReplayOf, allowUnknown = f
   };
 }
 
-function unreadVariantsIn(report: DriveReport): JobResult[] {
-  return unreadVariantsText(report).map((text) => ({ job: "variants", verdict: "unknown", text }));
+function unusedIn(report: DriveReport): JobResult[] {
+  return unusedText(report).map((text) => ({ job: "declarations", verdict: "unknown", text }));
 }
 
 /** The scenarios that have not ended, and the adapter's error if that was the cause. */

@@ -18,7 +18,13 @@ import { decisiveRules, type Failure, type ScenarioResult } from "./result.ts";
 import { gistOf } from "../run/answers.ts";
 import { ConcurrentRuns } from "../run/concurrent_runs.ts";
 import type { Run } from "../run/run.ts";
-import { type Group, Runner, type RunnerOptions, type SharedRun } from "../run/runner.ts";
+import {
+  type Group,
+  NotBehindGate,
+  Runner,
+  type RunnerOptions,
+  type SharedRun,
+} from "../run/runner.ts";
 import { withoutGroups } from "../schedule/actions.ts";
 import {
   brokenChains,
@@ -180,14 +186,10 @@ export class Suite implements AsyncDisposable {
   ): Promise<ScenarioResult> {
     this.#onPartial = onPartial;
     const tally = new Tally(scenario, this.store);
-    if (typeof plans === "string") {
-      return {
-        ...tally.result,
-        mechanisms: scenario.mechanisms,
-        verdict: "skipped",
-        reason: plans,
-      };
-    }
+    const skipped = (reason: string): ScenarioResult => (
+      { ...tally.result, mechanisms: scenario.mechanisms, verdict: "skipped", reason }
+    );
+    if (typeof plans === "string") return skipped(plans);
     const untestable = plans.filter((plan) => untestableIn(plan, this.store).length > 0);
     for (const plan of untestable) tally.addUntested(plan);
     const runnable = plans.filter((plan) => !untestable.includes(plan));
@@ -195,6 +197,7 @@ export class Suite implements AsyncDisposable {
       ? openSaved(tally.result, scenario.opens, runnable[0]!, this.#crashOptions(scenario))
       : this.#runAll(scenario, this.#allTrials(scenario, runnable, later, tally), tally);
     const result = await testing.catch(async (error) => {
+      if (error instanceof NotBehindGate) return skipped(error.message);
       if (error instanceof Interrupted) {
         onPartial?.(unfinished(await this.#conclude(scenario, tally)));
       }

@@ -7,6 +7,7 @@ import type { KnownFailure, Store } from "../api/adapter.ts";
 import type { ScenarioResult } from "./result.ts";
 import type { CallHit } from "../run/failed_calls.ts";
 import type { Run } from "../run/run.ts";
+import { type Slowdown, slowdownIn } from "../run/slowdown.ts";
 import { hasChain } from "../schedule/known_failures.ts";
 import type { Plan } from "../schedule/plan.ts";
 import type { Mechanism, Scenario } from "../schedule/scenario.ts";
@@ -48,6 +49,9 @@ export class Tally {
   readonly #notedCalls: CallHit[] = [];
   /** The runs of an enumeration that have tested nothing, such as a call that did not come again. */
   #inVain = 0;
+  #protocolChecks: Record<string, number> | undefined;
+  #hasUsedBucket = false;
+  #slowdown: Slowdown | undefined;
   #commits = 0;
   #last: Run | undefined;
   #verdict: { readonly verdict: Ranked; readonly reason: string } | undefined;
@@ -90,6 +94,12 @@ export class Tally {
     this.runs++;
     const { hit } = run.calls;
     if (hit !== undefined && NOTED.includes(hit.reaction)) this.#notedCalls.push(hit);
+    this.#hasUsedBucket ||= run.bucket?.hasWritten ?? false;
+    for (const { id, checks } of run.protocol?.report.invariants ?? []) {
+      this.#protocolChecks ??= {};
+      this.#protocolChecks[id] = (this.#protocolChecks[id] ?? 0) + checks;
+    }
+    this.#slowdown ??= slowdownIn(run.history);
     this.#commits += run.commits;
     for (const [action, count] of run.happened) {
       this.#faults[action] = (this.#faults[action] ?? 0) + count;
@@ -132,6 +142,9 @@ export class Tally {
       ...expected.length > 0 && { expected },
       ...this.#notedCalls.length > 0 && { notedCalls: this.#notedCalls },
       ...bucket && { serverFlaws: bucket.flaws },
+      ...this.#hasUsedBucket && { hasUsedBucket: true },
+      ...this.#protocolChecks && { protocolChecks: this.#protocolChecks },
+      ...this.#slowdown && { slowdown: this.#slowdown },
       ...runsAs && { runsAs },
       ...variantsRead && { variantsRead },
     };

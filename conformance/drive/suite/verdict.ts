@@ -10,6 +10,8 @@ import { isRefusal } from "../run/miss.ts";
 import type { MissedStep } from "../run/operator.ts";
 import { NO_OVERLAP } from "../run/overlaps.ts";
 import type { Run } from "../run/run.ts";
+import { NO_SYNC } from "../run/slowdown.ts";
+import { slowSync } from "../testbed/faults/slow_sync.ts";
 import { type FailureKind, hasChain, kindOf } from "../schedule/known_failures.ts";
 import { hasMechanism, type Mechanism, MECHANISMS, type Scenario } from "../schedule/scenario.ts";
 import { isInsideOperation } from "../schedule/points.ts";
@@ -95,6 +97,8 @@ export function verdictOf(scenario: Scenario, run: Run, store: Store): RunVerdic
   if (scenario.needsOverlap && !run.happened.has("overlap")) {
     return { verdict: "skipped", reason: NO_OVERLAP };
   }
+  const hasMetNoSync = run.nodes.length > 0 && run.nodes.every(({ slowSyncs }) => slowSyncs === 0);
+  if (about.includes(slowSync.name) && hasMetNoSync) return { verdict: "skipped", reason: NO_SYNC };
   if (!isIdle) return { verdict: "passed" };
   return { ...unknown(`no run has had any of: ${about.join(", ")}`, run), verdict: "idle" };
 }

@@ -37,8 +37,8 @@ const MAX_KEPT = 2 ** 27;
 /** The largest contents that are copied after every power cut. Unit: bytes. */
 const MAX_AFTER_CUT = 2 ** 22;
 
-/** What a fault may need of a machine: a network of its own, or a kind of disk. */
-export type Feature = "network" | "loop" | "strict";
+/** What a fault may need of a machine: a network of its own, a kind of disk, or a gate. */
+export type Feature = "network" | "loop" | "strict" | "gate";
 
 /** The parts of a machine. */
 export interface MachineParts {
@@ -111,6 +111,7 @@ export class Machine {
   /** Has the machine a feature in this run? */
   has(feature: Feature): boolean {
     if (feature === "network") return this.network !== undefined;
+    if (feature === "gate") return this.gate !== undefined;
     return this.disk.kind === "strict" || this.disk.kind === feature;
   }
 

@@ -55,8 +55,10 @@ const PORTS = 10;
 /** The number of the machine for the S3 server, which outlasts the runs. Nodes have lower numbers. */
 const SERVICE = 200;
 
-/** For each feature, what this system needs for it; undefined if the testbed has the feature. */
-export function missingFeatures(options: TestbedOptions): Record<Feature, string | undefined> {
+/** For each feature that needs privileges, what this system needs for it, if it lacks anything. */
+export function missingFeatures(
+  options: TestbedOptions,
+): Partial<Record<Feature, string | undefined>> {
   const { isolation, fileSystem, isRoot } = options;
   // Root that lacks a feature of the kernel is in a container, where `sudo` would not help.
   const lacking = (feature: string) =>

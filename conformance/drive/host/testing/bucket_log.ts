@@ -20,17 +20,22 @@ interface Entry {
   readonly lists: Readonly<Record<number, readonly number[]>>;
 }
 
+/** A client that repeats no request. */
+export function clientOf({ variables }: Bucket): AwsClient {
+  const { AWS_ACCESS_KEY_ID: accessKeyId = "", AWS_SECRET_ACCESS_KEY: secretAccessKey = "" } =
+    variables;
+  return new AwsClient({ accessKeyId, secretAccessKey, service: "s3", retries: 0 });
+}
+
 class Log {
   readonly #client: AwsClient;
   readonly #url: string;
   #length = 0;
   #last: Entry = { id: "", lists: {} };
 
-  constructor({ name, endpoint, variables }: Bucket, readonly bug?: Bug) {
-    const { AWS_ACCESS_KEY_ID: accessKeyId = "", AWS_SECRET_ACCESS_KEY: secretAccessKey = "" } =
-      variables;
-    this.#client = new AwsClient({ accessKeyId, secretAccessKey, service: "s3", retries: 0 });
-    this.#url = `${endpoint}/${name}`;
+  constructor(bucket: Bucket, readonly bug?: Bug) {
+    this.#client = clientOf(bucket);
+    this.#url = `${bucket.endpoint}/${bucket.name}`;
   }
 
   async #get(key: string): Promise<Entry | undefined> {

@@ -22,6 +22,7 @@ import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ListOperation } from "../../api/adapter.ts";
 import { defineStore, type StoreDefinition } from "../../api/define_store.ts";
+import { IS_GATED } from "../../testbed/gate/words.ts";
 
 interface Log {
   readonly path: string;
@@ -37,7 +38,8 @@ function sync(path: string): void {
   closeSync(file);
 }
 
-function open(dir: string): Log {
+/** Opens the file of a folder, and reads its operations. */
+export function openLogFile(dir: string): Log {
   const path = `${dir}/log`;
   appendFileSync(path, "");
   sync(path);
@@ -46,7 +48,8 @@ function open(dir: string): Log {
   return { path, operations: lines.flatMap((line) => JSON.parse(line)) };
 }
 
-function transact(log: Log, operations: readonly ListOperation[], flush = true): number[][] {
+/** Runs operations, and appends them to the file. */
+export function transact(log: Log, operations: readonly ListOperation[], flush = true): number[][] {
   appendFileSync(log.path, `${JSON.stringify(operations)}\n`, { flush });
   const reads = [];
   for (const operation of operations) {
@@ -66,12 +69,15 @@ function rewrite({ path, operations }: Log): void {
 
 const CORRECT = {
   name: "log",
-  open,
+  open: openLogFile,
   transact: (log: Log, operations: readonly ListOperation[]) => transact(log, operations),
 };
 
 /** Keeps its file in the temporary folder, in place of the folder that it is given. */
-export const fixedPath: StoreDefinition = defineStore({ ...CORRECT, open: () => open(tmpdir()) });
+export const fixedPath: StoreDefinition = defineStore({
+  ...CORRECT,
+  open: () => openLogFile(tmpdir()),
+});
 
 /** Throws in every transaction with two appends. */
 export const withoutBatches: StoreDefinition = defineStore({
@@ -111,7 +117,11 @@ export const unreadable: StoreDefinition = defineStore({
   timeoutSeconds: 0.25,
   recoverySeconds: 3,
   variants: { color: ["red", "green"] },
-  open: (dir, _, { color }) => ({ log: open(dir), isOld: open(dir).operations.length > 0, color }),
+  open: (dir, _, { color }) => ({
+    log: openLogFile(dir),
+    isOld: openLogFile(dir).operations.length > 0,
+    color,
+  }),
   transact({ log, isOld }, operations) {
     if (isOld) throw new Error("the file is malformed");
     return transact(log, operations);
@@ -170,7 +180,7 @@ export const synchronous: StoreDefinition = defineStore({
 /** A store whose reads find nothing while a compaction writes its new file. */
 export const blindInCompaction: StoreDefinition = defineStore({
   name: "log",
-  open: (dir) => ({ log: open(dir), isCompacting: false }),
+  open: (dir) => ({ log: openLogFile(dir), isCompacting: false }),
   transact(store, operations) {
     const reads = transact(store.log, operations);
     return store.isCompacting ? reads.map(() => []) : reads;
@@ -187,7 +197,7 @@ export const blindInCompaction: StoreDefinition = defineStore({
 /** A store whose failed compaction forgets the entries that it has taken, so that the next one drops them. */
 export const forgetfulCompaction: StoreDefinition = defineStore({
   name: "log",
-  open: (dir) => ({ log: open(dir), taken: 0 }),
+  open: (dir) => ({ log: openLogFile(dir), taken: 0 }),
   transact: ({ log }, operations) => transact(log, operations),
   maintenance: {
     compact(store) {
@@ -206,11 +216,21 @@ export const fragile: StoreDefinition = defineStore({
   recoverySeconds: 3,
   open(dir) {
     try {
-      return open(dir);
+      return openLogFile(dir);
     } catch (error) {
       if ((error as Error).message.includes("/log")) process.kill(process.pid, "SIGKILL");
       return new Promise<Log>(() => {});
     }
+  },
+});
+
+/** A correct store that does not start under a seccomp filter of the gate, as one that needs io_uring. */
+export const withoutGate: StoreDefinition = defineStore({
+  ...CORRECT,
+  recoverySeconds: 2,
+  open(dir) {
+    if (process.env[IS_GATED] !== undefined) process.exit(2);
+    return openLogFile(dir);
   },
 });
 
@@ -219,7 +239,7 @@ export const slowToRecover: StoreDefinition = defineStore({
   ...CORRECT,
   timeoutSeconds: 0.25,
   async open(dir) {
-    const log = open(dir);
+    const log = openLogFile(dir);
     if (log.operations.length > 0) await sleep(700);
     return log;
   },
@@ -234,7 +254,7 @@ export const makingRoom: StoreDefinition = defineStore({
     } catch {
       writeFileSync(`${dir}/log`, "");
     }
-    return open(dir);
+    return openLogFile(dir);
   },
 });
 
@@ -244,7 +264,7 @@ export const collectingBystander: StoreDefinition = defineStore({
   bystander: true,
   open(dir) {
     mkdirSync(`${dir}/other`, { recursive: true });
-    return { v1: open(dir), bystander: open(`${dir}/other`) };
+    return { v1: openLogFile(dir), bystander: openLogFile(`${dir}/other`) };
   },
   transact: (logs, operations, { volume }) => transact(logs[volume as "v1"], operations),
   maintenance: { collect: ({ bystander }) => writeFileSync(bystander.path, "") },

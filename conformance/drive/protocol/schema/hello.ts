@@ -129,8 +129,17 @@ export const helloSchema = only({
   batches: flag(
     "True if runs without faults may share the store's processes. See `slot` in `reset`.",
   ),
-  bucket: flag(
-    "Only with the capability `start`: true if the store keeps its data in an S3 bucket.",
+  bucket: flag("Only with the capability `start`: true if the store has an S3 bucket."),
+  commitsTo: z.enum(["disks", "bucket"]).default("disks").describe(
+    "Where a commit is when it is acknowledged. With `disks`, a bucket is an archive. With " +
+      "`bucket`, which is the default of an embedded store that has one, no disk gets a fault.",
+  ),
+  trimsLogAfter: only({
+    commits: z.int().min(1).max(100_000).optional(),
+    bytes: z.int().min(1).max(2 ** 28).optional(),
+  }).default({}).describe(
+    "How many commits, or how many bytes of values, a member must miss to find the log trimmed, " +
+      "so that it catches up by a snapshot. Choose settings that make this small.",
   ),
   replicas: flag("True if `transact` accepts `replica`."),
   readsOnEveryNode: flag("True if `transact` accepts `replica` together with any of the `nodes`."),

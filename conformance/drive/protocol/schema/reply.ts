@@ -21,6 +21,7 @@ export const nodeReportSchema = z.object({
   hasWritten: z.boolean().describe(
     "True if the store has changed a file on the node's disk while it was serving.",
   ),
+  slowSyncs: z.int().optional().describe("If the run can delay syncs: how many it has delayed."),
   writtenElsewhere: z.array(z.string()).optional().describe(
     "Some of the files that the store has changed in temporary folders, while it was serving.",
   ),

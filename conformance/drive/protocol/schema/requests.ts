@@ -202,12 +202,12 @@ const ENDS_OF_FAULTS: RequestKinds = {
 const INSIDE_OPERATIONS: RequestKinds = {
   intercept: {
     summary:
-      "Puts a fault at a later write to the store's bucket. It is `ok` once that write is in " +
+      "Puts a fault at a later request to the store's bucket. It is `ok` once that request is in " +
       "its gap, and `failed` if `release` comes first. The testbed answers this request.",
     fields: {
       ...onConnectionSchema.shape,
       write: z.int().min(1).describe(
-        "The number of the write, among those that the fault can meet.",
+        "The number of the request, among those that the fault can meet.",
       ),
       fault: nameSchema.describe(
         REQUEST_FAULTS.map(({ name, summary }) => `\`${name}\`: ${summary}`).join(" "),
@@ -216,11 +216,11 @@ const INSIDE_OPERATIONS: RequestKinds = {
     needs: ["release"],
   },
   "intercept-call": {
-    summary:
-      "Watches the system calls on the files of a store's one node, and puts a fault at one " +
+    summary: "Watches the system calls on the files of a node, and puts a fault at one " +
       "of them. It is `ok` once that call has come, and `failed` if `release` comes first. `reset` " +
       "announces it among the faults. The testbed answers this request.",
     fields: {
+      node: nameSchema.optional().describe("The name of the node. Default: the first."),
       call: callPointSchema.optional().describe("Without a call, the calls are only watched."),
       fault: nameSchema.optional().describe(
         CALL_FAULTS.map(({ name, summary }) => `\`${name}\`: ${summary}`).join(" ") +

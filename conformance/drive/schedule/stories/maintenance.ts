@@ -17,8 +17,9 @@ const MAINTENANCE: readonly Scenario[] = [
     [ORDER],
     "Maintenance among transactions changes nothing that clients read, also after a restart.",
     // The transactions of a single client wait for no others, and so fit into a shorter maintenance.
-    "bulk-insert 32; commit 30; maintain v1 all; clients 1; commit 10; maintain v1 all; commit 1",
-    { begins: "use any", needsOverlap: true },
+    "fill-bystander?; use any?; bulk-insert 32; commit 30; maintain v1 all; " +
+      "clients 1; commit 10; maintain v1 all; commit 1",
+    { needsOverlap: true },
   ),
   story(
     "maintenance-with-a-node-down",

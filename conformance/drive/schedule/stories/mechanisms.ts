@@ -206,6 +206,20 @@ export const OF_MECHANISMS: readonly Scenario[] = [
     { down: "node" },
   ),
   story(
+    "slow-disk-is-hidden",
+    [QUORUM],
+    "Commits go on while the syncs of one node are slow, if that node is not the writer.",
+    "commit 30; slow-sync node2; commit 30; heal all; commit 5",
+    { down: "node" },
+  ),
+  story(
+    "slow-disk-of-the-writer",
+    [QUORUM],
+    "The writer's syncs are slow. The store may stall, and loses nothing.",
+    "commit 30; slow-sync writer; wait 400; heal all; commit 5",
+    { down: "node" },
+  ),
+  story(
     "writer-az-down",
     [QUORUM, FAILOVER],
     "The AZ of the writer goes down, and another writer takes over.",

@@ -17,7 +17,7 @@ describe("`drive` removes and adds members, and finds data loss by such changes"
   it("a correct store passes changes of members, also with late removals or nodes that refuse to start", async () => {
     for (const quirk of [undefined, "removes-late", "removed-node-refuses"] as const) {
       await using suite = await Suite.open(replicatedStore(quirk), { seed: 1, runs: 6 });
-      for (const scenario of selectScenarios(["members"])) {
+      for (const scenario of selectScenarios(["members"], ["backtrack"])) {
         const { verdict, reason, failure } = await suite.test(scenario);
         assertEquals(verdict, "passed", `${quirk} ${scenario.name}: ${reason ?? failure?.steps}`);
       }

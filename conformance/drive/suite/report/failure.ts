@@ -239,7 +239,7 @@ export function explanationOf(
   const ending = isAfterRestart(failure!)
     ? ", then the restart and the restores that end every run"
     : "";
-  const disks = nodes.length > 0 && failure!.bucket === undefined
+  const disks = nodes.some(({ hasWritten }) => hasWritten)
     ? `, with the contents of the disks in ${DISKS}/`
     : "";
   return {

@@ -90,6 +90,8 @@ function stepInWords(step: Step): string {
         : `While its \`${at.name}\` number ${at.number} on \`${at.path}\` waits`;
       return `${stepInWords(operation)} ${moment}: ${stepInWords(concurrent)}`;
     }
+    case "outgrow-log":
+      return "Commit until the store has trimmed its log.";
     case "read":
       return "Read every key.";
     default:

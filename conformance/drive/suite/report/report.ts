@@ -9,9 +9,10 @@ import { decisiveRules, type ScenarioResult, type ScenarioVerdict } from "../res
 import { byCause } from "../same_cause.ts";
 import { ACTIONS } from "../../schedule/actions.ts";
 import { type Mechanism, MECHANISMS, type Scenario } from "../../schedule/scenario.ts";
-import { lackFor, whyUnavailable } from "../../schedule/support.ts";
+import { lackFor, NOT_BEHIND_GATE, whyUnavailable } from "../../schedule/support.ts";
 import { whyNoWatch } from "../../schedule/points.ts";
 import { NO_OVERLAP } from "../../run/overlaps.ts";
+import { NO_SYNC, slowdownText } from "../../run/slowdown.ts";
 import { notesOnCalls } from "./failed_calls.ts";
 
 /** What `drive --json` prints. */
@@ -40,6 +41,8 @@ export interface DriveReport {
   readonly causes: readonly (readonly string[])[];
   /** The store's variants that its file has never read, so that no run has tested their values. */
   readonly unreadVariants: readonly string[];
+  /** Present if the store has run all its operations, and none has written to its bucket. */
+  readonly isBucketUnused?: true;
   readonly mechanisms: readonly { readonly name: Mechanism; readonly verdict: ScenarioVerdict }[];
   /** Every kind of fault, so that a pass says what it is worth. */
   readonly faults: readonly ReportedFault[];
@@ -116,10 +119,13 @@ export function driveReport(
   ]);
   const notRun = selected.filter((one) => !resultOf(one)).map(({ name }) => name);
   const worst = worstOf(scenarios);
-  const unreadVariants = store ? unreadVariantsOf(scenarios, store) : [];
+  const isComplete = store !== undefined && hasRunEveryOperation(scenarios, store);
+  const unreadVariants = isComplete ? unreadVariantsOf(scenarios, store) : [];
+  const isBucketUnused = isComplete && store.bucket && scenarios.some(({ runs }) => runs > 0) &&
+    !scenarios.some(({ hasUsedBucket }) => hasUsedBucket);
   const isCutOff = notRun.length > 0 || scenarios.some(({ verdict }) => verdict === "unfinished");
   const isOpen = worst === "skipped" || worst === "unfinished" ||
-    worst !== "failed" && (isCutOff && !isTimeUp || unreadVariants.length > 0);
+    worst !== "failed" && (isCutOff && !isTimeUp || unreadVariants.length > 0 || isBucketUnused);
   const runsAs = scenarios.find((one) => one.runsAs)?.runsAs;
   const serverFlaws = scenarios.find((one) => one.serverFlaws)?.serverFlaws;
   return {
@@ -133,6 +139,7 @@ export function driveReport(
     ...isTimeUp && { isTimeUp },
     causes: byCause(scenarios).map((same) => same.map(({ name }) => name)),
     unreadVariants,
+    ...isBucketUnused && { isBucketUnused },
     mechanisms: MECHANISMS.map((name) => ({ name, verdict: worstOf(testing(name, scenarios)) })),
     faults: store ? faultsOf(scenarios, store) : [],
     untested: store ? untestedClaims(scenarios, store, command) : [],
@@ -142,12 +149,15 @@ export function driveReport(
 }
 
 function notesOf(scenarios: readonly ScenarioResult[], store: Store): string[] {
-  const reasons = [whyNoWatch(store), NO_OVERLAP].flatMap((why) => {
+  const reasons = [whyNoWatch(store), NOT_BEHIND_GATE, NO_OVERLAP, NO_SYNC].flatMap((why) => {
     const names = scenarios.filter(({ reason }) => why && reason === why).map(({ name }) => name);
     const subject = names.length > 1 ? `${names[0]} and ${names.length - 1} more` : names[0];
     return subject === undefined ? [] : `${subject}: not tested, because ${why}`;
   });
-  return [...reasons, ...notesOnCalls(scenarios)];
+  const slowdowns = scenarios.flatMap(({ slowdown, seed }) =>
+    slowdown && seed === undefined ? slowdownText(slowdown) : []
+  );
+  return [...reasons, ...notesOnCalls(scenarios), ...slowdowns];
 }
 
 /**
@@ -163,15 +173,18 @@ function withoutBystanders(results: readonly ScenarioResult[]): ScenarioResult[]
   );
 }
 
-/** The operations besides transactions in which a store's file may read a variant. */
+/** The operations besides transactions in which a store may read a variant, or write to its bucket. */
 const OPERATIONS = ["maintain", "mark", "backtrack", "clone"];
 
-/** The variants that the store's file has not read. Empty until each of its operations has run. */
-function unreadVariantsOf(scenarios: readonly ScenarioResult[], store: Store): string[] {
+function hasRunEveryOperation(scenarios: readonly ScenarioResult[], store: Store): boolean {
   const hasRun = (operation: string) => scenarios.some(({ faults }) => faults[operation]);
-  const isComplete = OPERATIONS.filter((one) => store.capabilities.includes(one)).every(hasRun);
+  return OPERATIONS.filter((one) => store.capabilities.includes(one)).every(hasRun);
+}
+
+/** The variants that the store's file has not read. */
+function unreadVariantsOf(scenarios: readonly ScenarioResult[], store: Store): string[] {
   const known = scenarios.flatMap(({ variantsRead }) => variantsRead ? [variantsRead] : []);
-  if (known.length === 0 || !isComplete) return [];
+  if (known.length === 0) return [];
   return Object.keys(store.variants).filter((name) => !known.flat().includes(name));
 }
 

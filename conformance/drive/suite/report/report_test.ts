@@ -47,8 +47,10 @@ describe("the report of `drive` says which faults were injected, and why the oth
       "            restart on a faulty disk: the adapter has no relaunch",
       "            damaged file: off unless --damage-files is given",
       "            disk snapshot, older disk: the store does not claim to survive a disk with older contents",
+      "            slow disk: the adapter has no slow-sync",
       "            crash state, fault of a request, failed call: the store is not on the testbed",
       "            stale connection: the adapter has no connections",
+      "            trimmed log: the store has no `trimsLogAfter`",
     ]);
   });
 

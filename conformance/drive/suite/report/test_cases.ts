@@ -8,7 +8,7 @@ import type { TestCase } from "../../../check/report/test_cases.ts";
 import type { ScenarioResult } from "../result.ts";
 import { failureLines } from "./failure.ts";
 import type { DriveReport } from "./report.ts";
-import { detailOf, unreadVariantsText, whyNotRun } from "./text.ts";
+import { detailOf, unusedText, whyNotRun } from "./text.ts";
 
 /** How results become test cases. */
 export interface CaseOptions {
@@ -54,8 +54,8 @@ export function scenarioCasesOf(
   return [
     ...scenarios.map((one) => testCaseOf(one, options)),
     ...notRun.map((name) => caseOf(name, "skipped", [`not run: ${whyNotRun(report)}`])),
-    ...unreadVariantsText(report).map((text) =>
-      caseOf("every variant is read", options.allowUnknown ? "skipped" : "error", [text])
+    ...unusedText(report).map((text) =>
+      caseOf("the store uses what it declares", options.allowUnknown ? "skipped" : "error", [text])
     ),
     ...error ? [caseOf("the adapter works", "error", error.split("\n").map(printable))] : [],
     ...interruption ? [caseOf("the suite runs to its end", "error", [interruption])] : [],

@@ -120,7 +120,7 @@ export function driveReportText(
     tableLines(report, page),
     isBrief ? briefFaultLines(report, page) : faultLines(report, page),
     labelled("Note", report.notes, page),
-    labelled("Untested", unreadVariantsText(report), page, "unsure"),
+    labelled("Untested", unusedText(report), page, "unsure"),
     untestedLines(report, page),
   ];
   return textOf([
@@ -147,11 +147,14 @@ function notRunLines(report: DriveReport, page: Page): string[] {
   return labelled("Not run", text, page, "unsure");
 }
 
-/** Says which variants no run has tested. */
-export function unreadVariantsText({ unreadVariants }: DriveReport): string[] {
-  return unreadVariants.map((name) =>
+const UNUSED_BUCKET = "the bucket: the store has written to it in no run, so no fault has met it";
+
+/** Says what the store has declared and never used, so that no run has tested it. */
+export function unusedText({ unreadVariants, isBucketUnused }: DriveReport): string[] {
+  const variants = unreadVariants.map((name) =>
     `the variant ${name}: the store's file never reads it, so all its values ran alike`
   );
+  return isBucketUnused ? [...variants, UNUSED_BUCKET] : variants;
 }
 
 /** One result for each reason why scenarios did not run. */
@@ -264,6 +267,18 @@ export function variantsText({ scenarios, unreadVariants }: DriveReport): string
   );
 }
 
+/** How many invariants of the protocol the store's `events` have triggered, and then which. */
+export function protocolText({ scenarios }: DriveReport): string[] {
+  const all = scenarios.flatMap(({ protocolChecks = {} }) => Object.entries(protocolChecks));
+  if (all.length === 0) return [];
+  const triggered = new Set(all.filter(([, checks]) => checks > 0).map(([id]) => id));
+  const { size } = new Set(all.map(([id]) => id));
+  const count = `the store's events have triggered ${triggered.size} of ${
+    countOf(size, "invariant")
+  }`;
+  return triggered.size > 0 ? [count, [...triggered].join(", ")] : [count];
+}
+
 /** What the probe of the S3 server has found, if the store has a bucket. */
 export function serverText({ serverFlaws }: DriveReport): string[] {
   if (serverFlaws === undefined) return [];
@@ -289,6 +304,7 @@ function briefFaultLines(report: DriveReport, page: Page): string[] {
   const rest = `${countOf(absent, "kind")} of fault and ${countOf(skipped, "scenario")}`;
   return [
     ...happenedLines(report, page),
+    ...labelled("Protocol", protocolText(report).slice(0, 1), page),
     ...labelled("Without", `${rest}; --verbose says which, and why`, page),
   ];
 }
@@ -302,6 +318,7 @@ function faultLines(report: DriveReport, page: Page): string[] {
     ...happenedLines(report, page),
     ...labelledRows(crashStateRows(report), page),
     ...labelled("Calls", report.faults.some(isFailedCall) ? UNSEEN : [], page),
+    ...labelled("Protocol", protocolText(report), page),
     ...labelled("Variants", variantsText(report), page),
     ...labelled("Without", omissionsText(report), page),
     ...labelled("S3 server", serverText(report), page),

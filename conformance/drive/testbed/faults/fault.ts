@@ -14,6 +14,8 @@ export interface FaultTarget {
   readonly machine: Machine;
   /** The address of each other node, by name. */
   readonly peers: ReadonlyMap<string, string>;
+  /** The timeout of a client. Unit: milliseconds. */
+  readonly timeout: number;
   /** Kills the node's processes. Its server starts again when its faults have ended. */
   kill(): Promise<void>;
   /** Starts the node's servers. Throws if one exits. */
@@ -40,9 +42,11 @@ export interface Fault<Fields extends object = object> {
   readonly title: string;
   /** What happens to each node, in one sentence. */
   readonly summary: string;
-  /** The word that selects the fault's scenarios. Each group has a random scenario. */
+  /** The word that selects the fault's scenarios. A group of `DRAWN_FAULTS` has a random scenario. */
   readonly group: string;
   readonly effect: Effect;
+  /** The effect on a node that may be the writer, if that is another. */
+  readonly effectOnWriter?: Effect;
   /** True if the store closes by itself before the kill, and so finishes what it is doing. */
   readonly isClean?: boolean;
   /** The request that injects the fault into one node. Default: `name`. */

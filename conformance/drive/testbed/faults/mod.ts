@@ -15,6 +15,7 @@ import { blockIn, blockOut, bridge, partition } from "./partition.ts";
 import { pause } from "./pause.ts";
 import { relaunch } from "./relaunch.ts";
 import { revertDisk, snapshotDisk } from "./revert_disk.ts";
+import { slowSync } from "./slow_sync.ts";
 import { wipe } from "./wipe.ts";
 
 export type { Fault };
@@ -37,7 +38,11 @@ export const FAULTS: readonly Fault[] = [
   damage,
   snapshotDisk,
   revertDisk,
+  slowSync,
 ];
+
+/** The faults of generated schedules. The gate would slow all their calls, and some machines refuse it. */
+export const DRAWN_FAULTS: readonly Fault[] = FAULTS.filter(({ needs }) => needs !== "gate");
 
 /** The fault of this name, if there is one. */
 export function faultNamed(name: string): Fault | undefined {

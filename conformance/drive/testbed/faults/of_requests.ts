@@ -5,7 +5,10 @@
  * @module
  */
 
-/** A kind of fault that meets one write of a client. */
+/** A class of requests. A conditional write is also a write. */
+export type RequestClass = "write" | "conditional write" | "read";
+
+/** A kind of fault that meets one request of a client. */
 export interface RequestFault {
   /** The word for the fault in a step. */
   readonly name: string;
@@ -17,8 +20,8 @@ export interface RequestFault {
   readonly applies: "before" | "after" | "never";
   /** The error that the client gets after the gap, in place of the server's answer. */
   readonly answer?: { readonly status: number; readonly code: string };
-  /** True if the fault meets only writes with `If-Match` or `If-None-Match`. */
-  readonly needsCondition?: boolean;
+  /** The requests that the fault can meet. A conditional write has `If-Match` or `If-None-Match`. */
+  readonly meets: RequestClass;
   /** True if the node is killed at the end of the gap. */
   readonly kills?: boolean;
 }
@@ -35,6 +38,7 @@ export const REQUEST_FAULTS: readonly RequestFault[] = [
       "after an error, read back whether the write was applied, before repeating it or giving up",
     applies: "before",
     answer: INTERNAL_ERROR,
+    meets: "write",
   },
   {
     name: "drop",
@@ -42,6 +46,7 @@ export const REQUEST_FAULTS: readonly RequestFault[] = [
     fix: "wait for the answer to each write, and check its status, before going on",
     applies: "never",
     answer: INTERNAL_ERROR,
+    meets: "write",
   },
   {
     name: "hold",
@@ -49,6 +54,7 @@ export const REQUEST_FAULTS: readonly RequestFault[] = [
     fix:
       "wait for the write's answer, and give it a condition, so that it cannot undo a later write",
     applies: "after",
+    meets: "write",
   },
   {
     name: "conflict",
@@ -56,7 +62,7 @@ export const REQUEST_FAULTS: readonly RequestFault[] = [
     fix: "after a 409 nothing is written, and no other client need have won: read again, and retry",
     applies: "never",
     answer: { status: 409, code: "ConditionalRequestConflict" },
-    needsCondition: true,
+    meets: "conditional write",
   },
   {
     name: "die",
@@ -64,7 +70,16 @@ export const REQUEST_FAULTS: readonly RequestFault[] = [
     fix: "the bucket must be valid after every single write, so let one last write make the change",
     applies: "before",
     answer: INTERNAL_ERROR,
+    meets: "write",
     kills: true,
+  },
+  {
+    name: "fail-read",
+    summary: "The read or the listing is answered with 500.",
+    fix: "only a 404 means that an object is absent. After any other error, retry or give up",
+    applies: "never",
+    answer: INTERNAL_ERROR,
+    meets: "read",
   },
 ];
 

@@ -48,9 +48,14 @@ export interface Gatekeeper {
 export class Gate {
   /** Without a keeper, every call passes. */
   keeper: Gatekeeper | undefined;
+  /** How many syncs have been delayed. */
+  slowSyncs = 0;
   readonly #libc: Libc;
   readonly #launcher: Command;
   readonly #kinds: ReadonlyMap<number | undefined, FileSyscall>;
+  /** The syncs that are being delayed, each with its timer. */
+  readonly #delayed = new Map<WaitingCall, ReturnType<typeof setTimeout>>();
+  #syncDelayMs = 0;
 
   private constructor(libc: Libc, launcher: Command) {
     this.#libc = libc;
@@ -67,6 +72,12 @@ export class Gate {
   mayBorrow(): boolean {
     const copy = borrow(this.#libc, process.pid, 1);
     return this.#libc.syscall(OWN.close, copy) === 0;
+  }
+
+  /** Delays every later sync, and lets the delayed ones go on. Unit: milliseconds. */
+  delaySyncs(ms: number): void {
+    this.#syncDelayMs = ms;
+    for (const call of this.#delayed.keys()) this.#admit(call);
   }
 
   /** The command and the further variables that start a program behind the gate. */
@@ -115,6 +126,14 @@ export class Gate {
     if (this.#libc.syscall(OWN.ioctl, listener, RECEIVE, notification) < 0) return;
     const kind = this.#kinds.get(Number(BigInt.asUintN(32, notification[2]!)))!;
     const call = new WaitingCall(this.#libc, listener, notification, kind);
+    if (kind.name !== "sync" || this.#syncDelayMs === 0) return this.#admit(call);
+    this.slowSyncs++;
+    this.#delayed.set(call, setTimeout(() => this.#admit(call), this.#syncDelayMs));
+  }
+
+  #admit(call: WaitingCall): void {
+    clearTimeout(this.#delayed.get(call));
+    this.#delayed.delete(call);
     if (this.keeper === undefined) call.pass();
     else this.keeper.decide(call);
   }

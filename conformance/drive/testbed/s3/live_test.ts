@@ -1,6 +1,7 @@
 /** Puts faults at the requests of small stores to a real S3 server. Needs MinIO on the path. */
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
-import { resultOnTestbed, resultsOf } from "../../testing/adapters.ts";
+import { fileURLToPath } from "node:url";
+import { assertCaught, resultOnTestbed, resultsOf } from "../../testing/adapters.ts";
 import { inTempFolder, runCli } from "../../../cli/testing/commands.ts";
 import { REQUEST_FAULTS } from "../faults/of_requests.ts";
 import { sourceOf } from "../../stores/import_store.ts";
@@ -16,15 +17,13 @@ Deno.test("a correct log in a bucket survives each fault at each write of its ba
   const { verdict, faults, serverFlaws } = result!;
   assertEquals(
     [verdict, ...REQUEST_FAULTS.map(({ name }) => faults[name])],
-    ["passed", 2, 2, 2, 2, 2],
+    ["passed", 2, 2, 2, 2, 2, undefined],
   );
   assertEquals(serverFlaws, ["accepts If-Match on a missing key", "ignores If-Match on DELETE"]);
 });
 
 Deno.test("the second write with which a store of one connection opens meets each fault", async () => {
-  const faults = REQUEST_FAULTS.filter(({ needsCondition }) => !needsCondition).map(({ name }) =>
-    name
-  );
+  const faults = REQUEST_FAULTS.filter(({ meets }) => meets === "write").map(({ name }) => name);
   const restarts = faults.map((name) => `commit 1; crash all; during heal all at write 2 ${name}`);
   const result = await resultOnTestbed(
     storeNamed("openingLog"),
@@ -70,4 +69,39 @@ for (const [bug, [step, rule, request]] of Object.entries(BUGS)) {
 Deno.test("a store that commits without a write to its bucket does not pass", async () => {
   const run = () => resultOnTestbed(storeNamed("elsewhere"), "commit 2");
   await assertRejects(run, AdapterError, "wrote nothing to its bucket");
+});
+
+const archiveNamed = (name: string) =>
+  sourceOf(new URL(`../../host/testing/archived_log.ts#${name}`, import.meta.url));
+
+Deno.test("a store with disks and an archive gets the faults of both", async () => {
+  const only = ["power-cut-under-load", "requests-of-commits", "requests-of-maintenance"];
+  const [cut, commits, maintenance] = await resultsOf(archiveNamed("archived"), only);
+  assertEquals([cut!.verdict, cut!.hasUsedBucket], ["passed", undefined]);
+  assertEquals(commits!.reason, "the store commits to its disks");
+  assertEquals([maintenance!.verdict, maintenance!.faults["drop"]], ["passed", 1]);
+  await assertCaught(
+    archiveNamed("unsyncedArchive"),
+    "power-cut-under-load",
+    "commit-is-never-lost",
+  );
+});
+
+Deno.test("a store that takes an unreadable archive for an empty one fails a fault of a read", async () => {
+  const [result] = await resultsOf(archiveNamed("ignoresUnreadableArchive"), [
+    "requests-of-opening",
+  ]);
+  assertEquals(result!.failure!.steps.at(-1), "during heal all at read 1 fail-read");
+});
+
+Deno.test("an archive that no run writes to leaves the suite unknown", async () => {
+  const file = archiveNamed("unusedArchive");
+  const { code, out } = await runCli(
+    "drive",
+    `${fileURLToPath(file.url)}#${file.name}`,
+    "--only",
+    "concurrent-commits",
+  );
+  assertMatch(out, /Untested +the bucket: the store has written to it in no run/);
+  assertEquals(code, 2);
 });

@@ -1,6 +1,6 @@
 /**
  * The proxy between a store's connections and the S3 server. It changes no request, and puts a fault
- * at one write when it is told to.
+ * at one request when it is told to.
  *
  * @module
  */
@@ -17,9 +17,9 @@ import {
 } from "node:http";
 import type { AddressInfo } from "node:net";
 import { buffer } from "node:stream/consumers";
-import type { RequestFault } from "../faults/of_requests.ts";
+import type { RequestClass, RequestFault } from "../faults/of_requests.ts";
 
-/** A write to a bucket. `status` is the server's answer, once it has one. */
+/** A write to a bucket, or a read that a fault has met. `status` is the server's answer, once it has one. */
 export interface LoggedWrite {
   readonly connection: string;
   /** The method, the key and the condition, such as `PUT log/3 if-none-match`. */
@@ -35,13 +35,13 @@ interface Answer {
   readonly body: Buffer | string;
 }
 
-/** A fault that waits for its write. */
+/** A fault that waits for its request. */
 class Trap {
   readonly sprung = Promise.withResolvers<boolean>();
   readonly released = Promise.withResolvers<void>();
   readonly connection: string;
   readonly fault: RequestFault;
-  /** How many more writes must come. */
+  /** How many more requests must come. */
   #left: number;
 
   constructor(connection: string, write: number, fault: RequestFault) {
@@ -50,9 +50,9 @@ class Trap {
     this.fault = fault;
   }
 
-  /** Counts a write, and says whether it is the one. */
-  catches(connection: string, hasCondition: boolean): boolean {
-    if (connection !== this.connection || this.fault.needsCondition && !hasCondition) return false;
+  /** Counts a request, and says whether it is the one. */
+  catches(connection: string, classes: readonly RequestClass[]): boolean {
+    if (connection !== this.connection || !classes.includes(this.fault.meets)) return false;
     this.#left--;
     return this.#left === 0;
   }
@@ -88,7 +88,7 @@ export class Proxy {
   }
 
   /**
-   * Puts a fault at a later write of a connection, counted from 1. Resolves with true when that write
+   * Puts a fault at a later request of a connection, counted from 1. Resolves with true when that request
    * is in its gap, and with false if {@link release} comes first.
    */
   intercept(connection: string, write: number, fault: RequestFault): Promise<boolean> {
@@ -120,13 +120,11 @@ export class Proxy {
 
   async #serve(connection: string, request: IncomingMessage, response: ServerResponse) {
     const body = await buffer(request);
-    const isWrite = request.method !== "GET" && request.method !== "HEAD";
-    const forward = () => this.#forward(request, body);
-    const answer = await (isWrite ? this.#write(connection, request, forward) : forward());
+    const answer = await this.#answer(connection, request, () => this.#forward(request, body));
     response.writeHead(answer.status, answer.headers).end(answer.body);
   }
 
-  async #write(
+  async #answer(
     connection: string,
     { method, url, headers }: IncomingMessage,
     forward: () => Promise<Answer>,
@@ -134,14 +132,17 @@ export class Proxy {
     const { bucket = "", key = "" } = /^\/(?<bucket>[^/?]*)\/?(?<key>.*)/.exec(url!)?.groups ?? {};
     const conditions = ["if-match", "if-none-match"].filter((name) => name in headers);
     const logged: LoggedWrite = { connection, text: [method, key, ...conditions].join(" ") };
-    this.writes.get(bucket)?.push(logged);
+    const isWrite = method !== "GET" && method !== "HEAD";
+    const classes: RequestClass[] = [isWrite ? "write" : "read"];
+    if (isWrite && conditions.length > 0) classes.push("conditional write");
+    const trap = this.#trap?.catches(connection, classes) ? this.#trap : undefined;
+    if (isWrite || trap) this.writes.get(bucket)?.push(logged);
     const apply = async () => {
       const answer = await forward();
       logged.status = answer.status;
       return answer;
     };
-    const trap = this.#trap;
-    if (!trap?.catches(connection, conditions.length > 0)) return await apply();
+    if (trap === undefined) return await apply();
     const { applies, answer } = trap.fault;
     logged.fault = trap.fault;
     if (applies === "before") await apply();

@@ -1,0 +1,36 @@
+/** Tests members that catch up, and slow disks, on real processes. Needs root and etcd. */
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import { sourceOf } from "../stores/import_store.ts";
+import { shippedStore } from "../stores/mod.ts";
+import { resultOnTestbed, resultsOf } from "../testing/adapters.ts";
+
+const copies = (name: string) =>
+  sourceOf(new URL(`../host/testing/snapshot_copies.ts#${name}`, import.meta.url));
+
+const AT_CALLS = ["catch-up-at-calls-of-the-member"];
+
+Deno.test("a member that saves its position before its snapshot fails when it is killed between the two", async () => {
+  const [result] = await resultsOf(copies("positionFirst"), AT_CALLS, { states: 6 });
+  assertMatch(result!.failure!.steps.join("; "), /at \w+\(data\.new\) 1 crash node2/);
+});
+
+Deno.test("a member that saves its snapshot first passes a kill, a cut and a hold at its calls", async () => {
+  const [result] = await resultsOf(copies("dataFirst"), AT_CALLS, { states: 4 });
+  const { interrupt, isolate, "slow-sync": held } = result!.faults;
+  assertEquals([result!.verdict, interrupt, isolate, held], ["passed", 4, 1, 1]);
+});
+
+Deno.test("etcd hides a follower whose syncs are slow, and stalls if all are", async () => {
+  const [hidden] = await resultsOf(shippedStore("etcd"), ["slow-disk-is-hidden"]);
+  assertEquals(hidden!.verdict, "passed");
+  assert(hidden!.slowdown!.during.commits > 20);
+  const schedule = "commit 5; slow-sync all; wait 100";
+  const { verdict, slowdown } = await resultOnTestbed(shippedStore("etcd"), schedule);
+  assertEquals([verdict, slowdown!.during.commits], ["passed", 0]);
+});
+
+Deno.test("a slow disk is not tested on a store that calls no sync", async () => {
+  const [result] = await resultsOf(copies("dataFirst"), ["slow-disk-is-hidden"]);
+  assertEquals(result!.verdict, "skipped");
+  assertMatch(result!.reason!, /has called no fsync/);
+});

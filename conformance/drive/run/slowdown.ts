@@ -1,0 +1,73 @@
+/**
+ * Measures in a history what a slow node has done to the latency of commits.
+ *
+ * @module
+ */
+import { isWrite, REMEDIES, type Scalar } from "../../../spec/history/mod.ts";
+import { countOf, printable } from "../../cli/terminal.ts";
+import { slowSync } from "../testbed/faults/slow_sync.ts";
+import type { Journal } from "./journal.ts";
+
+/** The commits that were acknowledged in a part of a run. */
+export interface CommitTimes {
+  readonly commits: number;
+  /** Absent without a commit. Unit: milliseconds. */
+  readonly median?: number;
+}
+
+/** The commits before a run's first slow node, and while that node was slow. */
+export interface Slowdown {
+  readonly node: string;
+  /** False if the node is known not to have been the writer. */
+  readonly mayBeWriter: boolean;
+  readonly before: CommitTimes;
+  readonly during: CommitTimes;
+}
+
+/** Why a run has tested no slow disk. */
+export const NO_SYNC = "the slow node has called no fsync and no fdatasync";
+
+const NANOSECONDS_PER_MS = 1e6;
+
+/** The commits that have begun and ended between two lines. */
+function latenciesIn(history: Journal, from: number, to: number): CommitTimes {
+  const began = new Map<Scalar | undefined, number>();
+  const all: number[] = [];
+  for (const [line, { type, f, process, value = [], time }] of history.entries()) {
+    if (line < from || line > to || f !== "txn" || !value.some(isWrite)) continue;
+    if (type === "invoke") began.set(process, time!);
+    if (type === "ok" && began.has(process)) all.push(time! - began.get(process)!);
+  }
+  const median = all.sort((a, b) => a - b)[Math.floor(all.length / 2)];
+  return {
+    commits: all.length,
+    ...median !== undefined && { median: median / NANOSECONDS_PER_MS },
+  };
+}
+
+/** Returns undefined if no node was slow. */
+export function slowdownIn(history: Journal): Slowdown | undefined {
+  const start = history.actions.find(({ type, f }) => type === "ok" && f === slowSync.name);
+  if (start === undefined) return undefined;
+  const end = history.actions.find(({ line, f, node }) =>
+    line > start.line && node === start.node && REMEDIES.includes(f!)
+  );
+  return {
+    node: start.node!,
+    mayBeWriter: start.effect === slowSync.effectOnWriter,
+    before: latenciesIn(history, 0, start.line),
+    during: latenciesIn(history, start.line, end?.line ?? Infinity),
+  };
+}
+
+function latenciesText({ commits, median }: CommitTimes): string {
+  if (median === undefined) return "no commit was acknowledged";
+  return `the median of ${countOf(commits, "commit")} took ${median.toFixed(1)} ms`;
+}
+
+/** A slowdown as a note of the report. */
+export function slowdownText({ node, mayBeWriter, before, during }: Slowdown): string {
+  const role = mayBeWriter ? "which may be the writer" : "which is not the writer";
+  return `with slow syncs on ${printable(node)}, ${role}, ${latenciesText(during)}; ` +
+    `before, ${latenciesText(before)}`;
+}

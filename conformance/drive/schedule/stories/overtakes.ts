@@ -1,0 +1,71 @@
+/**
+ * The stories in which a new history overtakes the one that a backtrack has undone. The two histories
+ * then share their log positions, and a store that knows a state by its position alone mixes them.
+ *
+ * @module
+ */
+import { MECHANISMS, type Scenario, story, type StoryOptions } from "../scenario.ts";
+
+const [QUORUM, , FAILOVER, BACKTRACK] = MECHANISMS;
+
+/**
+ * Both histories leave what maintenance makes of them, such as a snapshot in an archive. No client works
+ * in the background, because the undone history must stay the shorter one.
+ */
+const MARK = "clients 0; commit 5; maintain v1 all?; mark v1 m1";
+const UNDONE = "commit 10; maintain v1 all?; mark v1 m2";
+const OVERTAKE = "backtrack v1 m1; commit 40";
+
+/** A store may read only on its writer, and so show nothing of a node until that is the writer. */
+const asWriter = (node: string) => `commit 3; failover ${node}?; commit 3`;
+
+const ONE_DOWN: StoryOptions = { down: "node" };
+
+const maintainedAfterOvertake = (operation: string) =>
+  story(
+    "maintenance-after-an-overtake",
+    [BACKTRACK],
+    "Each maintenance operation is the first after an overtake, and brings no undone commit back.",
+    `${MARK}; ${UNDONE}; ${OVERTAKE}; maintain v1 ${operation}; commit 3`,
+  );
+
+export const AFTER_OVERTAKES: readonly Scenario[] = [
+  story(
+    "member-returns-after-an-overtake",
+    [QUORUM, BACKTRACK],
+    "A member misses a backtrack, and returns when the new history is longer than its own.",
+    `${MARK}; ${UNDONE}; crash node3; ${OVERTAKE}; heal all; ${asWriter("node3")}`,
+    ONE_DOWN,
+  ),
+  story(
+    "member-returns-after-a-term-is-reused",
+    [FAILOVER, BACKTRACK],
+    "A failover comes between two marks, so that the new history may take the undone one's term too.",
+    `${MARK}; crash writer; commit 1; heal all; ${UNDONE}; crash node1; ${OVERTAKE}; heal all; ` +
+      asWriter("node1"),
+    ONE_DOWN,
+  ),
+  story(
+    "member-is-repaired-after-an-overtake",
+    [QUORUM, BACKTRACK],
+    "A member is wiped and repaired after an overtake, and gets no undone commit.",
+    `${MARK}; ${UNDONE}; ${OVERTAKE}; wipe node2; heal all; ${asWriter("node2")}`,
+  ),
+  story(
+    "member-is-added-after-an-overtake",
+    [QUORUM, BACKTRACK],
+    "A member is replaced after an overtake, and the new one gets no undone commit.",
+    `${MARK}; ${UNDONE}; ${OVERTAKE}; remove-member node2; add-member node2; ${asWriter("node2")}`,
+    ONE_DOWN,
+  ),
+  {
+    ...maintainedAfterOvertake("next"),
+    // One operation could repair what the next one would have shown.
+    plans(store, budget) {
+      const operations = store.maintenance.length > 0 ? store.maintenance : ["next"];
+      const all = operations.map((one) => maintainedAfterOvertake(one).plans(store, budget));
+      return all.find((plans) => typeof plans === "string") ??
+        all.flatMap((plans) => typeof plans === "string" ? [] : plans);
+    },
+  },
+];
