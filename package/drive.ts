@@ -34,6 +34,7 @@ export {
   type SqlMaintenance,
   type SqlSession,
 } from "../conformance/drive/api/sql/mod.ts";
+export { traceOfLogs } from "../conformance/drive/api/trace_of_logs.ts";
 export {
   type DriveOptions,
   type ScenarioStep,
