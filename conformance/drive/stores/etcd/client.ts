@@ -106,11 +106,12 @@ export async function transactOnMember(
   signal: AbortSignal,
 ): Promise<Reads> {
   // An append stores its index, which orders the appends of one revision, and then its padded value.
-  const success = operations.map(([kind, key, value, padded = ""], index) =>
-    kind === "append"
-      ? { request_put: { key: btoa(`${key}/${value}`), value: btoa(`${index} ${padded}`) } }
-      : { request_range: { key: btoa(`${key}/`), range_end: btoa(`${key}/~`), serializable } }
-  );
+  const success = operations.map(([kind, key, value, padded = ""], index) => {
+    const range = { key: btoa(`${key}/`), range_end: btoa(`${key}/~`) };
+    if (kind === "read") return { request_range: { ...range, serializable } };
+    if (kind === "delete") return { request_delete_range: range };
+    return { request_put: { key: btoa(`${key}/${value}`), value: btoa(`${index} ${padded}`) } };
+  });
   const { responses } = await call<Transaction>(node, "kv/txn", { success }, signal);
   return responses.flatMap(({ response_range }) => response_range ?? []).map(toList);
 }

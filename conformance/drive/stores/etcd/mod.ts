@@ -27,8 +27,8 @@ const FLAGS = [
   "--heartbeat-interval=30",
   "--election-timeout=300",
   "--pre-vote",
-  // The default of etcd 3.6. With the 100,000 of 3.4, a new member takes long to replay the log.
-  "--snapshot-count=10000",
+  // With the default of 100,000, no run would see a snapshot.
+  "--snapshot-count=100",
   // etcd's strict check rejects a membership change until all members have been connected for 5 s.
   "--strict-reconfig-check=false",
 ];
@@ -78,13 +78,16 @@ function etcd(misconfig?: Misconfiguration): StoreDefinition {
     // An unsafe setting loses commits for its own reason, which must not pass as the known one.
     knownFailures: misconfig ? [] : KNOWN_FAILURES,
     replicas: true,
+    deletes: true,
+    // etcd 3.4 keeps the 5,000 entries before its last snapshot, and no flag changes that.
+    trimsLogAfter: { commits: 5200 },
     state: () => new Operator(misconfig),
     start: (node, { nodes, state }) => state.command(node, nodes),
     create: (_, { nodes }) => Promise.all(nodes.map(catchUp)),
     transact: (node, operations, { replica, signal }) =>
       transactOnMember(node, operations, replica, signal),
     writer: async (_, cluster) => (await leaderOf(cluster)).name,
-    failover: (cluster) => cluster.state.failOver(cluster),
+    failover: (cluster, to) => cluster.state.failOver(cluster, to),
     rejoin: (node, cluster) => cluster.state.rejoin(node, cluster),
     repair: (node, cluster) => cluster.state.repair(node, cluster),
     removeMember,
@@ -140,7 +143,7 @@ class Operator {
   }
 
   /** Asks a healthy leader to hand over. Otherwise waits for etcd to elect one. */
-  async failOver(cluster: Cluster): Promise<void> {
+  async failOver(cluster: Cluster, to: Node | undefined): Promise<void> {
     const healthy = cluster.nodes.filter((node) => node.isHealthy);
     if (healthy.length <= cluster.nodes.length / 2) {
       if (this.#misconfig !== "force-new-cluster" || healthy.length === 0) {
@@ -151,8 +154,9 @@ class Operator {
     const old = await leaderOf(cluster).catch(() => undefined);
     await retry(async () => {
       const leader = await leaderOf(cluster);
-      if (leader !== old) return;
-      const successor = healthy.find((node) => node !== leader)!;
+      if (leader !== old || leader === to) return;
+      const successor = healthy.find((node) => node === to) ??
+        healthy.find((node) => node !== leader)!;
       const targetID = memberOf(successor, await membersOf(leader))?.ID;
       await call(leader, "maintenance/transfer-leadership", { targetID });
     });

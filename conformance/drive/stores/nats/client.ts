@@ -77,6 +77,10 @@ export class Client {
   async transact(node: Node, operation: ListOperation): Promise<Reads> {
     const [kind, key, value, padded] = operation;
     const subject = `list.${key}`;
+    if (kind === "delete") {
+      await this.#ask(node, `$JS.API.STREAM.PURGE.${STREAM}`, JSON.stringify({ filter: subject }));
+      return [];
+    }
     // A deposed leader would answer a plain read with stale data. So a read first publishes an empty
     // list, and then reads up to that message.
     const values = JSON.stringify(kind === "append" ? [padded ?? value] : []).padEnd(MESSAGE_BYTES);
@@ -90,6 +94,7 @@ export class Client {
         `$JS.API.STREAM.MSG.GET.${STREAM}`,
         query,
       );
+      if (message.seq > end) throw new Error("the list was deleted during the read");
       list.push(...JSON.parse(atob(message.data)));
       seq = message.seq;
     }

@@ -54,6 +54,7 @@ function nats(misconfig?: "default-sync" | "memory-stream"): StoreDefinition {
     // An unsafe setting loses commits for its own reason, which must not pass as the known one.
     knownFailures: misconfig ? [] : KNOWN_FAILURES,
     transactionSize: 1,
+    deletes: true,
     // An election begins after 4 to 9 s without a leader, and no setting shortens that.
     recoverySeconds: 40,
     install: (node, { nodes }) =>
