@@ -1,5 +1,5 @@
 /**
- * The reference page of the losses in real stores: a table, and a section for each.
+ * The reference page of the losses in real stores, and the README's table of some of them.
  *
  * @module
  */
@@ -12,9 +12,9 @@ import {
 } from "../../conformance/drive/stores/losses.ts";
 
 function rowOf(loss: Loss): string[] {
-  const { system, version, title, breaks, known } = loss;
+  const { system, version, title, error = "none", breaks, known } = loss;
   const link = `[${title}](#${anchorOf(headingOf(loss))})`;
-  return [`${system} ${version}`, link, breaks, known ?? "no report found"];
+  return [`${system} ${version}`, link, error, breaks, known ?? "no report found"];
 }
 
 function sectionOf(loss: Loss): string {
@@ -35,7 +35,18 @@ export function lossesPage(): string {
     `${LOSSES.length} losses in ${systems.size} systems`,
     "[What `drive` has found in real stores](../real_bugs.md) explains what counts as a loss, and " +
       "how to run these commands.",
-    table(["Store", "Loss", "Breaks", "Known"], LOSSES.map(rowOf)),
+    table(["Store", "Loss", "Injected error", "Breaks", "Known"], LOSSES.map(rowOf)),
     ...LOSSES.map(sectionOf),
   );
+}
+
+/** The README with its table of losses written anew, in the columns that `deno fmt` wants. */
+export function withCurrentHeadlines(readme: string): string {
+  const head = ["Store", "What is lost"];
+  const rows = LOSSES.filter(({ headline }) => headline)
+    .map(({ system, version, headline }) => [`${system} ${version}`, headline!]);
+  const widths = head.map((_, i) => Math.max(...[head, ...rows].map((row) => row[i]!.length)));
+  const lines = [head, widths.map((width) => "-".repeat(width)), ...rows]
+    .map((row) => `| ${row.map((cell, i) => cell.padEnd(widths[i]!)).join(" | ")} |\n`);
+  return readme.replace(/^\| Store .*\n(\|.*\n)+/m, lines.join(""));
 }

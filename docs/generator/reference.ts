@@ -55,7 +55,7 @@ import { REQUEST_FAULTS } from "../../conformance/drive/testbed/faults/of_reques
 import { page, table } from "./markdown.ts";
 import { protocolFiles } from "./protocol/mod.ts";
 import { historyEventsPage, libraryPage } from "./library.ts";
-import { lossesPage } from "./losses.ts";
+import { lossesPage, withCurrentHeadlines } from "./losses.ts";
 import { stepsPage } from "./steps.ts";
 
 /** The root of the repository. */
@@ -99,6 +99,7 @@ export async function currentPages(): Promise<ReadonlyMap<string, string>> {
   for (const path of PAGES_WITH_DIAGRAMS) {
     pages.set(path, withCurrentDiagrams(await Deno.readTextFile(new URL(path, root))));
   }
+  pages.set("README.md", withCurrentHeadlines(await Deno.readTextFile(new URL("README.md", root))));
   return pages;
 }
 
@@ -271,7 +272,7 @@ function faultsPage(): string {
       ) => [`\`${name}\``, group, summary, effect, REQUIREMENTS[effect]]),
     ),
     "## Faults of requests",
-    "The faults of one write to [object storage](../faults_at_every_write.md#object-storage).",
+    "The faults of one request to [object storage](../faults_at_every_write.md#object-storage).",
     table(
       ["Fault", "What happens", "What a store does against it"],
       REQUEST_FAULTS.map(({ name, summary, fix }) => [`\`${name}\``, summary, fix]),

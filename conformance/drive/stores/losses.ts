@@ -16,6 +16,10 @@ export interface Loss {
   /** A `promise` is in the store's documentation. An `expectation` is only what its users assume. */
   readonly breaks: "promise" | "expectation";
   readonly cause: string;
+  /** The error that the scenario injects, if any. A crash, a power cut and a partition are none. */
+  readonly error?: string;
+  /** For the README's table: what is lost, in a few words. */
+  readonly headline?: string;
   /** Where the loss was known before. Absent if a search has found no report. */
   readonly known?: string;
   /** The name of a store that ships, or the path of an example in this folder. */
@@ -32,6 +36,10 @@ const LOST = ["commit-is-never-lost"];
 const UNREADABLE = ["store-makes-progress"];
 const WRONG_BACKUP = ["backtrack-restores-mark", "clone-keeps-fork-state"];
 
+const FULL_DISK = "ENOSPC";
+const FAILED_SYNC = "EIO from the device";
+const LOST_ANSWER = "500 from S3, after the write";
+
 /** What the losses after a failed sync have in common. */
 const AFTER_A_FAILED_SYNC = {
   title: "commits after a failed sync are lost in a power cut",
@@ -39,6 +47,7 @@ const AFTER_A_FAILED_SYNC = {
   cause:
     "A new process recovers its log from pages that [never reach the disk](../real_bugs.md#failed-syncs), " +
     "and appends after them.",
+  error: FAILED_SYNC,
   options: "--only sync-fails-then-restart-and-power-cut",
   rules: LOST,
 } as const;
@@ -46,6 +55,7 @@ const AFTER_A_FAILED_SYNC = {
 /** What the losses after a failed call in a recovery have in common. */
 const AFTER_A_FAILED_CALL = {
   breaks: "expectation",
+  error: "EIO from one call",
   options: "--only failed-calls-sample",
   rules: LOST,
 } as const;
@@ -69,6 +79,7 @@ export const LOSSES: readonly Loss[] = [
     system: "Ceph RBD",
     version: "16.2.15",
     title: "a flushed write is lost in a failover",
+    headline: "a flushed write, in a failover",
     claim: "a flush writes all cached data to the cluster, with the default cache",
     breaks: "promise",
     cause: "The cluster rejects the write of a fenced client. The cache keeps that error for a " +
@@ -98,6 +109,7 @@ export const LOSSES: readonly Loss[] = [
     system: "DoltLite",
     version: "0.50.12",
     title: "the database is malformed after a full disk",
+    error: FULL_DISK,
     claim: "SQLite's transactions, with `synchronous = FULL`",
     breaks: "promise",
     cause: "A commit that fails leaves a part of its record in the file, and the next commit is " +
@@ -165,6 +177,8 @@ export const LOSSES: readonly Loss[] = [
     system: "DuckDB",
     version: "1.5.6",
     title: "new rows are invisible after a failed commit and a restart",
+    headline: "committed rows, after an earlier commit has failed",
+    error: FULL_DISK,
     claim: "ACID transactions, with the defaults",
     breaks: "promise",
     cause:
@@ -191,6 +205,7 @@ export const LOSSES: readonly Loss[] = [
     system: "Galera",
     version: "for MariaDB 10.11.19",
     title: "the other nodes apply a statement that has failed",
+    headline: "the undo of a failed statement, on the other nodes",
     claim: "atomic statements and equal nodes, without a binary log, which is the default",
     breaks: "promise",
     cause: "A large statement fails inside a transaction, which is then committed. Only its own " +
@@ -241,6 +256,7 @@ export const LOSSES: readonly Loss[] = [
     system: "Icechunk",
     version: "2.2.2",
     title: "a reset on S3 is applied twice, and drops a commit",
+    error: LOST_ANSWER,
     claim: "`resetBranch` without its optional condition, `fromSnapshotId`",
     breaks: "expectation",
     cause:
@@ -255,6 +271,8 @@ export const LOSSES: readonly Loss[] = [
     system: "LanceDB",
     version: "0.40.0",
     title: "a failed write is committed, and the table is unreadable",
+    headline: "a table, on a full disk",
+    error: FULL_DISK,
     claim: "atomic commits",
     breaks: "promise",
     cause: "The error of the last write to a data file is ignored, and the commit refers to the " +
@@ -320,6 +338,7 @@ export const LOSSES: readonly Loss[] = [
     system: "LanceDB",
     version: "0.37.1",
     title: "a commit on S3 is applied twice",
+    error: LOST_ANSWER,
     claim: "atomic commits on S3",
     breaks: "promise",
     cause:
@@ -335,6 +354,7 @@ export const LOSSES: readonly Loss[] = [
     system: "LevelDB",
     version: "1.20",
     title: "synced writes after a full disk are lost",
+    error: FULL_DISK,
     claim: "a write with `sync: true` is on disk when it returns",
     breaks: "promise",
     cause:
@@ -389,6 +409,7 @@ export const LOSSES: readonly Loss[] = [
     system: "MariaDB",
     version: "10.11.19",
     title: "commits to an imported table are lost in a crash",
+    headline: "commits to an imported table, in a crash",
     claim: "durable commits, with `innodb_flush_log_at_trx_commit=1`",
     breaks: "promise",
     cause:
@@ -459,6 +480,8 @@ export const LOSSES: readonly Loss[] = [
     system: "MinIO",
     version: "2025-01-20",
     title: "a write that is rejected or abandoned destroys the old object",
+    headline: "an object, by a write that is rejected",
+    error: FAILED_SYNC,
     claim: "strict read-after-write consistency, on six drives with XFS",
     breaks: "promise",
     cause:
@@ -527,6 +550,7 @@ export const LOSSES: readonly Loss[] = [
     system: "NATS",
     version: "2.15.1",
     title: "a follower discards its log after a full disk",
+    error: FULL_DISK,
     claim: "a message is acknowledged once a quorum has it, with `sync_interval: always`",
     breaks: "promise",
     cause:
@@ -565,6 +589,7 @@ export const LOSSES: readonly Loss[] = [
     system: "NeDB",
     version: "0.8.9",
     title: "the insert after a full disk is lost",
+    error: FULL_DISK,
     claim: "data is kept when the process ends",
     breaks: "expectation",
     cause:
@@ -600,6 +625,7 @@ export const LOSSES: readonly Loss[] = [
     system: "PostgreSQL",
     version: "15.18",
     title: "after a failover, commits are acknowledged that no standby has",
+    headline: "the standby's copy of commits, after a failover",
     claim: "a synchronous commit waits for its standby",
     breaks: "promise",
     cause: "A standby that is ahead on the old timeline calls the new primary once. Its position " +
@@ -612,6 +638,7 @@ export const LOSSES: readonly Loss[] = [
     system: "PyIceberg",
     version: "0.11.1",
     title: "expiry on a stale handle removes a branch",
+    headline: "a table, when a stale handle expires snapshots",
     claim: "expiry keeps the head of every branch",
     breaks: "promise",
     cause: "Expiry protects only the heads that its own handle knows, and its commit does not " +
@@ -620,6 +647,19 @@ export const LOSSES: readonly Loss[] = [
     options: "--only stale-maintenance-after-a-restore",
     rules: [...LOST, ...UNREADABLE, ...WRONG_BACKUP],
     script: "pyiceberg_expiry_on_a_stale_handle_empties_the_table",
+  },
+  {
+    system: "Restate",
+    version: "1.7.12",
+    title: "a snapshot brings back what a restore has undone",
+    claim: "one node with snapshots in S3, which is restored from a copy of its folder",
+    breaks: "expectation",
+    cause: "The bucket knows a snapshot by its log position alone, and keeps that of the undone " +
+      "history. Once the new log has passed that position, state that is derived anew has the " +
+      "undone writes, and lacks the first new ones.",
+    store: "restate.ts#alone",
+    options: "--only maintenance-after-an-overtake",
+    rules: [...WRONG_BACKUP, ...LOST],
   },
   {
     ...AFTER_A_FAILED_SYNC,
@@ -669,6 +709,7 @@ export const LOSSES: readonly Loss[] = [
     system: "Turso",
     version: "0.8.4",
     title: "a short read drops the end of the log",
+    error: "a short read",
     claim: "`synchronous = FULL`",
     cause:
       "Recovery takes a read that returns only some pages for the end of the log, and the next commit overwrites the rest.",
@@ -708,6 +749,33 @@ export const LOSSES: readonly Loss[] = [
     cause: "Valkey takes EIO for a missing `appendonlydir`, and replaces the manifest of its log.",
     store: "valkey/mod.ts",
     script: "valkey_starts_empty_after_one_failed_stat",
+  },
+  {
+    system: "Valkey",
+    version: "9.1.0",
+    title: "the migration of a slot puts writes into another database",
+    headline: "writes, while a slot migrates",
+    claim: "a cluster with two databases; `CLUSTER MIGRATESLOTS` moves a slot atomically",
+    breaks: "promise",
+    cause:
+      "On the new primary, the writes to database 0 that arrive during the migration land in " +
+      "the last other database that has keys in the slot. No fault is needed.",
+    store: "valkey/cluster.ts",
+    options: "--only maintenance-under-load",
+    rules: ["clones-are-isolated", ...LOST],
+  },
+  {
+    system: "ZooKeeper",
+    version: "3.8.0",
+    title: "a server that has missed a restore splices two histories",
+    claim: "three servers, of which two are restored from a backup while the third is down",
+    breaks: "expectation",
+    cause: "The restored servers use the undone transaction ids again. Once they have passed the " +
+      "last of those, the third returns as if it only lagged. It serves the undone writes, and " +
+      "lacks the first new ones.",
+    store: "zookeeper/mod.ts#withBackups",
+    options: "--only member-returns-after-a-term-is-reused",
+    rules: WRONG_BACKUP,
   },
 ];
 
