@@ -777,6 +777,20 @@ export const LOSSES: readonly Loss[] = [
     options: "--only member-returns-after-a-term-is-reused",
     rules: WRONG_BACKUP,
   },
+  {
+    system: "ZooKeeper",
+    version: "3.8.0",
+    title: "a new ensemble does not start after a power cut",
+    claim: "the default `forceSync`, which syncs each transaction",
+    breaks: "expectation",
+    cause: "A server does not sync its first snapshot. A power cut before the kernel has written " +
+      "that leaves it empty, and the server refuses to start beside its intact log.",
+    known: "[in part](https://github.com/apache/zookeeper/pull/1548)",
+    store: "zookeeper/mod.ts#justFormed",
+    options: "--only power-cut-after-first-commit",
+    rules: UNREADABLE,
+    script: "zookeeper_does_not_start_after_an_early_power_cut",
+  },
 ];
 
 /** The arguments of `drive` that find a loss, from the top of the repository. */

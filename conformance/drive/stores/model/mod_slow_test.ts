@@ -49,7 +49,7 @@ describe("`drive model` passes the correct cluster, and catches mutants", () => 
       ),
       selectScenarios([
         ...["disk-faults", "older-disks", "stale-connections", "crash-states", "requests"],
-        ...["failed-calls", "overlaps", "backtrack-to-an-inherited-mark"],
+        ...["failed-calls", "overlaps", "catch-up", "slow-disks", "backtrack-to-an-inherited-mark"],
         ...["node-is-used-right-after-crash", "node-is-used-right-after-isolation"],
         ...["flushed-marks-across-a-backtrack", "close-after-recovery", "close-then-power-cut"],
       ]).map(({ name }) => name),

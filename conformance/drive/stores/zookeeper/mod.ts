@@ -17,8 +17,8 @@ const MAPPING = new URL(
   import.meta.url,
 );
 
-const JAVA =
-  "java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx256m -cp /usr/share/java/zookeeper.jar";
+const CLASS_PATH = "/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar";
+const JAVA = `java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx256m -cp ${CLASS_PATH}`;
 
 /** Prints all logs, and names the snapshots, as the mapping expects. */
 const DUMP = `for log in version-2/log.*; do
@@ -52,6 +52,10 @@ function leaderOf({ nodes }: Cluster): Promise<Node> {
   return Promise.any(claims).catch(() => Promise.reject(new Rejected("there is no leader")));
 }
 
+async function assertFormed({ nodes }: Cluster): Promise<void> {
+  if ((await Promise.all(nodes.map(modeOf))).includes(undefined)) throw new Error("no ensemble");
+}
+
 async function events({ nodes }: Cluster): Promise<string[]> {
   const logs = await Promise.all(nodes.map(async (node) => {
     writeFileSync(`${node.logs}/${node.name}.txt`, await node.run(["sh", "-c", DUMP]));
@@ -80,10 +84,10 @@ function zookeeper(more: Partial<ServerStore<State>>, forceSync = "yes") {
     },
     start:
       () => [...JAVA.split(" "), "org.apache.zookeeper.server.quorum.QuorumPeerMain", "zoo.cfg"],
-    async create(_, { nodes }) {
-      if ((await Promise.all(nodes.map(modeOf))).includes(undefined)) {
-        throw new Error("no ensemble");
-      }
+    async create(_, cluster) {
+      await assertFormed(cluster);
+      // ZooKeeper does not sync its first snapshot, and does not start without that.
+      await Promise.all(cluster.nodes.map((node) => node.run(["sync", "-f", "."])));
     },
     transact: (node, [operation], { cluster, replica }) =>
       cluster.state.sessions.transact(node, operation!, replica),
@@ -95,6 +99,9 @@ function zookeeper(more: Partial<ServerStore<State>>, forceSync = "yes") {
 
 /** The servers' own logs are checked against the invariants of the protocol too. */
 export default zookeeper({ events });
+
+/** The ensemble is used as soon as it has formed. */
+export const justFormed = zookeeper({ create: (_, cluster) => assertFormed(cluster) });
 
 /** With `forceSync=no`, no server syncs its log. */
 export const withoutSync = zookeeper({ events }, "no");
