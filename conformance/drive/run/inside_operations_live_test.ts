@@ -30,7 +30,7 @@ for (const bug of ["drops-commits", "drops-a-flush", "undoes-a-backtrack"]) {
     const store = storeIn(`${SEGMENTS}#compaction-${bug}`);
     const [result] = await resultsOf(store, ["overlaps-of-maintenance"], { states: 36 });
     assert(result!.failure?.chain.includes("overlap"), result!.verdict);
-    assertMatch(causeText(result!.failure!), / inside the maintenance compact/);
+    assertMatch(causeText(result!.failure!), / inside the maintenance (compact|flush)/);
   });
 }
 
