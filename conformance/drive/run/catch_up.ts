@@ -13,7 +13,7 @@ import { impossible, type Miss, unsupported } from "./miss.ts";
 import type { Nodes } from "./nodes.ts";
 import type { OperatorSession } from "./session.ts";
 
-/** A member catches up after its start has been answered, and no request tells when. Unit: timeouts. */
+/** How long a restarted member is given to catch up, because no request reports that. Unit: timeouts. */
 const CATCH_UP = 2;
 
 /** The number of keys that are written at once, until enough bytes are. */

@@ -38,7 +38,7 @@ export async function overlap(
   const first = attempts.perform(operation, attempts.on("c1")).finally(() => hasFirstEnded = true);
   const performSecond = async () => {
     const where = attempts.on("c2");
-    // A store's reads may take no lock, where its commits wait for the maintenance.
+    // A read may run inside a maintenance even if a commit must wait for its lock.
     if (isHeld && operation.do === "maintain" && concurrent.do === "commit") {
       await attempts.readAll(where);
     }

@@ -35,12 +35,12 @@ function trialsOf({ plan, calls }: Watched, store: Store): Plan[] {
   const { before, watch: { operation, on } } = splitAtWatch(plan);
   const faults = FAULTS_AT_CALLS.map((name) => faultNamed(name)!)
     .filter((fault) => !whyUnsupported([{ do: "inject", fault, on: on! }], store));
-  // A member is most likely to be caught between two changes, and its source at any call.
+  // The member is interrupted at its changes of files. The source mostly reads, so any call counts.
   const fitting = calls.filter(({ changes }) => changes || on!.kind === "writer");
   const points = inTurns(rotated(samplesOfLike(fitting), plan.seed));
   return faults.flatMap((_, round) =>
     points.map((at, i) => {
-      // Every second trial of the first round is a kill, which finds the most.
+      // In the first round every second call gets a kill, and the other calls take the faults in turn.
       const fault = faults[(round + (i % 2 === 0 ? 0 : (i + 1) / 2)) % faults.length]!;
       const step = { do: "interrupt", operation, at, by: { do: "inject", fault, on } };
       const after = supportedSteps(parseSchedule(RETURNED.replace("?", "")), store);

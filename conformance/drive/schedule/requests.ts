@@ -20,7 +20,7 @@ const START = "clients 0; use c2; commit 1; use c1; commit 1; mark v1 m1; commit
 /** An operation whose writes meet the faults, and what a second connection does in the gap. */
 type Pair = readonly [operation: string, concurrent?: string];
 
-/** A store that commits to its bucket reads it all the time, and each read would be a run. */
+/** Only an archive gets faults of reads. A store that commits to its bucket makes too many reads. */
 function faultsFor({ commitsTo }: Store): RequestFault[] {
   return REQUEST_FAULTS.filter(({ meets }) => meets !== "read" || commitsTo === "disks");
 }
@@ -94,7 +94,7 @@ const ifInBucket = ({ commitsTo }: Store, pairs: readonly Pair[]) =>
 const BACKTRACK = "backtrack v1 m1";
 const maintenanceOf = ({ maintenance }: Store) => maintenance.map((name) => `maintain v1 ${name}`);
 
-/** Also leaves out the pairs that differ only in their concurrent step, if the store has one connection. */
+/** Keeps the pairs with a fault in a commit only for a store with connections that commits to its bucket. */
 const ifShared = (store: Store, pairs: readonly Pair[]) =>
   store.connections ? ifInBucket(store, pairs) : [];
 

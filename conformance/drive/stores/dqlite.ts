@@ -12,7 +12,7 @@ export default defineStore({
   tolerates: { down: "node", wiped: "none" },
   transactionSize: 1,
   overwrites: true,
-  // A snapshot is taken after 1,024 entries, and 8,192 entries before it are kept.
+  // A snapshot is taken after 1,024 entries. The number also allows for 8,192 older ones that are kept.
   trimsLogAfter: { commits: 9300 },
   timeoutSeconds: 4,
   recoverySeconds: 90,

@@ -31,7 +31,7 @@ interface State {
   readonly backups: Map<string, (readonly [name: string, bytes: Buffer])[]>;
 }
 
-/** The timeouts are short, and the last two settings make a member catch up by a snapshot early. */
+/** The timeouts are short, and `snapshotSizeFactor` makes a member catch up by a snapshot early. */
 function configuration(node: Node, nodes: readonly Node[], forceSync: string): string {
   const servers = nodes.map(({ host, port }, i) =>
     `server.${i + 1}=${host}:${port + 1}:${port + 2}`
