@@ -22,16 +22,32 @@ import {
   transactOnMember,
 } from "./client.ts";
 
-/** The flags that differ from etcd's defaults. They shorten waits, and do not affect safety. */
-const FLAGS = [
-  "--heartbeat-interval=30",
-  "--election-timeout=300",
-  "--pre-vote",
-  // With the default of 100,000, no run would see a snapshot.
-  "--snapshot-count=100",
+/** The number of log entries between two snapshots, and the number that a member keeps before one. */
+const ENTRIES = { betweenSnapshots: 50, beforeSnapshot: 10 };
+
+/** The settings that differ from etcd's defaults. They shorten waits, and do not affect safety. */
+const SETTINGS = {
+  "heartbeat-interval": 30,
+  "election-timeout": 300,
+  "pre-vote": true,
+  // The gateway is on by default, except if the settings come from a file.
+  "enable-grpc-gateway": true,
+  // With the defaults of 100,000 and 5,000, no member would catch up by a snapshot.
+  "snapshot-count": ENTRIES.betweenSnapshots,
+  // etcd 3.4 has no flag for this setting, but reads it from a file by the name of its field.
+  "SnapshotCatchUpEntries": ENTRIES.beforeSnapshot,
+  // Later versions have these names for it, and each ignores the names of the others.
+  "experimental-snapshot-catch-up-entries": ENTRIES.beforeSnapshot,
+  "snapshot-catchup-entries": ENTRIES.beforeSnapshot,
   // etcd's strict check rejects a membership change until all members have been connected for 5 s.
-  "--strict-reconfig-check=false",
-];
+  "strict-reconfig-check": false,
+};
+
+/**
+ * Starts etcd with the settings in `$0`, from a pipe, because the member's disk may be full. Rarer
+ * garbage collections, and no idle threads that spin, save half of a member's processor time.
+ */
+const START = 'GOGC=800 GOMAXPROCS=1 exec etcd --config-file <(echo "$0")';
 
 /** `findings/etcd_loses_writes_acknowledged_after_a_failed_sync.sh` shows this loss. */
 const AFTER_FAILED_SYNC =
@@ -79,8 +95,7 @@ function etcd(misconfig?: Misconfiguration): StoreDefinition {
     knownFailures: misconfig ? [] : KNOWN_FAILURES,
     replicas: true,
     deletes: true,
-    // etcd 3.4 keeps the 5,000 entries before its last snapshot, and no flag changes that.
-    trimsLogAfter: { commits: 5200 },
+    trimsLogAfter: { commits: ENTRIES.betweenSnapshots + ENTRIES.beforeSnapshot + 2 },
     state: () => new Operator(misconfig),
     start: (node, { nodes, state }) => state.command(node, nodes),
     create: (_, { nodes }) => Promise.all(nodes.map(catchUp)),
@@ -125,21 +140,20 @@ class Operator {
   }
 
   /** The command of a member. `peers` matters only to a member without data. */
-  command(node: Node, peers: readonly Node[], ...more: string[]): string[] {
-    return [
-      // Collecting garbage less often saves a third of a member's processor time.
-      ..."env GOGC=800 etcd".split(" "),
-      ...FLAGS,
-      ...this.#misconfig === "no-fsync" ? ["--unsafe-no-fsync"] : [],
-      `--name=${node.name}`,
-      `--data-dir=${node.dir}`,
-      `--listen-client-urls=${clientUrl(node)}`,
-      `--advertise-client-urls=${clientUrl(node)}`,
-      `--listen-peer-urls=${peerUrl(node)}`,
-      `--initial-advertise-peer-urls=${peerUrl(node)}`,
-      `--initial-cluster=${peers.map((peer) => `${peer.name}=${peerUrl(peer)}`)}`,
+  command(node: Node, peers: readonly Node[], more = {}): string[] {
+    const settings = {
+      ...SETTINGS,
+      "unsafe-no-fsync": this.#misconfig === "no-fsync",
+      "name": node.name,
+      "data-dir": node.dir,
+      "listen-client-urls": clientUrl(node),
+      "advertise-client-urls": clientUrl(node),
+      "listen-peer-urls": peerUrl(node),
+      "initial-advertise-peer-urls": peerUrl(node),
+      "initial-cluster": peers.map((peer) => `${peer.name}=${peerUrl(peer)}`).join(),
       ...more,
-    ];
+    };
+    return ["bash", "-c", START, JSON.stringify(settings)];
   }
 
   /** Asks a healthy leader to hand over. Otherwise waits for etcd to elect one. */
@@ -166,7 +180,7 @@ class Operator {
   async #forceNewCluster(survivor: Node, { nodes }: Cluster): Promise<void> {
     for (const node of nodes) if (node !== survivor) this.#excluded.add(node);
     await survivor.stop();
-    await survivor.start(this.command(survivor, [survivor], "--force-new-cluster"));
+    await survivor.start(this.command(survivor, [survivor], { "force-new-cluster": true }));
     await retry(() => catchUp(survivor));
   }
 
@@ -198,7 +212,7 @@ class Operator {
     await node.run(["rm", "-rf", "member"]);
     const members = await membersOf(leader);
     const peers = cluster.nodes.filter((peer) => memberOf(peer, members));
-    await node.start(this.command(node, peers, "--initial-cluster-state=existing"));
+    await node.start(this.command(node, peers, { "initial-cluster-state": "existing" }));
   }
 }
 
