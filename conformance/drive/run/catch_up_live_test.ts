@@ -8,6 +8,7 @@ const copies = (name: string) =>
   sourceOf(new URL(`../host/testing/snapshot_copies.ts#${name}`, import.meta.url));
 
 const AT_CALLS = ["catch-up-at-calls-of-the-member"];
+const AT_CALLS_OF_SOURCE = ["catch-up-at-calls-of-the-source"];
 
 Deno.test("a member that saves its position before its snapshot fails when it is killed between the two", async () => {
   const [result] = await resultsOf(copies("positionFirst"), AT_CALLS, { states: 6 });
@@ -18,6 +19,13 @@ Deno.test("a member that saves its snapshot first passes a kill, a cut and a hol
   const [result] = await resultsOf(copies("dataFirst"), AT_CALLS, { states: 4 });
   const { interrupt, isolate, "slow-sync": held } = result!.faults;
   assertEquals([result!.verdict, interrupt, isolate, held], ["passed", 4, 1, 1]);
+});
+
+Deno.test("a source that writes its snapshot in place fails when it is killed meanwhile", async () => {
+  const [result] = await resultsOf(copies("snapshotInPlace"), AT_CALLS_OF_SOURCE);
+  assertMatch(result!.failure!.steps.join("; "), /at \w+\(snapshot\) \d crash writer/);
+  const [correct] = await resultsOf(copies("dataFirst"), AT_CALLS_OF_SOURCE, { states: 2 });
+  assertEquals([correct!.verdict, correct!.faults["interrupt"]], ["passed", 2]);
 });
 
 Deno.test("etcd hides a follower whose syncs are slow, and stalls if all are", async () => {

@@ -14,20 +14,23 @@ import { supportedSteps, whyUnsupported } from "./support.ts";
 
 const [QUORUM, , FAILOVER] = MECHANISMS;
 
-const AWAY = "commit 5; crash node2; outgrow-log";
+/** Some stores trim their log only in their maintenance. */
+const TRIM = "outgrow-log; maintain v1 all?";
+
+const AWAY = `commit 5; crash node2; ${TRIM}`;
 
 /** A store may read only on its writer, and so show nothing of a member until that is the writer. */
-const RETURNED = "commit 5; failover node2?; commit 5";
+const RETURNED = "heal all; commit 5; failover node2?; commit 5";
 
 /** What happens to a node at one of its calls. Under a slow disk, the call is only held. */
 const FAULTS_AT_CALLS = ["crash", "isolate", "close", "slow-sync"];
 
-/** Each trial must outgrow the log anew, so a store with a long log gets fewer. */
-const TRIALS = { least: 2, most: 12, commits: 6000, bytes: 2 ** 25 };
+/** What the trials of a scenario may start and write in all. Each must outgrow the log anew. */
+const TRIALS = { least: 2, nodes: 36, commits: 6000, bytes: 2 ** 25 };
 
-function trialsFor({ trimsLogAfter: { commits = 1, bytes = 1 } }: Store): number {
-  const affordable = Math.floor(Math.min(TRIALS.commits / commits, TRIALS.bytes / bytes));
-  return Math.max(TRIALS.least, Math.min(TRIALS.most, affordable));
+function trialsFor({ nodes, trimsLogAfter: { commits = 1, bytes = 1 } }: Store): number {
+  const limits = [TRIALS.nodes / nodes.length, TRIALS.commits / commits, TRIALS.bytes / bytes];
+  return Math.max(TRIALS.least, Math.floor(Math.min(...limits)));
 }
 
 /** The plans with each fault at each sampled call. Every call has one fault before any has two. */
@@ -71,14 +74,14 @@ export const CATCH_UP: readonly Scenario[] = [
     "catch-up-by-a-snapshot",
     [QUORUM],
     "A member returns to a trimmed log. It catches up, and has every commit when it is the writer.",
-    `${AWAY}; heal all; ${RETURNED}`,
+    `${AWAY}; ${RETURNED}`,
     { down: "node" },
   ),
   story(
     "catch-up-from-a-member-that-caught-up",
     [QUORUM, FAILOVER],
     "Two members are away. The first to return has caught up by a snapshot, and leads while the second does.",
-    `${AWAY}; heal all; ${RETURNED}; crash node3; outgrow-log; crash node1; heal node3; ` +
+    `${AWAY}; ${RETURNED}; crash node3; ${TRIM}; crash node1; heal node3; ` +
       "commit 5; heal all; commit 1; failover node3?; commit 5",
     { down: "node" },
   ),

@@ -61,15 +61,16 @@ function requestsOf(
 function familyOf(
   fault: string,
   [operation, concurrent]: Pair,
-  { connections }: Store,
+  store: Store,
 ): Omit<Plan, "seed">[] {
-  const meanwhile = connections && concurrent ? ` while ${concurrent}` : "";
+  const meanwhile = store.connections && concurrent ? ` while ${concurrent}` : "";
   const family = `${fault} ${operation} ${meanwhile}`;
   const [step] = parseSchedule(`during ${operation} at write 1 ${fault}${meanwhile}`);
   const before = parseSchedule(BEFORE[operation] ?? "");
+  const after = supportedSteps(parseSchedule(AFTER[operation] ?? ""), store);
   return Array.from(
     { length: MOST_WRITES },
-    (_, i) => ({ family, steps: [...before, { ...step as Interception, write: i + 1 }] }),
+    (_, i) => ({ family, steps: [...before, { ...step as Interception, write: i + 1 }, ...after] }),
   );
 }
 
@@ -81,6 +82,11 @@ const REPAIR = "heal losable2";
 const BEFORE: Readonly<Record<string, string>> = {
   [RESTART]: "commit 1; crash all",
   [REPAIR]: "wipe losable2",
+};
+
+/** A store may read only on its writer, and so show nothing of a repaired member until that is the writer. */
+const AFTER: Readonly<Record<string, string>> = {
+  [REPAIR]: "heal all; commit 1; failover losable2; commit 1",
 };
 
 const stepsOf = (pair: Pair) => parseSchedule([BEFORE[pair[0]], ...pair].join(";"));

@@ -303,7 +303,8 @@ export class Suite implements AsyncDisposable {
     for (const [i, plan] of plans.entries()) {
       if (exhausted.has(plan.family)) continue;
       const count = plans.length > 1 ? `run ${i + 1} of ${plans.length}` : "";
-      const place = plan.family === undefined ? count : stepText(plan.steps.at(-1)!);
+      const interception = plan.family && plan.steps.find((step) => step.do === "intercept");
+      const place = interception ? stepText(interception) : count;
       this.#report(scenario, place);
       const done = i > 0 ? `${i} of ${plans.length} done` : "";
       const onPlace = (place: string) => this.#report(scenario, done, "with other runs", place);

@@ -1,11 +1,18 @@
 /**
- * A store of our own whose members catch up by copying a snapshot, in a process on their node. One of
- * its forms saves the position of the snapshot before its data.
+ * A store of our own whose members catch up by copying a snapshot, in processes on the two nodes, and
+ * are repaired from an archive. Each of its three planted bugs needs a fault inside such a copy.
  *
  * @module
  */
 import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
-import { defineStore, type Node, Rejected, type StoreDefinition } from "../../api/define_store.ts";
+import {
+  defineStore,
+  type Node,
+  Rejected,
+  type ServerStore,
+  type StoreDefinition,
+} from "../../api/define_store.ts";
+import { clientOf } from "./bucket_log.ts";
 
 const LISTEN =
   "import signal, socket, sys; s = socket.create_server(('', int(sys.argv[1]))); signal.pause()";
@@ -14,10 +21,47 @@ const LISTEN =
 const SAVE_POSITION = 'printf %s "$1" > position.new; mv position.new position';
 const SAVE_DATA = 'printf %s "$2" > data.new; mv data.new data';
 
+/** The commands that write a snapshot to a file of the source, unless an earlier attempt has. */
+const writingTo = (file: string) =>
+  `[ -e snapshot ] || { echo "$1" > ${file}; printf %s "$2" >> ${file}; }`;
+
+/** The shell scripts of a copy, on its source and on its member. */
+const CORRECT = {
+  source: `${writingTo("next")}; [ ! -e next ] || mv next snapshot`,
+  member: `${SAVE_DATA}; ${SAVE_POSITION}`,
+};
+
+interface State {
+  writer: Node;
+  /** The number of appends so far. */
+  position: number;
+  /** The members that have every append. */
+  current: Set<Node>;
+  /** The position up to which the log is trimmed, and the member that has a snapshot instead. */
+  trimmed?: { readonly position: number; readonly source: Node };
+  /** The position of the archive. */
+  archived: number;
+}
+
 const read = ({ dir }: Node, file: string) => readFileSync(`${dir}/${file}`, "utf8");
 
-function storeThatRuns(script: string): StoreDefinition {
-  return defineStore({
+/** Gives a member the appends after its position. */
+function sendLog(node: Node, state: State): void {
+  const log = read(state.writer, "data").split(/^/m).slice(Number(read(node, "position")));
+  appendFileSync(`${node.dir}/data`, log.join(""));
+  writeFileSync(`${node.dir}/position`, `${state.position}`);
+  state.current.add(node);
+}
+
+async function sendSnapshot(source: Node, member: Node, scripts: typeof CORRECT): Promise<void> {
+  const parts = [read(source, "position"), read(source, "data")];
+  await source.run(["sh", "-ec", scripts.source, "sh", ...parts]);
+  const [position = "", ...appends] = read(source, "snapshot").split(/^/m);
+  await member.run(["sh", "-ec", scripts.member, "sh", position.trim(), appends.join("")]);
+}
+
+function storeThatRuns(scripts: typeof CORRECT, more?: Partial<ServerStore<State>>) {
+  return defineStore<State>({
     name: "copies of a snapshot",
     nodes: 3,
     tolerates: { down: "node", wiped: "none" },
@@ -27,7 +71,7 @@ function storeThatRuns(script: string): StoreDefinition {
       writer: nodes[0]!,
       position: 0,
       current: new Set(nodes),
-      trimmed: 0,
+      archived: 0,
     }),
     install({ dir }) {
       writeFileSync(`${dir}/position`, "0");
@@ -59,20 +103,65 @@ function storeThatRuns(script: string): StoreDefinition {
     },
     async rejoin(node, { state }) {
       // The log is trimmed once, when the first member returns.
-      state.trimmed ||= state.position;
-      if (Number(read(node, "position")) < state.trimmed) {
-        const snapshot = [`${state.position}`, read(state.writer, "data")];
-        await node.run(["sh", "-ec", script, "sh", ...snapshot]);
+      state.trimmed ??= { position: state.position, source: state.writer };
+      if (Number(read(node, "position")) < state.trimmed.position) {
+        await sendSnapshot(state.trimmed.source, node, scripts);
       }
-      const log = read(state.writer, "data").split(/^/m).slice(Number(read(node, "position")));
-      appendFileSync(`${node.dir}/data`, log.join(""));
-      writeFileSync(`${node.dir}/position`, `${state.position}`);
-      state.current.add(node);
+      sendLog(node, state);
+    },
+    ...more,
+  });
+}
+
+async function requestArchive(node: Node, request?: RequestInit): Promise<Response> {
+  const bucket = await node.bucket();
+  return await clientOf(bucket).fetch(`${bucket.endpoint}/${bucket.name}/archive`, request);
+}
+
+/** The store with an archive. `dataOf` takes the appends from the answer to a read of that. */
+function storeWithArchive(dataOf: (answer: Response) => Promise<string>): StoreDefinition {
+  return storeThatRuns(CORRECT, {
+    tolerates: { down: "node", wiped: "node" },
+    bucket: true,
+    maintenance: {
+      async archive({ state }) {
+        const { position, writer } = state;
+        const answer = await requestArchive(writer, { method: "PUT", body: read(writer, "data") });
+        if (!answer.ok) throw new Error(await answer.text());
+        state.archived = position;
+      },
+    },
+    async repair(node, { state }) {
+      state.current.delete(node);
+      writeFileSync(`${node.dir}/data`, await dataOf(await requestArchive(node)));
+      writeFileSync(`${node.dir}/position`, `${state.archived}`);
+      await node.start();
+      sendLog(node, state);
     },
   });
 }
 
-export const dataFirst: StoreDefinition = storeThatRuns(`${SAVE_DATA}; ${SAVE_POSITION}`);
+export const dataFirst: StoreDefinition = storeThatRuns(CORRECT);
 
 /** A member that is killed between its two saves takes itself for current. */
-export const positionFirst: StoreDefinition = storeThatRuns(`${SAVE_POSITION}; ${SAVE_DATA}`);
+export const positionFirst: StoreDefinition = storeThatRuns({
+  ...CORRECT,
+  member: `${SAVE_POSITION}; ${SAVE_DATA}`,
+});
+
+/** A source that is killed while it writes a snapshot later sends the part that it has written. */
+export const snapshotInPlace: StoreDefinition = storeThatRuns({
+  ...CORRECT,
+  source: writingTo("snapshot"),
+});
+
+export const repairedFromArchive: StoreDefinition = storeWithArchive(async (answer) => {
+  if (!answer.ok) throw new Error(await answer.text());
+  return await answer.text();
+});
+
+/** A repair that cannot read the archive goes on without it. */
+export const repairedWithoutArchive: StoreDefinition = storeWithArchive(async (answer) => {
+  const text = await answer.text();
+  return answer.ok ? text : "";
+});

@@ -18,6 +18,8 @@ export const CLUSTER_CLAIMS = {
   tolerates: { down: "az", wiped: "az+1" },
   replicas: true,
   reusesNames: true,
+  // A segment's log has no limit, and its garbage collection trims all that it may.
+  trimsLogAfter: { commits: 5 },
 } as const;
 
 /** An instance in each AZ. */

@@ -94,6 +94,17 @@ Deno.test("a store that takes an unreadable archive for an empty one fails a fau
   assertEquals(result!.failure!.steps.at(-1), "during heal all at read 1 fail-read");
 });
 
+Deno.test("a repair that goes on without its archive fails a fault of a read, and one that waits passes", async () => {
+  const resultOf = async (name: string) => {
+    const url = new URL(`../../host/testing/snapshot_copies.ts#${name}`, import.meta.url);
+    return (await resultsOf(sourceOf(url), ["requests-of-repairs"]))[0]!;
+  };
+  const { failure } = await resultOf("repairedWithoutArchive");
+  assertMatch(failure!.steps.join("; "), /during heal losable2 at read 1 fail-read/);
+  const { verdict, faults } = await resultOf("repairedFromArchive");
+  assertEquals([verdict, faults["fail-read"]], ["passed", 1]);
+});
+
 Deno.test("an archive that no run writes to leaves the suite unknown", async () => {
   const file = archiveNamed("unusedArchive");
   const { code, out } = await runCli(
