@@ -66,8 +66,9 @@ export interface Hello {
    */
   readonly commitsTo?: "disks" | "bucket";
   /**
-   * How many commits, or how many bytes of values, a member must miss to find the log trimmed,
-   * so that it catches up by a snapshot. Choose settings that make this small.
+   * How many commits, or how many bytes of values, a member must miss to find the log trimmed
+   * after the store's maintenance, so that it catches up by a snapshot. Choose settings that
+   * make this small.
    */
   readonly trimsLogAfter?: {
     /**  */
@@ -104,6 +105,11 @@ export interface Hello {
   readonly kinds?: Kinds;
   /** The settings, layouts or calls among which each run draws, each with its values. */
   readonly variants?: Readonly<Record<string, readonly string[]>>;
+  /**
+   * True if `transact` stores padded values. Otherwise a run of its own finds out whether it
+   * does. Default: `false`.
+   */
+  readonly padding?: boolean;
   /** True if `transact` accepts deletes. Default: `false`. */
   readonly deletes?: boolean;
   /**
@@ -714,6 +720,7 @@ export const HELLO_DEFAULTS: Required<Omit<Hello, "name" | "nodes" | "fixedLeade
   bystander: false,
   kinds: {},
   variants: {},
+  padding: false,
   deletes: false,
   overwrites: false,
   transactionSize: 32,

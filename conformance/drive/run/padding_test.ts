@@ -40,6 +40,20 @@ describe("a trial run finds out whether a store takes large values", () => {
     assertEquals([result.verdict, omissionsIn(result)], ["passed", ""]);
   });
 
+  it("a store that declares `padding` gets large values without a trial run", async () => {
+    const store = storeWithBytes();
+    let resets = 0;
+    const result = await resultOn({
+      ...store,
+      hello: majorityStore({ recoverySeconds: 0.2, padding: true }).hello,
+      reset(request) {
+        resets++;
+        return store.reset(request);
+      },
+    });
+    assertEquals([result.verdict, omissionsIn(result), resets], ["passed", "", 1]);
+  });
+
   it("a store that rejects large values gets small ones, and its report says so", async () => {
     const result = await resultOn(storeWithBytes({ outcome: "failed", error: "too large" }));
     assertEquals(result.verdict, "passed");

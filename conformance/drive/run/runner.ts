@@ -163,8 +163,8 @@ export class Runner implements AsyncDisposable {
   async #fitted(plan: Plan): Promise<Plan> {
     const { maxValueSize = MAX_VALUE_SIZE, ...workload } = plan.workload ?? {};
     if (workload.valueSize !== undefined || this.connection.can("tick")) return plan;
-    this.#group.takesPadding ??= this.#takesPadding();
-    const isPadded = await this.#group.takesPadding;
+    const isPadded = this.connection.store.padding ||
+      await (this.#group.takesPadding ??= this.#takesPadding());
     return { ...plan, workload: isPadded ? { ...workload, maxValueSize } : workload };
   }
 

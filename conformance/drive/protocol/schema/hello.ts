@@ -138,8 +138,9 @@ export const helloSchema = only({
     commits: z.int().min(1).max(100_000).optional(),
     bytes: z.int().min(1).max(2 ** 28).optional(),
   }).default({}).describe(
-    "How many commits, or how many bytes of values, a member must miss to find the log trimmed, " +
-      "so that it catches up by a snapshot. Choose settings that make this small.",
+    "How many commits, or how many bytes of values, a member must miss to find the log trimmed " +
+      "after the store's maintenance, so that it catches up by a snapshot. " +
+      "Choose settings that make this small.",
   ),
   replicas: flag("True if `transact` accepts `replica`."),
   readsOnEveryNode: flag("True if `transact` accepts `replica` together with any of the `nodes`."),
@@ -161,6 +162,9 @@ export const helloSchema = only({
   kinds: kindsSchema.default({}).describe("The kinds of mark, backtrack and clone."),
   variants: z.record(Word, Words).default({}).describe(
     "The settings, layouts or calls among which each run draws, each with its values.",
+  ),
+  padding: flag(
+    "True if `transact` stores padded values. Otherwise a run of its own finds out whether it does.",
   ),
   deletes: flag("True if `transact` accepts deletes."),
   overwrites: flag(

@@ -42,6 +42,7 @@ export function referenceCluster(mutant?: string): StoreDefinition {
   return defineSqlStore({
     name: mutant ? `cluster with ${mutant}` : "cluster",
     ...CLUSTER_CLAIMS,
+    padding: true,
     connections: true,
     roles: { instance: { nodes: CLUSTER_INSTANCES, holdsData: false, start } },
     // Ten processes compile their modules at their first start.

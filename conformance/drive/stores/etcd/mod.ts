@@ -94,6 +94,7 @@ function etcd(misconfig?: Misconfiguration): StoreDefinition {
     // An unsafe setting loses commits for its own reason, which must not pass as the known one.
     knownFailures: misconfig ? [] : KNOWN_FAILURES,
     replicas: true,
+    padding: true,
     deletes: true,
     trimsLogAfter: { commits: ENTRIES.betweenSnapshots + ENTRIES.beforeSnapshot + 2 },
     state: () => new Operator(misconfig),

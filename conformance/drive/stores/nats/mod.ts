@@ -54,7 +54,10 @@ function nats(misconfig?: "default-sync" | "memory-stream"): StoreDefinition {
     // An unsafe setting loses commits for its own reason, which must not pass as the known one.
     knownFailures: misconfig ? [] : KNOWN_FAILURES,
     transactionSize: 1,
+    padding: true,
     deletes: true,
+    // A stream's Raft log is compacted at 8 MiB, and no setting changes that.
+    trimsLogAfter: { bytes: 9 * 2 ** 20 },
     // An election begins after 4 to 9 s without a leader, and no setting shortens that.
     recoverySeconds: 40,
     install: (node, { nodes }) =>

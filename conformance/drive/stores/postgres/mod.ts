@@ -64,6 +64,7 @@ function postgres(change: Partial<Configuration>): StoreDefinition {
     tolerates: { down: "az", wiped: "az+1" },
     knownFailures: KNOWN_FAILURES,
     replicas: true,
+    padding: true,
     state: (cluster: Cluster) => new Volumes(cluster, binaries, { ...SAFE, ...change }),
     install: (node, { nodes: [first] }) =>
       node === first ? initialize(binaries, node) : load(node, dataOf(first!)),

@@ -73,6 +73,7 @@ function zookeeper(more: Partial<ServerStore<State>>, forceSync = "yes") {
     nodes: ["zk1", "zk2", "zk3"].map((name) => ({ name, az: name })),
     tolerates: { down: "node", wiped: "none" },
     replicas: true,
+    padding: true,
     transactionSize: 1,
     trimsLogAfter: { commits: 500 },
     timeoutSeconds: 2,
