@@ -141,7 +141,14 @@ Deno.test("the Slurm script merges a campaign, and fails if only an attempt that
     for (const [DIED, status] of [["", 0], ["  FAILED    writer-crashes", 1]] as const) {
       const FOLDER = `${bin}/campaign ${status}`;
       const { code, stdout } = await new Deno.Command("bash", {
-        args: ["docs/examples/slurm_campaign.sh", FOLDER, "2", "model", "--only", "writer-crashes"],
+        args: [
+          "docs/examples/slurm_campaign.sh",
+          FOLDER,
+          "2",
+          "sqlite",
+          "--only",
+          "concurrent-commits",
+        ],
         cwd: ROOT,
         env: { PATH, DIED, FOLDER },
       }).output();

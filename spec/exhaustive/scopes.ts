@@ -71,13 +71,23 @@ function unusedParts(charts: readonly ChartCoverage[]): Part[] {
 const MAX_SEEDS = 1500;
 
 /**
+ * Seeds that together cover as much as all do. A change of the model or of the simulation may outdate
+ * them, and the other seeds then follow.
+ */
+const COVERING_SEEDS = [
+  ...[2, 8, 10, 11, 27, 29, 35, 41, 53, 58, 63, 150, 254, 298],
+  ...[420, 518, 548, 638, 840, 938, 1080, 1147, 1230, 1310],
+];
+
+/**
  * Adds the coverage of unchecked swarm runs, until only as many parts are unused, and as many guards
  * have refused nothing, as are listed.
  */
 function withSwarm(searched: readonly ChartCoverage[]) {
   let covered = searched;
   let answers = {};
-  for (let seed = 1; seed <= MAX_SEEDS; seed++) {
+  const all = Array.from({ length: MAX_SEEDS }, (_, nth) => nth + 1);
+  for (const seed of new Set([...COVERING_SEEDS, ...all])) {
     const { charts, guards } = runSeed(seed, { invariants: [], rules: false });
     covered = mergeCoverage([covered, charts]);
     answers = mergeGuardResults([answers, guards]);

@@ -71,7 +71,7 @@ describe("`--rules` reports whether the model obeys the protocol rules that the 
   it("a random simulation that breaks a rule of the proof is saved, and its replay breaks it again", () =>
     inTempFolder(async (folder) => {
       const file = `${folder}/failed.json`;
-      const found = await run(`simulate full --mutant recovery-from-one-copy --out ${file}`);
+      const found = await run(`simulate --swarm --mutant recovery-from-one-copy --out ${file}`);
       for (const { code, out } of [found, await run(`simulate --replay ${file}`)]) {
         assertEquals([code, out.includes("VIOLATED  ask-a-read-quorum")], [1, true]);
       }

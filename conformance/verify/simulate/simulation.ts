@@ -53,8 +53,9 @@ const TRIAL_STEPS = 2000;
 export function assertRepeatable(own: readonly Invariant[]): void {
   for (const one of own) {
     const { invariants } = watchInvariants([one]);
+    const options = { invariants, rules: false };
     const trial = () => {
-      const outcome = runPlan(FULL, 1, ({ path }) => path.length < TRIAL_STEPS, { invariants });
+      const outcome = runPlan(FULL, 1, ({ path }) => path.length < TRIAL_STEPS, options);
       return [outcome.steps, outcome.checks, outcome.failure?.property];
     };
     if (isDeepStrictEqual(trial(), trial())) continue;

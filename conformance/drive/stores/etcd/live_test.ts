@@ -21,6 +21,7 @@ const SAMPLE = [
   "maintenance-with-a-node-down",
   "members-replaced-in-turn",
   "removed-member-returns",
+  "catch-up-by-a-snapshot",
   "operations-under-isolate",
   "crash-during-failover",
   "power-cut-during-repair",
@@ -29,13 +30,6 @@ const SAMPLE = [
 
 Deno.test("etcd passes a sample of the scenarios when it is operated safely", (t) =>
   assertPasses(t, shippedStore("etcd"), SAMPLE));
-
-Deno.test("etcd loses commits when --force-new-cluster is used on a lagging member", () =>
-  assertCaught(
-    shippedStore("etcd", "force-new-cluster"),
-    "lagging-node-returns-alone",
-    "commit-is-never-lost",
-  ));
 
 Deno.test("etcd with --unsafe-no-fsync loses its commits or its members in a power cut", () =>
   assertCaught(

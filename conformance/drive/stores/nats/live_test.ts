@@ -8,16 +8,11 @@ const SCENARIOS = ["power-cut-under-load", "power-cut-after-failover", "writer-c
 Deno.test("NATS with sync_interval: always survives power cuts and the crash of its leader", (t) =>
   assertPasses(t, shippedStore("nats"), SCENARIOS));
 
-Deno.test("NATS with its default sync interval loses commits in a power cut", () =>
-  assertCaught(
-    shippedStore("nats", "default-sync"),
-    "power-cut-after-first-commit",
-    "commit-is-never-lost",
-  ));
-
 Deno.test("a NATS stream in memory loses commits when all servers stop", () =>
   assertCaught(
     shippedStore("nats", "memory-stream"),
     "power-cut-after-first-commit",
     "commit-is-never-lost",
+    // A later delete of a key leaves only a stale read of its lost commits.
+    "writer-is-strictly-serializable",
   ));

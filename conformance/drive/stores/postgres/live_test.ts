@@ -52,12 +52,12 @@ const CAUGHT_BY: Readonly<Record<string, readonly [scenario: string, ...rules: s
   "local-commit": ["old-writer-returns", "commit-is-never-lost"],
   "async-commit": ["power-cut-under-load", "commit-is-never-lost"],
   "no-fsync": ["power-cut-under-load", "commit-is-never-lost"],
-  "promote-lagging": ["lagging-node-at-failover", "commit-is-never-lost"],
   // The recovery fails, instead of giving wrong data, if the latest timeline ends before the mark.
   "latest-timeline": ["backtrack-forward", "backtrack-restores-mark", "store-makes-progress"],
 };
 
-for (const misconfig of Object.keys(UNSAFE_POSTGRES)) {
+// The commands of `docs/shipped_stores.md` run as tests too, and catch `promote-lagging`.
+for (const misconfig of Object.keys(UNSAFE_POSTGRES).filter((one) => one !== "promote-lagging")) {
   const [name, ...rules] = CAUGHT_BY[misconfig]!;
   Deno.test(`PostgreSQL misconfigured as ${misconfig} violates ${rules.join(" or ")} in the scenario ${name}`, () =>
     assertCaught(shippedStore("postgres", misconfig), name, ...rules));

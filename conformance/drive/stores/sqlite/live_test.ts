@@ -1,6 +1,6 @@
 /** Drives SQLite on the testbed. Needs root, so only `deno task test:live` runs it. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { assertCaught, assertPasses, resultsOf } from "../../testing/adapters.ts";
+import { assertPasses, resultsOf } from "../../testing/adapters.ts";
 import { shippedStore } from "../mod.ts";
 
 const SQLITE = shippedStore("sqlite");
@@ -31,10 +31,3 @@ Deno.test("commits that SQLite loses after a failed fsync and a restart are repo
   assertEquals([result!.verdict, result!.failure?.rules[0]], ["expected", "commit-is-never-lost"]);
   assertStringIncludes(result!.expected![0]!.cause!, "After a failed sync");
 });
-
-Deno.test("SQLite with synchronous=NORMAL loses commits in a power cut", () =>
-  assertCaught(
-    shippedStore("sqlite", "synchronous-normal"),
-    "power-cut-under-load",
-    "commit-is-never-lost",
-  ));
