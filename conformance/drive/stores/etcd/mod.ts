@@ -27,7 +27,7 @@ const ENTRIES = { betweenSnapshots: 50, beforeSnapshot: 10 };
 
 /** The settings that differ from etcd's defaults. They shorten waits, and do not affect safety. */
 const SETTINGS = {
-  "heartbeat-interval": 30,
+  "heartbeat-interval": 60,
   "election-timeout": 300,
   "pre-vote": true,
   // The gateway is on by default, except if the settings come from a file.
@@ -99,7 +99,7 @@ function etcd(misconfig?: Misconfiguration): StoreDefinition {
     trimsLogAfter: { commits: ENTRIES.betweenSnapshots + ENTRIES.beforeSnapshot + 2 },
     state: () => new Operator(misconfig),
     start: (node, { nodes, state }) => state.command(node, nodes),
-    create: (_, { nodes }) => Promise.all(nodes.map(catchUp)),
+    create: (_, { nodes }) => Promise.all(nodes.map((node) => catchUp(node))),
     transact: (node, operations, { replica, signal }) =>
       transactOnMember(node, operations, replica, signal),
     writer: async (_, cluster) => (await leaderOf(cluster)).name,
@@ -116,8 +116,8 @@ function etcd(misconfig?: Misconfiguration): StoreDefinition {
 }
 
 /** Waits until a member has all commits, by a linearizable read. */
-function catchUp(node: Node): Promise<unknown> {
-  return call(node, "kv/range", { key: btoa("any") });
+function catchUp(node: Node, signal?: AbortSignal): Promise<unknown> {
+  return call(node, "kv/range", { key: btoa("any") }, signal);
 }
 
 /** Asks another healthy member to remove a node. After an error, the removal may still commit. */
@@ -197,7 +197,8 @@ class Operator {
     await cluster.inTurn(() =>
       retry(async () => {
         if (!node.isRunning) await this.#join(node, cluster);
-        await catchUp(node);
+        // A read that a member without a leader has dropped is never answered.
+        await catchUp(node, AbortSignal.timeout(SETTINGS["election-timeout"]));
       })
     );
     this.#excluded.delete(node);
