@@ -103,6 +103,7 @@ function restate(count: number, more: Partial<ServerStore>) {
     bucket: true,
     transactionSize: 1,
     clients: 3,
+    padding: true,
     deletes: true,
     timeoutSeconds: 4,
     recoverySeconds: 90,
@@ -135,13 +136,15 @@ function restate(count: number, more: Partial<ServerStore>) {
 }
 
 /** For a moment after a start, no node is known to be able to take a snapshot. The exit code is still 0. */
-async function snapshot(cluster: Cluster): Promise<void> {
-  const output = await onAHealthyNode("snapshots", "create")(cluster);
+const snapshotWith = (...flags: string[]) => async (cluster: Cluster) => {
+  const output = await onAHealthyNode("snapshots", "create", ...flags)(cluster);
   if (!output.includes("Snapshot created")) throw new Rejected("no snapshot was created");
-}
+};
 
 export default restate(3, {
-  maintenance: { snapshot, seal: onAHealthyNode("logs", "seal", "0") },
+  // The log is trimmed up to the snapshot, however short it is.
+  trimsLogAfter: { commits: 10 },
+  maintenance: { snapshot: snapshotWith("--trim-log"), seal: onAHealthyNode("logs", "seal", "0") },
 });
 
 /** The documented backup of one node is a copy of its folder. */
@@ -149,7 +152,7 @@ export const alone = restate(1, {
   mark: (cluster, { mark }) => offline(cluster, `rm -rf ${mark}; cp -a n1 ${mark}`),
   backtrack: (cluster, { mark }) => offline(cluster, `rm -rf n1; cp -a ${mark} n1`),
   maintenance: {
-    snapshot,
+    snapshot: snapshotWith(),
     // The state is derived anew from the last snapshot and the log, as on a node that is added.
     rebuild: (cluster) => offline(cluster, "rm -rf n1/db"),
   },
