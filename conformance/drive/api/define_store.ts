@@ -128,6 +128,7 @@ export interface StoreBasics<Target> extends
     | "inheritsMarks"
     | "reusesNames"
     | "variants"
+    | "padding"
     | "deletes"
     | "overwrites"
     | "transactionSize"

@@ -631,7 +631,7 @@ export interface Requests {
      * applied, and answered with 500. `hold`: The write arrives late. `conflict`: The
      * conditional write is not applied, and answered with 409. `die`: The write is applied, and
      * the client is killed before the answer. `fail-read`: The read or the listing is answered
-     * with 500.
+     * with 500, and so are its repetitions for a second.
      */
     readonly fault: string;
   };

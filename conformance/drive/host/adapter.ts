@@ -558,7 +558,11 @@ class Driver {
   }
 
   async events({ from = 0 }: Requests["events"]): Promise<Reply> {
-    if (from === 0) this.#events = await this.#store.events!(this.cluster);
+    try {
+      if (from === 0) this.#events = [...await this.#store.events!(this.cluster)];
+    } catch (error) {
+      return { outcome: "failed", error: `${error}` };
+    }
     const end = from + EVENTS_PER_REPLY;
     const events = this.#events.slice(from, end);
     const hasMore = end < this.#events.length;

@@ -25,6 +25,9 @@ export async function outgrowLog(
   nodes: Nodes,
 ): Promise<Miss | undefined> {
   const { clients, connection: { store: { trimsLogAfter: { commits = 1, bytes = 0 } } } } = session;
+  if (bytes > 0 && !clients.workload.values.isPadded) {
+    return unsupported("the store takes no padding, so declare `trimsLogAfter` in commits");
+  }
   const goal = { commits: clients.totalCommits + commits, bytes: clients.writtenBytes + bytes };
   while (clients.writtenBytes < goal.bytes) {
     const before = clients.writtenBytes;

@@ -10,7 +10,7 @@ import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
 import { HistoryCheck } from "../../check/check_history.ts";
 import { type FileReport, type InvariantReport, violatedIn } from "../../check/report/report.ts";
 import { requestOf } from "../testbed/faults/mod.ts";
-import type { BucketReport, NodeReport } from "../api/adapter.ts";
+import { AdapterError, type BucketReport, type NodeReport } from "../api/adapter.ts";
 import type { Plan } from "../schedule/plan.ts";
 import { beginsPart } from "../schedule/points.ts";
 import type { Mechanism } from "../schedule/scenario.ts";
@@ -90,6 +90,9 @@ export class Run {
   values: FileReport | undefined;
   /** The trace that the adapter passed along, and the verdicts of the monitor on it. */
   protocol: { readonly trace: string | Blob; readonly report: FileReport } | undefined;
+  /** The last line of the steps of this run's own plan, which in a chain is that of its story. */
+  endOfSteps = 0;
+  #errorOfEvents: AdapterError | undefined;
   /**
    * For a recorded plan: the folder with the system calls and the disk before and after them, the path
    * of the store's data, and how far the calls had come at each event.
@@ -179,6 +182,7 @@ export class Run {
     this.happened = new Map(session.happened);
     this.exercised = [...new Set(this.#ends.flatMap(({ exercised }) => exercised))];
     this.endOfSchedule = this.history.length;
+    this.endOfSteps = this.history.length;
     if (this.recording === undefined) return;
     // The history need not have this kill, because the closing restart begins with another.
     await connection.call("crash", { node: connection.store.nodes[0]!.name });
@@ -216,6 +220,7 @@ export class Run {
       misses: end.misses.slice(start?.misses.length),
       commits: end.commits - (start?.commits ?? 0),
       exercised: end.exercised,
+      endOfSteps: end.line,
     });
   }
 
@@ -297,7 +302,12 @@ export class Run {
     }
     this.commits = clients.totalCommits;
     this.lacksLargeValues = !connection.can("tick") && !clients.workload.values.isPadded;
-    if (this.#options.wantsEvents) this.protocol = await monitored(connection);
+    try {
+      if (this.#options.wantsEvents) this.protocol = await monitored(connection);
+    } catch (error) {
+      if (!(error instanceof AdapterError)) throw error;
+      this.#errorOfEvents = error;
+    }
     if (!connection.can("inspect")) return;
     const { nodes = [], runsAs, bucket, variantsRead } = await connection.call("inspect", {});
     this.nodes = nodes;
@@ -314,6 +324,8 @@ export class Run {
   check(): void {
     this.values = this.#historyCheck().report(HISTORY_FILE);
     this.suspects = new Map(this.violated.map((rule) => [rule.id, this.#suspectsOf(rule)]));
+    // A loss may be the reason why the logs are unreadable, and says more.
+    if (this.#errorOfEvents !== undefined && this.violated.length === 0) throw this.#errorOfEvents;
     const unfitness = this.#unfitness();
     if (unfitness !== undefined) throw this.#operator.session.connection.error(unfitness);
   }
@@ -368,7 +380,8 @@ async function traceOf(lines: readonly string[]): Promise<string | Blob> {
  * @throws The connection's error, if the adapter announces more lines and sends none.
  */
 async function eventsOf(connection: AdapterConnection): Promise<readonly string[] | undefined> {
-  let { events: lines, hasMore } = await connection.call("events", {});
+  let { events: lines, hasMore, outcome, error } = await connection.call("events", {});
+  if (outcome === "failed") throw connection.error(`failed in \`events\`: ${error}`);
   while (lines !== undefined && hasMore) {
     const { events = [], ...reply } = await connection.call("events", { from: lines.length });
     if (events.length === 0) throw connection.error('sent no further events after "hasMore"');

@@ -5,6 +5,7 @@
  */
 import { isWrite, REMEDIES, type Scalar } from "../../../spec/history/mod.ts";
 import { countOf, printable } from "../../cli/terminal.ts";
+import type { NodeReport } from "../api/adapter.ts";
 import { slowSync } from "../testbed/faults/slow_sync.ts";
 import type { Journal } from "./journal.ts";
 
@@ -13,6 +14,8 @@ export interface CommitTimes {
   readonly commits: number;
   /** Absent without a commit. Unit: milliseconds. */
   readonly median?: number;
+  /** The number of writes that have failed, or have got no answer. Absent if there is none. */
+  readonly unacknowledged?: number;
 }
 
 /** The commits before a run's first slow node, and while that node was slow. */
@@ -27,21 +30,33 @@ export interface Slowdown {
 /** Why a run has tested no slow disk. */
 export const NO_SYNC = "the slow node has called no fsync and no fdatasync";
 
+/** Why a stall beside a slow node is neither a failure nor a pass. */
+export const NO_KNOWN_WRITER =
+  "the commits have stalled, and without `writer` the slow node may have been the writer";
+
+/** Do the nodes of the testbed report that no sync was delayed? */
+export function hasMetNoSync(nodes: readonly NodeReport[]): boolean {
+  return nodes.length > 0 && nodes.every(({ slowSyncs }) => slowSyncs === 0);
+}
+
 const NANOSECONDS_PER_MS = 1e6;
 
 /** The commits that have begun and ended between two lines. */
 function latenciesIn(history: Journal, from: number, to: number): CommitTimes {
   const began = new Map<Scalar | undefined, number>();
   const all: number[] = [];
+  let unacknowledged = 0;
   for (const [line, { type, f, process, value = [], time }] of history.entries()) {
     if (line < from || line > to || f !== "txn" || !value.some(isWrite)) continue;
     if (type === "invoke") began.set(process, time!);
-    if (type === "ok" && began.has(process)) all.push(time! - began.get(process)!);
+    else if (type !== "ok") unacknowledged++;
+    else if (began.has(process)) all.push(time! - began.get(process)!);
   }
   const median = all.sort((a, b) => a - b)[Math.floor(all.length / 2)];
   return {
     commits: all.length,
     ...median !== undefined && { median: median / NANOSECONDS_PER_MS },
+    ...unacknowledged > 0 && { unacknowledged },
   };
 }
 
@@ -60,9 +75,12 @@ export function slowdownIn(history: Journal): Slowdown | undefined {
   };
 }
 
-function latenciesText({ commits, median }: CommitTimes): string {
+function latenciesText({ commits, median, unacknowledged }: CommitTimes): string {
   if (median === undefined) return "no commit was acknowledged";
-  return `the median of ${countOf(commits, "commit")} took ${median.toFixed(1)} ms`;
+  const others = unacknowledged
+    ? `, and ${countOf(unacknowledged, "write")} failed or timed out`
+    : "";
+  return `the median of ${countOf(commits, "commit")} took ${median.toFixed(1)} ms${others}`;
 }
 
 /** A slowdown as a note of the report. */

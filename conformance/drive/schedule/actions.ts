@@ -31,7 +31,7 @@ export const ACTIONS: readonly Action[] = [
   { name: "remove-member", title: "change of members", group: "members" },
   { name: "add-member", title: "change of members", group: "members" },
   { name: "interrupt", title: "interrupted operation", group: "interruptions" },
-  { name: "outgrow-log", title: "trimmed log", group: "catch-up" },
+  { name: "outgrow-log", title: "outgrown log", group: "catch-up" },
 ];
 
 /** The requests that only one mechanism or group makes, by the word that selects it. */

@@ -57,12 +57,13 @@ function atCallsOf(subject: string, node: string): Scenario {
     `catch-up-at-calls-of-the-${subject}`,
     [QUORUM],
     `While a member catches up, the ${subject} is killed, cut off, closed or held at a system call.`,
-    `${AWAY}; watch heal node2 on ${node}`,
-    { down: "node" },
+    `${AWAY}; watch heal node2 on ${node}; ${RETURNED}`,
+    { down: "node", returningMember: 2 },
   );
   return {
     ...watching,
     about: ["watch", "interrupt"],
+    needsPlainSteps: true,
     involves: ["outgrow-log"],
     followUps: ([watched], store, { states = trialsFor(store) }) =>
       sampleOf(trialsOf(watched!, store), states, "faults at calls"),
@@ -75,7 +76,7 @@ export const CATCH_UP: readonly Scenario[] = [
     [QUORUM],
     "A member returns to a trimmed log. It catches up, and has every commit when it is the writer.",
     `${AWAY}; ${RETURNED}`,
-    { down: "node" },
+    { down: "node", returningMember: 2 },
   ),
   story(
     "catch-up-from-a-member-that-caught-up",
@@ -83,7 +84,7 @@ export const CATCH_UP: readonly Scenario[] = [
     "Two members are away. The first to return has caught up by a snapshot, and leads while the second does.",
     `${AWAY}; ${RETURNED}; crash node3; ${TRIM}; crash node1; heal node3; ` +
       "commit 5; heal all; commit 1; failover node3?; commit 5",
-    { down: "node" },
+    { down: "node", returningMember: 3 },
   ),
   atCallsOf("member", "node2"),
   atCallsOf("source", "writer"),

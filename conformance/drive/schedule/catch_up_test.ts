@@ -1,11 +1,16 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import type { Adapter } from "../api/adapter.ts";
+import { AdapterConnection } from "../protocol/connection.ts";
+import { NOT_READ } from "../run/returns.ts";
+import { NO_KNOWN_WRITER } from "../run/slowdown.ts";
 import { runScenarios } from "../suite/jobs.ts";
 import { driveReport } from "../suite/report/report.ts";
+import { verdictOf } from "../suite/verdict.ts";
 import { type LogBug, logStore } from "../testing/log_stores.ts";
-import { resultOf, resultOfSchedule, runOf } from "../testing/stores.ts";
+import { resultOf, resultOfSchedule, runOf, runOfPlan } from "../testing/stores.ts";
 import { selectScenarios } from "./select.ts";
+import { parseSchedule } from "./step_grammar.ts";
 
 /** For each story, the bug that it catches. */
 const CATCHES: Readonly<Record<string, LogBug>> = {
@@ -39,6 +44,26 @@ describe("the stories of members with a history", () => {
     });
   }
 
+  it("a story is skipped if the member that has returned is never read", async () => {
+    const { failover: _, ...store } = logStore("snapshot-is-old");
+    const { verdict, reason } = await resultOf(store, "catch-up-by-a-snapshot");
+    assertEquals([verdict, reason], ["skipped", NOT_READ]);
+  });
+
+  it("a scenario at calls does not pass if the maintenance that trims the log is refused", async () => {
+    const store: Adapter = { ...logStore(), maintain: () => ({ outcome: "unsupported" }) };
+    const run = await runOf(
+      store,
+      "crash node2; maintain v1 all; heal all; failover node2; commit 9",
+    );
+    const [scenario] = selectScenarios(["catch-up-at-calls-of-the-member"]);
+    await using connection = await AdapterConnection.open(store);
+    assertMatch(
+      verdictOf(scenario!, run, connection.store).reason!,
+      /"maintain v1 archive" did not/,
+    );
+  });
+
   it("only a failover between two marks shows that a term is reused", async () => {
     const { verdict } = await resultOf(
       logStore("reuses-terms"),
@@ -55,17 +80,24 @@ describe("the step outgrow-log", () => {
   });
 
   it("outgrow-log writes as many bytes as the store declares", async () => {
-    const store = logStore(undefined, { trimsLogAfter: { bytes: 500 } });
-    const { history } = await runOf(store, "outgrow-log");
-    const written = [...history].filter(({ type }) => type === "ok").flatMap(({ value = [] }) =>
-      value.filter(([kind]) => kind === "append").map(([, , one]) => one)
-    );
-    assert(written.join("").length >= 500);
+    const store = logStore(undefined, { trimsLogAfter: { bytes: 20_000 } });
+    const plan = { seed: 1, steps: parseSchedule("outgrow-log"), workload: { maxValueSize: 100 } };
+    const { history } = await runOfPlan(store, plan);
+    const appends = [...history].filter(({ type }) => type === "ok")
+      .flatMap(({ value = [] }) => value.filter(([kind]) => kind === "append"));
+    assert(appends.length >= 200 && appends.length < 2000, `${appends.length} appends`);
+  });
+
+  it("outgrow-log writes no bytes to a store that takes no padding, and says what to declare", async () => {
+    const store = logStore(undefined, { trimsLogAfter: { bytes: 2 ** 20 } });
+    const { verdict, reason } = await resultOf(store, "catch-up-by-a-snapshot");
+    assertEquals(verdict, "skipped");
+    assertMatch(reason!, /declare `trimsLogAfter` in commits/);
   });
 
   it("the report says that no run has crossed the threshold, and why", async () => {
     const whyNotTrimmed = async (store: Adapter) =>
-      (await reportOn(store, "node-down")).faults.find(({ name }) => name === "trimmed log")!
+      (await reportOn(store, "node-down")).faults.find(({ name }) => name === "outgrown log")!
         .untested;
     assertEquals(await whyNotTrimmed(logStore()), "in no scenario that ran");
     const silent = logStore(undefined, { trimsLogAfter: {} });
@@ -88,8 +120,13 @@ describe("a slow disk", () => {
       store,
       "commit 3; slow-sync writer; commit 3",
     );
-    assertEquals([verdict, slowdown!.mayBeWriter, slowdown!.during], ["passed", true, {
-      commits: 0,
-    }]);
+    assertEquals([verdict, slowdown!.mayBeWriter, slowdown!.during.commits], ["passed", true, 0]);
+    assert(slowdown!.during.unacknowledged! > 0);
+  });
+
+  it("a stall beside a slow node is no pass if the store does not say which node is the writer", async () => {
+    const { writer: _writer, failover: _failover, ...store } = logStore("waits-for-all");
+    const { verdict, reason } = await resultOf(store, "slow-disk-is-hidden");
+    assertEquals([verdict, reason], ["skipped", NO_KNOWN_WRITER]);
   });
 });

@@ -71,10 +71,14 @@ export interface Scenario {
   readonly opens?: string;
   /** The schedule, if it is the same for every store. A run then counts only if all steps happen. */
   readonly script?: Schedule;
+  /** True if a run without a script also counts only if all steps happen that contain no other step. */
+  readonly needsPlainSteps?: boolean;
   /** What a run must trigger besides `commit-is-never-lost`: a rule, or that of the store's level. */
   readonly triggers?: RuleName | "consistency";
   /** True if a run counts only if an operation has overlapped a transaction or another operation. */
   readonly needsOverlap?: boolean;
+  /** The number of a member that returns, from 1. A run counts only if that member is then read. */
+  readonly returningMember?: number;
   /** The plans of further runs, at the system calls that the runs of `plans` have watched. */
   followUps?(watched: readonly Watched[], store: Store, budget: Budget): readonly Plan[];
   /** The plans of the runs, or the reason why the scenario does not apply to the store. */
@@ -92,7 +96,12 @@ const WITHOUT = {
 export interface StoryOptions extends
   Pick<
     Scenario,
-    "triggers" | "triesEachVariant" | "needsNewStore" | "coveredBy" | "needsOverlap"
+    | "triggers"
+    | "triesEachVariant"
+    | "needsNewStore"
+    | "coveredBy"
+    | "needsOverlap"
+    | "returningMember"
   > {
   /** What the store must claim. */
   readonly needs?: keyof typeof WITHOUT;

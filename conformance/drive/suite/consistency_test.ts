@@ -16,6 +16,7 @@ import { laggingStore, snapshotStore } from "../testing/weak_stores.ts";
 import { runScenarios } from "./jobs.ts";
 import type { Adapter, Reply } from "../api/adapter.ts";
 import { failureLines } from "./report/failure.ts";
+import { NOT_READ } from "../run/returns.ts";
 import { SCENARIOS } from "../schedule/select.ts";
 
 const NO_OLDER_DISKS = "the store does not claim to survive a disk with older contents";
@@ -47,6 +48,9 @@ describe("scenarios check a store at the consistency level that it declares", ()
         ["sync-fails-through-a-restart", "the adapter has no relaunch"],
         ["slow-disk-is-hidden", "the adapter has no slow-sync"],
         ["slow-disk-of-the-writer", "the adapter has no slow-sync"],
+        ["member-returns-after-an-overtake", NOT_READ],
+        ["member-is-repaired-after-an-overtake", NOT_READ],
+        ["member-is-added-after-an-overtake", NOT_READ],
         ["older-disk-returns-at-once", NO_OLDER_DISKS],
         ["older-disk-meets-a-lagging-node", NO_OLDER_DISKS],
         ["random-older-disks", NO_OLDER_DISKS],

@@ -7,7 +7,7 @@ import type { KnownFailure, Store } from "../api/adapter.ts";
 import type { ScenarioResult } from "./result.ts";
 import type { CallHit } from "../run/failed_calls.ts";
 import type { Run } from "../run/run.ts";
-import { type Slowdown, slowdownIn } from "../run/slowdown.ts";
+import { hasMetNoSync, type Slowdown, slowdownIn } from "../run/slowdown.ts";
 import { hasChain } from "../schedule/known_failures.ts";
 import type { Plan } from "../schedule/plan.ts";
 import type { Mechanism, Scenario } from "../schedule/scenario.ts";
@@ -99,7 +99,7 @@ export class Tally {
       this.#protocolChecks ??= {};
       this.#protocolChecks[id] = (this.#protocolChecks[id] ?? 0) + checks;
     }
-    this.#slowdown ??= slowdownIn(run.history);
+    if (!hasMetNoSync(run.nodes)) this.#slowdown ??= slowdownIn(run.history);
     this.#commits += run.commits;
     for (const [action, count] of run.happened) {
       this.#faults[action] = (this.#faults[action] ?? 0) + count;

@@ -10,12 +10,13 @@ import { isRefusal } from "../run/miss.ts";
 import type { MissedStep } from "../run/operator.ts";
 import { NO_OVERLAP } from "../run/overlaps.ts";
 import type { Run } from "../run/run.ts";
-import { NO_SYNC } from "../run/slowdown.ts";
+import { isReadAfterReturn, NOT_READ } from "../run/returns.ts";
+import { hasMetNoSync, NO_KNOWN_WRITER, NO_SYNC, slowdownIn } from "../run/slowdown.ts";
 import { slowSync } from "../testbed/faults/slow_sync.ts";
 import { type FailureKind, hasChain, kindOf } from "../schedule/known_failures.ts";
 import { hasMechanism, type Mechanism, MECHANISMS, type Scenario } from "../schedule/scenario.ts";
 import { isInsideOperation } from "../schedule/points.ts";
-import { actionsIn, stepText } from "../schedule/step.ts";
+import { actionsIn, isCompound, stepText } from "../schedule/step.ts";
 
 /** The verdict on a run. */
 export interface RunVerdict {
@@ -77,10 +78,10 @@ export function blamedFor(all: Iterable<KnownFailure>): readonly Mechanism[] {
  */
 export function verdictOf(scenario: Scenario, run: Run, store: Store): RunVerdict {
   if (run.violated.length > 0) return { verdict: "violated" };
-  const { script, about } = scenario;
+  const { script, about, needsPlainSteps } = scenario;
   const isIdle = !script && about.length > 0 && !about.some((action) => run.happened.has(action));
   const misses = run.misses.filter(({ wasPromised, kind, step }) =>
-    script || wasPromised ||
+    script || wasPromised || needsPlainSteps && !isCompound(step) ||
     isIdle && kind === "unsupported" && actionsIn([step]).some((one) => about.includes(one))
   );
   const miss = misses.find(({ kind }) => kind === "unsupported") ?? misses[0];
@@ -94,11 +95,8 @@ export function verdictOf(scenario: Scenario, run: Run, store: Store): RunVerdic
   }
   const reason = gapIn(scenario, run, store);
   if (reason !== undefined) return unknown(reason, run);
-  if (scenario.needsOverlap && !run.happened.has("overlap")) {
-    return { verdict: "skipped", reason: NO_OVERLAP };
-  }
-  const hasMetNoSync = run.nodes.length > 0 && run.nodes.every(({ slowSyncs }) => slowSyncs === 0);
-  if (about.includes(slowSync.name) && hasMetNoSync) return { verdict: "skipped", reason: NO_SYNC };
+  const inability = inabilityIn(scenario, run, store);
+  if (inability !== undefined) return { verdict: "skipped", reason: inability };
   if (!isIdle) return { verdict: "passed" };
   return { ...unknown(`no run has had any of: ${about.join(", ")}`, run), verdict: "idle" };
 }
@@ -141,10 +139,28 @@ function unknown(reason: string, { answers }: Run): RunVerdict {
   return { verdict: "unknown", reason: [reason, ...errors].join("; ") };
 }
 
+/** Why the store cannot show what a scenario is about, if a run has found that out. */
+function inabilityIn(scenario: Scenario, run: Run, store: Store): string | undefined {
+  const { about, needsOverlap, returningMember } = scenario;
+  if (needsOverlap && !run.happened.has("overlap")) return NO_OVERLAP;
+  if (about.includes(slowSync.name)) {
+    if (hasMetNoSync(run.nodes)) return NO_SYNC;
+    const hasStalled = slowdownIn(run.history)?.during.commits === 0;
+    if (hasStalled && !store.capabilities.includes("writer")) return NO_KNOWN_WRITER;
+  }
+  // A trace of the protocol shows a member that no client reads.
+  if (returningMember === undefined || run.protocol !== undefined) return undefined;
+  const { name } = store.nodes[returningMember - 1]!;
+  return isReadAfterReturn(run.history, name, run.endOfSteps) ? undefined : NOT_READ;
+}
+
 /** What a run lacks to be evidence for its scenario, if anything. */
 function gapIn({ triggers, script }: Scenario, run: Run, store: Store): string | undefined {
   if (run.commits === 0) return "nothing was committed";
   if (run.doubt !== undefined) return run.doubt;
+  if (run.protocol?.report.triggered === false) {
+    return "the store's `events` have triggered no invariant";
+  }
   // One failover may elect the same node again.
   const failovers = run.happened.get("failover") ?? 0;
   if (script && failovers > 1 && !run.exercised.includes("failover")) {

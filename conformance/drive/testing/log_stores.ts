@@ -104,7 +104,7 @@ class LogStore {
     const isWrite = operations.some(([kind]) => kind !== "read");
     if (isWrite) this.#logs.set(this.writer, [...this.#log, { term: this.#term, operations }]);
     this.replicate();
-    return applied(operations, lists);
+    return { ...applied(operations, lists), node: this.writer };
   }
 
   failOver(to: string | undefined): Reply {

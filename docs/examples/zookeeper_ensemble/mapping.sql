@@ -26,6 +26,8 @@ SELECT server_of(file) AS server, id,
 FROM (
   SELECT *, regexp_extract(text, 'zxid (0x\w+)', 1)::BIGINT AS id
   FROM log WHERE text LIKE '% zxid %'
+  -- A server that catches up may log transactions again that it already has.
+  QUALIFY row = min(row) OVER (PARTITION BY file, id)
 );
 
 -- Each snapshot has a line, named by its last zxid: "zk1/version-2/snapshot.100000004"

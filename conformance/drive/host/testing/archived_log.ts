@@ -11,6 +11,9 @@ import { openLogFile, transact } from "./log_file.ts";
 
 type Bug = "does not sync" | "takes an unreadable archive for an empty one";
 
+/** As many as the SDK of AWS makes. */
+const READ_RETRIES = 2;
+
 /** Commits to a file. Maintenance moves the file's appends to an object, which a start reads. */
 function archiving(bug?: Bug): StoreDefinition {
   return defineStore({
@@ -19,7 +22,9 @@ function archiving(bug?: Bug): StoreDefinition {
     commitsTo: "disks",
     backgroundMaintenance: false,
     async open(dir, bucket) {
-      const answer = await clientOf(bucket).fetch(`${bucket.endpoint}/${bucket.name}/archive`);
+      const answer = await clientOf(bucket, READ_RETRIES).fetch(
+        `${bucket.endpoint}/${bucket.name}/archive`,
+      );
       const text = await answer.text();
       const isAbsent = answer.status === 404 ||
         !answer.ok && bug === "takes an unreadable archive for an empty one";

@@ -21,10 +21,10 @@ interface Entry {
 }
 
 /** A client that repeats no request. */
-export function clientOf({ variables }: Bucket): AwsClient {
+export function clientOf({ variables }: Bucket, retries = 0): AwsClient {
   const { AWS_ACCESS_KEY_ID: accessKeyId = "", AWS_SECRET_ACCESS_KEY: secretAccessKey = "" } =
     variables;
-  return new AwsClient({ accessKeyId, secretAccessKey, service: "s3", retries: 0 });
+  return new AwsClient({ accessKeyId, secretAccessKey, service: "s3", retries });
 }
 
 class Log {

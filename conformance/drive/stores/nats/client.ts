@@ -69,8 +69,10 @@ export class Client {
   }
 
   /** Asks the stream's leader to hand over to another server. */
-  async stepDown(node: Node): Promise<void> {
-    await this.#ask(node, `$JS.API.STREAM.LEADER.STEPDOWN.${STREAM}`);
+  async stepDown(node: Node, successor?: Node): Promise<void> {
+    if (successor !== undefined && await this.leaderOf(node) === successor.name) return;
+    const request = successor && JSON.stringify({ placement: { preferred: successor.name } });
+    await this.#ask(node, `$JS.API.STREAM.LEADER.STEPDOWN.${STREAM}`, request);
   }
 
   /** Runs one operation. */

@@ -74,8 +74,8 @@ function nats(misconfig?: "default-sync" | "memory-stream"): StoreDefinition {
       }),
     rejoin: (node, { nodes }) =>
       nodes.some((one) => one !== node && one.isHealthy) && catchUp(node),
-    failover: ({ nodes, state }) =>
-      state.stepDown(nodes.find((node) => node.isHealthy) ?? nodes[0]!),
+    failover: ({ nodes, state }, to) =>
+      state.stepDown(nodes.find((node) => node.isHealthy) ?? nodes[0]!, to),
   });
 }
 

@@ -12,7 +12,8 @@ import { type Mechanism, MECHANISMS, type Scenario } from "../../schedule/scenar
 import { lackFor, NOT_BEHIND_GATE, whyUnavailable } from "../../schedule/support.ts";
 import { whyNoWatch } from "../../schedule/points.ts";
 import { NO_OVERLAP } from "../../run/overlaps.ts";
-import { NO_SYNC, slowdownText } from "../../run/slowdown.ts";
+import { NOT_READ } from "../../run/returns.ts";
+import { NO_KNOWN_WRITER, NO_SYNC, slowdownText } from "../../run/slowdown.ts";
 import { notesOnCalls } from "./failed_calls.ts";
 
 /** What `drive --json` prints. */
@@ -149,7 +150,14 @@ export function driveReport(
 }
 
 function notesOf(scenarios: readonly ScenarioResult[], store: Store): string[] {
-  const reasons = [whyNoWatch(store), NOT_BEHIND_GATE, NO_OVERLAP, NO_SYNC].flatMap((why) => {
+  const reasons = [
+    whyNoWatch(store),
+    NOT_BEHIND_GATE,
+    NO_OVERLAP,
+    NO_SYNC,
+    NO_KNOWN_WRITER,
+    NOT_READ,
+  ].flatMap((why) => {
     const names = scenarios.filter(({ reason }) => why && reason === why).map(({ name }) => name);
     const subject = names.length > 1 ? `${names[0]} and ${names.length - 1} more` : names[0];
     return subject === undefined ? [] : `${subject}: not tested, because ${why}`;

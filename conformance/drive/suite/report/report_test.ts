@@ -50,7 +50,7 @@ describe("the report of `drive` says which faults were injected, and why the oth
       "            slow disk: the adapter has no slow-sync",
       "            crash state, fault of a request, failed call: the store is not on the testbed",
       "            stale connection: the adapter has no connections",
-      "            trimmed log: the store has no `trimsLogAfter`",
+      "            outgrown log: the store has no `trimsLogAfter`",
     ]);
   });
 

@@ -75,7 +75,8 @@ export const REQUEST_FAULTS: readonly RequestFault[] = [
   },
   {
     name: "fail-read",
-    summary: "The read or the listing is answered with 500.",
+    summary:
+      "The read or the listing is answered with 500, and so are its repetitions for a second.",
     fix: "only a 404 means that an object is absent. After any other error, retry or give up",
     applies: "never",
     answer: INTERNAL_ERROR,

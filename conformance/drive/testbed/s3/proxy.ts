@@ -35,6 +35,9 @@ interface Answer {
   readonly body: Buffer | string;
 }
 
+/** How long the repetitions of a failed read fail too, so that the error gets past an SDK's retries. */
+const OUTAGE_MS = 1000;
+
 /** A fault that waits for its request. */
 class Trap {
   readonly sprung = Promise.withResolvers<boolean>();
@@ -67,6 +70,8 @@ export class Proxy {
   readonly #agent = new Agent({ keepAlive: true });
   readonly #listeners = new Map<string, Promise<Server>>();
   #trap: Trap | undefined;
+  /** The read that has failed last, and until when it fails again. */
+  #outage: { readonly read: string; readonly until: number; readonly answer: Answer } | undefined;
 
   /** @param host The address at which the nodes reach this process. */
   constructor(host: string, server: { readonly host: string; readonly port: number }) {
@@ -108,6 +113,7 @@ export class Proxy {
   reset(): void {
     this.release();
     this.writes.clear();
+    this.#outage = undefined;
   }
 
   async close(): Promise<void> {
@@ -135,6 +141,9 @@ export class Proxy {
     const isWrite = method !== "GET" && method !== "HEAD";
     const classes: RequestClass[] = [isWrite ? "write" : "read"];
     if (isWrite && conditions.length > 0) classes.push("conditional write");
+    const read = `${connection} ${method} ${url}`;
+    const outage = this.#outage;
+    if (outage?.read === read && performance.now() < outage.until) return outage.answer;
     const trap = this.#trap?.catches(connection, classes) ? this.#trap : undefined;
     if (isWrite || trap) this.writes.get(bucket)?.push(logged);
     const apply = async () => {
@@ -150,7 +159,9 @@ export class Proxy {
     await trap.released.promise;
     if (answer === undefined) return await apply();
     const body = `<Error><Code>${answer.code}</Code><Message>${answer.code}</Message></Error>`;
-    return { status: answer.status, headers: { "content-type": "application/xml" }, body };
+    const error = { status: answer.status, headers: { "content-type": "application/xml" }, body };
+    if (!isWrite) this.#outage = { read, until: performance.now() + OUTAGE_MS, answer: error };
+    return error;
   }
 
   /** The `Host` header stays that of the endpoint, because the client has signed it. */

@@ -1,0 +1,24 @@
+/**
+ * Finds in a history whether a member has shown its data to a client since it has returned.
+ *
+ * @module
+ */
+import { isWrite, REMEDIES } from "../../../spec/history/mod.ts";
+import type { Journal } from "./journal.ts";
+
+/** Why a run shows nothing of a member that has returned. */
+export const NOT_READ =
+  "no read has come from the member that returned; that needs `replicas`, or a `failover` that " +
+  "promotes `to`, and replies that name their `node`";
+
+/** Has a node answered a read after its last return up to a line? */
+export function isReadAfterReturn(history: Journal, member: string, until: number): boolean {
+  const returned = history.actions.findLast(({ line, type, f, node }) =>
+    line <= until && type === "ok" && node === member && REMEDIES.includes(f!)
+  );
+  return returned !== undefined &&
+    history.entries().some(([line, { type, f, node, value = [] }]) =>
+      line > returned.line && type === "ok" && f === "txn" && node === member &&
+      !value.every(isWrite)
+    );
+}
