@@ -791,6 +791,25 @@ export const LOSSES: readonly Loss[] = [
     rules: UNREADABLE,
     script: "zookeeper_does_not_start_after_an_early_power_cut",
   },
+  {
+    ...AFTER_A_FAILED_SYNC,
+    system: "ZooKeeper",
+    version: "3.8.0",
+    title: "a server lacks a transaction for good after a failed sync and a power cut",
+    claim: "the default `forceSync`, which syncs each transaction",
+    cause:
+      `${AFTER_A_FAILED_SYNC.cause} Recovery replays the later logs across the hole, and only ` +
+      "logs that its digest is wrong. Fewer than half of the runs show this.",
+    store: "zookeeper/mod.ts",
+    options: "--only sync-fails-in-an-az,sync-fails-then-restart-and-power-cut",
+    rules: [
+      ...LOST,
+      "replica-never-goes-back",
+      "replica-shows-a-prefix",
+      "transaction-commits-once",
+    ],
+    script: "zookeeper_replays_its_logs_across_a_hole",
+  },
 ];
 
 /** The arguments of `drive` that find a loss, from the top of the repository. */

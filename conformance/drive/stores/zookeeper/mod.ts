@@ -25,6 +25,15 @@ const DUMP = `for log in version-2/log.*; do
   ${JAVA} org.apache.zookeeper.server.persistence.TxnLogToolkit -d $log | cut -c-200
 done; ls version-2/snapshot.*`;
 
+/** `findings/zookeeper_replays_its_logs_across_a_hole.sh` shows this loss. */
+const AFTER_FAILED_SYNC = {
+  kind: "loss",
+  after: ["fail-sync", "cut-power"],
+  cause:
+    "After a failed sync, a restarted server reads a transaction from the kernel's cache that " +
+    "never reaches the disk. After a power cut it replays its logs across that hole.",
+} as const;
+
 interface State {
   readonly sessions: Sessions;
   /** For each mark, the files of the leader's data folder. */
@@ -99,7 +108,7 @@ function zookeeper(more: Partial<ServerStore<State>>, forceSync = "yes") {
 }
 
 /** The servers' own logs are checked against the invariants of the protocol too. */
-export default zookeeper({ events });
+export default zookeeper({ events, knownFailures: [AFTER_FAILED_SYNC] });
 
 /** The ensemble is used as soon as it has formed. */
 export const justFormed = zookeeper({ create: (_, cluster) => assertFormed(cluster) });
