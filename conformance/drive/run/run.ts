@@ -11,6 +11,7 @@ import { HistoryCheck } from "../../check/check_history.ts";
 import { type FileReport, type InvariantReport, violatedIn } from "../../check/report/report.ts";
 import { requestOf } from "../testbed/faults/mod.ts";
 import { AdapterError, type BucketReport, type NodeReport } from "../api/adapter.ts";
+import type { NodeLayout } from "../schedule/node_sets.ts";
 import type { Plan } from "../schedule/plan.ts";
 import { beginsPart } from "../schedule/points.ts";
 import type { Mechanism } from "../schedule/scenario.ts";
@@ -49,6 +50,7 @@ export interface RunOptions {
 /** What a run has done up to the end of one of its stories. */
 type Progress = Pick<Run, "happened" | "misses" | "commits" | "exercised"> & {
   readonly line: number;
+  readonly layout: NodeLayout;
 };
 
 /** A run of a plan. Its history can be read even if one of its parts throws. */
@@ -90,8 +92,8 @@ export class Run {
   values: FileReport | undefined;
   /** The trace that the adapter passed along, and the verdicts of the monitor on it. */
   protocol: { readonly trace: string | Blob; readonly report: FileReport } | undefined;
-  /** The last line of the steps of this run's own plan, which in a chain is that of its story. */
-  endOfSteps = 0;
+  /** The last line of this run's own story, and how that has numbered the nodes. A chain has several. */
+  story: Pick<Progress, "line" | "layout"> | undefined;
   #errorOfEvents: AdapterError | undefined;
   /**
    * For a recorded plan: the folder with the system calls and the disk before and after them, the path
@@ -182,7 +184,7 @@ export class Run {
     this.happened = new Map(session.happened);
     this.exercised = [...new Set(this.#ends.flatMap(({ exercised }) => exercised))];
     this.endOfSchedule = this.history.length;
-    this.endOfSteps = this.history.length;
+    this.story = this.#ends.at(-1);
     if (this.recording === undefined) return;
     // The history need not have this kill, because the closing restart begins with another.
     await connection.call("crash", { node: connection.store.nodes[0]!.name });
@@ -195,6 +197,7 @@ export class Run {
     const evidence = { type: "ok", after, until: Infinity, hasLostWriter: false } as const;
     this.#ends.push({
       line: this.history.length,
+      layout: this.#operator.nodes.layout,
       happened: new Map(happened),
       misses: [...misses],
       commits: clients.totalCommits,
@@ -220,7 +223,7 @@ export class Run {
       misses: end.misses.slice(start?.misses.length),
       commits: end.commits - (start?.commits ?? 0),
       exercised: end.exercised,
-      endOfSteps: end.line,
+      story: end,
     });
   }
 

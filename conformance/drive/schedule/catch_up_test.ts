@@ -44,6 +44,18 @@ describe("the stories of members with a history", () => {
     });
   }
 
+  it("a story finds its member if the first writer is not the store's first node", async () => {
+    const store = logStore();
+    const withOtherWriter: Adapter = {
+      ...store,
+      async reset(request) {
+        await store.reset(request);
+        return await store.failover!({ volume: request.volume, to: "b" });
+      },
+    };
+    assertEquals((await resultOf(withOtherWriter, "catch-up-by-a-snapshot")).verdict, "passed");
+  });
+
   it("a story is skipped if the member that has returned is never read", async () => {
     const { failover: _, ...store } = logStore("snapshot-is-old");
     const { verdict, reason } = await resultOf(store, "catch-up-by-a-snapshot");

@@ -150,8 +150,9 @@ function inabilityIn(scenario: Scenario, run: Run, store: Store): string | undef
   }
   // A trace of the protocol shows a member that no client reads.
   if (returningMember === undefined || run.protocol !== undefined) return undefined;
-  const { name } = store.nodes[returningMember - 1]!;
-  return isReadAfterReturn(run.history, name, run.endOfSteps) ? undefined : NOT_READ;
+  const { layout, line } = run.story!;
+  const [member] = layout.select({ kind: "node", number: returningMember });
+  return isReadAfterReturn(run.history, member!, line) ? undefined : NOT_READ;
 }
 
 /** What a run lacks to be evidence for its scenario, if anything. */
