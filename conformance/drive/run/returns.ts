@@ -11,7 +11,7 @@ export const NOT_READ =
   "no read has come from the member that returned; that needs `replicas`, or a `failover` that " +
   "promotes `to`, and replies that name their `node`";
 
-/** Has a node answered a read after its last return up to a line? */
+/** Has a member answered a read after its return? Returns after the line `until` are ignored. */
 export function isReadAfterReturn(history: Journal, member: string, until: number): boolean {
   const returned = history.actions.findLast(({ line, type, f, node }) =>
     line <= until && type === "ok" && node === member && REMEDIES.includes(f!)

@@ -25,7 +25,7 @@ const RETURNED = "heal all; commit 5; failover node2?; commit 5";
 /** What happens to a node at one of its calls. Under a slow disk, the call is only held. */
 const FAULTS_AT_CALLS = ["crash", "isolate", "close", "slow-sync"];
 
-/** What the trials of a scenario may start and write in all. Each must outgrow the log anew. */
+/** The nodes, commits and bytes that all trials of a scenario share. Each trial outgrows the log anew. */
 const TRIALS = { least: 2, nodes: 36, commits: 6000, bytes: 2 ** 25 };
 
 function trialsFor({ nodes, trimsLogAfter: { commits = 1, bytes = 1 } }: Store): number {

@@ -71,13 +71,13 @@ export interface Scenario {
   readonly opens?: string;
   /** The schedule, if it is the same for every store. A run then counts only if all steps happen. */
   readonly script?: Schedule;
-  /** True if a run without a script also counts only if all steps happen that contain no other step. */
+  /** True if a run counts only if all its steps happen, except a `during` or a `watch`. */
   readonly needsPlainSteps?: boolean;
   /** What a run must trigger besides `commit-is-never-lost`: a rule, or that of the store's level. */
   readonly triggers?: RuleName | "consistency";
   /** True if a run counts only if an operation has overlapped a transaction or another operation. */
   readonly needsOverlap?: boolean;
-  /** The number of a member that returns, from 1. A run counts only if that member is then read. */
+  /** 2 if `node2` returns in the steps. A run counts only if that member then answers a read. */
   readonly returningMember?: number;
   /** The plans of further runs, at the system calls that the runs of `plans` have watched. */
   followUps?(watched: readonly Watched[], store: Store, budget: Budget): readonly Plan[];

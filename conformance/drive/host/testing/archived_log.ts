@@ -11,7 +11,7 @@ import { openLogFile, transact } from "./log_file.ts";
 
 type Bug = "does not sync" | "takes an unreadable archive for an empty one";
 
-/** As many as the SDK of AWS makes. */
+/** How often a failed read is repeated, as by the SDK of AWS. */
 const READ_RETRIES = 2;
 
 /** Commits to a file. Maintenance moves the file's appends to an object, which a start reads. */

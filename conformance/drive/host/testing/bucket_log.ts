@@ -20,7 +20,7 @@ interface Entry {
   readonly lists: Readonly<Record<number, readonly number[]>>;
 }
 
-/** A client that repeats no request. */
+/** A client that by default repeats no request. */
 export function clientOf({ variables }: Bucket, retries = 0): AwsClient {
   const { AWS_ACCESS_KEY_ID: accessKeyId = "", AWS_SECRET_ACCESS_KEY: secretAccessKey = "" } =
     variables;
