@@ -36,7 +36,9 @@ export async function awaitCommits(
     const old = total();
     isLive = await awaitProgress(session, nodes, () => total() > old);
   }
-  if (isLive || !health.hasQuorum) return undefined;
+  if (isLive) return undefined;
+  await nodes.reassessWriter();
+  if (!health.hasQuorum) return undefined;
   const volume = volumes.find((one) => made(one) < count)!;
   await session.giveUp({ awaited: "commit", volume, error: clients.answers.errorOf("write") });
   return health.hasWriterLeft ? undefined : unsupported(NO_INSTANCE);

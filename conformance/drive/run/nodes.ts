@@ -5,7 +5,7 @@
  */
 import { FIRST_VOLUME, type Health, kills, losesData } from "../../../spec/history/mod.ts";
 import { crash } from "../testbed/faults/crash.ts";
-import { type Fault, requestOf } from "../testbed/faults/mod.ts";
+import { type Fault, faultNamed, requestOf } from "../testbed/faults/mod.ts";
 import { wipe } from "../testbed/faults/wipe.ts";
 import type { Reply } from "../api/adapter.ts";
 import { NodeLayout, type NodeSet } from "../schedule/node_sets.ts";
@@ -101,6 +101,16 @@ export class Nodes {
     if (!connection.can("failover") || !clients.hasVolume(FIRST_VOLUME)) return;
     const writer = await this.writer();
     if (!writer || this.#health.outOfService.has(writer)) await this.failOver();
+  }
+
+  /** Records the effect that a fault has on the writer, if a faulty node has become the writer since. */
+  async reassessWriter(): Promise<void> {
+    for (const [node, { name, effect }] of this.#health.faulty) {
+      const { effectOnWriter = effect } = faultNamed(name) ?? {};
+      if (effectOnWriter !== effect && await this.writer() === node) {
+        this.#session.noteFault(name, node, effectOnWriter);
+      }
+    }
   }
 
   // Faults.

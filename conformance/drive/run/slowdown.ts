@@ -62,14 +62,17 @@ function latenciesIn(history: Journal, from: number, to: number): CommitTimes {
 
 /** Returns undefined if no node was slow. */
 export function slowdownIn(history: Journal): Slowdown | undefined {
-  const start = history.actions.find(({ type, f }) => type === "ok" && f === slowSync.name);
+  const faults = history.actions.filter(({ type, f }) => type === "ok" && f === slowSync.name);
+  const [start] = faults;
   if (start === undefined) return undefined;
   const end = history.actions.find(({ line, f, node }) =>
     line > start.line && node === start.node && REMEDIES.includes(f!)
   );
   return {
     node: start.node!,
-    mayBeWriter: start.effect === slowSync.effectOnWriter,
+    mayBeWriter: faults.some(({ node, effect }) =>
+      node === start.node && effect === slowSync.effectOnWriter
+    ),
     before: latenciesIn(history, 0, start.line),
     during: latenciesIn(history, start.line, end?.line ?? Infinity),
   };

@@ -5,6 +5,7 @@
  */
 import type { Store } from "../api/adapter.ts";
 import { faultNamed } from "../testbed/faults/mod.ts";
+import { nthNode } from "./node_sets.ts";
 import type { Plan } from "./plan.ts";
 import { inTurns, rotated, sampleOf, samplesOfLike, splitAtWatch } from "./points.ts";
 import { MECHANISMS, type Scenario, story, type Watched } from "./scenario.ts";
@@ -58,7 +59,7 @@ function atCallsOf(subject: string, node: string): Scenario {
     [QUORUM],
     `While a member catches up, the ${subject} is killed, cut off, closed or held at a system call.`,
     `${AWAY}; watch heal node2 on ${node}; ${RETURNED}`,
-    { down: "node", returningMember: 2 },
+    { down: "node", returningMember: nthNode(2) },
   );
   return {
     ...watching,
@@ -76,7 +77,7 @@ export const CATCH_UP: readonly Scenario[] = [
     [QUORUM],
     "A member returns to a trimmed log. It catches up, and has every commit when it is the writer.",
     `${AWAY}; ${RETURNED}`,
-    { down: "node", returningMember: 2 },
+    { down: "node", returningMember: nthNode(2) },
   ),
   story(
     "catch-up-from-a-member-that-caught-up",
@@ -84,7 +85,7 @@ export const CATCH_UP: readonly Scenario[] = [
     "Two members are away. The first to return has caught up by a snapshot, and leads while the second does.",
     `${AWAY}; ${RETURNED}; crash node3; ${TRIM}; crash node1; heal node3; ` +
       "commit 5; heal all; commit 1; failover node3?; commit 5",
-    { down: "node", returningMember: 3 },
+    { down: "node", returningMember: nthNode(3) },
   ),
   atCallsOf("member", "node2"),
   atCallsOf("source", "writer"),

@@ -62,6 +62,13 @@ describe("the stories of members with a history", () => {
     assertEquals([verdict, reason], ["skipped", NOT_READ]);
   });
 
+  it("a run of requests-of-repairs is skipped if the repaired member is never read", async () => {
+    const run = await runOf(logStore(), "commit 3; wipe losable2; heal all; commit 3");
+    const [scenario] = selectScenarios(["requests-of-repairs"]);
+    await using connection = await AdapterConnection.open(logStore());
+    assertEquals(verdictOf(scenario!, run, connection.store).reason, NOT_READ);
+  });
+
   it("a scenario at calls does not pass if the maintenance that trims the log is refused", async () => {
     const store: Adapter = { ...logStore(), maintain: () => ({ outcome: "unsupported" }) };
     const run = await runOf(
@@ -134,6 +141,19 @@ describe("a slow disk", () => {
     );
     assertEquals([verdict, slowdown!.mayBeWriter, slowdown!.during.commits], ["passed", true, 0]);
     assert(slowdown!.during.unacknowledged! > 0);
+  });
+
+  it("a stall is no failure if the store has made the slow node its writer", async () => {
+    const { failover, ...store } = logStore();
+    const electingTheSlowNode: Adapter = {
+      ...store,
+      async "slow-sync"(request) {
+        await failover!({ volume: "v1", to: request.node });
+        return await store["slow-sync"]!(request);
+      },
+    };
+    const { verdict, slowdown } = await resultOf(electingTheSlowNode, "slow-disk-is-hidden");
+    assertEquals([verdict, slowdown!.mayBeWriter, slowdown!.during.commits], ["passed", true, 0]);
   });
 
   it("a stall beside a slow node is no pass if the store does not say which node is the writer", async () => {

@@ -23,6 +23,11 @@ export interface NumberedSet {
   readonly isInverted?: boolean;
 }
 
+/** The set that a schedule calls `node2`, for the number 2. */
+export function nthNode(number: number): NumberedSet {
+  return { kind: "node", number };
+}
+
 /** The target of a step. */
 export type NodeSet = NumberedSet | { readonly kind: "all" } | {
   readonly kind: "writer";

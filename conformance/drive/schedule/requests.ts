@@ -125,10 +125,13 @@ export const REQUEST_SCENARIOS: readonly Scenario[] = [
     (store) =>
       maintenanceOf(store).flatMap((one) => [[one, COMMIT], ...ifShared(store, [[COMMIT, one]])]),
   ),
-  requestsOf(
-    "repairs",
-    "quorum writes",
-    () => [[REPAIR]],
-    "clients 0; commit 5; mark v1 m1; maintain v1 all; commit 2",
-  ),
+  {
+    ...requestsOf(
+      "repairs",
+      "quorum writes",
+      () => [[REPAIR]],
+      "clients 0; commit 5; mark v1 m1; maintain v1 all; commit 2",
+    ),
+    returningMember: { kind: "losable", number: 2 },
+  },
 ];

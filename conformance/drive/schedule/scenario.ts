@@ -6,7 +6,7 @@
  */
 import type { RuleName, Tolerance } from "../../../spec/history/mod.ts";
 import type { FileCall, Store } from "../api/adapter.ts";
-import { NodeLayout } from "./node_sets.ts";
+import { NodeLayout, type NumberedSet } from "./node_sets.ts";
 import type { Plan } from "./plan.ts";
 import { whyNoWatch } from "./points.ts";
 import { actionsIn, needsGate, type Schedule } from "./step.ts";
@@ -77,8 +77,8 @@ export interface Scenario {
   readonly triggers?: RuleName | "consistency";
   /** True if a run counts only if an operation has overlapped a transaction or another operation. */
   readonly needsOverlap?: boolean;
-  /** 2 if `node2` returns in the steps. A run counts only if that member then answers a read. */
-  readonly returningMember?: number;
+  /** The members that return in the steps. A run counts only if one of them then answers a read. */
+  readonly returningMember?: NumberedSet;
   /** The plans of further runs, at the system calls that the runs of `plans` have watched. */
   followUps?(watched: readonly Watched[], store: Store, budget: Budget): readonly Plan[];
   /** The plans of the runs, or the reason why the scenario does not apply to the store. */

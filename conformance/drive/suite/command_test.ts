@@ -105,6 +105,13 @@ Deno.test("`drive --list` with a store shows the runs that it gets, and `NAME:2`
   assertEquals([all.length, await runsOf("random-node-faults:2")], [4, [all[1]]]);
 });
 
+Deno.test("`drive --list` shows one run for each fault of a request, and not one for each request", async () => {
+  const capabilities = ["crash", "restart", "intercept", "release"] as const;
+  const store = shellStore({ bucket: true, commitsTo: "bucket", capabilities });
+  const { out } = await runCli("drive", "--list", "--only", "requests-of-commits", "--", ...store);
+  assertEquals(out.match(/Run \d+/g), ["Run 1", "Run 41", "Run 81", "Run 121", "Run 161"]);
+});
+
 Deno.test("`drive` rejects a selection of which it would run only a part", async () => {
   const twoRuns = await runCli("drive", "--list", "--only", "clones:1,clones:2");
   const ofLaterTier = await runCli(

@@ -7,8 +7,9 @@ import { EXIT, resultsAsJson } from "../../cli/command.ts";
 import { type Io, pageFor } from "../../cli/terminal.ts";
 import type { StoreSource } from "../host/task.ts";
 import type { Target } from "../protocol/connection.ts";
+import type { Plan } from "../schedule/plan.ts";
 import type { Scenario } from "../schedule/scenario.ts";
-import { type Schedule, stepText } from "../schedule/step.ts";
+import { stepText } from "../schedule/step.ts";
 import { scenarioText } from "./report/text.ts";
 import { Suite, type SuiteOptions } from "./suite.ts";
 import { runnableIn, tasksOf } from "./tasks.ts";
@@ -19,13 +20,13 @@ interface ListedStore {
   readonly options: SuiteOptions;
 }
 
-type Entry = readonly [scenario: Scenario, schedules: readonly Schedule[]];
+type Entry = readonly [scenario: Scenario, plans: readonly Pick<Plan, "steps" | "family">[]];
 
 async function entriesOn({ subject, options }: ListedStore, scenarios: readonly Scenario[]) {
   await using suite = await Suite.open(subject, options);
   return tasksOf(suite, scenarios)
-    .map((task): Entry => [task.scenario, runnableIn(task, suite.store).map(({ steps }) => steps)])
-    .filter(([, schedules]) => schedules.length > 0);
+    .map((task): Entry => [task.scenario, runnableIn(task, suite.store)])
+    .filter(([, plans]) => plans.length > 0);
 }
 
 /**
@@ -41,13 +42,13 @@ export async function listScenarios(
 ): Promise<number> {
   const entries = store
     ? await entriesOn(store, scenarios)
-    : scenarios.map((one): Entry => [one, one.script ? [one.script] : []]);
-  const asJson = ([{ name, summary, mechanisms, script }, schedules]: Entry) => ({
+    : scenarios.map((one): Entry => [one, one.script ? [{ steps: one.script }] : []]);
+  const asJson = ([{ name, summary, mechanisms, script }, plans]: Entry) => ({
     name,
     summary,
     mechanisms,
     ...script && { steps: script.map(stepText) },
-    ...store && { runs: schedules.map((steps) => steps.map(stepText)) },
+    ...store && { runs: plans.map(({ steps }) => steps.map(stepText)) },
   });
   if (isJson) io.out(resultsAsJson(entries.map(asJson)));
   else io.out(entries.map(([one, all]) => scenarioText(one, all, pageFor(io))).join("\n"));

@@ -130,6 +130,8 @@ export interface ScenarioResult {
   readonly replays?: Recurrence;
   /** What the S3 server gets wrong, if the store has a bucket. */
   readonly serverFlaws?: readonly string[];
+  /** The maintenance operations that have succeeded in a counted run, if there are any. */
+  readonly maintenance?: readonly string[];
   /** True if the store has written to its bucket in a counted run. */
   readonly hasUsedBucket?: true;
   /** If the store has `events`: the number of checks of each invariant of the protocol. */

@@ -46,6 +46,7 @@ export class Tally {
   readonly #tried = new Set<KnownFailure>();
   /** The actions for which this machine could not run a plan. */
   readonly #untested = new Set<string>();
+  readonly #maintenance = new Set<string>();
   readonly #notedCalls: CallHit[] = [];
   /** The runs of an enumeration that have tested nothing, such as a call that did not come again. */
   #inVain = 0;
@@ -111,6 +112,9 @@ export class Tally {
     for (const name of new Set(kinded.map(({ f, kind }) => `${f}:${kind}`))) {
       this.#variants[name]!++;
     }
+    for (const { f, type, operation } of run.history.actions) {
+      if (f === "maintain" && type === "ok") this.#maintenance.add(operation!);
+    }
     for (const mechanism of run.exercised) this.#exercised.add(mechanism);
     for (const known of this.#store.knownFailures) {
       if (hasChain(run.taken, known)) this.#tried.add(known);
@@ -142,6 +146,7 @@ export class Tally {
       ...expected.length > 0 && { expected },
       ...this.#notedCalls.length > 0 && { notedCalls: this.#notedCalls },
       ...bucket && { serverFlaws: bucket.flaws },
+      ...this.#maintenance.size > 0 && { maintenance: [...this.#maintenance] },
       ...this.#hasUsedBucket && { hasUsedBucket: true },
       ...this.#protocolChecks && { protocolChecks: this.#protocolChecks },
       ...this.#slowdown && { slowdown: this.#slowdown },

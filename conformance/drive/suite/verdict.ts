@@ -151,8 +151,8 @@ function inabilityIn(scenario: Scenario, run: Run, store: Store): string | undef
   // A trace of the protocol shows a member that no client reads.
   if (returningMember === undefined || run.protocol !== undefined) return undefined;
   const { layout, line } = run.story!;
-  const [member] = layout.select({ kind: "node", number: returningMember });
-  return isReadAfterReturn(run.history, member!, line) ? undefined : NOT_READ;
+  const isRead = (member: string) => isReadAfterReturn(run.history, member, line);
+  return layout.select(returningMember).some(isRead) ? undefined : NOT_READ;
 }
 
 /** What a run lacks to be evidence for its scenario, if anything. */

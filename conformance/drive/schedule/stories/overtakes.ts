@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { nthNode } from "../node_sets.ts";
 import { MECHANISMS, type Scenario, story } from "../scenario.ts";
 
 const [QUORUM, , FAILOVER, BACKTRACK] = MECHANISMS;
@@ -33,7 +34,7 @@ export const AFTER_OVERTAKES: readonly Scenario[] = [
     [QUORUM, BACKTRACK],
     "A member misses a backtrack, and returns when the new history is longer than its own.",
     `${MARK}; ${UNDONE}; crash node3; ${OVERTAKE}; heal all; ${asWriter("node3")}`,
-    { down: "node", returningMember: 3 },
+    { down: "node", returningMember: nthNode(3) },
   ),
   story(
     "member-returns-after-a-term-is-reused",
@@ -41,21 +42,21 @@ export const AFTER_OVERTAKES: readonly Scenario[] = [
     "A failover comes between two marks, so that the new history may take the undone one's term too.",
     `${MARK}; crash writer; commit 1; heal all; ${UNDONE}; crash node1; ${OVERTAKE}; heal all; ` +
       asWriter("node1"),
-    { down: "node", returningMember: 1 },
+    { down: "node", returningMember: nthNode(1) },
   ),
   story(
     "member-is-repaired-after-an-overtake",
     [QUORUM, BACKTRACK],
     "A member is wiped and repaired after an overtake, and gets no undone commit.",
     `${MARK}; ${UNDONE}; ${OVERTAKE}; wipe node2; heal all; ${asWriter("node2")}`,
-    { returningMember: 2 },
+    { returningMember: nthNode(2) },
   ),
   story(
     "member-is-added-after-an-overtake",
     [QUORUM, BACKTRACK],
     "A member is replaced after an overtake, and the new one gets no undone commit.",
     `${MARK}; ${UNDONE}; ${OVERTAKE}; remove-member node2; add-member node2; ${asWriter("node2")}`,
-    { down: "node", returningMember: 2 },
+    { down: "node", returningMember: nthNode(2) },
   ),
   {
     ...maintainedAfterOvertake("next"),

@@ -181,12 +181,14 @@ function withoutBystanders(results: readonly ScenarioResult[]): ScenarioResult[]
   );
 }
 
-/** The operations besides transactions in which a store may read a variant, or write to its bucket. */
-const OPERATIONS = ["maintain", "mark", "backtrack", "clone"];
+/** Besides its transactions and its maintenance, a store may read a variant or use its bucket in these. */
+const OPERATIONS = ["mark", "backtrack", "clone"];
 
 function hasRunEveryOperation(scenarios: readonly ScenarioResult[], store: Store): boolean {
   const hasRun = (operation: string) => scenarios.some(({ faults }) => faults[operation]);
-  return OPERATIONS.filter((one) => store.capabilities.includes(one)).every(hasRun);
+  const maintained = scenarios.flatMap(({ maintenance = [] }) => maintenance);
+  return OPERATIONS.filter((one) => store.capabilities.includes(one)).every(hasRun) &&
+    store.maintenance.every((one) => maintained.includes(one));
 }
 
 /** The variants that the store's file has not read. */

@@ -5,7 +5,9 @@ import { diskStore, majorityStore } from "../../testing/stores.ts";
 import { snapshotStore } from "../../testing/weak_stores.ts";
 import { runScenarios } from "../jobs.ts";
 import { type Adapter, NEEDS_ROOT } from "../../api/adapter.ts";
+import { replayScenario } from "../../schedule/replay.ts";
 import { selectScenarios } from "../../schedule/select.ts";
+import { parseSchedule } from "../../schedule/step_grammar.ts";
 import { failureLines } from "./failure.ts";
 import { driveReport } from "./report.ts";
 import { testCaseOf } from "./test_cases.ts";
@@ -194,4 +196,18 @@ it("a variant counts as unread only once each of the store's operations has run 
   const unreadIn = async (name: string) => (await reportOn(adapter, name)).report.unreadVariants;
   assertEquals(await unreadIn("all-nodes-crash"), []);
   assertEquals(await unreadIn("power-cut-after-maintenance"), ["level"]);
+});
+
+it("a bucket counts as unused only once each of the store's maintenance operations has run", async () => {
+  const archive = { bucket: true, commitsTo: "disks", maintenance: ["compact", "upload"] } as const;
+  const { mark: _m, backtrack: _b, clone: _c, ...store } = diskStore({}, archive);
+  const isUnusedAfter = async (maintenance: string) => {
+    const scenarios = [
+      replayScenario({ seed: 1, steps: parseSchedule(`commit 1; ${maintenance}`) }),
+    ];
+    const findings = await runScenarios(store, scenarios, { seed: 1, runs: 1 });
+    return driveReport(scenarios, findings, "drive").isBucketUnused;
+  };
+  assertEquals(await isUnusedAfter("maintain v1 compact"), undefined);
+  assertEquals(await isUnusedAfter("maintain v1 all"), true);
 });

@@ -17,9 +17,10 @@ import {
 import type { ScenarioResult, ScenarioVerdict } from "../result.ts";
 import { byCause } from "../same_cause.ts";
 import { kindOf, knownFailureText } from "../../schedule/known_failures.ts";
+import type { Plan } from "../../schedule/plan.ts";
 import type { Mechanism, Scenario } from "../../schedule/scenario.ts";
 import { SCENARIOS } from "../../schedule/select.ts";
-import { type Schedule, stepText } from "../../schedule/step.ts";
+import { stepText } from "../../schedule/step.ts";
 import { crashStateRows, extentText } from "./crash_states.ts";
 import { UNSEEN } from "./failed_calls.ts";
 import { checkRow, failureLines, recurrenceText, REPORT_FILE } from "./failure.ts";
@@ -72,16 +73,19 @@ export function isSummedUp({ verdict, runs }: ScenarioResult): boolean {
 /** Formats a scenario for `drive --list`, with the schedules of its runs if those are known. */
 export function scenarioText(
   { name, mechanisms, summary, run }: Scenario,
-  schedules: readonly Schedule[],
+  plans: readonly Pick<Plan, "steps" | "family">[],
   page: Page,
 ): string {
-  const labelOf = (i: number) => schedules.length > 1 || run ? `Run ${run ?? i + 1}` : "Schedule";
+  const labelOf = (i: number) => plans.length > 1 || run ? `Run ${run ?? i + 1}` : "Schedule";
   return textOf([
     `${page.style.strong(name)}  ${page.style.faint(mechanisms.join(", "))}`,
     ...indented(summary, page),
-    ...schedules.flatMap((steps, i) =>
-      labelled(labelOf(i), steps.map(stepText).join("; "), page, "faint")
-    ),
+    ...plans.flatMap(({ steps, family }, i) => {
+      const isLikePlan = (other: number) => family !== undefined && plans[other]?.family === family;
+      if (isLikePlan(i - 1)) return [];
+      const more = isLikePlan(i + 1) ? " (the next runs go on to each later request)" : "";
+      return labelled(labelOf(i), steps.map(stepText).join("; ") + more, page, "faint");
+    }),
   ]);
 }
 
