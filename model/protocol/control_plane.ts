@@ -90,10 +90,15 @@ export const controlPlane = (config: MembershipConfig) =>
           { target: "watching", actions: NEXT_ROUND },
         ],
       },
-      // A lost member whose AZ has no free node must not keep a drained one waiting.
+      // A lost member whose AZ has no free node must not keep a drained one waiting, or hide the
+      // loss of another member.
       replacing: {
         tags: "timeout",
-        on: { ...LISTENING, spares: PROPOSE, timeout: [DRAIN, { target: "watching" }] },
+        on: {
+          ...LISTENING,
+          spares: PROPOSE,
+          timeout: [DRAIN, { target: "watching", actions: NEXT_ROUND }],
+        },
       },
       draining: { tags: "timeout", on: { ...LISTENING, spares: PROPOSE, timeout: "watching" } },
     },

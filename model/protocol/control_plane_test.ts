@@ -54,6 +54,11 @@ describe("the control plane suspects a segment that misses a probe, and replaces
     }]);
   });
 
+  it("the control plane probes all members again while an AZ has no spares for its lost members", () => {
+    const probes = mail(machine, [...missedBy("a1", "a2"), timeout], timeout);
+    assertEquals(probes, [...members.map((one) => `probe to ${one}`), "tellStatus to p1"]);
+  });
+
   it("the control plane lets a repair that restores the write quorum finish, though members are lost", () => {
     const memberships = [members, members.with(-1, "c3")].map((each) => segmentSet(each));
     const configuration = { memberships, writes: "every", isUnderRepair: true };

@@ -20,6 +20,16 @@ it("a storage node that is restarted before its segments are probed takes their 
   assertEquals(cluster.errors, []);
 });
 
+it("a cluster commits again after the loss of a disk, though an AZ has been down for long", () =>
+  withCluster(async (cluster, writer) => {
+    await run(cluster, writer, "create table t(v)");
+    for (const node of ["a1", "a2"]) cluster.kill(node);
+    await cluster.outside.sleep(10_000);
+    cluster.wipe("b1");
+    cluster.start("b1");
+    assertEquals(await run(cluster, writer, "insert into t values (7) returning v"), 7n);
+  }));
+
 describe("the hosts keep the rules of their contract that only save time", () => {
   it("a writer whose socket closes is replaced at once, and a silent writer only after a timeout", async () => {
     const isReplacedSoon = async (fault: "kill" | "cutPower") => {
