@@ -36,7 +36,11 @@ export async function readAll(
   if (behind.length > 0 && isLive && health.outOfService.size === 0) {
     if (await revive?.()) return await readAll(session, volume, patience);
     const error = session.clients.answers.errorOf("replica read");
-    await session.giveUp({ awaited: "catch-up", volume, nodes: behind, error });
+    // A server may open its port before it finds that it cannot start. Its node does not merely lag.
+    const exits = await session.exits();
+    const ended = behind.filter((node) => exits.has(node));
+    if (ended.length > 0) await session.giveUp({ awaited: "return", nodes: ended, error });
+    else await session.giveUp({ awaited: "catch-up", volume, nodes: behind, error });
   }
   // Only a read after the last commit can show that a value is lost.
   return commits.get(volume) === before || await readWriter();

@@ -90,6 +90,15 @@ describe("reads on every node tell a follower that has skipped a commit from one
     }
   });
 
+  it("a follower whose server has ended by itself has not returned, which is a stall", async () => {
+    const nodes = [{ name: "c", hasWritten: true, exit: "exit code 1" }];
+    const store: Adapter = {
+      ...followerStore({ rejects: Infinity }),
+      inspect: () => ({ outcome: "ok", nodes }),
+    };
+    assertEquals((await resultOf(store, "replica-reads")).failure?.rules, ["store-makes-progress"]);
+  });
+
   it("a follower that only lags by some commits passes", async () => {
     for (const lags of [1, 5]) {
       for (const name of ["replica-reads", "source-backtracks", "clone-outlives-source"]) {

@@ -232,6 +232,12 @@ export class OperatorSession {
     return process;
   }
 
+  /** For each node whose server has ended by itself, how it has ended, if the adapter can tell. */
+  async exits(): Promise<ReadonlyMap<string, string>> {
+    const { nodes = [] } = this.connection.can("inspect") ? await this.ask("inspect", {}) : {};
+    return new Map(nodes.flatMap(({ name, exit }) => exit === undefined ? [] : [[name, exit]]));
+  }
+
   /**
    * Records that the operator has waited for the store's whole time to recover in vain, or until
    * that was hopeless. The checker decides what that shows.
@@ -242,14 +248,13 @@ export class OperatorSession {
       & { readonly error?: string | undefined },
   ): Promise<void> {
     const waited = this.#shortened(this.recovery);
-    const { nodes = [] } = this.connection.can("inspect") ? await this.ask("inspect", {}) : {};
-    const exits = nodes.flatMap(({ name, exit }) => exit === undefined ? [] : [[name, exit]]);
+    const exits = await this.exits();
     const event: HistoryEvent = {
       type: "timeout",
       ...what,
       ...error && { error },
       ...waited < this.recovery && { seconds: waited / 1000 },
-      ...exits.length > 0 && { exits: Object.fromEntries(exits) },
+      ...exits.size > 0 && { exits: Object.fromEntries(exits) },
     };
     this.clients.record(event);
     this.hasStalled ||= this.health.isStall(event);

@@ -178,6 +178,16 @@ function isAfterRestart(failure: Failure): boolean {
   return (harmOf(failure)?.line ?? 0) > failure.endOfSchedule;
 }
 
+/** Writes a text that comes three times or more in a row once, with its count. */
+function withRepeatsCounted(texts: readonly string[]): string[] {
+  const runs: string[][] = [];
+  for (const text of texts) {
+    if (runs.at(-1)?.[0] === text) runs.at(-1)!.push(text);
+    else runs.push([text]);
+  }
+  return runs.flatMap((run) => run.length < 3 ? run : `${run[0]} ${run.length} times`);
+}
+
 /**
  * The faults and operations that have led to a failure.
  *
@@ -188,8 +198,10 @@ export function causeText(failure: Failure, textOf: (step: Step) => string = ste
   if (crash !== undefined) return printable(crash.cause);
   if (failure.failedCall !== undefined) return failedCallText(failure);
   const isUse = (step: string) => parseStep(step).do === "use";
-  const links = steps.filter((step) => chainOf([parseStep(step)]).length > 0 && !isUse(step))
-    .map(parseStep).map((step) => step.do === "overlap" ? overlapText(step) : textOf(step));
+  const links = withRepeatsCounted(
+    steps.filter((step) => chainOf([parseStep(step)]).length > 0 && !isUse(step))
+      .map(parseStep).map((step) => step.do === "overlap" ? overlapText(step) : textOf(step)),
+  );
   const omitted = links.length - CAUSES_SHOWN;
   const shown = omitted > 1 ? [`${omitted} earlier steps`, ...links.slice(omitted)] : links;
   const isOfMark = failure.rules[0] === "backtrack-restores-mark";

@@ -6,7 +6,7 @@ import { inTempFolder } from "../../../cli/testing/commands.ts";
 import { losingStore } from "../../testing/losing_stores.ts";
 import { diskStore, resultOfSchedule } from "../../testing/stores.ts";
 import type { Adapter } from "../../api/adapter.ts";
-import { failureLines } from "./failure.ts";
+import { causeText, failureLines } from "./failure.ts";
 import { reportMarkdown } from "./markdown.ts";
 import { driveReport } from "./report.ts";
 import { driveReportText } from "./text.ts";
@@ -30,6 +30,12 @@ const inspect: Adapter["inspect"] = ({ keep }) => {
 const LOSS = "clients 0; commit 3; cut-power node1";
 
 describe("a failure explains itself", () => {
+  it("a cause counts a fault that is repeated", async () => {
+    const schedule = `commit 3; ${"crash all; heal all; ".repeat(9)}cut-power all`;
+    const { failure } = await resultOfSchedule(losingStore(["cut-power"]), schedule);
+    assertMatch(causeText(failure!), /^crash all 9 times, then cut-power all/);
+  });
+
   it("a loss says how much is lost, what the cut did to the files, and how each node ended", () =>
     inTempFolder(async (out) => {
       const result = await resultOfSchedule({ ...losingStore(["cut-power"]), inspect }, LOSS, {
