@@ -97,7 +97,11 @@ export const controlPlane = (config: MembershipConfig) =>
         on: {
           ...LISTENING,
           spares: PROPOSE,
-          timeout: [DRAIN, { target: "watching", actions: NEXT_ROUND }],
+          timeout: [
+            DRAIN,
+            { guard: "hasHopelessChange", target: "watching", actions: ["dropChange", "endRound"] },
+            { target: "watching", actions: NEXT_ROUND },
+          ],
         },
       },
       draining: { tags: "timeout", on: { ...LISTENING, spares: PROPOSE, timeout: "watching" } },
@@ -106,6 +110,8 @@ export const controlPlane = (config: MembershipConfig) =>
       hasSilent: "A segment that has missed a probe is suspected (derived from S18 §4.1).",
       needsReplacement:
         "Lost members are replaced while a read quorum is left, unless a change under way replaces them (S17 §2.1, S18 §4.1).",
+      hasHopelessChange:
+        "A change that cannot finish is dropped even without spares, because it may block writes (derived from S18 §4.1).",
       hadDisk: "The loss of a disk is acted on once (a choice of the model).",
       isOtherDrain: "A repeated request to drain changes nothing (a choice of the model).",
       isUnchanging:
@@ -151,6 +157,14 @@ function rules({ pg, placement, hasColdLog }: MembershipConfig) {
       members: allMembers(configuration),
       address: [name],
     }));
+  /** The memberships that can still finish, if that is not all of them. A repair needs its spares. */
+  const withoutHopeless = (context: ControlPlaneContext) => {
+    const planned = plan({ ...context, change: REPLACE_LOST });
+    const kept = planned?.to(planned.spares.map(() => null));
+    const isFewer = kept !== undefined &&
+      kept.length < context.status.configuration.memberships.length;
+    return isFewer && !planned!.isRepair ? kept : undefined;
+  };
   const sparesFor = ({ status, lost }: ControlPlaneContext, change: Change): Emitted => {
     const request = { status, lost, change };
     const planned = plan(request)!;
@@ -168,6 +182,7 @@ function rules({ pg, placement, hasColdLog }: MembershipConfig) {
       needsReplacement: ({ context }) =>
         needsReplacement({ ...context, placement }) &&
         plan({ ...context, change: REPLACE_LOST }) !== undefined,
+      hasHopelessChange: ({ context }) => withoutHopeless(context) !== undefined,
       isNoOlderStatus: ({ context: { status: known }, event }) =>
         event.type === "status" && progressOf(event.status) >= progressOf(known),
       hadDisk: ({ context, event }) => event.type === "diskLost" && !!context.disks[event.from],
@@ -230,6 +245,14 @@ function rules({ pg, placement, hasColdLog }: MembershipConfig) {
       requestSpareForDrained: emit(({ context }) =>
         sparesFor({ ...context, lost: {} }, replacementOfDrained(context)!)
       ),
+      dropChange: emit(({ context }) => (
+        {
+          type: "propose",
+          seenEpoch: context.status.epoch,
+          to: withoutHopeless(context)!,
+          address: [pg],
+        }
+      )),
       sendProposal: emitAll(({ event }) => {
         if (event.type !== "spares") return [];
         const { to, isRepair = false } = plan(event.request)!;

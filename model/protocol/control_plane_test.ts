@@ -59,6 +59,19 @@ describe("the control plane suspects a segment that misses a probe, and replaces
     assertEquals(probes, [...members.map((one) => `probe to ${one}`), "tellStatus to p1"]);
   });
 
+  it("the control plane drops a change that has lost its newcomer, though it gets no spares", () => {
+    const memberships = [members, members.with(-1, "c3")].map((each) => segmentSet(each));
+    const configuration = { memberships, writes: "every" };
+    const status = { epoch: 2, configuration, proposal: null, entered: {}, former: {} };
+    const events = [...missedBy("a1", "a2"), { type: "status", status }, {
+      type: "exit",
+      from: "c3",
+    }];
+    assertEquals(answers(machine, [...events, timeout], timeout), [
+      { type: "propose", seenEpoch: 2, to: memberships.slice(0, 1) },
+    ]);
+  });
+
   it("the control plane lets a repair that restores the write quorum finish, though members are lost", () => {
     const memberships = [members, members.with(-1, "c3")].map((each) => segmentSet(each));
     const configuration = { memberships, writes: "every", isUnderRepair: true };

@@ -68,6 +68,7 @@ export const unexercised: readonly Unexercised[] = [
     "replacing --exit--> replacing",
     "replacing --diskLost [hadDisk]--> gathering",
     "replacing --timeout--> draining",
+    "replacing --timeout [hasHopelessChange]--> watching",
     "draining --heartbeat--> draining",
     "draining --status [isNoOlderStatus]--> draining",
     "draining --timeout--> watching",
