@@ -38,7 +38,8 @@ export async function readAll(
     const error = session.clients.answers.errorOf("replica read");
     // A server may open its port before it finds that it cannot start. Its node does not merely lag.
     const exits = await session.exits();
-    const ended = behind.filter((node) => exits.has(node));
+    const mayHaveGivenUp = (node: string) => health.shaken.has(node) || health.impaired.has(node);
+    const ended = behind.filter((node) => exits.has(node) && !mayHaveGivenUp(node));
     if (ended.length > 0) await session.giveUp({ awaited: "return", nodes: ended, error });
     else await session.giveUp({ awaited: "catch-up", volume, nodes: behind, error });
   }

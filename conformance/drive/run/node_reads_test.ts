@@ -90,13 +90,21 @@ describe("reads on every node tell a follower that has skipped a commit from one
     }
   });
 
+  const nodes = [{ name: "c", hasWritten: true, exit: "exit code 1" }];
+  const withEndedFollower = (): Adapter => ({
+    ...followerStore({ rejects: Infinity }),
+    inspect: () => ({ outcome: "ok", nodes }),
+  });
+
   it("a follower whose server has ended by itself has not returned, which is a stall", async () => {
-    const nodes = [{ name: "c", hasWritten: true, exit: "exit code 1" }];
-    const store: Adapter = {
-      ...followerStore({ rejects: Infinity }),
-      inspect: () => ({ outcome: "ok", nodes }),
-    };
-    assertEquals((await resultOf(store, "replica-reads")).failure?.rules, ["store-makes-progress"]);
+    const { failure } = await resultOf(withEndedFollower(), "replica-reads");
+    assertEquals(failure?.rules, ["store-makes-progress"]);
+  });
+
+  it("a follower that has ended after a disk fault is not accused before it was restarted", async () => {
+    const schedule = "commit 3; mark v1 m1; fail-sync node3; heal all; backtrack v1 m1";
+    const { history } = await runOf(withEndedFollower(), schedule);
+    assertEquals([...history].find(({ type }) => type === "timeout")!.awaited, "catch-up");
   });
 
   it("a follower that only lags by some commits passes", async () => {

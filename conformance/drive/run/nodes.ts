@@ -103,13 +103,13 @@ export class Nodes {
     if (!writer || this.#health.outOfService.has(writer)) await this.failOver();
   }
 
-  /** Records the effect that a fault has on the writer, if a faulty node has become the writer since. */
+  /** Records the effect that a fault has on the writer, if a faulty node may have become the writer. */
   async reassessWriter(): Promise<void> {
     for (const [node, { name, effect }] of this.#health.faulty) {
       const { effectOnWriter = effect } = faultNamed(name) ?? {};
-      if (effectOnWriter !== effect && await this.writer() === node) {
-        this.#session.noteFault(name, node, effectOnWriter);
-      }
+      if (effectOnWriter === effect) continue;
+      const writer = await this.writer();
+      if (!writer || writer === node) this.#session.noteFault(name, node, effectOnWriter);
     }
   }
 

@@ -143,7 +143,7 @@ describe("a slow disk", () => {
     assert(slowdown!.during.unacknowledged! > 0);
   });
 
-  it("a stall is no failure if the store has made the slow node its writer", async () => {
+  it("a stall is neither a failure nor a pass if the store has made the slow node its writer", async () => {
     const { failover, ...store } = logStore();
     const electingTheSlowNode: Adapter = {
       ...store,
@@ -152,8 +152,23 @@ describe("a slow disk", () => {
         return await store["slow-sync"]!(request);
       },
     };
-    const { verdict, slowdown } = await resultOf(electingTheSlowNode, "slow-disk-is-hidden");
-    assertEquals([verdict, slowdown!.mayBeWriter, slowdown!.during.commits], ["passed", true, 0]);
+    const { verdict, reason } = await resultOf(electingTheSlowNode, "slow-disk-is-hidden");
+    assertEquals([verdict, reason], ["skipped", NO_KNOWN_WRITER]);
+  });
+
+  it("a stall is neither a failure nor a pass if `writer` gets no answer beside the slow node", async () => {
+    const store = logStore("waits-for-all");
+    let isSlow = false;
+    const silentWhileSlow: Adapter = {
+      ...store,
+      "slow-sync"(request) {
+        isSlow = true;
+        return store["slow-sync"]!(request);
+      },
+      writer: (request) => isSlow ? { outcome: "unknown" } : store.writer!(request),
+    };
+    const { verdict, reason } = await resultOf(silentWhileSlow, "slow-disk-is-hidden");
+    assertEquals([verdict, reason], ["skipped", NO_KNOWN_WRITER]);
   });
 
   it("a stall beside a slow node is no pass if the store does not say which node is the writer", async () => {

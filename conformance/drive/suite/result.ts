@@ -130,7 +130,7 @@ export interface ScenarioResult {
   readonly replays?: Recurrence;
   /** What the S3 server gets wrong, if the store has a bucket. */
   readonly serverFlaws?: readonly string[];
-  /** The maintenance operations that have succeeded in a counted run, if there are any. */
+  /** The maintenance operations that a run has requested, if there are any. */
   readonly maintenance?: readonly string[];
   /** True if the store has written to its bucket in a counted run. */
   readonly hasUsedBucket?: true;

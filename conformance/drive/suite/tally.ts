@@ -91,6 +91,9 @@ export class Tally {
     if (verdict === "violated") this.failures++;
     else if (outranks(verdict, this.#verdict?.verdict)) this.#verdict = { verdict, reason };
     if (verdict === "skipped" && run.plan.position !== undefined) this.#inVain++;
+    for (const { f, operation } of run.history.actions) {
+      if (f === "maintain") this.#maintenance.add(operation!);
+    }
     if (verdict !== "passed" && verdict !== "violated") return;
     this.runs++;
     const { hit } = run.calls;
@@ -111,9 +114,6 @@ export class Tally {
     const kinded = run.history.actions.filter(({ type, kind }) => type === "ok" && kind);
     for (const name of new Set(kinded.map(({ f, kind }) => `${f}:${kind}`))) {
       this.#variants[name]!++;
-    }
-    for (const { f, type, operation } of run.history.actions) {
-      if (f === "maintain" && type === "ok") this.#maintenance.add(operation!);
     }
     for (const mechanism of run.exercised) this.#exercised.add(mechanism);
     for (const known of this.#store.knownFailures) {

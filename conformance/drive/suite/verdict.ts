@@ -95,7 +95,7 @@ export function verdictOf(scenario: Scenario, run: Run, store: Store): RunVerdic
   }
   const reason = gapIn(scenario, run, store);
   if (reason !== undefined) return unknown(reason, run);
-  const inability = inabilityIn(scenario, run, store);
+  const inability = inabilityIn(scenario, run);
   if (inability !== undefined) return { verdict: "skipped", reason: inability };
   if (!isIdle) return { verdict: "passed" };
   return { ...unknown(`no run has had any of: ${about.join(", ")}`, run), verdict: "idle" };
@@ -140,13 +140,16 @@ function unknown(reason: string, { answers }: Run): RunVerdict {
 }
 
 /** Why the store cannot show what a scenario is about, if a run has found that out. */
-function inabilityIn(scenario: Scenario, run: Run, store: Store): string | undefined {
+function inabilityIn(scenario: Scenario, run: Run): string | undefined {
   const { about, needsOverlap, returningMember } = scenario;
   if (needsOverlap && !run.happened.has("overlap")) return NO_OVERLAP;
   if (about.includes(slowSync.name)) {
     if (hasMetNoSync(run.nodes)) return NO_SYNC;
     const hasStalled = slowdownIn(run.history)?.during.commits === 0;
-    if (hasStalled && !store.capabilities.includes("writer")) return NO_KNOWN_WRITER;
+    const isAimedAtWriter = run.plan.steps.some((step) =>
+      step.do === "inject" && step.on.kind === "writer"
+    );
+    if (hasStalled && !isAimedAtWriter) return NO_KNOWN_WRITER;
   }
   // A trace of the protocol shows a member that no client reads.
   if (returningMember === undefined || run.protocol !== undefined) return undefined;

@@ -201,13 +201,19 @@ it("a variant counts as unread only once each of the store's operations has run 
 it("a bucket counts as unused only once each of the store's maintenance operations has run", async () => {
   const archive = { bucket: true, commitsTo: "disks", maintenance: ["compact", "upload"] } as const;
   const { mark: _m, backtrack: _b, clone: _c, ...store } = diskStore({}, archive);
-  const isUnusedAfter = async (maintenance: string) => {
+  const declining: Adapter = {
+    ...store,
+    maintain: ({ operation }) => ({ outcome: operation === "upload" ? "unsupported" : "ok" }),
+  };
+  const isUnusedAfter = async (maintenance: string, adapter: Adapter = store) => {
     const scenarios = [
+      ...selectScenarios(["all-nodes-crash"]),
       replayScenario({ seed: 1, steps: parseSchedule(`commit 1; ${maintenance}`) }),
     ];
-    const findings = await runScenarios(store, scenarios, { seed: 1, runs: 1 });
+    const findings = await runScenarios(adapter, scenarios, { seed: 1, runs: 1 });
     return driveReport(scenarios, findings, "drive").isBucketUnused;
   };
   assertEquals(await isUnusedAfter("maintain v1 compact"), undefined);
   assertEquals(await isUnusedAfter("maintain v1 all"), true);
+  assertEquals(await isUnusedAfter("maintain v1 all", declining), true);
 });
