@@ -192,6 +192,16 @@ export const LOSSES: readonly Loss[] = [
     script: "duckdb_hides_rows_inserted_after_a_failed_commit_and_a_restart",
   },
   {
+    ...AFTER_A_FAILED_CALL,
+    system: "DuckDB",
+    version: "1.5.6",
+    title: "a failed `access` empties the database",
+    claim: "the defaults",
+    cause: "DuckDB takes EIO for a missing file, and writes a new database over the old one.",
+    known: "[in part](https://github.com/duckdb/duckdb/issues/3438)",
+    store: "duckdb.ts",
+  },
+  {
     ...AFTER_A_FAILED_SYNC,
     system: "etcd",
     version: "3.4.23",
@@ -227,16 +237,6 @@ export const LOSSES: readonly Loss[] = [
     options: "--only power-cut-under-load --variant binlog=off",
     rules: UNREADABLE,
     script: "galera_node_does_not_start_after_a_state_transfer_and_a_power_cut",
-  },
-  {
-    ...AFTER_A_FAILED_CALL,
-    system: "DuckDB",
-    version: "1.5.6",
-    title: "a failed `access` empties the database",
-    claim: "the defaults",
-    cause: "DuckDB takes EIO for a missing file, and writes a new database over the old one.",
-    known: "[in part](https://github.com/duckdb/duckdb/issues/3438)",
-    store: "duckdb.ts",
   },
   {
     system: "Garage",
@@ -892,15 +892,17 @@ export const LOSSES: readonly Loss[] = [
   {
     system: "ZooKeeper",
     version: "3.8.0",
-    title: "a server that is killed while it catches up does not start again",
-    claim: "the defaults",
-    breaks: "expectation",
-    cause: "A kill between the creation of a log file and its first write leaves the file empty, " +
-      "and recovery refuses an empty log. The other servers keep the data.",
-    known: "[reported](https://github.com/apache/zookeeper/pull/2141)",
+    title: "a follower lacks transactions for good after one slow sync",
+    claim: "the default `forceSync`; all servers apply the same transactions",
+    breaks: "promise",
+    cause: "The leader drops the follower, whose thread for the log then ends with transactions " +
+      "in its queue. The follower has them in memory and fetches only later ones, so its next " +
+      "restart loses them.",
+    known: "[in part](https://github.com/apache/zookeeper/pull/2163)",
     store: "zookeeper/mod.ts",
-    options: "--only catch-up-at-calls-of-the-member --values-only --fail-fast",
-    rules: UNREADABLE,
+    options: "--only slow-disk-is-hidden",
+    rules: [...LOST, "replica-never-goes-back", "replica-shows-a-prefix"],
+    script: "zookeeper_skips_transactions_after_one_slow_sync",
   },
 ];
 

@@ -34,6 +34,15 @@ const AFTER_FAILED_SYNC = {
     "never reaches the disk. After a power cut it replays its logs across that hole.",
 } as const;
 
+/** `findings/zookeeper_skips_transactions_after_one_slow_sync.sh` shows this loss. */
+const AFTER_SLOW_SYNC = {
+  kind: "loss",
+  after: ["slow-sync"],
+  cause:
+    "A follower that is dropped during a slow sync never logs the transactions in its queue. " +
+    "After its next restart it lacks them.",
+} as const;
+
 interface State {
   readonly sessions: Sessions;
   /** For each mark, the files of the leader's data folder. */
@@ -108,7 +117,7 @@ function zookeeper(more: Partial<ServerStore<State>>, forceSync = "yes") {
 }
 
 /** The servers' own logs are checked against the invariants of the protocol too. */
-export default zookeeper({ events, knownFailures: [AFTER_FAILED_SYNC] });
+export default zookeeper({ events, knownFailures: [AFTER_FAILED_SYNC, AFTER_SLOW_SYNC] });
 
 /** The ensemble is used as soon as it has formed. */
 export const justFormed = zookeeper({ create: (_, cluster) => assertFormed(cluster) });
