@@ -15,6 +15,7 @@ export type {
   Kinds,
   KnownFailure,
   ListOperation,
+  LogLength,
   NodeReport,
   OnConnection,
   Reply,

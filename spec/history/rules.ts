@@ -33,7 +33,7 @@ export const RULES = {
     source: "Amazon Aurora User Guide, Backtracking an Aurora DB cluster",
   },
   "clones-are-isolated": {
-    statement: "After a clone is made, it and its source see no commits of each other.",
+    statement: "No volume sees the commits of another, except those that a clone has inherited.",
     source: "Amazon Aurora User Guide, Cloning a volume",
   },
   "clone-keeps-fork-state": {

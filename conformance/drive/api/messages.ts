@@ -70,12 +70,7 @@ export interface Hello {
    * after the store's maintenance, so that it catches up by a snapshot. Choose settings that
    * make this small.
    */
-  readonly trimsLogAfter?: {
-    /**  */
-    readonly commits?: number;
-    /**  */
-    readonly bytes?: number;
-  };
+  readonly trimsLogAfter?: LogLength;
   /** True if `transact` accepts `replica`. Default: `false`. */
   readonly replicas?: boolean;
   /** True if `transact` accepts `replica` together with any of the `nodes`. Default: `false`. */
@@ -178,6 +173,14 @@ export interface KnownFailure {
   readonly after: readonly string[];
   /** Why the store fails. The report shows it. */
   readonly cause: string;
+}
+
+/** The length of a part of a store's log. */
+export interface LogLength {
+  /** The number of commits. */
+  readonly commits?: number;
+  /** The number of bytes in their values. */
+  readonly bytes?: number;
 }
 
 /**

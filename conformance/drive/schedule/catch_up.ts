@@ -81,7 +81,7 @@ export const CATCH_UP: readonly Scenario[] = [
   ),
   story(
     "catch-up-from-a-member-that-caught-up",
-    [QUORUM, FAILOVER],
+    [FAILOVER],
     "Two members are away. The first to return has caught up by a snapshot, and leads while the second does.",
     `${AWAY}; ${RETURNED}; crash node3; ${TRIM}; crash node1; heal node3; ` +
       "commit 5; heal all; commit 1; failover node3?; commit 5",

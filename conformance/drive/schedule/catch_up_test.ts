@@ -11,6 +11,7 @@ import { type LogBug, logStore } from "../testing/log_stores.ts";
 import { resultOf, resultOfSchedule, runOf, runOfPlan } from "../testing/stores.ts";
 import { selectScenarios } from "./select.ts";
 import { parseSchedule } from "./step_grammar.ts";
+import { AFTER_OVERTAKES } from "./stories/overtakes.ts";
 
 /** For each story, the bug that it catches. */
 const CATCHES: Readonly<Record<string, LogBug>> = {
@@ -43,6 +44,16 @@ describe("the stories of members with a history", () => {
       ]);
     });
   }
+
+  it("the word overtakes selects the stories in which a new history overtakes an undone one", () => {
+    assertEquals(selectScenarios(["overtakes"]), AFTER_OVERTAKES);
+  });
+
+  it("no member leads after its catch-up in a store with a fixed leader", async () => {
+    const store = logStore(undefined, { fixedLeader: "a" });
+    const { verdict, reason } = await resultOf(store, "catch-up-from-a-member-that-caught-up");
+    assertEquals([verdict, reason], ["skipped", "the store has no failover"]);
+  });
 
   it("a story finds its member if the first writer is not the store's first node", async () => {
     const store = logStore();

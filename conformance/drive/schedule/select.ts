@@ -84,12 +84,13 @@ export const SCENARIOS: readonly Scenario[] = [
 
 const hyphenated = (mechanism: string) => mechanism.replace(" ", "-");
 
-const GROUPS = [
-  "named",
-  "random",
-  ...MECHANISMS.map(hyphenated),
+/** The words that select scenarios by what happens in them. */
+export const TOPICS: readonly string[] = [
   ...new Set(ACTIONS.map(({ group }) => group)),
+  "overtakes",
 ];
+
+const GROUPS = ["named", "random", ...MECHANISMS.map(hyphenated), ...TOPICS];
 
 /** The end of a word that selects one run. */
 const RUN = /:[1-9]\d*$/;
@@ -104,6 +105,7 @@ function wordsOf({ name, isRandom, about, involves = [], mechanisms }: Scenario)
     ...mechanisms.map(hyphenated),
     group ?? name,
     ...others,
+    ...AFTER_OVERTAKES.some((one) => one.name === name) ? ["overtakes"] : [],
   ];
 }
 

@@ -33,13 +33,12 @@ import { reportSheet } from "./report/sheet.ts";
 import { scenarioCasesOf } from "./report/test_cases.ts";
 import { driveReportText } from "./report/text.ts";
 import type { ScenarioResult } from "./result.ts";
-import { ACTIONS } from "../schedule/actions.ts";
 import { readKnownFailures } from "../schedule/known_failures.ts";
 import { replayScenario } from "../schedule/replay.ts";
 import { readPlan } from "../run/folder.ts";
 import { WORKLOAD_LIMITS, type WorkloadSettings } from "../schedule/plan.ts";
 import type { Scenario } from "../schedule/scenario.ts";
-import { FIRST_TIER, SCENARIOS, selectScenarios } from "../schedule/select.ts";
+import { FIRST_TIER, SCENARIOS, selectScenarios, TOPICS } from "../schedule/select.ts";
 import { soak } from "../schedule/soak.ts";
 import { openPart } from "./shard.ts";
 import { SHRINK_SECONDS, type SuiteOptions } from "./suite.ts";
@@ -59,8 +58,6 @@ import { untilInterrupted } from "../../cli/interrupts.ts";
 import { Interrupted } from "../../cli/processes.ts";
 import { verdictOfJobs } from "../../cli/shards.ts";
 
-const GROUPS = [...new Set(ACTIONS.map(({ group }) => group))].join(", ");
-
 const options = {
   quick: {
     type: "boolean",
@@ -75,7 +72,9 @@ const options = {
     type: "list",
     value: "NAME,...",
     summary:
-      `Runs only these: scenarios, one run of them as NAME:3, mechanisms such as quorum-writes, ${GROUPS}, named or random`,
+      `Runs only these: scenarios, one run of them as NAME:3, mechanisms such as quorum-writes, ${
+        TOPICS.join(", ")
+      }, named or random`,
   },
   skip: { type: "list", value: "NAME,...", summary: "Leaves these out, in the words of --only" },
   runs: {

@@ -25,6 +25,11 @@ export const tolerancesSchema = only({
   ),
 }).meta({ id: "Tolerances", description: "The faults that a store claims to tolerate." });
 
+const logLengthSchema = only({
+  commits: z.int().min(1).max(100_000).optional().describe("The number of commits."),
+  bytes: z.int().min(1).max(2 ** 28).optional().describe("The number of bytes in their values."),
+}).meta({ id: "LogLength", description: "The length of a part of a store's log." });
+
 export const knownFailureSchema = only({
   kind: z.enum(["loss", "stall"]).describe("Whether the store loses data, or stops committing."),
   after: z.array(nameSchema).min(1).describe(
@@ -134,10 +139,7 @@ export const helloSchema = only({
     "Where a commit is when it is acknowledged. With `disks`, a bucket is an archive. With " +
       "`bucket`, which is the default of an embedded store that has one, no disk gets a fault.",
   ),
-  trimsLogAfter: only({
-    commits: z.int().min(1).max(100_000).optional(),
-    bytes: z.int().min(1).max(2 ** 28).optional(),
-  }).default({}).describe(
+  trimsLogAfter: logLengthSchema.default({}).describe(
     "How many commits, or how many bytes of values, a member must miss to find the log trimmed " +
       "after the store's maintenance, so that it catches up by a snapshot. " +
       "Choose settings that make this small.",

@@ -303,8 +303,8 @@ export function checkRow(folder: string, page: Page): string {
 /** What the file must do for a rule to hold when there is no fault. */
 const WITHOUT_FAULTS: Readonly<Record<string, string>> = {
   "clones-are-isolated":
-    "`transact` must use the `volume` in its third argument, and `clone` must have ended when it " +
-    "returns",
+    "`transact` must use the `volume` in its third argument, and any `clone` must have ended " +
+    "when it returns",
   "backtrack-restores-mark":
     "`mark` and `backtrack` must use their `volume` and `mark`, and must have ended when they return",
 };
