@@ -1,10 +1,6 @@
 // LadybugDB, the successor of Kuzu: an embedded graph database with a write-ahead log.
 // The package for one platform is complete, and needs no install script.
-import {
-  Connection,
-  Database,
-  type QueryResult,
-} from "npm:@ladybugdb/core-linux-x64@0.22.0/index.mjs";
+import { Connection, Database } from "npm:@ladybugdb/core-linux-x64@0.22.0/index.mjs";
 import { defineStore } from "@redoubt/redoubt/drive";
 
 const MIB = 2 ** 20;

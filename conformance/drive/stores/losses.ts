@@ -904,6 +904,19 @@ export const LOSSES: readonly Loss[] = [
     rules: [...LOST, "replica-never-goes-back", "replica-shows-a-prefix"],
     script: "zookeeper_skips_transactions_after_one_slow_sync",
   },
+  {
+    system: "Zvec",
+    version: "0.7.0",
+    title: "a collection is lost in a power cut",
+    claim: "its README, by which the write-ahead log keeps all data through a power failure",
+    breaks: "promise",
+    cause:
+      "Zvec syncs neither its log nor the manifest of a new collection. Its binding for Node.js " +
+      "has no option and no call for that.",
+    store: "zvec.ts",
+    options: "--only power-cut-under-load",
+    rules: [...LOST, ...UNREADABLE],
+  },
 ];
 
 /** The arguments of `drive` that find a loss, from the top of the repository. */
