@@ -917,6 +917,43 @@ export const LOSSES: readonly Loss[] = [
     options: "--only power-cut-under-load",
     rules: [...LOST, ...UNREADABLE],
   },
+  {
+    system: "Zvec",
+    version: "0.7.0",
+    title: "a kill during `optimize` loses the documents in the log",
+    claim: "its README, by which the write-ahead log keeps all data through a crash",
+    breaks: "promise",
+    cause:
+      "The process dies shortly before `optimize` writes its first manifest. The log is still " +
+      "there, but recovery gives none of its documents, and not their older versions either.",
+    store: "zvec.ts",
+    options: "--only crash-during-maintenance",
+    rules: LOST,
+    script: "zvec_kill_during_optimize_loses_the_documents_in_the_log",
+  },
+  {
+    system: "Zvec",
+    version: "0.7.0",
+    title: "writes after a full disk are lost",
+    error: FULL_DISK,
+    claim: "its README, by which the write-ahead log keeps all data through a crash",
+    breaks: "promise",
+    cause: "Zvec goes on appending to its log after a partly written record, and recovery drops " +
+      "all that follows.",
+    store: "zvec.ts",
+    options: "--only disk-full",
+    rules: LOST,
+  },
+  {
+    ...AFTER_A_FAILED_CALL,
+    system: "Zvec",
+    version: "0.7.0",
+    title: "a failed `stat` hides the log",
+    claim: "the defaults",
+    cause: "Recovery takes EIO for a missing log, and opens the collection without its documents.",
+    store: "zvec.ts",
+    rules: [...LOST, "writer-is-strictly-serializable"],
+  },
 ];
 
 /** The arguments of `drive` that find a loss, from the top of the repository. */
