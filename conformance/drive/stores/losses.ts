@@ -925,7 +925,8 @@ export const LOSSES: readonly Loss[] = [
     breaks: "promise",
     cause:
       "The process dies shortly before `optimize` writes its first manifest. The log is still " +
-      "there, but recovery gives none of its documents, and not their older versions either.",
+      "there, but recovery gives none of its documents, and not their older versions either. " +
+      "Few runs show this.",
     store: "zvec.ts",
     options: "--only crash-during-maintenance",
     rules: LOST,
