@@ -897,7 +897,8 @@ export const LOSSES: readonly Loss[] = [
     breaks: "promise",
     cause: "The leader drops the follower, whose thread for the log then ends with transactions " +
       "in its queue. The follower has them in memory and fetches only later ones, so its next " +
-      "restart loses them.",
+      "restart loses them. The command shows this only if its 30 commits outlast `syncLimit`, as " +
+      "on a busy machine.",
     known: "[in part](https://github.com/apache/zookeeper/pull/2163)",
     store: "zookeeper/mod.ts",
     options: "--only slow-disk-is-hidden",
@@ -908,7 +909,7 @@ export const LOSSES: readonly Loss[] = [
     system: "Zvec",
     version: "0.7.0",
     title: "a collection is lost in a power cut",
-    claim: "its README, by which the write-ahead log keeps all data through a power failure",
+    claim: "the defaults; its README says that no data is lost in a power failure",
     breaks: "promise",
     cause:
       "Zvec syncs neither its log nor the manifest of a new collection. Its binding for Node.js " +
@@ -921,7 +922,7 @@ export const LOSSES: readonly Loss[] = [
     system: "Zvec",
     version: "0.7.0",
     title: "a kill during `optimize` loses the documents in the log",
-    claim: "its README, by which the write-ahead log keeps all data through a crash",
+    claim: "the defaults; its README says that no data is lost in a crash",
     breaks: "promise",
     cause:
       "The process dies shortly before `optimize` writes its first manifest. The log is still " +
@@ -937,7 +938,7 @@ export const LOSSES: readonly Loss[] = [
     version: "0.7.0",
     title: "writes after a full disk are lost",
     error: FULL_DISK,
-    claim: "its README, by which the write-ahead log keeps all data through a crash",
+    claim: "the defaults; its README says that no data is lost in a crash",
     breaks: "promise",
     cause: "Zvec goes on appending to its log after a partly written record, and recovery drops " +
       "all that follows.",
