@@ -157,7 +157,10 @@ function rules({ pg, placement, hasColdLog }: MembershipConfig) {
       members: allMembers(configuration),
       address: [name],
     }));
-  /** The memberships that can still finish, if that is not all of them. A repair needs its spares. */
+  /**
+   * The memberships that remain once the changes that cannot finish are dropped. Undefined if there is
+   * no such change, or if the old members have no write quorum, which only new segments restore.
+   */
   const withoutHopeless = (context: ControlPlaneContext) => {
     const planned = plan({ ...context, change: REPLACE_LOST });
     const kept = planned?.to(planned.spares.map(() => null));

@@ -36,7 +36,7 @@ export async function readAll(
   if (behind.length > 0 && isLive && health.outOfService.size === 0) {
     if (await revive?.()) return await readAll(session, volume, patience);
     const error = session.clients.answers.errorOf("replica read");
-    // A server may open its port before it finds that it cannot start. Its node does not merely lag.
+    // A server may open its port and then exit, so its restart has only seemed to succeed.
     const exits = await session.exits();
     const mayHaveGivenUp = (node: string) => health.shaken.has(node) || health.impaired.has(node);
     const ended = behind.filter((node) => exits.has(node) && !mayHaveGivenUp(node));

@@ -1,5 +1,5 @@
 // LadybugDB, the successor of Kuzu: an embedded graph database with a write-ahead log.
-// The package for one platform is complete, and needs no install script.
+// `@ladybugdb/core` needs an install script, so the package for Linux on x64 is imported instead.
 import { Connection, Database } from "npm:@ladybugdb/core-linux-x64@0.22.0/index.mjs";
 import { defineStore } from "@redoubt/redoubt/drive";
 

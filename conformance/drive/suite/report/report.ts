@@ -181,7 +181,7 @@ function withoutBystanders(results: readonly ScenarioResult[]): ScenarioResult[]
   );
 }
 
-/** Besides its transactions and its maintenance, a store may read a variant or use its bucket in these. */
+/** The operations on volumes in which a store may read a variant, or write to its bucket. */
 const OPERATIONS = ["mark", "backtrack", "clone"];
 
 function hasRunEveryOperation(scenarios: readonly ScenarioResult[], store: Store): boolean {
