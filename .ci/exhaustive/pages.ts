@@ -11,6 +11,7 @@ import {
   runDeno,
 } from "../console_blocks.ts";
 import { ROOT, sourceFiles } from "../text_rules.ts";
+import { pagesWithExamples, writeExampleTests } from "../typescript_examples.ts";
 
 for (const { path, text } of pages) {
   for (const block of consoleBlocks(text).filter(({ slow }) => slow)) {
@@ -27,36 +28,17 @@ async function passingTests(...args: string[]): Promise<string> {
   return out;
 }
 
-Deno.test("every TypeScript example in the documentation is well typed and runs", async (t) => {
-  const blocksOf = (text: string, fence: string) =>
-    codeBlocks(text).filter(({ words }) => words.join(" ") === fence);
-  const paths = pages.filter(({ text }) => blocksOf(text, "ts").length > 0).map(({ path }) => path);
-  // Example tests become files of their own, because tests cannot be registered inside a test.
-  const files = pages.flatMap(({ text }) => blocksOf(text, "ts ignore")).map(({ lines }) => {
-    const file = Deno.makeTempFileSync({ dir: ROOT.pathname, suffix: "_test.ts" });
-    Deno.writeTextFileSync(file, lines.join("\n"));
-    return file;
-  });
-  try {
-    assert(paths.length > 0 && files.length > 0);
-    // Check all examples together, because each type check covers the whole library.
-    await t.step("every TypeScript example in the documentation is well typed", async () => {
-      await passingTests("--doc", "--no-run", ...paths, ...files);
-    });
-    await t.step(
-      "every TypeScript example in the documentation runs without an error",
-      async () => {
-        await passingTests("--doc", "--no-check", "--allow-read", ...paths);
-      },
-    );
-    await t.step("every example test in the documentation passes", async () => {
-      const allowed = ["--allow-read", "--allow-write", "--allow-env"];
-      const out = await passingTests("--no-check", ...allowed, ...files);
-      assertEquals(out.match(/^running [1-9]/gm)?.length, files.length, out);
-    });
-  } finally {
-    for (const file of files) Deno.removeSync(file);
-  }
+Deno.test("every TypeScript example in the documentation runs without an error", async () => {
+  assert(pagesWithExamples.length > 0);
+  await passingTests("--doc", "--no-check", "--allow-read", ...pagesWithExamples);
+});
+
+Deno.test("every example test in the documentation passes", async () => {
+  using tests = writeExampleTests();
+  assert(tests.files.length > 0);
+  const allowed = ["--allow-read", "--allow-write", "--allow-env"];
+  const out = await passingTests("--no-check", ...allowed, ...tests.files);
+  assertEquals(out.match(/^running [1-9]/gm)?.length, tests.files.length, out);
 });
 
 Deno.test("the log converter from the first tutorial turns a log into a trace that violates no invariant", async () => {
