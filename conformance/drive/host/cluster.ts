@@ -123,7 +123,11 @@ export class TestbedCluster implements Cluster {
     await cluster.#addNodes(image ? EMPTY : store.setUp ? SET_UP : TEMPLATE, kind);
     cluster.nodes[0]!.machine.recording = record;
     const hasGates = faults.includes("intercept-call");
-    for (const { machine } of hasGates ? cluster.nodes : []) machine.gate = await testbed.gate();
+    // Failed calls need to see every call of their one node. The faults of a cluster need only some.
+    const filter = { allowsAio: cluster.nodes.length > 1 };
+    for (const { machine } of hasGates ? cluster.nodes : []) {
+      machine.gate = await testbed.gate(filter);
+    }
     cluster.#needsEvidence = image === undefined;
     return cluster;
   }

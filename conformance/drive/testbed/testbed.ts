@@ -27,7 +27,9 @@ import {
   type Readable,
 } from "./confinement.ts";
 import { Disk, type FileSystem, isNearlyFull } from "./disk.ts";
+import type { FilterOptions } from "./gate/filter.ts";
 import { Gate } from "./gate/gate.ts";
+import { ALLOWS_AIO } from "./gate/words.ts";
 import { type Feature, Machine, makeFolders } from "./machine.ts";
 import { OWN_ADDRESS, TestbedNetwork } from "./network.ts";
 import { SETS_OWN_USER } from "./own_user.ts";
@@ -155,8 +157,8 @@ export class Testbed {
   }
 
   /** Makes a gate for the programs of one run. */
-  gate(): Promise<Gate> {
-    return Gate.open([...this.options.launcher, SETS_OWN_USER]);
+  gate({ allowsAio }: FilterOptions): Promise<Gate> {
+    return Gate.open([...this.options.launcher, SETS_OWN_USER, ...allowsAio ? [ALLOWS_AIO] : []]);
   }
 
   /** The address at which the machines reach this process. */

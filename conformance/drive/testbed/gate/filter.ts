@@ -29,8 +29,16 @@ function instruction(code: number, operand: number, { ifTrue = 0, ifFalse = 0 } 
   return BigInt(code) | BigInt(ifTrue) << 16n | BigInt(ifFalse) << 24n | BigInt(operand) << 32n;
 }
 
+/** What a filter leaves to a program. */
+export interface FilterOptions {
+  /** True if the program may use Linux's AIO, whose reads and writes do not wait at the gate. */
+  readonly allowsAio?: boolean;
+}
+
 /** The instructions of the filter. */
-export function programFor(architecture: Architecture): bigint[] {
+export function programFor(architecture: Architecture, { allowsAio }: FilterOptions): bigint[] {
+  // No call shows what goes through a ring. Most stores do without, as they must in a container.
+  const refused = [OWN.io_uring_setup, ...allowsAio ? [] : [OWN.io_setup]];
   const on = (number: number | undefined, verdict: number) =>
     number === undefined ? [] : [
       instruction(BPF.jumpIfEqual, number, { ifFalse: 1 }),
@@ -41,8 +49,7 @@ export function programFor(architecture: Architecture): bigint[] {
     instruction(BPF.jumpIfEqual, AUDIT_ARCH[architecture], { ifTrue: 1 }),
     instruction(BPF.return, VERDICTS.allow),
     instruction(BPF.load, OFFSETS.number),
-    // No call shows what goes through a ring. Most stores do without, as they must in a container.
-    ...[OWN.io_uring_setup, OWN.io_setup].flatMap((one) => on(one[architecture], VERDICTS.enosys)),
+    ...refused.flatMap((one) => on(one[architecture], VERDICTS.enosys)),
     ...FILE_SYSCALLS.flatMap(({ numbers }) => on(numbers[architecture], VERDICTS.notify)),
     instruction(BPF.return, VERDICTS.allow),
   ];
@@ -53,8 +60,8 @@ export function programFor(architecture: Architecture): bigint[] {
  *
  * @throws {Error} If the machine refuses the filter.
  */
-export function installFilter(libc: Libc): void {
-  const program = programFor(libc.architecture);
+export function installFilter(libc: Libc, options: FilterOptions = {}): void {
+  const program = programFor(libc.architecture, options);
   // One buffer holds the `struct sock_fprog` and the instructions that it points to.
   const header = new BigUint64Array([BigInt(program.length), 0n, ...program]);
   header[1] = libc.addressOf(header.subarray(2));

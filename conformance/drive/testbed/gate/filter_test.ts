@@ -17,14 +17,23 @@ function verdictOf(program: readonly bigint[], data: readonly number[]): number 
 }
 
 for (
-  const [architecture, audit, openat, futex] of [
-    ["x86_64", 0xc000003e, 257, 202],
-    ["aarch64", 0xc00000b7, 56, 98],
+  const [architecture, audit, openat, futex, ioSetup] of [
+    ["x86_64", 0xc000003e, 257, 202, 206],
+    ["aarch64", 0xc00000b7, 56, 98, 0],
   ] as const
 ) {
   it(`the filter for ${architecture} stops calls on files, refuses io_uring, and lets all else pass`, () => {
     const calls = [[openat, audit], [425, audit], [futex, audit], [openat, 0x40000003]];
-    const verdicts = calls.map((data) => verdictOf(programFor(architecture), data));
+    const verdicts = calls.map((data) => verdictOf(programFor(architecture, {}), data));
     assertEquals(verdicts, [NOTIFY, ENOSYS, ALLOW, ALLOW]);
+  });
+
+  it(`the filter for ${architecture} refuses AIO unless it is allowed, and io_uring even then`, () => {
+    const verdicts = [false, true].map((allowsAio) =>
+      [ioSetup, 425].map((call) =>
+        verdictOf(programFor(architecture, { allowsAio }), [call, audit])
+      )
+    );
+    assertEquals(verdicts, [[ENOSYS, ENOSYS], [ALLOW, ENOSYS]]);
   });
 }

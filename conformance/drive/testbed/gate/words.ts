@@ -8,5 +8,8 @@
 /** The argument that marks a program which installs the gate's filter itself. `main.ts` starts all others. */
 export const INSTALLS_FILTER = "--installs-filter";
 
+/** The argument of `main.ts` that lets its program use Linux's asynchronous I/O (AIO). */
+export const ALLOWS_AIO = "--allows-aio";
+
 /** The environment variable that tells a program with {@link INSTALLS_FILTER} to install the filter. */
 export const IS_GATED = "REDOUBT_GATED";
