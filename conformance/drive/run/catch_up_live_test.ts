@@ -3,6 +3,7 @@ import { assert, assertEquals, assertMatch } from "@std/assert";
 import { sourceOf } from "../stores/import_store.ts";
 import { shippedStore } from "../stores/mod.ts";
 import { resultOnTestbed, resultsOf } from "../testing/adapters.ts";
+import { NOT_READ } from "./returns.ts";
 
 const copies = (name: string) =>
   sourceOf(new URL(`../host/testing/snapshot_copies.ts#${name}`, import.meta.url));
@@ -19,6 +20,11 @@ Deno.test("a member that saves its snapshot first passes a kill, a cut and a hol
   const [result] = await resultsOf(copies("dataFirst"), AT_CALLS, { states: 4 });
   const { interrupt, isolate, "slow-sync": held } = result!.faults;
   assertEquals([result!.verdict, interrupt, isolate, held], ["passed", 4, 1, 1]);
+});
+
+Deno.test("faults at the calls of a member that is never read are skipped for that reason", async () => {
+  const [result] = await resultsOf(copies("withoutFailover"), AT_CALLS, { states: 1 });
+  assertEquals([result!.verdict, result!.reason], ["skipped", NOT_READ]);
 });
 
 Deno.test("a source that writes its snapshot in place fails when it is killed meanwhile", async () => {

@@ -11,6 +11,9 @@ import { awaitCatchUp } from "./catch_up.ts";
 import { type Miss, unsupported } from "./miss.ts";
 import type { SingleAttempts } from "./single_attempts.ts";
 
+const NO_CALL = "the store makes no such call on its files";
+const NO_CALL_IN_TIME = `${NO_CALL} soon after the restart; let \`rejoin\` wait for a slow member`;
+
 /** A call that a fault has met, and what the store has done then. */
 export interface CallHit {
   readonly call: FileCall;
@@ -68,7 +71,7 @@ export async function watch(step: Watch, attempts: SingleAttempts, log: CallLog)
   await perform(step.operation, attempts);
   if (node !== undefined) await awaitCatchUp(session);
   log.watched = (await session.ask("release", {})).calls!;
-  return unsupported("the store makes no such call on its files");
+  return unsupported(node === undefined ? NO_CALL : NO_CALL_IN_TIME);
 }
 
 /** Takes a step with a failed call. The node then counts as faulty until it is healed or killed. */

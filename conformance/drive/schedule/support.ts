@@ -124,7 +124,8 @@ function whyUnsupportedAlone(step: Step, store: Store): string | undefined {
       return whyUnavailable(step.fault.name, store) ??
         (step.concurrent && whyUnavailable("use", store));
     case "watch":
-      return step.on ? whyNoRequest(GATE, store) : whyNoGateAlone(store);
+      if (step.on === undefined) return whyNoGateAlone(store);
+      return whyNoRequest(GATE, store) ?? whyNoTarget(step.on, faultNamed("crash")!, store);
     case "fail-call":
       return whyUnavailable(step.fault.name, store);
     case "overlap":

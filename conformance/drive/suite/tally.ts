@@ -86,6 +86,9 @@ export class Tally {
 
   /** Adds a run with its verdict. */
   add(run: Run, { verdict, reason = "" }: RunVerdict): void {
+    // A watching run is skipped for want of a call, which no longer holds once a trial follows it.
+    const followsWatch = this.#last?.calls.watched !== undefined && run.calls.watched === undefined;
+    if (followsWatch && this.#verdict?.verdict === "skipped") this.#verdict = undefined;
     this.#last = run;
     if (verdict === "unknown") this.inconclusive ??= run;
     if (verdict === "violated") this.failures++;

@@ -143,6 +143,9 @@ function storeWithArchive(dataOf: (answer: Response) => Promise<string>): StoreD
 
 export const dataFirst: StoreDefinition = storeThatRuns(CORRECT);
 
+/** A store whose first node is always the writer, so that no client reads another. */
+export const withoutFailover: StoreDefinition = storeThatRuns(CORRECT, { failover() {} });
+
 /** A member that is killed between its two saves takes itself for current. */
 export const positionFirst: StoreDefinition = storeThatRuns({
   ...CORRECT,
