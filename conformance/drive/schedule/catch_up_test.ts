@@ -1,4 +1,4 @@
-import { assert, assertEquals, assertMatch } from "@std/assert";
+import { assert, assertEquals, assertGreater, assertMatch } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import type { Adapter } from "../api/adapter.ts";
 import { AdapterConnection } from "../protocol/connection.ts";
@@ -7,11 +7,14 @@ import { NO_KNOWN_WRITER } from "../run/slowdown.ts";
 import { runScenarios } from "../suite/jobs.ts";
 import { driveReport } from "../suite/report/report.ts";
 import { verdictOf } from "../suite/verdict.ts";
+import { SYNC_DELAY } from "../testbed/faults/slow_sync.ts";
 import { type LogBug, logStore } from "../testing/log_stores.ts";
-import { resultOf, resultOfSchedule, runOf, runOfPlan } from "../testing/stores.ts";
+import { declarationsOf, resultOf, resultOfSchedule, runOf, runOfPlan } from "../testing/stores.ts";
 import { selectScenarios } from "./select.ts";
 import { parseSchedule } from "./step_grammar.ts";
+
 import { AFTER_OVERTAKES } from "./stories/overtakes.ts";
+import { whyUnsupported } from "./support.ts";
 
 /** For each story, the bug that it catches. */
 const CATCHES: Readonly<Record<string, LogBug>> = {
@@ -94,6 +97,15 @@ describe("the stories of members with a history", () => {
     );
   });
 
+  it("the calls of a source are not watched if the store does not say which node is the writer", async () => {
+    const store = {
+      ...await declarationsOf(logStore()),
+      capabilities: ["intercept-call"],
+    } as const;
+    const reason = whyUnsupported(parseSchedule("watch heal node2 on writer"), store);
+    assertMatch(reason!, /has no `writer`/);
+  });
+
   it("only a failover between two marks shows that a term is reused", async () => {
     const { verdict } = await resultOf(
       logStore("reuses-terms"),
@@ -140,8 +152,17 @@ describe("a slow disk", () => {
     const { notes: [note] } = await reportOn(logStore(), "slow-disk-is-hidden");
     assertMatch(
       note!,
-      /on b, which is not the writer, the median of 3\d commits took .*; before, /,
+      /on b, which is not the writer, the median of \d+ commits .*; before, the median of 3\d /,
     );
+  });
+
+  it("a disk stays slow until a delayed sync has completed, however fast the commits are", async () => {
+    const [story] = selectScenarios(["slow-disk-is-hidden"]);
+    const { history } = await runOfPlan(logStore(), { seed: 1, steps: story!.script! });
+    const { timeoutSeconds } = await declarationsOf(logStore());
+    const secondsAt = (action: string) =>
+      history.actions.find(({ f }) => f === action)!.time! / 1e9;
+    assertGreater(secondsAt("heal") - secondsAt("slow-sync"), SYNC_DELAY * timeoutSeconds);
   });
 
   it("a stall behind a slow writer is a note, and no failure", async () => {

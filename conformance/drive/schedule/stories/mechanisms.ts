@@ -209,7 +209,7 @@ export const OF_MECHANISMS: readonly Scenario[] = [
     "slow-disk-is-hidden",
     [QUORUM],
     "Commits go on while the syncs of one node are slow, if that node is not the writer.",
-    "commit 30; slow-sync node2; commit 30; heal all; commit 5",
+    "commit 30; slow-sync node2; commit 30; wait 400; commit 30; heal all; commit 5",
     { down: "node" },
   ),
   story(
