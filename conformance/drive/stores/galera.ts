@@ -87,6 +87,8 @@ export default defineSqlStore({
   replicas: true,
   consistency: "snapshot-isolation",
   recoverySeconds: 90,
+  // A node that misses more than `gcache.size` gets a copy of all files.
+  trimsLogAfter: { bytes: 17 * 2 ** 20 },
   dialect: { text: "LONGTEXT" },
   variants: { binlog: ["off", "on"] },
   state: () => ({ isCreated: false }),
