@@ -579,6 +579,13 @@ export const LOSSES: readonly Loss[] = [
   },
   {
     ...AFTER_A_FAILED_SYNC,
+    system: "MySQL",
+    version: "9.6.0",
+    claim: "the defaults, which sync InnoDB's redo log and the binary log at each commit",
+    store: "mysql.ts",
+  },
+  {
+    ...AFTER_A_FAILED_SYNC,
     system: "NATS",
     version: "2.15.1",
     claim: "`sync_interval: always`",
@@ -897,8 +904,7 @@ export const LOSSES: readonly Loss[] = [
     breaks: "promise",
     cause: "The leader drops the follower, whose thread for the log then ends with transactions " +
       "in its queue. The follower has them in memory and fetches only later ones, so its next " +
-      "restart loses them. The command shows this only if its 30 commits outlast `syncLimit`, as " +
-      "on a busy machine.",
+      "restart loses them.",
     known: "[in part](https://github.com/apache/zookeeper/pull/2163)",
     store: "zookeeper/mod.ts",
     options: "--only slow-disk-is-hidden",
