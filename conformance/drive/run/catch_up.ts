@@ -13,8 +13,11 @@ import { impossible, type Miss, unsupported } from "./miss.ts";
 import type { Nodes } from "./nodes.ts";
 import type { OperatorSession } from "./session.ts";
 
-/** How long a restarted member is given to catch up, because no request reports that. Unit: timeouts. */
-const CATCH_UP = 2;
+/**
+ * How long a restarted member is given to catch up, because no request reports that. The commits
+ * stretch that time on a busy machine, which slows the member as it slows them.
+ */
+const CATCH_UP = { timeouts: 2, commits: 30 };
 
 /** The number of keys that are written at once, until enough bytes are. */
 const BULK_KEYS = 64;
@@ -44,9 +47,12 @@ export async function outgrowLog(
 }
 
 /** Lets one client work for the time in which a member catches up, or until `isDone`. */
-export async function awaitCatchUp(session: OperatorSession, isDone?: () => boolean) {
-  using _ = session.clients.atLeastOne();
-  await session.work(CATCH_UP * session.timeout, isDone);
+export async function awaitCatchUp(session: OperatorSession, isDone = () => false) {
+  const { clients } = session;
+  using _ = clients.atLeastOne();
+  const goal = clients.totalCommits + CATCH_UP.commits;
+  await session.work(CATCH_UP.timeouts * session.timeout, isDone);
+  await session.work(session.patience, () => isDone() || clients.totalCommits >= goal);
 }
 
 /**

@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertGreater, assertMatch } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
+import { sleep } from "../../cli/processes.ts";
 import type { Adapter } from "../api/adapter.ts";
 import { AdapterConnection } from "../protocol/connection.ts";
 import { NOT_READ } from "../run/returns.ts";
@@ -104,6 +105,18 @@ describe("the stories of members with a history", () => {
     } as const;
     const reason = whyUnsupported(parseSchedule("watch heal node2 on writer"), store);
     assertMatch(reason!, /has no `writer`/);
+  });
+
+  it("a member that returns is watched for longer if the commits are slow", async () => {
+    const { tick: _, ...store } = logStore();
+    const slow: Adapter = {
+      ...store,
+      transact: (request) => sleep(30).then(() => store.transact(request)),
+      "intercept-call": () => ({ outcome: "failed" }),
+      release: () => ({ outcome: "ok", calls: [] }),
+    };
+    const { commits } = await runOf(slow, "clients 1; crash node2; watch heal node2 on node2");
+    assertGreater(commits, 29);
   });
 
   it("only a failover between two marks shows that a term is reused", async () => {
