@@ -49,8 +49,14 @@ export async function writePage(path: string, content: PageContent, io: Io): Pro
   reportWritten([path], io);
 }
 
-/** The scripts and the style of a page, with ELK. */
-export async function pageParts(): Promise<Parts> {
+let sharedParts: Promise<Parts> | undefined;
+
+/** The scripts and the style of a page, with ELK. They take seconds to bundle, so all pages share them. */
+export function pageParts(): Promise<Parts> {
+  return sharedParts ??= loadParts();
+}
+
+async function loadParts(): Promise<Parts> {
   // The npm package ships prebuilt bundles instead of the sources.
   const parts: Parts = import.meta.url.endsWith(".js")
     ? JSON.parse(`${brotliDecompressSync(await readFile(new URL("dist/explorer.json.br", ROOT)))}`)

@@ -7,6 +7,7 @@ import { gzipSync } from "node:zlib";
 import { assert, assertEquals } from "@std/assert";
 import axe from "axe-core";
 import type { Page } from "playwright-core";
+import { runCli } from "../../cli/testing/commands.ts";
 import { stories } from "../stories.ts";
 import {
   type Explorer,
@@ -42,12 +43,15 @@ export const COMMANDS: Tests = Object.fromEntries(
   Object.entries(WRITTEN).map(([command, [part, text]]) => [
     `\`${command}\` writes a working, accessible HTML page of at most 1.2 MB gzipped`,
     async (_: Page, { folderOf, open }: Explorer) => {
-      const cwd = folderOf({ "page.html": "" });
-      const file = `${cwd}/page.html`;
+      const folder = folderOf({ "page.html": "" });
+      const file = `${folder}/page.html`;
       const words = command.split(" ").map((word) => word.includes("/") ? pathOf(word) : word);
-      const args = ["run", "--allow-all", pathOf("conformance/cli.ts"), ...words, file];
-      const { stderr } = await new Deno.Command(Deno.execPath(), { args, cwd }).output();
-      assert(Deno.statSync(file).size > 0, new TextDecoder().decode(stderr));
+      const { err } = await runCli(
+        ...words,
+        file,
+        ...words[0] === "drive" ? ["--out", folder] : [],
+      );
+      assert(Deno.statSync(file).size > 0, err);
       const { length } = gzipSync(Deno.readFileSync(file));
       assert(length <= 1.2e6, `${length} bytes`);
       await using page = await open("", {}, file);

@@ -4,20 +4,21 @@
  * @module
  */
 import { assert } from "@std/assert";
-import { pathOf, sees, SIZES, type Tests } from "./chromium.ts";
+import { runCli } from "../../cli/testing/commands.ts";
+import { sees, SIZES, type Tests } from "./chromium.ts";
 
 const STALLING = "drive model --mutant annulled-lsns-reused --values-only --only writer-crashes " +
-  "--shrink 0 --html page.html";
+  "--shrink 0";
 
 export const REPORTED: Tests = {
   async "the report of `drive` fits a phone, and links a stall to its timeline and back"(
     _,
     { folderOf, open },
   ) {
-    const cwd = folderOf({ "page.html": "" });
-    const args = ["run", "--allow-all", pathOf("conformance/cli.ts"), ...STALLING.split(" ")];
-    await new Deno.Command(Deno.execPath(), { args, cwd }).output();
-    await using page = await open("", { viewport: SIZES.phone }, `${cwd}/page.html`);
+    const folder = folderOf({ "page.html": "" });
+    const file = `${folder}/page.html`;
+    await runCli(...STALLING.split(" "), "--out", folder, "--html", file);
+    await using page = await open("", { viewport: SIZES.phone }, file);
     await sees(page, ".verdicts", /failedfailover1 failed/);
     assert(await page.locator("html").evaluate((html) => html.scrollWidth <= html.clientWidth));
     await page.locator(".failure").getByRole("link", { name: "Timeline" }).click();
