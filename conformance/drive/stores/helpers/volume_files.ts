@@ -4,9 +4,19 @@ import { readdirSync, rmSync } from "node:fs";
 /** Opens each volume on its first use, and keeps it open in `handles`. */
 export function volumesOf<Handle>(open: (volume: string) => Handle | Promise<Handle>) {
   const handles = new Map<string, Handle>();
+  // Maintenance runs beside other calls. A second handle would never be closed.
+  const opening = new Map<string, Promise<Handle>>();
+  async function keepOpen(volume: string): Promise<Handle> {
+    const handle = await open(volume);
+    handles.set(volume, handle);
+    return handle;
+  }
   async function get(volume: string): Promise<Handle> {
-    if (!handles.has(volume)) handles.set(volume, await open(volume));
-    return handles.get(volume)!;
+    if (handles.has(volume)) return handles.get(volume)!;
+    if (!opening.has(volume)) {
+      opening.set(volume, keepOpen(volume).finally(() => opening.delete(volume)));
+    }
+    return await opening.get(volume)!;
   }
   return { handles, get };
 }
