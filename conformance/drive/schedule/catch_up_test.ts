@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertGreater, assertMatch } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { sleep } from "../../cli/processes.ts";
-import type { Adapter } from "../api/adapter.ts";
+import type { Adapter, Store } from "../api/adapter.ts";
 import { AdapterConnection } from "../protocol/connection.ts";
 import { NOT_READ } from "../run/returns.ts";
 import { NO_KNOWN_WRITER } from "../run/slowdown.ts";
@@ -98,13 +98,13 @@ describe("the stories of members with a history", () => {
     );
   });
 
-  it("the calls of a source are not watched if the store does not say which node is the writer", async () => {
-    const store = {
-      ...await declarationsOf(logStore()),
-      capabilities: ["intercept-call"],
-    } as const;
-    const reason = whyUnsupported(parseSchedule("watch heal node2 on writer"), store);
-    assertMatch(reason!, /has no `writer`/);
+  it("the calls of a source are not watched if the writer is unknown, or holds no data", async () => {
+    const store = await declarationsOf(logStore());
+    const watch = parseSchedule("watch heal node2 on writer");
+    const whyNot = (fields: Partial<Store>) => whyUnsupported(watch, { ...store, ...fields })!;
+    assertMatch(whyNot({ capabilities: ["intercept-call"] }), /has no `writer`/);
+    const instances = [{ name: "i1", az: "a" }];
+    assertMatch(whyNot({ capabilities: ["intercept-call", "writer"], instances }), /holds no data/);
   });
 
   it("a member that returns is watched for longer if the commits are slow", async () => {

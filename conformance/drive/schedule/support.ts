@@ -92,6 +92,12 @@ function whyNoTarget(set: NodeSet, fault: Fault, store: Store): string | undefin
   return "the store does not claim to survive the loss of that much data";
 }
 
+function whyNoCallsOn(set: NodeSet, store: Store): string | undefined {
+  const isInstance = set.kind === "writer" && Array.isArray(store.instances);
+  return whyNoRequest(GATE, store) ?? whyNoTarget(set, faultNamed("crash")!, store) ??
+    (isInstance ? "the writer holds no data" : undefined);
+}
+
 function whyNoKind({ do: verb, kind }: KindedOperation, { kinds }: Store): string | undefined {
   if (kind === undefined || kinds[verb]?.includes(kind)) return undefined;
   return `the store has no ${verb} by ${kind}`;
@@ -124,8 +130,7 @@ function whyUnsupportedAlone(step: Step, store: Store): string | undefined {
       return whyUnavailable(step.fault.name, store) ??
         (step.concurrent && whyUnavailable("use", store));
     case "watch":
-      if (step.on === undefined) return whyNoGateAlone(store);
-      return whyNoRequest(GATE, store) ?? whyNoTarget(step.on, faultNamed("crash")!, store);
+      return step.on ? whyNoCallsOn(step.on, store) : whyNoGateAlone(store);
     case "fail-call":
       return whyUnavailable(step.fault.name, store);
     case "overlap":
