@@ -709,6 +709,20 @@ export const LOSSES: readonly Loss[] = [
     rules: [...WRONG_BACKUP, ...LOST],
   },
   {
+    system: "SlateDB",
+    version: "0.12.1",
+    title: "a database never opens again after one conflict from S3",
+    error: "409 from S3, without the write",
+    claim: "durable writes in S3, with the defaults",
+    breaks: "expectation",
+    cause: "A writer that opens takes a 409 for its fence to mean that this number of the log is " +
+      "in use, and writes the next. Every replay then stops at the missing object.",
+    store: "slatedb_s3.ts",
+    options: "--only requests-of-opening",
+    rules: UNREADABLE,
+    script: "slatedb_leaves_a_hole_in_its_log_after_a_conflict_from_s3",
+  },
+  {
     ...AFTER_A_FAILED_SYNC,
     system: "SQLite",
     version: "3.53.2",
