@@ -31,13 +31,13 @@ function assertEnds(broken: string, how: string, lastLine: string, shown = ""): 
 
 if (Deno.build.os === "linux") {
   Deno.test("the CI script reports the total number of passed tests over all its test commands", async () => {
-    await assertEnds("nothing", "", "30 passed, 0 failed");
+    await assertEnds("nothing", "", "35 passed, 0 failed");
   });
 
   Deno.test("the CI script repeats the title and the error of a failed test at the end of its log", async () => {
     const how = `echo 'Deno.test("a sum", () => { throw Error("off by one"); })' >sum_test.js
       "${Deno.execPath()}" test sum_test.js`;
-    const out = await assertEnds("task test:live", how, "25 passed, 1 failed");
+    const out = await assertEnds("task test:live", how, "30 passed, 1 failed");
     const end = out.slice(out.indexOf("== what has failed"));
     for (const part of ["FAILED: real servers", "a sum", "error: Error: off by one"]) {
       assertStringIncludes(end, part);
@@ -49,22 +49,23 @@ if (Deno.build.os === "linux") {
       "test --filter Figure 3 --no-check",
       "task test",
       "task test:package",
+      "task test:pages",
       "task test:exhaustive",
     ]
   ) {
     Deno.test(`the CI script fails if \`deno ${task}\` fails, is killed or runs no test`, async () => {
       const call = `deno@2.9.6 ${task}`;
       const summary = "FAILED | 1 passed | 1 failed (2 steps)";
-      await assertEnds(call, `echo "${summary}"; exit 1`, "26 passed, 3 failed", summary);
-      await assertEnds(call, 'echo "ok | 5 passed | 0 failed"; kill $$', "30 passed, 1 failed");
-      await assertEnds(call, "", "25 passed, 1 failed");
+      await assertEnds(call, `echo "${summary}"; exit 1`, "31 passed, 3 failed", summary);
+      await assertEnds(call, 'echo "ok | 5 passed | 0 failed"; kill $$', "35 passed, 1 failed");
+      await assertEnds(call, "", "30 passed, 1 failed");
     });
   }
 
   Deno.test("the CI script fails if a check or a background installation fails", async () => {
     const gates = ["task lint", "apt-get update -qq", "14.49.07", "github_campaign.yml"];
     for (const gate of gates) {
-      await assertEnds(gate, "echo no luck; exit 1", "30 passed, 1 failed", "no luck");
+      await assertEnds(gate, "echo no luck; exit 1", "35 passed, 1 failed", "no luck");
     }
   });
 }
