@@ -582,6 +582,7 @@ export const LOSSES: readonly Loss[] = [
     system: "MySQL",
     version: "9.6.0",
     claim: "the defaults, which sync InnoDB's redo log and the binary log at each commit",
+    cause: `${AFTER_A_FAILED_SYNC.cause} About one run in three shows this.`,
     store: "mysql.ts",
   },
   {
