@@ -87,8 +87,6 @@ function ceph(minSize: number) {
     timeoutSeconds: 2,
     recoverySeconds: 60,
     reusesNames: true,
-    // An OSD that misses more than `osd_max_pg_log_entries` is backfilled.
-    trimsLogAfter: { commits: 80 },
     state: () => ({ writer: "aw" }),
     install,
     async setUp(cluster) {
