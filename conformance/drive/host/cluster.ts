@@ -123,7 +123,8 @@ export class TestbedCluster implements Cluster {
     await cluster.#addNodes(image ? EMPTY : store.setUp ? SET_UP : TEMPLATE, kind);
     cluster.nodes[0]!.machine.recording = record;
     const hasGates = faults.includes("intercept-call");
-    // Failed calls need to see every call of their one node. The faults of a cluster need only some.
+    // AIO hides reads and writes from the gate. Failed calls, on a single node, must see them all.
+    // A cluster only needs some calls at which to inject a fault, and Ceph does not start without AIO.
     const filter = { allowsAio: cluster.nodes.length > 1 };
     for (const { machine } of hasGates ? cluster.nodes : []) {
       machine.gate = await testbed.gate(filter);

@@ -14,8 +14,8 @@ import type { Nodes } from "./nodes.ts";
 import type { OperatorSession } from "./session.ts";
 
 /**
- * How long a restarted member is given to catch up, because no request reports that. The commits
- * stretch that time on a busy machine, which slows the member as it slows them.
+ * How long a restarted member is given to catch up, because no request reports that: until both
+ * have passed. On a busy machine the member is slow, and so are the commits.
  */
 const CATCH_UP = { timeouts: 2, commits: 30 };
 

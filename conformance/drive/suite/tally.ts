@@ -86,7 +86,7 @@ export class Tally {
 
   /** Adds a run with its verdict. */
   add(run: Run, { verdict, reason = "" }: RunVerdict): void {
-    // A watching run is skipped for want of a call, which no longer holds once a trial follows it.
+    // A run that only watches calls is always skipped. Its reason must not hide that of a later trial.
     const followsWatch = this.#last?.calls.watched !== undefined && run.calls.watched === undefined;
     if (followsWatch && this.#verdict?.verdict === "skipped") this.#verdict = undefined;
     this.#last = run;

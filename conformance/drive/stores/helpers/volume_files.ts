@@ -4,7 +4,7 @@ import { readdirSync, rmSync } from "node:fs";
 /** Opens each volume on its first use, and keeps it open in `handles`. */
 export function volumesOf<Handle>(open: (volume: string) => Handle | Promise<Handle>) {
   const handles = new Map<string, Handle>();
-  // Maintenance runs beside other calls. A second handle would never be closed.
+  // Maintenance and a transaction may open a volume at once, and a second handle would never be closed.
   const opening = new Map<string, Promise<Handle>>();
   async function keepOpen(volume: string): Promise<Handle> {
     const handle = await open(volume);
