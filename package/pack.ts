@@ -57,6 +57,7 @@ const npmManifest = {
       "leven",
       "ohm-js",
       "pg",
+      "protobufjs",
       "wrap-ansi",
       "xstate",
       "zod",

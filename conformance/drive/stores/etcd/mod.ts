@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { Buffer } from "node:buffer";
 import { runToEnd, sleep } from "../../../cli/processes.ts";
 import { AdapterError } from "../../api/adapter.ts";
 import {
@@ -13,7 +14,6 @@ import {
   type StoreDefinition,
 } from "../../api/define_store.ts";
 import {
-  call,
   compact,
   defragment,
   type EtcdMember,
@@ -21,6 +21,7 @@ import {
   membersOf,
   transactOnMember,
 } from "./client.ts";
+import { call } from "./grpc.ts";
 
 /** The number of log entries between two snapshots, and the number that a member keeps before one. */
 const ENTRIES = { betweenSnapshots: 50, beforeSnapshot: 10 };
@@ -30,8 +31,6 @@ const SETTINGS = {
   "heartbeat-interval": 60,
   "election-timeout": 300,
   "pre-vote": true,
-  // The gateway is on by default, except if the settings come from a file.
-  "enable-grpc-gateway": true,
   // With the defaults of 100,000 and 5,000, no member would catch up by a snapshot.
   "snapshot-count": ENTRIES.betweenSnapshots,
   // etcd 3.4 has no flag for this setting, but reads it from a file by the name of its field.
@@ -117,7 +116,7 @@ function etcd(misconfig?: Misconfiguration): StoreDefinition {
 
 /** Waits until a member has all commits, by a linearizable read. */
 function catchUp(node: Node, signal?: AbortSignal): Promise<unknown> {
-  return call(node, "kv/range", { key: btoa("any") }, signal);
+  return call(node, "KV.Range", { key: Buffer.from("any") }, signal);
 }
 
 /** Asks another healthy member to remove a node. After an error, the removal may still commit. */
@@ -127,7 +126,7 @@ async function removeMember(node: Node, { nodes }: Cluster): Promise<void> {
   const peer = await Promise.any(others.map((one) => catchUp(one).then(() => one)))
     .catch(() => Promise.reject(new Rejected("no other member has a quorum")));
   const member = memberOf(node, await membersOf(peer));
-  if (member !== undefined) await call(peer, "cluster/member/remove", { ID: member.ID });
+  if (member !== undefined) await call(peer, "Cluster.MemberRemove", { id: member.id });
 }
 
 /** What an operator of etcd does. */
@@ -172,8 +171,8 @@ class Operator {
       if (leader !== old || leader === to) return;
       const successor = healthy.find((node) => node === to) ??
         healthy.find((node) => node !== leader)!;
-      const targetID = memberOf(successor, await membersOf(leader))?.ID;
-      await call(leader, "maintenance/transfer-leadership", { targetID });
+      const id = memberOf(successor, await membersOf(leader))?.id;
+      await call(leader, "Maintenance.MoveLeader", { id });
     });
   }
 
@@ -208,8 +207,8 @@ class Operator {
     const leader = await leaderOf(cluster);
     // A member that has started has a name. Its ID must never vote again without its data.
     const old = memberOf(node, await membersOf(leader));
-    if (old?.name) await call(leader, "cluster/member/remove", { ID: old.ID });
-    if (old?.name || !old) await call(leader, "cluster/member/add", { peerURLs: [peerUrl(node)] });
+    if (old?.name) await call(leader, "Cluster.MemberRemove", { id: old.id });
+    if (old?.name || !old) await call(leader, "Cluster.MemberAdd", { peerUrls: [peerUrl(node)] });
     // An interrupted repair may have left the data of the ID that is now removed.
     await node.run(["rm", "-rf", "member"]);
     const members = await membersOf(leader);
@@ -219,7 +218,7 @@ class Operator {
 }
 
 function memberOf(node: Node, members: readonly EtcdMember[]): EtcdMember | undefined {
-  return members.find(({ peerURLs }) => peerURLs.includes(peerUrl(node)));
+  return members.find(({ peerUrls }) => peerUrls.includes(peerUrl(node)));
 }
 
 /** Repeats an attempt until it succeeds. Throws a {@link Rejected} when the time is up. */

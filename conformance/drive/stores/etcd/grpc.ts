@@ -1,0 +1,70 @@
+/**
+ * Calls of etcd's gRPC API. A call is sent at most once, because etcd would put a key twice.
+ *
+ * Through etcd's JSON gateway, a transaction takes a member four times as much processor time.
+ *
+ * @module
+ */
+import { Buffer } from "node:buffer";
+import { once } from "node:events";
+import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from "node:http2";
+import protobuf from "protobufjs";
+import type { Node } from "../../api/define_store.ts";
+import schema from "./api.proto" with { type: "text" };
+
+/** Where a member listens. */
+export type Address = Pick<Node, "host" | "port">;
+
+const API = protobuf.parse(schema).root.resolveAll();
+
+/** A message follows a byte that says whether it is compressed, and four bytes with its length. */
+const PREFIX = 5;
+
+const CALL_MS = 1000;
+
+/** The open connection to each member, by its URL. */
+const sessions = new Map<string, ClientHttp2Session>();
+
+/**
+ * Calls a method of `api.proto`, such as `KV.Txn`. Fields are in camel case, and 64-bit integers are
+ * strings. Rejects unless the call succeeds before the signal, by default in a second.
+ */
+export async function call<Answer>(
+  member: Address,
+  name: string,
+  request = {},
+  signal = AbortSignal.timeout(CALL_MS),
+): Promise<Answer> {
+  const method = API.lookup(`etcdserverpb.${name}`) as protobuf.Method;
+  const [sent, received] = [method.resolvedRequestType!, method.resolvedResponseType!];
+  const path = `/etcdserverpb.${name.replace(".", "/")}`;
+  const answer = await exchange(member, path, sent.encode(request).finish(), signal);
+  return received.toObject(received.decode(answer), { longs: String, defaults: true }) as Answer;
+}
+
+async function exchange(member: Address, path: string, message: Uint8Array, signal: AbortSignal) {
+  const headers = { ":method": "POST", ":path": path, "content-type": "application/grpc" };
+  const stream = sessionOf(member).request({ ...headers, te: "trailers" }, { signal });
+  const chunks: Buffer[] = [];
+  // An error comes in the headers, and success in the trailers.
+  let end: IncomingHttpHeaders = {};
+  stream.on("response", (fields) => end = fields).on("trailers", (fields) => end = fields);
+  stream.on("data", (chunk: Buffer) => chunks.push(chunk));
+  const prefix = Buffer.alloc(PREFIX);
+  prefix.writeUInt32BE(message.length, 1);
+  await once(stream.end(Buffer.concat([prefix, message])), "close").catch(() => {});
+  const { "grpc-status": status, "grpc-message": error = `gRPC status ${status}` } = end;
+  if (status === undefined) throw new Error(signal.aborted ? "time-out" : "no connection");
+  if (status !== "0") throw new Error(decodeURIComponent(`${error}`));
+  return Buffer.concat(chunks).subarray(PREFIX);
+}
+
+function sessionOf({ host, port }: Address): ClientHttp2Session {
+  const url = `http://${host}:${port}`;
+  const open = sessions.get(url);
+  if (open !== undefined && !open.closed && !open.destroyed) return open;
+  // An error of a connection also ends each of its calls.
+  const session = connect(url).on("error", () => {});
+  sessions.set(url, session);
+  return session;
+}
