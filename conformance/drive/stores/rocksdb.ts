@@ -4,7 +4,9 @@ import { removeAll, volumesOf } from "./helpers/volume_files.ts";
 
 /** A volume is a database, a mark is a backup, and a clone is a checkpoint or a restored backup. */
 function open(dir: string) {
-  const { handles, get } = volumesOf((volume) => RocksDatabase.open(`${dir}/${volume}.db`));
+  const { handles, get, replaceFiles } = volumesOf((volume) =>
+    RocksDatabase.open(`${dir}/${volume}.db`)
+  );
   function close(volume: string) {
     handles.get(volume)?.close();
     handles.delete(volume);
@@ -17,8 +19,10 @@ function open(dir: string) {
   async function restore(volume: string, mark: string, into: string, mode: RestoreMode) {
     const { folder, ids } = await backupsOf(volume, mark);
     if (ids.length === 0) throw new Rejected(`the backup of ${mark} is gone or corrupt`);
-    close(into);
-    await backups.restore(folder, `${dir}/${into}.db`, { backupId: ids.at(-1)!, mode });
+    await replaceFiles(into, async () => {
+      close(into);
+      await backups.restore(folder, `${dir}/${into}.db`, { backupId: ids.at(-1)!, mode });
+    });
   }
   return { dir, handles, get, close, backupsOf, restore };
 }

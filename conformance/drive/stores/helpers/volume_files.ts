@@ -6,7 +6,9 @@ export function volumesOf<Handle>(open: (volume: string) => Handle | Promise<Han
   const handles = new Map<string, Handle>();
   // Maintenance and a transaction may open a volume at once, and a second handle would never be closed.
   const opening = new Map<string, Promise<Handle>>();
+  const replacing = new Map<string, Promise<unknown>>();
   async function keepOpen(volume: string): Promise<Handle> {
+    if (replacing.has(volume)) await replacing.get(volume);
     const handle = await open(volume);
     handles.set(volume, handle);
     return handle;
@@ -18,7 +20,13 @@ export function volumesOf<Handle>(open: (volume: string) => Handle | Promise<Han
     }
     return await opening.get(volume)!;
   }
-  return { handles, get };
+  /** Replaces the files of a volume. Maintenance that would open them meanwhile waits for that. */
+  async function replaceFiles(volume: string, work: () => Promise<void>): Promise<void> {
+    const working = work();
+    replacing.set(volume, working.catch(() => {}).then(() => replacing.delete(volume)));
+    await working;
+  }
+  return { handles, get, replaceFiles };
 }
 
 /** Removes the files whose names begin with a prefix: a database with its journals and locks. */
