@@ -39,8 +39,16 @@ const PREFIXES: Readonly<Record<Isolation, Command>> = {
   none: [],
 };
 
-/** The host makes short-lived garbage, and threads that collect it cost more than they save. */
-const HOST_FLAGS = ["--single-threaded-gc", "--min-semi-space-size=32"];
+/**
+ * The host makes short-lived garbage. Threads that collect it cost more than they save, and so do the
+ * full collections that V8 begins while the heap is small or the host is waiting.
+ */
+const HOST_FLAGS = [
+  "--single-threaded-gc",
+  "--min-semi-space-size=32",
+  "--initial-old-space-size=128",
+  "--no-memory-reducer",
+];
 
 /** The time that a store's file has to load, which may include downloads. */
 const LOAD_MS = 300_000;

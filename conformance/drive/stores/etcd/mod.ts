@@ -44,9 +44,11 @@ const SETTINGS = {
 
 /**
  * Starts etcd with the settings in `$0`, from a pipe, because the member's disk may be full. Rarer
- * garbage collections, and no idle threads that spin, save half of a member's processor time.
+ * garbage collections, and no idle threads that spin, save half of a member's processor time. With a
+ * timer slack of 1 ms, the monitor thread of Go's runtime does not wake every 20 µs.
  */
-const START = 'GOGC=800 GOMAXPROCS=1 exec etcd --config-file <(echo "$0")';
+const START = "echo 1000000 2>/dev/null >/proc/self/timerslack_ns; " +
+  'GOGC=800 GOMAXPROCS=1 exec etcd --config-file <(echo "$0")';
 
 /** `findings/etcd_loses_writes_acknowledged_after_a_failed_sync.sh` shows this loss. */
 const AFTER_FAILED_SYNC =
