@@ -117,8 +117,21 @@ function etcd(misconfig?: Misconfiguration): StoreDefinition {
 }
 
 /** Waits until a member has all commits, by a linearizable read. */
-function catchUp(node: Node, signal?: AbortSignal): Promise<unknown> {
-  return call(node, "KV.Range", { key: Buffer.from("any") }, signal);
+function catchUp(node: Node): Promise<unknown> {
+  return call(node, "KV.Range", { key: Buffer.from("any") });
+}
+
+/**
+ * Has a new member applied the log up to the entry in which it announces its URL for clients? Its port
+ * for peers says so. If that entry has come in a snapshot, it answers no client for five more seconds.
+ */
+async function hasJoined(node: Node, cluster: Cluster): Promise<boolean> {
+  const signal = AbortSignal.timeout(SETTINGS["election-timeout"]);
+  const answer = await fetch(`${peerUrl(node)}/members`, { signal });
+  const known: { readonly id: number; readonly clientURLs?: string[] }[] = await answer.json();
+  // Earlier in the log, the node's old ID has announced the same URL.
+  const present = memberOf(node, await membersOf(await leaderOf(cluster)));
+  return known.some(({ id, clientURLs }) => id === Number(present?.id) && clientURLs?.length);
 }
 
 /** Asks another healthy member to remove a node. After an error, the removal may still commit. */
@@ -198,8 +211,7 @@ class Operator {
     await cluster.inTurn(() =>
       retry(async () => {
         if (!node.isRunning) await this.#join(node, cluster);
-        // A read that a member without a leader has dropped is never answered.
-        await catchUp(node, AbortSignal.timeout(SETTINGS["election-timeout"]));
+        if (!await hasJoined(node, cluster)) throw new Error(`${node.name} has not caught up`);
       })
     );
     this.#excluded.delete(node);
