@@ -89,7 +89,7 @@ export async function transactOnMember(
 /** Converts a range to a list, in commit order. A key that was put twice appears twice. */
 function toList(entries: readonly Entry[]): (number | string)[] {
   const appends = entries.map(({ key, value, modRevision, version }) => {
-    const [index, padded] = value.toString().split(" ");
+    const [index, padded] = value.toString("latin1").split(" ");
     const values = Array(+version).fill(padded || Number(key.toString().split("/")[1]));
     return { revision: +modRevision, index: +index!, values };
   });

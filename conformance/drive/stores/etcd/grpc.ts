@@ -20,6 +20,9 @@ const API = protobuf.parse(schema).root.resolveAll();
 /** A message follows a byte that says whether it is compressed, and four bytes with its length. */
 const PREFIX = 5;
 
+/** How much a member may send before it waits for the client. The default is 64 KiB. Unit: bytes. */
+const WINDOW = 2 ** 24;
+
 const CALL_MS = 1000;
 
 /** The open connection to each member, by its URL. */
@@ -64,7 +67,8 @@ function sessionOf({ host, port }: Address): ClientHttp2Session {
   const open = sessions.get(url);
   if (open !== undefined && !open.closed && !open.destroyed) return open;
   // An error of a connection also ends each of its calls.
-  const session = connect(url).on("error", () => {});
+  const session = connect(url, { settings: { initialWindowSize: WINDOW } }).on("error", () => {});
+  session.on("connect", () => session.destroyed || session.setLocalWindowSize(WINDOW));
   sessions.set(url, session);
   return session;
 }
