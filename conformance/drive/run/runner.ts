@@ -58,6 +58,7 @@ export interface SharedRun {
 /** A chain, which the runs of its plans have in common. */
 export interface Chain {
   readonly whole: Run;
+  /** In the order of the suite, which may not be that of the run. */
   readonly plans: readonly Plan[];
   /** True once one of the plans has violated a rule on its own. */
   isExplained: boolean;
@@ -204,9 +205,11 @@ export class Runner implements AsyncDisposable {
 
   async #runChain(scenario: string, plans: readonly Plan[], onPlace: OnPlace): Promise<void> {
     if (plans.length < 2) return;
-    const whole = await this.run(scenario, chained(plans), onPlace);
+    // Long plans come last, because each plan reads what the earlier ones have written.
+    const stories = plans.toSorted((one, other) => one.steps.length - other.steps.length);
+    const whole = await this.run(scenario, chained(stories), onPlace);
     const chain = { whole, plans, isExplained: false };
-    for (const [i, plan] of plans.entries()) {
+    for (const [i, plan] of stories.entries()) {
       this.#ahead.set(plan, { run: whole.asStory(i, plan), chain });
     }
   }

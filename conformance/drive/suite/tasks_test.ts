@@ -55,6 +55,13 @@ describe("stories on a cluster share one run", () => {
     assert(results.at(-1)!.failure!.steps.includes("next-story"));
   });
 
+  it("a long story comes last in its chain, and the chain's failure is still reported", async () => {
+    const long = story("long", ["quorum writes"], "", "commit 1; commit 1; wipe node3");
+    const { store } = counted(losingStore(["failover wipe"]));
+    const { results } = await runScenarios(store, [STORIES[0]!, long, STORIES[2]!], { seed: 1 });
+    assertEquals(results.map(({ verdict }) => verdict), ["passed", "passed", "failed"]);
+  });
+
   it("a chain that has failed leaves an unknown verdict if the suite ends before it is split", async () => {
     const { store, count } = counted(losingStore(["failover"]));
     const stop = new AbortController();
