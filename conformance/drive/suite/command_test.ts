@@ -105,6 +105,11 @@ Deno.test("`drive --list` with a store shows the runs that it gets, and `NAME:2`
   assertEquals([all.length, await runsOf("random-node-faults:2")], [4, [all[1]]]);
 });
 
+Deno.test("`drive --list` folds a group of steps that a schedule repeats", async () => {
+  const { out } = await runCli("drive", "--list", "--only", "disk-full-for-moments");
+  assertMatch(out, /Schedule {2}commit 5; \d+ times \(fill-disk all; heal all; commit 1\)\n?$/);
+});
+
 Deno.test("`drive --list` shows one run for each fault of a request, and not one for each request", async () => {
   const capabilities = ["crash", "restart", "intercept", "release"] as const;
   const store = shellStore({ bucket: true, commitsTo: "bucket", capabilities });

@@ -84,9 +84,33 @@ export function scenarioText(
       const isLikePlan = (other: number) => family !== undefined && plans[other]?.family === family;
       if (isLikePlan(i - 1)) return [];
       const more = isLikePlan(i + 1) ? " (the next runs go on to each later request)" : "";
-      return labelled(labelOf(i), steps.map(stepText).join("; ") + more, page, "faint");
+      return labelled(
+        labelOf(i),
+        withRepeatsFolded(steps.map(stepText)).join("; ") + more,
+        page,
+        "faint",
+      );
     }),
   ]);
+}
+
+/** The longest group of steps that is folded, and how often it must follow itself. */
+const FOLDED = { steps: 4, times: 4 };
+
+/** Writes a group of steps that follows itself many times as `64 times (commit 1; heal all)`. */
+function withRepeatsFolded(steps: readonly string[]): string[] {
+  for (const start of steps.keys()) {
+    for (let size = 1; size <= FOLDED.steps; size++) {
+      let end = start + size;
+      while (end < steps.length && steps[end] === steps[end - size]) end++;
+      const times = Math.floor((end - start) / size);
+      if (times < FOLDED.times) continue;
+      const group = `${times} times (${steps.slice(start, start + size).join("; ")})`;
+      const rest = withRepeatsFolded(steps.slice(start + times * size));
+      return [...steps.slice(0, start), group, ...rest];
+    }
+  }
+  return [...steps];
 }
 
 /** What the end of a report has besides its verdicts. */
