@@ -22,6 +22,11 @@ Deno.test("a member that saves its snapshot first passes a kill, a cut and a hol
   assertEquals([result!.verdict, interrupt, isolate, held], ["passed", 4, 1, 1]);
 });
 
+Deno.test("a cluster whose servers need AIO gets faults at a member's calls", async () => {
+  const [result] = await resultsOf(copies("needsAio"), AT_CALLS, { states: 1 });
+  assertEquals([result!.verdict, result!.faults["interrupt"]], ["passed", 1]);
+});
+
 Deno.test("faults at the calls of a member that is never read are skipped for that reason", async () => {
   const [result] = await resultsOf(copies("withoutFailover"), AT_CALLS, { states: 1 });
   assertEquals([result!.verdict, result!.reason], ["skipped", NOT_READ]);

@@ -17,6 +17,10 @@ import { clientOf } from "./bucket_log.ts";
 const LISTEN =
   "import signal, socket, sys; s = socket.create_server(('', int(sys.argv[1]))); signal.pause()";
 
+/** Fails unless `io_setup` succeeds. */
+const SET_UP_AIO = "import ctypes, os; number = 206 if os.uname().machine == 'x86_64' else 0; " +
+  "assert ctypes.CDLL(None).syscall(number, 1, ctypes.byref(ctypes.c_ulong())) == 0";
+
 /** The commands that save the two parts of a snapshot, which are the arguments of their shell. */
 const SAVE_POSITION = 'printf %s "$1" > position.new; mv position.new position';
 const SAVE_DATA = 'printf %s "$2" > data.new; mv data.new data';
@@ -145,6 +149,11 @@ export const dataFirst: StoreDefinition = storeThatRuns(CORRECT);
 
 /** A store whose first node is always the writer, so that no client reads another. */
 export const withoutFailover: StoreDefinition = storeThatRuns(CORRECT, { failover() {} });
+
+/** A store whose servers do not start without Linux's AIO. */
+export const needsAio: StoreDefinition = storeThatRuns(CORRECT, {
+  start: ({ port }) => ["/usr/bin/python3", "-S", "-c", `${SET_UP_AIO}; ${LISTEN}`, `${port}`],
+});
 
 /** A member that is killed between its two saves takes itself for current. */
 export const positionFirst: StoreDefinition = storeThatRuns({
