@@ -162,7 +162,8 @@ export class AdapterConnection implements AsyncDisposable {
       this.#virtualTime += ms;
     } else {
       // Yield regularly, so that an adapter object that replies at once does not starve its timers.
-      if (this.#sent % 64 === 0 || this.#pending.size === 0) await yieldToEvents();
+      const isDue = this.#sent % 64 === 0 || this.#pending.size === 0;
+      if (isDue && this.#inbox.length > 0) await yieldToEvents();
       const alarm = ms < this.#tickMs ? setTimeout(() => this.#wake?.(), ms) : undefined;
       await this.#receive().finally(() => clearTimeout(alarm));
     }

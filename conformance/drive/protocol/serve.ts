@@ -3,12 +3,12 @@
  *
  * @module
  */
-import process from "node:process";
+import { Socket } from "node:net";
 import type { Adapter } from "../api/adapter.ts";
 import { bufferWrites, splitLines, stringifyWithBigints } from "./json_lines.ts";
 
 /**
- * Answers requests until standard input ends. The adapter is not closed.
+ * Answers requests until standard input, which must be a pipe, ends. The adapter is not closed.
  *
  * @param write Writes to standard output.
  * @throws The first exception of a handler.
@@ -21,6 +21,8 @@ export function serveAdapter(adapter: Adapter, write: (text: string) => void): P
     send(`${stringifyWithBigints({ id, ...await handlers[op]!(fields) })}\n`);
   };
   return new Promise((resolve, reject) => {
-    process.stdin.on("data", splitLines((line) => answer(line).catch(reject))).on("end", resolve);
+    // On Deno, `process.stdin` reads on another thread, which takes twice the processor time.
+    const input = new Socket({ fd: 0, writable: false });
+    input.on("data", splitLines((line) => answer(line).catch(reject))).on("end", resolve);
   });
 }

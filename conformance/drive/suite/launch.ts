@@ -41,13 +41,15 @@ const PREFIXES: Readonly<Record<Isolation, Command>> = {
 
 /**
  * The host makes short-lived garbage. Threads that collect it cost more than they save, and so do the
- * full collections that V8 begins while the heap is small or the host is waiting.
+ * full collections that V8 begins while the heap is small or the host is waiting. Few of its functions
+ * run often enough to repay the optimizing compiler.
  */
 const HOST_FLAGS = [
   "--single-threaded-gc",
   "--min-semi-space-size=32",
   "--initial-old-space-size=128",
   "--no-memory-reducer",
+  "--invocation-count-for-turbofan=20000",
 ];
 
 /** The time that a store's file has to load, which may include downloads. */
