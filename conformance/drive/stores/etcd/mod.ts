@@ -64,7 +64,7 @@ const KNOWN_FAILURES = [
   },
 ] as const;
 
-const RETRY_MS = 25;
+const RETRY_MS = 50;
 const OPERATOR_MS = 3000;
 
 const clientUrl = ({ host, port }: Node) => `http://${host}:${port}`;
@@ -121,27 +121,25 @@ function catchUp(node: Node): Promise<unknown> {
   return call(node, "KV.Range", { key: Buffer.from("any") });
 }
 
-/**
- * Has a new member applied the log up to the entry in which it announces its URL for clients? Its port
- * for peers says so. If that entry has come in a snapshot, it answers no client for five more seconds.
- */
-async function hasJoined(node: Node, cluster: Cluster): Promise<boolean> {
-  const signal = AbortSignal.timeout(SETTINGS["election-timeout"]);
-  const answer = await fetch(`${peerUrl(node)}/members`, { signal });
-  const known: { readonly id: number; readonly clientURLs?: string[] }[] = await answer.json();
-  // Earlier in the log, the node's old ID has announced the same URL.
-  const present = memberOf(node, await membersOf(await leaderOf(cluster)));
-  return known.some(({ id, clientURLs }) => id === Number(present?.id) && clientURLs?.length);
+/** Returns another healthy member that has all commits. One that lags has an old list of members. */
+function peerOf(node: Node, { nodes }: Cluster): Promise<Node> {
+  const others = nodes.filter((one) => one !== node && one.isHealthy);
+  return Promise.any(others.map((one) => catchUp(one).then(() => one)))
+    .catch(() => Promise.reject(new Rejected("no other member has a quorum")));
 }
 
-/** Asks another healthy member to remove a node. After an error, the removal may still commit. */
-async function removeMember(node: Node, { nodes }: Cluster): Promise<void> {
-  const others = nodes.filter((one) => one !== node && one.isHealthy);
-  // A member that lags has an old list of members.
-  const peer = await Promise.any(others.map((one) => catchUp(one).then(() => one)))
-    .catch(() => Promise.reject(new Rejected("no other member has a quorum")));
+/** Asks another member to remove a node. After an error, the removal may still commit. */
+async function removeMember(node: Node, cluster: Cluster): Promise<void> {
+  const peer = await peerOf(node, cluster);
   const member = memberOf(node, await membersOf(peer));
   if (member !== undefined) await call(peer, "Cluster.MemberRemove", { id: member.id });
+}
+
+/** Makes a learner a voter. The leader refuses that until the learner has caught up. */
+async function promote(node: Node, cluster: Cluster): Promise<void> {
+  const peer = await peerOf(node, cluster);
+  const { id, isLearner } = memberOf(node, await membersOf(peer))!;
+  if (isLearner) await call(peer, "Cluster.MemberPromote", { id });
 }
 
 /** What an operator of etcd does. */
@@ -205,28 +203,28 @@ class Operator {
     await this.repair(node, cluster);
   }
 
-  /** Replaces the old ID of a member without data by a new one, and starts it. Safe to repeat. */
+  /** Replaces the old ID of a member without data by a learner, and promotes that. Safe to repeat. */
   async repair(node: Node, cluster: Cluster): Promise<void> {
     // etcd takes one new member at a time.
-    await cluster.inTurn(() =>
-      retry(async () => {
-        if (!node.isRunning) await this.#join(node, cluster);
-        if (!await hasJoined(node, cluster)) throw new Error(`${node.name} has not caught up`);
-      })
-    );
+    await cluster.inTurn(async () => {
+      if (!node.isRunning) await this.#join(node, cluster);
+      // A learner that is killed never catches up, and its next repair waits for this turn to end.
+      await retry(async () => node.isRunning && await promote(node, cluster));
+      if (!node.isRunning) throw new Rejected(`${node.name} has stopped`);
+    });
     this.#excluded.delete(node);
   }
 
   async #join(node: Node, cluster: Cluster): Promise<void> {
-    const leader = await leaderOf(cluster);
-    // A member that has started has a name. Its ID must never vote again without its data.
-    const old = memberOf(node, await membersOf(leader));
-    if (old?.name) await call(leader, "Cluster.MemberRemove", { id: old.id });
-    if (old?.name || !old) await call(leader, "Cluster.MemberAdd", { peerUrls: [peerUrl(node)] });
-    // An interrupted repair may have left the data of the ID that is now removed.
+    // An interrupted repair may have left data. Its ID must never be used again without that data.
     await node.run(["rm", "-rf", "member"]);
-    const members = await membersOf(leader);
-    const peers = cluster.nodes.filter((peer) => memberOf(peer, members));
+    const members = await retry(async () => {
+      await removeMember(node, cluster);
+      const peer = await peerOf(node, cluster);
+      await call(peer, "Cluster.MemberAdd", { peerUrls: [peerUrl(node)], isLearner: true });
+      return await membersOf(peer);
+    });
+    const peers = cluster.nodes.filter((one) => memberOf(one, members));
     await node.start(this.command(node, peers, { "initial-cluster-state": "existing" }));
   }
 }
@@ -236,12 +234,14 @@ function memberOf(node: Node, members: readonly EtcdMember[]): EtcdMember | unde
 }
 
 /** Repeats an attempt until it succeeds. Throws a {@link Rejected} when the time is up. */
-async function retry(attempt: () => Promise<unknown>): Promise<void> {
+async function retry<T>(attempt: () => Promise<T>): Promise<T> {
   const end = performance.now() + OPERATOR_MS;
   for (;;) {
-    const error = await attempt().then(() => undefined, ({ message }: Error) => String(message));
-    if (error === undefined) return;
-    if (performance.now() > end) throw new Rejected(error);
+    try {
+      return await attempt();
+    } catch (error) {
+      if (performance.now() > end) throw new Rejected((error as Error).message);
+    }
     await sleep(RETRY_MS);
   }
 }
