@@ -45,7 +45,7 @@ export class AdapterConnection implements AsyncDisposable {
   /** The sum of the ticks since `reset`. Unit: milliseconds. */
   #virtualTime = 0;
   #wake: (() => void) | undefined;
-  #timer: ReturnType<typeof setInterval> | undefined;
+  #timer: ReturnType<typeof setTimeout> | undefined;
 
   private constructor(
     channel: Channel,
@@ -86,13 +86,19 @@ export class AdapterConnection implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    clearInterval(this.#timer);
+    clearTimeout(this.#timer);
     await this.#channel.close();
   }
 
   #startTimer(): void {
-    clearInterval(this.#timer);
-    this.#timer = setInterval(() => this.#waits.forEach((wake) => wake()), this.#tickMs);
+    clearTimeout(this.#timer);
+    const tick = () => {
+      this.#waits.forEach((wake) => wake());
+      this.#startTimer();
+    };
+    // Connections that run side by side tick at the same moments, so that the process wakes once.
+    const next = Math.round(performance.now() / this.#tickMs + 1) * this.#tickMs;
+    this.#timer = setTimeout(tick, Math.round(next - performance.now()));
   }
 
   get #tickMs(): number {
