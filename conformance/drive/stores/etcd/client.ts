@@ -11,11 +11,10 @@ import type { ListOperation } from "../../api/adapter.ts";
 import type { Cluster, Node, Reads } from "../../api/define_store.ts";
 import { call } from "./grpc.ts";
 
-/** A member of the cluster. A learner gets the log, and does not vote. */
+/** A member of the cluster. */
 export interface EtcdMember {
   readonly id: string;
   readonly peerUrls: readonly string[];
-  readonly isLearner: boolean;
 }
 
 /** The messages of `api.proto` that the client reads. */

@@ -135,11 +135,20 @@ async function removeMember(node: Node, cluster: Cluster): Promise<void> {
   if (member !== undefined) await call(peer, "Cluster.MemberRemove", { id: member.id });
 }
 
-/** Makes a learner a voter. The leader refuses that until the learner has caught up. */
-async function promote(node: Node, cluster: Cluster): Promise<void> {
-  const peer = await peerOf(node, cluster);
-  const { id, isLearner } = memberOf(node, await membersOf(peer))!;
-  if (isLearner) await call(peer, "Cluster.MemberPromote", { id });
+/**
+ * Throws unless a new member has applied the entry in which it announces its URL for clients. Its port
+ * for peers says so. If that entry has come in a snapshot, it answers no client for five more seconds.
+ */
+async function assertJoined(node: Node, cluster: Cluster): Promise<void> {
+  const signal = AbortSignal.timeout(SETTINGS["election-timeout"]);
+  const answer = await fetch(`${peerUrl(node)}/members`, { signal });
+  const known: { readonly id: number; readonly clientURLs?: string[] }[] = await answer.json();
+  const announced = known.find(({ clientURLs }) => clientURLs?.includes(clientUrl(node)));
+  // Earlier in the log, the node's old ID has announced the same URL.
+  const present = announced && memberOf(node, await membersOf(await peerOf(node, cluster)));
+  if (!present || Number(present.id) !== announced.id) {
+    throw new Error(`${node.name} has not caught up`);
+  }
 }
 
 /** What an operator of etcd does. */
@@ -203,13 +212,13 @@ class Operator {
     await this.repair(node, cluster);
   }
 
-  /** Replaces the old ID of a member without data by a learner, and promotes that. Safe to repeat. */
+  /** Replaces the old ID of a member without data by a new one, and starts it. Safe to repeat. */
   async repair(node: Node, cluster: Cluster): Promise<void> {
     // etcd takes one new member at a time.
     await cluster.inTurn(async () => {
       if (!node.isRunning) await this.#join(node, cluster);
-      // A learner that is killed never catches up, and its next repair waits for this turn to end.
-      await retry(async () => node.isRunning && await promote(node, cluster));
+      // A member that is killed never catches up, and its next repair waits for this turn to end.
+      await retry(async () => node.isRunning && await assertJoined(node, cluster));
       if (!node.isRunning) throw new Rejected(`${node.name} has stopped`);
     });
     this.#excluded.delete(node);
@@ -221,7 +230,7 @@ class Operator {
     const members = await retry(async () => {
       await removeMember(node, cluster);
       const peer = await peerOf(node, cluster);
-      await call(peer, "Cluster.MemberAdd", { peerUrls: [peerUrl(node)], isLearner: true });
+      await call(peer, "Cluster.MemberAdd", { peerUrls: [peerUrl(node)] });
       return await membersOf(peer);
     });
     const peers = cluster.nodes.filter((one) => memberOf(one, members));
