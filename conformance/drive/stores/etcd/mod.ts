@@ -225,11 +225,13 @@ class Operator {
   }
 
   async #join(node: Node, cluster: Cluster): Promise<void> {
-    // An interrupted repair may have left data. Its ID must never be used again without that data.
+    // An interrupted repair may have left data. Its ID must never vote without it, and is removed.
     await node.run(["rm", "-rf", "member"]);
     const members = await retry(async () => {
       await removeMember(node, cluster);
       const peer = await peerOf(node, cluster);
+      // The member joins as a voter. A crash of all members can undo a learner's promotion, because
+      // a commit index reaches the disk only with the next entry.
       await call(peer, "Cluster.MemberAdd", { peerUrls: [peerUrl(node)] });
       return await membersOf(peer);
     });
