@@ -58,7 +58,7 @@ export interface SharedRun {
 /** A chain, which the runs of its plans have in common. */
 export interface Chain {
   readonly whole: Run;
-  /** In the order of the suite, which may not be that of the run. */
+  /** The chain's plans, in the order of the suite. The run takes the shortest first. */
   readonly plans: readonly Plan[];
   /** True once one of the plans has violated a rule on its own. */
   isExplained: boolean;

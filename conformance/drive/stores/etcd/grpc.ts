@@ -17,7 +17,7 @@ export type Address = Pick<Node, "host" | "port">;
 
 const API = protobuf.parse(schema).root.resolveAll();
 
-/** A message follows a byte that says whether it is compressed, and four bytes with its length. */
+/** The prefix of a gRPC message: a flag for compression, and the length. Unit: bytes. */
 const PREFIX = 5;
 
 /** How much a member may send before it waits for the client. The default is 64 KiB. Unit: bytes. */
@@ -49,7 +49,7 @@ async function exchange(member: Address, path: string, message: Uint8Array, sign
   const headers = { ":method": "POST", ":path": path, "content-type": "application/grpc" };
   const stream = sessionOf(member).request({ ...headers, te: "trailers" }, { signal });
   const chunks: Buffer[] = [];
-  // An error comes in the headers, and success in the trailers.
+  // gRPC's status is in the trailers, or in the headers if the answer has no message.
   let end: IncomingHttpHeaders = {};
   stream.on("response", (fields) => end = fields).on("trailers", (fields) => end = fields);
   stream.on("data", (chunk: Buffer) => chunks.push(chunk));

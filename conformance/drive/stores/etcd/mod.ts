@@ -121,7 +121,11 @@ function catchUp(node: Node): Promise<unknown> {
   return call(node, "KV.Range", { key: Buffer.from("any") });
 }
 
-/** Returns another healthy member that has all commits. One that lags has an old list of members. */
+/**
+ * Returns another healthy member that has all commits, and so the current list of members.
+ *
+ * @throws {Rejected} If no such member answers.
+ */
 function peerOf(node: Node, { nodes }: Cluster): Promise<Node> {
   const others = nodes.filter((one) => one !== node && one.isHealthy);
   return Promise.any(others.map((one) => catchUp(one).then(() => one)))
@@ -136,8 +140,9 @@ async function removeMember(node: Node, cluster: Cluster): Promise<void> {
 }
 
 /**
- * Throws unless a new member has applied the entry in which it announces its URL for clients. Its port
- * for peers says so. If that entry has come in a snapshot, it answers no client for five more seconds.
+ * Throws unless a new member has applied the log up to its own announcement of its URL for clients.
+ * The member is asked on its port for peers: if the announcement has reached it in a snapshot, it
+ * answers no client for five more seconds.
  */
 async function assertJoined(node: Node, cluster: Cluster): Promise<void> {
   const signal = AbortSignal.timeout(SETTINGS["election-timeout"]);
@@ -225,7 +230,8 @@ class Operator {
   }
 
   async #join(node: Node, cluster: Cluster): Promise<void> {
-    // An interrupted repair may have left data. Its ID must never vote without it, and is removed.
+    // An interrupted repair may have left data. The old ID is removed too: without its data, it could
+    // vote twice in one term.
     await node.run(["rm", "-rf", "member"]);
     const members = await retry(async () => {
       await removeMember(node, cluster);
