@@ -39,6 +39,7 @@ export class Versions {
 
   readonly #mayReplaceUnread = new Map<Scalar, boolean>();
   #inherited: Map<number, Inheritance> | undefined;
+  #missed: Map<number, Operation> | undefined;
 
   /** @param isInRealTime True if only the orders that real time allows are of interest. */
   constructor(
@@ -78,6 +79,16 @@ export class Versions {
     const inherited = this.#inherited.get(fork.id);
     return inherited === undefined ||
       !inherited.ids.has(write.id) && !write.precedes(inherited.last);
+  }
+
+  /**
+   * Is a write probably beyond what a replica had applied at a read? It is if the replica lacks an
+   * earlier one. The answer only orders the search, and rules out no order of versions.
+   */
+  seemsBeyondReplica(write: Operation, reader: Operation): boolean {
+    if (reader.kind !== "replica read") return false;
+    this.#missed ??= missedByReplicas(this.history);
+    return this.#missed.get(reader.id)?.precedes(write) ?? false;
   }
 
   /** The choices on which an anomaly may depend that some operations show on some keys. */
@@ -243,7 +254,9 @@ class KeyLog {
     // If a backup has the first value of a deleted list, an empty read of it must follow that delete.
     const isOfLaterList = (one: Entry) =>
       this.#versions.seemsAfterFork((this.#writers.get(one.found?.[0]) ?? one).by, by);
-    const isEarlier = (one: Entry) => (one.step < step || overtakes(one)) && !isOfLaterList(one);
+    const isEarlier = (one: Entry) =>
+      (one.step < step || overtakes(one)) && !isOfLaterList(one) &&
+      !this.#versions.seemsBeyondReplica(one.by, by);
     const all = [
       ...deletes.filter(isEarlier),
       undefined,
@@ -300,6 +313,41 @@ function inheritanceIn(operations: Operations): Map<number, Inheritance> {
     }
   }
   return byFork;
+}
+
+/** For each replica read, by its id: the earliest write that it, or a later read of its session, lacks. */
+function missedByReplicas({ operations, sessions }: History): Map<number, Operation> {
+  const missed = new Map<number, Operation>();
+  const note = (read: number, write: Operation | undefined) => {
+    if (write && write.ended < (missed.get(read)?.ended ?? Infinity)) missed.set(read, write);
+  };
+  for (const [key, lists] of operations.steps.keys) {
+    for (const entries of lists.map((stored) => entriesOf(operations, stored))) {
+      const next = nextWritesIn(entries);
+      // An empty read of a key with deletes may follow any of them.
+      if (operations.steps.deleted.has(key)) next.delete(undefined);
+      for (const { by, found } of entries) {
+        if (by.kind === "replica read" && found) note(by.id, next.get(found.at(-1)));
+      }
+    }
+  }
+  for (const { reads } of sessions.values()) {
+    for (let i = reads.length - 1; i > 0; i--) note(reads[i - 1]!, missed.get(reads[i]!));
+  }
+  return missed;
+}
+
+/** For each value, the write that some read shows directly after it. `undefined` precedes the first. */
+function nextWritesIn(entries: readonly Entry[]): Map<Scalar | undefined, Operation> {
+  const writers = new Map(entries.map(({ value, by }) => [value, by]));
+  const next = new Map<Scalar | undefined, Operation>();
+  for (const { value: tombstone, by, found = [] } of entries) {
+    for (const [i, value] of found.entries()) {
+      if (writers.has(value)) next.set(found[i - 1], writers.get(value)!);
+    }
+    if (tombstone !== undefined && found.length > 0) next.set(found.at(-1), by);
+  }
+  return next;
 }
 
 /** The steps on a list. A tombstone and the read that is stored after it become one entry. */

@@ -118,6 +118,19 @@ describe("the history checker follows keys through deletes and overwrites", () =
     assertEquals(flawsOf(["A< clone v1 v2", ...writes, "A>", ...reads].join("; ")), []);
   });
 
+  for (
+    const [evidence, reads] of Object.entries({
+      "each read lacks a value of another key": "; replica n2 x= y=1".repeat(300),
+      "each read finds another key empty": "; replica n2 x= z=".repeat(300),
+      "only its last read lacks a value": "; replica n2 x=".repeat(300) + "; replica n2 y=1",
+    })
+  ) {
+    it(`a replica is correct although it lags behind many lives of a key, and ${evidence}`, () => {
+      const lives = Array.from({ length: 20 }, (_, value) => `x+${value}; x-${value}`);
+      assertEquals(flawsOf(["y+1; y+2 z+1", ...lives, `x= y=1,2 z=1${reads}`].join("; ")), []);
+    });
+  }
+
   it("a backtrack is correct although its mark overlaps the whole life of a key that is read often", () => {
     const overlap = "A< x+1; y+2; B< mark v1 m1; A>; x=1 z+3; x-1; B>; backtrack v1 m1; y=2 z=";
     assertEquals(flawsOf(overlap + "; x=".repeat(30)), []);
