@@ -111,8 +111,8 @@ export async function inSandbox(
   const env = { ...cleanEnvironment("/tmp"), DENO_DIR, DENO_NO_UPDATE_CHECK: "1" };
   const ipc = `--ipc=${folders.own}/ipc`;
   await shell('touch "$1"; unshare --ipc="$1" true', `${folders.own}/ipc`);
+  const enters = [ipc, `--root=${view.root}`, `--wd=${view.root}${folders.data}`];
   const prefix = [
-    ...["nsenter", ipc, "unshare", `--root=${view.root}`, `--wd=${folders.data}`],
     ...["setpriv", `--reuid=${user}`, `--regid=${user}`, "--clear-groups", "--no-new-privs"],
     ...["--inh-caps=-all", "--bounding-set=-all", "--"],
   ];
@@ -129,7 +129,7 @@ export async function inSandbox(
       }
       for (const word of command) showPathIn(word, view, folders.home);
       view.apply();
-      return { command: [...prefix, ...tracer, ...command], cwd: "/", env };
+      return { command: [...prefix, ...tracer, ...command], cwd: "/", env, enters };
     },
     clearSharedMemory: () => runTool("nsenter", ipc, "ipcrm", "--all"),
   };

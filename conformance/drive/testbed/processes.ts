@@ -17,6 +17,8 @@ export interface SpawnOptions {
   readonly stdio: StdioOptions;
   readonly uid?: number;
   readonly gid?: number;
+  /** What the program enters besides the node's network, as options of `nsenter`. */
+  readonly enters?: readonly string[];
 }
 
 /** The processes of a node. */
@@ -47,8 +49,8 @@ export class NamespaceProcesses implements Processes {
     this.#name = `net:[${statSync(namespace).ino}]`;
   }
 
-  spawn(command: Command, options: SpawnOptions): ChildProcess {
-    const child = spawn("nsenter", [`--net=${this.#namespace}`, ...command], options);
+  spawn(command: Command, { enters = [], ...options }: SpawnOptions): ChildProcess {
+    const child = spawn("nsenter", [`--net=${this.#namespace}`, ...enters, ...command], options);
     this.#children.add(child.pid!);
     child.on("exit", () => this.#children.delete(child.pid!));
     return child;
