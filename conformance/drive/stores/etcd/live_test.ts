@@ -1,5 +1,9 @@
 /** Drives a live etcd on the testbed. Needs etcd and root, so only `deno task test:live` runs it. */
+import { assertEquals } from "@std/assert";
+import { testbedCommand } from "../../suite/launch.ts";
+import { until } from "../../testbed/system.ts";
 import { assertCaught, assertPasses } from "../../testing/adapters.ts";
+import { openProbe } from "../../testing/open_probe.ts";
 import { shippedStore } from "../mod.ts";
 
 /** These send every request, and inject every fault that is on by default. */
@@ -30,6 +34,25 @@ const SAMPLE = [
 
 Deno.test("etcd passes a sample of the scenarios when it is operated safely", (t) =>
   assertPasses(t, shippedStore("etcd"), SAMPLE));
+
+Deno.test("a failover of etcd goes to the third member if the chosen one is killed meanwhile", async () => {
+  await using bed = await openProbe(await testbedCommand(shippedStore("etcd")), ["intercept-call"]);
+  const volume = "v1";
+  const writer = async () => (await bed.ask("writer", { volume })).node;
+  const append = () => bed.ask("transact", { volume, operations: [["append", 1, 1]] });
+  const old = await writer();
+  const [node, third] = ["n1", "n2", "n3"].filter((one) => one !== old) as [string, string];
+  // A member whose sync is held lags, and so the handover to it cannot end before the kill.
+  const call = { name: "sync", path: "member/wal/*.wal", number: 1 } as const;
+  let isHeld = false;
+  bed.connection.send("intercept-call", { node, call }, () => isHeld = true);
+  await until("a held sync", () => append().then(() => isHeld));
+  bed.connection.send("failover", { volume, to: node }, () => {});
+  assertEquals(await writer(), old);
+  await bed.ask("crash", { node });
+  await until("another writer", async () => await writer() !== old);
+  assertEquals(await writer(), third);
+});
 
 Deno.test("etcd with --unsafe-no-fsync loses its commits or its members in a power cut", () =>
   assertCaught(

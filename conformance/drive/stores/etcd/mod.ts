@@ -40,15 +40,16 @@ const SETTINGS = {
   "snapshot-catchup-entries": ENTRIES.beforeSnapshot,
   // etcd's strict check rejects a membership change until all members have been connected for 5 s.
   "strict-reconfig-check": false,
+  "enable-grpc-gateway": false,
 };
 
 /**
- * Starts etcd with the settings in `$0`, from a pipe, because the member's disk may be full. Rarer
+ * Starts etcd with the settings in `$0`, by way of the file `$1`, which no disk fault reaches. Rarer
  * garbage collections, and no idle threads that spin, save half of a member's processor time. With a
  * timer slack of 1 ms, the monitor thread of Go's runtime does not wake every 20 µs.
  */
 const START = "echo 1000000 2>/dev/null >/proc/self/timerslack_ns; " +
-  'GOGC=800 GOMAXPROCS=1 exec etcd --config-file <(echo "$0")';
+  'echo "$0" >"$1"; GOGC=800 GOMAXPROCS=1 GODEBUG=memprofilerate=0 exec etcd --config-file "$1"';
 
 /** `findings/etcd_loses_writes_acknowledged_after_a_failed_sync.sh` shows this loss. */
 const AFTER_FAILED_SYNC =
@@ -63,6 +64,9 @@ const KNOWN_FAILURES = [
     cause: `${AFTER_FAILED_SYNC} The members may then commit two histories, and stop answering.`,
   },
 ] as const;
+
+/** etcd gives a handover up after one election timeout, but does not answer its request then. */
+const HANDOVER_MS = 1.5 * SETTINGS["election-timeout"];
 
 const RETRY_MS = 50;
 const OPERATOR_MS = 3000;
@@ -180,7 +184,7 @@ class Operator {
       "initial-cluster": peers.map((peer) => `${peer.name}=${peerUrl(peer)}`).join(),
       ...more,
     };
-    return ["bash", "-c", START, JSON.stringify(settings)];
+    return ["sh", "-c", START, JSON.stringify(settings), `${node.logs}/settings.json`];
   }
 
   /** Asks a healthy leader to hand over. Otherwise waits for etcd to elect one. */
@@ -196,10 +200,11 @@ class Operator {
     await retry(async () => {
       const leader = await leaderOf(cluster);
       if (leader !== old || leader === to) return;
-      const successor = healthy.find((node) => node === to) ??
-        healthy.find((node) => node !== leader)!;
+      // A member may have failed since the last attempt.
+      const others = cluster.nodes.filter((node) => node.isHealthy && node !== leader);
+      const successor = others.find((node) => node === to) ?? await peerOf(leader, cluster);
       const id = memberOf(successor, await membersOf(leader))?.id;
-      await call(leader, "Maintenance.MoveLeader", { id });
+      await call(leader, "Maintenance.MoveLeader", { id }, AbortSignal.timeout(HANDOVER_MS));
     });
   }
 
