@@ -60,7 +60,8 @@ for (const store of chosen.length > 0 ? chosen : ["sqlite", "etcd"]) {
   // A first run fills Deno's caches.
   for (const folder of [HERE, other]) await drive(folder, store, "--only", "all-nodes-crash");
   console.log(store);
-  const base = await drive(other, store);
+  // Revision c7b942f6 often leaves a scenario or two on etcd unknown.
+  const base = await drive(other, store, "--allow-unknown");
   print("other, whole", base, base);
   print("here, --quick", await drive(HERE, store, "--quick"), base);
   print("here, whole", await drive(HERE, store), base);
