@@ -641,7 +641,7 @@ export interface Requests {
   /**
    * Watches the system calls on the files of a node, and puts a fault at one of them. It is
    * `ok` once that call has come, and `failed` if `release` comes first. `reset` announces it
-   * among the faults. The testbed answers this request.
+   * among the faults, unless the node is killed first. The testbed answers this request.
    */
   readonly "intercept-call": {
     /** The name of the node. Default: the first. */

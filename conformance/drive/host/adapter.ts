@@ -325,9 +325,9 @@ class Driver {
 
   interceptCall({ node, call, fault = HOLD }: Requests["intercept-call"]): Promise<Reply> {
     const { cluster } = this;
-    const { dir, machine: { gate } } = node ? cluster.named(node) : cluster.nodes[0]!;
-    if (gate === undefined) throw new AdapterError("intercept-call must be announced by `reset`");
-    const trap = new Trap(dir, call && { call, fault: callFaultNamed(fault) ?? HOLD });
+    const target = node ? cluster.named(node) : cluster.nodes[0]!;
+    const gate = cluster.gateOf(target);
+    const trap = new Trap(target.dir, call && { call, fault: callFaultNamed(fault) ?? HOLD });
     this.#trapped = { trap, gate };
     gate.keeper = trap;
     return trap.met;

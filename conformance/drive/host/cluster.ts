@@ -14,6 +14,7 @@ import { watched } from "../api/variants_read.ts";
 import type { Fault, FaultTarget } from "../testbed/faults/fault.ts";
 import { FAULTS, requestOf } from "../testbed/faults/mod.ts";
 import { DISK_GIB, type DiskKind } from "../testbed/disk.ts";
+import type { Gate } from "../testbed/gate/gate.ts";
 import { TEMPLATE } from "../testbed/machine.ts";
 import { presentSlot } from "./batch.ts";
 import { TestbedNode } from "./node.ts";
@@ -122,15 +123,24 @@ export class TestbedCluster implements Cluster {
     const kind = diskKindFor(testbed, cluster.#faults, (slot ?? record ?? image) !== undefined);
     await cluster.#addNodes(image ? EMPTY : store.setUp ? SET_UP : TEMPLATE, kind);
     cluster.nodes[0]!.machine.recording = record;
-    const hasGates = faults.includes("intercept-call");
-    // AIO hides reads and writes from the gate. Failed calls, on a single node, must see them all.
-    // A cluster only needs some calls at which to inject a fault, and Ceph does not start without AIO.
-    const filter = { allowsAio: cluster.nodes.length > 1 };
-    for (const { machine } of hasGates ? cluster.nodes : []) {
-      machine.gate = await testbed.gate(filter);
-    }
+    for (const node of faults.includes("intercept-call") ? cluster.nodes : []) cluster.gateOf(node);
     cluster.#needsEvidence = image === undefined;
     return cluster;
+  }
+
+  /**
+   * Returns a node's gate. A node that has none gets one, for the programs that it starts from now on.
+   *
+   * @throws {AdapterError} If the node already runs without a gate.
+   */
+  gateOf({ machine, isRunning }: TestbedNode): Gate {
+    if (machine.gate === undefined && isRunning) {
+      throw new AdapterError("intercept-call on a running node must be announced by `reset`");
+    }
+    // AIO hides reads and writes from the gate. Failed calls, on a single node, must see them all.
+    // A cluster only needs some calls at which to inject a fault, and Ceph does not start without AIO.
+    machine.gate ??= this.#testbed.gate({ allowsAio: this.nodes.length > 1 });
+    return machine.gate;
   }
 
   async #addNodes(copy: string, kind?: DiskKind) {

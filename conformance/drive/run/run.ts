@@ -15,7 +15,7 @@ import type { NodeLayout } from "../schedule/node_sets.ts";
 import type { Plan } from "../schedule/plan.ts";
 import { beginsPart } from "../schedule/points.ts";
 import type { Mechanism } from "../schedule/scenario.ts";
-import { faultsIn, needsGate, type Schedule, type Step } from "../schedule/step.ts";
+import { beginsBehindGate, faultsIn, type Schedule, type Step } from "../schedule/step.ts";
 import { GATE, withNamedMaintenance } from "../schedule/support.ts";
 import type { AdapterConnection } from "../protocol/connection.ts";
 import { type Positions, positionsIn } from "../testbed/strace.ts";
@@ -236,7 +236,10 @@ export class Run {
       seed,
       logs: this.logs,
       events: this.#options.wantsEvents!,
-      faults: [...new Set(faultsIn(steps).map(requestOf)), ...steps.some(needsGate) ? [GATE] : []],
+      faults: [
+        ...new Set(faultsIn(steps).map(requestOf)),
+        ...beginsBehindGate(steps) ? [GATE] : [],
+      ],
       ...isRecorded && { record: folder },
       ...variant && { variant },
     });

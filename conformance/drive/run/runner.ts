@@ -15,7 +15,7 @@ import { Journal } from "./journal.ts";
 import { tryPadding } from "./padding.ts";
 import { Run } from "./run.ts";
 import { chained, chainFrom } from "../schedule/chains.ts";
-import { needsGate } from "../schedule/step.ts";
+import { beginsBehindGate } from "../schedule/step.ts";
 import { NOT_BEHIND_GATE } from "../schedule/support.ts";
 import { MAX_VALUE_SIZE, type Plan } from "../schedule/plan.ts";
 import { AdapterConnection, type Target } from "../protocol/connection.ts";
@@ -274,7 +274,7 @@ export class Runner implements AsyncDisposable {
         if (kept) throw new Interrupted(`${error.message}, with the unchecked history in ${kept}`);
       }
       if (!(error instanceof AdapterError)) throw error;
-      if (run.history.length === 0 && plan.steps.some(needsGate)) {
+      if (run.history.length === 0 && beginsBehindGate(plan.steps)) {
         await this.#blameGate(scenario, plan);
       }
       throw await this.#keepUnfinished(scenario, run, error);

@@ -12,8 +12,8 @@ import { SYNC_DELAY } from "../testbed/faults/slow_sync.ts";
 import { type LogBug, logStore } from "../testing/log_stores.ts";
 import { declarationsOf, resultOf, resultOfSchedule, runOf, runOfPlan } from "../testing/stores.ts";
 import { selectScenarios } from "./select.ts";
+import { beginsBehindGate } from "./step.ts";
 import { parseSchedule } from "./step_grammar.ts";
-
 import { AFTER_OVERTAKES } from "./stories/overtakes.ts";
 import { whyUnsupported } from "./support.ts";
 
@@ -105,6 +105,23 @@ describe("the stories of members with a history", () => {
     assertMatch(whyNot({ capabilities: ["intercept-call"] }), /has no `writer`/);
     const instances = [{ name: "i1", az: "a" }];
     assertMatch(whyNot({ capabilities: ["intercept-call", "writer"], instances }), /holds no data/);
+  });
+
+  it("a run begins without the gate only if its held call is of a node that is killed by then", () => {
+    const held = (node: string) => `during heal node2 at write(log) 1 slow-sync ${node}`;
+    const wanted = {
+      [`crash node2; outgrow-log; ${held("node2")}`]: false,
+      [`crash node2; ${held("writer")}`]: true,
+      [`crash writer; ${held("writer")}`]: true,
+      [`crash node2; ${held("node3")}`]: true,
+      [`isolate node2; ${held("node2")}`]: true,
+      [`crash node2; heal all; ${held("node2")}`]: true,
+      [`crash node2; next-story; ${held("node2")}`]: true,
+      "crash node2; watch heal node2 on node2": true,
+    };
+    for (const [schedule, isGated] of Object.entries(wanted)) {
+      assertEquals(beginsBehindGate(parseSchedule(schedule)), isGated, schedule);
+    }
   });
 
   it("a member that returns is watched for longer if the commits are slow", async () => {

@@ -184,6 +184,23 @@ export function needsGate(step: Step): boolean {
   return step.do === "watch" || "at" in step && typeof step.at === "object";
 }
 
+/**
+ * Must all nodes of a run start behind the gate, which slows every call of theirs? A node that is killed
+ * can get its gate with the restart whose call is held. A watch gates all nodes, and so shows whether the
+ * store starts behind the gate at all.
+ */
+export function beginsBehindGate(steps: Schedule): boolean {
+  return steps.some((step, i) => needsGate(step) && !holdsRestart(step, steps.slice(0, i)));
+}
+
+/** Is the fault of a step at a call of a node that is still dead from the last fault before it? */
+function holdsRestart(step: Step, before: Schedule): boolean {
+  if (step.do !== "interrupt" || step.by.on.kind === "writer") return false;
+  const last = before.flatMap(partsOf).findLast((one) => "on" in one || one.do === "next-story");
+  return last?.do === "inject" && last.fault === crash &&
+    nodeSetText(last.on) === nodeSetText(step.by.on);
+}
+
 /** Is a step an operation of which a store may have several kinds? */
 export function hasKinds(step: Step): step is KindedOperation {
   return step.do === "mark" || step.do === "backtrack" || step.do === "clone";

@@ -153,6 +153,20 @@ Deno.test("the testbed reports what has become of the files of each node", async
   });
 });
 
+Deno.test("without an announcement, a killed node gets a gate for itself, and a running one an error", async () => {
+  await using bed = await openProbe(COMMAND);
+  const filtersOn = async (node: string) =>
+    Number((await bed.script("awk '/^Seccomp_filters/ { print $2 }' /proc/self/status", node))[0]);
+  const before = await filtersOn("n1");
+  await bed.ask("crash", n1);
+  bed.connection.send("intercept-call", n1, () => {});
+  await bed.ask("restart", n1);
+  assertEquals([await filtersOn("n1"), await filtersOn("n2")], [before + 1, before]);
+  await bed.ask("release", {});
+  const onRunning = () => bed.connection.call("intercept-call", { node: "n2" });
+  await assertRejects(onRunning, AdapterError, "must be announced");
+});
+
 for (const file of ["./flood", "/tmp/flood"]) {
   Deno.test(`a store that fills the memory of its testbed with ${file} ends the run with an error`, async () => {
     await using bed = await openProbe(["env", "REDOUBT_MEMORY_MIB=32", ...COMMAND]);

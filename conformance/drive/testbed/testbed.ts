@@ -29,6 +29,7 @@ import {
 import { Disk, type FileSystem, isNearlyFull } from "./disk.ts";
 import type { FilterOptions } from "./gate/filter.ts";
 import { Gate } from "./gate/gate.ts";
+import { Libc } from "./gate/libc.ts";
 import { ALLOWS_AIO } from "./gate/words.ts";
 import { type Feature, Machine, makeFolders } from "./machine.ts";
 import { OWN_ADDRESS, TestbedNetwork } from "./network.ts";
@@ -102,6 +103,8 @@ export class Testbed {
   readonly #memoryMib: number;
   /** Undefined without namespaces. */
   #network: TestbedNetwork | undefined;
+  /** Undefined on a system without a gate, for which `whyNoGate` has the reason. */
+  #libc: Libc | undefined;
   readonly #machines: Promise<Machine>[] = [];
   #service: Machine | undefined;
   /** Testbeds without namespaces share their ports, and those without root share `/tmp`. */
@@ -118,6 +121,7 @@ export class Testbed {
     // What a store's file makes in a data folder has the node's group, and so the node can write to it.
     if (options.isRoot) process.umask(0o002);
     const testbed = new Testbed(options, memoryMib);
+    testbed.#libc = await Libc.load().catch(() => undefined);
     if (options.isolation === "none") {
       const folders = ["machines", "temporary"];
       for (const name of folders) mkdirSync(`${testbed.#home}/${name}`);
@@ -157,8 +161,9 @@ export class Testbed {
   }
 
   /** Makes a gate for the programs of one run. */
-  gate({ allowsAio }: FilterOptions): Promise<Gate> {
-    return Gate.open([...this.options.launcher, SETS_OWN_USER, ...allowsAio ? [ALLOWS_AIO] : []]);
+  gate({ allowsAio }: FilterOptions): Gate {
+    const launcher = [...this.options.launcher, SETS_OWN_USER, ...allowsAio ? [ALLOWS_AIO] : []];
+    return new Gate(this.#libc!, launcher);
   }
 
   /** The address at which the machines reach this process. */

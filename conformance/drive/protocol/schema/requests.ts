@@ -218,7 +218,7 @@ const INSIDE_OPERATIONS: RequestKinds = {
   "intercept-call": {
     summary: "Watches the system calls on the files of a node, and puts a fault at one " +
       "of them. It is `ok` once that call has come, and `failed` if `release` comes first. `reset` " +
-      "announces it among the faults. The testbed answers this request.",
+      "announces it among the faults, unless the node is killed first. The testbed answers this request.",
     fields: {
       node: nameSchema.optional().describe("The name of the node. Default: the first."),
       call: callPointSchema.optional().describe("Without a call, the calls are only watched."),

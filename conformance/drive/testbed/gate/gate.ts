@@ -57,15 +57,11 @@ export class Gate {
   readonly #delayed = new Map<WaitingCall, ReturnType<typeof setTimeout>>();
   #syncDelayMs = 0;
 
-  private constructor(libc: Libc, launcher: Command) {
+  /** @param launcher The command of `main.ts`. */
+  constructor(libc: Libc, launcher: Command) {
     this.#libc = libc;
     this.#launcher = launcher;
     this.#kinds = new Map(FILE_SYSCALLS.map((kind) => [kind.numbers[libc.architecture], kind]));
-  }
-
-  /** @param launcher The command of `main.ts`. */
-  static async open(launcher: Command): Promise<Gate> {
-    return new Gate(await Libc.load(), launcher);
   }
 
   /** May this process copy descriptors at all? A container may refuse that. */
@@ -150,8 +146,9 @@ function listenerIn(pid: number): number | undefined {
 export async function whyNoGate(launcher: Command): Promise<string | undefined> {
   const need = "needs Linux 5.19 with glibc, on x86-64 or arm64";
   if (process.platform !== "linux") return need;
-  const gate = await Gate.open(launcher).catch(({ message }: Error) => `${need}: ${message}`);
-  if (typeof gate === "string") return gate.split("\n")[0];
+  const libc = await Libc.load().catch(({ message }: Error) => `${need}: ${message}`);
+  if (typeof libc === "string") return libc.split("\n")[0];
+  const gate = new Gate(libc, launcher);
   if (!gate.mayBorrow()) return "needs pidfd_getfd (in Docker: --cap-add=SYS_PTRACE)";
   const [program, ...args] = gate.around(["true"]).command;
   const options = { timeout: PROBE_MS, killSignal: "SIGKILL" } as const;
