@@ -49,6 +49,17 @@ describe("the stories of members with a history", () => {
     });
   }
 
+  it("an undone archive shows on every seed, even in a store that logs whole values", async () => {
+    const verdictOn = async (seed: number, bug?: LogBug) => {
+      const store = logStore(bug, { overwrites: true, transactionSize: 1 });
+      return (await resultOf(store, "maintenance-after-an-overtake", { seed })).verdict;
+    };
+    assertEquals(await verdictOn(1), "passed");
+    for (let seed = 1; seed <= 12; seed++) {
+      assertEquals(await verdictOn(seed, "keeps-undone-archive"), "failed", `seed ${seed}`);
+    }
+  });
+
   it("the word overtakes selects the stories in which a new history overtakes an undone one", () => {
     assertEquals(selectScenarios(["overtakes"]), AFTER_OVERTAKES);
   });

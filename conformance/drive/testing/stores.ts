@@ -28,8 +28,9 @@ export type ListsByKey = Map<number, readonly number[]>;
 
 /** Runs operations on some lists. */
 export function applied(operations: readonly ListOperation[], lists: ListsByKey): Reply {
-  const reads = operations.flatMap(([kind, key, value]) => {
+  const reads = operations.flatMap(([kind, key, value, text]) => {
     if (kind === "append") lists.set(key, [...lists.get(key) ?? [], value]);
+    if (kind === "overwrite") lists.set(key, JSON.parse(text));
     return kind === "read" ? [lists.get(key) ?? []] : [];
   });
   return { outcome: "ok", reads };

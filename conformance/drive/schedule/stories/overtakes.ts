@@ -14,8 +14,14 @@ const [QUORUM, , FAILOVER, BACKTRACK] = MECHANISMS;
  * in the background, because the undone history must stay the shorter one.
  */
 const MARK = "clients 0; commit 5; maintain v1 all?; mark v1 m1";
-const UNDONE = "commit 10; maintain v1 all?; mark v1 m2";
-const OVERTAKE = "backtrack v1 m1; commit 40";
+
+/**
+ * Both histories begin with keys that are written only once. In a store that logs whole values, a later
+ * write would replace an undone one that has come back.
+ */
+const ONCE = "bulk-insert 4";
+const UNDONE = `${ONCE}; commit 10; maintain v1 all?; mark v1 m2`;
+const OVERTAKE = `backtrack v1 m1; ${ONCE}; commit 40`;
 
 /** A store may read only on its writer, and so show nothing of a node until that is the writer. */
 const asWriter = (node: string) => `commit 3; failover ${node}?; commit 3`;
