@@ -16,8 +16,8 @@ const [QUORUM, , FAILOVER, BACKTRACK] = MECHANISMS;
 const MARK = "clients 0; commit 5; maintain v1 all?; mark v1 m1";
 
 /**
- * Both histories begin with keys that are written only once. In a store that logs whole values, a later
- * write would replace an undone one that has come back.
+ * Both histories begin with new keys, half of which no later commit writes. In a store that logs whole
+ * values, a later write would replace an undone one that has come back.
  */
 const ONCE = "bulk-insert 4";
 const UNDONE = `${ONCE}; commit 10; maintain v1 all?; mark v1 m2`;

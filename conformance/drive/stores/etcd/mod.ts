@@ -40,13 +40,14 @@ const SETTINGS = {
   "snapshot-catchup-entries": ENTRIES.beforeSnapshot,
   // etcd's strict check rejects a membership change until all members have been connected for 5 s.
   "strict-reconfig-check": false,
+  // The client speaks gRPC, and the JSON gateway would only add to each start.
   "enable-grpc-gateway": false,
 };
 
 /**
  * Starts etcd with the settings in `$0`, by way of the file `$1`, which no disk fault reaches. Rarer
- * garbage collections, and no idle threads that spin, save half of a member's processor time. With a
- * timer slack of 1 ms, the monitor thread of Go's runtime does not wake every 20 µs.
+ * garbage collections, no profile of the heap, and no idle threads that spin save half of a member's
+ * processor time. With a timer slack of 1 ms, the monitor thread of Go's runtime does not wake every 20 µs.
  */
 const START = "echo 1000000 2>/dev/null >/proc/self/timerslack_ns; " +
   'echo "$0" >"$1"; GOGC=800 GOMAXPROCS=1 GODEBUG=memprofilerate=0 exec etcd --config-file "$1"';
