@@ -108,11 +108,11 @@ class RenamedComparison {
 
   /** Checks that the initial state has the same property results after renaming. */
   start(vector: Int32Array, by: VectorRenaming): void {
-    this.#assertSame(
-      this.#pair(vector, by),
-      (vector, isChecked) => this.#evaluator.start(vector, isChecked),
-      "at the start",
-    );
+    const pair = this.#pair(vector, by);
+    // Most renamings leave the initial state as it is, and then there is nothing to compare.
+    if (pair.image.join() === vector.join()) return;
+    const show: ShowResults = (vector, isChecked) => this.#evaluator.start(vector, isChecked);
+    this.#assertSame(pair, show, "at the start");
   }
 
   /** The renamed state must have a move to the renamed successor, with the same results. */

@@ -14,7 +14,7 @@ import {
   type Sort,
   sortOf,
 } from "./formula.ts";
-import { DEFINITIONS, signatureOf } from "./vocabulary.ts";
+import { DEFINED, signatureOf } from "./vocabulary.ts";
 
 /** A member of a sort. Epochs and LSNs are numbers. */
 export type Value = string | number;
@@ -40,8 +40,6 @@ type Test = (world: World, slots: Slots) => boolean;
 const slotOf = (variable: string): number => variable.charCodeAt(0) - "a".charCodeAt(0);
 
 const NO_VALUES: Slots = Array(26).fill("");
-
-const DEFINED = new Map(DEFINITIONS.map((word) => [signatureOf(word).name, word]));
 
 /** Puts values into the slots of some variables. */
 function bind(slots: Slots, places: readonly number[], values: readonly Value[]): Slots {

@@ -18,7 +18,7 @@ import {
   type Statement,
   TAIL_RULES,
 } from "./rules.ts";
-import { DEFINITIONS, signatureOf } from "./vocabulary.ts";
+import { DEFINED, signatureOf } from "./vocabulary.ts";
 import { range } from "./volume_history.ts";
 
 /** Relations with fixed values. `undefined` lets the solver choose. */
@@ -208,8 +208,11 @@ class GroundScript {
         return this.#atom(formula, binding, step);
       case "not":
         return negated(term(formula.body));
-      case "implies":
-        return connected("or", [negated(term(formula.premise)), term(formula.conclusion)]);
+      case "implies": {
+        const premise = term(formula.premise);
+        if (premise === "false") return "true";
+        return connected("or", [negated(premise), term(formula.conclusion)]);
+      }
       case "and":
       case "or":
         return connected(formula.kind, formula.parts.map(term));
@@ -238,7 +241,7 @@ class GroundScript {
   #constant(relation: string, values: readonly Value[], step: number): string {
     const name = constantOf(relation, values, step);
     if (this.constants.has(name) || this.#defined.has(name)) return name;
-    const word = DEFINITIONS.find((one) => signatureOf(one).name === relation);
+    const word = DEFINED.get(relation);
     if (word === undefined) {
       this.constants.add(name);
       this.lines.push(`(declare-const ${name} Bool)`);

@@ -310,3 +310,8 @@ export function signatureOf({ head }: Word): { name: string; parameters: string[
   const [name, ...parameters] = head.match(/\w+/g)!;
   return { name, parameters };
 }
+
+/** The definitions, by the name of their relation. */
+export const DEFINED: ReadonlyMap<string, Word> = new Map(
+  DEFINITIONS.map((word) => [signatureOf(word).name, word]),
+);

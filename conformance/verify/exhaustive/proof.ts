@@ -40,11 +40,12 @@ const ALL_THEOREMS = {
 
 Deno.test("the SMT proof of durability is not vacuous, and needs each protocol rule that it assumes", async (t) => {
   using solver = await Solver.start(120);
+  const answerTo = async (run: string) => (await solver.satisfy(run)).answer;
   await t.step(
     "the rules that the durability proof assumes allow a commit, a recovery, and another commit",
     async () => {
       const never = "not (acked(e, x) and acked(f, y) and e < f and annuls(f, v) and needs(v, x))";
-      assertEquals(await solver.check(runScript(never, 2 * MAX_STEPS)), "sat");
+      assertEquals(await answerTo(runScript(never, 2 * MAX_STEPS)), "sat");
     },
   );
   await t.step(
@@ -52,7 +53,7 @@ Deno.test("the SMT proof of durability is not vacuous, and needs each protocol r
     async () => {
       for (const world of WORLDS) {
         const script = runScript(ALL_THEOREMS.formula, MAX_STEPS, undefined, world);
-        assertEquals(await solver.check(script), "unsat");
+        assertEquals(await answerTo(script), "unsat");
       }
     },
   );
@@ -62,7 +63,7 @@ Deno.test("the SMT proof of durability is not vacuous, and needs each protocol r
       const never = `not (acked(e, x) and caughtUp(g, n, c) and c < d and e < f and
         openedUnder(g, d, f) and discarded(m))`;
       assertEquals(
-        await solver.check(runScript(never, 2 * MAX_STEPS, undefined, REPLACEMENT)),
+        await answerTo(runScript(never, 2 * MAX_STEPS, undefined, REPLACEMENT)),
         "sat",
       );
     },
@@ -71,7 +72,7 @@ Deno.test("the SMT proof of durability is not vacuous, and needs each protocol r
     "the rules that the durability proof assumes allow a tail to skip a commit",
     async () => {
       const never = "not (acked(e, x) and skips(n, x))";
-      assertEquals(await solver.check(runScript(never, MAX_STEPS, undefined, ONE_TAIL)), "sat");
+      assertEquals(await answerTo(runScript(never, MAX_STEPS, undefined, ONE_TAIL)), "sat");
     },
   );
   for (const { name } of [QUORUMS_MEET, ...RULES]) {
@@ -79,9 +80,9 @@ Deno.test("the SMT proof of durability is not vacuous, and needs each protocol r
       `without the proof's rule ${name}, Z3 finds a run that violates a theorem`,
       async () => {
         // Any run will do. A search for the shortest and simplest one takes five times as long.
-        const model = await solver.find(runScript(ALL_THEOREMS.formula, MAX_STEPS, name));
-        assert(model);
-        const { invariant } = runIn(model, MAX_STEPS, name, ALL_THEOREMS);
+        const { truths } = await solver.satisfy(runScript(ALL_THEOREMS.formula, MAX_STEPS, name));
+        assert(truths);
+        const { invariant } = runIn(truths, MAX_STEPS, name, ALL_THEOREMS);
         // Theorems use the quorum axiom directly, so they can fail while the invariant holds.
         assert(invariant || name === QUORUMS_MEET.name);
       },

@@ -29,7 +29,7 @@ export const MAX_STEPS = 9;
 export async function runWithout(rule: string, solver: Solver): Promise<SmallRun | undefined> {
   for (const theorem of THEOREMS) {
     const isFalseAfter = async (steps: number) =>
-      await solver.check(runScript(theorem.formula, steps, rule)) === "sat";
+      (await solver.satisfy(runScript(theorem.formula, steps, rule))).answer === "sat";
     if (!await isFalseAfter(MAX_STEPS)) continue;
     let steps = 1;
     while (steps < MAX_STEPS) {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { init } from "z3-solver";
+import type { init, Z3_solver } from "z3-solver";
 import { reasonOf, UsageError } from "../../cli/command.ts";
 import { installing } from "../../cli/installation.ts";
 
@@ -12,6 +12,13 @@ export type SolverAnswer = "unsat" | "unknown" | "sat";
 
 /** The answers, indexed by Z3's result (-1, 0 or 1) plus one. */
 const ANSWERS: readonly SolverAnswer[] = ["unsat", "unknown", "sat"];
+
+/** The answer for a script of Booleans. */
+export interface Assignment {
+  readonly answer: SolverAnswer;
+  /** The true Booleans in a model, if the answer is `sat`. */
+  readonly truths?: ReadonlySet<string>;
+}
 
 type Loaded = Awaited<ReturnType<typeof init>>;
 type Context = ReturnType<Loaded["Z3"]["mk_context"]>;
@@ -57,26 +64,32 @@ export class Solver implements Disposable {
 
   /** Is an SMT-LIB script satisfiable? */
   check(script: string): Promise<SolverAnswer> {
-    return this.#inContext(async (context) => (await this.#solve(context, script)).answer);
+    return this.#inContext((context) =>
+      this.#solve(context, this.#z3.mk_simple_solver(context), script)
+    );
   }
 
-  /** The true Booleans in any model of a script, if one is found. */
-  find(script: string): Promise<Set<string> | undefined> {
+  /**
+   * Solves a script that has only Booleans with Z3's SAT solver, which is several times as fast on
+   * such a script as the solver of {@link check}.
+   */
+  satisfy(script: string): Promise<Assignment> {
     const z3 = this.#z3;
     return this.#inContext(async (context) => {
-      const { answer, solver } = await this.#solve(context, script);
-      if (answer !== "sat") return undefined;
-      return truthsIn(z3.model_to_string(context, z3.solver_get_model(context, solver)));
+      const solver = z3.mk_solver_from_tactic(context, z3.mk_tactic(context, "sat"));
+      const answer = await this.#solve(context, solver, script);
+      if (answer !== "sat") return { answer };
+      const model = z3.model_to_string(context, z3.solver_get_model(context, solver));
+      return { answer, truths: truthsIn(model) };
     });
   }
 
-  async #solve(context: Context, script: string) {
+  async #solve(context: Context, solver: Z3_solver, script: string): Promise<SolverAnswer> {
     const z3 = this.#z3;
-    const solver = z3.mk_simple_solver(context);
     z3.solver_inc_ref(context, solver);
     z3.solver_from_string(context, solver, script);
     this.#assertParsed(context);
-    return { solver, answer: ANSWERS[await z3.solver_check(context, solver) + 1]! };
+    return ANSWERS[await z3.solver_check(context, solver) + 1]!;
   }
 
   /** The true Booleans in a model that meets the most soft constraints, if one is found. */
