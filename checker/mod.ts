@@ -67,7 +67,7 @@ export {
   weakEach,
 } from "./liveness/temporal_properties.ts";
 export { ModelError } from "./system/model_error.ts";
-export { keyOf } from "./system/plain_values.ts";
+export { keyOf, ValueTable } from "./system/plain_values.ts";
 export {
   type Counterexample,
   type IsPropertyChecked,

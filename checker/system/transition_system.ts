@@ -202,12 +202,14 @@ export class TransitionSystem {
    * its transitions, because it reads less than they do, and properties need it again.
    */
   numberedDeliveries(move: Move, read: ReadVariable): readonly NumberedDelivery[] | undefined {
-    const plan = () =>
-      new MemoizedRule((read) =>
+    let plan = this.#deliveries.get(move);
+    if (plan === undefined) {
+      plan = new MemoizedRule((read) =>
         deliveriesOf(move, this.globalStateThrough(read))?.map((one) => this.#numbered(one))
       );
-    if (!this.#deliveries.has(move)) this.#deliveries.set(move, plan());
-    return this.#deliveries.get(move)!.askThrough(read);
+      this.#deliveries.set(move, plan);
+    }
+    return plan.askThrough(read);
   }
 
   #plan(move: Move): PlannedMove {
@@ -232,9 +234,11 @@ export class TransitionSystem {
     const known = new Map<string, NumberedDelivery[]>();
     const route: Route = this.#routes.get(key) ?? ((sent) => {
       const event = keyOf(sent);
-      const next = known.get(event) ??
-        routed(delivery, sent).map((one) => this.#numbered(one, one.lossy));
-      known.set(event, next);
+      let next = known.get(event);
+      if (next === undefined) {
+        next = routed(delivery, sent).map((one) => this.#numbered(one, one.lossy));
+        known.set(event, next);
+      }
       return next;
     });
     this.#routes.set(key, route);
@@ -328,29 +332,41 @@ export function memoizedActorSteps(move: Move, state: GlobalState): ActorStep[] 
     const next = table.next(local, event);
     if (next === REFUSED) continue;
     const actor = model.actors[variable]!;
+    const machine = table.id;
+    const taken = table.event(event);
     const sent = table.emitted(local, event);
-    const step = { actor, machine: table.id, event: table.event(event), sent };
     if (asked === undefined) {
       reached.set(variable, next);
-      steps.push({ ...step, before: table.snapshot(local), after: table.snapshot(next) });
-    } else steps.push(queryStep(step, state));
-    if (route) waiting.unshift(...sent.flatMap(route));
+      const before = table.snapshot(local);
+      steps.push({ actor, machine, event: taken, sent, before, after: table.snapshot(next) });
+    } else steps.push(new QueryStep(actor, machine, taken, sent, state));
+    if (route && sent.length > 0) waiting.unshift(...sent.flatMap(route));
   }
   return steps;
 }
 
 /** A step that changes nothing. Its actor's state is read only if a rule asks for it. */
-function queryStep(step: Omit<ActorStep, "before" | "after">, state: GlobalState): ActorStep {
-  return {
-    ...step,
-    isQuery: true,
-    get before() {
-      return state.local(step.actor);
-    },
-    get after() {
-      return state.local(step.actor);
-    },
-  };
+class QueryStep implements ActorStep {
+  readonly isQuery = true;
+  readonly #state: GlobalState;
+
+  constructor(
+    readonly actor: string,
+    readonly machine: string,
+    readonly event: Event,
+    readonly sent: readonly Event[],
+    state: GlobalState,
+  ) {
+    this.#state = state;
+  }
+
+  get before(): LocalState {
+    return this.#state.local(this.actor);
+  }
+
+  get after(): LocalState {
+    return this.before;
+  }
 }
 
 /**
@@ -517,7 +533,7 @@ export class TransitionTable {
     const variables: number[] = [];
     const before: number[] = [];
     const after: number[] = [];
-    const taken: (NumberedDelivery & { readonly local: number })[] = [];
+    const taken: { variable: number; event: number; local: number }[] = [];
     const waiting = [...deliveries];
     let sends = NO_MESSAGES;
     let isHeard = true;
@@ -545,11 +561,13 @@ export class TransitionTable {
         continue;
       }
       if (at >= 0) after[at] = next;
-      taken.push({ ...step, local });
+      taken.push({ variable, event, local });
       const machine = this.#machines[variable]!;
       const sent = this.sent(variable, machine.outputs(local, event));
       if (sent.length > 0) sends = [...sends, ...sent];
-      if (route) waiting.unshift(...machine.emitted(local, event).flatMap(route));
+      if (route === undefined) continue;
+      const emitted = machine.emitted(local, event);
+      if (emitted.length > 0) waiting.unshift(...emitted.flatMap(route));
     }
     if (!isHeard && sends.length === 0 && variables.every((_, at) => after[at] === before[at])) {
       return undefined;

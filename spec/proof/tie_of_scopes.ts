@@ -14,6 +14,7 @@ import {
 import {
   FIRST_EPOCH,
   groupOf,
+  type ProtocolStep,
   protocolStepsOf,
   type StorageSystem,
   type VolumeContext,
@@ -31,12 +32,17 @@ import {
   type VolumeSetting,
 } from "./volume_history.ts";
 
+const PROPERTY_NUMBERS = new Map(COUNTED.map((name, number) => [name, number]));
+
 /** Combines the results of the actor steps that make up one step of a scope. */
 function resultsOf(steps: readonly StepResult[]): PropertyResults {
-  const names = new Set(steps.flatMap(({ triggered }) => triggered));
+  const checks = new Array<number>(COUNTED.length).fill(0);
+  for (const { triggered } of steps) {
+    for (const name of triggered) checks[PROPERTY_NUMBERS.get(name)!] = 1;
+  }
   const { property, why } = steps.find(({ broken }) => broken)?.broken ?? {};
   return {
-    checks: COUNTED.map((name) => Number(names.has(name))),
+    checks,
     witnessed: [],
     ...property && { violation: { property: COUNTED.indexOf(property), why: why! } },
   };
@@ -80,6 +86,17 @@ function historyOf(
   return history;
 }
 
+/** The results of actors' steps under one set of decisions, by actor, state and event. */
+class ResultsOfSteps {
+  readonly #known = new Map<string, Map<LocalState, Map<string, StepResult>>>();
+
+  /** The result of a step. Calls `check` if the step is new. */
+  of({ actor, before, event }: ProtocolStep, check: () => StepResult): StepResult {
+    const byState = getOrAdd(this.#known, actor, () => new Map());
+    return getOrAdd(getOrAdd(byState, before, () => new Map()), keyOf(event), check);
+  }
+}
+
 /** One property for each rule. A property's check count is the number of steps that trigger it. */
 function ruleProperties(system: StorageSystem): Properties {
   const machines = Object.entries(system.actors).map(([actor, { id }]) => ({ actor, machine: id }));
@@ -90,7 +107,7 @@ function ruleProperties(system: StorageSystem): Properties {
   );
   const setting = writerConfig(system.bounds);
   // A step of one actor recurs in many states, and is checked once for each set of decisions.
-  const results = new WeakMap<LocalState, Map<string, StepResult>>();
+  const results = new Map<string, ResultsOfSteps>();
   return {
     always: COUNTED,
     sometimes: [],
@@ -102,15 +119,22 @@ function ruleProperties(system: StorageSystem): Properties {
       const { before, after } = transition;
       const layout = after.part("volume", layoutIn);
       const groups = layout === "{}" ? setting.groups : groupsOf(layout);
-      const decided = new Map([...readers].map(([one, read]) => [one, before.part(one, read)]));
+      const decided = new Map<string, Numbered>();
+      for (const [actor, read] of readers) decided.set(actor, before.part(actor, read));
+      const resultsSoFar = () => {
+        let key = `${layout === "{}"}`;
+        for (const { number } of decided.values()) key += ` ${number}`;
+        return getOrAdd(results, key, () => new ResultsOfSteps());
+      };
+      let known = resultsSoFar();
       return resultsOf(
         protocolStepsOf(transition).map((step) => {
-          const numbers = [...decided.values()].map(({ number }) => number);
-          const key = `${step.actor} ${keyOf(step.event)} ${layout === "{}"} ${numbers}`;
           const check = () => checkStep(historyOf(system, { ...setting, groups }, decided), step);
-          const result = getOrAdd(getOrAdd(results, step.before, () => new Map()), key, check);
-          if (readers.has(step.actor)) {
-            decided.set(step.actor, readers.get(step.actor)!(step.after));
+          const result = known.of(step, check);
+          const decisions = readers.get(step.actor)?.(step.after);
+          if (decisions !== undefined && decisions !== decided.get(step.actor)) {
+            decided.set(step.actor, decisions);
+            known = resultsSoFar();
           }
           return result;
         }),

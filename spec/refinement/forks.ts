@@ -87,7 +87,8 @@ function linesInVolume(step: ProtocolStep): TraceEvent[] {
     lastRecovery: () => undefined,
     latestBacktrack: () => undefined,
   };
-  return inVolume(volume, linesOf({ ...step, actor }, recorded));
+  const { before, after } = step;
+  return inVolume(volume, linesOf({ ...step, actor, before, after }, recorded));
 }
 
 /** The part of a summary that describes one segment of either volume. */

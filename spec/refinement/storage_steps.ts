@@ -86,9 +86,14 @@ const hasJoined = memoizeByName((segment) => ({ context }: LocalState) =>
  * a line, because a writer is deposed in the step in which its successor opens.
  */
 function withoutConstants(line: TraceEvent, { recovery, membership }: Bounds): TraceEvent {
-  const hidden = { by: true, vepoch: !recovery, mepoch: !membership };
-  const shown = Object.entries(line).filter(([field]) => !hidden[field as keyof typeof hidden]);
-  return Object.fromEntries(shown) as unknown as TraceEvent;
+  const shown: Record<string, unknown> = {};
+  for (const field in line) {
+    if (field === "by" || field === "vepoch" && !recovery || field === "mepoch" && !membership) {
+      continue;
+    }
+    shown[field] = line[field as keyof TraceEvent];
+  }
+  return shown as unknown as TraceEvent;
 }
 
 /** Adds the lines that no machine of the volume writes. */

@@ -7,11 +7,11 @@ import {
   type GlobalState,
   type IsPropertyChecked,
   type IsWitnessSought,
-  keyOf,
   memoizeRule,
   memoizeTransitionRule,
   type Properties,
   type PropertyResults,
+  ValueTable,
 } from "../../checker/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
 import type { Check } from "../monitor/invariant.ts";
@@ -122,7 +122,8 @@ function stepChecksFor(
   witnesses: readonly Witness[],
 ): (events: readonly TraceEvent[]) => StepChecks {
   const facts = new StateFacts(headerOf(system));
-  const known = new Map<string, StepChecks>();
+  const values = new ValueTable();
+  const known: StepChecks[] = [];
   const questionsAbout = (events: readonly TraceEvent[]): StepChecks => {
     const asked: InvariantCheck[] = [];
     const sought: WitnessCheck[] = [];
@@ -144,10 +145,9 @@ function stepChecksFor(
     return { checked: asked, witnesses: sought };
   };
   return (events) => {
-    const key = keyOf(events);
-    const questions = known.get(key) ?? questionsAbout(events);
-    known.set(key, questions);
-    return questions;
+    const number = values.whole(events);
+    known[number] ??= questionsAbout(events);
+    return known[number];
   };
 }
 
