@@ -45,8 +45,9 @@ export async function assertPasses(
   t: Deno.TestContext,
   subject: Subject,
   only: readonly string[],
+  options: Partial<JobOptions> = {},
 ): Promise<void> {
-  const results = await resultsOf(subject, only);
+  const results = await resultsOf(subject, only, options);
   assert(results.length > 0, "no scenario has run");
   for (const { name, store, verdict, reason, failure } of results) {
     await t.step(`${store} has no unexpected failure in the scenario ${name}`, () => {

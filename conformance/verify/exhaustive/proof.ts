@@ -100,14 +100,13 @@ Deno.test("the SMT proof of durability is not vacuous, and needs each protocol r
   );
 });
 
-Deno.test("`prove --out` proves every lemma of the durability proof, and exports each so that cvc5 proves it too", () =>
+// Z3 gets no time here, because it proves the obligations when `docs/proof.md` runs as a test.
+Deno.test("`prove --out` exports every obligation of the durability proof so that cvc5 proves it", () =>
   inTempFolder(async (folder) => {
-    const { code, out } = await runCli("prove", "--json", "--out", folder);
-    const { verdict, obligations: proved, theorems, notProved } = JSON.parse(out);
-    assertEquals([code, verdict, theorems[0].name], [0, "proved", "commit-survives-recovery"]);
-    assertGreater(notProved.length, 0);
+    const { out } = await runCli("prove", "--json", "--seconds", "0.001", "--out", folder);
+    const { obligations: tried } = JSON.parse(out);
     const files = [...Deno.readDirSync(folder)].map(({ name }) => `${folder}/${name}`);
-    assertEquals([files.length, proved.length], [obligations().length, obligations().length]);
+    assertEquals([files.length, tried.length], [obligations().length, obligations().length]);
     for (const file of files) {
       const args = ["--mbqi", "--strict-parsing", "--tlimit=120000", file];
       const { stdout } = await new Deno.Command("cvc5", { args }).output();

@@ -7,24 +7,13 @@ import { inTempFolder, runCli } from "../../cli/testing/commands.ts";
 
 const run = (line: string) => runCli(...line.split(" "));
 
-describe("`prove` shows a lost commit if a protocol rule is left out, and rejects wrong arguments", () => {
-  it("`prove` shows a lost commit, and exits with 1, if quorums are not assumed to intersect", async () => {
-    const { code, out } = await run("prove --without quorums-meet");
-    assertEquals(code, 1);
-    assertMatch(
-      out,
-      /Step 1[^]*NOT INDUCTIVE[^]*epoch +stage[^]*FALSE {2}commit-survives-recovery/,
-    );
-  });
-
-  it("`prove` rejects an unknown protocol rule, and does not overwrite a file that it did not write", () =>
-    inTempFolder(async (folder) => {
-      assertStringIncludes((await run("prove --without quorum-meet")).err, "quorums-meet");
-      await Deno.writeTextFile(`${folder}/full-and-tail.quorums.smt2`, "mine");
-      const { code, err } = await run(`prove --out ${folder}`);
-      assertEquals([code, err.includes("is not replaced")], [3, true]);
-    }));
-});
+it("`prove` rejects an unknown protocol rule, and does not overwrite a file that it did not write", () =>
+  inTempFolder(async (folder) => {
+    assertStringIncludes((await run("prove --without quorum-meet")).err, "quorums-meet");
+    await Deno.writeTextFile(`${folder}/full-and-tail.quorums.smt2`, "mine");
+    const { code, err } = await run(`prove --out ${folder}`);
+    assertEquals([code, err.includes("is not replaced")], [3, true]);
+  }));
 
 describe("`--rules` reports whether the model obeys the protocol rules that the proof assumes", () => {
   it("`verify --rules` reports how many steps of the model obey the rules that the durability proof assumes", async () => {

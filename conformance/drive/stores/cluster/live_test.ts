@@ -11,8 +11,9 @@ const SAMPLE = [
   "sync-fails-then-restart-and-power-cut",
 ];
 
+// One cluster fills two cores. Beside a second, it would spend much of its time on heartbeats.
 Deno.test("the cluster passes a sample of the scenarios, by values and by protocol", (t) =>
-  assertPasses(t, shippedStore("cluster"), SAMPLE));
+  assertPasses(t, shippedStore("cluster"), SAMPLE, { jobs: 1 }));
 
 Deno.test("the cluster's operator replaces a promoted instance that cannot reach the storage nodes", async () => {
   const schedule = "commit 1; isolate all-but-az1; crash writer; heal az3; heal writer; commit 1";
