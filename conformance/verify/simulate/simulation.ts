@@ -7,7 +7,7 @@ import { readFile } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
 import { type ChartCoverage, mergeCoverage } from "../../../checker/mod.ts";
 import { FULL } from "../../../model/simulation/mod.ts";
-import type { Invariant } from "../../../spec/mod.ts";
+import { type Invariant, Monitor } from "../../../spec/mod.ts";
 import {
   type GuardResults,
   isHosted,
@@ -18,6 +18,7 @@ import {
   shrinkPath,
   shrinkSeed,
 } from "../../../spec/simulation/mod.ts";
+import type { TraceEvent } from "../../../traces/mod.ts";
 import { resultsAsJson, UsageError } from "../../cli/command.ts";
 import { redoubt } from "../../cli/installation.ts";
 import { countOf, formatCount, type Io, shellQuoted, statusLine } from "../../cli/terminal.ts";
@@ -46,19 +47,36 @@ export function assertIsSimulated({ mutant }: RunOptions): void {
 /** The length of the run on which a user's invariant is tested before a simulation. */
 const TRIAL_STEPS = 2000;
 
+/** The trace on which a user's invariant is tested. It is simulated at its first use. */
+let trialTrace: readonly TraceEvent[] | undefined;
+
+function simulateTrial(): TraceEvent[] {
+  const events: TraceEvent[] = [];
+  const onLine = (event: TraceEvent) => events.push(event);
+  runPlan(FULL, 1, ({ path }) => path.length < TRIAL_STEPS, {
+    invariants: [],
+    rules: false,
+    onLine,
+  });
+  return events;
+}
+
+/** How often an invariant passes and fails on the trace of the trial. */
+function countsOnTrial(invariant: Invariant): number[] {
+  trialTrace ??= simulateTrial();
+  const monitor = new Monitor(watchInvariants([invariant]).invariants);
+  trialTrace.forEach((event, nth) => monitor.take({ event, line: nth + 1, text: "" }));
+  const { checks, violations } = monitor.finish()[0]!;
+  return [checks, violations];
+}
+
 /**
  * Throws a {@link UsageError} if an invariant gives different results on two equal runs. Such an
  * invariant would carry its state from one run into the next, and its failures would not replay.
  */
 export function assertRepeatable(own: readonly Invariant[]): void {
   for (const one of own) {
-    const { invariants } = watchInvariants([one]);
-    const options = { invariants, rules: false };
-    const trial = () => {
-      const outcome = runPlan(FULL, 1, ({ path }) => path.length < TRIAL_STEPS, options);
-      return [outcome.steps, outcome.checks, outcome.failure?.property];
-    };
-    if (isDeepStrictEqual(trial(), trial())) continue;
+    if (isDeepStrictEqual(countsOnTrial(one), countsOnTrial(one))) continue;
     throw new UsageError(
       `invariant ${one.id} gives different results on two equal runs. Its checks must use no ` +
         "variable that changes, no clock and no random number",
