@@ -332,41 +332,29 @@ export function memoizedActorSteps(move: Move, state: GlobalState): ActorStep[] 
     const next = table.next(local, event);
     if (next === REFUSED) continue;
     const actor = model.actors[variable]!;
-    const machine = table.id;
-    const taken = table.event(event);
     const sent = table.emitted(local, event);
+    const step = { actor, machine: table.id, event: table.event(event), sent };
     if (asked === undefined) {
       reached.set(variable, next);
-      const before = table.snapshot(local);
-      steps.push({ actor, machine, event: taken, sent, before, after: table.snapshot(next) });
-    } else steps.push(new QueryStep(actor, machine, taken, sent, state));
-    if (route && sent.length > 0) waiting.unshift(...sent.flatMap(route));
+      steps.push({ ...step, before: table.snapshot(local), after: table.snapshot(next) });
+    } else steps.push(queryStep(step, state));
+    if (route) waiting.unshift(...sent.flatMap(route));
   }
   return steps;
 }
 
 /** A step that changes nothing. Its actor's state is read only if a rule asks for it. */
-class QueryStep implements ActorStep {
-  readonly isQuery = true;
-  readonly #state: GlobalState;
-
-  constructor(
-    readonly actor: string,
-    readonly machine: string,
-    readonly event: Event,
-    readonly sent: readonly Event[],
-    state: GlobalState,
-  ) {
-    this.#state = state;
-  }
-
-  get before(): LocalState {
-    return this.#state.local(this.actor);
-  }
-
-  get after(): LocalState {
-    return this.before;
-  }
+function queryStep(step: Omit<ActorStep, "before" | "after">, state: GlobalState): ActorStep {
+  return {
+    ...step,
+    isQuery: true,
+    get before() {
+      return state.local(step.actor);
+    },
+    get after() {
+      return state.local(step.actor);
+    },
+  };
 }
 
 /**

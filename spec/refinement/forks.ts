@@ -87,8 +87,7 @@ function linesInVolume(step: ProtocolStep): TraceEvent[] {
     lastRecovery: () => undefined,
     latestBacktrack: () => undefined,
   };
-  const { before, after } = step;
-  return inVolume(volume, linesOf({ ...step, actor, before, after }, recorded));
+  return inVolume(volume, linesOf({ ...step, actor }, recorded));
 }
 
 /** The part of a summary that describes one segment of either volume. */
