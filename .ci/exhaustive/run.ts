@@ -49,6 +49,7 @@ if (Deno.build.os === "linux") {
       "test --filter Figure 3 --no-check",
       "task test",
       "task test:package",
+      "task test:pages",
       "task test:live",
       "task test:exhaustive",
     ]
