@@ -32,6 +32,7 @@ import {
   type VolumeSetting,
 } from "./volume_history.ts";
 
+/** The index of each rule among the properties, by the name of the rule. */
 const PROPERTY_NUMBERS = new Map(COUNTED.map((name, number) => [name, number]));
 
 /** Combines the results of the actor steps that make up one step of a scope. */

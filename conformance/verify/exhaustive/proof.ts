@@ -79,7 +79,7 @@ Deno.test("the SMT proof of durability is not vacuous, and needs each protocol r
     await t.step(
       `without the proof's rule ${name}, Z3 finds a run that violates a theorem`,
       async () => {
-        // Any run will do. A search for the shortest and simplest one takes five times as long.
+        // Any run will do. A search for the shortest and simplest one takes much longer.
         const { truths } = await solver.satisfy(runScript(ALL_THEOREMS.formula, MAX_STEPS, name));
         assert(truths);
         const { invariant } = runIn(truths, MAX_STEPS, name, ALL_THEOREMS);

@@ -72,6 +72,8 @@ export class Solver implements Disposable {
   /**
    * Solves a script that has only Booleans with Z3's SAT solver, which is several times as fast on
    * such a script as the solver of {@link check}.
+   *
+   * @throws {SyntaxError} If Z3 cannot parse the script.
    */
   satisfy(script: string): Promise<Assignment> {
     const z3 = this.#z3;
