@@ -7,11 +7,12 @@
 import { connect, type NatsConnection } from "@nats-io/transport-node";
 import type { ListOperation } from "../../api/adapter.ts";
 import type { Node, Reads } from "../../api/define_store.ts";
+import { readList, type StoredMessage } from "./read_list.ts";
 
-/** The parts of JetStream's answers that the client reads. `data` is in Base64. */
+/** The parts of JetStream's answers that the client reads. */
 interface Answers {
   readonly publish: { readonly seq: number };
-  readonly get: { readonly message: { readonly seq: number; readonly data: string } };
+  readonly get: { readonly message: StoredMessage };
   readonly info: { readonly cluster?: { readonly leader?: string } };
 }
 
@@ -88,18 +89,13 @@ export class Client {
     const values = JSON.stringify(kind === "append" ? [padded ?? value] : []).padEnd(MESSAGE_BYTES);
     const { seq: end } = await this.#ask<Answers["publish"]>(node, subject, values);
     if (kind === "append") return [];
-    const list: (number | string)[] = [];
-    for (let seq = 0; seq < end;) {
-      const query = JSON.stringify({ seq: seq + 1, next_by_subj: subject });
-      const { message } = await this.#ask<Answers["get"]>(
-        node,
-        `$JS.API.STREAM.MSG.GET.${STREAM}`,
-        query,
-      );
-      if (message.seq > end) throw new Error("the list was deleted during the read");
-      list.push(...JSON.parse(atob(message.data)));
-      seq = message.seq;
-    }
-    return [list];
+    return [await readList(end, (seq) => this.#firstFrom(node, subject, seq))];
+  }
+
+  /** Returns the first message of a subject at or after a sequence number. */
+  async #firstFrom(node: Node, subject: string, seq: number): Promise<StoredMessage> {
+    const query = JSON.stringify({ seq, next_by_subj: subject });
+    const request = `$JS.API.STREAM.MSG.GET.${STREAM}`;
+    return (await this.#ask<Answers["get"]>(node, request, query)).message;
   }
 }
