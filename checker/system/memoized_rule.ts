@@ -18,13 +18,19 @@ export type ReadVariable = (variable: number, part?: VariablePart) => number;
 /** The results of a rule as a tree: inner nodes read a variable, leaves hold a result. */
 export type AnswerTree<T> = AnswerBranch<T> | AnswerLeaf<T>;
 
-/** Reads a variable; each value leads to another node. */
+/**
+ * Reads a variable; each value leads to another node. Most branches only ever see one value, so the
+ * first needs no table.
+ */
 export interface AnswerBranch<T> {
   /** Which variable is read. */
   readonly variable: number;
   /** The part of the variable that is read; undefined for the whole value. */
   readonly part: VariablePart | undefined;
-  readonly next: (AnswerTree<T> | undefined)[];
+  readonly firstValue: number;
+  readonly first: AnswerTree<T>;
+  /** The nodes of all other values. */
+  others: (AnswerTree<T> | undefined)[] | undefined;
 }
 
 export interface AnswerLeaf<T> {
@@ -77,8 +83,8 @@ export class MemoizedRule<T> {
     let node = this.#root;
     while (node !== undefined) {
       if (node.variable < 0) return (node as AnswerLeaf<T>).answer;
-      const { variable, part, next } = node as AnswerBranch<T>;
-      node = next[read(variable, part)];
+      const branch = node as AnswerBranch<T>;
+      node = childOf(branch, read(branch.variable, branch.part));
     }
     return this.#learn(read);
   }
@@ -105,42 +111,51 @@ export class MemoizedRule<T> {
   }
 
   #file(readings: readonly RecordedRead[], leaf: AnswerLeaf<T>): void {
-    if (readings.length === 0) {
-      if (this.#root !== undefined) throw impureRuleError();
-      this.#root = leaf;
+    if (this.#root === undefined) {
+      this.#root = pathTo(leaf, readings);
       return;
     }
-    let branch = branchAt(this.#root, readings[0]!);
-    this.#root = branch;
-    for (let i = 1; i < readings.length; i++) {
-      const { value } = readings[i - 1]!;
-      const next = branchAt(branch.next[value], readings[i]!);
-      branch.next[value] = next;
-      branch = next;
+    let node = this.#root;
+    for (const [i, { variable, part, value }] of readings.entries()) {
+      const branch = node as AnswerBranch<T>;
+      if (branch.variable !== variable || branch.part !== part) break;
+      const child = childOf(branch, value);
+      if (child === undefined) {
+        branch.others ??= [];
+        branch.others[value] = pathTo(leaf, readings.slice(i + 1));
+        return;
+      }
+      node = child;
     }
-    const { value } = readings.at(-1)!;
-    if (branch.next[value] !== undefined) throw impureRuleError();
-    branch.next[value] = leaf;
+    throw impureRuleError();
   }
 }
 
 /** The next node for a state vector. */
 export function nextAnswerTree<T>(
-  { variable, part, next }: AnswerBranch<T>,
+  branch: AnswerBranch<T>,
   vector: Int32Array,
 ): AnswerTree<T> | undefined {
-  return next[part === undefined ? vector[variable]! : part.of(vector[variable]!)];
+  const { variable, part } = branch;
+  return childOf(branch, part === undefined ? vector[variable]! : part.of(vector[variable]!));
 }
 
-function branchAt<T>(
-  node: AnswerTree<T> | undefined,
-  { variable, part }: RecordedRead,
-): AnswerBranch<T> {
-  if (node === undefined) return { variable, part, next: [] };
-  if (node.variable !== variable || (node as AnswerBranch<T>).part !== part) {
-    throw impureRuleError();
-  }
-  return node as AnswerBranch<T>;
+function childOf<T>(branch: AnswerBranch<T>, value: number): AnswerTree<T> | undefined {
+  return value === branch.firstValue ? branch.first : branch.others?.[value];
+}
+
+/** A tree with one path, on which the readings lead to the leaf. */
+function pathTo<T>(leaf: AnswerLeaf<T>, readings: readonly RecordedRead[]): AnswerTree<T> {
+  return readings.reduceRight<AnswerTree<T>>(
+    (first, { variable, part, value }) => ({
+      variable,
+      part,
+      firstValue: value,
+      first,
+      others: undefined,
+    }),
+    leaf,
+  );
 }
 
 function impureRuleError(): ModelError {

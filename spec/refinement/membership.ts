@@ -23,6 +23,7 @@ import {
   type StorageSystem,
 } from "../../model/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
+import { memoizeByIdentity } from "../monitor/collections.ts";
 import { instanceNameOf } from "./cluster.ts";
 import { currentWriter } from "./finished_recoveries.ts";
 
@@ -42,11 +43,7 @@ export function currentGroup({ locations }: StorageSystem, state: GlobalState): 
 export function layoutEvents(system: StorageSystem, state: GlobalState): TraceEvent[] {
   const pg = changingGroup(system);
   if (pg === undefined || !state.part("volume", isAvailable)) return [];
-  const placement = placementOf(system.locations);
-  const ofGroup = state.part("membership", epochsPart).flatMap(([mepoch, config]): TraceEvent[] => [
-    { kind: "membership-epoch", pg, mepoch },
-    { kind: "group", pg, ...groupFor(config, placement) },
-  ]);
+  const ofGroup = state.part("membership", epochEventsOf(system));
   const segments = system.locations.filter((site) => site.pg === pg).map(({ segment }) => segment);
   const firstStores = segments.flatMap((seg): TraceEvent[] => {
     const lsn = state.part(seg, storedInFirstEpoch);
@@ -111,8 +108,17 @@ const storedInFirstEpoch = ({ context }: { readonly context: SegmentContext }) =
   return scl > NO_LSN ? scl : held[0];
 };
 const configurationPart = ({ context }: MembershipState) => context.configuration;
-const epochsPart = ({ context: { past, epoch, configuration } }: MembershipState) =>
-  [...past.map((one, nth) => [FIRST_EPOCH + nth, one] as const), [epoch, configuration]] as const;
+const epochEventsOf = memoizeByIdentity((system: StorageSystem) => {
+  const pg = changingGroup(system)!;
+  const eventsOf = (mepoch: Epoch, config: MembershipContext["configuration"]): TraceEvent[] => [
+    { kind: "membership-epoch", pg, mepoch },
+    { kind: "group", pg, ...groupFor(config, placementOf(system.locations)) },
+  ];
+  return ({ context: { past, epoch, configuration } }: MembershipState) => [
+    ...past.flatMap((one, nth) => eventsOf(FIRST_EPOCH + nth, one)),
+    ...eventsOf(epoch, configuration),
+  ];
+});
 const isAvailable = (volume: LocalState): boolean => volume.matches("available");
 /** The membership epoch of a segment. A discarded segment loses its epoch with its disk. */
 const memberEpochPart = (state: LocalState): Epoch =>

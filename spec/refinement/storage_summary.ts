@@ -25,7 +25,7 @@ import {
   type VolumeContext,
 } from "../../model/mod.ts";
 import type { EventOf, TraceEvent } from "../../traces/mod.ts";
-import { getOrAdd } from "../monitor/collections.ts";
+import { memoizeByIdentity } from "../monitor/collections.ts";
 import {
   clusterInstanceEvents,
   endpointEvents,
@@ -94,12 +94,6 @@ export function storageSummary(system: StorageSystem, state: GlobalState): Summa
     availability: (_key, _volume, { event }) =>
       event.kind === "scl" ? [] : availabilitySummary(system, state),
   };
-}
-
-/** Memoizes a function of immutable values by object identity. */
-function memoizeByIdentity<K extends object, V>(compute: (key: K) => V): (key: K) => V {
-  const known = new WeakMap<K, V>();
-  return (key) => getOrAdd(known, key, () => compute(key));
 }
 
 const NO_RECORDS: readonly RedoRecord[] = [];
