@@ -7,7 +7,7 @@
 import { connect, type NatsConnection } from "@nats-io/transport-node";
 import type { ListOperation } from "../../api/adapter.ts";
 import type { Node, Reads } from "../../api/define_store.ts";
-import { readList, type StoredMessage } from "./read_list.ts";
+import { type StoredMessage, valuesUpTo } from "./subject.ts";
 
 /** The parts of JetStream's answers that the client reads. */
 interface Answers {
@@ -89,7 +89,7 @@ export class Client {
     const values = JSON.stringify(kind === "append" ? [padded ?? value] : []).padEnd(MESSAGE_BYTES);
     const { seq: end } = await this.#ask<Answers["publish"]>(node, subject, values);
     if (kind === "append") return [];
-    return [await readList(end, (seq) => this.#firstFrom(node, subject, seq))];
+    return [await valuesUpTo(end, (seq) => this.#firstFrom(node, subject, seq))];
   }
 
   /** Returns the first message of a subject at or after a sequence number. */

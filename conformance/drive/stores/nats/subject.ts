@@ -16,7 +16,7 @@ export interface StoredMessage {
  * @param firstFrom Returns the subject's first message at or after a sequence number.
  * @throws If a purge has removed messages meanwhile, since the values may then have a gap.
  */
-export async function readList(
+export async function valuesUpTo(
   end: number,
   firstFrom: (seq: number) => Promise<StoredMessage>,
 ): Promise<(number | string)[]> {

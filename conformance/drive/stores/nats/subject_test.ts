@@ -1,5 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
-import { readList } from "./read_list.ts";
+import { valuesUpTo } from "./subject.ts";
 
 /** Two appends, the empty message that a read has published, and a later append. */
 const MESSAGES = [[2, [32]], [5, [63]], [7, []], [9, [70]]] as const;
@@ -15,18 +15,18 @@ function purgedAfter(answers: number, keptFrom: number) {
 }
 
 Deno.test("a read from NATS returns the values before its own message", async () => {
-  assertEquals(await readList(END, purgedAfter(Infinity, END)), [32, 63]);
-  assertEquals(await readList(END, purgedAfter(0, END)), []);
+  assertEquals(await valuesUpTo(END, purgedAfter(Infinity, END)), [32, 63]);
+  assertEquals(await valuesUpTo(END, purgedAfter(0, END)), []);
 });
 
 Deno.test("a read from NATS fails if a purge comes between two of its requests", async () => {
   for (const keptFrom of [END, END + 1]) {
-    const read = () => readList(END, purgedAfter(1, keptFrom));
+    const read = () => valuesUpTo(END, purgedAfter(1, keptFrom));
     await assertRejects(read, Error, "deleted during the read");
   }
 });
 
 Deno.test("a read from NATS fails if a purge has removed its own message", async () => {
-  const read = () => readList(END, purgedAfter(0, END + 1));
+  const read = () => valuesUpTo(END, purgedAfter(0, END + 1));
   await assertRejects(read, Error, "deleted during the read");
 });
