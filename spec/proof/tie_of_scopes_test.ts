@@ -5,7 +5,7 @@ import { mutantNamed } from "../mutants/catalogue.ts";
 import { tieOfScope } from "./tie_of_scopes.ts";
 
 Deno.test("the proof's rules give a step the same results, whichever runs they have checked before", () => {
-  // With this mutant, one step of an actor obeys or breaks a rule by what other actors have decided.
+  // With this mutant, whether an actor's step breaks a rule depends on what other actors have decided.
   const tie = () => tieOfScope("recovery", mutantNamed("annulled-up-to-what-was-seen"));
   const all = () => true;
   const { system, properties: used } = tie();

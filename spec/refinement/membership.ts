@@ -108,6 +108,7 @@ const storedInFirstEpoch = ({ context }: { readonly context: SegmentContext }) =
   return scl > NO_LSN ? scl : held[0];
 };
 const configurationPart = ({ context }: MembershipState) => context.configuration;
+/** The `membership-epoch` and `group` events of each epoch so far. Built once for each state. */
 const epochEventsOf = memoizeByIdentity((system: StorageSystem) => {
   const pg = changingGroup(system)!;
   const eventsOf = (mepoch: Epoch, config: MembershipContext["configuration"]): TraceEvent[] => [
