@@ -141,6 +141,14 @@ it("`check`, `cluster`, `demo`, `drive` and their processes load no neighbour an
   assert(chainsTo(unneeded, "spec/verification.ts", ["static"]).length > 0);
 });
 
+it("a storage node and an instance of the cluster load no checker and no simulator", () => {
+  const unneeded = /^(checker|model\/simulation)\//;
+  for (const name of ["node", "storage_node", "postgres_instance"]) {
+    assertEquals(chainsTo(unneeded, `conformance/cluster/${name}.ts`, ["static"]), []);
+  }
+  assert(chainsTo(unneeded, "conformance/cluster/control/operator.ts", ["static"]).length > 0);
+});
+
 describe("a command fetches only the packages that it needs", () => {
   const LARGE = /^(@duckdb|z3-solver|esbuild|elkjs|playwright|axe-core)/;
 

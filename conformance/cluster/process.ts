@@ -5,19 +5,13 @@
  * @module
  */
 import { readFileSync } from "node:fs";
-import { createServer } from "node:net";
 import process from "node:process";
-import { type ControlSettings, startControlPlane } from "./control/operator.ts";
+import type { ControlSettings } from "./control/operator.ts";
 import { CLUSTER_LIMITS } from "./directory.ts";
 import { isDamage, isFull } from "./disk/database.ts";
 import type { HostOptions, HostRules } from "./host/host.ts";
-import { startInstance } from "./instance/instance.ts";
 import type { Endpoint } from "./net/network.ts";
-import { listen, REAL_PLATFORM } from "./platform/real.ts";
-import { servePostgres } from "./postgres/server.ts";
-import { warmUp } from "./sql/engine.ts";
-import { InstancePool } from "./sql/instance.ts";
-import { startStorageNode } from "./storage_node.ts";
+import { REAL_PLATFORM } from "./platform/real.ts";
 
 /** The kind of a process, with the settings of that kind. */
 export type ProcessRole =
@@ -41,12 +35,25 @@ export type ProcessTask =
 /** How often a process with a full disk tries again. Unit: milliseconds. */
 const RETRY_MS = 50;
 
-/** Runs the process that the program's argument describes. Without an argument, does nothing. */
+/** A process loads only the modules of its own role, because it starts again after every crash. */
+const LOAD_ROLE = {
+  storage: async () => (await import("./storage_node.ts")).startStorageNode,
+  instance: async () => (await import("./postgres_instance.ts")).startPostgresInstance,
+  control: async () => (await import("./control/operator.ts")).startControlPlane,
+};
+
+/**
+ * Runs the process that the program's argument describes. Without an argument, only loads the modules
+ * of all roles.
+ */
 export async function runProcess(
   rulesOf: (task: ProcessTask) => HostRules,
 ): Promise<void> {
   const [, , argument] = process.argv;
-  if (argument === undefined) return;
+  if (argument === undefined) {
+    for (const load of Object.values(LOAD_ROLE)) await load();
+    return;
+  }
   const task: ProcessTask = JSON.parse(argument);
   const warn = (line: string) => process.stderr.write(`${line}\n`);
   const fail = (error: unknown): never => {
@@ -71,23 +78,19 @@ export async function runProcess(
       fail,
       waitForSpace,
     };
-    if (options.role === "storage") await startStorageNode(options, warn);
-    if (options.role === "instance") await startPostgresInstance(options, options.sql);
-    if (options.role === "control") await startControlPlane(options, options);
+    if (options.role === "storage") {
+      const startStorageNode = await LOAD_ROLE.storage();
+      await startStorageNode(options, warn);
+    } else if (options.role === "instance") {
+      const startPostgresInstance = await LOAD_ROLE.instance();
+      await startPostgresInstance(options, options.sql);
+    } else {
+      const startControlPlane = await LOAD_ROLE.control();
+      await startControlPlane(options, options);
+    }
   } catch (error) {
     fail(error);
   }
-}
-
-/** Starts an instance that speaks PostgreSQL's protocol at an endpoint. */
-async function startPostgresInstance(options: HostOptions, at: Endpoint): Promise<void> {
-  await warmUp(new InstancePool(options.platform.clock));
-  await startInstance(options, (open) => {
-    const server = createServer((socket) =>
-      servePostgres(socket, { password: options.secret, open })
-    );
-    return listen(server, at);
-  });
 }
 
 function reasonOf(error: unknown): string {

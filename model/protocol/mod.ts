@@ -1,6 +1,6 @@
 /**
- * The protocol alone, as a host needs it: the machines, their addresses and their terms. A process
- * of the real cluster imports this file, and so loads no search and no simulator.
+ * The protocol alone, as a host needs it: the machines, their addresses and their terms. A storage
+ * node or an instance of the real cluster imports this file, and so loads no checker and no simulator.
  *
  * @module
  */

@@ -45,7 +45,6 @@ import { SHRINK_SECONDS, type SuiteOptions } from "./suite.ts";
 import { FILE_SYSTEMS, type FileSystem } from "../testbed/disk.ts";
 import { addressOf } from "../../explorer/address.ts";
 import { type PageContent, recordings, writePage } from "../../explorer/write.ts";
-import { toJunit } from "../../check/report/junit.ts";
 import {
   readable,
   reportingBeside,
@@ -520,6 +519,7 @@ async function printReport(
   const isBrief = hasRun && !(verbose || only || replay || soak);
   if (junit !== undefined) {
     const cases = scenarioCasesOf(report, { allowUnknown, replayOf }, interruption?.message);
+    const { toJunit } = await import("../../check/report/junit.ts");
     await writeOutput(junit, "JUnit report", toJunit([cases]), io);
   }
   if (json) io.out(resultsAsJson(report));

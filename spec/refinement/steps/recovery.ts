@@ -4,8 +4,8 @@
  * @module
  */
 import type { LocalState } from "../../../checker/mod.ts";
-import { FIRST_EPOCH, type RecoveryContext } from "../../../model/basics.ts";
-import { hasField, type VolumeContext } from "../../../model/mod.ts";
+import { FIRST_EPOCH, hasField, type RecoveryContext } from "../../../model/basics.ts";
+import type { VolumeContext } from "../../../model/mod.ts";
 import type { TraceEvent } from "../../../traces/mod.ts";
 import type { RecordedVolume, Step } from "./step.ts";
 

@@ -5,6 +5,7 @@
  */
 import {
   FIRST_EPOCH,
+  hasField,
   type Message,
   NO_LSN,
   pageLsn,
@@ -15,7 +16,6 @@ import {
 } from "../../../model/basics.ts";
 import type { EventOf, TraceEvent } from "../../../traces/mod.ts";
 import type { RecordedVolume, Step } from "./step.ts";
-import { hasField } from "../../../model/mod.ts";
 
 export function writerLines(
   { actor, event, old, now, sent }: Step<WriterContext>,
