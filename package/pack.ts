@@ -116,7 +116,7 @@ run(Deno.execPath(), ["pack", "--allow-dirty", "--output", archive]);
 run("tar", ["-xzf", archive], temporary.path);
 // `deno pack` emits `any` for the event types, which are inferred from tables, so tsc emits them.
 run("npx", [
-  ...["--yes", "--package", "typescript@5.9.3", "tsc", "--noCheck"],
+  ...["--yes", "--package", "typescript@7.1.2", "tsc", "--noCheck"],
   ...["traces/vocabulary.ts", "traces/neighbour_events.ts"],
   ...["--declaration", "--emitDeclarationOnly", "--outDir", join(folder, "traces")],
 ]);

@@ -10,7 +10,7 @@ import { temporaryFolder } from "../../conformance/cli/file_system.ts";
 import manifest from "../../deno.json" with { type: "json" };
 
 /** The test project's dependencies. Its XState is deliberately older than the package's. */
-const TOOLS = "xstate@5.19.4 typescript@5.9.3 vitest@5.1.2";
+const TOOLS = "xstate@5.19.4 typescript@7.1.2 vitest@5.1.2";
 const INSTALLED = `node_modules/${manifest.name}`;
 const NPX = "npx redoubt";
 const DENO_RUN = `deno run -A npm:${manifest.name}`;

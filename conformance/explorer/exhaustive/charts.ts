@@ -83,7 +83,7 @@ async function mermaidParser(): Promise<(text: string) => Promise<Diagram>> {
     folder,
     "--ignore-scripts",
     "--no-audit",
-    "@mermaid-js/tiny@11.17.2",
+    "@mermaid-js/tiny@12.4.0",
   ]);
   const code = await Deno.readTextFile(
     `${folder}/node_modules/@mermaid-js/tiny/dist/mermaid.tiny.js`,
