@@ -1,5 +1,5 @@
 /** Drives a live etcd on the testbed. Needs etcd and root, so only `deno task test:live` runs it. */
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import { testbedCommand } from "../../suite/launch.ts";
 import { until } from "../../testbed/system.ts";
 import { assertCaught, assertPasses } from "../../testing/adapters.ts";
@@ -52,6 +52,23 @@ Deno.test("a failover of etcd goes to the third member if the chosen one is kill
   await bed.ask("crash", { node });
   await until("another writer", async () => await writer() !== old);
   assertEquals(await writer(), third);
+});
+
+Deno.test("a repair of etcd stops waiting for a member that is killed, and the next repair succeeds", async () => {
+  await using bed = await openProbe(await testbedCommand(shippedStore("etcd")), ["intercept-call"]);
+  const { node: writer } = await bed.ask("writer", { volume: "v1" });
+  const node = writer === "n3" ? "n2" : "n3";
+  await bed.ask("wipe", { node });
+  // A member whose sync is held cannot catch up, and so the repair cannot end before the kill.
+  const call = { name: "sync", path: "member/wal/*.wal", number: 1 } as const;
+  const held = bed.ask("intercept-call", { node, call });
+  const repair = bed.connection.call("restart", { node });
+  await held;
+  await bed.ask("crash", { node });
+  // The node "is down" if the kill comes before the testbed has seen its server listen.
+  assertMatch(`${(await repair).error}`, /^n\d (has stopped|is down)/);
+  await bed.ask("release", {});
+  await bed.ask("restart", { node });
 });
 
 Deno.test("etcd with --unsafe-no-fsync loses its commits or its members in a power cut", () =>
