@@ -1,4 +1,4 @@
-import { assertEquals, assertStringIncludes } from "@std/assert";
+import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { inTempFolder } from "../../conformance/cli/testing/commands.ts";
 
 // Runs `.ci/run` with stub programs, to test that it counts correctly and reports every failure.
@@ -32,6 +32,14 @@ function assertEnds(broken: string, how: string, lastLine: string, shown = ""): 
 if (Deno.build.os === "linux") {
   Deno.test("the CI script reports the total number of passed tests over all its test commands", async () => {
     await assertEnds("nothing", "", "35 passed, 0 failed");
+  });
+
+  Deno.test("the CI script runs the exhaustive tests at the lowest priority, in a session of their own", async () => {
+    // The sixth field is the session, whose id is that of its first process.
+    const how =
+      `echo "priority $(nice), led by $(cat /proc/$(cut -d' ' -f6 /proc/$$/stat)/cmdline)"`;
+    const out = await assertEnds("task test:exhaustive", how, "30 passed, 1 failed");
+    assertMatch(out, /priority 19, led by timeout.*test:exhaustive/);
   });
 
   Deno.test("the CI script repeats the title and the error of a failed test at the end of its log", async () => {
