@@ -10,6 +10,9 @@ case "$(basename "$0") $*" in
   *"task test"* | *" --no-check") echo "ok | 2 passed (3 steps) | 0 failed (1s)" ;;
 esac`;
 
+/** A stub of `nice -n N`, which puts N into `$NICENESS`. In CI these tests have priority 19 anyway. */
+const NICE = '#!/bin/sh\nexport NICENESS=$2; shift 2; exec "$@"';
+
 /** Runs the script, asserts its last line and a part of its output, and returns the output. */
 function assertEnds(broken: string, how: string, lastLine: string, shown = ""): Promise<string> {
   return inTempFolder(async (folder) => {
@@ -19,7 +22,13 @@ function assertEnds(broken: string, how: string, lastLine: string, shown = ""): 
     for (const name of ["npx", "apt-get", "micromamba", "parallel", "actionlint"]) {
       await Deno.writeTextFile(`${folder}/${name}`, STAND_IN, { mode: 0o755 });
     }
-    const env = { PATH: `${folder}:${Deno.env.get("PATH")}`, BROKEN: broken, HOW: how };
+    await Deno.writeTextFile(`${folder}/nice`, NICE, { mode: 0o755 });
+    const env = {
+      PATH: `${folder}:${Deno.env.get("PATH")}`,
+      BROKEN: broken,
+      HOW: how,
+      NICENESS: "",
+    };
     const { code, stdout } = await new Deno.Command(`${folder}/.ci/run`, { env }).output();
     const out = new TextDecoder().decode(stdout);
     assertEquals(out.trimEnd().split("\n").at(-1), lastLine, out);
@@ -35,9 +44,9 @@ if (Deno.build.os === "linux") {
   });
 
   Deno.test("the CI script runs the exhaustive tests at the lowest priority, in a session of their own", async () => {
-    // The sixth field is the session, whose id is that of its first process.
+    // The sixth field of /proc/PID/stat is the session's id, which is the pid of its leader.
     const how =
-      `echo "priority $(nice), led by $(cat /proc/$(cut -d' ' -f6 /proc/$$/stat)/cmdline)"`;
+      `echo "priority $NICENESS, led by $(cat /proc/$(cut -d' ' -f6 /proc/$$/stat)/cmdline)"`;
     const out = await assertEnds("task test:exhaustive", how, "30 passed, 1 failed");
     assertMatch(out, /priority 19, led by timeout.*test:exhaustive/);
   });
