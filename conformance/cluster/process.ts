@@ -44,7 +44,7 @@ const LOAD_ROLE = {
 
 /**
  * Runs the process that the program's argument describes. Without an argument, only loads the modules
- * of all roles.
+ * of all roles, which fills the runtime's caches.
  */
 export async function runProcess(
   rulesOf: (task: ProcessTask) => HostRules,
