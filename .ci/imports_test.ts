@@ -149,6 +149,14 @@ it("a storage node and an instance of the cluster load no checker and no simulat
   assert(chainsTo(unneeded, "conformance/cluster/control/operator.ts", ["static"]).length > 0);
 });
 
+it("the schedules of `drive` import nothing of the testbed", () => {
+  const ofSchedules = files.map(({ path }) => path)
+    .filter((path) => path.startsWith("conformance/drive/schedule/") && !isTest(path));
+  const testbed = /^conformance\/drive\/testbed\//;
+  assert(ofSchedules.length > 0);
+  assertEquals(ofSchedules.flatMap((path) => chainsTo(testbed, path, EVERY_LOADING)), []);
+});
+
 describe("a command fetches only the packages that it needs", () => {
   const LARGE = /^(@duckdb|z3-solver|esbuild|elkjs|playwright|axe-core)/;
 

@@ -6,10 +6,10 @@
  */
 import { inspect } from "node:util";
 import { sleep } from "../../cli/processes.ts";
-import { callFaultNamed, HOLD } from "../testbed/gate/faults.ts";
+import { callFaultNamed, HOLD } from "../faults/of_calls.ts";
 import type { Gate } from "../testbed/gate/gate.ts";
 import { Trap } from "../testbed/gate/trap.ts";
-import { requestFaultNamed } from "../testbed/faults/of_requests.ts";
+import { requestFaultNamed } from "../faults/of_requests.ts";
 import type { ObjectStorage } from "../testbed/s3/storage.ts";
 import {
   type Adapter,
@@ -22,10 +22,9 @@ import {
 } from "../api/adapter.ts";
 import { presentSlot } from "./batch.ts";
 import { type Beginning, TestbedCluster } from "./cluster.ts";
-import { crash } from "../testbed/faults/crash.ts";
+import { crash, type Fault, FAULTS, requestOf } from "../faults/of_nodes.ts";
 import { assertForgets, assertReconnects, assertSilent, type ProbeSite } from "./probes.ts";
 import { withTimeout } from "./timeout.ts";
-import { type Fault, FAULTS, requestOf } from "../testbed/faults/mod.ts";
 import { FIRST_CONNECTION } from "../embedded/calls.ts";
 import { declareFaults } from "./declare_faults.ts";
 import { jobsFor, memoryFor } from "./resources.ts";

@@ -11,8 +11,8 @@ import {
   type Variant,
 } from "../api/adapter.ts";
 import { watched } from "../api/variants_read.ts";
-import type { Fault, FaultTarget } from "../testbed/faults/fault.ts";
-import { FAULTS, requestOf } from "../testbed/faults/mod.ts";
+import { type Fault, FAULTS, requestOf } from "../faults/of_nodes.ts";
+import { type FaultTarget, injectorOf } from "../testbed/injectors.ts";
 import { DISK_GIB, type DiskKind } from "../testbed/disk.ts";
 import type { Gate } from "../testbed/gate/gate.ts";
 import { TEMPLATE } from "../testbed/machine.ts";
@@ -225,7 +225,8 @@ export class TestbedCluster implements Cluster {
   /** Prepares the nodes for the faults of the run, once the store is ready. */
   async prepareFaults(): Promise<void> {
     for (const fault of this.#faults) {
-      await Promise.all(this.nodes.map((node) => fault.prepare?.(this.#asVictim(node))));
+      const { prepare } = injectorOf(fault);
+      await Promise.all(this.nodes.map((node) => prepare?.(this.#asVictim(node))));
     }
   }
 

@@ -4,7 +4,7 @@
  * @module
  */
 import { SEVERAL_NODES } from "../api/adapter.ts";
-import { type Fault, FAULTS, requestOf } from "../testbed/faults/mod.ts";
+import { type Fault, FAULTS, requestOf } from "../faults/of_nodes.ts";
 import { whyNoGate } from "../testbed/gate/gate.ts";
 import { missingFeatures, type TestbedOptions } from "../testbed/testbed.ts";
 

@@ -4,7 +4,8 @@
  * @module
  */
 import { kills } from "../../../spec/history/effects.ts";
-import type { Fault, FaultTarget } from "../testbed/faults/fault.ts";
+import type { Fault } from "../faults/of_nodes.ts";
+import { type FaultTarget, injectorOf } from "../testbed/injectors.ts";
 import { SerialQueue } from "../protocol/serial_queue.ts";
 
 /** The faults that a node has, and what they have left for the store to do. */
@@ -52,7 +53,7 @@ export class NodeFaults {
       killing,
       this.#turns.take(async () => {
         await killing;
-        await fault.inject(target, fields);
+        await injectorOf(fault).inject?.(target, fields);
       }),
     ]);
   }
@@ -62,7 +63,7 @@ export class NodeFaults {
     const faults = new Set(this.#present);
     await this.#turns.take(async () => {
       if (faults.size > 0) target.note("end of the fault");
-      for (const { fault } of faults) await fault.heal?.(target);
+      for (const { fault } of faults) await injectorOf(fault).heal?.(target);
       await restartIfStopped(target);
       this.#present = this.#present.filter((one) => !faults.has(one));
     });

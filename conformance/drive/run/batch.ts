@@ -8,7 +8,7 @@ import type { AdapterConnection } from "../protocol/connection.ts";
 import type { Plan } from "../schedule/plan.ts";
 import { beginsPart, isInsideOperation } from "../schedule/points.ts";
 import { faultsIn, needsGate, type Schedule } from "../schedule/step.ts";
-import { crash } from "../testbed/faults/crash.ts";
+import { crash } from "../faults/of_nodes.ts";
 import type { Run, RunOptions } from "./run.ts";
 import { withSlowStart } from "./slow_start.ts";
 

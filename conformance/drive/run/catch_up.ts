@@ -6,7 +6,7 @@
  */
 import type { CallPoint } from "../api/adapter.ts";
 import type { Injection } from "../schedule/step.ts";
-import { HOLD } from "../testbed/gate/faults.ts";
+import { HOLD } from "../faults/of_calls.ts";
 import { sendInBulk } from "./bulk.ts";
 import { awaitCommits } from "./commits.ts";
 import { impossible, type Miss, unsupported } from "./miss.ts";

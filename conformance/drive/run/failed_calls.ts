@@ -6,7 +6,7 @@
 import type { FileCall, Reply } from "../api/adapter.ts";
 import { NO_ANSWER } from "../host/timeout.ts";
 import type { CallingStep, FailedCall, Watch } from "../schedule/step.ts";
-import { crash } from "../testbed/faults/crash.ts";
+import { crash } from "../faults/of_nodes.ts";
 import { awaitCatchUp } from "./catch_up.ts";
 import { type Miss, unsupported } from "./miss.ts";
 import type { SingleAttempts } from "./single_attempts.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { crash } from "../testbed/faults/crash.ts";
+import { crash } from "../faults/of_nodes.ts";
 import type { Interception } from "../schedule/step.ts";
 import { type Miss, unsupported } from "./miss.ts";
 import type { SingleAttempts } from "./single_attempts.ts";

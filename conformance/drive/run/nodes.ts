@@ -4,9 +4,7 @@
  * @module
  */
 import { FIRST_VOLUME, type Health, kills, losesData } from "../../../spec/history/mod.ts";
-import { crash } from "../testbed/faults/crash.ts";
-import { type Fault, faultNamed, requestOf } from "../testbed/faults/mod.ts";
-import { wipe } from "../testbed/faults/wipe.ts";
+import { crash, type Fault, faultNamed, fieldsOf, requestOf, wipe } from "../faults/of_nodes.ts";
 import type { Reply } from "../api/adapter.ts";
 import { NodeLayout, type NodeSet } from "../schedule/node_sets.ts";
 import { admits } from "../schedule/state.ts";
@@ -174,7 +172,7 @@ export class Nodes {
   async #inject(fault: Fault, nodes: readonly string[]): Promise<Miss | undefined> {
     const others = this.layout.all.filter((node) => !nodes.includes(node));
     const seed = this.#seed + this.#session.clients.history.length;
-    const details = fault.fieldsFor?.({ others, seed });
+    const details = fieldsOf(fault, others, seed);
     const { effect, effectOnWriter } = fault;
     const writer = effectOnWriter && await this.writer();
     const effectOn = (node: string) =>

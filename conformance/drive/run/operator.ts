@@ -4,7 +4,7 @@
  * @module
  */
 import { BYSTANDER, FIRST_VOLUME } from "../../../spec/history/mod.ts";
-import { crash } from "../testbed/faults/crash.ts";
+import { crash } from "../faults/of_nodes.ts";
 import type { ListOperation } from "../api/adapter.ts";
 import type { Plan } from "../schedule/plan.ts";
 import type {

@@ -5,7 +5,7 @@
  * @module
  */
 import type { Overlap } from "../schedule/step.ts";
-import { HOLD } from "../testbed/gate/faults.ts";
+import { HOLD } from "../faults/of_calls.ts";
 import { type Miss, unsupported } from "./miss.ts";
 import type { SingleAttempts } from "./single_attempts.ts";
 

@@ -9,7 +9,7 @@ import { dirname, join } from "node:path";
 import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
 import { HistoryCheck } from "../../check/check_history.ts";
 import { type FileReport, type InvariantReport, violatedIn } from "../../check/report/report.ts";
-import { requestOf } from "../testbed/faults/mod.ts";
+import { requestOf } from "../faults/of_nodes.ts";
 import { AdapterError, type BucketReport, type NodeReport } from "../api/adapter.ts";
 import type { NodeLayout } from "../schedule/node_sets.ts";
 import type { Plan } from "../schedule/plan.ts";

@@ -6,7 +6,7 @@
 import { isWrite, REMEDIES, type Scalar } from "../../../spec/history/mod.ts";
 import { countOf, printable } from "../../cli/terminal.ts";
 import type { NodeReport } from "../api/adapter.ts";
-import { slowSync } from "../testbed/faults/slow_sync.ts";
+import { slowSync } from "../faults/of_nodes.ts";
 import type { Journal } from "./journal.ts";
 
 /** The commits that were acknowledged in a part of a run. */

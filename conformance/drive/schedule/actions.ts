@@ -4,9 +4,9 @@
  *
  * @module
  */
-import { FAULTS, requestOf } from "../testbed/faults/mod.ts";
-import { CALL_FAULTS } from "../testbed/gate/faults.ts";
-import { REQUEST_FAULTS } from "../testbed/faults/of_requests.ts";
+import { FAULTS, requestOf } from "../faults/of_nodes.ts";
+import { CALL_FAULTS } from "../faults/of_calls.ts";
+import { REQUEST_FAULTS } from "../faults/of_requests.ts";
 import type { Store } from "../api/adapter.ts";
 
 /** A fault, or an operation that must do no harm. */

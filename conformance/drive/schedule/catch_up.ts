@@ -4,7 +4,7 @@
  * @module
  */
 import type { Store } from "../api/adapter.ts";
-import { faultNamed } from "../testbed/faults/mod.ts";
+import { faultNamed } from "../faults/of_nodes.ts";
 import { nthNode } from "./node_sets.ts";
 import type { Plan } from "./plan.ts";
 import { inTurns, rotated, sampleOf, samplesOfLike, splitAtWatch } from "./points.ts";

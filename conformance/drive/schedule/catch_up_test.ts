@@ -8,7 +8,7 @@ import { NO_KNOWN_WRITER } from "../run/slowdown.ts";
 import { runScenarios } from "../suite/jobs.ts";
 import { driveReport } from "../suite/report/report.ts";
 import { verdictOf } from "../suite/verdict.ts";
-import { SYNC_DELAY } from "../testbed/faults/slow_sync.ts";
+import { SYNC_DELAY } from "../faults/of_nodes.ts";
 import { type LogBug, logStore } from "../testing/log_stores.ts";
 import { declarationsOf, resultOf, resultOfSchedule, runOf, runOfPlan } from "../testing/stores.ts";
 import { selectScenarios } from "./select.ts";

@@ -6,7 +6,7 @@
  * @module
  */
 import type { FileCall, Store } from "../api/adapter.ts";
-import { CALL_FAULTS, type CallFault } from "../testbed/gate/faults.ts";
+import { CALL_FAULTS, type CallFault } from "../faults/of_calls.ts";
 import type { Plan } from "./plan.ts";
 import { inTurns, rotated, sampleOf, samplesOfLike, splitAtWatch, whyNoWatch } from "./points.ts";
 import type { Mechanism, Scenario, Watched } from "./scenario.ts";

@@ -7,10 +7,9 @@
 import { readFile } from "node:fs/promises";
 import { unknownName, UsageError } from "../../cli/command.ts";
 import { readable } from "../../cli/files.ts";
-import { crash } from "../testbed/faults/crash.ts";
-import { FAULTS } from "../testbed/faults/mod.ts";
-import { CALL_FAULTS } from "../testbed/gate/faults.ts";
-import { REQUEST_FAULTS } from "../testbed/faults/of_requests.ts";
+import { crash, FAULTS } from "../faults/of_nodes.ts";
+import { CALL_FAULTS } from "../faults/of_calls.ts";
+import { REQUEST_FAULTS } from "../faults/of_requests.ts";
 import type { KnownFailure, Store } from "../api/adapter.ts";
 import type { Plan } from "./plan.ts";
 import { actionOf, hasKinds, isCompound, partsOf, type Schedule, type Step } from "./step.ts";

@@ -5,7 +5,7 @@
  * @module
  */
 import { Random } from "../../../checker/mod.ts";
-import { DRAWN_FAULTS, type Fault } from "../testbed/faults/mod.ts";
+import { DRAWN_FAULTS, type Fault } from "../faults/of_nodes.ts";
 import type { Store } from "../api/adapter.ts";
 import {
   hasVirtualTime,

@@ -5,7 +5,7 @@
  * @module
  */
 import type { CallPoint, Store } from "../api/adapter.ts";
-import { isSameCall } from "../testbed/gate/faults.ts";
+import { isSameCall } from "../faults/of_calls.ts";
 import type { Plan } from "./plan.ts";
 import { inTurns, rotated, sampleOf, samplesOfLike, splitAtWatch, whyNoWatch } from "./points.ts";
 import type { Mechanism, Scenario, Watched } from "./scenario.ts";

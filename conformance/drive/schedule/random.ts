@@ -6,7 +6,7 @@
  */
 import { crc32 } from "node:zlib";
 import { Random } from "../../../checker/mod.ts";
-import { DRAWN_FAULTS } from "../testbed/faults/mod.ts";
+import { DRAWN_FAULTS } from "../faults/of_nodes.ts";
 import type { Store } from "../api/adapter.ts";
 import * as templates from "./templates.ts";
 import { drawValues, pick, type StepTemplate } from "./templates.ts";

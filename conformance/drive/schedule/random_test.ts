@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertNotEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { diskStore, resultOf, rulesOf, runOfPlan } from "../testing/stores.ts";
-import { DRAWN_FAULTS } from "../testbed/faults/mod.ts";
+import { DRAWN_FAULTS } from "../faults/of_nodes.ts";
 import { type Hello, NEEDS_ROOT } from "../api/adapter.ts";
 import { Suite, type SuiteOptions } from "../suite/suite.ts";
 import { NodeLayout } from "./node_sets.ts";

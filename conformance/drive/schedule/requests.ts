@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { REQUEST_FAULTS, type RequestFault } from "../testbed/faults/of_requests.ts";
+import { REQUEST_FAULTS, type RequestFault } from "../faults/of_requests.ts";
 import type { Store } from "../api/adapter.ts";
 import type { Plan } from "./plan.ts";
 import type { Mechanism, Scenario } from "./scenario.ts";

@@ -5,7 +5,7 @@
  * @module
  */
 import { Random } from "../../../checker/mod.ts";
-import { FAULTS } from "../testbed/faults/mod.ts";
+import { FAULTS } from "../faults/of_nodes.ts";
 import type { Store } from "../api/adapter.ts";
 import { chainOf } from "./known_failures.ts";
 import { NodeLayout, nodeSetText } from "./node_sets.ts";

@@ -5,7 +5,7 @@
  * @module
  */
 import { FIRST_VOLUME, Health, losesData } from "../../../spec/history/mod.ts";
-import type { Fault } from "../testbed/faults/mod.ts";
+import type { Fault } from "../faults/of_nodes.ts";
 import type { Store } from "../api/adapter.ts";
 import { NodeLayout, type NodeSet } from "./node_sets.ts";
 import { type Injection, partsOf, type Step, type VolumeOperation } from "./step.ts";

@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { Health } from "../../../spec/history/mod.ts";
 import { declarationsOf, diskStore } from "../testing/stores.ts";
-import { faultNamed, FAULTS } from "../testbed/faults/mod.ts";
+import { faultNamed, FAULTS } from "../faults/of_nodes.ts";
 import { stepText } from "./step.ts";
 import { parseSchedule } from "./step_grammar.ts";
 import { admits, ScheduleState } from "./state.ts";

@@ -4,10 +4,9 @@
  *
  * @module
  */
-import { crash } from "../testbed/faults/crash.ts";
-import type { Fault } from "../testbed/faults/mod.ts";
-import type { CallFault } from "../testbed/gate/faults.ts";
-import type { RequestFault } from "../testbed/faults/of_requests.ts";
+import { crash, type Fault } from "../faults/of_nodes.ts";
+import type { CallFault } from "../faults/of_calls.ts";
+import type { RequestFault } from "../faults/of_requests.ts";
 import type { CallPoint } from "../api/adapter.ts";
 import { type NodeSet, nodeSetText } from "./node_sets.ts";
 

@@ -4,9 +4,9 @@
  * @module
  */
 import { grammar, type Node, type Semantics } from "ohm-js";
-import { faultNamed, FAULTS } from "../testbed/faults/mod.ts";
-import { CALL_FAULTS, callFaultNamed } from "../testbed/gate/faults.ts";
-import { REQUEST_FAULTS, requestFaultNamed } from "../testbed/faults/of_requests.ts";
+import { faultNamed, FAULTS } from "../faults/of_nodes.ts";
+import { CALL_FAULTS, callFaultNamed } from "../faults/of_calls.ts";
+import { REQUEST_FAULTS, requestFaultNamed } from "../faults/of_requests.ts";
 import type { Schedule, Step } from "./step.ts";
 
 /** A longer name comes first, because a parsing expression takes the first alternative that fits. */

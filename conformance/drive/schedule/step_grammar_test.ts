@@ -1,8 +1,8 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import fc from "fast-check";
-import { faultNamed, FAULTS } from "../testbed/faults/mod.ts";
-import { CALL_FAULTS } from "../testbed/gate/faults.ts";
+import { faultNamed, FAULTS } from "../faults/of_nodes.ts";
+import { CALL_FAULTS } from "../faults/of_calls.ts";
 import { type Step, stepText } from "./step.ts";
 import { parseSchedule, parseStep } from "./step_grammar.ts";
 

@@ -4,9 +4,9 @@
  * @module
  */
 import { Health, losesData } from "../../../spec/history/mod.ts";
-import { type Fault, faultNamed, requestOf } from "../testbed/faults/mod.ts";
-import { callFaultNamed } from "../testbed/gate/faults.ts";
-import { requestFaultNamed } from "../testbed/faults/of_requests.ts";
+import { type Fault, faultNamed, requestOf } from "../faults/of_nodes.ts";
+import { callFaultNamed } from "../faults/of_calls.ts";
+import { requestFaultNamed } from "../faults/of_requests.ts";
 import { SEVERAL_NODES, type Store } from "../api/adapter.ts";
 import { NodeLayout, type NodeSet } from "./node_sets.ts";
 import type { Plan } from "./plan.ts";
@@ -49,11 +49,19 @@ export function whyNoGateAlone(store: Store): string | undefined {
   return whyNoRequest(GATE, store) ?? (isAlone ? undefined : SEVERAL_NODES);
 }
 
+function whyUnclaimed({ claim }: Fault, { survivesPowerCuts, tolerates }: Store) {
+  const isClaimed = {
+    "power cuts": survivesPowerCuts,
+    "a disk with older contents": (tolerates.reverted ?? "none") !== "none",
+  };
+  return claim && !isClaimed[claim] ? `the store does not claim to survive ${claim}` : undefined;
+}
+
 /** Why a store cannot have a fault or take an operation at all, if it cannot. */
 export function whyUnavailable(action: string, store: Store): string | undefined {
   const fault = faultNamed(action);
   if (fault !== undefined) {
-    return fault.whyUnclaimed?.(store) ?? whyNoRequest(requestOf(fault), store) ??
+    return whyUnclaimed(fault, store) ?? whyNoRequest(requestOf(fault), store) ??
       (fault.spares && store.nodes.length <= fault.spares ? TOO_FEW_NODES : undefined);
   }
   if (requestFaultNamed(action) !== undefined) return whyNoRequest("intercept", store);

@@ -5,7 +5,7 @@
  */
 import { losesData } from "../../../spec/history/mod.ts";
 import type { Random } from "../../../checker/mod.ts";
-import { DRAWN_FAULTS, type Fault } from "../testbed/faults/mod.ts";
+import { DRAWN_FAULTS, type Fault } from "../faults/of_nodes.ts";
 import { nodeSetText } from "./node_sets.ts";
 import type { ScheduleState } from "./state.ts";
 

@@ -7,7 +7,7 @@
  */
 import type { HistoryEvent } from "../../../spec/history/mod.ts";
 import { type FileReport, violatedIn } from "../../check/report/report.ts";
-import { faultNamed, requestOf } from "../testbed/faults/mod.ts";
+import { faultNamed, requestOf } from "../faults/of_nodes.ts";
 import type { KnownFailure } from "../api/adapter.ts";
 import {
   type FailureKind,

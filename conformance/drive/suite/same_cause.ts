@@ -4,7 +4,7 @@
  * @module
  */
 import { kindOf } from "../schedule/known_failures.ts";
-import { faultNamed } from "../testbed/faults/mod.ts";
+import { faultNamed } from "../faults/of_nodes.ts";
 import type { Failure, ScenarioResult } from "./result.ts";
 
 /** The faults and operations that a failure may need. A crash state needs only those at its crash. */

@@ -12,7 +12,7 @@ import { NO_OVERLAP } from "../run/overlaps.ts";
 import type { Run } from "../run/run.ts";
 import { isReadAfterReturn, NOT_READ } from "../run/returns.ts";
 import { hasMetNoSync, NO_KNOWN_WRITER, NO_SYNC, slowdownIn } from "../run/slowdown.ts";
-import { slowSync } from "../testbed/faults/slow_sync.ts";
+import { slowSync } from "../faults/of_nodes.ts";
 import { type FailureKind, hasChain, kindOf } from "../schedule/known_failures.ts";
 import { hasMechanism, type Mechanism, MECHANISMS, type Scenario } from "../schedule/scenario.ts";
 import { isInsideOperation } from "../schedule/points.ts";

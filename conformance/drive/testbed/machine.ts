@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { Feature } from "../faults/of_nodes.ts";
 import type { ChildProcess } from "node:child_process";
 import {
   chmodSync,
@@ -36,9 +37,6 @@ const MAX_KEPT = 2 ** 27;
 
 /** The largest contents that are copied after every power cut. Unit: bytes. */
 const MAX_AFTER_CUT = 2 ** 22;
-
-/** What a fault may need of a machine: a network of its own, a kind of disk, or a gate. */
-export type Feature = "network" | "loop" | "strict" | "gate";
 
 /** The parts of a machine. */
 export interface MachineParts {

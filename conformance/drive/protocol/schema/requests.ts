@@ -5,9 +5,9 @@
  */
 import * as z from "zod";
 import { kills } from "../../../../spec/history/effects.ts";
-import { type Fault, FAULTS, requestOf } from "../../testbed/faults/mod.ts";
-import { CALL_FAULTS, HOLD } from "../../testbed/gate/faults.ts";
-import { REQUEST_FAULTS } from "../../testbed/faults/of_requests.ts";
+import { type Fault, FAULTS, requestOf } from "../../faults/of_nodes.ts";
+import { CALL_FAULTS, HOLD } from "../../faults/of_calls.ts";
+import { REQUEST_FAULTS } from "../../faults/of_requests.ts";
 import { nameSchema } from "./parts.ts";
 import { callPointSchema } from "./reply.ts";
 
@@ -272,9 +272,18 @@ const ABOUT_THE_RUN: RequestKinds = {
   },
 };
 
+const OF_PARTITIONS = {
+  peers: z.array(z.string()).describe("The nodes whose packets are dropped."),
+  direction: z.enum(["in", "out", "both"]).describe(
+    "The packets to drop: those from the peers (`in`), to them (`out`), or `both`.",
+  ),
+};
+
+const OF_DAMAGE = { seed: z.int().describe("Decides which file is damaged, and how.") };
+
 /** Describes the request that one or several faults share. */
 function faultRequest(faults: readonly Fault[]): RequestKind {
-  const { summary, effect, precededBy, fields } = faults[0]!;
+  const { summary, effect, precededBy, drops } = faults[0]!;
   const titles = [...new Set(faults.map(({ title }) => title))].join(", ");
   const needs: string[] = [];
   if (effect !== "none") needs.push(kills(effect) ? "restart" : "heal");
@@ -283,7 +292,7 @@ function faultRequest(faults: readonly Fault[]): RequestKind {
   if (precededBy !== undefined) needs.push(requestOf(precededBy));
   return {
     summary: `A fault of a node: ${titles}.${faults.length === 1 ? ` ${summary}` : ""}`,
-    fields: { node, ...fields?.(z) },
+    fields: { node, ...drops && OF_PARTITIONS, ...effect === "damage" && OF_DAMAGE },
     needs,
   };
 }

@@ -7,7 +7,7 @@ import { countOf, printable, type Row } from "../../../cli/terminal.ts";
 import { type CallHit, callText } from "../../run/failed_calls.ts";
 import { type CallingStep, type FailedCall, type Overlap, stepText } from "../../schedule/step.ts";
 import { parseStep } from "../../schedule/step_grammar.ts";
-import { callFaultNamed } from "../../testbed/gate/faults.ts";
+import { callFaultNamed } from "../../faults/of_calls.ts";
 import type { Failure, ScenarioResult } from "../result.ts";
 
 const REACTIONS: Readonly<Record<CallHit["reaction"], string>> = {

@@ -22,7 +22,7 @@ import {
   violationInTrace,
   violationLines,
 } from "../../../check/report/violation.ts";
-import { REQUEST_FAULTS, requestFaultNamed } from "../../testbed/faults/of_requests.ts";
+import { REQUEST_FAULTS, requestFaultNamed } from "../../faults/of_requests.ts";
 import type { ChangedFile, NodeReport } from "../../api/adapter.ts";
 import type { CrashStates, Failure, ScenarioResult } from "../result.ts";
 import { DISKS } from "../../run/folder.ts";
@@ -33,7 +33,7 @@ import { parseStep } from "../../schedule/step_grammar.ts";
 import { variantText } from "../../schedule/variants.ts";
 import { causeRows } from "./crash_states.ts";
 import { failedCallRows, failedCallText, FIX_OF_RACES, overlapText } from "./failed_calls.ts";
-import { faultNamed } from "../../testbed/faults/mod.ts";
+import { faultNamed } from "../../faults/of_nodes.ts";
 
 /** The most steps that a failure shows. Its folder has all. */
 const STEPS_SHOWN = 80;

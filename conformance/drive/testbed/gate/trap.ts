@@ -9,7 +9,7 @@
 import { existsSync } from "node:fs";
 import { constants } from "node:os";
 import type { CallPoint, FileCall, Reply } from "../../api/adapter.ts";
-import { type CallFault, HOLD, isSameCall } from "./faults.ts";
+import { type CallFault, HOLD, isSameCall } from "../../faults/of_calls.ts";
 import type { Gatekeeper } from "./gate.ts";
 import type { WaitingCall } from "./waiting_call.ts";
 

@@ -17,7 +17,7 @@ import {
 } from "node:http";
 import type { AddressInfo } from "node:net";
 import { buffer } from "node:stream/consumers";
-import type { RequestClass, RequestFault } from "../faults/of_requests.ts";
+import type { RequestClass, RequestFault } from "../../faults/of_requests.ts";
 
 /** A write to a bucket, or a read that a fault has met. `status` is the server's answer, once it has one. */
 export interface LoggedWrite {

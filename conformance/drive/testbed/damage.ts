@@ -1,29 +1,11 @@
 /**
- * A damaged file.
+ * Damages one file of a node.
  *
  * @module
  */
 import { readFileSync, writeFileSync } from "node:fs";
-import { seededRandom } from "../../../cli/random.ts";
-import { filesOf } from "../files.ts";
-import type { Fault } from "./fault.ts";
-
-export const damage: Fault<{ readonly seed: number }> = {
-  name: "damage",
-  title: "damaged file",
-  summary: "It is killed, and one of its files has a bit flipped or its tail cut off.",
-  group: "damaged-files",
-  effect: "damage",
-  follows: ["death"],
-  isOnDisk: true,
-  fields: (z) => ({ seed: z.int().describe("Decides which file is damaged, and how.") }),
-  fieldsFor: ({ seed }) => ({ seed }),
-  inject({ machine, note }, { seed }) {
-    const done = damageFile(machine.disk.dir, machine.began, seed);
-    if (done === undefined) throw new Error("the node has written no file");
-    note(done);
-  },
-};
+import { seededRandom } from "../../cli/random.ts";
+import { filesOf } from "./files.ts";
 
 /**
  * Flips a bit in one file below `dir`, or cuts off its tail, and syncs the file. Returns what was

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { it } from "@std/testing/bdd";
-import { inTempFolder } from "../../../cli/testing/commands.ts";
+import { inTempFolder } from "../../cli/testing/commands.ts";
 import { damageFile } from "./damage.ts";
 
 it("the file-corruption fault flips one bit or truncates the file, within the part that holds data", () =>

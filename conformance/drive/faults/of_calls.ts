@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { CallPoint, FileCall } from "../../api/adapter.ts";
+import type { CallPoint, FileCall } from "../api/adapter.ts";
 
 /** A kind of fault that meets one call. */
 export interface CallFault {
