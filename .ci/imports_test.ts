@@ -157,6 +157,17 @@ it("the schedules of `drive` import nothing of the testbed", () => {
   assertEquals(ofSchedules.flatMap((path) => chainsTo(testbed, path, EVERY_LOADING)), []);
 });
 
+it("the product imports nothing from the folder of stores", () => {
+  const stores = /^conformance\/drive\/stores\//;
+  const product = files.map(({ path }) => path)
+    .filter((path) => /^(conformance|package)\//.test(path) && !isTest(path) && !stores.test(path));
+  assert(product.length > 0);
+  const imports = product.flatMap((path) =>
+    importsByFile.get(path)!.filter(({ to }) => stores.test(to)).map(({ to }) => `${path} > ${to}`)
+  );
+  assertEquals(imports, []);
+});
+
 describe("a command fetches only the packages that it needs", () => {
   const LARGE = /^(@duckdb|z3-solver|esbuild|elkjs|playwright|axe-core)/;
 

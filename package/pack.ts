@@ -16,7 +16,7 @@ import { commands } from "../conformance/cli.ts";
 import { bundledParts } from "../conformance/explorer/bundle.ts";
 import { temporaryFolder } from "../conformance/cli/file_system.ts";
 import { PROGRAMS } from "../conformance/cli/programs.ts";
-import { STORE_BUNDLES } from "../conformance/drive/stores/mod.ts";
+import { STORE_BUNDLES } from "../conformance/drive/suite/shipped_stores.ts";
 import manifest from "../deno.json" with { type: "json" };
 import importMap from "../import_map.json" with { type: "json" };
 

@@ -2,9 +2,9 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { inTempFolder, runCli } from "../../cli/testing/commands.ts";
 import { resultsOf } from "../testing/adapters.ts";
-import { shippedStore } from "../stores/mod.ts";
+import { shippedStore } from "../suite/shipped_stores.ts";
 import type { StoreSource } from "../host/task.ts";
-import { sourceOf } from "../stores/import_store.ts";
+import { sourceOf } from "../api/import_store.ts";
 
 const storeIn = (path: string) => sourceOf(new URL(path, import.meta.url));
 

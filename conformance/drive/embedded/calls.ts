@@ -7,7 +7,7 @@
 import type { Requests, Variant } from "../api/adapter.ts";
 import type { Bucket, Node, Reads } from "../api/define_store.ts";
 import type { VolumeVerb } from "../api/kinds.ts";
-import type { StoreModule } from "../stores/import_store.ts";
+import type { StoreModule } from "../api/import_store.ts";
 
 type Name = "transact" | "maintain" | VolumeVerb;
 

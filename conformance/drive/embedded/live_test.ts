@@ -5,7 +5,7 @@ import { fileURLToPath } from "node:url";
 import { runToEnd } from "../../cli/processes.ts";
 import { inTempFolder } from "../../cli/testing/commands.ts";
 import { assertCaught, assertPasses } from "../testing/adapters.ts";
-import { sourceOf } from "../stores/import_store.ts";
+import { sourceOf } from "../api/import_store.ts";
 import { testbedCommand } from "../suite/launch.ts";
 import { AdapterError } from "../api/adapter.ts";
 import { openProbe } from "../testing/open_probe.ts";

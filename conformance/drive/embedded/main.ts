@@ -6,7 +6,7 @@
  * @module
  */
 import type { EmbedTask } from "./calls.ts";
-import { importStore } from "../stores/import_store.ts";
+import { importStore } from "../api/import_store.ts";
 import { serveEmbedded } from "./serve.ts";
 import { messageWithCauses } from "../protocol/errors.ts";
 import { IS_GATED } from "../testbed/gate/words.ts";

@@ -9,7 +9,7 @@ import { randomUUID } from "node:crypto";
 import process from "node:process";
 import { stripVTControlCharacters } from "node:util";
 import type { HostTask, StoreSource } from "./task.ts";
-import { importStore, type StoreModule } from "../stores/import_store.ts";
+import { importStore, type StoreModule } from "../api/import_store.ts";
 import { serveAdapter } from "../protocol/serve.ts";
 import { testbedAdapter } from "./adapter.ts";
 import { asServer } from "./as_server.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { StoreModule } from "../stores/import_store.ts";
+import type { StoreModule } from "../api/import_store.ts";
 import type { Command } from "../api/define_store.ts";
 import type { TestbedOptions } from "../testbed/testbed.ts";
 

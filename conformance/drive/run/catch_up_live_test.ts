@@ -1,7 +1,7 @@
 /** Tests members that catch up, and slow disks, on real processes. Needs root and etcd. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { sourceOf } from "../stores/import_store.ts";
-import { shippedStore } from "../stores/mod.ts";
+import { sourceOf } from "../api/import_store.ts";
+import { shippedStore } from "../suite/shipped_stores.ts";
 import { resultOnTestbed, resultsOf } from "../testing/adapters.ts";
 import { NOT_READ } from "./returns.ts";
 

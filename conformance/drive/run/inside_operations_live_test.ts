@@ -1,7 +1,7 @@
 /** Puts failed calls and other operations inside those of real processes. Needs root. */
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
-import { sourceOf } from "../stores/import_store.ts";
-import { shippedStore } from "../stores/mod.ts";
+import { sourceOf } from "../api/import_store.ts";
+import { shippedStore } from "../suite/shipped_stores.ts";
 import { causeText } from "../suite/report/failure.ts";
 import { assertCaught, assertPasses, resultOnTestbed, resultsOf } from "../testing/adapters.ts";
 

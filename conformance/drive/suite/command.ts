@@ -19,8 +19,8 @@ import {
 } from "../../cli/command.ts";
 import { redoubt, shipped } from "../../cli/installation.ts";
 import { type Io, pageFor, shellQuoted } from "../../cli/terminal.ts";
-import { type StoreModule, storesIn } from "../stores/import_store.ts";
-import { SHIPPED_STORES, shippedStore } from "../stores/mod.ts";
+import { type StoreModule, storesIn } from "../api/import_store.ts";
+import { importModel, SHIPPED_STORES, shippedStore } from "./shipped_stores.ts";
 import type { StoreSource } from "../host/task.ts";
 import { runScenarios } from "./jobs.ts";
 import { printedProgress } from "./report/progress.ts";
@@ -206,17 +206,9 @@ const options = {
   campaign: { type: "boolean", summary: "Gives each shard all scenarios and a seed of its own" },
 } as const satisfies Options;
 
-/** What `drive` takes by name. */
-const ADAPTERS = {
-  model: {
-    summary: "The reference cluster in one process, in virtual time; needs nothing installed",
-  },
-  ...SHIPPED_STORES,
-};
-
 const names: NamedArguments = {
   title: "Adapters",
-  rows: Object.entries(ADAPTERS).map(([name, { summary }]) => [name, summary]),
+  rows: Object.entries(SHIPPED_STORES).map(([name, { summary }]) => [name, summary]),
   more: `Your own store: ${shipped("docs/test_your_store.md")}`,
 };
 
@@ -372,7 +364,7 @@ async function chosenAdapter(
     return { open: () => Promise.resolve(program), args: [...flags, "--", ...program] };
   }
   if (name === undefined || stray !== undefined || program.length > 0) {
-    const shipping = Object.keys(ADAPTERS).join(", ");
+    const shipping = Object.keys(SHIPPED_STORES).join(", ");
     throw new UsageError(`name one store (${shipping}, or your file), or a program after --`);
   }
   if (isFile) {
@@ -381,8 +373,8 @@ async function chosenAdapter(
     const source = { url: pathToFileURL(path).href, ...variant && { name: variant } };
     return { open: () => Promise.resolve(source), source, path, args: [...flags, name] };
   }
-  if (!Object.hasOwn(ADAPTERS, name)) {
-    const { message } = unknownName("adapter", name, Object.keys(ADAPTERS));
+  if (!Object.hasOwn(SHIPPED_STORES, name)) {
+    const { message } = unknownName("adapter", name, Object.keys(SHIPPED_STORES));
     throw new UsageError(
       `${message}\n  for your own store, name its file, or put its adapter after --`,
     );
@@ -402,7 +394,7 @@ async function namedAdapter(
 ): Promise<Omit<Chosen, "args"> & { readonly settings: readonly string[] }> {
   if (name === "model") {
     const { CLUSTER_MUTANTS } = await import("../../cluster/mutants.ts");
-    const { MODEL_DEFAULTS, open } = await import("../stores/model/mod.ts");
+    const { MODEL_DEFAULTS, open } = await importModel();
     return {
       open: () => Promise.resolve(open({ mutant: setting })),
       defaults: MODEL_DEFAULTS,

@@ -7,7 +7,7 @@
 import { writeFile } from "node:fs/promises";
 import { join, relative } from "node:path";
 import type { Store } from "../api/adapter.ts";
-import type { StoreModule } from "../stores/import_store.ts";
+import type { StoreModule } from "../api/import_store.ts";
 import { REPORT_FILE } from "./report/failure.ts";
 import { type ReportContext, reportMarkdown } from "./report/markdown.ts";
 import type { ScenarioResult } from "./result.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { whyNodeIsTooOld } from "../../cli/node_version.ts";
-import { sourceOf } from "../stores/import_store.ts";
+import { sourceOf } from "../api/import_store.ts";
 import { type Adapter, AdapterError, type KnownFailure, type Variant } from "../api/adapter.ts";
 import type { ScenarioResult } from "./result.ts";
 

@@ -3,7 +3,7 @@ import { assert, assertEquals, assertMatch, assertNotEquals, assertRejects } fro
 import { chmodSync, existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import { emptyTempFolder } from "../../cli/testing/commands.ts";
-import { sourceOf } from "../stores/import_store.ts";
+import { sourceOf } from "../api/import_store.ts";
 import { testbedCommand } from "../suite/launch.ts";
 import { AdapterError } from "../api/adapter.ts";
 import { openProbe } from "../testing/open_probe.ts";

@@ -6,7 +6,7 @@ import { ROOT } from "../../cli/installation.ts";
 import { runToEnd } from "../../cli/processes.ts";
 import { resultsOf } from "../testing/adapters.ts";
 import { emptyTempFolder, inTempFolder, leftovers, runCli } from "../../cli/testing/commands.ts";
-import { sourceOf } from "../stores/import_store.ts";
+import { sourceOf } from "../api/import_store.ts";
 import { testbedCommand } from "../suite/launch.ts";
 import { AdapterError } from "../api/adapter.ts";
 import { scenarioSteps } from "../suite/test_store.ts";

@@ -1,7 +1,7 @@
 /** Drives the reference cluster on the testbed. Needs root, so only `deno task test:live` runs it. */
 import { assertEquals } from "@std/assert";
 import { assertCaught, assertPasses, resultOnTestbed } from "../../testing/adapters.ts";
-import { shippedStore } from "../mod.ts";
+import { shippedStore } from "../../suite/shipped_stores.ts";
 
 /** These have all five mechanisms, a repair, and the hardest faults of disks. */
 const SAMPLE = [

@@ -4,7 +4,7 @@ import { testbedCommand } from "../../suite/launch.ts";
 import { until } from "../../testbed/system.ts";
 import { assertCaught, assertPasses } from "../../testing/adapters.ts";
 import { openProbe } from "../../testing/open_probe.ts";
-import { shippedStore } from "../mod.ts";
+import { shippedStore } from "../../suite/shipped_stores.ts";
 
 /** These send every request, and inject every fault that is on by default. */
 const SAMPLE = [

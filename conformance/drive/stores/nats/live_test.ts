@@ -1,6 +1,6 @@
 /** Drives NATS on the testbed. Needs nats-server and root, so only `deno task test:live` runs it. */
 import { assertCaught, assertPasses } from "../../testing/adapters.ts";
-import { shippedStore } from "../mod.ts";
+import { shippedStore } from "../../suite/shipped_stores.ts";
 
 /** A NATS election takes several seconds, so only a few scenarios run. */
 const SCENARIOS = ["power-cut-under-load", "power-cut-after-failover", "writer-crashes"];

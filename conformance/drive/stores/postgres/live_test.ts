@@ -4,7 +4,7 @@
  */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { assertCaught, assertPasses, resultOnTestbed } from "../../testing/adapters.ts";
-import { shippedStore } from "../mod.ts";
+import { shippedStore } from "../../suite/shipped_stores.ts";
 import { inTempFolder } from "../../../cli/testing/commands.ts";
 import { UNSAFE_POSTGRES } from "./mod.ts";
 

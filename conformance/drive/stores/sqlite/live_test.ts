@@ -1,7 +1,7 @@
 /** Drives SQLite on the testbed. Needs root, so only `deno task test:live` runs it. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { assertPasses, resultsOf } from "../../testing/adapters.ts";
-import { shippedStore } from "../mod.ts";
+import { shippedStore } from "../../suite/shipped_stores.ts";
 
 const SQLITE = shippedStore("sqlite");
 

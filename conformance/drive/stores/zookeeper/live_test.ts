@@ -2,7 +2,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { violatedIn } from "../../../check/report/report.ts";
 import { resultOnTestbed } from "../../testing/adapters.ts";
-import { sourceOf } from "../import_store.ts";
+import { sourceOf } from "../../api/import_store.ts";
 
 const SCHEDULE = "commit 10; cut-power all; heal all; commit 2";
 

@@ -18,7 +18,7 @@ import { DISKS } from "../../run/folder.ts";
 import { HISTORY_FILE } from "../../run/run.ts";
 import { Values } from "../../run/workload/values.ts";
 import { kindOf } from "../../schedule/known_failures.ts";
-import type { StoreModule } from "../../stores/import_store.ts";
+import type { StoreModule } from "../../api/import_store.ts";
 import { faultNamed } from "../../faults/of_nodes.ts";
 import { callFaultNamed } from "../../faults/of_calls.ts";
 import { causeText, harmOf, lossText, SCRIPT_FOLDER } from "../report/failure.ts";

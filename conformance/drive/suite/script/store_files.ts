@@ -7,7 +7,7 @@ import { mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join, relative, resolve, sep } from "node:path";
 import { fileURLToPath } from "node:url";
 import { ROOT } from "../../../cli/installation.ts";
-import type { StoreModule } from "../../stores/import_store.ts";
+import type { StoreModule } from "../../api/import_store.ts";
 
 /** A quoted path that is relative, or the name of Redoubt's module for stores. */
 const REFERENCE = /(?<=["'])(?:\.\.?\/[^"'\n]+|(?:npm:|jsr:)?@redoubt\/redoubt[^"'\n]*)(?=["'])/g;

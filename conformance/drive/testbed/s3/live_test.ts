@@ -4,7 +4,7 @@ import { fileURLToPath } from "node:url";
 import { assertCaught, resultOnTestbed, resultsOf } from "../../testing/adapters.ts";
 import { inTempFolder, runCli } from "../../../cli/testing/commands.ts";
 import { REQUEST_FAULTS } from "../../faults/of_requests.ts";
-import { sourceOf } from "../../stores/import_store.ts";
+import { sourceOf } from "../../api/import_store.ts";
 import { AdapterError } from "../../api/adapter.ts";
 
 const storeNamed = (name: string) =>

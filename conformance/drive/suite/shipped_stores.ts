@@ -1,15 +1,17 @@
 /**
- * The stores that ship, by name. Each is an ordinary store's file, which `drive NAME` finds here.
- * The other stores in this folder are examples: they are not published, and `drive` takes their paths.
+ * The stores that ship, by name. `drive NAME` finds the file of each here, and loads it by its URL.
+ * The other stores in `../stores/` are examples: they are not published, and `drive` takes their paths.
  *
  * @module
  */
 import { ROOT } from "../../cli/installation.ts";
-import type { StoreModule } from "./import_store.ts";
+import type { Adapter } from "../api/adapter.ts";
+import { importByUrl, type StoreModule } from "../api/import_store.ts";
+import type { SuiteOptions } from "./suite.ts";
 
 interface ShippedStore {
   readonly summary: string;
-  /** The file whose default export is the store, and whose other stores are its misconfigurations. */
+  /** The file that exports the store, and its misconfigurations. */
   readonly file: string;
   /** The file of the store's mutants, if it has any. They are slow to load. */
   readonly mutants?: string;
@@ -17,6 +19,10 @@ interface ShippedStore {
 
 /** The stores that ship. `deno.json` lists their folders as published. */
 export const SHIPPED_STORES: Readonly<Record<string, ShippedStore>> = {
+  model: {
+    summary: "The reference cluster in one process, in virtual time; needs nothing installed",
+    file: "model/mod.ts",
+  },
   sqlite: {
     summary: "An embedded SQLite in WAL mode, with backups; needs nothing installed",
     file: "sqlite/mod.ts",
@@ -53,4 +59,15 @@ export function shippedStore(store: string, name?: string): StoreModule {
   const isBundled = import.meta.url.endsWith(".js");
   const { href } = new URL(isBundled ? `dist/${bundleOf(file)}.js` : pathOf(file), ROOT);
   return { url: href, ...name !== undefined && { name } };
+}
+
+/** What the model's file exports. The model runs in the process of `drive`, without a testbed. */
+interface ModelModule {
+  readonly open: (options: { readonly mutant?: string | undefined }) => Adapter;
+  readonly MODEL_DEFAULTS: Pick<SuiteOptions, "damageFiles" | "workload">;
+}
+
+/** Imports the model's file from this installation. */
+export function importModel(): Promise<ModelModule> {
+  return importByUrl<ModelModule>(shippedStore("model").url);
 }

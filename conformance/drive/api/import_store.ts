@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { isStoreDefinition, type StoreDefinition } from "../api/define_store.ts";
+import { isStoreDefinition, type StoreDefinition } from "./define_store.ts";
 
 /** A store's file, and the name of one of the stores that the file exports. */
 export interface StoreModule {
@@ -27,7 +27,7 @@ const READ_AS_COMMONJS = /Cannot use import statement|Unexpected token 'export'/
  */
 export async function storesIn(url: string): Promise<ReadonlyMap<string, StoreDefinition>> {
   const stores = new Map<string, StoreDefinition>();
-  for (const [name, value] of Object.entries(await importFile(url))) {
+  for (const [name, value] of Object.entries(await importByUrl(url))) {
     const isGroup = !isStoreDefinition(value) && value?.constructor === Object;
     for (const [key, one] of Object.entries(isGroup ? value : { [name]: value })) {
       if (isStoreDefinition(one)) stores.set(key, one);
@@ -52,7 +52,10 @@ export async function importStore(source: StoreModule): Promise<StoreDefinition>
   throw new Error(`name one of the stores that it exports, as FILE#NAME: ${names.join(", ")}`);
 }
 
-async function importFile(url: string): Promise<Record<string, unknown>> {
+/** Imports a module by its `file:` or `https:` URL. */
+export async function importByUrl<Exports = Record<string, unknown>>(
+  url: string,
+): Promise<Exports> {
   try {
     // A literal prefix tells `deno publish` that these imports need no import map.
     const place = url.slice(url.indexOf("//") + 2);
