@@ -157,6 +157,15 @@ it("the schedules of `drive` import nothing of the testbed", () => {
   assertEquals(ofSchedules.flatMap((path) => chainsTo(testbed, path, EVERY_LOADING)), []);
 });
 
+it("the real cluster imports nothing from the simulator, directly or through other modules", () => {
+  const simulator = /^model\/simulation\//;
+  const cluster = files.filter(({ path }) =>
+    path.startsWith("conformance/cluster/") && !isTest(path)
+  );
+  assert(cluster.length > 0);
+  assertEquals(cluster.flatMap(({ path }) => chainsTo(simulator, path, EVERY_LOADING)), []);
+});
+
 it("the product imports nothing from the folder of stores", () => {
   const stores = /^conformance\/drive\/stores\//;
   const product = files.map(({ path }) => path)

@@ -5,7 +5,7 @@ import type { MembershipEvent, RecoveryEvent } from "./messages.ts";
 import { recovery } from "./recovery.ts";
 import type { RecoveryContext } from "./recovery_state.ts";
 import type { RecoveryAnswer, SegmentReport } from "./segment_state.ts";
-import { placementFor } from "../simulation/nodes.ts";
+import { placementFor } from "../hosting/nodes.ts";
 import type { SegmentSet } from "./terms.ts";
 import { play } from "../search/testing/machines.ts";
 import { EIGHT_SEGMENTS } from "../search/testing/small_volumes.ts";

@@ -11,7 +11,7 @@ import type { Machine } from "../../checker/mod.ts";
 import { clone } from "../protocol/clone.ts";
 import type { Priority } from "../protocol/failover_candidates.ts";
 import { layers } from "../protocol/layers.ts";
-import { groupOf, type VolumeLayout } from "../protocol/layout.ts";
+import { type VolumeLayout } from "../protocol/layout.ts";
 import {
   CLIENT,
   CLONER,
@@ -30,7 +30,6 @@ import {
   VOLUME,
   writerAddress,
 } from "../protocol/messages.ts";
-import type { Group } from "../protocol/quorum.ts";
 import { replica } from "../protocol/replica.ts";
 import {
   type AzId,
@@ -44,12 +43,10 @@ import {
   type SegmentId,
   type VolumeId,
 } from "../protocol/terms.ts";
-import { volume as volumeMachine } from "../protocol/volume.ts";
-import type { VolumeContext } from "../protocol/volume_state.ts";
 import { NEW_VOLUME, type WorkloadRecord } from "../protocol/writer_state.ts";
-import { newActors } from "./actors.ts";
 import { Disks } from "./disks.ts";
-import { NODES_PER_AZ, placement } from "./nodes.ts";
+import { NODES_PER_AZ, placement } from "../hosting/nodes.ts";
+import { placedGroups } from "../hosting/placed_groups.ts";
 import { type Envelope, instanceOf, SimulatedVolume, type VolumeOptions } from "./volume.ts";
 
 /** A cluster event other than an actor step. */
@@ -93,19 +90,6 @@ export function priorityOf(replica: string): Priority {
 /** The number of the first spare node in each AZ. Lower numbers are for the first volume. */
 const FIRST_SPARE = 5;
 
-/** The groups of a new volume, as the volume machine places them. */
-export function placedGroups(
-  { volume: plan, mutate = (machine) => machine }: Pick<ClusterOptions, "volume" | "mutate">,
-): Record<PgId, Group> {
-  let layouts: VolumeContext["groups"] = {};
-  const actors = newActors(({ after }) => {
-    layouts = after.context.groups;
-  });
-  actors.spawn(VOLUME, mutate(volumeMachine));
-  actors.give(VOLUME, { type: "create", plan });
-  return Object.fromEntries(Object.entries(layouts).map(([pg, layout]) => [pg, groupOf(layout)]));
-}
-
 /** Volumes on shared nodes. */
 export class SimulatedCluster {
   /** The volumes that are not deleted, also the clones that are still being made. */
@@ -138,7 +122,7 @@ export class SimulatedCluster {
       observer.onStep(this.#volumeNamed(step.event.from!.split("/")[0]!), step);
     });
     const volume = this.#addVolume();
-    volume.provision(placedGroups(options));
+    volume.provision(placedGroups(options.volume, options.mutate));
     this.give(volume, VOLUME, { type: "create", plan: options.volume, ...window });
     observer.onEvent({ type: "create", volume });
     this.fire(volume, VOLUME, "probe");

@@ -9,12 +9,10 @@ export {
   type ClusterObserver,
   type ClusterOptions,
   groupOfPage,
-  placedGroups,
   priorityOf,
   SimulatedCluster,
 } from "./cluster.ts";
 export { blockIn, blockServed, type PageRows } from "./disks.ts";
-export { placement, placementFor } from "./nodes.ts";
 export {
   type Ambush,
   assertIsPlan,

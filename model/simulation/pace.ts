@@ -7,7 +7,7 @@
  */
 import { memoizeByName, type Random } from "../../checker/mod.ts";
 import type { AzId } from "../protocol/terms.ts";
-import { AZS, placement } from "./nodes.ts";
+import { AZS, placement } from "../hosting/nodes.ts";
 import type { ClusterStep } from "./steps.ts";
 import { type Envelope, instanceOf } from "./volume.ts";
 

@@ -15,7 +15,7 @@ import {
 import type { Lsn, PgId, SegmentId, VolumeId } from "../protocol/terms.ts";
 import { stepsOfFate } from "./ambush.ts";
 import { groupOfPage, type SimulatedCluster } from "./cluster.ts";
-import { AZS, placement } from "./nodes.ts";
+import { AZS, placement } from "../hosting/nodes.ts";
 import { Pace } from "./pace.ts";
 import { type Ambush, DEFAULT_STEPS, type Fault, FAULTS, pagesOf, type Plan } from "./plan.ts";
 import { type ClusterStep, takeStep } from "./steps.ts";

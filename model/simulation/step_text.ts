@@ -7,7 +7,7 @@
 import { TIMERS } from "../protocol/messages.ts";
 import type { PgId } from "../protocol/terms.ts";
 import { groupOfPage } from "./cluster.ts";
-import { placement } from "./nodes.ts";
+import { placement } from "../hosting/nodes.ts";
 import { clusterOptionsOf, type Plan } from "./plan.ts";
 import type { ClusterStep } from "./steps.ts";
 

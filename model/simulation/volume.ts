@@ -34,7 +34,7 @@ import type { ForkPoint } from "../protocol/writer_state.ts";
 import { type Actors, newActors } from "./actors.ts";
 import { Clients } from "./clients.ts";
 import type { Disks } from "./disks.ts";
-import { placement, placementFor } from "./nodes.ts";
+import { placement, placementFor } from "../hosting/nodes.ts";
 import { Timers } from "./timers.ts";
 
 /** A message in flight. */

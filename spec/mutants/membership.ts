@@ -13,7 +13,7 @@ import {
   type SegmentReport,
   type SegmentSet,
 } from "../../model/basics.ts";
-import { placement } from "../../model/simulation/mod.ts";
+import { placement } from "../../model/hosting/mod.ts";
 import type { Replacement, StorageMutant } from "./mutant.ts";
 
 /** Replaces the test of whether a segment is caught up. */

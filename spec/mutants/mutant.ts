@@ -10,7 +10,7 @@ import type * as model from "../../model/mod.ts";
 import { writerConfig } from "../../model/mod.ts";
 import type * as neighbours from "../../model/neighbours/mod.ts";
 import type * as services from "../../model/service/mod.ts";
-import { placementFor } from "../../model/simulation/mod.ts";
+import { placementFor } from "../../model/hosting/mod.ts";
 
 /** A rule of a machine, and what replaces it. */
 export interface Rule {

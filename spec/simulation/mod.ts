@@ -8,5 +8,6 @@ export { type GuardResults, mergeGuardResults, SILENT_GUARDS, silentGuardsIn } f
 export { RIGHT_WRITER, WHOLE_MARKS } from "./operator_check.ts";
 export { COLD_IS_DURABLE, WHOLE_PAGES } from "./page_check.ts";
 export { Recorder } from "./recorder.ts";
-export { CheckedRun, type Failure, isHosted, mutating, type RunOptions, STALLED } from "./run.ts";
+export { isHosted, mutating } from "../mutants/mutating.ts";
+export { CheckedRun, type Failure, type RunOptions, STALLED } from "./run.ts";
 export { type Outcome, replayDraw, runPlan, runSeed, shrinkPath, shrinkSeed } from "./swarm.ts";

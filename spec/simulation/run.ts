@@ -3,16 +3,7 @@
  *
  * @module
  */
-import { enqueueActions } from "xstate";
 import { type ChartCoverage, type Machine, mergeCoverage } from "../../checker/mod.ts";
-import {
-  type Bounds,
-  FIRST_EPOCH,
-  type MessageOf,
-  storageScopes,
-  withLsns,
-  type WriterContext,
-} from "../../model/basics.ts";
 import {
   assertIsPlan,
   type ClusterObserver,
@@ -29,7 +20,8 @@ import {
 import { print, type TraceEvent } from "../../traces/mod.ts";
 import { invariants as allOfStorage } from "../invariants/catalogue.ts";
 import { type Invariant, Monitor, type Verdict } from "../monitor/mod.ts";
-import { type Mutant, type Rule, withMutant } from "../mutants/mutant.ts";
+import type { Mutant } from "../mutants/mutant.ts";
+import { mutating } from "../mutants/mutating.ts";
 import { ClusterTie } from "../proof/tie_of_clusters.ts";
 import { Audit } from "./audit.ts";
 import { BaselineCheck } from "./baseline_check.ts";
@@ -68,51 +60,6 @@ export const STALLED = "progress";
 
 /** How many steps a cluster gets for each goal of the audit. */
 const SETTLING_STEPS = 20_000;
-
-/** The machines that the simulated cluster runs. */
-const SIMULATED_MACHINES =
-  /^(volume|writer|newWriter|recovery|segment|layers|membership|replica|clone|controlPlane|failover)\./;
-
-/** Does a host run the rule of a mutant? None has custom endpoints, or endpoints of instances. */
-export function isHosted({ rule, scope }: Pick<Mutant, "rule" | "scope">): boolean {
-  return SIMULATED_MACHINES.test(rule) && scope !== "failover-endpoints";
-}
-
-/**
- * Returns a function that applies a mutant to the machine that it targets, and leaves other
- * machines unchanged. `newWriter` mutants target `writer`, the one machine of all writers.
- */
-export function mutating(
-  mutant: Rule,
-  { volume, lal }: Pick<Bounds, "volume" | "lal">,
-): (machine: Machine) => Machine {
-  const bounds = { ...storageScopes["tiny"]!.bounds, volume, lal };
-  const rule = mutant.rule.replace("newWriter.", "writer.");
-  const { also, ...own } = mutant;
-  return (correct) => {
-    const machine = also ? mutating(also, bounds)(correct) : correct;
-    if (!rule.startsWith(`${machine.id}.`)) return machine;
-    const planted = rule === "writer.cutBatch" ? onSubmission(own, bounds) : { ...own, rule };
-    return withMutant({ [machine.id]: machine }, bounds, planted)[machine.id]!;
-  };
-}
-
-/**
- * Adapts a mutant of `cutBatch`, which expects a fixed workload, to mini-transactions that clients
- * submit: the mutant gets a workload whose next mini-transaction is the submitted one.
- */
-function onSubmission({ replacementFor, ...mutant }: Rule, bounds: Bounds): Rule {
-  const replacement = enqueueActions<WriterContext, MessageOf<"submit">, undefined>(
-    ({ context: { log, start }, event: { mtr }, enqueue }) => {
-      const done = log.slice(start.records.length).filter(({ undoes }) => undoes === undefined);
-      const workload = [done.map(({ pg }) => ({ pg })), mtr];
-      const isPlanted = mutant.rule.startsWith("writer.") || start.epoch > FIRST_EPOCH;
-      if (!isPlanted) return enqueue.assign({ batch: withLsns({ log, start }, mtr) });
-      enqueue(replacementFor!({ ...bounds, workload, recovery: { workload } } as never) as never);
-    },
-  );
-  return { ...mutant, rule: "writer.takeBatch", replacement };
-}
 
 /**
  * A simulated cluster with the monitor, the rules of the proof, and a check of every page that is

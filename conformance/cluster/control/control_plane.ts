@@ -30,7 +30,7 @@ import {
   volume as volumeMachine,
   type VolumeId,
 } from "../../../model/protocol/mod.ts";
-import { placedGroups } from "../../../model/simulation/mod.ts";
+import { placedGroups } from "../../../model/hosting/mod.ts";
 import { GROUPS, type Heartbeat, LAYOUT, PLACEMENT } from "../directory.ts";
 import type { Database } from "../disk/database.ts";
 import type { ActorId } from "../host/actors.ts";
@@ -126,7 +126,7 @@ export class ControlPlane extends Host {
   /** Creates the first volume. Like a clone, it is opened by a recovery. */
   create(name: string): void {
     const volume = this.#addVolume(name);
-    const groups = placedGroups({ volume: LAYOUT, mutate: this.options.mutate });
+    const groups = placedGroups(LAYOUT, this.options.mutate);
     this.registry.placeGroups(volume, groups);
     this.trace.add({ kind: "initial", lsn: NO_LSN, volume });
     this.#provision(volume, groups);

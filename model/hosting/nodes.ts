@@ -1,5 +1,5 @@
 /**
- * The storage nodes of the simulated cluster. A segment has the name of its node, in every volume.
+ * The storage nodes that the simulator and the mutants know. A segment has the name of its node, in every volume.
  *
  * @module
  */
