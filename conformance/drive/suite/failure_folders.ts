@@ -49,7 +49,7 @@ export async function completeFolders(
       const copy = source && copyStore(source, join(result.folder!, STORE_FOLDER));
       const isTried = copy && trials > 0 && !signal.aborted &&
         mayHaveScript(result.failure!, store);
-      const script = isTried ? await writeScript(result, source, store) : undefined;
+      const script = isTried ? await writeScript(result, source) : undefined;
       if (isTried) trials = script === undefined ? trials - 1 : 0;
       completed.set(result, { ...result, ...script && { script } });
       const storeFile = copy && relative(result.folder!, copy.main);

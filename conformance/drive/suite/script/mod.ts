@@ -12,6 +12,7 @@ import { runToEnd } from "../../../cli/processes.ts";
 import { shellQuoted } from "../../../cli/terminal.ts";
 import type { Store } from "../../api/adapter.ts";
 import { type LayoutName, LAYOUTS } from "../../api/sql/layouts.ts";
+import { SMALL_CACHE } from "../../api/sql/session.ts";
 import { gistOf } from "../../run/answers.ts";
 import type { CallHit } from "../../run/failed_calls.ts";
 import { DISKS } from "../../run/folder.ts";
@@ -24,13 +25,11 @@ import { callFaultNamed } from "../../faults/of_calls.ts";
 import { causeText, harmOf, lossText, SCRIPT_FOLDER } from "../report/failure.ts";
 import type { Failure, ScenarioResult } from "../result.ts";
 import { type Calls, plainCalls, schemaOf, sqlCalls } from "./calls.ts";
+import { copyRuntime, runtimeFile } from "./runtime_files.ts";
 import { copyStore } from "./store_files.ts";
-import { SERVER_SUPPORT } from "./server_support.ts";
-import { LIBRARY_SUPPORT, sqlSupport, SUPPORT } from "./support.ts";
 import { Transcript } from "./transcript.ts";
 
 const SCRIPT_FILE = "reproduce.mjs";
-const SUPPORT_FILE = "support.mjs";
 
 /** The time that the trial of a script may take. */
 const TRIAL_MS = 90_000;
@@ -88,20 +87,35 @@ function wordsOf(error: string): string {
   return gistOf(error).split(" ").slice(-LAST_WORDS).join(" ");
 }
 
+/** The store of a script. `schema` has the statements that create its table, if it takes SQL. */
+interface ScriptStore {
+  readonly file: string;
+  readonly name: string;
+  readonly schema: readonly string[] | undefined;
+}
+
+/** The lines that give a SQL store its table, in the store's own dialect. */
+function sqlSetupLines(schema: readonly string[], { variant }: Failure): string[] {
+  const smallCache = `store.dialect?.smallCache ?? ${JSON.stringify(SMALL_CACHE)}`;
+  return [
+    'const BEGIN = store.dialect?.beginWrite ?? "BEGIN";',
+    'const text = store.dialect?.text ?? "TEXT";',
+    "onConnect({",
+    `  settings: [${variant?.["cache"] === "small" ? smallCache : ""}],`,
+    "  schema: [",
+    ...schema.map((sql) => `    \`${sql}\`,`),
+    "  ],",
+    "});",
+  ];
+}
+
 function scriptText(
   { store, failure }: ScenarioResult,
-  { file, name, isSql }: { file: string; name: string; isSql: boolean },
+  { file, name, schema }: ScriptStore,
   error: string | undefined,
   { processes, faulty }: Awaited<ReturnType<typeof processesOf>>,
 ): string {
-  const helpers = [
-    "expect",
-    "padded",
-    "reproduce",
-    "storeIn",
-    ...isSql ? ["attempt", "list", "sql"] : [],
-    ...faulty === undefined ? [] : ["mayFail"],
-  ];
+  const checks = ["expect", ...faulty === undefined ? [] : ["mayFail"], "padded"];
   const bug = inspect({
     ...error && { errorWith: wordsOf(error) },
     ...faulty !== undefined && { failing: failingIn(faulty, failure!.failedCall!) },
@@ -110,11 +124,15 @@ function scriptText(
     `// ${store} loses ${lossText(failure!)}.`,
     `// Cause: ${causeText(failure!)}.`,
     ...failure!.crash ? ['// The folder "files" has what the crash has left.'] : [],
-    `import { ${helpers.sort().join(", ")} } from "./${SUPPORT_FILE}";`,
+    "// The script exits with 1 for this bug, with 0 without it, and with 2 for any other error.",
+    `import { ${checks.join(", ")} } from "${runtimeFile("checks")}";`,
+    `import { reproduce } from "${runtimeFile("processes")}";`,
+    ...schema ? [`import { attempt, list, onConnect, sql } from "${runtimeFile("sql")}";`] : [],
+    `import { storeIn } from "${runtimeFile("store")}";`,
     "",
-    `const store = await storeIn("./${file}", ${JSON.stringify(name)});`,
+    `const store = await storeIn(new URL("./${file}", import.meta.url), ${JSON.stringify(name)});`,
     `const variant = ${JSON.stringify(failure!.variant ?? {})};`,
-    ...isSql ? ['const BEGIN = store.dialect?.beginWrite ?? "BEGIN";'] : [],
+    ...schema ? sqlSetupLines(schema, failure!) : [],
     "",
     "// Each function is one start of the store on the same folder, and ends with SIGKILL.",
     `await reproduce(import.meta.filename, ${bug}, [`,
@@ -133,11 +151,10 @@ function scriptText(
 export async function writeScript(
   result: ScenarioResult,
   source: StoreModule,
-  { batches: isEmbedded }: Store,
 ): Promise<string | undefined> {
   const [folder, failure] = [result.folder!, result.failure!];
-  const support = join(folder, SCRIPT_FOLDER, SUPPORT_FILE);
-  const { main, isSql } = copyStore(source, join(folder, SCRIPT_FOLDER, "store"), support)!;
+  const standIn = join(folder, SCRIPT_FOLDER, runtimeFile("store"));
+  const { main, isSql } = copyStore(source, join(folder, SCRIPT_FOLDER, "store"), standIn)!;
   const { name = "default" } = source;
   const script = join(folder, SCRIPT_FOLDER, SCRIPT_FILE);
   const files = join(folder, SCRIPT_FOLDER, "files");
@@ -145,20 +162,19 @@ export async function writeScript(
     .split("\n").map((line) => JSON.parse(line));
   const values = new Values(failure.workload ?? {});
   const layout = LAYOUTS[failure.variant?.["layout"] as LayoutName];
+  // A file may define a SQL store beside the one that has failed.
   const calls = isSql && layout ? sqlCalls(values, layout) : plainCalls(values);
   const store = {
     file: relative(dirname(script), main),
     name,
-    isSql: isSql && layout !== undefined,
+    schema: isSql && layout ? await schemaOf(layout) : undefined,
   };
   const { error } = stalledCallIn(events, failure) ?? {};
   writeFileSync(
     script,
     scriptText(result, store, error, await processesOf(events, failure, calls)),
   );
-  // A file may define a SQL store beside the one that has failed.
-  const ofSql = isSql ? sqlSupport(layout ? await schemaOf(layout) : []) : "";
-  writeFileSync(support, SUPPORT + (isEmbedded ? LIBRARY_SUPPORT : SERVER_SUPPORT) + ofSql);
+  copyRuntime(join(folder, SCRIPT_FOLDER));
   const disk = join(folder, DISKS, encodeURIComponent(failure.nodes[0]!.name));
   if (failure.crash && existsSync(disk)) {
     cpSync(disk, files, { recursive: true, verbatimSymlinks: true });

@@ -15,7 +15,7 @@ const REFERENCE = /(?<=["'])(?:\.\.?\/[^"'\n]+|(?:npm:|jsr:)?@redoubt\/redoubt[^
 const PACKAGE = "@redoubt/redoubt/drive";
 
 /** The folder of a failure is often inside a project, whose checks must not fail for the copies. */
-const UNCHECKED = "// deno-lint-ignore-file\n// @ts-nocheck\n";
+export const UNCHECKED = "// deno-lint-ignore-file\n// @ts-nocheck\n";
 
 /** A store with more files, or with a larger one, is a project of its own. Unit of the size: bytes. */
 const LIMITS = { files: 50, size: 2 ** 20 };

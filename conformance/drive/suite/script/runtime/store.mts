@@ -1,0 +1,87 @@
+// What the store's file imports in place of Redoubt. Each store gets the calls `open` and `close`.
+import process from "node:process";
+import { type Cluster, serve, type ServerNode, type ServerStore } from "./server.mts";
+import { type Databases, databasesOf, type Session, sql } from "./sql.mts";
+
+/** A store throws this for a call that certainly had no effect. */
+export class Rejected extends Error {}
+
+/** A store throws this for a call that it does not have. */
+export class Unsupported extends Error {}
+
+/** Chooses one of several ways to write a value, as in the run that has failed. */
+export function wayFor<Way>(value: number, ways: readonly Way[]): Way {
+  return ways[(Math.imul(value, 0x9e3779b1) >>> 16) % ways.length]!;
+}
+
+/** Imports a store's file, and finds a store among its exports. */
+export async function storeIn(url: URL, name: string): Promise<unknown> {
+  const file = await import(url.href).catch((error) => {
+    console.error("The store does not load. Are its packages installed?", error.message);
+    process.exit(2);
+  });
+  const all = Object.values<Record<string, unknown> | undefined>(file);
+  const group = all.find((one) => one?.[name]);
+  return file[name] ?? group?.[name] ?? all.find((one) => one?.["open"]);
+}
+
+interface PlainServer extends ServerStore {
+  transact(node: ServerNode, operations: unknown, context: object): unknown;
+}
+
+/** Returns a library as it is, and gives a server the calls of a library. */
+export function defineStore(store: PlainServer | { readonly open: unknown }): object {
+  if ("open" in store) return store;
+  const transact = (cluster: Cluster, operations: unknown, { volume }: { volume: string }) => {
+    const context = { volume, cluster, replica: false, signal: AbortSignal.timeout(10_000) };
+    return store.transact(cluster.nodes[0], operations, context);
+  };
+  const ask = (cluster: Cluster) => transact(cluster, [["read", 0]], { volume: "v1" });
+  return {
+    ...store,
+    open: (dir: string, _: unknown, variant: unknown) => serve(store, dir, variant, ask),
+    transact,
+    close: (cluster: Cluster) => cluster.shutDown(),
+  };
+}
+
+interface SqlLibrary {
+  connect(path: string, variant: unknown): Session | Promise<Session>;
+}
+
+interface SqlServer extends ServerStore {
+  connect(node: ServerNode, name: string, cluster: Cluster): Session | Promise<Session>;
+}
+
+/** Makes a store of a function that connects to a database. */
+export function defineSqlStore(
+  store: (SqlLibrary | SqlServer) & { readonly maintenance?: Record<string, unknown> },
+): object {
+  async function open(dir: string, _: unknown, variant: unknown) {
+    const databases = "start" in store
+      ? await openSqlServer(store, dir, variant)
+      : { dir, variant, ...databasesOf((name) => store.connect(`${dir}/${name}`, variant)) };
+    await databases.on("v1");
+    return databases;
+  }
+  async function close(databases: Databases & Partial<Cluster>) {
+    for (const name of databases.sessions.keys()) await databases.close(name);
+    await databases.shutDown?.();
+  }
+  const callOf = (statement: string) => (databases: Databases, { volume }: { volume: string }) =>
+    sql(databases, volume, [statement]);
+  const maintenance = Object.entries(store.maintenance ?? {})
+    .map(([name, work]) => [name, typeof work === "string" ? callOf(work) : work]);
+  return { ...store, open, close, maintenance: Object.fromEntries(maintenance) };
+}
+
+async function openSqlServer(store: SqlServer, dir: string, variant: unknown) {
+  const connect = (cluster: Cluster, name: string) =>
+    store.connect(cluster.nodes[0], name, cluster);
+  const cluster = await serve(store, dir, variant, async (cluster) => {
+    const session = await connect(cluster, "v1");
+    await session.query("SELECT 1");
+    await session.close();
+  });
+  return { ...cluster, ...databasesOf((name) => connect(cluster, name)) };
+}
