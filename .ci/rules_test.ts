@@ -160,7 +160,7 @@ const EXAMPLES: Readonly<Record<string, { rejects: Example[]; accepts: Example[]
       ["model/writer.ts", `import { setup, transition } from "xstate";`],
       ["spec/z.ts", `import { initialTransition as first } from "xstate";`],
       ["conformance/z.ts", `import { createActor } from "xstate";`],
-      ["checker/search/simulate.ts", `import * as xstate from "xstate";`],
+      ["checker/search/walks.ts", `import * as xstate from "xstate";`],
     ],
     accepts: [
       ["model/writer.ts", `import { and, type AnyStateMachine, assign, setup } from "xstate";`],

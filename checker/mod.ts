@@ -106,7 +106,6 @@ export {
   toMermaid,
   violationNote,
 } from "./search/sequence_diagram.ts";
-export { simulate, type SimulateOptions, type Simulation } from "./search/simulate.ts";
 export { estimateByLevels } from "./search/size_estimate.ts";
 export { randomWalk, walkPath } from "./search/walks.ts";
 export {
