@@ -236,6 +236,15 @@ async function testHeavyCommands(t: Deno.TestContext, sh: Shell): Promise<void> 
         assertStringIncludes(await sh(line, 1), "commit-is-never-lost");
       },
     );
+    await t.step(`\`${redoubt} drive\` writes a script that shows a loss by itself`, async () => {
+      const line =
+        `${redoubt} drive src/store.mts --only crash-states-sample --shrink 0 --fail-fast`;
+      const [{ script }] = JSON.parse(await sh(`${line} --json 2> /dev/null`, 1)).scenarios;
+      assertStringIncludes(await sh(script, 1), "The bug: key");
+    });
+    await t.step(`\`${redoubt} drive\` finds the model in the package`, async () => {
+      await sh(`${redoubt} drive model --only writer-crashes --runs 1`);
+    });
     await t.step(`\`${redoubt} drive\` makes the system calls of SQLite fail`, async () => {
       const line = `${redoubt} drive sqlite --only failed-calls-sample --states 3`;
       assertStringIncludes(await sh(line), "failed call 3");
