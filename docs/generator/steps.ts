@@ -25,10 +25,6 @@ const OF_DRIVE: Examples<Step["do"]> = {
     "writes the bystander, which every run then reads at its end",
   ],
   "client-on": ["client-on node2", "one more client sends its transactions to this node"],
-  "next-story": [
-    "next-story",
-    "ends all faults, reads all keys, numbers the nodes anew, and moves the clients to fresh keys",
-  ],
   "stay-reading": ["stay-reading", "from now on, the client that stays with a node only reads"],
   "cross-reads": ["cross-reads", "from now on, transactions provoke write skew"],
   "full-load": [
@@ -47,25 +43,36 @@ const OF_DRIVE: Examples<Step["do"]> = {
   expire: ["expire v1 m1", "removes a mark"],
   delete: ["delete v1", "deletes a volume"],
   maintain: ["maintain v1 compact", "runs one maintenance operation, `all`, or the `next` in turn"],
-  interrupt: [
+  during: [
     "during mark v1 m1 at 30% crash all",
-    "a fault begins inside an operation and is healed; the operation is repeated. The moment may be a system call of the fault's node",
-  ],
-  intercept: [
-    "during commit 1 at write 2 hold while commit 1",
-    "a [fault of a request](faults.md#faults-of-requests), with a second connection in its gap; `during heal all` meets the writes of the opening",
+    "something happens [inside an operation](#inside-an-operation)",
   ],
   watch: [
     "watch heal all",
-    "notes the system calls of an operation, for the next two steps; `on node2` chooses a node",
+    "records the system calls of an operation; `on node2` those of that node, and `on bucket` its requests",
   ],
-  "fail-call": [
+};
+
+const INSIDE_OPERATIONS: Examples<string> = {
+  time: [
+    "during mark v1 m1 at 30% crash all",
+    "all nodes crash after 30% of the time that a mark last took",
+  ],
+  call: [
     "during heal all at read(db/*.log) 2 error-once",
-    "the second such call has a [fault](faults.md#faults-of-calls); one commit and reads follow",
+    "the second such call of a recovery gets an [error](faults.md#faults-of-calls); one commit and reads follow",
   ],
   overlap: [
-    "during maintain v1 compact at sync(db/*.ldb) 1 commit 1",
-    "a second operation runs while that call is held; or, as `at 30%`, from that moment",
+    "during maintain v1 compact at sync(db/*.ldb) 1 read, commit 1",
+    "a second connection reads and commits, for each of which the call is held up to 200 ms",
+  ],
+  member: [
+    "during heal node2 at write(snap/*) 1 isolate node2, wait 100",
+    "a call of the node that gets the fault is held, while that node catches up",
+  ],
+  request: [
+    "during commit 1 at write 2 lose-answer while commit 1, read",
+    "the second write to the bucket gets an [error](faults.md#faults-of-requests), after a second connection has acted",
   ],
 };
 
@@ -133,6 +140,13 @@ export function stepsPage(): string {
       "the third node after it), `losable2` or `revertible2` (the second of the largest sets that " +
       "may be wiped, or reverted). The numbered sets take the prefix `all-but-`. Nodes and zones are " +
       "numbered starting at the first writer.",
+    "### Inside an operation",
+    "`during OPERATION at POINT` is followed by an error, by some steps with commas between them, or " +
+      "by both, as `ERROR while STEPS`. A point is a time, a system call or a request to object " +
+      "storage. A call or a request waits while the steps run. Those steps are faults, operations " +
+      "on volumes, `commit 1`, `read` and `wait`. Afterwards, their faults are healed, and an " +
+      "operation that has failed is repeated. The step counts only if it came inside its operation.",
+    stepsTable(INSIDE_OPERATIONS, (example) => stepText(parseStep(example))),
     "## The steps of the simulator",
     "LSN is a log sequence number, `v1` a volume, `p1` a group, `a1` a node, and `w2` the instance " +
       "of volume epoch 2.",

@@ -206,6 +206,8 @@ export interface Reply {
   readonly outcome: "ok" | "failed" | "unknown" | "unsupported";
   /** Why the outcome is not `ok`. */
   readonly error?: string;
+  /** True if the outcome is unknown because the store has not answered in time. */
+  readonly isTimeout?: boolean;
   /** For `transact`: true if every server has exited by itself, so that no wait can help. */
   readonly hasExited?: boolean;
   /** For `transact`: the list that each read returned, in order. An absent key reads as `[]`. */
@@ -224,6 +226,8 @@ export interface Reply {
    * all if no call was named.
    */
   readonly calls?: readonly FileCall[];
+  /** For the `release` of an `intercept` without a number: the requests since that `intercept`. */
+  readonly requests?: readonly BucketRequest[];
   /** For `inspect`: whose rights the store has, such as `a user of its own on each node`. */
   readonly runsAs?: string;
   /** For `inspect`: the names of the variants that the store has read in any run so far. */
@@ -300,6 +304,16 @@ export interface FileCall {
   readonly needsRoom: boolean;
   /** True if the call reads or writes across a page boundary. */
   readonly spansPages: boolean;
+}
+
+/** A request that a store has made to its bucket. */
+export interface BucketRequest {
+  /** The method, such as `PUT`. */
+  readonly method: string;
+  /** The key of the object, with `*` for numbers and random names. */
+  readonly path: string;
+  /** The classes of request to which this request belongs. */
+  readonly classes: readonly ("read" | "write" | "conditional write")[];
 }
 
 /** A program and its arguments. No shell reads them. */
@@ -618,8 +632,8 @@ export interface Requests {
     readonly node: string;
   };
   /**
-   * Puts a fault at a later request to the store's bucket. It is `ok` once that request is in
-   * its gap, and `failed` if `release` comes first. The testbed answers this request.
+   * Puts a fault at a later request to the store's bucket. It is `ok` once that request has
+   * come, and `failed` if `release` comes first. The testbed answers this request.
    */
   readonly intercept: {
     /**
@@ -627,8 +641,11 @@ export interface Requests {
      * keep it open, with all that it has cached, until the process that holds it dies.
      */
     readonly connection?: string;
-    /** The number of the request, among those that the fault can meet. */
-    readonly write: number;
+    /**
+     * The number of the request, among those that the fault can meet. Without a number, the
+     * requests are only watched.
+     */
+    readonly write?: number;
     /**
      * `lose-answer`: The write is applied, and answered with 500. `drop`: The write is not
      * applied, and answered with 500. `hold`: The write arrives late. `conflict`: The
@@ -636,7 +653,7 @@ export interface Requests {
      * the client is killed before the answer. `fail-read`: The read or the listing is answered
      * with 500, and so are its repetitions for a second.
      */
-    readonly fault: string;
+    readonly fault?: string;
   };
   /**
    * Watches the system calls on the files of a node, and puts a fault at one of them. It is

@@ -39,11 +39,11 @@ const NOTES = {
 
 for (const [bug, [subject, tier, cause]] of Object.entries(FAILURES)) {
   Deno.test(`the crash states of a log with the planted bug ${bug} give one failure, with its cause`, async () => {
-    const { failure, crashStates } = await resultOf(
+    const { failure, otherFailures } = await resultOf(
       storeIn(`../host/testing/planted.ts#${bug}`),
       subject,
     );
-    assertEquals([failure?.crash?.tier, crashStates!.otherFailures], [tier, []]);
+    assertEquals([failure?.crash?.tier, otherFailures], [tier, undefined]);
     assertMatch(failure!.crash!.cause, cause);
     assertEquals(failure!.crash!.when === "during recovery", bug === "rewriteInPlace");
   });

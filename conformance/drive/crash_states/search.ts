@@ -8,7 +8,6 @@
  * @module
  */
 import { kindOf } from "../schedule/known_failures.ts";
-import { inTurns } from "../schedule/points.ts";
 import { shapeOf } from "./interpreter.ts";
 import { type CrashTester, type Trial } from "./tester.ts";
 import { isBinding } from "./persistence.ts";
@@ -273,4 +272,10 @@ function earlierThan({ point, damage }: CrashState): CrashState[] {
   return (point.previous?.states ?? []).filter(({ damage: { act, manner } }) =>
     act === undefined || act === damage.act && manner === damage.manner
   );
+}
+
+/** The first item of each list, then the second of each, and so on. */
+function inTurns<Item>(lists: readonly (readonly Item[])[]): Item[] {
+  const numbered = lists.flatMap((list) => list.map((item, turn) => ({ item, turn })));
+  return numbered.sort((a, b) => a.turn - b.turn).map(({ item }) => item);
 }

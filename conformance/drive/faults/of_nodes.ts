@@ -248,7 +248,7 @@ export function requestOf({ name, request = name }: Fault): string {
  * @param others The nodes that the step spares.
  * @param seed A number for random choices. A replay has the same number.
  */
-export function fieldsOf(
+export function requestFieldsOf(
   { drops, effect }: Fault,
   others: readonly string[],
   seed: number,

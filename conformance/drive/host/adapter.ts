@@ -24,7 +24,7 @@ import { presentSlot } from "./batch.ts";
 import { type Beginning, TestbedCluster } from "./cluster.ts";
 import { crash, type Fault, FAULTS, requestOf } from "../faults/of_nodes.ts";
 import { assertForgets, assertReconnects, assertSilent, type ProbeSite } from "./probes.ts";
-import { withTimeout } from "./timeout.ts";
+import { NoAnswer, withTimeout } from "./timeout.ts";
 import { FIRST_CONNECTION } from "../embedded/calls.ts";
 import { declareFaults } from "./declare_faults.ts";
 import { jobsFor, memoryFor } from "./resources.ts";
@@ -312,14 +312,10 @@ class Driver {
   }
 
   /** Only the connections of an embedded store have endpoints of their own. */
-  async intercept({ connection, write, fault }: Requests["intercept"]): Promise<Reply> {
+  async intercept({ connection, write, fault = HOLD }: Requests["intercept"]): Promise<Reply> {
     const endpoint = IS_EMBEDDED in this.#store && connection || FIRST_CONNECTION;
-    const isInGap = await this.#objects!.proxy.intercept(
-      endpoint,
-      write,
-      requestFaultNamed(fault)!,
-    );
-    return { outcome: isInGap ? "ok" : "failed" };
+    const target = write === undefined ? undefined : { write, fault: requestFaultNamed(fault)! };
+    return { outcome: await this.#objects!.proxy.intercept(endpoint, target) ? "ok" : "failed" };
   }
 
   interceptCall({ node, call, fault = HOLD }: Requests["intercept-call"]): Promise<Reply> {
@@ -333,8 +329,8 @@ class Driver {
   }
 
   release(): Reply {
-    this.#objects?.proxy.release();
-    if (this.#trapped === undefined) return { outcome: "ok" };
+    const requests = this.#objects?.proxy.release();
+    if (this.#trapped === undefined) return { outcome: "ok", ...requests && { requests } };
     const { trap, gate } = this.#trapped;
     this.#trapped = undefined;
     gate.keeper = undefined;
@@ -408,7 +404,7 @@ class Driver {
     const mayBeMisplaced = node.faults.count === 0 && !reply.error!.includes(node.dir);
     const error = mayBeMisplaced ? withAdviceOnFiles(reply.error!) : reply.error;
     const outcome = this.#mayTakeEffect(operations) ? "unknown" : reply.outcome;
-    return { outcome, error: `${node.name}: ${error}` };
+    return { ...reply, outcome, error: `${node.name}: ${error}` };
   }
 
   /** Without transactions, an overwrite or a delete that is rejected may have reached some copies. */
@@ -594,6 +590,7 @@ async function replyTo(work: () => unknown): Promise<Reply> {
     return {
       outcome: OUTCOMES.get((error as Error)?.name) ?? "unknown",
       error: messageWithCauses(error),
+      ...error instanceof NoAnswer && { isTimeout: true },
     };
   }
 }

@@ -7,6 +7,7 @@
  */
 import { AsyncLocalStorage } from "node:async_hooks";
 import { SerialQueue } from "../protocol/serial_queue.ts";
+import { NoAnswer } from "./timeout.ts";
 
 /** How long an open call may still take after a fault has begun. */
 const AFTER_FAULT_MS = 1000;
@@ -40,7 +41,8 @@ export class AdminCalls {
     const timers: ReturnType<typeof setTimeout>[] = [];
     let hasBegun = false;
     const giveUpAfter = (ms: number, why: string) => {
-      const giveUp = () => reject(new Error(hasBegun ? why : `${why}: an earlier call still runs`));
+      const giveUp = () =>
+        reject(new NoAnswer(hasBegun ? why : `${why}: an earlier call still runs`));
       timers.push(setTimeout(giveUp, ms));
     };
     giveUpAfter(this.#limitMs, `no answer in ${this.#limitMs / 1000} s`);

@@ -5,8 +5,8 @@
  */
 import type { Eventually } from "../api/define_store.ts";
 
-/** The beginning of the error of a call that has taken too long. */
-export const NO_ANSWER = "no answer in";
+/** A call of a store has taken too long. */
+export class NoAnswer extends Error {}
 
 /** Rejects, and aborts the signal, if the work takes more than `ms` milliseconds. */
 export async function withTimeout<T>(
@@ -16,7 +16,7 @@ export async function withTimeout<T>(
   const controller = new AbortController();
   const { promise: timeout, reject } = Promise.withResolvers<never>();
   const timer = setTimeout(() => {
-    reject(new Error(`${NO_ANSWER} ${ms / 1000} s`));
+    reject(new NoAnswer(`no answer in ${ms / 1000} s`));
     controller.abort();
   }, ms);
   try {

@@ -24,6 +24,9 @@ const TICKS_PER_TIMEOUT = 50;
 /** How long to wait for standard error, which is a separate pipe and may lag behind a bad reply. */
 const STDERR_LAG_MS = 50;
 
+/** The requests that stay open until their point comes or a `release` ends them, however long that takes. */
+const STANDING_REQUESTS: readonly string[] = ["intercept", "intercept-call"];
+
 /** A connection to an adapter that has answered `hello`. */
 export class AdapterConnection implements AsyncDisposable {
   store = { ...HELLO_DEFAULTS, capabilities: [] } as unknown as Store;
@@ -137,7 +140,7 @@ export class AdapterConnection implements AsyncDisposable {
       },
     );
     this.#sent++;
-    this.#pending.set(request, this.now);
+    if (!STANDING_REQUESTS.includes(op)) this.#pending.set(request, this.now);
     return request;
   }
 

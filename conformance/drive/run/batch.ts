@@ -6,8 +6,14 @@
  */
 import type { AdapterConnection } from "../protocol/connection.ts";
 import type { Plan } from "../schedule/plan.ts";
-import { beginsPart, isInsideOperation } from "../schedule/points.ts";
-import { faultsIn, needsGate, type Schedule } from "../schedule/step.ts";
+import {
+  beginsPart,
+  faultsIn,
+  isCompound,
+  needsBucket,
+  needsGate,
+  type Schedule,
+} from "../schedule/step.ts";
 import { crash } from "../faults/of_nodes.ts";
 import type { Run, RunOptions } from "./run.ts";
 import { withSlowStart } from "./slow_start.ts";
@@ -24,7 +30,7 @@ const BATCH_MS = 15_000;
  */
 export function fitsInBatch({ steps, isRecorded }: Plan): boolean {
   const overlaps = steps.some((step) =>
-    step.do === "intercept" || step.do === "use" && step.connection === "any"
+    needsBucket(step) || step.do === "use" && step.connection === "any"
   );
   const hasFault = faultsIn(steps).some((fault) => fault !== crash || !steps.some(needsGate));
   return !hasFault && !overlaps && !isRecorded;
@@ -46,7 +52,7 @@ function partsAlone(steps: Schedule): boolean[] {
   const alone = [false];
   for (const [i, step] of steps.entries()) {
     if (beginsPart(steps, i)) alone.push(false);
-    if (isInsideOperation(step)) alone[alone.length - 1] = true;
+    if (isCompound(step)) alone[alone.length - 1] = true;
   }
   return alone;
 }

@@ -6,7 +6,7 @@
 import { BYSTANDER } from "../../../spec/history/mod.ts";
 import type { ListOperation, Requests } from "../api/adapter.ts";
 import { awaitCommits } from "./commits.ts";
-import type { Miss } from "./miss.ts";
+import type { Miss } from "../schedule/miss.ts";
 import type { Nodes } from "./nodes.ts";
 import type { OperatorSession } from "./session.ts";
 

@@ -1,15 +1,11 @@
 /**
- * The steps for a member that catches up: commits that outgrow the log, and a watch or a fault at the
- * system calls of one node.
+ * The steps for a member that catches up: commits that outgrow the log, and the wait for the member.
  *
  * @module
  */
-import type { CallPoint } from "../api/adapter.ts";
-import type { Injection } from "../schedule/step.ts";
-import { HOLD } from "../faults/of_calls.ts";
 import { sendInBulk } from "./bulk.ts";
 import { awaitCommits } from "./commits.ts";
-import { impossible, type Miss, unsupported } from "./miss.ts";
+import { impossible, type Miss, unsupported } from "../schedule/miss.ts";
 import type { Nodes } from "./nodes.ts";
 import type { OperatorSession } from "./session.ts";
 
@@ -53,38 +49,4 @@ export async function awaitCatchUp(session: OperatorSession, isDone = () => fals
   const goal = clients.totalCommits + CATCH_UP.commits;
   await session.work(CATCH_UP.timeouts * session.timeout, isDone);
   await session.work(session.patience, () => isDone() || clients.totalCommits >= goal);
-}
-
-/**
- * Performs an operation, holds one call of a node, injects a fault into that node, and heals it. Returns
- * why the operation, and why the fault, did not happen.
- */
-export async function interruptAtCall(
-  call: CallPoint,
-  { fault, on }: Injection,
-  perform: () => Promise<Miss | undefined>,
-  { session, nodes }: { readonly session: OperatorSession; readonly nodes: Nodes },
-) {
-  const targets = await nodes.select(on);
-  let hasCome = false;
-  let hasEnded = false;
-  const trap = { node: targets[0]!, call, fault: HOLD };
-  session.connection.send("intercept-call", trap, ({ outcome }) => hasCome = outcome === "ok");
-  const operating = perform().finally(() => hasEnded = true);
-  const disturb = async () => {
-    await session.work(Infinity, () => hasCome || hasEnded);
-    await awaitCatchUp(session, () => hasCome);
-    const harming = hasCome ? nodes.harm(fault, targets, trap.node) : undefined;
-    // A store cannot close while its call is held.
-    if (hasCome && !fault.isClean) await harming;
-    if (hasCome && fault.effect === "absence") await session.work(session.timeout);
-    await session.ask("release", {});
-    if (harming === undefined) return unsupported("the store has not made that call again");
-    const miss = await harming;
-    if (miss === undefined) session.count("interrupt");
-    await session.work(Math.min(session.patience, session.timeout), () => hasEnded);
-    return await nodes.heal(targets) ?? miss;
-  };
-  const [ofOperation, ofFault] = await Promise.all([operating, disturb()]);
-  return { ofOperation, ofFault };
 }

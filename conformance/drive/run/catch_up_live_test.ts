@@ -3,7 +3,7 @@ import { assert, assertEquals, assertMatch } from "@std/assert";
 import { sourceOf } from "../api/import_store.ts";
 import { shippedStore } from "../suite/shipped_stores.ts";
 import { resultOnTestbed, resultsOf } from "../testing/adapters.ts";
-import { NOT_READ } from "./returns.ts";
+import { NOT_READ } from "../schedule/evidence.ts";
 
 const copies = (name: string) =>
   sourceOf(new URL(`../host/testing/snapshot_copies.ts#${name}`, import.meta.url));

@@ -149,17 +149,6 @@ export class Clients {
     return this.history.add(Object.assign(event, { time }));
   }
 
-  /** Undoes all that steps have set, and moves the clients to fresh keys. */
-  beginAnew(): void {
-    this.active = this.count;
-    this.isFullLoad = false;
-    this.hasCrossReads = false;
-    this.isPinnedReadOnly = false;
-    this.#pinned = undefined;
-    this.connections.inUse = "c1";
-    this.workload.takeFreshKeys();
-  }
-
   /** Starts the workload on a volume. */
   connect(volume: string): void {
     const clients = Array.from({ length: this.count }, () => ({ volume, due: -Infinity }));

@@ -5,7 +5,7 @@
  * @module
  */
 import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
-import { type Miss, unsupported } from "./miss.ts";
+import { type Miss, unsupported } from "../schedule/miss.ts";
 import type { Nodes } from "./nodes.ts";
 import type { OperatorSession } from "./session.ts";
 

@@ -130,7 +130,9 @@ export function discardedDuring(first: Step, later: Schedule): string[] {
     if (step.do === "inject" && step.fault.effect !== "none") remedies.add("heal");
     // A node that has a fault can also be removed, and then stays out when the fault ends.
     if (step.do === "remove-member") remedies.add("add-member");
-    if ("on" in step && step.on.kind === "all") remedies.delete(step.do);
+    if ((step.do === "heal" || step.do === "add-member") && step.on.kind === "all") {
+      remedies.delete(step.do);
+    }
     if (remedies.size === 0) break;
     const operation = isCompound(step) ? step.operation : step;
     if (operation.do === "backtrack" || operation.do === "delete") volumes.push(operation.volume);

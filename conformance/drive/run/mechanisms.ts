@@ -10,8 +10,6 @@ import type { Operator } from "./operator.ts";
 export interface Evidence {
   /** Which events of the operator's requests count. */
   readonly type: "ok" | "invoke";
-  /** The last history line before those that count. Default: all count. */
-  readonly after?: number;
   /** The last history line that counts. */
   readonly until: number;
   /** True to count failover although there was no new writer. */
@@ -21,11 +19,9 @@ export interface Evidence {
 /** The mechanisms of which a run has evidence. */
 export function mechanismsOf(
   { session: { clients: { history }, connection: { store } }, nodes }: Operator,
-  { type, after = 0, until, hasLostWriter }: Evidence,
+  { type, until, hasLostWriter }: Evidence,
 ): Mechanism[] {
-  const requests = history.actions.filter((one) =>
-    one.type === type && one.line > after && one.line <= until
-  );
+  const requests = history.actions.filter((one) => one.type === type && one.line <= until);
   const has = (verb: string) => requests.some(({ f }) => f === verb);
   const evidence: Record<Mechanism, boolean> = {
     "quorum writes": nodes.hitSomeAt < until || has("remove-member"),

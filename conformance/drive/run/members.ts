@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { impossible, type Miss, missOf, unsupported } from "./miss.ts";
+import { impossible, type Miss, missOf, unsupported } from "../schedule/miss.ts";
 import type { Nodes } from "./nodes.ts";
 import type { OperatorSession } from "./session.ts";
 

@@ -4,11 +4,19 @@
  * @module
  */
 import { FIRST_VOLUME, type Health, kills, losesData } from "../../../spec/history/mod.ts";
-import { crash, type Fault, faultNamed, fieldsOf, requestOf, wipe } from "../faults/of_nodes.ts";
+import {
+  crash,
+  type Fault,
+  faultNamed,
+  requestFieldsOf,
+  requestOf,
+  wipe,
+} from "../faults/of_nodes.ts";
 import type { Reply } from "../api/adapter.ts";
+import { NEW_WRITER } from "../schedule/actions.ts";
 import { NodeLayout, type NodeSet } from "../schedule/node_sets.ts";
 import { admits } from "../schedule/state.ts";
-import { impossible, type Miss, missOf, missOfNodes, unsupported } from "./miss.ts";
+import { impossible, type Miss, missOf, missOfNodes, unsupported } from "../schedule/miss.ts";
 import { type OperatorSession, TIMEOUTS_BEFORE_REVIVAL } from "./session.ts";
 
 /** The nodes of one run. */
@@ -22,6 +30,7 @@ export class Nodes {
   layout: NodeLayout;
   /** The last history line at which the first writer was seen, before any other. */
   #firstWriterSeenAt = 0;
+  #lastWriter: string | undefined;
   /** The last node that a step has meant by `writer`. */
   #harmedWriter: string | undefined;
   readonly #session: OperatorSession;
@@ -41,11 +50,8 @@ export class Nodes {
     this.layout = new NodeLayout(session.connection.store);
   }
 
-  /** Begins a story: numbers the nodes starting with the writer, and forgets earlier stories. */
+  /** Numbers the nodes, starting with the writer. */
   async begin(): Promise<void> {
-    this.writers.clear();
-    this.hitSomeAt = Infinity;
-    this.#harmedWriter = undefined;
     const { connection: { store }, recovery } = this.#session;
     const writer = await this.#session.retry(() => recovery, () => this.writer());
     this.layout = new NodeLayout(store, writer ?? store.fixedLeader);
@@ -73,6 +79,10 @@ export class Nodes {
     if (!this.#session.connection.can("writer")) return undefined;
     const { outcome, node } = await this.#session.ask("writer", { volume: FIRST_VOLUME });
     if (outcome !== "ok") return false;
+    if (this.#lastWriter !== undefined && node !== this.#lastWriter) {
+      this.#session.count(NEW_WRITER);
+    }
+    this.#lastWriter = node;
     this.writers.add(node!);
     if (this.writers.size === 1) this.#firstWriterSeenAt = this.#session.clients.history.length;
     return node!;
@@ -172,7 +182,7 @@ export class Nodes {
   async #inject(fault: Fault, nodes: readonly string[]): Promise<Miss | undefined> {
     const others = this.layout.all.filter((node) => !nodes.includes(node));
     const seed = this.#seed + this.#session.clients.history.length;
-    const details = fieldsOf(fault, others, seed);
+    const details = requestFieldsOf(fault, others, seed);
     const { effect, effectOnWriter } = fault;
     const writer = effectOnWriter && await this.writer();
     const effectOn = (node: string) =>

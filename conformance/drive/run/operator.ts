@@ -5,16 +5,14 @@
  */
 import { BYSTANDER, FIRST_VOLUME } from "../../../spec/history/mod.ts";
 import { crash } from "../faults/of_nodes.ts";
-import type { ListOperation } from "../api/adapter.ts";
 import type { Plan } from "../schedule/plan.ts";
-import type {
-  CompoundStep,
-  Interruption,
-  LoadStep,
-  Schedule,
-  Step,
-  StepOperation,
-  VolumeOperation,
+import { RESTORED_MARK } from "../schedule/actions.ts";
+import {
+  type LoadStep,
+  operationsInside,
+  type Schedule,
+  type Step,
+  type StepOperation,
 } from "../schedule/step.ts";
 import { whyUnsupported } from "../schedule/support.ts";
 import type { AdapterConnection } from "../protocol/connection.ts";
@@ -24,28 +22,22 @@ import { Clients } from "./clients.ts";
 import { awaitCommits, NO_INSTANCE, outlast } from "./commits.ts";
 import type { CpuShare } from "./concurrent_runs.ts";
 import { assertEmpty, type BrokenShape, findBrokenShape } from "./sanity_checks.ts";
-import { type CallLog, failCall, watch } from "./failed_calls.ts";
+import { Durations } from "./durations.ts";
+import { type Sightings, type Stage, takeCompound } from "./during.ts";
 import { discardedDuring, readAll } from "./final_reads.ts";
-import { intercept } from "./interceptions.ts";
-import { Interruptions } from "./interruptions.ts";
 import type { Journal } from "./journal.ts";
 import { Members } from "./members.ts";
-import { impossible, isRefusal, type Miss, missOf, unsupported } from "./miss.ts";
+import {
+  impossible,
+  isRefusal,
+  type Miss,
+  type MissedStep,
+  missOf,
+  unsupported,
+} from "../schedule/miss.ts";
 import { Nodes } from "./nodes.ts";
-import { overlap } from "./overlaps.ts";
 import { OperatorSession } from "./session.ts";
-import { SingleAttempts } from "./single_attempts.ts";
 import { Volumes } from "./volumes.ts";
-
-/** A step that did not happen. */
-export interface MissedStep extends Miss {
-  readonly step: Step;
-  /** True if the store was asked for the step while no node had a fault. */
-  readonly wasPromised: boolean;
-}
-
-/** A step whose requests are each made once. */
-type StepInside = Exclude<CompoundStep, Interruption>;
 
 /** A removal is not repeated, because nothing is promised of its subject once it has begun. */
 const isRemoval = (operation: StepOperation) =>
@@ -56,28 +48,38 @@ export class Operator {
   readonly session: OperatorSession;
   readonly nodes: Nodes;
   readonly misses: MissedStep[] = [];
-  readonly calls: CallLog = {};
+  readonly sightings: Sightings = {};
   /** A shape of transaction that the store fails even alone, while it commits others. */
   brokenShape: BrokenShape | undefined;
-  /** Called when a story of a chain has ended, and before the next begins. */
-  onEndOfStory = () => {};
   readonly #clients: Clients;
   readonly #volumes: Volumes;
   readonly #members: Members;
-  readonly #interruptions: Interruptions;
+  readonly #durations: Durations;
+  readonly #stage: Stage;
   /** The operations that a fault has interrupted. They are repeated once all faults have ended. */
   #interrupted: StepOperation[] = [];
   #hasBystander = false;
 
   constructor(connection: AdapterConnection, plan: Plan, history: Journal, cpuShare: CpuShare) {
-    const onCommit = (line: number) => this.#interruptions.noteCommit(line);
+    const onCommit = (line: number) => this.#durations.noteCommit(line);
     this.#clients = new Clients(connection, history, plan, onCommit);
-    const hasOverlaps = plan.steps.some((step) => step.do === "overlap");
+    const hasOverlaps = plan.steps.some((step) =>
+      step.do === "during" && operationsInside(step).length > 0
+    );
     this.session = new OperatorSession(connection, this.#clients, cpuShare, hasOverlaps);
     this.nodes = new Nodes(this.session, plan.seed, () => this.#volumes.finishBacktracks());
     this.#volumes = new Volumes(this.session, this.nodes);
     this.#members = new Members(this.session, this.nodes);
-    this.#interruptions = new Interruptions(this.session, this.nodes);
+    this.#durations = new Durations(this.session);
+    this.#stage = {
+      session: this.session,
+      nodes: this.nodes,
+      volumes: this.#volumes,
+      durations: this.#durations,
+      sightings: this.sightings,
+      perform: (operation) => this.#perform(operation),
+      repeatLater: (operation) => this.#repeatLater(operation),
+    };
   }
 
   /**
@@ -161,17 +163,8 @@ export class Operator {
         this.#clients.workload.wake();
         this.#clients.connections.inUse = step.connection;
         return undefined;
-      case "next-story":
-        await this.finish();
-        this.onEndOfStory();
-        if (this.session.hasStalled) return undefined;
-        await this.nodes.begin();
-        this.#clients.beginAnew();
-        return undefined;
       case "inject":
         return await this.nodes.harm(step.fault, await this.nodes.select(step.on));
-      case "interrupt":
-        return await this.#interrupt(step);
       case "read":
         await this.session.drain();
         await readAll(this.session, FIRST_VOLUME, this.session.patience);
@@ -182,13 +175,11 @@ export class Operator {
         if (this.#hasBystander) return impossible("the bystander is filled");
         this.#hasBystander = true;
         return await fillBystander(this.session);
-      case "intercept":
+      case "during":
       case "watch":
-      case "fail-call":
-      case "overlap":
-        return await this.#takeInside(step);
+        return await takeCompound(step, this.#stage);
       default: {
-        const miss = await this.#interruptions.measure(step, () => this.#perform(step));
+        const miss = await this.#durations.measure(step, () => this.#perform(step));
         // A volume is of no use until its backtrack has ended, whatever has interrupted that.
         const isInterrupted = miss?.kind === "unknown" &&
           (this.nodes.hasHadFault || step.do === "backtrack") && "volume" in step &&
@@ -198,48 +189,6 @@ export class Operator {
         return undefined;
       }
     }
-  }
-
-  /** Takes a step that puts something inside an operation. The clients rest meanwhile. */
-  async #takeInside(step: StepInside): Promise<Miss | undefined> {
-    const { session } = this;
-    const attempts = new SingleAttempts(
-      session,
-      this.nodes,
-      this.#volumes,
-      () => this.#writeIn(step),
-    );
-    using _ = this.#clients.resting();
-    await session.drain();
-    const miss = await this.#takeWith(attempts, step);
-    // An operation may lose against the one that overlaps it, but a volume needs its backtrack to end.
-    const isRepeated = (one: VolumeOperation) =>
-      step.do !== "overlap" ||
-      one.do === "backtrack" && !this.#clients.volumes.includes(one.volume);
-    this.#interrupted.push(...attempts.unfinished.filter(isRepeated));
-    return miss;
-  }
-
-  #takeWith(attempts: SingleAttempts, step: StepInside): Promise<Miss | undefined> {
-    switch (step.do) {
-      case "intercept":
-        return intercept(step, attempts);
-      case "watch":
-        return watch(step, attempts, this.calls);
-      case "fail-call":
-        return failCall(step, attempts, this.calls);
-      case "overlap":
-        return overlap(step, attempts, (at) => this.#interruptions.delayOf(step.operation, at));
-    }
-  }
-
-  /** Two commits write one key if the store allows that, so that they conflict. */
-  #writeIn(step: CompoundStep): ListOperation {
-    const { workload } = this.#clients;
-    if (step.do === "intercept") return workload.writeTo(FIRST_VOLUME, 0);
-    // An overwrite would bring back the values that a backtrack beside it undoes.
-    const isBlind = step.do === "overlap" && this.session.connection.store.overwrites;
-    return isBlind ? workload.writeTo(FIRST_VOLUME) : workload.largeWrite(FIRST_VOLUME);
   }
 
   async #changeLoad(step: LoadStep): Promise<Miss | undefined> {
@@ -303,15 +252,8 @@ export class Operator {
     }
   }
 
-  async #interrupt(step: Interruption): Promise<Miss | undefined> {
-    const { operation } = step;
-    const { ofOperation, ofFault } = await this.#interruptions.interrupt(
-      step,
-      () => this.#perform(operation),
-    );
-    const isRepeated = isRefusal(ofOperation) && !isRemoval(operation);
-    if (isRepeated) this.#interrupted.push(operation);
-    return isRepeated ? ofFault : ofOperation ?? ofFault;
+  #repeatLater(operation: StepOperation): void {
+    if (!isRemoval(operation)) this.#interrupted.push(operation);
   }
 
   /** Repeats the interrupted operations as an operator would, if all faults have ended. */
@@ -374,7 +316,8 @@ export class Operator {
         return `the mark ${step.mark} was not restored at the end: ${miss!.reason}`;
       }
       if (miss !== undefined) declined = { ...miss, step, wasPromised: false };
-      else if (!await readAll(session, volume, session.recovery)) {
+      else if (await readAll(session, volume, session.recovery)) session.count(RESTORED_MARK);
+      else {
         const error = this.#clients.answers.errorOf("read");
         await session.giveUp({ awaited: "read", volume, error });
       }

@@ -6,11 +6,6 @@
 import { isWrite, REMEDIES } from "../../../spec/history/mod.ts";
 import type { Journal } from "./journal.ts";
 
-/** Why a run shows nothing of a member that has returned. */
-export const NOT_READ =
-  "no read has come from the member that returned; that needs `replicas`, or a `failover` that " +
-  "promotes `to`, and replies that name their `node`";
-
 /** Has a member answered a read after its return? Returns after the line `until` are ignored. */
 export function isReadAfterReturn(history: Journal, member: string, until: number): boolean {
   const returned = history.actions.findLast(({ line, type, f, node }) =>

@@ -11,21 +11,30 @@ import { HistoryCheck } from "../../check/check_history.ts";
 import { type FileReport, type InvariantReport, violatedIn } from "../../check/report/report.ts";
 import { requestOf } from "../faults/of_nodes.ts";
 import { AdapterError, type BucketReport, type NodeReport } from "../api/adapter.ts";
-import type { NodeLayout } from "../schedule/node_sets.ts";
+import { RESTORED_MARK } from "../schedule/actions.ts";
+import type { RunFacts } from "../schedule/evidence.ts";
+import type { MissedStep } from "../schedule/miss.ts";
 import type { Plan } from "../schedule/plan.ts";
-import { beginsPart } from "../schedule/points.ts";
 import type { Mechanism } from "../schedule/scenario.ts";
-import { beginsBehindGate, faultsIn, type Schedule, type Step } from "../schedule/step.ts";
+import {
+  beginsBehindGate,
+  beginsPart,
+  faultsIn,
+  type Schedule,
+  type Step,
+} from "../schedule/step.ts";
 import { GATE, withNamedMaintenance } from "../schedule/support.ts";
 import type { AdapterConnection } from "../protocol/connection.ts";
 import { type Positions, positionsIn } from "../testbed/strace.ts";
 import { Answers } from "./answers.ts";
 import { type CpuShare, WHOLE_CPU } from "./concurrent_runs.ts";
 import { brokenShapeText, UNUSED_BUCKET, unusedDisksText } from "./sanity_checks.ts";
-import type { CallLog } from "./failed_calls.ts";
+import type { Sightings } from "./during.ts";
 import { Journal } from "./journal.ts";
 import { mechanismsOf } from "./mechanisms.ts";
-import { type MissedStep, Operator } from "./operator.ts";
+import { Operator } from "./operator.ts";
+import { isReadAfterReturn } from "./returns.ts";
+import { hasMetNoSync, slowdownIn } from "./slowdown.ts";
 
 /** The names of the files that the reports of a run refer to. */
 export const HISTORY_FILE = "history.jsonl";
@@ -47,18 +56,12 @@ export interface RunOptions {
   readonly onPlace?: ((place: string) => void) | undefined;
 }
 
-/** What a run has done up to the end of one of its stories. */
-type Progress = Pick<Run, "happened" | "misses" | "commits" | "exercised"> & {
-  readonly line: number;
-  readonly layout: NodeLayout;
-};
-
 /** A run of a plan. Its history can be read even if one of its parts throws. */
 export class Run {
   /** The steps that did not happen. */
   misses: readonly MissedStep[] = [];
-  /** What the run has seen of the store's system calls. */
-  calls: CallLog = {};
+  /** What the run has seen of the store's system calls and requests. */
+  sightings: Sightings = {};
   /** How many transactions with a write were acknowledged. */
   commits = 0;
   /** True if a store with real bytes has not kept the padding of its values. */
@@ -92,8 +95,6 @@ export class Run {
   values: FileReport | undefined;
   /** The trace that the adapter passed along, and the verdicts of the monitor on it. */
   protocol: { readonly trace: string | Blob; readonly report: FileReport } | undefined;
-  /** The last line of this run's own story, and how that has numbered the nodes. A chain has several. */
-  story: Pick<Progress, "line" | "layout"> | undefined;
   #errorOfEvents: AdapterError | undefined;
   /**
    * For a recorded plan: the folder with the system calls and the disk before and after them, the path
@@ -102,8 +103,6 @@ export class Run {
   recording:
     | { readonly folder: string; readonly dir: string; readonly positions: Positions[] }
     | undefined;
-  /** The progress at the end of each story so far. Only a chain has several. */
-  readonly #ends: Progress[] = [];
   #operator!: Operator;
   #options: RunOptions = {};
   #hasLostWriter = false;
@@ -140,6 +139,33 @@ export class Run {
     return [this.values, this.protocol?.report].flatMap((one) => one ? violatedIn(one) : []);
   }
 
+  /** What has happened in the checked run, for its scenario to say what it lacks. */
+  get facts(): RunFacts {
+    const { history, protocol, misses, happened, endOfSchedule } = this;
+    const { session: { connection: { store } }, nodes: { layout } } = this.#operator;
+    const isRead = (member: string) => isReadAfterReturn(history, member, endOfSchedule);
+    const isSilent = protocol?.report.triggered === false;
+    return {
+      store,
+      misses,
+      happened,
+      doubt: this.commits === 0
+        ? "nothing was committed"
+        : this.doubt ?? (isSilent ? "the store's `events` have triggered no invariant" : undefined),
+      hasNewWriter: this.exercised.includes("failover"),
+      whyNotHeld: (rule) => {
+        const open = this.values!.invariants.find(({ id, verdict }) =>
+          id === rule && verdict !== "holds"
+        );
+        return open && (open.undecided?.reason ?? `no read triggered ${rule}`);
+      },
+      // A trace of the protocol shows a member that no client reads.
+      isReadAfterReturn: (members) => protocol !== undefined || layout.select(members).some(isRead),
+      mayHaveDelayedSyncs: !hasMetNoSync(this.nodes),
+      commitsBesideSlowNode: slowdownIn(history)?.during.commits,
+    };
+  }
+
   /**
    * Records, recovers and checks.
    *
@@ -171,8 +197,7 @@ export class Run {
     if (options.lastingErrors) session.lastingErrors = options.lastingErrors;
     this.answers = session.clients.answers;
     this.misses = operator.misses;
-    this.calls = operator.calls;
-    operator.onEndOfStory = () => this.#noteEndOfStory();
+    this.sightings = operator.sightings;
     await operator.begin();
     const taken = yield* this.#takeSteps();
     this.#hasLostWriter = session.hasStalled &&
@@ -180,51 +205,13 @@ export class Run {
     await operator.finish();
     if (session.hasStalled) this.#stepsBeforeStall = taken;
     // Every run ends with a restart, so that restart is no evidence of a fault or a mechanism.
-    this.#noteEndOfStory();
     this.happened = new Map(session.happened);
-    this.exercised = [...new Set(this.#ends.flatMap(({ exercised }) => exercised))];
+    this.exercised = mechanismsOf(operator, { type: "ok", until: Infinity, hasLostWriter: false });
     this.endOfSchedule = this.history.length;
-    this.story = this.#ends.at(-1);
     if (this.recording === undefined) return;
     // The history need not have this kill, because the closing restart begins with another.
     await connection.call("crash", { node: connection.store.nodes[0]!.name });
     await connection.call("inspect", { keep: this.recording.folder });
-  }
-
-  #noteEndOfStory(): void {
-    const { session: { happened, clients }, misses } = this.#operator;
-    const after = this.#ends.at(-1)?.line ?? 0;
-    const evidence = { type: "ok", after, until: Infinity, hasLostWriter: false } as const;
-    this.#ends.push({
-      line: this.history.length,
-      layout: this.#operator.nodes.layout,
-      happened: new Map(happened),
-      misses: [...misses],
-      commits: clients.totalCommits,
-      exercised: mechanismsOf(this.#operator, evidence),
-    });
-  }
-
-  /**
-   * A checked chain as the run of one of its stories: with the verdicts on the whole, but only with what
-   * that story has done. After a stall, a later story has done nothing.
-   *
-   * @param index The place of the story, from 0.
-   * @param plan The story's own plan.
-   */
-  asStory(index: number, plan: Plan): Run {
-    const end = this.#ends[index] ?? this.#ends.at(-1)!;
-    const start = index === 0 ? undefined : this.#ends[index - 1] ?? end;
-    const counts = [...end.happened]
-      .map(([action, count]) => [action, count - (start?.happened.get(action) ?? 0)] as const);
-    return Object.assign(new Run(plan, this.logs, this.history), this, {
-      plan: { ...plan, ...this.plan, ...plan.position && { position: plan.position } },
-      happened: new Map(counts.filter(([, count]) => count > 0)),
-      misses: end.misses.slice(start?.misses.length),
-      commits: end.commits - (start?.commits ?? 0),
-      exercised: end.exercised,
-      story: end,
-    });
   }
 
   async #reset(connection: AdapterConnection): Promise<void> {
@@ -306,6 +293,8 @@ export class Run {
     if (this.#operator.hasRestored) {
       this.exercised = [...new Set([...this.exercised, "backtrack" as const])];
     }
+    const restores = this.#operator.session.happened.get(RESTORED_MARK);
+    if (restores) this.happened = new Map(this.happened).set(RESTORED_MARK, restores);
     this.commits = clients.totalCommits;
     this.lacksLargeValues = !connection.can("tick") && !clients.workload.values.isPadded;
     try {

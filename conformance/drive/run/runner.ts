@@ -7,14 +7,13 @@ import { mkdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { temporaryFolder } from "../../cli/file_system.ts";
 import { Interrupted } from "../../cli/processes.ts";
-import { AdapterError, type Store } from "../api/adapter.ts";
+import { AdapterError } from "../api/adapter.ts";
 import { batchFrom, runTogether } from "./batch.ts";
 import { type ConcurrentRuns, WHOLE_CPU } from "./concurrent_runs.ts";
 import { DISKS, keepRun, type KeptRun } from "./folder.ts";
 import { Journal } from "./journal.ts";
 import { tryPadding } from "./padding.ts";
 import { Run } from "./run.ts";
-import { chained, chainFrom } from "../schedule/chains.ts";
 import { beginsBehindGate } from "../schedule/step.ts";
 import { NOT_BEHIND_GATE } from "../schedule/support.ts";
 import { MAX_VALUE_SIZE, type Plan } from "../schedule/plan.ts";
@@ -48,22 +47,6 @@ export interface Group {
 /** Receives the place that a run or a batch has reached, such as "run 3, step 5". */
 type OnPlace = (place: string) => void;
 
-/** A run that has shared the store's processes with those of other plans. */
-export interface SharedRun {
-  readonly run: Run;
-  /** Present if the plans have followed one another in one run. */
-  readonly chain?: Chain;
-}
-
-/** A chain, which the runs of its plans have in common. */
-export interface Chain {
-  readonly whole: Run;
-  /** The chain's plans, in the order of the suite. The run takes the shortest first. */
-  readonly plans: readonly Plan[];
-  /** True once one of the plans has violated a rule on its own. */
-  isExplained: boolean;
-}
-
 /** The store works, but not while its system calls are intercepted. */
 export class NotBehindGate extends Error {}
 
@@ -75,8 +58,8 @@ export class Runner implements AsyncDisposable {
   readonly #scratch: Awaited<ReturnType<typeof temporaryFolder>>;
   /** The runs whose files are not removed yet. */
   #runs: Run[] = [];
-  /** The runs that a batch or a chain has made, until {@link takeShared} hands them over. */
-  readonly #ahead = new Map<Plan, SharedRun>();
+  /** The runs that a batch has made, until {@link takeFromBatch} hands them over. */
+  readonly #ahead = new Map<Plan, Run>();
   #count = 0;
   #mayBatch: boolean;
 
@@ -132,7 +115,7 @@ export class Runner implements AsyncDisposable {
 
   /** Removes the files of all runs but some. The store may still write to those of its last run. */
   forgetAllBut(...kept: readonly (Run | undefined)[]): void {
-    const all = [...kept, ...this.#ahead.values().map(({ run }) => run), this.#runs.at(-1)];
+    const all = [...kept, ...this.#ahead.values(), this.#runs.at(-1)];
     const isKept = ({ logs }: Run) => all.some((run) => run?.logs === logs);
     const others = this.#runs.filter((run) => !isKept(run));
     this.#runs = this.#runs.filter(isKept);
@@ -183,41 +166,31 @@ export class Runner implements AsyncDisposable {
   }
 
   /**
-   * Returns the run of the first of some plans, from a batch or a chain with the plans after it.
-   * Returns undefined if the plan must be run on its own.
-   *
-   * @param store The store, with the failures that the user expects.
-   * @throws {AdapterError} If the adapter is at fault in a chain.
+   * Returns the run of the first of some plans, from a batch with the plans after it. Returns undefined
+   * if the plan must be run on its own.
    */
-  async takeShared(
-    scenario: string,
+  async takeFromBatch(
     [plan, ...others]: readonly Plan[],
-    store: Store,
     onPlace: OnPlace,
-  ): Promise<SharedRun | undefined> {
-    const plans = [plan!, ...others.filter((one) => !this.#ahead.has(one))];
-    if (!this.#ahead.has(plan!)) await this.#runBatch(plans, onPlace);
-    if (!this.#ahead.has(plan!)) await this.#runChain(scenario, chainFrom(plans, store), onPlace);
-    const shared = this.#ahead.get(plan!);
+  ): Promise<Run | undefined> {
+    if (!this.#ahead.has(plan!)) {
+      await this.#runBatch([plan!, ...others.filter((one) => !this.#ahead.has(one))], onPlace);
+    }
+    const run = this.#ahead.get(plan!);
     this.#ahead.delete(plan!);
-    return shared;
+    return run;
   }
 
-  async #runChain(scenario: string, plans: readonly Plan[], onPlace: OnPlace): Promise<void> {
-    if (plans.length < 2) return;
-    // Long plans come last, because each plan reads what the earlier ones have written.
-    const stories = plans.toSorted((one, other) => one.steps.length - other.steps.length);
-    const whole = await this.run(scenario, chained(stories), onPlace);
-    const chain = { whole, plans, isExplained: false };
-    for (const [i, plan] of stories.entries()) {
-      this.#ahead.set(plan, { run: whole.asStory(i, plan), chain });
-    }
+  /** Discards the run that a batch has made of a plan, if there is one. */
+  drop(plan: Plan): void {
+    this.#ahead.delete(plan);
   }
 
   /** Carries out the first of some plans together, as far as they fit. */
   async #runBatch(plans: readonly Plan[], onPlace: OnPlace): Promise<void> {
     const batch = this.#mayBatch ? batchFrom(plans) : [];
     if (batch.length < 2) return;
+    const { lastingErrors } = this.#group;
     const fitted = await Promise.all(batch.map((plan) => this.#fitted(plan)));
     using cpuShare = await this.#group.concurrentRuns.enter();
     try {
@@ -226,10 +199,10 @@ export class Runner implements AsyncDisposable {
         this.connection,
         (plan) => this.#newRun(plan),
         (slot) => (
-          { cpuShare, onPlace: (place) => onPlace(`run ${slot + 1}, ${place}`) }
+          { cpuShare, lastingErrors, onPlace: (place) => onPlace(`run ${slot + 1}, ${place}`) }
         ),
       );
-      for (const [i, run] of runs.entries()) this.#ahead.set(batch[i]!, { run });
+      for (const [i, run] of runs.entries()) this.#ahead.set(batch[i]!, run);
     } catch (error) {
       if (!(error instanceof AdapterError)) throw error;
       // The store may keep state in its process, or need too much memory for a batch. Any other error

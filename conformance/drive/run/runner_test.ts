@@ -51,14 +51,14 @@ describe("runs without faults share one start of the store, in batches", () => {
     assertEquals(slots, [0, 1, 2, -1]);
   });
 
-  it("the progress of a later batch says how many runs of its scenario are done", async () => {
+  it("the progress of a later batch says which run of its scenario it has reached", async () => {
     let last = "";
-    const onProgress = (text: string) => last = text.includes("with other runs") ? text : last;
+    const onProgress = (text: string) => last = text.includes("in a batch") ? text : last;
     await resultOf(batchingStore([], () => undefined), "short-sequences", {
       runs: 260,
       onProgress,
     });
-    assertStringIncludes(last, " of 260 done, with other runs");
+    assertStringIncludes(last, "run 257 of 260, in a batch");
   });
 
   it("a batch reports its progress before any scenario has a verdict", async () => {
@@ -66,7 +66,7 @@ describe("runs without faults share one start of the store, in batches", () => {
     const scenarios = selectScenarios(["backtrack-to-a-mark", "backtrack-twice"]);
     const onProgress = (text: string) => lines.push(text);
     await runScenarios(batchingStore([], () => undefined), scenarios, { seed: 1, onProgress });
-    assert(lines.includes("backtrack-to-a-mark, with other runs, run 2, final reads"), `${lines}`);
+    assert(lines.includes("backtrack-to-a-mark, in a batch, run 2, final reads"), `${lines}`);
   });
 
   it("a scenario has its verdict when its batch ends, before the next batch begins", async () => {
@@ -108,7 +108,7 @@ describe("runs without faults share one start of the store, in batches", () => {
     );
     const { verdict, reason } = await sequencesOn(store, 20);
     assertEquals(verdict, "unknown");
-    assertStringIncludes(reason!, "keep all state in what `open` returns");
+    assertStringIncludes(reason!, "keeps all state in what `open` returns");
     assert(slots.filter((slot) => slot < 0).length > 10, `${slots}`);
   });
 

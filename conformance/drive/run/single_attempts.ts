@@ -1,60 +1,78 @@
 /**
- * Requests that are made once, on a given connection, whatever their outcome. The steps that put
- * something inside an operation are made of these.
+ * Requests that are made once, on a given connection, whatever their outcome.
  *
  * @module
  */
 import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
 import type { ListOperation, OnConnection } from "../api/adapter.ts";
-import type { CallingStep, VolumeOperation } from "../schedule/step.ts";
-import { isRefusal } from "./miss.ts";
+import { impossible, type Miss } from "../schedule/miss.ts";
+import type { Operation, StepOperation } from "../schedule/step.ts";
 import type { Nodes } from "./nodes.ts";
 import type { OperatorSession } from "./session.ts";
 import type { Sending, Volumes } from "./volumes.ts";
 
-/** The attempts of one step. Each returns whether it has succeeded. */
+/** The parts of the operator that make requests. */
+export interface Hands {
+  readonly session: OperatorSession;
+  readonly nodes: Nodes;
+  readonly volumes: Volumes;
+  /** Performs an operation as a step of its own would, with retries. */
+  perform(operation: StepOperation): Promise<Miss | undefined>;
+}
+
+const FAILED: Miss = { kind: "failed", reason: "the transaction has failed" };
+
+/** The attempts of one step. Each returns the reason if it has not succeeded. */
 export class SingleAttempts {
-  /** The operations that the store did not carry out, which an operator would repeat. */
-  readonly unfinished: VolumeOperation[] = [];
+  /** True once the store has given no answer for its whole time to recover. */
+  hasHung = false;
 
-  constructor(
-    readonly session: OperatorSession,
-    readonly nodes: Nodes,
-    readonly volumes: Volumes,
-    readonly drawWrite: () => ListOperation,
-  ) {}
+  constructor(readonly hands: Hands, readonly drawWrite: () => ListOperation) {}
 
-  /** The field that names a connection, if the store has several. */
-  on(connection: string): OnConnection {
-    return this.session.connection.store.connections ? { connection } : {};
+  /** Makes one attempt. A restart includes reads, because a store may recover only at its first request. */
+  async perform(operation: Operation, { overlaps, ...where }: Sending): Promise<Miss | undefined> {
+    const { session, nodes, volumes } = this.hands;
+    if (operation.do === "read") return await this.#readAll(where);
+    if (operation.do === "commit") return await this.#transact([this.drawWrite()], where);
+    if ("volume" in operation) {
+      return await volumes.performOnce(operation, { ...where, ...overlaps && { overlaps } });
+    }
+    if (operation.do !== "heal") return await this.hands.perform(operation);
+    const named = await nodes.selectToHeal(operation.on);
+    return await nodes.tryToHeal(named.filter((node) => session.health.faulty.has(node))) ??
+      await this.#readAll(where);
   }
 
-  async perform(step: CallingStep, { overlaps, ...where }: Sending): Promise<boolean> {
-    if (step.do === "read") return await this.readAll(where);
-    if (step.do === "commit") return await this.#transact([this.drawWrite()], where);
-    if (step.do === "heal") {
-      return await this.nodes.tryToHeal([...this.session.health.faulty.keys()]) === undefined;
-    }
-    const miss = await this.volumes.performOnce(step, { ...where, ...overlaps && { overlaps } });
-    // Nothing is promised of a volume or a mark once its removal has begun.
-    if (isRefusal(miss) && step.do !== "delete" && step.do !== "expire") this.unfinished.push(step);
-    return miss === undefined;
+  /** Like {@link perform}, but waits for a store that has missed a client's timeout, and may only be slow. */
+  async performPatiently(operation: Operation, where: OnConnection): Promise<Miss | undefined> {
+    const { session } = this.hands;
+    const isSilent = () => session.clients.answers.last?.isTimeout === true;
+    const miss = await this.perform(operation, where);
+    if (miss === undefined || !isSilent()) return miss;
+    const answer = await session.retry(() => session.recovery, async () => {
+      const ofReads = await this.#readAll(where);
+      return !isSilent() && { ofReads };
+    });
+    this.hasHung ||= answer === undefined;
+    const endsWithReads = operation.do === "heal" || operation.do === "read";
+    return answer && endsWithReads ? answer.ofReads : miss;
   }
 
   /** Reads every key of the first volume, until a read fails. */
-  async readAll(where: OnConnection): Promise<boolean> {
-    for (const operations of this.session.clients.workload.readsOfAll(FIRST_VOLUME)) {
-      if (!await this.#transact(operations, where)) return false;
+  async #readAll(where: OnConnection): Promise<Miss | undefined> {
+    for (const operations of this.hands.session.clients.workload.readsOfAll(FIRST_VOLUME)) {
+      const miss = await this.#transact(operations, where);
+      if (miss !== undefined) return miss;
     }
-    return true;
+    return undefined;
   }
 
-  async #transact(operations: readonly ListOperation[], where: OnConnection): Promise<boolean> {
-    const { clients } = this.session;
-    if (!clients.volumes.includes(FIRST_VOLUME)) return false;
+  async #transact(operations: readonly ListOperation[], where: OnConnection) {
+    const { session, session: { clients } } = this.hands;
+    if (!clients.volumes.includes(FIRST_VOLUME)) return impossible(`there is no ${FIRST_VOLUME}`);
     let isOk: boolean | undefined;
     clients.run({ volume: FIRST_VOLUME, operations, ...where }, (end) => isOk = end !== undefined);
-    await this.session.work(Infinity, () => isOk !== undefined);
-    return isOk!;
+    await session.work(Infinity, () => isOk !== undefined);
+    return isOk ? undefined : FAILED;
   }
 }

@@ -27,13 +27,6 @@ export interface Slowdown {
   readonly during: CommitTimes;
 }
 
-/** Why a run has tested no slow disk. */
-export const NO_SYNC = "the slow node has called no fsync and no fdatasync";
-
-/** Why a stall beside a slow node is neither a failure nor a pass. */
-export const NO_KNOWN_WRITER =
-  "the commits have stalled, and `writer` has not shown that the writer is another node";
-
 /** Do the nodes of the testbed report that no sync was delayed? */
 export function hasMetNoSync(nodes: readonly NodeReport[]): boolean {
   return nodes.length > 0 && nodes.every(({ slowSyncs }) => slowSyncs === 0);

@@ -9,7 +9,7 @@ import type { Reply, Requests } from "../api/adapter.ts";
 import type { VolumeOperation } from "../schedule/step.ts";
 import type { Clients } from "./clients.ts";
 import { compareNodes, readAll } from "./final_reads.ts";
-import { impossible, isRefusal, type Miss, missOf } from "./miss.ts";
+import { impossible, isRefusal, type Miss, missOf } from "../schedule/miss.ts";
 import type { Nodes } from "./nodes.ts";
 import type { OperatorSession } from "./session.ts";
 

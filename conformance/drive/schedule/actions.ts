@@ -17,22 +17,46 @@ export interface Action {
   readonly title: string;
   /** The word that selects the action's scenarios. */
   readonly group: string;
+  /** False for an operation, and for a way in which operations meet. */
+  readonly isFault: boolean;
 }
 
-/** All actions, in the order of the report. A scenario is in the group of its last action here. */
+const fault = (name: string, title: string, group: string) => ({
+  name,
+  title,
+  group,
+  isFault: true,
+});
+const operation = (name: string, title: string, group: string) => ({
+  name,
+  title,
+  group,
+  isFault: false,
+});
+
+/** All actions, in the order of the report. A story is in the group of its last action here. */
 export const ACTIONS: readonly Action[] = [
-  { name: "maintain", title: "maintenance", group: "maintenance" },
-  ...FAULTS,
-  { name: "load", title: "crash state", group: "crash-states" },
-  ...REQUEST_FAULTS.map(({ name }) => ({ name, title: "fault of a request", group: "requests" })),
-  ...CALL_FAULTS.map(({ name }) => ({ name, title: "failed call", group: "failed-calls" })),
-  { name: "overlap", title: "overlap", group: "overlaps" },
-  { name: "use", title: "stale connection", group: "stale-connections" },
-  { name: "remove-member", title: "change of members", group: "members" },
-  { name: "add-member", title: "change of members", group: "members" },
-  { name: "interrupt", title: "interrupted operation", group: "interruptions" },
-  { name: "outgrow-log", title: "outgrown log", group: "catch-up" },
+  operation("maintain", "maintenance", "maintenance"),
+  ...FAULTS.map(({ name, title, group }) => fault(name, title, group)),
+  fault("load", "crash state", "crash-states"),
+  ...REQUEST_FAULTS.map(({ name }) => fault(name, "fault of a request", "requests")),
+  ...CALL_FAULTS.map(({ name }) => fault(name, "failed call", "failed-calls")),
+  operation("overlap", "overlap", "overlaps"),
+  operation("use", "stale connection", "stale-connections"),
+  operation("remove-member", "change of members", "members"),
+  operation("add-member", "change of members", "members"),
+  operation("interrupt", "interrupted operation", "interruptions"),
+  operation("outgrow-log", "outgrown log", "catch-up"),
 ];
+
+/** What a run counts besides its actions: each change of the writer, and each mark that it restores at its end. */
+export const NEW_WRITER = "new-writer";
+export const RESTORED_MARK = "restored-mark";
+
+/** The groups of some actions, in the order of {@link ACTIONS}. */
+export function groupsOf(actions: readonly string[]): string[] {
+  return ACTIONS.filter(({ name }) => actions.includes(name)).map(({ group }) => group);
+}
 
 /** The requests that only one mechanism or group makes, by the word that selects it. */
 const OF_MECHANISM: Readonly<Record<string, readonly string[]>> = {

@@ -4,14 +4,12 @@
  * @module
  */
 import type { Store } from "../api/adapter.ts";
-import { faultNamed } from "../faults/of_nodes.ts";
+import { readAfterReturn } from "./evidence.ts";
 import { nthNode } from "./node_sets.ts";
-import type { Plan } from "./plan.ts";
-import { inTurns, rotated, sampleOf, samplesOfLike, splitAtWatch } from "./points.ts";
-import { MECHANISMS, type Scenario, story, type Watched } from "./scenario.ts";
-import type { Interruption } from "./step.ts";
+import { MECHANISMS, type Scenario, story } from "./scenario.ts";
+import type { During } from "./step.ts";
 import { parseSchedule } from "./step_grammar.ts";
-import { supportedSteps, whyUnsupported } from "./support.ts";
+import { sweep } from "./sweep.ts";
 
 const [QUORUM, , FAILOVER] = MECHANISMS;
 
@@ -23,8 +21,16 @@ const AWAY = `commit 5; crash node2; ${TRIM}`;
 /** A store may read only on its writer, and so show nothing of a member until that is the writer. */
 const RETURNED = "heal all; commit 5; failover node2?; commit 5";
 
-/** What happens to a node at one of its calls. Under a slow disk, the call is only held. */
-const FAULTS_AT_CALLS = ["crash", "isolate", "close", "slow-sync"];
+/**
+ * What happens to a node at one of its calls, and how often that is drawn. The other nodes get time to
+ * notice a node that is isolated, or whose call is held on a slow disk.
+ */
+const FAULTS_AT_CALLS = {
+  "crash NODE": 3,
+  "isolate NODE; wait 100": 1,
+  "close NODE": 1,
+  "slow-sync NODE; wait 100": 1,
+};
 
 /** The nodes, commits and bytes that all trials of a scenario share. Each trial outgrows the log anew. */
 const TRIALS = { least: 2, nodes: 36, commits: 6000, bytes: 2 ** 25 };
@@ -34,41 +40,28 @@ function trialsFor({ nodes, trimsLogAfter: { commits = 1, bytes = 1 } }: Store):
   return Math.max(TRIALS.least, Math.floor(Math.min(...limits)));
 }
 
-/** The plans with each fault at each sampled call. Every call has one fault before any has two. */
-function trialsOf({ plan, calls }: Watched, store: Store): Plan[] {
-  const { before, watch: { operation, on } } = splitAtWatch(plan);
-  const faults = FAULTS_AT_CALLS.map((name) => faultNamed(name)!)
-    .filter((fault) => !whyUnsupported([{ do: "inject", fault, on: on! }], store));
-  // The member is interrupted at its changes of files. The source mostly reads, so any call counts.
-  const fitting = calls.filter(({ changes }) => changes || on!.kind === "writer");
-  const points = inTurns(rotated(samplesOfLike(fitting), plan.seed));
-  return faults.flatMap((_, round) =>
-    points.map((at, i) => {
-      // In the first round every second call gets a kill, and the other calls take the faults in turn.
-      const fault = faults[(round + (i % 2 === 0 ? 0 : (i + 1) / 2)) % faults.length]!;
-      const step = { do: "interrupt", operation, at, by: { do: "inject", fault, on } };
-      const after = supportedSteps(parseSchedule(RETURNED.replace("?", "")), store);
-      return { ...plan, steps: [...before, step as Interruption, ...after] };
-    })
-  );
-}
-
 function atCallsOf(subject: string, node: string): Scenario {
-  const { script: _, ...watching } = story(
+  const { plans, ...description } = story(
     `catch-up-at-calls-of-the-${subject}`,
     [QUORUM],
-    `While a member catches up, the ${subject} is killed, cut off, closed or held at a system call.`,
+    `While a member catches up, the ${subject} is killed, isolated, closed or held at a system call.`,
     `${AWAY}; watch heal node2 on ${node}; ${RETURNED}`,
-    { down: "node", returningMember: nthNode(2) },
+    { down: "node" },
   );
-  return {
-    ...watching,
-    about: ["watch", "interrupt"],
-    needsPlainSteps: true,
-    involves: ["outgrow-log"],
-    followUps: ([watched], store, { states = trialsFor(store) }) =>
-      sampleOf(trialsOf(watched!, store), states, "faults at calls"),
-  };
+  return sweep({
+    ...description,
+    groups: ["interruptions", "catch-up"],
+    watches: plans,
+    actionsAt(point) {
+      // The member is interrupted at its changes of files. The source mostly reads, so any call counts.
+      if (point.kind !== "call" || !point.call.changes && node !== "writer") return [];
+      return Object.entries(FAULTS_AT_CALLS).map(([steps, weight]) => (
+        { meanwhile: parseSchedule(steps.replace("NODE", node)) as During["meanwhile"], weight }
+      ));
+    },
+    limitFor: trialsFor,
+    needs: [readAfterReturn(nthNode(2))],
+  });
 }
 
 export const CATCH_UP: readonly Scenario[] = [
@@ -77,7 +70,7 @@ export const CATCH_UP: readonly Scenario[] = [
     [QUORUM],
     "A member returns to a trimmed log. It catches up, and has every commit when it is the writer.",
     `${AWAY}; ${RETURNED}`,
-    { down: "node", returningMember: nthNode(2) },
+    { down: "node", needs: [readAfterReturn(nthNode(2))] },
   ),
   story(
     "catch-up-from-a-member-that-caught-up",
@@ -85,7 +78,7 @@ export const CATCH_UP: readonly Scenario[] = [
     "Two members are away. The first to return has caught up by a snapshot, and leads while the second does.",
     `${AWAY}; ${RETURNED}; crash node3; ${TRIM}; crash node1; heal node3; ` +
       "commit 5; heal all; commit 1; failover node3?; commit 5",
-    { down: "node", returningMember: nthNode(3) },
+    { down: "node", needs: [readAfterReturn(nthNode(3))] },
   ),
   atCallsOf("member", "node2"),
   atCallsOf("source", "writer"),

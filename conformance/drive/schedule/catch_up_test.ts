@@ -2,15 +2,13 @@ import { assert, assertEquals, assertGreater, assertMatch } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { sleep } from "../../cli/processes.ts";
 import type { Adapter, Store } from "../api/adapter.ts";
-import { AdapterConnection } from "../protocol/connection.ts";
-import { NOT_READ } from "../run/returns.ts";
-import { NO_KNOWN_WRITER } from "../run/slowdown.ts";
 import { runScenarios } from "../suite/jobs.ts";
 import { driveReport } from "../suite/report/report.ts";
 import { verdictOf } from "../suite/verdict.ts";
 import { SYNC_DELAY } from "../faults/of_nodes.ts";
 import { type LogBug, logStore } from "../testing/log_stores.ts";
 import { declarationsOf, resultOf, resultOfSchedule, runOf, runOfPlan } from "../testing/stores.ts";
+import { NO_KNOWN_WRITER, NOT_READ } from "./evidence.ts";
 import { selectScenarios } from "./select.ts";
 import { beginsBehindGate } from "./step.ts";
 import { parseSchedule } from "./step_grammar.ts";
@@ -91,8 +89,7 @@ describe("the stories of members with a history", () => {
   it("a run of requests-of-repairs is skipped if the repaired member is never read", async () => {
     const run = await runOf(logStore(), "commit 3; wipe losable2; heal all; commit 3");
     const [scenario] = selectScenarios(["requests-of-repairs"]);
-    await using connection = await AdapterConnection.open(logStore());
-    assertEquals(verdictOf(scenario!, run, connection.store).reason, NOT_READ);
+    assertEquals(verdictOf(scenario!, run).reason, NOT_READ);
   });
 
   it("a scenario at calls does not pass if the maintenance that trims the log is refused", async () => {
@@ -102,9 +99,8 @@ describe("the stories of members with a history", () => {
       "crash node2; maintain v1 all; heal all; failover node2; commit 9",
     );
     const [scenario] = selectScenarios(["catch-up-at-calls-of-the-member"]);
-    await using connection = await AdapterConnection.open(store);
     assertMatch(
-      verdictOf(scenario!, run, connection.store).reason!,
+      verdictOf(scenario!, run).reason!,
       /"maintain v1 archive" did not/,
     );
   });
@@ -127,7 +123,6 @@ describe("the stories of members with a history", () => {
       [`crash node2; ${held("node3")}`]: true,
       [`isolate node2; ${held("node2")}`]: true,
       [`crash node2; heal all; ${held("node2")}`]: true,
-      [`crash node2; next-story; ${held("node2")}`]: true,
       "crash node2; watch heal node2 on node2": true,
     };
     for (const [schedule, isGated] of Object.entries(wanted)) {

@@ -5,6 +5,7 @@
  * @module
  */
 import type { Store } from "../api/adapter.ts";
+import { needing } from "./evidence.ts";
 import type { Mechanism, Scenario } from "./scenario.ts";
 import type { Step } from "./step.ts";
 import { parseSchedule } from "./step_grammar.ts";
@@ -22,6 +23,7 @@ function crashStatesOf(
   mechanism: Mechanism,
   needs: string,
   stepsFor: (store: Store) => string,
+  isSample = false,
 ): Scenario {
   const needed: readonly Step[] = parseSchedule(needs);
   return {
@@ -29,13 +31,14 @@ function crashStatesOf(
     summary:
       `The store recovers from a crash at any write, also in a recovery. The run has ${subject}.`,
     mechanisms: [mechanism],
-    about: [],
-    involves: ["load", "cut-power"],
+    groups: ["crash-states", "power-cuts"],
+    lacks: needing(),
     plans(store, { seed }) {
       const reason = whyUnavailable("load", store) ?? whyUnsupported(needed, store);
       if (reason !== undefined) return reason;
       const steps = supportedSteps(parseSchedule(stepsFor(store)), store);
-      return [{ seed, steps, isRecorded: true, workload: { maxValueSize: MAX_VALUE_SIZE } }];
+      const workload = { maxValueSize: MAX_VALUE_SIZE };
+      return [{ seed, steps, workload, isRecorded: true, ...isSample && { isSample } }];
     },
   };
 }
@@ -53,18 +56,16 @@ export const CRASH_STATES: readonly Scenario[] = [
       "ordered commit",
       "",
       () => "clients 0; commit 4; maintain v1 next; commit 1",
+      true,
     ),
     name: "crash-states-sample",
     summary:
       "The store recovers from a small sample of the crashes in a few commits and a maintenance.",
-    isSample: true,
   },
   {
-    ...crashStatesOf("", "clones", "clone v1 v2", () => "clients 0; commit 1; clone v1 v2"),
+    ...crashStatesOf("", "clones", "clone v1 v2", () => "clients 0; commit 1; clone v1 v2", true),
     name: "crash-states-sample-of-clones",
     summary: "The store recovers from a small sample of the crashes in and after a clone.",
-    isSample: true,
-    coveredBy: "power-cut-after-clone",
   },
   crashStatesOf("commits", "ordered commit", "", () => "clients 0; commit 9"),
   crashStatesOf(

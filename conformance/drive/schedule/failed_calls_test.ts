@@ -4,7 +4,6 @@ import type { Hello } from "../api/adapter.ts";
 import { runScenarios } from "../suite/jobs.ts";
 import { driveReport } from "../suite/report/report.ts";
 import { diskStore } from "../testing/stores.ts";
-import { samplesOfLike } from "./points.ts";
 import { selectScenarios } from "./select.ts";
 
 const ONE_NODE = {
@@ -37,11 +36,4 @@ describe("the scenarios with failed calls say when they have not run", () => {
     assertEquals([first!.verdict, notes], ["skipped", []]);
     assertMatch(first!.reason!, /does not claim to survive a failed system call/);
   });
-});
-
-it("of like calls, the first, the last and the second to the fourth are tried", () => {
-  const call = { name: "read", path: "log", syscall: "read", file: "log" };
-  const facts = { changes: false, needsRoom: false, spansPages: false };
-  const calls = Array.from({ length: 9 }, (_, i) => ({ ...call, ...facts, number: i + 1 }));
-  assertEquals(samplesOfLike(calls).flat().map(({ number }) => number), [1, 9, 2, 3, 4]);
 });

@@ -4,15 +4,21 @@
  *
  * @module
  */
-import { readFile } from "node:fs/promises";
-import { unknownName, UsageError } from "../../cli/command.ts";
-import { readable } from "../../cli/files.ts";
+import { unknownName } from "../../cli/command.ts";
 import { crash, FAULTS } from "../faults/of_nodes.ts";
 import { CALL_FAULTS } from "../faults/of_calls.ts";
 import { REQUEST_FAULTS } from "../faults/of_requests.ts";
 import type { KnownFailure, Store } from "../api/adapter.ts";
 import type { Plan } from "./plan.ts";
-import { actionOf, hasKinds, isCompound, partsOf, type Schedule, type Step } from "./step.ts";
+import {
+  actionOf,
+  callKindOf,
+  hasKinds,
+  isCompound,
+  partsOf,
+  type Schedule,
+  type Step,
+} from "./step.ts";
 
 /** A stall violates `store-makes-progress`. The violation of any other rule counts as a loss. */
 export type FailureKind = KnownFailure["kind"];
@@ -37,12 +43,18 @@ function linksFor({ maintenance, kinds }: Pick<Store, "maintenance" | "kinds">):
   ];
 }
 
+/** The link of an error at one kind of call, such as `error-once:read(db/*.log)`. */
+const AT_A_CALL = new RegExp(`^(${CALL_FAULTS.map(({ name }) => name).join("|")}):\\w+\\(.+\\)$`);
+
 /** The links that a step counts as. */
 function linksOf(step: Step): string[] {
   const links = [actionOf(step)];
   if (step.do === "inject" && step.fault.mayEndIn) links.push(step.fault.mayEndIn.name);
   if (step.do === "maintain") links.push(`maintain:${step.operation}`);
   if (hasKinds(step) && step.kind) links.push(`${step.do}:${step.kind}`);
+  if (step.do === "during" && step.error && step.at.kind === "call") {
+    links.push(`${step.error.name}:${callKindOf(step.at)}`);
+  }
   return links;
 }
 
@@ -109,33 +121,13 @@ export function mistakeInChains(all: readonly KnownFailure[], store: Store): str
     if (!["loss", "stall"].includes(kind) || !Array.isArray(after) || after.length === 0) {
       return 'expected a kind, "loss" or "stall", and the faults or operations that it comes after';
     }
-    const wrong = after.find((link) => !links.includes(link));
+    const wrong = after.find((link) => !links.includes(link) && !AT_A_CALL.test(link));
     if (wrong !== undefined) return unknownName("step", wrong, links).message;
   }
   return undefined;
 }
 
-/** A known failure as a line of the file for `--expect`, without its cause. */
+/** A known failure without its cause, as `loss after fail-sync crash`. */
 export function knownFailureText({ kind, after }: Omit<KnownFailure, "cause">): string {
   return `${kind} after ${after.join(" ")}`;
-}
-
-/**
- * Reads a file whose lines are `loss after LINK...` or `stall after LINK...`, each with an optional
- * `# cause`.
- *
- * @throws {UsageError} If the file cannot be read, or a line is wrong.
- */
-export async function readKnownFailures(path: string): Promise<KnownFailure[]> {
-  const lines = (await readable(path, readFile(path, "utf8"))).split("\n");
-  return lines.flatMap((line, i) => {
-    const [chain = "", ...comment] = line.split("#");
-    const [kind, word, ...after] = chain.trim().split(/\s+/);
-    if (kind === "") return [];
-    if (kind !== "loss" && kind !== "stall" || word !== "after" || after.length === 0) {
-      const example = "loss after fail-sync crash cut-power";
-      throw new UsageError(`${path}:${i + 1}: expected a line such as "${example}"`);
-    }
-    return [{ kind, after, cause: comment.join("#").trim() || `${path}:${i + 1}` }];
-  });
 }

@@ -7,6 +7,7 @@
 import { Random } from "../../../checker/mod.ts";
 import { DRAWN_FAULTS, type Fault } from "../faults/of_nodes.ts";
 import type { Store } from "../api/adapter.ts";
+import { needingOneOf } from "./evidence.ts";
 import {
   hasVirtualTime,
   type Mechanism,
@@ -52,10 +53,7 @@ function after({ name: fault, title }: Fault): Scenario[] {
       [mechanism],
       `A ${title} hits all nodes as soon as the ${name} has succeeded, and nothing is lost.`,
       `clients 0; ${steps}; ${fault} all; heal all; commit 2; ${proof}`,
-      {
-        triesEachVariant: mechanism === BACKTRACK || mechanism === CLONES,
-        needsNewStore: name === "creation" || name === "first commit",
-      },
+      { triesEachVariant: mechanism === BACKTRACK || mechanism === CLONES },
     )
   );
 }
@@ -66,8 +64,6 @@ function after({ name: fault, title }: Fault): Scenario[] {
 interface Interruptible {
   readonly name: string;
   readonly mechanism: Mechanism;
-  /** The subject of the crash states that have a crash at each write of the operation. */
-  readonly crashStates?: string;
   readonly start?: string;
   /**
    * The steps of a round, counted from 1. `hit` adds the fault to the operation, except in the first
@@ -82,26 +78,22 @@ const INTERRUPTIBLE: readonly Interruptible[] = [
   {
     name: "maintenance",
     mechanism: ORDER,
-    crashStates: "maintenance",
     round: (hit, _, maintenance) => `commit 8; ${hit(`maintain v1 ${maintenance}`)}`,
   },
   {
     name: "mark",
     mechanism: BACKTRACK,
-    crashStates: "backtracks",
     round: (hit, nth) => `commit 3; ${hit(`mark v1 m${nth}`)}; commit 2; backtrack v1 m${nth}`,
   },
   {
     name: "backtrack",
     mechanism: BACKTRACK,
-    crashStates: "backtracks",
     start: "commit 5; mark v1 m1",
     round: (hit) => `commit 12; ${hit("backtrack v1 m1")}`,
   },
   {
     name: "clone",
     mechanism: CLONES,
-    crashStates: "clones",
     round: (hit, nth) => `commit 3; ${hit(`clone v1 v${nth + 1}`)}; commit 1; idle v${nth + 1}`,
     optional: (nth) => `delete v${nth + 1}`,
   },
@@ -114,7 +106,6 @@ const INTERRUPTIBLE: readonly Interruptible[] = [
   {
     name: "recovery",
     mechanism: ORDER,
-    crashStates: "commits",
     round: (hit) => `commit 5; crash all; ${hit("heal all")}`,
   },
 ];
@@ -158,9 +149,12 @@ function during(fault: Fault): Scenario[] {
     summary: `A ${fault.title} interrupts the ${operation.name} at varied moments. It is then ` +
       "repeated, and nothing is lost.",
     mechanisms: [operation.mechanism],
-    about: ["interrupt"],
-    coveredBy: operation.crashStates && `crash-states-of-${operation.crashStates}`,
-    involves: operation.name === "maintenance" ? [fault.name, "maintain"] : [fault.name],
+    groups: [
+      "interruptions",
+      fault.group,
+      ...operation.name === "maintenance" ? [operation.name] : [],
+    ],
+    lacks: needingOneOf(["interrupt"]),
     plans(store, { seed }) {
       const hasForms = operation.name === "maintenance" && store.maintenance.length > 0;
       const forms = hasForms ? store.maintenance : ["next"];
@@ -177,7 +171,7 @@ function during(fault: Fault): Scenario[] {
 /** A store takes those of these operations that it has. Under the fault, it may reject any. */
 const OPERATIONS = "mark v1 m2; maintain v1 all; clone v1 v2; backtrack v1 m1; failover";
 
-function under({ name, title, effect }: Fault): Scenario {
+function under({ name, title, group, effect }: Fault): Scenario {
   // A store needs no tolerance for a disk fault, because it may stop under one.
   const isOnAll = effect === "disk";
   return {
@@ -186,7 +180,8 @@ function under({ name, title, effect }: Fault): Scenario {
       `Every operation is tried under one fault: ${title}. None that succeeds, then or when it is ` +
       "repeated, does harm.",
     mechanisms: [isOnAll ? ORDER : QUORUM],
-    about: [name],
+    groups: [group],
+    lacks: needingOneOf([name]),
     plans(store, { seed }) {
       const fault = parseSchedule(`${name} ${isOnAll ? "all" : "node2"}`);
       const operations = supportedSteps(parseSchedule(OPERATIONS), store);

@@ -1,23 +1,23 @@
 /**
- * The scenarios in which one operation runs inside another, on a store of one node: from the start of
- * the first, and while each of its writes is held.
+ * The sweeps in which one operation runs inside another, on a store of one node: from the start of the
+ * first, and while one of its writes is held.
  *
  * @module
  */
-import type { CallPoint, Store } from "../api/adapter.ts";
-import { isSameCall } from "../faults/of_calls.ts";
-import type { Plan } from "./plan.ts";
-import { inTurns, rotated, sampleOf, samplesOfLike, splitAtWatch, whyNoWatch } from "./points.ts";
-import type { Mechanism, Scenario, Watched } from "./scenario.ts";
+import type { Store } from "../api/adapter.ts";
+import type { Mechanism, Scenario } from "./scenario.ts";
 import { type ConnectionStep, type Schedule, type Step, stepText } from "./step.ts";
 import { parseSchedule, parseStep } from "./step_grammar.ts";
 import {
   supportedSteps,
   TAKES_TURNS,
   whyNoGateAlone,
+  whyNoOverlap,
+  whyNoWatch,
   whyUnavailable,
   whyUnsupported,
 } from "./support.ts";
+import { type Sweep, sweep } from "./sweep.ts";
 
 /** An operation, and the steps that make what it acts on. */
 interface Operation {
@@ -55,81 +55,54 @@ function startFor(operations: readonly Operation[], store: Store): Schedule {
   return supportedSteps(parseSchedule(start), store);
 }
 
-/** For each operation that can overlap a first one, the schedule of both. */
-function pairsAt(first: Operation, at: CallPoint | number, store: Store): Schedule[] {
-  return operationsOf(store, 2).flatMap((second) => {
-    const step: Step = { do: "overlap", operation: first.step, at, concurrent: second.step };
-    return whyUnsupported([step], store) ? [] : [[...startFor([first, second], store), step]];
-  });
-}
-
-/** The plans that hold one write of a watched operation. Each pair has one before any has two. */
-function holdsOf({ plan, calls }: Watched, store: Store): Plan[] {
-  const { operation } = splitAtWatch(plan).watch;
+/** Each operation, at the start of the watched operation and at its writes. */
+const operationsAt: Sweep["actionsAt"] = (point, { operation }, store) => {
+  if (point.kind === "call" && !point.call.changes) return [];
   // The watched operation may have been given a kind, which its text then ends with.
-  const { needs } = operationsOf(store, 1)
+  const first = operationsOf(store, 1)
     .find(({ step }) => `${stepText(operation)} `.startsWith(`${stepText(step)} `))!;
-  const first = { step: operation as ConnectionStep, needs };
-  const writes = calls.filter(({ changes }) => changes);
-  const points = inTurns(samplesOfLike(writes)).map((at) => ({
-    at,
-    pairs: pairsAt(first, at, store),
-  }));
-  // Work that runs without its lock mostly begins with its first write, or ends with its last.
-  const { ends = [], others = [] } = Object.groupBy(
-    points,
-    ({ at }) => [writes[0], writes.at(-1)].some((end) => isSameCall(end!, at)) ? "ends" : "others",
-  );
-  const byPair = (ends[0]?.pairs ?? []).map((_, pair) =>
-    [...ends, ...rotated(others, plan.seed + pair)].map(({ pairs }) => ({
-      ...plan,
-      steps: pairs[pair]!,
-    }))
-  );
-  return inTurns(rotated(byPair, plan.seed));
-}
+  return operationsOf(store, 2).map((second) => {
+    // A read may run inside a maintenance even if a commit must wait for its lock.
+    const readsFirst = operation.do === "maintain" && second.step.do === "commit";
+    return {
+      before: startFor([first, second], store),
+      meanwhile: readsFirst ? [{ do: "read" }, second.step] : [second.step],
+    };
+  });
+};
 
-/** @param limit The most runs that hold a write. A third as many begin both operations together. */
-function overlapsOf(
-  subject: string,
-  verb: Step["do"],
-  mechanism: Mechanism,
-  limit: number,
-): Scenario {
-  return {
+function overlapsOf(subject: string, verb: Step["do"], mechanism: Mechanism, limit: number) {
+  return sweep({
     name: `overlaps-of-${subject}`,
     summary:
-      `Each operation runs inside the store's ${subject}: from the start, and while each of ` +
+      `Each operation runs inside the store's ${subject}: from the start, and while one of ` +
       "the writes is held.",
     mechanisms: [mechanism],
-    about: ["watch", "overlap"],
-    plans(store, { seed, states = limit }) {
-      const firsts = operationsOf(store, 1)
-        .filter((first) => first.step.do === verb && pairsAt(first, 0, store).length > 0);
-      const reason = whyNoGateAlone(store) ?? whyUnavailable("overlap", store) ??
-        (verb === "commit" ? undefined : whyUnavailable(verb, store));
-      if (reason !== undefined || firsts.length === 0) return reason ?? TAKES_TURNS;
-      const together = inTurns(
-        firsts.map((first, i) => rotated(pairsAt(first, 0, store), seed + i)),
+    groups: ["overlaps"],
+    watches(store, { seed }) {
+      const canOverlap = ({ step }: Operation) =>
+        operationsOf(store, 2).some((second) => !whyNoOverlap(step, second.step, store));
+      const firsts = operationsOf(store, 1).filter((one) =>
+        one.step.do === verb && canOverlap(one)
       );
-      const watches = firsts.map((first): Schedule => [
-        ...startFor([first], store),
-        { do: "watch", operation: first.step },
-      ]);
-      return [...together.slice(0, Math.ceil(states / 3)), ...whyNoWatch(store) ? [] : watches]
-        .map((steps) => ({ seed, steps }));
+      const reason = whyNoGateAlone(store) ?? whyUnavailable("overlap", store) ??
+        (verb === "commit" ? undefined : whyUnavailable(verb, store)) ?? whyNoWatch(store);
+      if (reason !== undefined || firsts.length === 0) return reason ?? TAKES_TURNS;
+      return firsts.map((first) => (
+        { seed, steps: [...startFor([first], store), { do: "watch", operation: first.step }] }
+      ));
     },
-    followUps: (watched, store, { states = limit }) =>
-      sampleOf(inTurns(watched.map((one) => holdsOf(one, store))), states, "held writes"),
-  };
+    actionsAt: operationsAt,
+    limitFor: () => limit,
+  });
 }
 
 export const OVERLAPS: readonly Scenario[] = [
   overlapsOf("maintenance", "maintain", "ordered commit", 72),
-  overlapsOf("commits", "commit", "ordered commit", 12),
-  overlapsOf("marks", "mark", "backtrack", 12),
-  overlapsOf("backtracks", "backtrack", "backtrack", 12),
-  overlapsOf("expiry", "expire", "backtrack", 6),
-  overlapsOf("clones", "clone", "clones", 12),
-  overlapsOf("deletions", "delete", "clones", 6),
+  overlapsOf("commits", "commit", "ordered commit", 16),
+  overlapsOf("marks", "mark", "backtrack", 16),
+  overlapsOf("backtracks", "backtrack", "backtrack", 16),
+  overlapsOf("expiry", "expire", "backtrack", 8),
+  overlapsOf("clones", "clone", "clones", 16),
+  overlapsOf("deletions", "delete", "clones", 8),
 ];

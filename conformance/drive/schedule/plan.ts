@@ -17,10 +17,10 @@ export interface Plan {
   readonly lacksRestart?: boolean;
   /** True to record the store's system calls, and to try the states that a crash can leave. */
   readonly isRecorded?: boolean;
+  /** True to open only a small sample of those states. */
+  readonly isSample?: boolean;
   /** The time after which the remaining steps are left out, on the store's clock. */
   readonly seconds?: number;
-  /** Once a plan finds nothing to inject its fault at, the later plans of its family would not either. */
-  readonly family?: string;
   /** For a plan of an enumeration, what is covered once it has run: `7 of 12 of length 1`. */
   readonly position?: string;
 }

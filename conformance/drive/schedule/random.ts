@@ -8,6 +8,8 @@ import { crc32 } from "node:zlib";
 import { Random } from "../../../checker/mod.ts";
 import { DRAWN_FAULTS } from "../faults/of_nodes.ts";
 import type { Store } from "../api/adapter.ts";
+import { groupsOf } from "./actions.ts";
+import { needingOneOf } from "./evidence.ts";
 import * as templates from "./templates.ts";
 import { drawValues, pick, type StepTemplate } from "./templates.ts";
 import {
@@ -21,6 +23,7 @@ import { actionsIn, type Schedule } from "./step.ts";
 import { parseSchedule } from "./step_grammar.ts";
 import { whyUnsupported } from "./support.ts";
 import { ScheduleState } from "./state.ts";
+import { withDrawnKinds } from "./variants.ts";
 
 const [QUORUM, ORDER, FAILOVER, BACKTRACK, CLONES] = MECHANISMS;
 
@@ -153,8 +156,8 @@ export const RANDOM: readonly Scenario[] = TOPICS.map((own) => ({
   name: `random-${own.name}`,
   summary: `Random schedules with ${own.subject}.`,
   mechanisms: [own.mechanism],
-  about: own.about,
-  isRandom: true,
+  groups: ["random", ...groupsOf(own.about).slice(-1)],
+  lacks: needingOneOf(own.about),
   plans(store, { seed, runs = defaultRuns(store) }) {
     const vocabulary = vocabularyOf(own, store);
     const reason = vocabulary.leading.length === 0
@@ -163,9 +166,10 @@ export const RANDOM: readonly Scenario[] = TOPICS.map((own) => ({
     if (reason !== undefined) return reason;
     // The name, and not the place in the list, keeps the schedules the same when a topic is added.
     const seeds = new Random(new Random(seed).next() + crc32(own.name));
-    return Array.from({ length: runs }, () => {
+    const plans = Array.from({ length: runs }, () => {
       const seed = seeds.next() >>> 1;
       return { seed, steps: drawSchedule(store, vocabulary, new Random(seed)) };
     });
+    return withDrawnKinds(plans, store);
   },
 }));

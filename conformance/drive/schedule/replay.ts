@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { needing, needingEveryStep } from "./evidence.ts";
 import type { Plan } from "./plan.ts";
 import { hasVirtualTime, MECHANISMS, type Scenario } from "./scenario.ts";
 import { SCENARIOS } from "./select.ts";
@@ -15,15 +16,16 @@ const REPLAYS = 5;
 /** @param name The scenario that the plan is from. A schedule of the user's may test any mechanism. */
 export function replayScenario(plan: Plan, name = "replay"): Scenario {
   const origin = SCENARIOS.find((scenario) => scenario.name === name);
-  const isScript = origin === undefined ? name !== SOAK : origin.script !== undefined;
+  const isDrawn = origin === undefined ? name === SOAK : !origin.script && !origin.sample;
   return {
     name: origin !== undefined || name === SOAK ? name : "replay",
     summary: "A saved schedule.",
     mechanisms: origin?.mechanisms ?? MECHANISMS,
-    about: [],
+    groups: [],
     // The search through the crash states of one run finds a failure again, or shows that it is fixed.
-    isReplay: !plan.isRecorded,
-    ...isScript && { script: plan.steps },
+    ...!plan.isRecorded && { replay: {} },
+    // A drawn schedule assumes that every step succeeds, and so may have steps that cannot happen.
+    lacks: isDrawn ? needing() : needingEveryStep(),
     plans(store, { runs = hasVirtualTime(store) || name === SOAK ? 1 : REPLAYS }) {
       const reason = whyUnsupported(plan.steps, store);
       if (plan.isRecorded) return reason ?? whyUnavailable("load", store) ?? [plan];

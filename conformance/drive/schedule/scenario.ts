@@ -4,14 +4,17 @@
  *
  * @module
  */
-import type { RuleName, Tolerance } from "../../../spec/history/mod.ts";
-import type { FileCall, Store } from "../api/adapter.ts";
-import { NodeLayout, type NumberedSet } from "./node_sets.ts";
+import type { Tolerance } from "../../../spec/history/mod.ts";
+import type { BucketRequest, FileCall, Store, Variant } from "../api/adapter.ts";
+import { groupsOf } from "./actions.ts";
+import { type Lack, type Need, needingEveryStep, type RunFacts } from "./evidence.ts";
+import { NodeLayout } from "./node_sets.ts";
 import type { Plan } from "./plan.ts";
-import { whyNoWatch } from "./points.ts";
+import type { Sample } from "./sample.ts";
 import { actionsIn, needsGate, type Schedule } from "./step.ts";
 import { parseSchedule } from "./step_grammar.ts";
-import { supportedSteps, whyUnsupported } from "./support.ts";
+import { supportedSteps, whyNoWatch, whyUnsupported } from "./support.ts";
+import { inEachVariant } from "./variants.ts";
 
 /** The five mechanisms, as the report lists them. */
 export const MECHANISMS = [
@@ -33,14 +36,17 @@ export interface Budget {
   readonly seed: number;
   /** The number of runs of a random scenario. Default: what the scenario chooses for the store. */
   readonly runs?: number | undefined;
-  /** The most crash states, failed calls or overlaps of a scenario. Default: by the kind of store. */
+  /** The most crash states of a scenario, or the trials of a sweep. Default: by the kind of store. */
   readonly states?: number | undefined;
+  /** The values of the store's variants that all runs have. The others are drawn. */
+  readonly variant?: Variant | undefined;
 }
 
-/** A run that has passed, and the system calls of its step `watch`. */
+/** A run that has violated no rule, and the points that its step `watch` has seen. */
 export interface Watched {
   readonly plan: Plan;
   readonly calls: readonly FileCall[];
+  readonly requests: readonly BucketRequest[];
 }
 
 /** A test of a store. */
@@ -49,40 +55,23 @@ export interface Scenario {
   /** What the scenario tests, in one sentence. */
   readonly summary: string;
   readonly mechanisms: readonly Mechanism[];
-  /** The actions that the scenario is about. A run counts only if one of them has happened. */
-  readonly about: readonly string[];
-  /** Further actions, whose groups select the scenario too. */
-  readonly involves?: readonly string[];
-  /** True if the budget decides how many runs the scenario has. */
-  readonly isRandom?: boolean;
-  /** True if each plan runs often enough to try every kind with every variant of the store. */
-  readonly triesEachVariant?: boolean;
-  /** True if the scenario opens only a small sample of its crash states. */
-  readonly isSample?: boolean;
-  /** True if the scenario is about a store that has no data yet, and so cannot follow another. */
-  readonly needsNewStore?: boolean;
-  /** A scenario that tests all that this one does. If that one runs, this one is skipped. */
-  readonly coveredBy?: string | undefined;
+  /** The words that select the scenario besides its name and its mechanisms, such as `power-cuts`. */
+  readonly groups: readonly string[];
+  /** The schedule, if it is the same for every store. */
+  readonly script?: Schedule;
   /** The number of the one run that is wanted, from 1. Default: all runs. */
   readonly run?: number;
-  /** True if all runs have one plan, and a failure does not end them. */
-  readonly isReplay?: boolean;
-  /** The folder of a saved run whose crash state is opened, in place of a run of the plan. */
-  readonly opens?: string;
-  /** The schedule, if it is the same for every store. A run then counts only if all steps happen. */
-  readonly script?: Schedule;
-  /** True if a run counts only if all its steps happen, except a `during` or a `watch`. */
-  readonly needsPlainSteps?: boolean;
-  /** What a run must trigger besides `commit-is-never-lost`: a rule, or that of the store's level. */
-  readonly triggers?: RuleName | "consistency";
-  /** True if a run counts only if an operation has overlapped a transaction or another operation. */
-  readonly needsOverlap?: boolean;
-  /** The members that return in the steps. A run counts only if one of them then answers a read. */
-  readonly returningMember?: NumberedSet;
-  /** The plans of further runs, at the system calls that the runs of `plans` have watched. */
-  followUps?(watched: readonly Watched[], store: Store, budget: Budget): readonly Plan[];
+  /**
+   * Present if all runs repeat one saved plan, and a failure does not end them. `opens` is the folder of a
+   * saved crash state, from which the store recovers in place of a run.
+   */
+  readonly replay?: { readonly opens?: string };
   /** The plans of the runs, or the reason why the scenario does not apply to the store. */
   plans(store: Store, budget: Budget): readonly Plan[] | string;
+  /** For a sweep: the trials at the points that the runs of `plans` have watched. */
+  sample?(watched: readonly Watched[], store: Store, budget: Budget): Sample;
+  /** What a run without a violation lacks to be evidence, if anything. */
+  lacks(run: RunFacts): Lack | undefined;
 }
 
 /** The claims of a hello that a story may need, and why the story is skipped without each. */
@@ -93,18 +82,13 @@ const WITHOUT = {
 } as const;
 
 /** The settings of a story. */
-export interface StoryOptions extends
-  Pick<
-    Scenario,
-    | "triggers"
-    | "triesEachVariant"
-    | "needsNewStore"
-    | "coveredBy"
-    | "needsOverlap"
-    | "returningMember"
-  > {
+export interface StoryOptions {
+  /** What a run needs besides its steps. */
+  readonly needs?: readonly Need[];
+  /** True to run often enough to try every kind of backup with every variant of the store. */
+  readonly triesEachVariant?: boolean;
   /** What the store must claim. */
-  readonly needs?: keyof typeof WITHOUT;
+  readonly claims?: keyof typeof WITHOUT;
   /** The nodes that the store must claim to commit without. */
   readonly down?: Tolerance;
   /** The number of seeds to run on a store with virtual time. Default: 1. */
@@ -120,7 +104,7 @@ export function story(
   mechanisms: readonly Mechanism[],
   summary: string,
   steps: string,
-  { needs, down = "none", seeds = 1, ...settings }: StoryOptions = {},
+  { needs = [], triesEachVariant, claims, down = "none", seeds = 1 }: StoryOptions = {},
 ): Scenario {
   const script = parseSchedule(steps.replaceAll("?", ""));
   const required = parseSchedule(steps.replace(/[^;]*\?/g, ""));
@@ -129,17 +113,21 @@ export function story(
     summary,
     mechanisms,
     script,
-    about: actionsIn(required),
-    ...settings,
-    plans(store, { seed }) {
-      const unclaimed = needs !== undefined && !store[needs] ? WITHOUT[needs] : undefined;
+    groups: groupsOf(actionsIn(required)).slice(-1),
+    lacks: needingEveryStep(...needs),
+    plans(store, budget) {
+      const unclaimed = claims !== undefined && !store[claims] ? WITHOUT[claims] : undefined;
       const reason = whyUnsupported(required, store) ?? unclaimed ??
         whyNoMechanism(store, mechanisms) ?? whyNotTolerated(store, down) ??
         (script.some(needsGate) ? whyNoWatch(store) : undefined);
       if (reason !== undefined) return reason;
       const length = hasVirtualTime(store) ? seeds : 1;
       const steps = supportedSteps(script, store);
-      return Array.from({ length }, (_, nth) => ({ seed: seed + SEED_STRIDE * nth, steps }));
+      const plans = Array.from(
+        { length },
+        (_, nth) => ({ seed: budget.seed + SEED_STRIDE * nth, steps }),
+      );
+      return triesEachVariant ? inEachVariant(name, plans, store, budget) : plans;
     },
   };
 }

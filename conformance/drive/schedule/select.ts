@@ -28,7 +28,7 @@ import { OF_RACES } from "./stories/races.ts";
  * The scenarios of `--quick`, with which the whole suite begins. For their processor time, they find
  * the most rows of `docs/reference/losses.md`, and every unsafe setting of the stores that ship.
  */
-export const FIRST_TIER: readonly string[] = [
+export const QUICK: readonly string[] = [
   "power-cut-under-load",
   "power-cut-after-creation",
   "stale-commit-after-commits",
@@ -78,8 +78,8 @@ const FAMILIES: readonly Scenario[] = [
 
 /** Every scenario, in the order in which they run. */
 export const SCENARIOS: readonly Scenario[] = [
-  ...FIRST_TIER.map((first) => FAMILIES.find(({ name }) => name === first)!),
-  ...FAMILIES.filter(({ name }) => !FIRST_TIER.includes(name)),
+  ...QUICK.map((first) => FAMILIES.find(({ name }) => name === first)!),
+  ...FAMILIES.filter(({ name }) => !QUICK.includes(name)),
 ];
 
 const hyphenated = (mechanism: string) => mechanism.replace(" ", "-");
@@ -96,17 +96,9 @@ const GROUPS = ["named", "random", ...MECHANISMS.map(hyphenated), ...TOPICS];
 const RUN = /:[1-9]\d*$/;
 
 /** The words that select a scenario. */
-function wordsOf({ name, isRandom, about, involves = [], mechanisms }: Scenario): string[] {
-  const group = ACTIONS.findLast((action) => about.includes(action.name))?.group;
-  const others = ACTIONS.filter((action) => involves.includes(action.name)).map((one) => one.group);
-  return [
-    name,
-    isRandom ? "random" : "named",
-    ...mechanisms.map(hyphenated),
-    group ?? name,
-    ...others,
-    ...AFTER_OVERTAKES.some((one) => one.name === name) ? ["overtakes"] : [],
-  ];
+function wordsOf({ name, groups, mechanisms }: Scenario): string[] {
+  const sort = groups.includes("random") ? [] : ["named"];
+  return [name, ...sort, ...groups, ...mechanisms.map(hyphenated)];
 }
 
 /**

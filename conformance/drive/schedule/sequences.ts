@@ -7,11 +7,13 @@
  */
 import { Random } from "../../../checker/mod.ts";
 import type { Store } from "../api/adapter.ts";
+import { needingOneOf } from "./evidence.ts";
 import type { Plan } from "./plan.ts";
 import { hasVirtualTime, type Scenario } from "./scenario.ts";
 import type { Schedule, Step } from "./step.ts";
 import { parseSchedule } from "./step_grammar.ts";
 import { supportedSteps, whyUnavailable } from "./support.ts";
+import { withDrawnKinds } from "./variants.ts";
 
 /** Opens both connections, and leaves `c2` stale. The mark is one commit old. */
 const START = "clients 0; use c2; commit 1; use c1; commit 1; mark v1 m1; commit 1";
@@ -78,8 +80,9 @@ export const SHORT_SEQUENCES: Scenario = {
   summary:
     `All sequences of up to ${MAX_LENGTH} operations over two connections, the shortest first.`,
   mechanisms: ["ordered commit"],
-  about: ["use"],
-  isRandom: true,
+  groups: ["random", "stale-connections"],
+  lacks: needingOneOf(["use"]),
   plans: (store, { seed, runs = defaultRuns(store) }) =>
-    whyUnavailable("use", store) ?? plansOf(store, seed).take(runs).toArray(),
+    whyUnavailable("use", store) ??
+      withDrawnKinds(plansOf(store, seed).take(runs).toArray(), store),
 };

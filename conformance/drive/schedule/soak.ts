@@ -7,6 +7,7 @@
 import { Random } from "../../../checker/mod.ts";
 import { FAULTS } from "../faults/of_nodes.ts";
 import type { Store } from "../api/adapter.ts";
+import { needing } from "./evidence.ts";
 import { chainOf } from "./known_failures.ts";
 import { NodeLayout, nodeSetText } from "./node_sets.ts";
 import { pick } from "./templates.ts";
@@ -14,6 +15,7 @@ import { MECHANISMS, type Scenario } from "./scenario.ts";
 import type { Schedule } from "./step.ts";
 import { parseSchedule } from "./step_grammar.ts";
 import { supportedSteps, untestableIn, whyUnsupported } from "./support.ts";
+import { withDrawnKinds } from "./variants.ts";
 
 /** The name of the scenario. */
 export const SOAK = "soak";
@@ -108,7 +110,8 @@ export const SHORT_SOAK: Scenario = {
   name: "short-soak",
   summary: "A few hundred commits under full load, with faults and maintenance between them.",
   mechanisms: ["ordered commit"],
-  about: [],
+  groups: [],
+  lacks: needing(),
   plans(store, { seed }) {
     const random = new Random(seed);
     const isUsable = (steps: Schedule) =>
@@ -130,9 +133,11 @@ export function soak(seconds: number): Scenario {
     name: SOAK,
     summary: "One long run under full load, with one fault after another.",
     mechanisms: MECHANISMS,
-    about: [],
-    plans: (store, { seed }) => [
-      { seed, steps: soakSchedule(store, seed, seconds), workload: { keys: KEYS }, seconds },
-    ],
+    groups: [],
+    lacks: needing(),
+    plans: (store, { seed }) =>
+      withDrawnKinds([
+        { seed, steps: soakSchedule(store, seed, seconds), workload: { keys: KEYS }, seconds },
+      ], store),
   };
 }

@@ -60,9 +60,9 @@ export class ScheduleState {
   #allows(step: Step): boolean {
     const health = this.#health;
     switch (step.do) {
-      case "interrupt":
+      case "during":
         return this.#allows(step.operation) &&
-          (step.operation.do === "heal" || this.#allows(step.by));
+          (step.operation.do === "heal" || step.meanwhile.every((inner) => this.#allows(inner)));
       case "inject":
         return this.#allowsFault(step);
       case "heal":

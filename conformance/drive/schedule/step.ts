@@ -46,63 +46,52 @@ export interface Injection {
   readonly on: NodeSet;
 }
 
-/** An operation with a fault inside it. The fault is then healed, and the operation repeated. */
-export interface Interruption {
-  readonly do: "interrupt";
-  readonly operation: StepOperation;
-  /**
-   * When the fault begins: at a percentage of the time that the operation last took in the run, or at a
-   * system call of the fault's first node, which waits meanwhile.
-   */
-  readonly at: number | CallPoint;
-  readonly by: Injection;
-}
-
 /** What one connection does in one request. */
 export type ConnectionStep = { readonly do: "commit"; readonly count: 1 } | VolumeOperation;
 
-/** An operation with a fault at one of its requests to object storage. */
-export interface Interception {
-  readonly do: "intercept";
-  /** A `heal` stands for the writes with which a store opens. */
-  readonly operation: ConnectionStep | { readonly do: "heal"; readonly on: NodeSet };
-  /** The number of the request, from 1, among those that the fault can meet. */
-  readonly write: number;
-  readonly fault: RequestFault;
-  /** What a second connection does while the write is in its gap. It then reads every key. */
-  readonly concurrent?: ConnectionStep;
+/** What something can happen inside. A `heal` stands for a recovery, a repair or a catch-up. */
+export type Operation = StepOperation | ConnectionStep | { readonly do: "read" };
+
+/** A place inside an operation. A system call or a request waits there until the step lets it go on. */
+export type Point =
+  /** A percentage of the time that the operation last took in the run. */
+  | { readonly kind: "time"; readonly percent: number }
+  /** A system call on the store's files. In a cluster, a call of the first node that gets a fault. */
+  | CallPoint & { readonly kind: "call" }
+  /** A request to object storage, by its number among the requests that the error can meet. */
+  | { readonly kind: "request"; readonly access: "read" | "write"; readonly number: number };
+
+/** A step that can happen at a point. An operation runs on a second connection, if the store has several. */
+export type InnerStep =
+  | Injection
+  | ConnectionStep
+  | { readonly do: "read" }
+  | { readonly do: "wait"; readonly count: number };
+
+/**
+ * An operation with something inside it. Faults that begin inside are then healed, and an operation that
+ * they or the error have made fail is repeated.
+ */
+export interface During {
+  readonly do: "during";
+  readonly operation: Operation;
+  readonly at: Point;
+  /** The answer that the system call or the request gets. */
+  readonly error?: CallFault | RequestFault;
+  /** The steps at the point, one after another. */
+  readonly meanwhile: readonly InnerStep[];
 }
 
-/** A step whose system calls can be met. A `heal` stands for a recovery and the reads after it. */
-export type CallingStep = Interception["operation"] | { readonly do: "read" };
-
-/** A step whose system calls on the store's files are noted, so that later runs can meet them. */
+/** An operation whose points are recorded, so that later runs can act at them. */
 export interface Watch {
   readonly do: "watch";
-  readonly operation: CallingStep;
-  /** For a store of several nodes: the first of these is watched, until a while after the step. */
-  readonly on?: NodeSet;
-}
-
-/** A step with a fault at one of its system calls. One commit and reads follow, each tried once. */
-export interface FailedCall {
-  readonly do: "fail-call";
-  readonly operation: CallingStep;
-  readonly at: CallPoint;
-  readonly fault: CallFault;
-}
-
-/** An operation with a second one inside it, on another connection if the store has several. */
-export interface Overlap {
-  readonly do: "overlap";
-  readonly operation: ConnectionStep;
-  /** The call that waits while the second operation runs, or a moment as in an {@link Interruption}. */
-  readonly at: CallPoint | number;
-  readonly concurrent: ConnectionStep;
+  readonly operation: Operation;
+  /** Whose system calls are recorded, or `bucket` for requests. Default: the calls of the only node. */
+  readonly on?: NodeSet | "bucket";
 }
 
 /** A step that has an operation in it. */
-export type CompoundStep = Interruption | Interception | Watch | FailedCall | Overlap;
+export type CompoundStep = During | Watch;
 
 /** One step of a schedule. */
 export type Step =
@@ -110,7 +99,6 @@ export type Step =
   | StepOperation
   | Injection
   | CompoundStep
-  | { readonly do: "next-story" }
   | { readonly do: "use"; readonly connection: string };
 
 /** The steps of one run. */
@@ -121,21 +109,14 @@ export function stepText(step: Step): string {
   switch (step.do) {
     case "inject":
       return `${step.fault.name} ${nodeSetText(step.on)}`;
-    case "interrupt":
-      return `during ${stepText(step.operation)} at ${pointText(step.at)} ${stepText(step.by)}`;
-    case "intercept": {
-      const meanwhile = step.concurrent ? ` while ${stepText(step.concurrent)}` : "";
-      const point = `${step.fault.meets === "read" ? "read" : "write"} ${step.write}`;
-      return `during ${stepText(step.operation)} at ${point} ${step.fault.name}${meanwhile}`;
+    case "during": {
+      const parts = [step.error?.name, step.meanwhile.map(stepText).join(", ")].filter(Boolean);
+      return `during ${stepText(step.operation)} at ${pointText(step.at)} ${parts.join(" while ")}`;
     }
-    case "watch":
-      return `watch ${stepText(step.operation)}${step.on ? ` on ${nodeSetText(step.on)}` : ""}`;
-    case "fail-call":
-      return `during ${stepText(step.operation)} at ${pointText(step.at)} ${step.fault.name}`;
-    case "overlap":
-      return `during ${stepText(step.operation)} at ${pointText(step.at)} ${
-        stepText(step.concurrent)
-      }`;
+    case "watch": {
+      const place = typeof step.on === "object" ? nodeSetText(step.on) : step.on;
+      return `watch ${stepText(step.operation)}${place ? ` on ${place}` : ""}`;
+    }
     case "commit":
     case "wait":
     case "clients":
@@ -168,36 +149,82 @@ export function stepText(step: Step): string {
   }
 }
 
-function pointText(at: CallPoint | number): string {
-  return typeof at === "number" ? `${at}%` : `${at.name}(${at.path}) ${at.number}`;
+function pointText(at: Point): string {
+  if (at.kind === "time") return `${at.percent}%`;
+  return `${at.kind === "call" ? callKindOf(at) : at.access} ${at.number}`;
+}
+
+/** A kind of system call on a kind of file, as `read(db/*.log)`. */
+export function callKindOf({ name, path }: Omit<CallPoint, "number">): string {
+  return `${name}(${path})`;
 }
 
 /** Has a step an operation in it? */
 export function isCompound(step: Step): step is CompoundStep {
-  return "operation" in step && typeof step.operation === "object";
+  return step.do === "during" || step.do === "watch";
 }
 
-/** Does a step need the store's programs to run behind the gate? */
+/** The steps at the point of a `during`, with the kill that its error may bring. */
+export function innerStepsOf({ error, meanwhile }: During): readonly InnerStep[] {
+  const kills = error !== undefined && "kills" in error;
+  return kills ? [...meanwhile, { do: "inject", fault: crash, on: { kind: "all" } }] : meanwhile;
+}
+
+/** The faults that begin at the point of a `during`. */
+export function faultsInside(step: During): Injection[] {
+  return innerStepsOf(step).filter((inner) => inner.do === "inject");
+}
+
+/** The operations that run at the point of a `during`. */
+export function operationsInside({ meanwhile }: During): Operation[] {
+  return meanwhile.filter((inner) => inner.do !== "inject" && inner.do !== "wait") as Operation[];
+}
+
+/** The nodes whose system calls a step needs, if the step names nodes. */
+export function nodesAtPoint(step: CompoundStep): NodeSet | undefined {
+  if (step.do === "during") return faultsInside(step)[0]?.on;
+  return step.on === "bucket" ? undefined : step.on;
+}
+
+/** Does a step need the store's system calls to be intercepted? */
 export function needsGate(step: Step): boolean {
   if (step.do === "inject") return step.fault.needs === "gate";
-  return step.do === "watch" || "at" in step && typeof step.at === "object";
+  if (step.do === "watch") return step.on !== "bucket";
+  return step.do === "during" && (step.at.kind === "call" || step.meanwhile.some(needsGate));
+}
+
+/** Does a step act at the store's requests to object storage? */
+export function needsBucket(step: Step): boolean {
+  return step.do === "watch"
+    ? step.on === "bucket"
+    : step.do === "during" && step.at.kind === "request";
 }
 
 /**
- * Must all nodes of a run start behind the gate, which slows every call of theirs? A node that is killed
- * can get its gate with the restart whose call is held. A watch gates all nodes, and so shows whether the
- * store starts behind the gate at all.
+ * Must the system calls of all nodes be intercepted from the start of a run, which slows each call? For
+ * a killed node, that can begin with the restart whose call is held. A watch intercepts all nodes, and so
+ * shows whether the store starts at all while it is intercepted.
  */
 export function beginsBehindGate(steps: Schedule): boolean {
   return steps.some((step, i) => needsGate(step) && !holdsRestart(step, steps.slice(0, i)));
 }
 
-/** Is the fault of a step at a call of a node that is still dead from the last fault before it? */
+/** Is the point of a step a call of a node that is still dead from the last fault before the step? */
 function holdsRestart(step: Step, before: Schedule): boolean {
-  if (step.do !== "interrupt" || step.by.on.kind === "writer") return false;
-  const last = before.flatMap(partsOf).findLast((one) => "on" in one || one.do === "next-story");
-  return last?.do === "inject" && last.fault === crash &&
-    nodeSetText(last.on) === nodeSetText(step.by.on);
+  const on = step.do === "during" && step.at.kind === "call" ? nodesAtPoint(step) : undefined;
+  if (on === undefined || on.kind === "writer") return false;
+  const last = before.flatMap(partsOf).findLast((one) => "on" in one);
+  return last?.do === "inject" && last.fault === crash && nodeSetText(last.on) === nodeSetText(on);
+}
+
+/**
+ * Does a new part of a schedule begin before an index? The runs of a batch take their schedules part by
+ * part, and a kill or an overlap is a part of its own.
+ */
+export function beginsPart(steps: Schedule, index: number): boolean {
+  return [steps[index - 1], steps[index]].some((step) =>
+    step?.do === "inject" || step?.do === "during" && step.meanwhile.length > 0
+  );
 }
 
 /** Is a step an operation of which a store may have several kinds? */
@@ -205,27 +232,55 @@ export function hasKinds(step: Step): step is KindedOperation {
   return step.do === "mark" || step.do === "backtrack" || step.do === "clone";
 }
 
-/** The steps that a step consists of. A compound step among them stands for its own fault. */
-export function partsOf(step: Step): Exclude<Step, Interruption>[] {
+/** The steps that a step consists of, in order. A compound step among them stands for its point. */
+export function partsOf(step: Step): Step[] {
   if (!isCompound(step)) return [step];
-  if (step.do === "interrupt") return [step.operation, step.by, { do: "heal", on: step.by.on }];
-  const parts: Exclude<Step, Interruption>[] = [step.operation, step];
-  if ("concurrent" in step && step.concurrent) parts.push(step.concurrent);
-  if (step.do === "intercept" && step.fault.kills) {
-    const on = { kind: "all" } as const;
-    parts.push({ do: "inject", fault: crash, on }, { do: "heal", on });
-  }
-  return parts;
+  if (step.do === "watch") return [step.operation, step];
+  const remedies = faultsInside(step).map(({ on }): Step => ({ do: "heal", on }));
+  return [step.operation, step, ...innerStepsOf(step), ...remedies];
 }
 
-/** The name by which reports count a step: that of its fault, or else its verb. */
+/** A step, or a compound step in which each step is replaced by another of its verb. */
+export function withOperations(step: Step, replace: (step: Step) => Step): Step {
+  if (!isCompound(step)) return replace(step);
+  const operation = replace(step.operation) as Operation;
+  if (step.do === "watch") return { ...step, operation };
+  return { ...step, operation, meanwhile: step.meanwhile.map(replace) as InnerStep[] };
+}
+
+/** The name by which reports count a step: that of its fault or its error, or else its verb. */
 export function actionOf(step: Step): string {
-  return "fault" in step ? step.fault.name : step.do;
+  if (step.do === "inject") return step.fault.name;
+  if (step.do !== "during") return step.do;
+  return step.error?.name ?? (faultsInside(step).length > 0 ? "interrupt" : "overlap");
+}
+
+/** The last step of a schedule that acts inside an operation. */
+export function lastDuringIn(steps: Schedule): During | undefined {
+  return steps.findLast((step) => step.do === "during");
+}
+
+/**
+ * The site of a trial. Failures at one site are taken for one loss: the same kind of call has failed or
+ * was short, the same error has met the same operation, or the same operations or faults have met.
+ */
+export function siteOf(steps: Schedule): string | undefined {
+  const step = lastDuringIn(steps);
+  if (step === undefined) return undefined;
+  const { operation, at, error } = step;
+  const nameOf = (one: Step) => one.do === "maintain" ? one.operation : actionOf(one);
+  if (at.kind === "call" && error !== undefined) {
+    return `${callKindOf(at)} ${"error" in error ? "fails" : "is short"}`;
+  }
+  if (error !== undefined) return `${error.name} in ${nameOf(operation)}`;
+  const [fault] = faultsInside(step);
+  if (fault === undefined) return `${nameOf(step.meanwhile.at(-1)!)} in ${nameOf(operation)}`;
+  return at.kind === "call" ? `${fault.fault.name} at ${at.path}` : undefined;
 }
 
 /** The actions of a schedule, each once. */
 export function actionsIn(steps: Schedule): string[] {
-  return [...new Set([...steps, ...steps.flatMap(partsOf)].map(actionOf))];
+  return [...new Set(steps.flatMap(partsOf).map(actionOf))];
 }
 
 /** The faults of a schedule, each once. */

@@ -9,34 +9,39 @@ import { CALL_FAULTS, callFaultNamed } from "../faults/of_calls.ts";
 import { REQUEST_FAULTS, requestFaultNamed } from "../faults/of_requests.ts";
 import type { Schedule, Step } from "./step.ts";
 
-/** A longer name comes first, because a parsing expression takes the first alternative that fits. */
-const FAULT_NAMES = FAULTS.map(({ name }) => `"${name}"`).sort().reverse();
+/** A choice of words. A longer word comes first, because a parser takes the first alternative that fits. */
+function oneOf(faults: readonly { readonly name: string }[]): string {
+  return faults.map(({ name }) => `"${name}"`).sort().reverse().join(" | ");
+}
 
 const GRAMMAR = `Schedule {
-  Step      = "during" Operation "at" (Moment | CallPoint) Injection -- interrupt
-            | "during" (Act | Opening) "at" ("write" | "read") ordinal requestFault Concurrent? -- intercept
-            | "during" Calling "at" CallPoint callFault     -- failCall
-            | "during" Act "at" (Moment | CallPoint) Act    -- overlap
-            | "watch" Calling Place?                        -- watch
+  Step      = "during" Outer "at" Action                    -- during
+            | "watch" Outer ("on" (bucket | set))?          -- watch
             | ("commit" | "wait" | "clients" | "bulk-insert") number -- count
             | ("outlast" | "cross-reads" | "stay-reading" | "full-load" | "bulk-delete"
-                | "next-story" | "fill-bystander" | "outgrow-log") -- word
+                | "fill-bystander" | "outgrow-log") -- word
             | Read
             | "client-on" set                               -- client
             | "idle" volume                                 -- idle
             | "use" ("c1" | "c2" | "any")                   -- use
             | Injection
             | Operation
-  Injection = (${FAULT_NAMES.join(" | ")}) set
-  Concurrent     = "while" Act
-  Act       = "commit" "1"                                  -- commit
-            | OnVolume
-  Opening   = "heal" set
-  Place     = "on" set
+  Action    = Call callError While?                         -- callError
+            | Write writeError While?                       -- writeError
+            | Reading readError While?                      -- readError
+            | (Time | Call | Write) Steps                   -- steps
+  While     = "while" Steps
+  Steps     = NonemptyListOf<Inner, ",">
+  Outer     = Commit | Read | Operation
+  Inner     = Commit | Read | Wait | Injection | OnVolume
+  Time      = number "%"
+  Call      = name "(" path ")" ordinal
+  Write     = "write" ordinal
+  Reading   = "read" ordinal
+  Injection = (${oneOf(FAULTS)}) set
+  Commit    = "commit" "1"
+  Wait      = "wait" number
   Read      = "read"
-  Calling   = Act | Opening | Read
-  CallPoint = name "(" path ")" ordinal
-  Moment    = number "%"
   OnVolume  = ("mark" | "backtrack") volume mark Kind?      -- mark
             | "clone" volume volume mark? Kind?             -- clone
             | "maintain" volume name                        -- maintain
@@ -56,8 +61,10 @@ const GRAMMAR = `Schedule {
   numbered  = "az" ordinal "+" ordinal                      -- plus
             | ("node" | "az" | "losable" | "revertible") ordinal -- plain
 
-  requestFault = ${REQUEST_FAULTS.map(({ name }) => `"${name}"`).join(" | ")}
-  callFault = ${CALL_FAULTS.map(({ name }) => `"${name}"`).join(" | ")}
+  callError  = ${oneOf(CALL_FAULTS)}
+  writeError = ${oneOf(REQUEST_FAULTS.filter(({ meets }) => meets !== "read"))}
+  readError  = ${oneOf(REQUEST_FAULTS.filter(({ meets }) => meets === "read"))}
+  bucket     = "bucket"
   path (a path)                 = (~")" any)+
   volume (a volume, such as v1) = "v" digit+
   mark (a mark, such as m1)     = "m" digit+
@@ -69,50 +76,41 @@ const GRAMMAR = `Schedule {
 const text = (node: Node) => node.sourceString;
 const value = (node: Node) => node["value"]();
 
+const errorAt = (at: Node, error: Node, { children: [steps] }: Node) => ({
+  at: value(at),
+  error: callFaultNamed(text(error)) ?? requestFaultNamed(text(error)),
+  meanwhile: steps ? value(steps) : [],
+});
+
+const requestPoint = (access: Node, number: Node) => (
+  { kind: "request", access: text(access), number: value(number) }
+);
+
 function createParser() {
   const rules = grammar(GRAMMAR);
-  const semantics: Semantics = rules.createSemantics().addOperation("value", {
-    Step_interrupt: (_during, operation, _at, at, by) => (
-      { do: "interrupt", operation: value(operation), at: value(at), by: value(by) }
+  const semantics: Semantics = rules.createSemantics().addOperation<unknown>("value", {
+    Step_during: (_during, operation, _at, action) => (
+      { do: "during", operation: value(operation), ...value(action) }
     ),
-    Step_intercept: (
-      _during,
-      operation,
-      _at,
-      _write,
-      write,
-      fault,
-      { children: [concurrent] },
-    ) => ({
-      do: "intercept",
-      operation: value(operation),
-      write: value(write),
-      fault: requestFaultNamed(text(fault)),
-      ...concurrent && { concurrent: value(concurrent) },
-    }),
-    Step_failCall: (_during, operation, _at, at, fault) => (
-      {
-        do: "fail-call",
-        operation: value(operation),
-        at: value(at),
-        fault: callFaultNamed(text(fault)),
-      }
-    ),
-    Step_overlap: (_during, operation, _at, at, concurrent) => (
-      { do: "overlap", operation: value(operation), at: value(at), concurrent: value(concurrent) }
-    ),
-    Step_watch: (_, operation, { children: [place] }) => (
+    Step_watch: (_watch, operation, _on, { children: [place] }) => (
       { do: "watch", operation: value(operation), ...place && { on: value(place) } }
     ),
-    Place: (_, on) => value(on),
-    CallPoint: (name, _open, path, _close, number) => (
-      { name: text(name), path: text(path), number: value(number) }
+    Action_callError: errorAt,
+    Action_writeError: errorAt,
+    Action_readError: errorAt,
+    Action_steps: (at, steps) => ({ at: value(at), meanwhile: value(steps) }),
+    While: (_, steps) => value(steps),
+    Steps: (list) => list.asIteration().children.map(value),
+    Time: (number, _) => ({ kind: "time", percent: value(number) }),
+    Call: (name, _open, path, _close, number) => (
+      { kind: "call", name: text(name), path: text(path), number: value(number) }
     ),
-    Moment: (number, _) => value(number),
+    Write: requestPoint,
+    Reading: requestPoint,
+    Commit: (_commit, _one) => ({ do: "commit", count: 1 }),
+    Wait: (_, count) => ({ do: "wait", count: value(count) }),
     Read: (_) => ({ do: "read" }),
-    Concurrent: (_, act) => value(act),
-    Act_commit: (_commit, _one) => ({ do: "commit", count: 1 }),
-    Opening: (_, on) => ({ do: "heal", on: value(on) }),
+    bucket: text,
     Step_count: (verb, count) => ({ do: text(verb), count: value(count) }),
     Step_word: (verb) => ({ do: text(verb) }),
     Step_idle: (_, volume) => ({ do: "idle", volume: text(volume) }),

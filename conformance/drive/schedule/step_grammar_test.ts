@@ -3,6 +3,7 @@ import { describe, it } from "@std/testing/bdd";
 import fc from "fast-check";
 import { faultNamed, FAULTS } from "../faults/of_nodes.ts";
 import { CALL_FAULTS } from "../faults/of_calls.ts";
+import { REQUEST_FAULTS } from "../faults/of_requests.ts";
 import { type Step, stepText } from "./step.ts";
 import { parseSchedule, parseStep } from "./step_grammar.ts";
 
@@ -42,23 +43,40 @@ const act = fc.oneof(
   steps("clone", { volume, as: volume }),
   steps("delete", { volume }),
 );
-const calling = fc.oneof(act, steps("read"), steps("heal", { on }));
-const call = fc.record({
+const outer = fc.oneof(operation, act, steps("read"));
+const inner = fc.oneof(injection, act, steps("read"), steps("wait", { count: fc.nat() }));
+const [some, any] = [1, 0].map((minLength) => fc.array(inner, { minLength, maxLength: 3 }));
+
+/** Points of one kind, as plain objects. */
+function points(kind: string, fields: Record<string, fc.Arbitrary<unknown>>) {
+  return fc.record({ kind: fc.constant(kind), ...fields }).map((one) => ({ ...one }));
+}
+
+const time = points("time", { percent: fc.nat(100) });
+const call = points("call", {
   name: fc.constantFrom("read", "write"),
   path: fc.constantFrom(".", "db/*.log"),
   number: ordinal,
-}).map((one) => ({ ...one }));
+});
+const write = points("request", { access: fc.constant("write"), number: ordinal });
+const errorOfWrite = fc.constantFrom(...REQUEST_FAULTS.filter(({ meets }) => meets !== "read"));
 const step = fc.oneof(
-  steps("watch", { operation: calling }),
-  steps("fail-call", { operation: calling, at: call, fault: fc.constantFrom(...CALL_FAULTS) }),
-  steps("overlap", { operation: act, at: fc.oneof(call, fc.nat(100)), concurrent: act }),
+  steps("watch", { operation: outer }),
+  steps("watch", { operation: outer, on: fc.oneof(on, fc.constant("bucket")) }),
+  steps("during", { operation: outer, at: fc.oneof(time, call, write), meanwhile: some! }),
+  steps("during", {
+    operation: outer,
+    at: call,
+    error: fc.constantFrom(...CALL_FAULTS),
+    meanwhile: any!,
+  }),
+  steps("during", { operation: outer, at: write, error: errorOfWrite, meanwhile: any! }),
   steps("commit wait clients", { count: fc.nat() }),
-  steps("outlast cross-reads stay-reading full-load next-story read fill-bystander"),
+  steps("outlast cross-reads stay-reading full-load read fill-bystander"),
   steps("idle", { volume }),
   steps("use", { connection: fc.constantFrom("c1", "c2", "any") }),
   injection,
   operation,
-  steps("interrupt", { operation, at: fc.nat(100), by: injection }),
 ) as fc.Arbitrary<Step>;
 
 describe("the steps of a schedule have a text, from which they can be parsed again", () => {
@@ -71,7 +89,12 @@ describe("the steps of a schedule have a text, from which they can be parsed aga
     const by = { do: "inject", fault: faultNamed("crash")!, on: { kind: "writer" } } as const;
     assertEquals(parseSchedule(" commit 5;; during failover at 30% crash writer; "), [
       { do: "commit", count: 5 },
-      { do: "interrupt", operation: { do: "failover" }, at: 30, by },
+      {
+        do: "during",
+        operation: { do: "failover" },
+        at: { kind: "time", percent: 30 },
+        meanwhile: [by],
+      },
     ]);
   });
 

@@ -11,15 +11,21 @@ import { SEVERAL_NODES, type Store } from "../api/adapter.ts";
 import { NodeLayout, type NodeSet } from "./node_sets.ts";
 import type { Plan } from "./plan.ts";
 import {
+  actionOf,
+  type CompoundStep,
+  type During,
   faultsIn,
-  isCompound,
   type KindedOperation,
+  needsBucket,
   needsGate,
-  type Overlap,
+  nodesAtPoint,
+  type Operation,
+  operationsInside,
   partsOf,
   type Schedule,
   type Step,
   stepText,
+  withOperations,
 } from "./step.ts";
 
 const TOO_FEW_NODES = "the store has too few nodes";
@@ -122,28 +128,40 @@ function whyNoClientOn(set: NodeSet, store: Store): string | undefined {
  * Any two requests overlap on two connections. On one, maintenance runs beside the others, and the
  * transactions of a server beside all but a backtrack.
  */
-function whyNoOverlap({ operation, concurrent }: Overlap, store: Store): string | undefined {
-  const verbs: string[] = [operation.do, concurrent.do];
-  const isTwice = stepText(operation) === stepText(concurrent);
+export function whyNoOverlap(
+  first: Operation,
+  second: Operation,
+  store: Store,
+): string | undefined {
+  const verbs = [first.do, second.do].map((verb) => verb === "read" ? "commit" : verb);
+  const isTwice = stepText(first) === stepText(second);
   const isInBackground = store.backgroundMaintenance && verbs.includes("maintain") && !isTwice;
   const isOnServer = !store.batches && verbs.includes("commit") && !verbs.includes("backtrack");
   return store.connections || isInBackground || isOnServer ? undefined : TAKES_TURNS;
+}
+
+function whyNoPoint(step: CompoundStep, store: Store): string | undefined {
+  if (needsBucket(step)) return whyNoRequest("intercept", store);
+  if (step.do === "during" && step.at.kind === "time") return undefined;
+  const on = nodesAtPoint(step);
+  return on === undefined ? whyNoGateAlone(store) : whyNoCallsOn(on, store);
+}
+
+function whyNoDuring(step: During, store: Store): string | undefined {
+  const overlaps = operationsInside(step).map((inner) =>
+    whyNoOverlap(step.operation, inner, store)
+  );
+  return whyUnavailable(actionOf(step), store) ?? overlaps.find(Boolean) ?? whyNoPoint(step, store);
 }
 
 function whyUnsupportedAlone(step: Step, store: Store): string | undefined {
   switch (step.do) {
     case "inject":
       return whyUnavailable(step.fault.name, store) ?? whyNoTarget(step.on, step.fault, store);
-    case "intercept":
-      return whyUnavailable(step.fault.name, store) ??
-        (step.concurrent && whyUnavailable("use", store));
+    case "during":
+      return whyNoDuring(step, store);
     case "watch":
-      return step.on ? whyNoCallsOn(step.on, store) : whyNoGateAlone(store);
-    case "fail-call":
-      return whyUnavailable(step.fault.name, store);
-    case "overlap":
-      return whyUnavailable(step.do, store) ?? whyNoOverlap(step, store) ??
-        (needsGate(step) ? whyNoGateAlone(store) : undefined);
+      return whyNoPoint(step, store);
     case "fill-bystander":
       return store.bystander ? undefined : "the store has no `bystander`";
     case "remove-member":
@@ -176,9 +194,7 @@ function whyUnsupportedAlone(step: Step, store: Store): string | undefined {
 /** Why a store cannot take all of some steps, if it cannot. The answer is the same on every machine. */
 export function whyUnsupported(steps: Schedule, store: Store): string | undefined {
   const parts = steps.flatMap(partsOf);
-  const holdsCall = steps.some((step) => step.do === "interrupt" && needsGate(step));
-  return parts.values().map((step) => whyUnsupportedAlone(step, store)).find(Boolean) ??
-    (holdsCall ? whyNoRequest(GATE, store) : undefined);
+  return parts.values().map((step) => whyUnsupportedAlone(step, store)).find(Boolean);
 }
 
 /** Those of some steps that a store can take. */
@@ -191,6 +207,12 @@ export function lackFor(action: string, { untestable }: Store): string | undefin
   const fault = faultNamed(action);
   if (callFaultNamed(action) !== undefined) return untestable[GATE];
   return untestable[fault ? requestOf(fault) : action];
+}
+
+/** Why a step cannot be watched on this machine, if it cannot. That fails no suite. */
+export function whyNoWatch(store: Store): string | undefined {
+  const lack = lackFor(GATE, store);
+  return lack && `this machine cannot intercept system calls: it ${lack}`;
 }
 
 /** The actions of a plan that this machine cannot carry out. */
@@ -206,18 +228,23 @@ export function hasCrashStates(store: Store): boolean {
   return whyUnavailable("load", store) === undefined && lackFor("load", store) === undefined;
 }
 
-/** Replaces the maintenance `all` by each of a store's operations, and `next` by one after another. */
+/**
+ * Replaces the maintenance `all` by each of a store's operations, and `next` by one after another. A
+ * compound step is taken once for each.
+ */
 export function withNamedMaintenance(steps: Schedule, { maintenance }: Store): Schedule {
+  if (maintenance.length === 0) return steps;
   let turns = 0;
-  const named = (step: Step): Step[] => {
-    if (isCompound(step)) {
-      return named(step.operation).map((operation) => ({ ...step, operation } as Step));
-    }
-    if (step.do !== "maintain" || maintenance.length === 0) return [step];
-    if (step.operation === "all") return maintenance.map((operation) => ({ ...step, operation }));
-    if (step.operation !== "next") return [step];
+  const named = (step: Step, all: string): Step => {
+    if (step.do !== "maintain") return step;
+    if (step.operation === "all") return { ...step, operation: all };
+    if (step.operation !== "next") return step;
     turns++;
-    return [{ ...step, operation: maintenance[(turns - 1) % maintenance.length]! }];
+    return { ...step, operation: maintenance[(turns - 1) % maintenance.length]! };
   };
-  return steps.flatMap(named);
+  return steps.flatMap((step) => {
+    const hasAll = partsOf(step).some((part) => part.do === "maintain" && part.operation === "all");
+    const forms = hasAll ? maintenance : [""];
+    return forms.map((all) => withOperations(step, (part) => named(part, all)));
+  });
 }

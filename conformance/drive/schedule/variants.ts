@@ -10,8 +10,7 @@ import { unknownName, UsageError } from "../../cli/command.ts";
 import { canRestore, kindsFor } from "../api/kinds.ts";
 import type { Store, Variant } from "../api/adapter.ts";
 import type { Plan } from "./plan.ts";
-import type { Scenario } from "./scenario.ts";
-import { hasKinds, isCompound, partsOf, type Schedule, type Step } from "./step.ts";
+import { hasKinds, partsOf, type Schedule, type Step, withOperations } from "./step.ts";
 
 /** Chooses one of some names. `subject` tells the choices of one run apart. */
 type Chooser = (subject: string, names: readonly string[]) => string;
@@ -27,10 +26,6 @@ function kindsOfMark(mark: string | undefined, steps: Schedule, store: Store): r
 function withKinds(steps: Schedule, store: Store, choose: Chooser): Schedule {
   const markKinds = new Map<string | undefined, string | undefined>();
   const named = (step: Step): Step => {
-    if (isCompound(step)) {
-      const concurrent = "concurrent" in step && { concurrent: named(step.concurrent!) };
-      return { ...step, operation: named(step.operation), ...concurrent } as Step;
-    }
     if (!hasKinds(step)) return step;
     const kinds = step.do === "mark"
       ? kindsOfMark(step.mark, steps, store)
@@ -39,7 +34,7 @@ function withKinds(steps: Schedule, store: Store, choose: Chooser): Schedule {
     if (step.do === "mark") markKinds.set(step.mark, kind);
     return kind === undefined ? step : { ...step, kind };
   };
-  return steps.map(named);
+  return steps.map((step) => withOperations(step, named));
 }
 
 /** How many runs try every value of every variant that is not fixed. */
@@ -72,43 +67,58 @@ function withMixedMarks(plan: Plan, store: Store): Plan[] {
   }));
 }
 
+/** The seed of a suite, and the values of the variants that all its runs have. */
+interface Choices {
+  readonly seed: number;
+  readonly variant?: Variant | undefined;
+}
+
 /**
- * The plans of a scenario with their variants and kinds. What a plan names already stays.
+ * Gives the plans of a scenario their variants and kinds, in turn. What a plan names already stays.
  *
- * @param fixed The variants that all runs have.
+ * @param period The number of plans in a row that have the same kinds.
  */
 export function varied(
-  scenario: Scenario,
+  scenario: string,
   plans: readonly Plan[],
   store: Store,
-  { seed, variant: fixed = {} }: { readonly seed: number; readonly variant?: Variant | undefined },
+  { seed, variant: fixed = {} }: Choices,
+  period = 1,
 ): Plan[] {
-  const { triesEachVariant } = scenario;
-  // A kind of backup is kept for `period` runs, so that it meets every value of every variant.
-  const period = triesEachVariant ? turnsOfVariants(store, fixed) : 1;
-  const turnsOf = (plan: Plan) => [
-    ...Array<Plan>(period * turnsOfKinds(plan, store)).fill(plan),
-    ...withMixedMarks(plan, store),
-  ];
   const inTurn = (turn: number): Chooser => (subject, names) => {
-    const start = new Random(seed + crc32(`${scenario.name} ${subject}`)).next();
+    const start = new Random(seed + crc32(`${scenario} ${subject}`)).next();
     return names[(start + turn) % names.length]!;
   };
-  return (triesEachVariant ? plans.flatMap(turnsOf) : plans).map((plan, nth) => {
-    // The plans of a family differ only by their fault.
-    const turn = plan.family === undefined ? nth : 0;
-    const random = new Random(plan.seed + nth);
-    const atRandom: Chooser = (_, names) => names[random.next() % names.length]!;
-    const isDrawn = scenario.isRandom || plan.seconds !== undefined;
-    const steps = withKinds(
-      plan.steps,
-      store,
-      isDrawn ? atRandom : inTurn(Math.floor(turn / period)),
-    );
-    const choose = inTurn(turn);
+  return plans.map((plan, nth) => {
+    const steps = withKinds(plan.steps, store, inTurn(Math.floor(nth / period)));
+    const choose = inTurn(nth);
     const drawn = Object.entries(store.variants).map(([name, all]) => [name, choose(name, all)]);
     const variant = { ...Object.fromEntries(drawn), ...plan.variant, ...fixed };
     return { ...plan, steps, ...Object.keys(variant).length > 0 && { variant } };
+  });
+}
+
+/** Repeats each plan of a scenario, so that every kind of backup meets every value of every variant. */
+export function inEachVariant(
+  scenario: string,
+  plans: readonly Plan[],
+  store: Store,
+  choices: Choices,
+): Plan[] {
+  const period = turnsOfVariants(store, choices.variant ?? {});
+  const copies = plans.flatMap((plan) => [
+    ...Array<Plan>(period * turnsOfKinds(plan, store)).fill(plan),
+    ...withMixedMarks(plan, store),
+  ]);
+  return varied(scenario, copies, store, choices, period);
+}
+
+/** Draws the kind of each mark, backtrack and clone of some plans, so that one run mixes the kinds. */
+export function withDrawnKinds(plans: readonly Plan[], store: Store): Plan[] {
+  return plans.map((plan, nth) => {
+    const random = new Random(plan.seed + nth);
+    const steps = withKinds(plan.steps, store, (_, names) => names[random.next() % names.length]!);
+    return { ...plan, steps };
   });
 }
 

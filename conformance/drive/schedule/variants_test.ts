@@ -55,7 +55,7 @@ describe("runs try the kinds of backup that a store declares", () => {
     });
     const [scenario] = selectScenarios(["restore-from-a-mark"]);
     const plans = scenario!.plans(suite.store, { seed: 1 }) as Plan[];
-    const steps = varied(scenario!, Array(4).fill(plans[0]), suite.store, { seed: 1 })
+    const steps = varied(scenario!.name, Array(4).fill(plans[0]), suite.store, { seed: 1 })
       .flatMap((plan) => plan.steps.filter(hasKinds));
     assertEquals(new Set(steps.map(({ kind }) => kind)), new Set(["full"]));
   });

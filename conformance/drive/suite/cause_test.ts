@@ -4,7 +4,6 @@ import { inTempFolder, runCli } from "../../cli/testing/commands.ts";
 import { losingStore } from "../testing/losing_stores.ts";
 import { diskStore, resultOf, resultOfSchedule } from "../testing/stores.ts";
 import { type Adapter, AdapterError, type KnownFailure } from "../api/adapter.ts";
-import { readKnownFailures } from "../schedule/known_failures.ts";
 
 const CHAIN = "fail-sync crash cut-power";
 const KNOWN: KnownFailure = {
@@ -186,23 +185,7 @@ describe("a known failure excuses a run only if the run needs the whole chain of
   });
 });
 
-describe("known failures are declared by the store, or in a file for `--expect`", () => {
-  it("a file of known failures has a chain on each line, and its cause as a comment", () =>
-    inTempFolder(async (folder) => {
-      const path = `${folder}/known`;
-      const lines = [
-        "# Known bugs",
-        `loss after ${CHAIN} # ${KNOWN.cause}`,
-        "",
-        "stall after wipe",
-      ];
-      Deno.writeTextFileSync(path, lines.join("\r\n"));
-      assertEquals(await readKnownFailures(path), [
-        KNOWN,
-        { kind: "stall", after: ["wipe"], cause: `${path}:4` },
-      ]);
-    }));
-
+describe("known failures are declared by the store", () => {
   it("a misspelt link of a known failure is rejected, with a suggestion", async () => {
     for (
       const [link, meant] of [["cut-powr", "cut-power"], ["maintain:nothin", "maintain:nothing"]]

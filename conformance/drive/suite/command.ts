@@ -25,7 +25,7 @@ import type { StoreSource } from "../host/task.ts";
 import { runScenarios } from "./jobs.ts";
 import { printedProgress } from "./report/progress.ts";
 import type { Store, Target } from "../protocol/connection.ts";
-import { AdapterError, type KnownFailure, type Variant } from "../api/adapter.ts";
+import { AdapterError, type Variant } from "../api/adapter.ts";
 import { completeFolders } from "./failure_folders.ts";
 import { listScenarios } from "./list.ts";
 import { type DriveReport, driveReport, type Findings } from "./report/report.ts";
@@ -33,12 +33,11 @@ import { reportSheet } from "./report/sheet.ts";
 import { scenarioCasesOf } from "./report/test_cases.ts";
 import { driveReportText } from "./report/text.ts";
 import type { ScenarioResult } from "./result.ts";
-import { readKnownFailures } from "../schedule/known_failures.ts";
 import { replayScenario } from "../schedule/replay.ts";
 import { readPlan } from "../run/folder.ts";
 import { WORKLOAD_LIMITS, type WorkloadSettings } from "../schedule/plan.ts";
 import type { Scenario } from "../schedule/scenario.ts";
-import { FIRST_TIER, SCENARIOS, selectScenarios, TOPICS } from "../schedule/select.ts";
+import { QUICK, SCENARIOS, selectScenarios, TOPICS } from "../schedule/select.ts";
 import { soak } from "../schedule/soak.ts";
 import { openPart } from "./shard.ts";
 import { SHRINK_SECONDS, type SuiteOptions } from "./suite.ts";
@@ -60,7 +59,7 @@ import { verdictOfJobs } from "../../cli/shards.ts";
 const options = {
   quick: {
     type: "boolean",
-    summary: "Runs only the first tier, which finds most bugs for its time",
+    summary: "Runs only the scenarios that find most bugs for their time",
   },
   time: {
     type: "string",
@@ -93,7 +92,7 @@ const options = {
     type: "number",
     value: "N",
     to: 1_000_000,
-    summary: "The most crash states, failed calls or held writes of a scenario (default: 6 to 300)",
+    summary: "The most crash states of a scenario, or the trials of a sweep (default: 6 to 300)",
   },
   "allow-unknown": {
     type: "boolean",
@@ -147,11 +146,6 @@ const options = {
     summary: "Runs N scenarios at once (default: several on the testbed, otherwise 1)",
   },
   "values-only": { type: "boolean", summary: "Ignores the protocol events of the adapter" },
-  expect: {
-    type: "string",
-    value: "FILE",
-    summary: "Lists known failures, in lines such as: loss after fail-sync crash cut-power",
-  },
   "fail-fast": { type: "boolean", summary: "Stops after the first unexpected failure" },
   replay: {
     type: "string",
@@ -170,7 +164,6 @@ const options = {
       "disk",
       "damage-files",
       "values-only",
-      "expect",
       "out",
       "keep",
       "verbose",
@@ -199,7 +192,7 @@ const options = {
     summary: "Lists the scenarios; with a store, those that it gets, and their schedules",
     besides: [
       ..."only skip quick json seed runs variant".split(" "),
-      ..."mutant misconfig disk damage-files expect".split(" "),
+      ..."mutant misconfig disk damage-files".split(" "),
     ],
   },
   ...SHARD_OPTIONS,
@@ -240,9 +233,8 @@ async function run(args: string[], terminal: Io): Promise<number> {
   }
   const adapter = await chosenAdapter(positionals, program, values);
   const scenarios = await chosenScenarios(values);
-  const expected = values.expect === undefined ? [] : await readKnownFailures(values.expect);
   if (values.list) {
-    const options = { ...suiteOptionsOf(values, adapter), seed: values.seed ?? 1, expected };
+    const options = { ...suiteOptionsOf(values, adapter), seed: values.seed ?? 1 };
     return await listScenarios(scenarios, values.json, io, {
       subject: await adapter.open(),
       options,
@@ -258,7 +250,7 @@ async function run(args: string[], terminal: Io): Promise<number> {
     io,
     "the store is stopped, and the report is incomplete",
     async (signal) => {
-      const driving = { values, seed: part.seed, seconds, expected, replayOf, signal };
+      const driving = { values, seed: part.seed, seconds, replayOf, signal };
       const selected = part.scenarios;
       const found = await driveAll(adapter, selected, driving, io);
       const findings = { ...found, results: await withFolders(found, adapter, driving) };
@@ -303,20 +295,20 @@ function secondsIn(option: string, duration: string): number {
   );
 }
 
-const LATER_TIERS = SCENARIOS.map(({ name }) => name).filter((name) => !FIRST_TIER.includes(name));
+const NOT_QUICK = SCENARIOS.map(({ name }) => name).filter((name) => !QUICK.includes(name));
 
 async function chosenScenarios(
   { only, skip, quick, time, replay, open, soak: duration }: Values,
 ): Promise<Scenario[]> {
   if (replay !== undefined) {
     const { scenario, ...plan } = await readPlan(replay);
-    return [{ ...replayScenario(plan, scenario), ...open && { opens: replay } }];
+    return [{ ...replayScenario(plan, scenario), ...open && { replay: { opens: replay } } }];
   }
   if (open) throw new UsageError("--open needs the folder of a crash state: --open --replay DIR");
-  const later = quick && only?.find((word) => LATER_TIERS.includes(word.split(":")[0]!));
+  const later = quick && only?.find((word) => NOT_QUICK.includes(word.split(":")[0]!));
   if (later) throw new UsageError(`--quick does not have the scenario ${later}`);
   const selected = selectScenarios(only, skip)
-    .filter(({ name }) => !quick || FIRST_TIER.includes(name));
+    .filter(({ name }) => !quick || QUICK.includes(name));
   if (selected.length === 0) {
     throw new UsageError(`${quick ? "--quick, " : ""}--only and --skip leave no scenario`);
   }
@@ -348,7 +340,6 @@ async function chosenAdapter(
     ...disk === undefined ? [] : ["--disk", disk],
     ...values["damage-files"] ? ["--damage-files"] : [],
     ...values["values-only"] ? ["--values-only"] : [],
-    ...values.expect === undefined ? [] : ["--expect", values.expect],
   ];
   const isFile = name !== undefined && /[./\\]/.test(name);
   const hasMachines = name === "model" || name === "cluster";
@@ -425,7 +416,6 @@ interface Driving {
   readonly seed: number;
   /** The value of `--time`. */
   readonly seconds: number | undefined;
-  readonly expected: readonly KnownFailure[];
   readonly replayOf: (folder: string) => string;
   readonly signal: AbortSignal;
 }
@@ -505,7 +495,7 @@ async function printReport(
   { values, replayOf }: Driving,
   io: Io,
 ): Promise<void> {
-  const { json, junit, expect: expectFile, "allow-unknown": allowUnknown } = values;
+  const { json, junit, "allow-unknown": allowUnknown } = values;
   const { verbose, only, replay, soak } = values;
   const hasRun = report.scenarios.some(({ runs }) => runs > 0);
   const isBrief = hasRun && !(verbose || only || replay || soak);
@@ -516,7 +506,7 @@ async function printReport(
   }
   if (json) io.out(resultsAsJson(report));
   else if (hasRun || !report.error) {
-    io.out(driveReportText(report, pageFor(io), { expectFile, isBrief, replayOf }));
+    io.out(driveReportText(report, pageFor(io), { isBrief, replayOf }));
   }
   if (junit !== undefined) reportWritten([junit], io);
 }

@@ -105,18 +105,6 @@ describe("`drive` saves failed runs, stops its processes and sets its exit code"
     assert((await runCli("check", `${folder}/jepsen.edn`)).code !== 3);
   });
 
-  it("merging the shards of a run of `drive` exits with 0 if only the expected scenarios failed", async () => {
-    await using out = await temporaryFolder();
-    Deno.writeTextFileSync(`${out.path}/expected`, "loss after mark  # a known bug\n");
-    const args = [...WITH_MUTANT, "--out", out.path, "--expect", `${out.path}/expected`];
-    for (const shard of ["1/2", "2/2"]) {
-      await runCli("drive", ...args, "--shard", shard, "--results", `${out.path}/shards`);
-    }
-    const merged = await runCli("merge", `${out.path}/shards`);
-    assertEquals(merged.code, 0);
-    assertStringIncludes(merged.out, "2 of 2 shards");
-  });
-
   it("`drive` exits with 2 if every scenario is skipped, and with 3 for wrong arguments", async () => {
     assertEquals((await runCli("drive", "--only", "clones", "--", ...programThat(":"))).code, 2);
     const wrong = ["modle", "model --only az", "model --mutant x", "-- ", "-- ./none"];

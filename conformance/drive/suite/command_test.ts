@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { NEEDS_ROOT } from "../api/adapter.ts";
 import { inTempFolder, runCli } from "../../cli/testing/commands.ts";
-import { FIRST_TIER } from "../schedule/select.ts";
+import { QUICK } from "../schedule/select.ts";
 import type { DriveReport } from "./report/report.ts";
 import { shellStore } from "../testing/shell_store.ts";
 
@@ -25,14 +25,6 @@ Deno.test("`drive` shows an adapter's error output without its colour codes", as
   const script = String.raw`printf '\033[31merror\033[0m: no module' >&2; exit 1`;
   assertMatch((await runCli("drive", "--", "sh", "-c", script)).err, /^ +error: no module$/m);
 });
-
-Deno.test("`--expect` rejects a line that is no chain of faults, and names the line", () =>
-  inTempFolder(async (folder) => {
-    Deno.writeTextFileSync(`${folder}/expected`, "# known bugs\naz-down\n");
-    const { code, err } = await runCli("drive", "model", "--expect", `${folder}/expected`);
-    assertEquals(code, 3);
-    assertMatch(err, /expected:2: expected a line such as "loss after /);
-  }));
 
 /** Drives a correct store, on a machine that cannot cut its power, through a crash and a power cut. */
 function driveWithoutRoot(...options: string[]) {
@@ -64,7 +56,7 @@ Deno.test("`drive --allow-unknown` does not exit with 0 if nothing at all was te
 Deno.test("`drive --quick` runs the first tier, and its summary fits on one screen", async () => {
   const { code, out } = await runCli("drive", "--quick", "--", ...shellStore({}));
   const names = [...out.matchAll(/^ {2}passed +(\S+)/gm)].map(([, name]) => name!);
-  assertEquals([code, names.filter((name) => !FIRST_TIER.includes(name))], [0, []]);
+  assertEquals([code, names.filter((name) => !QUICK.includes(name))], [0, []]);
   assert(names.includes("short-soak"));
   assert(out.slice(out.indexOf("\n\n")).split("\n").length < 24, out);
 });
@@ -108,13 +100,6 @@ Deno.test("`drive --list` with a store shows the runs that it gets, and `NAME:2`
 Deno.test("`drive --list` folds a group of steps that a schedule repeats", async () => {
   const { out } = await runCli("drive", "--list", "--only", "disk-full-for-moments");
   assertMatch(out, /Schedule {2}commit 5; \d+ times \(fill-disk all; heal all; commit 1\)\n?$/);
-});
-
-Deno.test("`drive --list` shows one run for each fault of a request, and not one for each request", async () => {
-  const capabilities = ["crash", "restart", "intercept", "release"] as const;
-  const store = shellStore({ bucket: true, commitsTo: "bucket", capabilities });
-  const { out } = await runCli("drive", "--list", "--only", "requests-of-commits", "--", ...store);
-  assertEquals(out.match(/Run \d+/g), ["Run 1", "Run 41", "Run 81", "Run 121", "Run 161"]);
 });
 
 Deno.test("`drive` rejects a selection of which it would run only a part", async () => {

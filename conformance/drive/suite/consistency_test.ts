@@ -16,7 +16,7 @@ import { laggingStore, snapshotStore } from "../testing/weak_stores.ts";
 import { runScenarios } from "./jobs.ts";
 import type { Adapter, Reply } from "../api/adapter.ts";
 import { failureLines } from "./report/failure.ts";
-import { NOT_READ } from "../run/returns.ts";
+import { NOT_READ, TOO_LATE } from "../schedule/evidence.ts";
 import { SCENARIOS } from "../schedule/select.ts";
 
 const NO_OLDER_DISKS = "the store does not claim to survive a disk with older contents";
@@ -29,7 +29,7 @@ describe("scenarios check a store at the consistency level that it declares", ()
     const { results } = await runScenarios(store, once, options);
     const others = results.filter(({ verdict, reason }) =>
       verdict !== "passed" && reason !== "the store is not on the testbed" &&
-      reason !== "the store has no `trimsLogAfter`" && !reason?.startsWith("covered by")
+      reason !== "the store has no `trimsLogAfter`" && reason !== TOO_LATE
     );
     assertEquals(
       others.map(({ name, reason, failure }) => [name, reason ?? failure?.rules]).sort(),

@@ -21,7 +21,7 @@ import type { RecoveryContext } from "../crash_states/recovery.ts";
 import { type Limits, Search } from "../crash_states/search.ts";
 import { expectedAfter } from "../crash_states/expected_state.ts";
 import type { NodeReport, Store } from "../api/adapter.ts";
-import type { CrashStates, Failure, ScenarioResult } from "./result.ts";
+import type { CrashStates, Failure, SavedFailure, ScenarioResult } from "./result.ts";
 import { DISKS } from "../run/folder.ts";
 import { HISTORY_FILE, type Run } from "../run/run.ts";
 import type { Runner } from "../run/runner.ts";
@@ -63,8 +63,6 @@ export interface CrashOptions {
   readonly store: Store;
   /** The most folders to open. Default: by the size of the store. */
   readonly states?: number | undefined;
-  /** True to open only a small sample by default. */
-  readonly isSample?: boolean | undefined;
   /** True to end the search at its first failure. */
   readonly failFast?: boolean | undefined;
   readonly onProgress: (text: string) => void;
@@ -131,7 +129,7 @@ async function searchIn(
   run: Run,
   options: CrashOptions,
 ): Promise<Search | string> {
-  const { runner, store, states, isSample, failFast, onProgress, onFailure } = options;
+  const { runner, store, states, failFast, onProgress, onFailure } = options;
   const recording = recordingOf(run, store);
   if (recording.doubt !== undefined) return recording.doubt;
   const context = recoveryContextOf(recording.events, run.plan);
@@ -141,7 +139,7 @@ async function searchIn(
   const doubt = await doubtAboutCopies(tester, last, run, passed.name, runner);
   if (doubt !== undefined) return doubt;
   const search = new Search(tester, {
-    ...limitsFor(mayBatch, treeOf(last), isSample),
+    ...limitsFor(mayBatch, treeOf(last), run.plan.isSample),
     ...states && { folders: states },
     mostFailures: failFast ? 1 : MOST_FAILURES,
     survivesPowerCuts: store.survivesPowerCuts,
@@ -239,10 +237,12 @@ async function resultOf(
     ...causes.filter(({ unexpected }) => unexpected.length > 0).map(({ run }) => run),
   ].sort((a, b) => isStall(a) - isStall(b));
   const shown = failures.length > 0 ? failures : causes.slice(0, 1).map(({ run }) => run);
-  const saved: CrashStates["otherFailures"][number][] = [];
+  const saved: SavedFailure[] = [];
   for (const [i, found] of shown.entries()) {
     const label = `${passed.name}-${plan.seed}${i > 0 ? `-${i + 1}` : ""}`;
-    saved.push({ ...crashCauseOf(found), ...await save(runner, passed.name, label, found) });
+    const { events, line, alone } = found;
+    const failure = failureOf(found.plan, events, line, alone!.node, crashCauseOf(found));
+    saved.push({ failure, ...await save(runner, passed.name, label, found) });
   }
   const known = [...new Set(causes.flatMap(({ known }) => known))];
   const result = {
@@ -255,21 +255,26 @@ async function resultOf(
     (search.doubt && `in recovery, ${search.doubt}`);
   if (failures.length === 0 && reason) return { ...result, verdict: "unknown", reason };
   if (shown.length === 0) return result;
-  const { folder, ...crash } = saved[0]!;
-  const { events, line, alone, plan: its } = shown[0]!;
-  const failure = failureOf(its, events, line, alone!.node, crash);
-  const kept = { ...result, ...folder && { folder } };
-  if (failures.length > 0) return { ...kept, verdict: "failed", failure };
-  if (folder) await saveExpected(folder, failure.rules, known);
-  return { ...kept, verdict: "expected", failure: { ...failure, unexpected: [] } };
+  const [first, ...otherFailures] = saved as [SavedFailure, ...SavedFailure[]];
+  if (failures.length > 0) {
+    return {
+      ...result,
+      ...first,
+      ...otherFailures.length > 0 && { otherFailures },
+      verdict: "failed",
+    };
+  }
+  if (first.folder) await saveExpected(first.folder, first.failure.rules, known);
+  const failure = { ...first.failure, unexpected: [], known };
+  return { ...result, ...first, verdict: "expected", failure };
 }
 
-function summaryOf(search: Search, saved: CrashStates["otherFailures"]): CrashStates {
+function summaryOf(search: Search, saved: readonly SavedFailure[]): CrashStates {
   const { points, states, checked, isSampled, folders, recoveries, checkedInRecovery } = search;
   const notes = search.notes.map(crashCauseOf)
-    .filter(({ fix }) => !saved.some((one) => one.fix === fix));
+    .filter(({ fix }) => !saved.some(({ failure }) => failure.crash!.fix === fix));
   const counts = { points, states, checked, isSampled, folders, recoveries, checkedInRecovery };
-  return { ...counts, notes, otherFailures: saved.slice(1) };
+  return { ...counts, notes };
 }
 
 /** @param line The last line of the history before the recovery. */

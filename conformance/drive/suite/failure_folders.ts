@@ -41,9 +41,12 @@ export async function completeFolders(
   const hasOwnDisks = source !== undefined && lackFor("cut-power", store) === undefined;
   const context = { ...options, fileSystem: hasOwnDisks ? options.fileSystem : undefined };
   const saved = results.filter(({ failure, folder }) => failure && folder);
-  const expected = saved.filter(({ verdict }) => verdict === "expected").map((one) => [one]);
+  const singles = saved.filter(({ verdict }) => verdict !== "failed").map((one) => [one]);
+  const others = results.flatMap(({ otherFailures = [], ...result }) =>
+    otherFailures.filter(({ folder }) => folder).map((other) => [{ ...result, ...other }])
+  );
   const completed = new Map<ScenarioResult, ScenarioResult>();
-  for (const sameCause of [...byCause(saved), ...expected]) {
+  for (const sameCause of [...byCause(saved), ...singles, ...others]) {
     let trials = TRIALS;
     for (const result of sameCause) {
       const copy = source && copyStore(source, join(result.folder!, STORE_FOLDER));

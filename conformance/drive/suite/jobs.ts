@@ -52,13 +52,6 @@ class Results {
     return [...this.#all.values()].flatMap((one) => one?.verdict === "failed" ? one.name : []);
   }
 
-  /** Has a scenario ended without showing anything about the store? */
-  isInconclusive(name: string | undefined): boolean {
-    return this.#all.values().some((one) =>
-      one !== undefined && one.name === name && ["unknown", "skipped"].includes(one.verdict)
-    );
-  }
-
   /** Gives some tasks their places among the results. */
   expect(tasks: readonly Task[]): void {
     for (const task of tasks) this.#all.set(task, undefined);
@@ -176,12 +169,8 @@ function* groupsInTurn(
   for (let round = 1; tasks.length > 0; round++) {
     results.expect(tasks);
     // Those that cannot run come first, so that a suite that ends early does not count them as not run.
-    yield* tasks.filter((task) => !isRunnable(task) && !task.coveredPlans).map((task) => [task]);
+    yield* tasks.filter((task) => !isRunnable(task)).map((task) => [task]);
     yield* inGroups(tasks.filter(isRunnable), suite.store);
-    for (const task of tasks.filter(({ coveredPlans }) => coveredPlans)) {
-      const isNeeded = results.isInconclusive(task.scenario.coveredBy);
-      yield [isNeeded ? { ...task, plans: task.coveredPlans! } : task];
-    }
     if (options.seconds === undefined) return;
     const again = tasks.filter(isRunnable).map(({ scenario }) => scenario)
       .filter(({ name }) => !results.failed.includes(name));

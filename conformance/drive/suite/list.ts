@@ -20,7 +20,7 @@ interface ListedStore {
   readonly options: SuiteOptions;
 }
 
-type Entry = readonly [scenario: Scenario, plans: readonly Pick<Plan, "steps" | "family">[]];
+type Entry = readonly [scenario: Scenario, plans: readonly Pick<Plan, "steps">[]];
 
 async function entriesOn({ subject, options }: ListedStore, scenarios: readonly Scenario[]) {
   await using suite = await Suite.open(subject, options);

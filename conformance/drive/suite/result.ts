@@ -6,9 +6,9 @@
 import type { FileReport } from "../../check/report/report.ts";
 import type { CrashCause } from "../crash_states/cause.ts";
 import type { BucketReport, KnownFailure, NodeReport } from "../api/adapter.ts";
-import type { CallHit } from "../run/failed_calls.ts";
 import type { Slowdown } from "../run/slowdown.ts";
 import type { Plan } from "../schedule/plan.ts";
+import type { CallHit, TrialCounts } from "../schedule/sample.ts";
 import type { Mechanism } from "../schedule/scenario.ts";
 import type { Recurrence, ShrunkSchedule } from "../schedule/shrink.ts";
 
@@ -16,10 +16,11 @@ import type { Recurrence, ShrunkSchedule } from "../schedule/shrink.ts";
  * - `passed`: the scenario's faults have happened, and no rule is violated.
  * - `failed`: a rule is violated.
  * - `expected`: rules are violated, but only through known failures.
- * - `unknown`: nothing committed, a step did not happen, or a required rule was not triggered.
+ * - `unknown`: nothing committed, a step did not happen, a required rule was not triggered, or a
+ *   violation has no certain cause.
  * - `untested`: the store claims what the scenario tests, but this machine lacks one of its faults.
  * - `unfinished`: the suite has ended during the scenario.
- * - `skipped`: the store does not claim what the scenario tests, or another scenario covers it.
+ * - `skipped`: the store does not claim what the scenario tests.
  */
 export type ScenarioVerdict =
   | "passed"
@@ -43,6 +44,8 @@ export interface Failure extends Omit<Plan, "steps"> {
   readonly rules: readonly string[];
   /** Those of the `rules` that no known failure excuses. */
   readonly unexpected: readonly string[];
+  /** The known failures that excuse all of the `rules`, if some do. */
+  readonly known?: readonly KnownFailure[];
   /** Those of the `rules` that were violated before any fault, action or new writer. */
   readonly unprovoked: readonly string[];
   /** The number of commits that the run acknowledged. */
@@ -67,6 +70,12 @@ export interface Failure extends Omit<Plan, "steps"> {
   readonly crash?: CrashCause;
 }
 
+/** A failure, and the folder in which its run is saved. */
+export interface SavedFailure {
+  readonly failure: Failure;
+  readonly folder?: string;
+}
+
 /** The search through the crash states of a scenario. */
 export interface CrashStates {
   /** The number of moments at which the store could crash, and of the states that it could leave. */
@@ -82,8 +91,6 @@ export interface CrashStates {
   readonly checkedInRecovery: number;
   /** The violations that do not fail the scenario: in unlikely states, or before the first commit. */
   readonly notes: readonly CrashCause[];
-  /** The failures with other causes than that of the scenario's `failure`. */
-  readonly otherFailures: readonly (CrashCause & { readonly folder?: string })[];
 }
 
 /** The rules that decide the verdict on a failure: the unexpected ones, or else all. */
@@ -108,6 +115,8 @@ export interface ScenarioResult {
   readonly runs: number;
   /** For a scenario that enumerates its schedules, those that have run. */
   readonly reached?: string;
+  /** For a sweep: how many trials there are, and how many were tried. */
+  readonly trials?: TrialCounts;
   /** The number of commits acknowledged in the counted runs. */
   readonly commits: number;
   /** How often each fault and each operation happened in the counted runs. */
@@ -120,8 +129,10 @@ export interface ScenarioResult {
   readonly untested?: readonly string[];
   /** The known failures whose chain a schedule had, and whether a run has shown each. */
   readonly expected?: readonly (KnownFailure & { readonly happened: boolean })[];
-  /** The failing run, if the verdict is `failed` or `expected`. */
+  /** The failing run, if the verdict is `failed` or `expected`, or is `unknown` despite a violation. */
   readonly failure?: Failure;
+  /** The further failures of a sweep or of crash states, each with another cause. */
+  readonly otherFailures?: readonly SavedFailure[];
   /** Present if the scenario has tried crash states. */
   readonly crashStates?: CrashStates;
   /** The failed calls at which the store has crashed or hung, or has ignored a sync. None is a failure. */
@@ -146,4 +157,20 @@ export interface ScenarioResult {
   readonly script?: string;
   /** The folder in which the scenario's run is saved. */
   readonly folder?: string;
+}
+
+/** The verdicts, worst first. */
+export const BY_SEVERITY: readonly ScenarioVerdict[] = [
+  "failed",
+  "unknown",
+  "untested",
+  "expected",
+  "passed",
+  "unfinished",
+  "skipped",
+];
+
+/** The worst verdict of some results, or `skipped` if there are none. */
+export function worstOf(scenarios: readonly ScenarioResult[]): ScenarioVerdict {
+  return BY_SEVERITY.find((one) => scenarios.some(({ verdict }) => verdict === one)) ?? "skipped";
 }

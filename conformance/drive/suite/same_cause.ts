@@ -5,6 +5,8 @@
  */
 import { kindOf } from "../schedule/known_failures.ts";
 import { faultNamed } from "../faults/of_nodes.ts";
+import { siteOf } from "../schedule/step.ts";
+import { parseStep } from "../schedule/step_grammar.ts";
 import type { Failure, ScenarioResult } from "./result.ts";
 
 /** The faults and operations that a failure may need. A crash state needs only those at its crash. */
@@ -19,14 +21,16 @@ function needsOf({ chain, crash }: Failure): Set<string> {
  */
 export function hasCauseOf(failure: Failure, earlier: Failure): boolean {
   if (failure.crash && earlier.crash) return fixOf(failure) === fixOf(earlier);
-  if (failure.failedCall && earlier.failedCall) return callOf(failure) === callOf(earlier);
+  const [site, earlierSite] = [failure, earlier].map(siteOfFailure);
+  if (site !== undefined && earlierSite !== undefined) return site === earlierSite;
   const needs = needsOf(earlier);
   const harmOf = ({ rules: [rule] }: Failure) => [...needs].some(faultNamed) ? kindOf(rule!) : rule;
   return harmOf(failure) === harmOf(earlier) && needs.isSubsetOf(new Set(failure.chain));
 }
 
-function callOf({ failedCall }: Failure): string {
-  return `${failedCall!.call.name} ${failedCall!.call.path}`;
+/** The site of a failure, if it is that of a trial. */
+export function siteOfFailure({ steps }: Failure): string | undefined {
+  return siteOf(steps.map(parseStep));
 }
 
 function fixOf({ crash }: Failure): string {

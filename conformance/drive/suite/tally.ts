@@ -5,11 +5,11 @@
  */
 import type { KnownFailure, Store } from "../api/adapter.ts";
 import type { ScenarioResult } from "./result.ts";
-import type { CallHit } from "../run/failed_calls.ts";
 import type { Run } from "../run/run.ts";
 import { hasMetNoSync, type Slowdown, slowdownIn } from "../run/slowdown.ts";
 import { hasChain } from "../schedule/known_failures.ts";
 import type { Plan } from "../schedule/plan.ts";
+import type { CallHit } from "../schedule/sample.ts";
 import type { Mechanism, Scenario } from "../schedule/scenario.ts";
 import { hasCrashStates, lackFor, untestableIn } from "../schedule/support.ts";
 import { variantText } from "../schedule/variants.ts";
@@ -23,8 +23,9 @@ const NOTED: readonly CallHit["reaction"][] = ["crashed", "hung", "ignored a syn
 
 type Ranked = typeof PRECEDENCE[number];
 
+/** Of two equal verdicts, the later stands. The reason of a trial thus replaces that of its watch. */
 function outranks(verdict: Ranked, other: Ranked | undefined): boolean {
-  return other === undefined || PRECEDENCE.indexOf(verdict) < PRECEDENCE.indexOf(other);
+  return other === undefined || PRECEDENCE.indexOf(verdict) <= PRECEDENCE.indexOf(other);
 }
 
 /** What the runs of a scenario have shown so far. */
@@ -33,7 +34,7 @@ export class Tally {
   runs = 0;
   /** The number of runs that violated a rule. */
   failures = 0;
-  /** The first run whose verdict is unknown. */
+  /** The run that leaves the verdict unknown: the first with a violation, or else the first. */
   inconclusive: Run | undefined;
   /** The known failures that a run has shown. */
   readonly seen = new Set<KnownFailure>();
@@ -48,8 +49,6 @@ export class Tally {
   readonly #untested = new Set<string>();
   readonly #maintenance = new Set<string>();
   readonly #notedCalls: CallHit[] = [];
-  /** The runs of an enumeration that have tested nothing, such as a call that did not come again. */
-  #inVain = 0;
   #protocolChecks: Record<string, number> | undefined;
   #hasUsedBucket = false;
   #slowdown: Slowdown | undefined;
@@ -78,28 +77,26 @@ export class Tally {
     for (const action of untestableIn(plan, this.#store)) this.#untested.add(action);
   }
 
-  /** Notes that the cause of a run's violation stays unknown. */
+  /** Notes a run whose verdict is unknown, or whose violation has no certain cause. */
   addDoubt(run: Run, reason: string): void {
-    this.inconclusive ??= run;
-    if (outranks("unknown", this.#verdict?.verdict)) this.#verdict = { verdict: "unknown", reason };
+    const { inconclusive: earlier } = this;
+    if (earlier !== undefined && (earlier.violated.length > 0 || run.violated.length === 0)) return;
+    this.inconclusive = run;
+    this.#verdict = { verdict: "unknown", reason };
   }
 
   /** Adds a run with its verdict. */
   add(run: Run, { verdict, reason = "" }: RunVerdict): void {
-    // A run that only watches calls is always skipped. Its reason must not hide that of a later trial.
-    const followsWatch = this.#last?.calls.watched !== undefined && run.calls.watched === undefined;
-    if (followsWatch && this.#verdict?.verdict === "skipped") this.#verdict = undefined;
     this.#last = run;
-    if (verdict === "unknown") this.inconclusive ??= run;
-    if (verdict === "violated") this.failures++;
+    if (verdict === "unknown") this.addDoubt(run, reason);
+    else if (verdict === "violated") this.failures++;
     else if (outranks(verdict, this.#verdict?.verdict)) this.#verdict = { verdict, reason };
-    if (verdict === "skipped" && run.plan.position !== undefined) this.#inVain++;
     for (const { f, operation } of run.history.actions) {
       if (f === "maintain") this.#maintenance.add(operation!);
     }
     if (verdict !== "passed" && verdict !== "violated") return;
     this.runs++;
-    const { hit } = run.calls;
+    const { hit } = run.sightings;
     if (hit !== undefined && NOTED.includes(hit.reaction)) this.#notedCalls.push(hit);
     this.#hasUsedBucket ||= run.bucket?.hasWritten ?? false;
     for (const { id, checks } of run.protocol?.report.invariants ?? []) {
@@ -129,7 +126,6 @@ export class Tally {
     const { verdict, reason } = this.#conclusion;
     const expected = [...this.#tried].map((one) => ({ ...one, happened: this.seen.has(one) }));
     const untested = hasCrashStates(this.#store) ? [] : [...this.#untested];
-    const inVain = this.#inVain > 0 ? `, of which ${this.#inVain} did not happen` : "";
     const { runsAs, plan, bucket, lacksLargeValues, variantsRead } = this.#last ?? {};
     return {
       name: this.#scenario.name,
@@ -144,7 +140,7 @@ export class Tally {
       faults: this.#faults,
       ...Object.keys(this.#variants).length > 0 && { variants: this.#variants },
       ...lacksLargeValues && { lacksLargeValues },
-      ...plan?.position && { reached: plan.position + inVain },
+      ...plan?.position && { reached: plan.position },
       ...untested.length > 0 && { untested },
       ...expected.length > 0 && { expected },
       ...this.#notedCalls.length > 0 && { notedCalls: this.#notedCalls },
@@ -156,6 +152,11 @@ export class Tally {
       ...runsAs && { runsAs },
       ...variantsRead && { variantsRead },
     };
+  }
+
+  /** The result of a scenario that does not apply. */
+  skipped(reason: string): ScenarioResult {
+    return { ...this.result, mechanisms: this.#scenario.mechanisms, verdict: "skipped", reason };
   }
 
   get #conclusion(): Pick<ScenarioResult, "verdict" | "reason"> {

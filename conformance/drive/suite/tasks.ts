@@ -1,14 +1,13 @@
 /**
- * Plans the scenarios of a suite for one seed, and gathers those that can share the store's processes.
+ * Plans the scenarios of a suite for one seed, and gathers those that can share a batch.
  *
  * @module
  */
 import type { Store } from "../api/adapter.ts";
 import { fitsInBatch } from "../run/batch.ts";
-import { fitsInChain, LONGEST_CHAIN } from "../schedule/chains.ts";
 import type { Plan } from "../schedule/plan.ts";
 import type { Scenario } from "../schedule/scenario.ts";
-import { FIRST_TIER } from "../schedule/select.ts";
+import { QUICK } from "../schedule/select.ts";
 import { untestableIn } from "../schedule/support.ts";
 import type { Suite } from "./suite.ts";
 
@@ -16,8 +15,6 @@ import type { Suite } from "./suite.ts";
 export interface Task {
   readonly scenario: Scenario;
   readonly plans: readonly Plan[] | string;
-  /** The plans of a covered scenario. They run only if its cover ends as unknown or skipped. */
-  readonly coveredPlans?: readonly Plan[];
   /** Present unless the task has the suite's own seed. */
   readonly seed?: number;
 }
@@ -30,52 +27,40 @@ export function runnableIn({ plans }: Task, store: Store): readonly Plan[] {
 }
 
 /**
- * Plans some scenarios, and skips those that another of them covers.
+ * Plans some scenarios.
  *
  * @throws {UsageError} As {@link Suite.plansOf} does.
  */
 export function tasksOf(suite: Suite, scenarios: readonly Scenario[], seed?: number): Task[] {
-  const tasks = scenarios.map((scenario): Task => (
+  return scenarios.map((scenario) => (
     { scenario, plans: suite.plansOf(scenario, seed), ...seed !== undefined && { seed } }
   ));
-  const running = tasks.filter((task) => runnableIn(task, suite.store).length > 0)
-    .map(({ scenario }) => scenario.name);
-  return tasks.map((task) => {
-    const { plans, scenario: { coveredBy = "" } } = task;
-    const isCovered = typeof plans !== "string" && running.includes(coveredBy);
-    return isCovered ? { ...task, plans: `covered by ${coveredBy}`, coveredPlans: plans } : task;
-  });
 }
 
 /** The most scenarios that share a batch. */
-const LARGEST_BATCH = 16;
+const LARGEST_GROUP = 16;
 
+/** A sweep or a random scenario fills a batch by itself. */
 function canShare(task: Task, store: Store): boolean {
-  const { isRandom, isReplay, triggers, needsNewStore, followUps } = task.scenario;
-  const plans = runnableIn(task, store);
-  if (plans.length === 0 || isRandom || isReplay || followUps) return false;
-  if (store.batches) return plans.every(fitsInBatch);
-  // In a chain, another story could trigger the rule that a story is about.
-  return !triggers && !needsNewStore && plans.every((plan) => fitsInChain(plan, store));
+  const { groups, replay, sample } = task.scenario;
+  const isFixed = !groups.includes("random") && !replay && !sample;
+  return store.batches && isFixed && runnableIn(task, store).every(fitsInBatch);
 }
 
 /**
- * Gathers the runnable tasks that can share a batch or a chain, within each tier. Each other task is a group of
- * its own. So is the first that runs on a cluster, because a chain would delay the first verdict.
+ * Gathers the runnable tasks that can share a batch. Each other task is a group of its own. The scenarios
+ * of `--quick` share only with each other, so that they end first.
  */
 export function inGroups(tasks: readonly Task[], store: Store): Task[][] {
-  const size = store.batches ? LARGEST_BATCH : LONGEST_CHAIN;
-  const first = store.batches ? undefined : tasks[0];
-  const tiers = Map.groupBy(tasks, ({ scenario }) => FIRST_TIER.includes(scenario.name));
   const groups: Task[][] = [];
-  for (const tier of tiers.values()) {
+  for (const part of Map.groupBy(tasks, ({ scenario }) => QUICK.includes(scenario.name)).values()) {
     let open: Task[] = [];
-    for (const task of tier) {
-      if (task === first || !canShare(task, store)) {
+    for (const task of part) {
+      if (!canShare(task, store)) {
         groups.push([task]);
         continue;
       }
-      if (open.length === size) open = [];
+      if (open.length === LARGEST_GROUP) open = [];
       if (open.length === 0) groups.push(open);
       open.push(task);
     }

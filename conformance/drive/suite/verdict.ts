@@ -4,27 +4,18 @@
  *
  * @module
  */
-import { RULE_OF_LEVEL } from "../../../spec/history/mod.ts";
 import type { KnownFailure, Store } from "../api/adapter.ts";
-import { isRefusal } from "../run/miss.ts";
-import type { MissedStep } from "../run/operator.ts";
-import { NO_OVERLAP } from "../run/overlaps.ts";
 import type { Run } from "../run/run.ts";
-import { isReadAfterReturn, NOT_READ } from "../run/returns.ts";
-import { hasMetNoSync, NO_KNOWN_WRITER, NO_SYNC, slowdownIn } from "../run/slowdown.ts";
-import { slowSync } from "../faults/of_nodes.ts";
+import type { Lack } from "../schedule/evidence.ts";
 import { type FailureKind, hasChain, kindOf } from "../schedule/known_failures.ts";
+import { isRefusal, missText } from "../schedule/miss.ts";
 import { hasMechanism, type Mechanism, MECHANISMS, type Scenario } from "../schedule/scenario.ts";
-import { isInsideOperation } from "../schedule/points.ts";
-import { actionsIn, isCompound, stepText } from "../schedule/step.ts";
+import { stepText } from "../schedule/step.ts";
 
 /** The verdict on a run. */
-export interface RunVerdict {
-  /** `idle` if nothing is wrong with the run, but it has none of what its scenario is about. */
-  readonly verdict: "passed" | "violated" | "unknown" | "skipped" | "idle";
-  /** Why a run without a violation has not passed. */
-  readonly reason?: string;
-}
+export type RunVerdict =
+  | { readonly verdict: "passed" | "violated"; readonly reason?: never }
+  | Lack;
 
 /** Every run exercises ordered commit, so a result that belongs to no other mechanism goes there. */
 function orOrderedCommit(mechanisms: readonly Mechanism[]): readonly Mechanism[] {
@@ -72,33 +63,18 @@ export function blamedFor(all: Iterable<KnownFailure>): readonly Mechanism[] {
 }
 
 /**
- * Decides the verdict of a run whose history has been checked. To pass, a run must violate no rule. A
- * run of a script must also take all its steps. Any other run must take the steps that the store's
- * claims promise, and one of the actions that its scenario is about.
+ * Decides the verdict of a run whose history has been checked. To pass, a run must violate no rule, and
+ * lack nothing that its scenario needs. The reason of an unknown verdict has the adapter's errors for the
+ * kinds of request that never worked.
  */
-export function verdictOf(scenario: Scenario, run: Run, store: Store): RunVerdict {
+export function verdictOf(scenario: Scenario, run: Run): RunVerdict {
   if (run.violated.length > 0) return { verdict: "violated" };
-  const { script, about, needsPlainSteps } = scenario;
-  const isIdle = !script && about.length > 0 && !about.some((action) => run.happened.has(action));
-  const misses = run.misses.filter(({ wasPromised, kind, step }) =>
-    script || wasPromised || needsPlainSteps && !isCompound(step) ||
-    isIdle && kind === "unsupported" && actionsIn([step]).some((one) => about.includes(one))
-  );
-  const miss = misses.find(({ kind }) => kind === "unsupported") ?? misses[0];
-  if (miss !== undefined) {
-    if (miss.kind !== "unsupported") return unknown(missText(miss), run);
-    // One of many such steps stands for all, so its text would mislead.
-    return {
-      verdict: "skipped",
-      reason: isInsideOperation(miss.step) ? miss.reason : missText(miss),
-    };
-  }
-  const reason = gapIn(scenario, run, store);
-  if (reason !== undefined) return unknown(reason, run);
-  const inability = inabilityIn(scenario, run);
-  if (inability !== undefined) return { verdict: "skipped", reason: inability };
-  if (!isIdle) return { verdict: "passed" };
-  return { ...unknown(`no run has had any of: ${about.join(", ")}`, run), verdict: "idle" };
+  const lack = scenario.lacks(run.facts);
+  if (lack === undefined) return { verdict: "passed" };
+  if (lack.verdict === "skipped") return lack;
+  const errors = run.answers.broken.filter(([, error]) => !lack.reason.includes(`: ${error}`))
+    .map(([kind, error]) => `no ${kind} request succeeded: ${error}`);
+  return { ...lack, reason: [lack.reason, ...errors].join("; ") };
 }
 
 /**
@@ -127,52 +103,3 @@ export function whyNoControl(
 }
 
 const DURABILITY = "commit-is-never-lost";
-
-function missText({ step, reason }: MissedStep): string {
-  return `"${stepText(step)}" did not happen: ${reason}`;
-}
-
-/** Adds to the reason the adapter's errors for the kinds of request that never worked. */
-function unknown(reason: string, { answers }: Run): RunVerdict {
-  const errors = answers.broken.filter(([, error]) => !reason.includes(`: ${error}`))
-    .map(([kind, error]) => `no ${kind} request succeeded: ${error}`);
-  return { verdict: "unknown", reason: [reason, ...errors].join("; ") };
-}
-
-/** Why the store cannot show what a scenario is about, if a run has found that out. */
-function inabilityIn(scenario: Scenario, run: Run): string | undefined {
-  const { about, needsOverlap, returningMember } = scenario;
-  if (needsOverlap && !run.happened.has("overlap")) return NO_OVERLAP;
-  if (about.includes(slowSync.name)) {
-    if (hasMetNoSync(run.nodes)) return NO_SYNC;
-    const hasStalled = slowdownIn(run.history)?.during.commits === 0;
-    const isAimedAtWriter = run.plan.steps.some((step) =>
-      step.do === "inject" && step.on.kind === "writer"
-    );
-    if (hasStalled && !isAimedAtWriter) return NO_KNOWN_WRITER;
-  }
-  // A trace of the protocol shows a member that no client reads.
-  if (returningMember === undefined || run.protocol !== undefined) return undefined;
-  const { layout, line } = run.story!;
-  const isRead = (member: string) => isReadAfterReturn(run.history, member, line);
-  return layout.select(returningMember).some(isRead) ? undefined : NOT_READ;
-}
-
-/** What a run lacks to be evidence for its scenario, if anything. */
-function gapIn({ triggers, script }: Scenario, run: Run, store: Store): string | undefined {
-  if (run.commits === 0) return "nothing was committed";
-  if (run.doubt !== undefined) return run.doubt;
-  if (run.protocol?.report.triggered === false) {
-    return "the store's `events` have triggered no invariant";
-  }
-  // One failover may elect the same node again.
-  const failovers = run.happened.get("failover") ?? 0;
-  if (script && failovers > 1 && !run.exercised.includes("failover")) {
-    return `${failovers} failovers succeeded, but the writer has never changed`;
-  }
-  const required = triggers === "consistency" ? RULE_OF_LEVEL[store.consistency] : triggers;
-  const idle = run.values!.invariants.find(({ id, verdict }) =>
-    verdict !== "holds" && (id === required || id === DURABILITY)
-  );
-  return idle && (idle.undecided?.reason ?? `no read triggered ${idle.id}`);
-}

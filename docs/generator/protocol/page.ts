@@ -12,6 +12,7 @@ import {
 } from "../../../conformance/drive/protocol/schema/hello.ts";
 import * as onTestbed from "../../../conformance/drive/protocol/schema/on_testbed.ts";
 import {
+  bucketRequestSchema,
   fileCallSchema,
   nodeReportSchema,
   replySchema,
@@ -40,7 +41,7 @@ export function protocolPage(): string {
     requestsTable(REQUESTS),
     "## Replies",
     fieldsTable(replySchema.shape),
-    ...[nodeReportSchema, fileCallSchema].flatMap(namedType),
+    ...[nodeReportSchema, fileCallSchema, bucketRequestSchema].flatMap(namedType),
     "## On the testbed",
     "The testbed adds these fields to every request:",
     fieldsTable(onTestbed.addedFieldsSchema.shape),

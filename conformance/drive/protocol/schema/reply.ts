@@ -66,6 +66,14 @@ export const fileCallSchema = z.object({
   spansPages: z.boolean().describe("True if the call reads or writes across a page boundary."),
 }).meta({ id: "FileCall", description: "A system call that a store has made on its files." });
 
+export const bucketRequestSchema = z.object({
+  method: nameSchema.describe("The method, such as `PUT`."),
+  path: z.string().describe("The key of the object, with `*` for numbers and random names."),
+  classes: z.array(z.enum(["read", "write", "conditional write"])).describe(
+    "The classes of request to which this request belongs.",
+  ),
+}).meta({ id: "BucketRequest", description: "A request that a store has made to its bucket." });
+
 const AS_APPENDED = "must be a whole number: return numbers, as they were appended";
 
 /** A value that was read. Only a padded value is text, and it never consists of digits alone. */
@@ -78,6 +86,9 @@ export const replySchema = z.object({
       "cannot do this, so the scenario is skipped.",
   ),
   error: z.string().optional().describe("Why the outcome is not `ok`."),
+  isTimeout: z.boolean().optional().describe(
+    "True if the outcome is unknown because the store has not answered in time.",
+  ),
   hasExited: z.boolean().optional().describe(
     "For `transact`: true if every server has exited by itself, so that no wait can help.",
   ),
@@ -95,6 +106,9 @@ export const replySchema = z.object({
   calls: z.array(fileCallSchema).optional().describe(
     "For `intercept-call`: the call that is met. For `release`: the calls since that one, or all " +
       "if no call was named.",
+  ),
+  requests: z.array(bucketRequestSchema).optional().describe(
+    "For the `release` of an `intercept` without a number: the requests since that `intercept`.",
   ),
   runsAs: z.string().optional().describe(
     "For `inspect`: whose rights the store has, such as `a user of its own on each node`.",

@@ -202,14 +202,15 @@ const ENDS_OF_FAULTS: RequestKinds = {
 const INSIDE_OPERATIONS: RequestKinds = {
   intercept: {
     summary:
-      "Puts a fault at a later request to the store's bucket. It is `ok` once that request is in " +
-      "its gap, and `failed` if `release` comes first. The testbed answers this request.",
+      "Puts a fault at a later request to the store's bucket. It is `ok` once that request has " +
+      "come, and `failed` if `release` comes first. The testbed answers this request.",
     fields: {
       ...onConnectionSchema.shape,
-      write: z.int().min(1).describe(
-        "The number of the request, among those that the fault can meet.",
+      write: z.int().min(1).optional().describe(
+        "The number of the request, among those that the fault can meet. Without a number, the " +
+          "requests are only watched.",
       ),
-      fault: nameSchema.describe(
+      fault: nameSchema.optional().describe(
         REQUEST_FAULTS.map(({ name, summary }) => `\`${name}\`: ${summary}`).join(" "),
       ),
     },

@@ -1,6 +1,6 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { it } from "@std/testing/bdd";
-import { FAULTS, fieldsOf, requestOf } from "../../faults/of_nodes.ts";
+import { FAULTS, requestFieldsOf, requestOf } from "../../faults/of_nodes.ts";
 import { REQUESTS } from "./requests.ts";
 import { mistakeInCall, mistakeInReply, storeOf } from "./validate.ts";
 
@@ -87,7 +87,7 @@ it("a call that runs a program on a node is rejected without a command", () => {
 
 it("the protocol declares every field that the request of a fault has", () => {
   for (const fault of FAULTS) {
-    const sent = { node: "n1", ...fieldsOf(fault, ["n2", "n3"], 1) };
+    const sent = { node: "n1", ...requestFieldsOf(fault, ["n2", "n3"], 1) };
     assertEquals(Object.keys(REQUESTS[requestOf(fault)]!.fields), Object.keys(sent), fault.name);
   }
 });

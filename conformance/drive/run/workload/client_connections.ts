@@ -35,6 +35,13 @@ export class ClientConnections {
     return { connection: this.#current.get(name)! };
   }
 
+  /** The connection in use, which is `c1` for `any`, and the other connection. */
+  both(): [OnConnection, OnConnection] {
+    if (!this.#isSupported) return [{}, {}];
+    const [first, second] = NAMED.map((name) => ({ connection: this.#current.get(name)! }));
+    return this.inUse === NAMED[1] ? [second!, first!] : [first!, second!];
+  }
+
   /** A connection that no request has named yet. */
   fresh(): OnConnection {
     return this.#isSupported ? { connection: this.#newName() } : {};

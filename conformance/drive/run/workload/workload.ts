@@ -86,14 +86,6 @@ export class Workload {
     return this.#on(volume).random.fraction() < SHARES.replica;
   }
 
-  /** Leaves all keys so far cold, and takes new hot keys. */
-  takeFreshKeys(): void {
-    for (const keys of this.#volumes.values()) {
-      keys.hot = keys.hot.map(() => this.#take(keys));
-      keys.warm = [];
-    }
-  }
-
   /** Notes that the next transactions use a connection that was idle. */
   wake(): void {
     for (const keys of this.#volumes.values()) keys.isWaking = true;

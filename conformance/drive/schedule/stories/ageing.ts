@@ -5,6 +5,7 @@
  * @module
  */
 import type { Store } from "../../api/adapter.ts";
+import { needing } from "../evidence.ts";
 import { type Mechanism, MECHANISMS, type Scenario } from "../scenario.ts";
 import { parseSchedule } from "../step_grammar.ts";
 import { supportedSteps, whyUnsupported } from "../support.ts";
@@ -41,8 +42,8 @@ function onMuchData(
     name: `much-data-${name}`,
     summary,
     mechanisms,
-    about: [],
-    involves: ["maintain"],
+    groups: ["maintenance"],
+    lacks: needing(),
     plans(store, { seed }) {
       const text = `clients 0; fill-bystander; bulk-insert ${keysFor(store)}; ${stepsFor(store)}`;
       const steps = supportedSteps(parseSchedule(text), store);

@@ -14,13 +14,11 @@ const [QUORUM, ORDER, FAILOVER] = MECHANISMS;
  * The fault lasts until commits stop, or for 100 of them. On a full disk, dozens of small commits
  * still fit into the last block of a log.
  */
-function chains(name: string, fault: string, what: string): Scenario[] {
+function afterFailedWrites(name: string, fault: string, what: string): Scenario[] {
   const begin = `commit 5; ${fault} all; commit 100; heal all`;
   const end = "commit 10; cut-power all";
   return [
-    story(name, [ORDER], `No commit is lost when ${what} for a while.`, `${begin}; commit 10`, {
-      coveredBy: `${name}-then-power-cut`,
-    }),
+    story(name, [ORDER], `No commit is lost when ${what} for a while.`, `${begin}; commit 10`),
     story(
       `${name}-then-power-cut`,
       [ORDER],
@@ -72,7 +70,7 @@ export const ON_DISKS: readonly Scenario[] = [
     "commit 5; crash az3; commit 10; cut-power az2; crash writer; heal az2; heal az3; commit 5",
     { down: "az" },
   ),
-  ...chains("disk-full", "fill-disk", "all disks are full"),
+  ...afterFailedWrites("disk-full", "fill-disk", "all disks are full"),
   story(
     "disk-full-then-close",
     [ORDER],
@@ -85,7 +83,7 @@ export const ON_DISKS: readonly Scenario[] = [
     "A commit does not succeed if one of its writes finds the disk full, and the next finds space.",
     `commit 5; ${times(80, "fill-disk all; heal all; commit 1")}`,
   ),
-  ...chains("sync-fails", "fail-sync", "all syncs fail"),
+  ...afterFailedWrites("sync-fails", "fail-sync", "all syncs fail"),
   story(
     "sync-fails-in-an-az",
     [QUORUM, ORDER],

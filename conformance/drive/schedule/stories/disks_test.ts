@@ -5,11 +5,12 @@ import { diskStore, type Quirks, resultOf, SYNCING } from "../../testing/stores.
 import type { Adapter } from "../../api/adapter.ts";
 import { Suite } from "../../suite/suite.ts";
 import { selectScenarios } from "../select.ts";
+import { actionsIn } from "../step.ts";
 
 /** The named scenarios that some words select, unless they need `close` or `relaunch`. */
 const named = (...words: string[]) =>
-  selectScenarios(words).filter(({ script, about }) =>
-    script && !about.includes("close") && !about.includes("relaunch")
+  selectScenarios(words).filter(({ script }) =>
+    script && !actionsIn(script).some((action) => action === "close" || action === "relaunch")
   );
 
 const STALL = "store-makes-progress";

@@ -4,6 +4,8 @@
  *
  * @module
  */
+import { groupsOf } from "../actions.ts";
+import { anOverlap, needingOneOf, triggering } from "../evidence.ts";
 import { type Mechanism, MECHANISMS, type Scenario, story, times } from "../scenario.ts";
 import { actionsIn } from "../step.ts";
 import { parseSchedule } from "../step_grammar.ts";
@@ -19,7 +21,7 @@ const MAINTENANCE: readonly Scenario[] = [
     // The transactions of a single client wait for no others, and so fit into a shorter maintenance.
     "fill-bystander?; use any?; bulk-insert 32; commit 30; maintain v1 all; " +
       "clients 1; commit 10; maintain v1 all; commit 1",
-    { needsOverlap: true },
+    { needs: [anOverlap] },
   ),
   story(
     "maintenance-with-a-node-down",
@@ -81,8 +83,8 @@ const AS_FIRST_USE: readonly Scenario[] = UNUSED.map(([event, mechanism, steps, 
     name: `maintenance-right-after-${event}`,
     summary: `Maintenance as the first use after ${event.replace("-", " ")} changes nothing.`,
     mechanisms: [mechanism],
-    about: ["maintain"],
-    involves: actionsIn(parseSchedule(steps)),
+    groups: groupsOf(["maintain", ...actionsIn(parseSchedule(steps))]),
+    lacks: needingOneOf(["maintain"]),
     plans: (store, { seed }) =>
       whyUnsupported(stepsWith("all"), store) ??
         store.maintenance.map((operation) => ({ seed, steps: stepsWith(operation) })),
@@ -134,7 +136,7 @@ export const WITH_MAINTENANCE: readonly Scenario[] = [
     [ORDER],
     "Transactions on two connections keep the consistency level of the store.",
     "use any; commit 100",
-    { triggers: "consistency" },
+    { needs: [triggering("consistency")] },
   ),
   ...STALE_CONNECTIONS,
   story(
@@ -164,6 +166,6 @@ export const WITH_MAINTENANCE: readonly Scenario[] = [
     // The source is idle, so the deleted volume has more versions than the one that takes its name.
     "clients 0; commit 2; clone v1 v2; idle v1; " +
       times(ROUNDS, "use c2; commit 5; use c1; delete v2; clone v1 v2; commit 1; use c2; commit 1"),
-    { needs: "reusesNames" },
+    { claims: "reusesNames" },
   ),
 ];

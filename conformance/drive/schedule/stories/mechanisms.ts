@@ -5,6 +5,7 @@
  *
  * @module
  */
+import { aDelayedSync, commitsBesideSlowNode, triggering } from "../evidence.ts";
 import { MECHANISMS, type Scenario, story, times } from "../scenario.ts";
 
 const [QUORUM, ORDER, FAILOVER, BACKTRACK, CLONES] = MECHANISMS;
@@ -61,14 +62,14 @@ export const OF_MECHANISMS: readonly Scenario[] = [
     [ORDER],
     "Concurrent transactions are atomic, and keep the consistency level of the store.",
     "commit 100; cross-reads; commit 20",
-    { triggers: "consistency" },
+    { needs: [triggering("consistency")] },
   ),
   story(
     "replica-reads",
     [ORDER],
     "A replica shows a prefix of the commit order.",
     "commit 60; wait 20",
-    { needs: "replicas", triggers: "replica-shows-a-prefix" },
+    { claims: "replicas", needs: [triggering("replica-shows-a-prefix")] },
   ),
   story(
     "all-nodes-crash",
@@ -210,14 +211,14 @@ export const OF_MECHANISMS: readonly Scenario[] = [
     [QUORUM],
     "Commits go on while the syncs of one node are slow, if that node is not the writer.",
     "commit 30; slow-sync node2; commit 30; wait 400; commit 30; heal all; commit 5",
-    { down: "node" },
+    { down: "node", needs: [aDelayedSync, commitsBesideSlowNode] },
   ),
   story(
     "slow-disk-of-the-writer",
     [QUORUM],
     "The writer's syncs are slow. The store may stall, and loses nothing.",
     "commit 30; slow-sync writer; wait 400; heal all; commit 5",
-    { down: "node" },
+    { down: "node", needs: [aDelayedSync] },
   ),
   story(
     "writer-az-down",
@@ -328,7 +329,7 @@ export const OF_MECHANISMS: readonly Scenario[] = [
     [QUORUM, BACKTRACK],
     "A replica and its AZ are cut off during a backtrack. The replica then serves no undone commit.",
     "commit 5; mark v1 m1; commit 10; partition az2; backtrack v1 m1; commit 30",
-    { seeds: FEW, down: "az", needs: "replicas" },
+    { seeds: FEW, down: "az", claims: "replicas" },
   ),
   story(
     "clone-then-disks-wiped",
@@ -415,7 +416,7 @@ export const OF_MECHANISMS: readonly Scenario[] = [
     "A clone goes back to a mark of its source, and to an older one after the source is deleted.",
     "commit 5; mark v1 m1; commit 5; mark v1 m2; commit 5; clone v1 v2; commit 5; " +
       "backtrack v2 m2; commit 5; delete v1; commit 2; backtrack v2 m1; commit 5",
-    { needs: "inheritsMarks" },
+    { claims: "inheritsMarks" },
   ),
   story(
     "name-of-a-deleted-volume",
@@ -423,7 +424,7 @@ export const OF_MECHANISMS: readonly Scenario[] = [
     "A clone that takes the name of a deleted volume has none of that volume's data.",
     "commit 5; clone v1 v2; commit 10; delete v2; commit 2; clone v1 v2; commit 10; delete v1; " +
       "commit 2; clone v2 v1; commit 5",
-    { needs: "reusesNames" },
+    { claims: "reusesNames" },
   ),
   story(
     "restore-from-a-mark",

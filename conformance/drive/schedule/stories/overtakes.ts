@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { readAfterReturn } from "../evidence.ts";
 import { nthNode } from "../node_sets.ts";
 import { MECHANISMS, type Scenario, story } from "../scenario.ts";
 
@@ -34,13 +35,13 @@ const maintainedAfterOvertake = (operation: string) =>
     `${MARK}; ${UNDONE}; ${OVERTAKE}; maintain v1 ${operation}; commit 3`,
   );
 
-export const AFTER_OVERTAKES: readonly Scenario[] = [
+const STORIES: readonly Scenario[] = [
   story(
     "member-returns-after-an-overtake",
     [QUORUM, BACKTRACK],
     "A member misses a backtrack, and returns when the new history is longer than its own.",
     `${MARK}; ${UNDONE}; crash node3; ${OVERTAKE}; heal all; ${asWriter("node3")}`,
-    { down: "node", returningMember: nthNode(3) },
+    { down: "node", needs: [readAfterReturn(nthNode(3))] },
   ),
   story(
     "member-returns-after-a-term-is-reused",
@@ -48,21 +49,21 @@ export const AFTER_OVERTAKES: readonly Scenario[] = [
     "A failover comes between two marks, so that the new history may take the undone one's term too.",
     `${MARK}; crash writer; commit 1; heal all; ${UNDONE}; crash node1; ${OVERTAKE}; heal all; ` +
       asWriter("node1"),
-    { down: "node", returningMember: nthNode(1) },
+    { down: "node", needs: [readAfterReturn(nthNode(1))] },
   ),
   story(
     "member-is-repaired-after-an-overtake",
     [QUORUM, BACKTRACK],
     "A member is wiped and repaired after an overtake, and gets no undone commit.",
     `${MARK}; ${UNDONE}; ${OVERTAKE}; wipe node2; heal all; ${asWriter("node2")}`,
-    { returningMember: nthNode(2) },
+    { needs: [readAfterReturn(nthNode(2))] },
   ),
   story(
     "member-is-added-after-an-overtake",
     [QUORUM, BACKTRACK],
     "A member is replaced after an overtake, and the new one gets no undone commit.",
     `${MARK}; ${UNDONE}; ${OVERTAKE}; remove-member node2; add-member node2; ${asWriter("node2")}`,
-    { down: "node", returningMember: nthNode(2) },
+    { down: "node", needs: [readAfterReturn(nthNode(2))] },
   ),
   {
     ...maintainedAfterOvertake("next"),
@@ -75,3 +76,6 @@ export const AFTER_OVERTAKES: readonly Scenario[] = [
     },
   },
 ];
+
+export const AFTER_OVERTAKES: readonly Scenario[] = STORIES
+  .map((one) => ({ ...one, groups: [...one.groups, "overtakes"] }));

@@ -26,18 +26,13 @@ export function extentText({ points, states, checked, isSampled }: CrashStates):
   return isSampled ? `a sample of ${part}` : `${part}; the rest are like one that is reported`;
 }
 
-/** The cause of a failure, how to fix it, and the other causes that the search has found. */
-export function causeRows(crash: CrashCause, search: CrashStates | undefined): Row[] {
-  const { tier, cause, when, after, fix } = crash;
-  const others = (search?.otherFailures ?? []).map((other) =>
-    `${summaryOf(other)}${other.folder ? `; see ${other.folder}` : ""}`
-  );
+/** The cause of a failure in a crash state, and how to fix it. */
+export function causeRows({ tier, cause, when, after, fix }: CrashCause): Row[] {
   return [
     ["First", after === undefined ? [] : printable(after)],
     ["Crash", `${CRASHES[tier]}, ${when}`],
     ["Cause", printable(cause)],
     ["Fix", printable(fix)],
-    ["Others", others],
   ];
 }
 

@@ -24,15 +24,16 @@ import {
 } from "../../../check/report/violation.ts";
 import { REQUEST_FAULTS, requestFaultNamed } from "../../faults/of_requests.ts";
 import type { ChangedFile, NodeReport } from "../../api/adapter.ts";
-import type { CrashStates, Failure, ScenarioResult } from "../result.ts";
+import type { Failure, SavedFailure, ScenarioResult } from "../result.ts";
+import { hasCauseOf } from "../same_cause.ts";
 import { DISKS } from "../../run/folder.ts";
 import type { Recurrence, ShrunkSchedule } from "../../schedule/shrink.ts";
 import { chainOf, kindOf } from "../../schedule/known_failures.ts";
-import { type Step, stepText } from "../../schedule/step.ts";
+import { actionOf, callKindOf, type Step, stepText } from "../../schedule/step.ts";
 import { parseStep } from "../../schedule/step_grammar.ts";
 import { variantText } from "../../schedule/variants.ts";
 import { causeRows } from "./crash_states.ts";
-import { failedCallRows, failedCallText, FIX_OF_RACES, overlapText } from "./failed_calls.ts";
+import { failedCallRows, failedCallText, FIX_OF_RACES, overlapText } from "./during.ts";
 import { faultNamed } from "../../faults/of_nodes.ts";
 
 /** The most steps that a failure shows. Its folder has all. */
@@ -148,7 +149,10 @@ function evidenceRows(failure: Failure, isHarm: boolean): Row[] {
   ];
 }
 
-type Failed = Pick<ScenarioResult, "failure" | "folder" | "replays" | "crashStates" | "script">;
+type Failed = Pick<
+  ScenarioResult,
+  "failure" | "folder" | "replays" | "crashStates" | "script" | "otherFailures"
+>;
 
 /** The violation of a failure's first rule, if its clients have seen it. */
 export function harmOf({ rules: [rule], values }: Failure): ReportedViolation | undefined {
@@ -200,7 +204,9 @@ export function causeText(failure: Failure, textOf: (step: Step) => string = ste
   const isUse = (step: string) => parseStep(step).do === "use";
   const links = withRepeatsCounted(
     steps.filter((step) => chainOf([parseStep(step)]).length > 0 && !isUse(step))
-      .map(parseStep).map((step) => step.do === "overlap" ? overlapText(step) : textOf(step)),
+      .map(parseStep).map((step) =>
+        step.do === "during" && actionOf(step) === "overlap" ? overlapText(step) : textOf(step)
+      ),
   );
   const omitted = links.length - CAUSES_SHOWN;
   const shown = omitted > 1 ? [`${omitted} earlier steps`, ...links.slice(omitted)] : links;
@@ -212,11 +218,41 @@ export function causeText(failure: Failure, textOf: (step: Step) => string = ste
   return text + connections + (shrunk?.isMinimal || shown.length <= 1 ? "" : "; fewer may do");
 }
 
-function causeRowsOf(failure: Failure, search: CrashStates | undefined): Row[] {
-  if (failure.crash !== undefined) return causeRows(failure.crash, search);
+function causeRowsOf(failure: Failure): Row[] {
+  if (failure.crash !== undefined) return causeRows(failure.crash);
   if (failure.failedCall !== undefined) return failedCallRows(failure);
   const isRace = failure.chain.includes("overlap") && failure.shrunk?.isMinimal;
   return [["Cause", causeText(failure)], ["Usual fix", isRace ? FIX_OF_RACES : []]];
+}
+
+/** A failure in one line: what is lost, its cause, and its folder. */
+export function briefText({ failure, folder }: SavedFailure): string {
+  const when = failure.crash ? `, ${failure.crash.when}` : "";
+  return `${failure.rules[0]}: ${causeText(failure)}${when}${folder ? `; see ${folder}` : ""}`;
+}
+
+/** The unexpected failures among some, one line for each cause. */
+function othersText(all: readonly SavedFailure[]): string[] {
+  const unexpected = all.filter(({ failure }) => failure.unexpected.length > 0);
+  return unexpected
+    .filter(({ failure }, i) =>
+      !unexpected.slice(0, i).some((one) => hasCauseOf(failure, one.failure))
+    )
+    .map(briefText);
+}
+
+/** The declaration that makes a failure known, if it is certain which steps the failure needs. */
+function declarationText(
+  { rules: [rule], unexpected, chain, shrunk, failedCall }: Failure,
+): string[] {
+  const after = failedCall
+    ? [`${failedCall.fault}:${callKindOf(failedCall.call)}`]
+    : shrunk?.isMinimal
+    ? chain
+    : [];
+  if (after.length === 0 || unexpected.length === 0) return [];
+  const steps = after.map((link) => JSON.stringify(link)).join(", ");
+  return [`knownFailures: [{ kind: "${kindOf(rule!)}", after: [${steps}], cause: "..." }]`];
 }
 
 function seenText(all: readonly ScenarioResult[]): string[] {
@@ -231,7 +267,7 @@ function seenText(all: readonly ScenarioResult[]): string[] {
  * @param sameCause All failures that seem to have this cause.
  */
 export function explanationOf(
-  { failure, folder, replays, crashStates }: Failed,
+  { failure, folder, replays, otherFailures = [] }: Failed,
   replayOf?: (folder: string) => string,
   sameCause: readonly ScenarioResult[] = [],
 ): Violation {
@@ -259,8 +295,12 @@ export function explanationOf(
     lead: [
       ["Lost", lossText(failure!)],
       ["Error", kindOf(rule!) === "stall" ? errorsOfExited(nodes) : []],
-      ...causeRowsOf(failure!, crashStates),
+      ...causeRowsOf(failure!),
       ["Seen in", seenText(sameCause)],
+      [
+        "Others",
+        othersText([...otherFailures, ...sameCause.flatMap((one) => one.otherFailures ?? [])]),
+      ],
     ],
     argument: [...violation.argument, ...evidenceRows(failure!, isHarm)],
     steps: [
@@ -291,6 +331,7 @@ export function failureLines(
     ...hasState ? [unwrappedRow("Open", open, page)] : [],
     checkRow(folder, page),
     ...script ? [unwrappedRow("Script", script, page)] : [],
+    ...declarationText(failure!).map((text) => unwrappedRow("Declare", text, page)),
     unwrappedRow("Report", join(folder, REPORT_FILE), page),
   ];
 }
@@ -328,7 +369,7 @@ function storeFileHints(failure: Failure): string[] {
   if ((hasNoFault || unprovoked.includes(rule!)) && !isAfterRestart(failure)) {
     hints.push(`No fault came first. ${WITHOUT_FAULTS[rule!] ?? OF_TRANSACTIONS}.`);
   }
-  if (steps.some((step) => parseStep(step).do === "interrupt")) {
+  if (steps.some((step) => actionOf(parseStep(step)) === "interrupt")) {
     hints.push(
       "An interrupted operation is called again, and must cope with what it has left behind.",
     );

@@ -8,7 +8,14 @@ import { VERSION } from "../../../cli/installation.ts";
 import { countOf, formatCount, PLAIN_PAGE } from "../../../cli/terminal.ts";
 import { type Violation, violationLines } from "../../../check/report/violation.ts";
 import { nodeSetText } from "../../schedule/node_sets.ts";
-import { type Step, stepText } from "../../schedule/step.ts";
+import {
+  type During,
+  faultsInside,
+  innerStepsOf,
+  type Point,
+  type Step,
+  stepText,
+} from "../../schedule/step.ts";
 import { parseStep } from "../../schedule/step_grammar.ts";
 import { variantText } from "../../schedule/variants.ts";
 import type { Failure, ScenarioResult } from "../result.ts";
@@ -75,21 +82,8 @@ function stepInWords(step: Step): string {
       return `Make the database ${step.as} as a copy of ${step.mark ?? step.volume}.`;
     case "maintain":
       return `Run the maintenance \`${step.operation}\` on the database ${step.volume}.`;
-    case "fail-call": {
-      const { operation, at: { name, path, number }, fault } = step;
-      const action = operation.do === "heal"
-        ? "Start the store, and read every key."
-        : stepInWords(operation);
-      return `${action} Meanwhile, \`${name}\` number ${number} on \`${path}\` goes wrong. ` +
-        `${fault.summary} Then try one commit, and read.`;
-    }
-    case "overlap": {
-      const { operation, at, concurrent } = step;
-      const moment = typeof at === "number"
-        ? "Before that has ended"
-        : `While its \`${at.name}\` number ${at.number} on \`${at.path}\` waits`;
-      return `${stepInWords(operation)} ${moment}: ${stepInWords(concurrent)}`;
-    }
+    case "during":
+      return duringInWords(step);
     case "outgrow-log":
       return "Commit until the store has trimmed its log.";
     case "read":
@@ -97,6 +91,26 @@ function stepInWords(step: Step): string {
     default:
       return `\`${stepText(step)}\``;
   }
+}
+
+function pointInWords(at: Point): string {
+  if (at.kind === "time") return `After ${at.percent}% of its usual time`;
+  if (at.kind === "request") return `At its ${at.access} number ${at.number} to the bucket`;
+  return `At its \`${at.name}\` number ${at.number} on \`${at.path}\``;
+}
+
+function duringInWords(step: During): string {
+  const { operation, at, error } = step;
+  return [
+    operation.do === "heal" && error
+      ? "Start the store, and read every key."
+      : stepInWords(operation),
+    `${pointInWords(at)}:`,
+    ...error ? [error.summary] : [],
+    ...innerStepsOf(step).map(stepInWords),
+    ...faultsInside(step).length > 0 ? ["Then end that fault, and repeat what has failed."] : [],
+    ...error && at.kind === "call" ? ["Then try one commit, and read."] : [],
+  ].join(" ");
 }
 
 const FINAL_READS = "Commit a few more transactions, and read every key.";
@@ -137,7 +151,11 @@ function settingLines(
   ];
 }
 
-function recurrenceLines({ failure, replays }: ScenarioResult, { sameCause }: ReportContext) {
+function recurrenceLines(
+  { failure, replays, verdict, reason }: ScenarioResult,
+  { sameCause }: ReportContext,
+) {
+  if (verdict === "unknown") return [`The verdict is unknown: ${reason}`];
   const again = replays ?? failure!.shrunk?.again;
   const how = again
     ? `Run again, these steps failed ${recurrenceText(again)}.`

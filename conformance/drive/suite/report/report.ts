@@ -5,16 +5,21 @@
  */
 import type { Level } from "../../../../spec/history/mod.ts";
 import { type KnownFailure, NEEDS_ROOT, type Store } from "../../api/adapter.ts";
-import { decisiveRules, type ScenarioResult, type ScenarioVerdict } from "../result.ts";
+import { decisiveRules, type ScenarioResult, type ScenarioVerdict, worstOf } from "../result.ts";
 import { byCause } from "../same_cause.ts";
 import { ACTIONS } from "../../schedule/actions.ts";
-import { type Mechanism, MECHANISMS, type Scenario } from "../../schedule/scenario.ts";
-import { lackFor, NOT_BEHIND_GATE, whyUnavailable } from "../../schedule/support.ts";
-import { whyNoWatch } from "../../schedule/points.ts";
-import { NO_OVERLAP } from "../../run/overlaps.ts";
-import { NOT_READ } from "../../run/returns.ts";
-import { NO_KNOWN_WRITER, NO_SYNC, slowdownText } from "../../run/slowdown.ts";
-import { notesOnCalls } from "./failed_calls.ts";
+import type { Scenario } from "../../schedule/scenario.ts";
+import {
+  NO_KNOWN_WRITER,
+  NO_OVERLAP,
+  NO_SYNC,
+  NOT_READ,
+  TOO_LATE,
+} from "../../schedule/evidence.ts";
+import { lackFor, NOT_BEHIND_GATE, whyNoWatch, whyUnavailable } from "../../schedule/support.ts";
+import { slowdownText } from "../../run/slowdown.ts";
+import { notesOnCalls } from "./during.ts";
+import { type MechanismReport, mechanismReports } from "./mechanisms.ts";
 
 /** What `drive --json` prints. */
 export interface DriveReport {
@@ -44,7 +49,7 @@ export interface DriveReport {
   readonly unreadVariants: readonly string[];
   /** Present if the store has run all its operations, and none has written to its bucket. */
   readonly isBucketUnused?: true;
-  readonly mechanisms: readonly { readonly name: Mechanism; readonly verdict: ScenarioVerdict }[];
+  readonly mechanisms: readonly MechanismReport[];
   /** Every kind of fault, so that a pass says what it is worth. */
   readonly faults: readonly ReportedFault[];
   /** The store's claims that this machine could not test. */
@@ -72,26 +77,6 @@ export interface UntestedClaim {
   readonly groups: readonly string[];
 }
 
-/** The verdicts, worst first. */
-export const BY_SEVERITY: readonly ScenarioVerdict[] = [
-  "failed",
-  "unknown",
-  "untested",
-  "expected",
-  "passed",
-  "unfinished",
-  "skipped",
-];
-
-function worstOf(scenarios: readonly ScenarioResult[]): ScenarioVerdict {
-  return BY_SEVERITY.find((one) => scenarios.some(({ verdict }) => verdict === one)) ?? "skipped";
-}
-
-/** The results that count for a mechanism. */
-export function testing(mechanism: Mechanism, all: readonly ScenarioResult[]): ScenarioResult[] {
-  return all.filter(({ mechanisms }) => mechanisms.includes(mechanism));
-}
-
 /** What a suite has found so far. */
 export interface Findings {
   /** Absent if the adapter did not start. */
@@ -114,19 +99,20 @@ export function driveReport(
 ): DriveReport {
   const resultOf = ({ name }: Scenario) =>
     results.find((one) => one.name === name && one.seed === undefined);
-  const scenarios = withoutBystanders([
+  const scenarios = withUnprovokedBlamed([
     ...selected.flatMap((one) => resultOf(one) ?? []),
     ...results.filter(({ seed }) => seed !== undefined),
   ]);
-  const notRun = selected.filter((one) => !resultOf(one)).map(({ name }) => name);
+  const unrun = selected.filter((one) => !resultOf(one));
+  const notRun = unrun.map(({ name }) => name);
   const worst = worstOf(scenarios);
   const isComplete = store !== undefined && hasRunEveryOperation(scenarios, store);
   const unreadVariants = isComplete ? unreadVariantsOf(scenarios, store) : [];
   const isBucketUnused = isComplete && store.bucket && scenarios.some(({ runs }) => runs > 0) &&
     !scenarios.some(({ hasUsedBucket }) => hasUsedBucket);
-  const isCutOff = notRun.length > 0 || scenarios.some(({ verdict }) => verdict === "unfinished");
+  const isStopped = notRun.length > 0 || scenarios.some(({ verdict }) => verdict === "unfinished");
   const isOpen = worst === "skipped" || worst === "unfinished" ||
-    worst !== "failed" && (isCutOff && !isTimeUp || unreadVariants.length > 0 || isBucketUnused);
+    worst !== "failed" && (isStopped && !isTimeUp || unreadVariants.length > 0 || isBucketUnused);
   const runsAs = scenarios.find((one) => one.runsAs)?.runsAs;
   const serverFlaws = scenarios.find((one) => one.serverFlaws)?.serverFlaws;
   return {
@@ -141,7 +127,7 @@ export function driveReport(
     causes: byCause(scenarios).map((same) => same.map(({ name }) => name)),
     unreadVariants,
     ...isBucketUnused && { isBucketUnused },
-    mechanisms: MECHANISMS.map((name) => ({ name, verdict: worstOf(testing(name, scenarios)) })),
+    mechanisms: store ? mechanismReports(scenarios, unrun, store) : [],
     faults: store ? faultsOf(scenarios, store) : [],
     untested: store ? untestedClaims(scenarios, store, command) : [],
     notes: store ? notesOf(scenarios, store) : [],
@@ -154,6 +140,7 @@ function notesOf(scenarios: readonly ScenarioResult[], store: Store): string[] {
     whyNoWatch(store),
     NOT_BEHIND_GATE,
     NO_OVERLAP,
+    TOO_LATE,
     NO_SYNC,
     NO_KNOWN_WRITER,
     NOT_READ,
@@ -172,8 +159,12 @@ function notesOf(scenarios: readonly ScenarioResult[], store: Store): string[] {
  * A rule that the store violates without any fault or action needs no other mechanism, so in every
  * scenario it counts against ordered commit alone.
  */
-function withoutBystanders(results: readonly ScenarioResult[]): ScenarioResult[] {
-  const unprovoked = new Set(results.flatMap(({ failure }) => failure?.unprovoked ?? []));
+function withUnprovokedBlamed(results: readonly ScenarioResult[]): ScenarioResult[] {
+  const unprovoked = new Set(
+    results.filter(({ verdict }) => verdict !== "unknown").flatMap(({ failure }) =>
+      failure?.unprovoked ?? []
+    ),
+  );
   return results.map((one) =>
     one.failure && decisiveRules(one.failure).every((rule) => unprovoked.has(rule))
       ? { ...one, mechanisms: ["ordered commit"] }

@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { PLAIN_PAGE } from "../../../cli/terminal.ts";
+import { temporaryFolder } from "../../../cli/file_system.ts";
+import { capturedIo, PLAIN_PAGE } from "../../../cli/terminal.ts";
 import { diskStore, majorityStore } from "../../testing/stores.ts";
 import { snapshotStore } from "../../testing/weak_stores.ts";
 import { runScenarios } from "../jobs.ts";
@@ -8,6 +9,7 @@ import { type Adapter, NEEDS_ROOT } from "../../api/adapter.ts";
 import { replayScenario } from "../../schedule/replay.ts";
 import { selectScenarios } from "../../schedule/select.ts";
 import { parseSchedule } from "../../schedule/step_grammar.ts";
+import { openPart } from "../shard.ts";
 import { failureLines } from "./failure.ts";
 import { driveReport } from "./report.ts";
 import { testCaseOf } from "./test_cases.ts";
@@ -40,7 +42,7 @@ describe("the report of `drive` says which faults were injected, and why the oth
     const { text } = await reportOn(diskStore({}, hello), "node-down", "power-cut-under-load");
     assertEquals(unwrapped(text.slice(text.indexOf("  Faults"))), [
       "  Faults    crash 3",
-      "  Without   maintenance, wiped disk, complete partition, partial partition, one-way partition, " +
+      "  Left out  maintenance, wiped disk, complete partition, partial partition, one-way partition, " +
       "full disk, overlap, change of members, interrupted operation: in no scenario that ran",
       "            clean close: the adapter has no shut-down",
       "            pause: the adapter has no pause",
@@ -146,19 +148,26 @@ describe("the report of `drive` distinguishes a store's known failures from new 
     assertEquals(report.scenarios.map((one) => testCaseOf(one).outcome), ["passed", "skipped"]);
   });
 
+  it("a scenario with only a known failure holds, also for the merge of shards", async () => {
+    const { report } = await reportOn(store(), "power-cut-after-mark");
+    const part = await openPart([], {}, selectScenarios(["power-cut-after-mark"]));
+    const jobs = await part.finish(report, String, capturedIo().io);
+    assertEquals(jobs.map(({ verdict }) => verdict), ["holds"]);
+  });
+
   it("an unexpected failure fails a run of `drive` even if the store also has known failures", async () => {
     const names = ["power-cut-after-mark", "power-cut-after-first-commit"];
     assertEquals((await reportOn(store(), ...names)).report.verdict, "failed");
   });
 
-  it("with `--expect`, the report suggests the chain of a new failure as a line for that file", async () => {
+  it("the report of a shrunk failure has the declaration that would make it known", async () => {
+    await using out = await temporaryFolder();
     const scenarios = selectScenarios(["power-cut-after-first-commit"]);
-    const findings = await runScenarios(store(), scenarios, { seed: 1, shrinkSeconds: 60 });
+    const options = { seed: 1, shrinkSeconds: 60, out: out.path };
+    const report = driveReport(scenarios, await runScenarios(store(), scenarios, options), "");
     assertMatch(
-      driveReportText(driveReport(scenarios, findings, ""), PLAIN_PAGE, {
-        expectFile: "known.txt",
-      }),
-      /to known.txt:\n {2}loss after cut-power\n/,
+      driveReportText(report, PLAIN_PAGE, { replayOf: String }),
+      /Declare +knownFailures: \[\{ kind: "loss", after: \["cut-power"\], cause: "..." \}\]/,
     );
   });
 

@@ -10,13 +10,12 @@ import type {
   ReportSheet,
   VerdictRow,
 } from "../../../explorer/report_sheet.ts";
-import type { ScenarioResult } from "../result.ts";
+import { BY_SEVERITY, type ScenarioResult } from "../result.ts";
 import { crashStateRows } from "./crash_states.ts";
 import { byCause } from "../same_cause.ts";
 import { explanationOf } from "./failure.ts";
-import { BY_SEVERITY, type DriveReport } from "./report.ts";
+import type { DriveReport } from "./report.ts";
 import {
-  countsText,
   detailOf,
   isSummedUp,
   omissionsText,
@@ -56,7 +55,7 @@ function failureOf(same: readonly ScenarioResult[], replayOf: ReplayOf): Failure
     ...rowOf(scenario),
     statement: invariant.statement,
     why: at!.why,
-    summary: linesOf([...lead, ["Known", causes]]),
+    summary: linesOf([...lead, ["Known", causes], ["Unknown", scenario.reason?.split("\n") ?? []]]),
     evidence: linesOf([...argument, ...steps]),
     replay,
   };
@@ -80,7 +79,7 @@ function notesOf(report: DriveReport): LabelledLines[] {
     ...crashStateRows(report),
     ["Protocol", protocolText(report)],
     ["Variants", variantsText(report)],
-    ["Without", omissionsText(report)],
+    ["Left out", omissionsText(report)],
     ["S3 server", serverText(report)],
     ["Ran as", runsAs ?? []],
   ]);
@@ -93,7 +92,9 @@ export function reportSheet(report: DriveReport, replayOf: ReplayOf): ReportShee
   const rank = (one: ScenarioResult) => BY_SEVERITY.indexOf(one.verdict);
   const listed = [...scenarios.filter((one) => !isSummedUp(one)), ...summedUp(scenarios)]
     .sort((a, b) => rank(a) - rank(b));
-  const expected = listed.filter(({ verdict }) => verdict === "expected").map((one) => [one]);
+  const singles = listed.filter(({ verdict, failure }) => failure && verdict !== "failed").map((
+    one,
+  ) => [one]);
   return {
     suite: {
       name: store,
@@ -102,8 +103,8 @@ export function reportSheet(report: DriveReport, replayOf: ReplayOf): ReportShee
     },
     notes: notesOf(report),
     mechanisms: mechanisms.filter(({ verdict }) => verdict !== "skipped")
-      .map((one) => ({ ...one, detail: countsText(one.name, scenarios) })),
-    failures: [...byCause(scenarios), ...expected].map((same) => failureOf(same, replayOf)),
+      .map(({ name, verdict, summary }) => ({ name, verdict, detail: summary })),
+    failures: [...byCause(scenarios), ...singles].map((same) => failureOf(same, replayOf)),
     notPassed: listed.filter(({ verdict }) => verdict !== "passed").map(rowOf),
     passed: listed.filter(({ verdict }) => verdict === "passed").map(rowOf),
   };

@@ -32,8 +32,11 @@ export function testCaseOf(
     checks,
     message,
     outcome: isFailure ? "failed" : verdict === "passed" ? verdict : "skipped",
-    type: failure ? "violated" : verdict === "passed" ? "holds" : "unknown",
-    text: failure ? failureLines(scenario, PLAIN_PAGE, replayOf) : [message],
+    type: verdict === "passed" ? "holds" : failure && !isOpen ? "violated" : "unknown",
+    text: [
+      ...failure ? failureLines(scenario, PLAIN_PAGE, replayOf) : [],
+      ...failure && !isOpen ? [] : [message],
+    ],
   };
 }
 

@@ -14,47 +14,52 @@ import {
   textOf,
   unwrappedRow,
 } from "../../../cli/terminal.ts";
-import type { ScenarioResult, ScenarioVerdict } from "../result.ts";
-import { byCause } from "../same_cause.ts";
-import { kindOf, knownFailureText } from "../../schedule/known_failures.ts";
+import type { ScenarioResult } from "../result.ts";
+import { byCause, siteOfFailure } from "../same_cause.ts";
+import { knownFailureText } from "../../schedule/known_failures.ts";
 import type { Plan } from "../../schedule/plan.ts";
-import type { Mechanism, Scenario } from "../../schedule/scenario.ts";
-import { SCENARIOS } from "../../schedule/select.ts";
+import type { Scenario } from "../../schedule/scenario.ts";
 import { stepText } from "../../schedule/step.ts";
 import { crashStateRows, extentText } from "./crash_states.ts";
-import { UNSEEN } from "./failed_calls.ts";
-import { checkRow, failureLines, recurrenceText, REPORT_FILE } from "./failure.ts";
-import {
-  BY_SEVERITY,
-  type DriveReport,
-  knownFailuresIn,
-  type ReportedFault,
-  testing,
-} from "./report.ts";
+import { UNSEEN } from "./during.ts";
+import type { MechanismReport } from "./mechanisms.ts";
+import { briefText, checkRow, failureLines, recurrenceText, REPORT_FILE } from "./failure.ts";
+import { type DriveReport, knownFailuresIn, type ReportedFault } from "./report.ts";
 
 /** The word and style of each verdict. */
-const VERDICTS: Readonly<Record<ScenarioVerdict, readonly [word: string, look: keyof Style]>> = {
+const VERDICTS: Readonly<
+  Record<MechanismReport["verdict"], readonly [word: string, look: keyof Style]>
+> = {
   failed: ["FAILED", "bad"],
   unknown: ["unknown", "unsure"],
   untested: ["untested", "unsure"],
   expected: ["expected", "unsure"],
   passed: ["passed", "good"],
-  unfinished: ["cut off", "unsure"],
+  unfinished: ["stopped", "unsure"],
+  "not run": ["not run", "unsure"],
   skipped: ["skipped", "faint"],
 };
 
-function verdictWord(verdict: ScenarioVerdict, style: Style): string {
+function verdictWord(verdict: MechanismReport["verdict"], style: Style): string {
   const [word, look] = VERDICTS[verdict];
   return style[look](word.padEnd(8));
 }
 
+/** How many of its possible runs a sweep or an enumeration has made. */
+function coverageText({ trials, reached }: ScenarioResult): string[] {
+  if (trials === undefined) return reached === undefined ? [] : [reached];
+  const { possible, tried, happened } = trials;
+  const misses = happened < tried ? `; ${tried - happened} did not happen` : "";
+  return [`tried ${tried} of ${countOf(possible, "possible trial")}${misses}`];
+}
+
 /** What a scenario's line says after its verdict and its name. */
 export function detailOf(result: ScenarioResult): string {
-  const { failure, reason, runs, commits, reached, replays, crashStates } = result;
+  const { failure, reason, runs, commits, replays, crashStates } = result;
   if (crashStates && !failure && !reason) return extentText(crashStates);
   const size = `${runs > 1 ? `${countOf(runs, "run")}, ` : ""}${countOf(commits, "commit")}`;
-  const extent = reached === undefined ? size : `${size}: ${reached}`;
-  const detail = printable(failure?.rules[0] ?? reason?.split("\n")[0] ?? extent);
+  const extent = [size, ...coverageText(result)].join(": ");
+  const detail = printable(reason?.split("\n")[0] ?? failure?.rules[0] ?? extent);
   return replays && replays.runs > 0 ? `${detail}; failed ${recurrenceText(replays)}` : detail;
 }
 
@@ -73,24 +78,16 @@ export function isSummedUp({ verdict, runs }: ScenarioResult): boolean {
 /** Formats a scenario for `drive --list`, with the schedules of its runs if those are known. */
 export function scenarioText(
   { name, mechanisms, summary, run }: Scenario,
-  plans: readonly Pick<Plan, "steps" | "family">[],
+  plans: readonly Pick<Plan, "steps">[],
   page: Page,
 ): string {
   const labelOf = (i: number) => plans.length > 1 || run ? `Run ${run ?? i + 1}` : "Schedule";
   return textOf([
     `${page.style.strong(name)}  ${page.style.faint(mechanisms.join(", "))}`,
     ...indented(summary, page),
-    ...plans.flatMap(({ steps, family }, i) => {
-      const isLikePlan = (other: number) => family !== undefined && plans[other]?.family === family;
-      if (isLikePlan(i - 1)) return [];
-      const more = isLikePlan(i + 1) ? " (the next runs go on to each later request)" : "";
-      return labelled(
-        labelOf(i),
-        withRepeatsFolded(steps.map(stepText)).join("; ") + more,
-        page,
-        "faint",
-      );
-    }),
+    ...plans.flatMap(({ steps }, i) =>
+      labelled(labelOf(i), withRepeatsFolded(steps.map(stepText)).join("; "), page, "faint")
+    ),
   ]);
 }
 
@@ -115,8 +112,6 @@ function withRepeatsFolded(steps: readonly string[]): string[] {
 
 /** What the end of a report has besides its verdicts. */
 export interface DriveTextOptions {
-  /** The file of `--expect`, for which a line is suggested. */
-  readonly expectFile?: string | undefined;
   /** True to leave out what was skipped and why, the saved runs, and how the faults were made. */
   readonly isBrief?: boolean;
   readonly replayOf?: (folder: string) => string;
@@ -131,7 +126,7 @@ export function driveReportText(
   page: Page,
   options: DriveTextOptions = {},
 ): string {
-  const { expectFile, isBrief, replayOf } = options;
+  const { isBrief, replayOf } = options;
   const { scenarios } = report;
   const causes = byCause(scenarios);
   const skipped = summedUp(scenarios).filter(({ verdict }) => !isBrief || verdict !== "skipped");
@@ -141,9 +136,12 @@ export function driveReportText(
     ...causes.map((same) =>
       failureLines(same.find(({ script }) => script) ?? same[0]!, page, replayOf, same)
     ),
+    ...scenarios.filter(({ verdict, failure }) => verdict === "unknown" && failure).map((one) => [
+      ...failureLines(one, page, replayOf),
+      ...labelled("Unknown", one.reason!.split("\n").map(printable), page, "unsure"),
+    ]),
     kept.length > 0 ? [`Runs that are kept, each failure with its ${REPORT_FILE}:`, ...kept] : [],
     ...knownFailuresIn(scenarios).map((known) => knownLines(known, page)),
-    expectFile === undefined ? [] : linesToExpect(scenarios, expectFile),
     notRunLines(report, page),
     tableLines(report, page),
     isBrief ? briefFaultLines(report, page) : faultLines(report, page),
@@ -206,6 +204,12 @@ function knownLines(known: ReturnType<typeof knownFailuresIn>[number], page: Pag
       "unsure",
     );
   }
+  const excused = shownBy.flatMap(({ failure, folder, otherFailures = [] }) => [
+    ...failure ? [{ failure, ...folder && { folder } }] : [],
+    ...otherFailures,
+  ]).filter(({ failure }) =>
+    siteOfFailure(failure) && failure.known?.some((one) => knownFailureText(one) === chain)
+  );
   const folder = shownBy.find(({ verdict }) => verdict === "expected")?.folder;
   return [
     ...labelled(
@@ -215,46 +219,16 @@ function knownLines(known: ReturnType<typeof knownFailuresIn>[number], page: Pag
       "unsure",
     ),
     ...labelled("Cause", printable(cause), page),
+    ...labelled("Trials", excused.map(briefText), page),
     ...folder ? [checkRow(folder, page)] : [],
   ];
-}
-
-function linesToExpect(scenarios: readonly ScenarioResult[], file: string): string[] {
-  const failure = scenarios.find((one) => one.failure?.shrunk && one.failure.chain.length > 0)
-    ?.failure;
-  if (failure === undefined) return [];
-  const line = knownFailureText({ kind: kindOf(failure.rules[0]!), after: failure.chain });
-  return [`Not expected. To accept a known bug, add its cause to ${printable(file)}:`, `  ${line}`];
-}
-
-function whyNoVerdict(mechanism: Mechanism, results: readonly ScenarioResult[]): string {
-  const own = SCENARIOS.filter(({ mechanisms }) => mechanisms.includes(mechanism));
-  const ended = results.filter(({ name }) => own.some((scenario) => scenario.name === name));
-  if (ended.length === 0) return "none of its scenarios has run";
-  const hasFailure = ended.some(({ verdict }) => verdict === "failed");
-  return `its scenarios did not use it${hasFailure ? ", or failed for another cause" : ""}`;
-}
-
-/** How many of a mechanism's scenarios have each verdict: `12 passed, 3 skipped`. */
-export function countsText(mechanism: Mechanism, scenarios: readonly ScenarioResult[]): string {
-  const own = testing(mechanism, scenarios);
-  const counts = BY_SEVERITY.flatMap((wanted) => {
-    const { length } = own.filter(({ verdict }) => verdict === wanted);
-    return length === 0 ? [] : `${length} ${wanted === "expected" ? "expected to fail" : wanted}`;
-  });
-  if (own.length === 0) return whyNoVerdict(mechanism, scenarios);
-  if (own.some(({ verdict }) => verdict !== "skipped")) return counts.join(", ");
-  const reasons = [...Map.groupBy(own, detailOf)].sort(([, a], [, b]) => b.length - a.length);
-  return reasons[0]![0];
 }
 
 /** The table of mechanism against verdict. */
 function tableLines(report: DriveReport, { style }: Page): string[] {
   const { store = "", consistency, mechanisms, scenarios } = report;
-  const rows = mechanisms.map(({ name, verdict }) =>
-    `  ${name.padEnd(14)}  ${verdictWord(verdict, style)}  ${
-      style.faint(countsText(name, scenarios))
-    }`
+  const rows = mechanisms.map(({ name, verdict, summary }) =>
+    `  ${name.padEnd(14)}  ${verdictWord(verdict, style)}  ${style.faint(summary)}`
   );
   return [`${style.strong(printable(store))}  ${consistency}, ${sizeText(scenarios)}`, ...rows];
 }
@@ -329,11 +303,13 @@ function happenedLines({ faults }: DriveReport, page: Page): string[] {
 function briefFaultLines(report: DriveReport, page: Page): string[] {
   const skipped = report.scenarios.filter(({ verdict }) => verdict === "skipped").length;
   const absent = report.faults.filter(({ count }) => count === 0).length;
-  const rest = `${countOf(absent, "kind")} of fault and ${countOf(skipped, "scenario")}`;
+  const rest = `${countOf(absent, "kind")} of fault, and ${
+    countOf(skipped, "scenario")
+  } that the store cannot take`;
   return [
     ...happenedLines(report, page),
     ...labelled("Protocol", protocolText(report).slice(0, 1), page),
-    ...labelled("Without", `${rest}; --verbose says which, and why`, page),
+    ...labelled("Left out", `${rest}; --verbose says which, and why`, page),
   ];
 }
 
@@ -348,7 +324,7 @@ function faultLines(report: DriveReport, page: Page): string[] {
     ...labelled("Calls", report.faults.some(isFailedCall) ? UNSEEN : [], page),
     ...labelled("Protocol", protocolText(report), page),
     ...labelled("Variants", variantsText(report), page),
-    ...labelled("Without", omissionsText(report), page),
+    ...labelled("Left out", omissionsText(report), page),
     ...labelled("S3 server", serverText(report), page),
     ...labelled("Ran as", runsAs === undefined ? [] : printable(runsAs), page),
   ];

@@ -1,7 +1,7 @@
 /**
  * Names the calls on a store's files during one step, and puts a fault at one of them.
  *
- * A call is named by its kind, the shape of its path, and its number among its like. A count of all
+ * A call is named by its kind, the shape of its path, and its index among the calls of the same kind and path. A count of all
  * calls would differ from run to run as soon as a store has two threads.
  *
  * @module
@@ -10,6 +10,7 @@ import { existsSync } from "node:fs";
 import { constants } from "node:os";
 import type { CallPoint, FileCall, Reply } from "../../api/adapter.ts";
 import { type CallFault, HOLD, isSameCall } from "../../faults/of_calls.ts";
+import { patternOf } from "../path_patterns.ts";
 import type { Gatekeeper } from "./gate.ts";
 import type { WaitingCall } from "./waiting_call.ts";
 
@@ -19,19 +20,6 @@ const OTHER_CHANGES = ["sync", "truncate", "unlink"];
 
 /** The most calls that a trap remembers. */
 const MOST_CALLS = 10_000;
-
-/** The parts of a path that change from run to run, and the characters that a step cannot have. */
-const VARYING = [
-  /[\da-f-]{16,}|(?<=tmp|temp)\w{6,}/gi,
-  // A long word with a letter after a digit is mostly a random name.
-  /(?<![a-z\d])(?=[a-z\d]{6})[a-z]*\d+[a-z][a-z\d]*/gi,
-  /\d+|[^\w./@+=,-]+/g,
-];
-
-/** A path with `*` for its numbers and its random names. */
-export function patternOf(path: string): string {
-  return VARYING.reduce((text, part) => text.replace(part, "*"), path).replace(/\*+/g, "*");
-}
 
 /** A call, and what happens to it. */
 export interface Target {

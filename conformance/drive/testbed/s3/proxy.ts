@@ -17,7 +17,9 @@ import {
 } from "node:http";
 import type { AddressInfo } from "node:net";
 import { buffer } from "node:stream/consumers";
+import type { BucketRequest } from "../../api/adapter.ts";
 import type { RequestClass, RequestFault } from "../../faults/of_requests.ts";
+import { patternOf } from "../path_patterns.ts";
 
 /** A write to a bucket, or a read that a fault has met. `status` is the server's answer, once it has one. */
 export interface LoggedWrite {
@@ -38,26 +40,28 @@ interface Answer {
 /** How long the repetitions of a failed read fail too, so that the error gets past an SDK's retries. */
 const OUTAGE_MS = 1000;
 
-/** A fault that waits for its request. */
+/** A fault, and the number of its request among the requests that it can meet. */
+interface RequestTarget {
+  readonly write: number;
+  readonly fault: RequestFault;
+}
+
+/** Records the requests of one connection, and waits for the request of a fault if it has one. */
 class Trap {
   readonly sprung = Promise.withResolvers<boolean>();
   readonly released = Promise.withResolvers<void>();
-  readonly connection: string;
-  readonly fault: RequestFault;
-  /** How many more requests must come. */
-  #left: number;
+  readonly requests: BucketRequest[] = [];
 
-  constructor(connection: string, write: number, fault: RequestFault) {
-    this.connection = connection;
-    this.#left = write;
-    this.fault = fault;
-  }
+  constructor(readonly connection: string, readonly target?: RequestTarget) {}
 
-  /** Counts a request, and says whether it is the one. */
-  catches(connection: string, classes: readonly RequestClass[]): boolean {
-    if (connection !== this.connection || !classes.includes(this.fault.meets)) return false;
-    this.#left--;
-    return this.#left === 0;
+  /** Records a request, and returns the fault if the request is to get it. */
+  catches(connection: string, request: BucketRequest): RequestFault | undefined {
+    if (connection !== this.connection) return undefined;
+    this.requests.push(request);
+    if (this.target === undefined) return undefined;
+    const { write, fault } = this.target;
+    const met = this.requests.filter(({ classes }) => classes.includes(fault.meets));
+    return met[write - 1] === request ? fault : undefined;
   }
 }
 
@@ -93,20 +97,22 @@ export class Proxy {
   }
 
   /**
-   * Puts a fault at a later request of a connection, counted from 1. Resolves with true when that request
-   * is in its gap, and with false if {@link release} comes first.
+   * Records the requests of a connection, and puts a fault at one of them if a target is given. Resolves
+   * with true when that request has come, and with false if {@link release} comes first.
    */
-  intercept(connection: string, write: number, fault: RequestFault): Promise<boolean> {
+  intercept(connection: string, target?: RequestTarget): Promise<boolean> {
     this.release();
-    this.#trap = new Trap(connection, write, fault);
+    this.#trap = new Trap(connection, target);
     return this.#trap.sprung.promise;
   }
 
-  /** Ends the gap, or withdraws a fault whose write has not come. */
-  release(): void {
-    this.#trap?.sprung.resolve(false);
-    this.#trap?.released.resolve();
+  /** Lets a held request go on, or withdraws a fault whose request has not come. Returns the recorded requests. */
+  release(): BucketRequest[] {
+    const trap = this.#trap;
     this.#trap = undefined;
+    trap?.sprung.resolve(false);
+    trap?.released.resolve();
+    return trap?.requests ?? [];
   }
 
   /** Withdraws any pending fault, and forgets the logged writes of all buckets. */
@@ -144,16 +150,17 @@ export class Proxy {
     const read = `${connection} ${method} ${url}`;
     const outage = this.#outage;
     if (outage?.read === read && performance.now() < outage.until) return outage.answer;
-    const trap = this.#trap?.catches(connection, classes) ? this.#trap : undefined;
-    if (isWrite || trap) this.writes.get(bucket)?.push(logged);
+    const trap = this.#trap;
+    const fault = trap?.catches(connection, { method: method!, path: patternOf(key), classes });
+    if (isWrite || fault) this.writes.get(bucket)?.push(logged);
     const apply = async () => {
       const answer = await forward();
       logged.status = answer.status;
       return answer;
     };
-    if (trap === undefined) return await apply();
-    const { applies, answer } = trap.fault;
-    logged.fault = trap.fault;
+    if (trap === undefined || fault === undefined) return await apply();
+    const { applies, answer } = fault;
+    logged.fault = fault;
     if (applies === "before") await apply();
     trap.sprung.resolve(true);
     await trap.released.promise;

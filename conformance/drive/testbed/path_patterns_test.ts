@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { it } from "@std/testing/bdd";
-import { patternOf } from "./trap.ts";
+import { patternOf } from "./path_patterns.ts";
 
 it("the pattern of a path has a star for each number, random name and character that no step can have", () => {
   const patterns = {

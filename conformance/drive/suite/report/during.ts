@@ -1,13 +1,15 @@
 /**
- * What a report says about failed system calls and overlaps: the cause of a failure, and the notes.
+ * What a report says about the inside of an operation: the cause of a failure, its usual fix, and the notes.
  *
  * @module
  */
 import { countOf, printable, type Row } from "../../../cli/terminal.ts";
-import { type CallHit, callText } from "../../run/failed_calls.ts";
-import { type CallingStep, type FailedCall, type Overlap, stepText } from "../../schedule/step.ts";
-import { parseStep } from "../../schedule/step_grammar.ts";
+import type { FileCall } from "../../api/adapter.ts";
 import { callFaultNamed } from "../../faults/of_calls.ts";
+import { cutPower } from "../../faults/of_nodes.ts";
+import type { CallHit } from "../../schedule/sample.ts";
+import { callKindOf, type During, lastDuringIn, type Step, stepText } from "../../schedule/step.ts";
+import { parseStep } from "../../schedule/step_grammar.ts";
 import type { Failure, ScenarioResult } from "../result.ts";
 
 const REACTIONS: Readonly<Record<CallHit["reaction"], string>> = {
@@ -19,9 +21,13 @@ const REACTIONS: Readonly<Record<CallHit["reaction"], string>> = {
   hung: "hung",
 };
 
-/** What the gate does not see. */
+/** What the interception of system calls does not see. */
 export const UNSEEN =
   "reads and writes of mapped memory are not seen, io_uring is refused with ENOSYS, and calls with several buffers are never short";
+
+function callText({ name, file }: FileCall): string {
+  return `${name}(${file})`;
+}
 
 /** A call and its answer: `read(db/000003.log) failed with EIO`. */
 export function hitText({ call, fault }: CallHit): string {
@@ -33,23 +39,21 @@ export function hitText({ call, fault }: CallHit): string {
 
 /** The cause of a failure with a failed call. */
 export function failedCallText({ steps, failedCall }: Failure): string {
-  const { operation } = steps.map(parseStep).findLast((step) =>
-    step.do === "fail-call"
-  ) as FailedCall;
+  const { operation } = lastDuringIn(steps.map(parseStep))!;
   return printable(`during ${nounFor(operation)}, ${hitText(failedCall!)}`);
 }
 
 /** An operation for a reader who does not know the steps. */
-function nounFor(operation: CallingStep): string {
+function nounFor(operation: Step): string {
   if (operation.do === "maintain") return `the maintenance ${operation.operation}`;
   const nouns: Record<string, string> = { heal: "recovery", read: "a read", commit: "a commit" };
   return nouns[operation.do] ?? stepText(operation);
 }
 
 /** An overlap as a cause: `a commit inside the maintenance compact, just before its sync(log.tmp)`. */
-export function overlapText({ operation, at, concurrent }: Overlap): string {
-  const moment = typeof at === "number" ? "" : `, just before its ${at.name}(${at.path})`;
-  return `${nounFor(concurrent)} inside ${nounFor(operation)}${moment}`;
+export function overlapText({ operation, at, meanwhile }: During): string {
+  const moment = at.kind === "call" ? `, just before its ${callKindOf(at)}` : "";
+  return `${nounFor(meanwhile.at(-1)!)} inside ${nounFor(operation)}${moment}`;
 }
 
 /** The usual fix for a failure after an overlap. */
@@ -81,13 +85,18 @@ export function failedCallRows(failure: Failure): Row[] {
   ];
 }
 
-/** One line for each thing that a store has done after failed calls without losing anything by it. */
+function riskOfIgnoredSyncs(scenarios: readonly ScenarioResult[]): string {
+  const cuts = scenarios.filter(({ notedCalls }) => notedCalls)
+    .reduce((sum, { faults }) => sum + (faults[cutPower.name] ?? 0), 0);
+  if (cuts > 0) return `; ${countOf(cuts, "power cut")} followed`;
+  return "; only a power cut could show a loss by that, and this suite has none";
+}
+
+/** One line for each thing that a store has done after failed calls, and that is no failure in itself. */
 export function notesOnCalls(scenarios: readonly ScenarioResult[]): string[] {
   const all = scenarios.flatMap(({ notedCalls = [] }) => notedCalls);
   return [...Map.groupBy(all, ({ reaction }) => reaction)].map(([reaction, hits]) => {
-    const risk = reaction === "ignored a sync"
-      ? "; only a power cut could show a loss by that"
-      : "";
+    const risk = reaction === "ignored a sync" ? riskOfIgnoredSyncs(scenarios) : "";
     const first = printable(hitText(hits[0]!));
     return `the store ${reaction} in ${countOf(hits.length, "trial")}, first when ${first}${risk}`;
   });

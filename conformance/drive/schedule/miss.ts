@@ -4,8 +4,9 @@
  * @module
  */
 import type { Reply } from "../api/adapter.ts";
+import { type Step, stepText } from "./step.ts";
 
-/** A step that did not happen. */
+/** Why a step did not happen. */
 export interface Miss {
   /**
    * - `unsupported`: the store does not claim that it can take the step now.
@@ -14,6 +15,18 @@ export interface Miss {
    */
   readonly kind: "unsupported" | "impossible" | "failed" | "unknown";
   readonly reason: string;
+}
+
+/** A step of a run that did not happen. */
+export interface MissedStep extends Miss {
+  readonly step: Step;
+  /** True if the store was asked for the step while no node had a fault. */
+  readonly wasPromised: boolean;
+}
+
+/** Says which step did not happen, and why. */
+export function missText({ step, reason }: MissedStep): string {
+  return `"${stepText(step)}" did not happen: ${reason}`;
 }
 
 /** A step that the run so far rules out. */

@@ -1,0 +1,292 @@
+/**
+ * The steps `during` and `watch`: an operation runs, and at one of its points an error, faults or other
+ * operations happen. They count only if they come inside the operation.
+ *
+ * @module
+ */
+import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
+import type { BucketRequest, FileCall, ListOperation, OnConnection } from "../api/adapter.ts";
+import { HOLD } from "../faults/of_calls.ts";
+import { NO_OVERLAP, TOO_LATE } from "../schedule/evidence.ts";
+import { isRefusal, type Miss, unsupported } from "../schedule/miss.ts";
+import type { CallHit } from "../schedule/sample.ts";
+import {
+  actionOf,
+  type CompoundStep,
+  type During,
+  type InnerStep,
+  innerStepsOf,
+  needsBucket,
+  needsGate,
+  nodesAtPoint,
+  type Operation,
+  operationsInside,
+  type StepOperation,
+  type Watch,
+} from "../schedule/step.ts";
+import { Alarm, type Breakpoint, Interception, Running, type Trap } from "./breakpoints.ts";
+import { awaitCatchUp } from "./catch_up.ts";
+import { type Durations, outlastsRequest } from "./durations.ts";
+import { reactionTo } from "./reactions.ts";
+import { type Hands, SingleAttempts } from "./single_attempts.ts";
+
+/** What a run has seen of the store's system calls and requests. */
+export interface Sightings {
+  /** The points of the last step `watch`. */
+  watched?: { readonly calls: readonly FileCall[]; readonly requests: readonly BucketRequest[] };
+  /** The last system call that has failed. */
+  hit?: CallHit;
+}
+
+/** What these steps need of the operator. */
+export interface Stage extends Hands {
+  readonly durations: Durations;
+  readonly sightings: Sightings;
+  /** Receives an operation that the store did not carry out. */
+  repeatLater(operation: StepOperation): void;
+}
+
+/** A step at a point, once it has been taken. */
+interface Taken {
+  readonly step: InnerStep;
+  readonly miss: Miss | undefined;
+  /** True if the outer operation was under way: when a fault was requested, or after an operation's end. */
+  readonly wasOpen: boolean;
+  /** The last history line at the end of the step. */
+  readonly endedOn: number;
+}
+
+const NOT_COME = "the operation has not come to that point";
+
+const isTransaction = (step: Operation) => step.do === "commit" || step.do === "read";
+
+/**
+ * Do the clients rest during a step, while each of its requests is made once? Calls and requests then have
+ * the same numbers in each run. If only nodes get faults inside an operator's work, all goes on as usual.
+ */
+function isQuiet(step: CompoundStep): boolean {
+  if (isTransaction(step.operation)) return true;
+  if (step.do === "watch") return nodesAtPoint(step) === undefined;
+  return step.error !== undefined || operationsInside(step).length > 0;
+}
+
+/** Takes a step `during` or `watch`. Returns why the step did not happen, if it did not. */
+export async function takeCompound(step: CompoundStep, stage: Stage): Promise<Miss | undefined> {
+  const { session } = stage;
+  using _ = isQuiet(step) ? session.clients.resting() : undefined;
+  if (isQuiet(step)) await session.drain();
+  const scene = new Scene(step, stage);
+  return await (step.do === "watch" ? scene.watch(step) : scene.act(step));
+}
+
+/** One compound step while it is taken. */
+class Scene {
+  readonly #step: CompoundStep;
+  readonly #stage: Stage;
+  readonly #attempts: SingleAttempts;
+  /** The connection of the outer operation. */
+  readonly #outer: OnConnection;
+  /** The connection of the operations at the point. */
+  readonly #inner: OnConnection;
+  /** True if the operation is still under way after its request has been answered. */
+  readonly #lingers: boolean;
+  readonly #operations: readonly Operation[];
+
+  constructor(step: CompoundStep, stage: Stage) {
+    this.#step = step;
+    this.#stage = stage;
+    this.#attempts = new SingleAttempts(stage, () => this.#drawWrite());
+    [this.#outer, this.#inner] = stage.session.clients.connections.both();
+    this.#lingers = !isQuiet(step) && outlastsRequest(step.operation);
+    this.#operations = [step.operation, ...step.do === "during" ? operationsInside(step) : []];
+  }
+
+  async watch(step: Watch): Promise<Miss | undefined> {
+    const { session, nodes, sightings } = this.#stage;
+    const set = nodesAtPoint(step);
+    const [node] = set ? await nodes.select(set) : [];
+    const trap: Trap = needsBucket(step)
+      ? ["intercept", this.#intercepted]
+      : ["intercept-call", { ...node && { node } }];
+    const interception = new Interception(session, trap);
+    const miss = await this.#begin().result;
+    if (this.#lingers) await awaitCatchUp(session);
+    const { calls = [], requests = [] } = await interception.release();
+    sightings.watched = { calls, requests };
+    session.count("watch");
+    return this.#settle(step.operation, miss);
+  }
+
+  async act(step: During): Promise<Miss | undefined> {
+    const { session, nodes, durations } = this.#stage;
+    const targets = new Map<InnerStep, readonly string[]>();
+    const inner = innerStepsOf(step);
+    for (const one of inner) if (one.do === "inject") targets.set(one, await nodes.select(one.on));
+    const point = this.#setBreakpoint(step, targets.values().next().value?.[0]);
+    durations.stopMeasuring();
+    const operation = this.#begin();
+    await point.reach(operation);
+    if (this.#lingers && step.at.kind !== "time") await awaitCatchUp(session, () => point.hasCome);
+    const { hasCome } = point;
+    const taken: Taken[] = [];
+    for (const one of hasCome ? inner : []) {
+      taken.push(await this.#takeAt(point, operation, one, targets.get(one)));
+    }
+    // The error of a system call may last, and so meet later calls of the operation.
+    if (step.error !== undefined && step.at.kind === "call") await operation.result;
+    const { calls: later = [] } = await point.release();
+    const ofHealing = await this.#heal(hasCome ? [...targets.values()].flat() : [], operation);
+    const ofOperation = await operation.result;
+    const miss = this.#conclude(step, ofOperation, taken) ?? ofHealing ??
+      (hasCome ? this.#whyOutside(step, operation, ofOperation, taken) : unsupported(NOT_COME));
+    if (miss === undefined) session.count(actionOf(step));
+    if (step.error === undefined || point.call === undefined) return miss;
+    const aftermath = { call: point.call, later, hasSucceeded: ofOperation === undefined };
+    const reaction = await reactionTo(aftermath, this.#attempts, this.#outer);
+    this.#stage.sightings.hit = { call: point.call, fault: step.error.name, reaction };
+    return miss;
+  }
+
+  /** The connection whose requests are intercepted. A store opens its first connection when it starts. */
+  get #intercepted(): OnConnection {
+    return this.#step.operation.do === "heal" ? {} : this.#outer;
+  }
+
+  /** Two commits write one key if the store allows that, so that they conflict. */
+  #drawWrite(): ListOperation {
+    const { clients: { workload }, connection: { store } } = this.#stage.session;
+    // An overwrite would bring back the values that a backtrack beside it undoes.
+    if (store.overwrites && this.#hasBacktrack) return workload.writeTo(FIRST_VOLUME);
+    // Only the system calls of a large write can be short.
+    if (needsGate(this.#step)) return workload.largeWrite(FIRST_VOLUME);
+    return workload.writeTo(FIRST_VOLUME, 0);
+  }
+
+  get #hasBacktrack(): boolean {
+    return this.#operations.some((one) => one.do === "backtrack");
+  }
+
+  /** @param node The first node that gets a fault, if there is one. */
+  #setBreakpoint(step: During, node: string | undefined): Breakpoint {
+    const { session, nodes, durations } = this.#stage;
+    const { operation, at, error } = step;
+    if (at.kind === "time") {
+      const delay = durations.delayOf(operation, at.percent);
+      // Without a pause, a second request could overtake the first on its way to the store.
+      if (isQuiet(step)) return new Alarm(session, Math.max(1, delay));
+      return new Alarm(session, delay, operation);
+    }
+    const fault = error?.name ?? HOLD;
+    const { kind: _, ...call } = at;
+    const trap: Trap = "path" in call
+      ? ["intercept-call", { ...node && { node }, call, fault }]
+      : ["intercept", { ...this.#intercepted, write: at.number, fault }];
+    // As after an error of its disk, a store may give up until the operator restarts it.
+    return new Interception(session, trap, (met) => {
+      const text = met && `${met.name}(${met.file})`;
+      for (const one of error ? nodes.layout.all : []) session.noteFault(fault, one, "disk", text);
+    });
+  }
+
+  #begin(): Running {
+    const step = this.#step;
+    const { session } = this.#stage;
+    const { operation } = step;
+    if (!isQuiet(step)) {
+      return new Running(session, this.#stage.perform(operation as StepOperation));
+    }
+    const isAlone = step.do === "watch" || innerStepsOf(step).length === 0;
+    const attempt = isAlone
+      ? this.#attempts.performPatiently(operation, this.#outer)
+      : this.#attempts.perform(operation, this.#outer);
+    return new Running(session, attempt);
+  }
+
+  /** @param targets The nodes that get the step's fault. */
+  async #takeAt(
+    point: Breakpoint,
+    outer: Running,
+    step: InnerStep,
+    targets: readonly string[] = [],
+  ): Promise<Taken> {
+    const { session, nodes } = this.#stage;
+    const wasOpen = this.#isOpen(outer);
+    const work = step.do === "wait"
+      ? session.work(step.count / 100 * session.timeout).then(() => undefined)
+      : step.do === "inject"
+      // A node whose call is held runs, even if its restart has not been answered.
+      ? nodes.harm(step.fault, targets, point.call && targets[0])
+      : this.#attempts.perform(step, { ...this.#inner, overlaps: true });
+    const running = new Running(session, work);
+    const mayWaitForPoint = step.do === "inject" ? step.fault.isClean : step.do !== "wait";
+    if (mayWaitForPoint && !await session.work(point.patience, running.hasEnded)) {
+      await point.release();
+    }
+    const miss = await running.result;
+    const endedOn = running.endedOn!;
+    if (step.do === "inject" || step.do === "wait") return { step, miss, wasOpen, endedOn };
+    // Two answers that arrive together may be seen in either order.
+    await session.pause(1);
+    return { step, miss, wasOpen: this.#isOpen(outer), endedOn };
+  }
+
+  /** Is an operation under way? One that lingers ends with the next commit, or with its last system call. */
+  #isOpen({ endedOn }: Running): boolean {
+    if (endedOn === undefined) return true;
+    const isTimed = !needsGate(this.#step) && !needsBucket(this.#step);
+    return this.#lingers && !(isTimed && this.#stage.session.clients.hasCommittedAfter(endedOn));
+  }
+
+  async #heal(targets: readonly string[], operation: Running): Promise<Miss | undefined> {
+    const { session, nodes } = this.#stage;
+    if (targets.length === 0) return undefined;
+    // The operation may be unable to end until the fault does.
+    await session.work(Math.min(session.patience, session.timeout), operation.hasEnded);
+    return await nodes.heal(targets);
+  }
+
+  /** Settles the operations of a step. Returns why the outer operation or a fault did not happen. */
+  #conclude(
+    step: During,
+    ofOperation: Miss | undefined,
+    taken: readonly Taken[],
+  ): Miss | undefined {
+    const { clients } = this.#stage.session;
+    const miss = this.#settle(step.operation, ofOperation);
+    for (const one of taken) if ("volume" in one.step) this.#settle(one.step, one.miss);
+    // The clients cannot know on which side of a backtrack a clone was made, so they only read the clone.
+    for (const one of this.#hasBacktrack ? this.#operations : []) {
+      if (one.do === "clone" && clients.hasVolume(one.as)) clients.leaveIdle(one.as);
+    }
+    return miss ?? taken.find((one) => one.step.do === "inject" && one.miss)?.miss;
+  }
+
+  /** Lets the operator repeat an operation that the store has refused. Returns any other miss. */
+  #settle(operation: Operation, miss: Miss | undefined): Miss | undefined {
+    if (!isRefusal(miss)) return miss;
+    if (operation.do === "commit" || operation.do === "read") return undefined;
+    // An operation may lose against another, but a volume is of no use until its backtrack has ended.
+    const { volumes } = this.#stage.session.clients;
+    const isHalfDone = operation.do === "backtrack" && !volumes.includes(operation.volume);
+    if (isHalfDone || actionOf(this.#step) !== "overlap") this.#stage.repeatLater(operation);
+    return undefined;
+  }
+
+  /** Every fault must have come inside the operation. Without a fault or an error, the last step must. */
+  #whyOutside(
+    step: During,
+    { endedOn }: Running,
+    ofOperation: Miss | undefined,
+    taken: readonly Taken[],
+  ): Miss | undefined {
+    if (actionOf(step) === "overlap") {
+      const { miss, wasOpen } = taken.at(-1)!;
+      return miss === undefined && wasOpen ? undefined : unsupported(NO_OVERLAP);
+    }
+    // An operation that has succeeded before a fault was confirmed may have ended before the fault began.
+    const isInside = (fault: Taken) =>
+      fault.wasOpen && (this.#lingers || ofOperation !== undefined || endedOn! > fault.endedOn);
+    const faults = taken.filter((one) => one.step.do === "inject");
+    return faults.every(isInside) ? undefined : unsupported(TOO_LATE);
+  }
+}

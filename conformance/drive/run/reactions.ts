@@ -1,0 +1,49 @@
+/**
+ * Finds out how a store has reacted to a system call that has failed.
+ *
+ * @module
+ */
+import type { FileCall, OnConnection } from "../api/adapter.ts";
+import { crash } from "../faults/of_nodes.ts";
+import type { CallHit } from "../schedule/sample.ts";
+import type { Operation } from "../schedule/step.ts";
+import type { SingleAttempts } from "./single_attempts.ts";
+
+/** An operation that has had a failed call. */
+export interface Aftermath {
+  readonly call: FileCall;
+  /** The calls of the operation after the failed call. */
+  readonly later: readonly FileCall[];
+  readonly hasSucceeded: boolean;
+}
+
+const COMMIT: Operation = { do: "commit", count: 1 };
+const READ: Operation = { do: "read" };
+
+/**
+ * Commits and reads once more, because a log may be intact until the next commit overwrites it. No commit
+ * follows a sync that was ignored, because its own sync could save the data from a later power cut.
+ */
+export async function reactionTo(
+  { call, later, hasSucceeded }: Aftermath,
+  attempts: SingleAttempts,
+  where: OnConnection,
+): Promise<CallHit["reaction"]> {
+  const { session, nodes } = attempts.hands;
+  const isIgnoredSync = hasSucceeded && call.name === "sync" &&
+    !later.some(({ name, file }) => name === call.name && file === call.file);
+  let hasFailed = !hasSucceeded;
+  for (const operation of isIgnoredSync ? [READ] : [COMMIT, READ]) {
+    if (attempts.hasHung) break;
+    if (await attempts.performPatiently(operation, where)) hasFailed = true;
+  }
+  if (attempts.hasHung) {
+    // In a batch, a process that hangs would keep the next run waiting.
+    await nodes.harm(crash, nodes.layout.all);
+    return "hung";
+  }
+  const [exit] = hasFailed ? (await session.exits()).values() : [];
+  if (exit !== undefined) return exit.startsWith("SIG") ? "crashed" : "exited";
+  if (!hasSucceeded) return "refused";
+  return isIgnoredSync ? "ignored a sync" : "went on";
+}

@@ -1,0 +1,135 @@
+/**
+ * What a run must have to be evidence for its scenario. A run that violates no rule passes only if it
+ * lacks nothing.
+ *
+ * @module
+ */
+import { RULE_OF_LEVEL, type RuleName } from "../../../spec/history/mod.ts";
+import type { Store } from "../api/adapter.ts";
+import { type MissedStep, missText } from "./miss.ts";
+import type { NumberedSet } from "./node_sets.ts";
+import { actionsIn, isCompound } from "./step.ts";
+
+/** What has happened in a checked run. */
+export interface RunFacts {
+  readonly store: Store;
+  /** The steps that did not happen. */
+  readonly misses: readonly MissedStep[];
+  /** How often each fault and each operation has happened. */
+  readonly happened: ReadonlyMap<string, number>;
+  /** Why the run shows nothing about durability, such as that nothing was committed. */
+  readonly doubt: string | undefined;
+  /** True if more than one node has been the writer. */
+  readonly hasNewWriter: boolean;
+  /** Why a rule has not been seen to hold, unless it has. */
+  whyNotHeld(rule: RuleName): string | undefined;
+  /** Has one of some members shown its data since it returned? */
+  isReadAfterReturn(members: NumberedSet): boolean;
+  /** False if the testbed says that it has delayed no sync. */
+  readonly mayHaveDelayedSyncs: boolean;
+  /** The number of commits while a node had slow syncs, if a node had. */
+  readonly commitsBesideSlowNode: number | undefined;
+}
+
+/** What keeps a run from passing. */
+export interface Lack {
+  /**
+   * - `unknown`: the run should have shown more. It is tried again, and can leave its scenario unknown.
+   * - `skipped`: the store cannot show what the run is about.
+   * - `idle`: the run has drawn nothing that its scenario is about. Another run must have.
+   */
+  readonly verdict: "unknown" | "skipped" | "idle";
+  readonly reason: string;
+}
+
+/** Says what a run lacks, if anything. */
+export type Need = (run: RunFacts) => Lack | undefined;
+
+const unknown = (reason: string): Lack => ({ verdict: "unknown", reason });
+const skipped = (reason: string): Lack => ({ verdict: "skipped", reason });
+
+/**
+ * The function `lacks` of a scenario. Every run must take the steps that the store's claims promise,
+ * commit, and show that no commit is lost.
+ *
+ * @param isNeeded Selects the further steps that must happen.
+ */
+export function needing(
+  isNeeded: (miss: MissedStep, run: RunFacts) => boolean = () => false,
+  ...others: readonly Need[]
+): Need {
+  const steps: Need = (run) => {
+    const misses = run.misses.filter((miss) => miss.wasPromised || isNeeded(miss, run));
+    const unclaimed = misses.find(({ kind }) => kind === "unsupported");
+    // A sweep has many `during` steps that miss for one reason, so the text of one would mislead.
+    if (unclaimed && isCompound(unclaimed.step)) return skipped(unclaimed.reason);
+    if (unclaimed) return skipped(missText(unclaimed));
+    return misses[0] && unknown(missText(misses[0]));
+  };
+  const certainty: Need = ({ doubt }) => doubt === undefined ? undefined : unknown(doubt);
+  const all = [steps, certainty, triggering("commit-is-never-lost"), ...others];
+  return (run) => all.values().map((need) => need(run)).find(Boolean);
+}
+
+/** The function `lacks` of a scenario whose runs must take all their steps. */
+export function needingEveryStep(...others: readonly Need[]): Need {
+  return needing(() => true, newWriterAfterFailovers, ...others);
+}
+
+/** The function `lacks` of a scenario whose runs must have one of some faults or operations. */
+export function needingOneOf(actions: readonly string[], ...others: readonly Need[]): Need {
+  const isIdle = ({ happened }: RunFacts) => !actions.some((action) => happened.has(action));
+  const explainsIdleness = ({ kind, step }: MissedStep, run: RunFacts) =>
+    isIdle(run) && kind === "unsupported" && actionsIn([step]).some((one) => actions.includes(one));
+  const idle: Lack = { verdict: "idle", reason: `no run has had any of: ${actions.join(", ")}` };
+  return needing(explainsIdleness, ...others, (run) => isIdle(run) ? idle : undefined);
+}
+
+/** One failover may elect the same node again, so only several must change the writer. */
+const newWriterAfterFailovers: Need = ({ happened, hasNewWriter }) => {
+  const failovers = happened.get("failover") ?? 0;
+  if (failovers <= 1 || hasNewWriter) return undefined;
+  return unknown(`${failovers} failovers succeeded, but the writer has never changed`);
+};
+
+/** Needs a rule to be triggered and to hold. `consistency` stands for the rule of the store's level. */
+export function triggering(rule: RuleName | "consistency"): Need {
+  return ({ store, whyNotHeld }) => {
+    const reason = whyNotHeld(rule === "consistency" ? RULE_OF_LEVEL[store.consistency] : rule);
+    return reason === undefined ? undefined : unknown(reason);
+  };
+}
+
+/** Why a run has tested no overlap. */
+export const NO_OVERLAP = "nothing has overlapped: the store's calls have taken turns";
+
+/** Why a run has tested no fault inside an operation. */
+export const TOO_LATE = "the operation had ended before the fault came";
+
+/** Needs an operation to have overlapped a transaction or another operation. */
+export const anOverlap: Need = ({ happened }) =>
+  happened.has("overlap") ? undefined : skipped(NO_OVERLAP);
+
+/** Why a run shows nothing of a member that has returned. */
+export const NOT_READ =
+  "no read has come from the member that returned; that needs `replicas`, or a `failover` that " +
+  "promotes `to`, and replies that name their `node`";
+
+/** Needs one of some members to answer a read after its return. */
+export function readAfterReturn(members: NumberedSet): Need {
+  return (run) => run.isReadAfterReturn(members) ? undefined : skipped(NOT_READ);
+}
+
+/** Why a run has tested no slow disk. */
+export const NO_SYNC = "the slow node has called no fsync and no fdatasync";
+
+/** Needs a slow node to have called a sync. */
+export const aDelayedSync: Need = (run) => run.mayHaveDelayedSyncs ? undefined : skipped(NO_SYNC);
+
+/** Why a stall beside a slow node is neither a failure nor a pass. */
+export const NO_KNOWN_WRITER =
+  "the commits have stalled, and `writer` has not shown that the writer is another node";
+
+/** Needs commits while a node is slow. A stall is a violation only if that node is known not to write. */
+export const commitsBesideSlowNode: Need = (run) =>
+  run.commitsBesideSlowNode === 0 ? skipped(NO_KNOWN_WRITER) : undefined;

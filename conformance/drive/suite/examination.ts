@@ -1,0 +1,289 @@
+/**
+ * The test of one scenario: its runs, the trials of a sweep, the crash states of a recorded run, and the
+ * result of them all.
+ *
+ * @module
+ */
+import { Interrupted } from "../../cli/processes.ts";
+import { countOf } from "../../cli/terminal.ts";
+import type { Store } from "../api/adapter.ts";
+import { gistOf } from "../run/answers.ts";
+import type { Run } from "../run/run.ts";
+import { type Group, NotBehindGate, type Runner } from "../run/runner.ts";
+import { brokenChains, type FailureKind, kindOf, linksIn } from "../schedule/known_failures.ts";
+import type { Plan } from "../schedule/plan.ts";
+import type { Outcome, Sample } from "../schedule/sample.ts";
+import type { Budget, Scenario, Watched } from "../schedule/scenario.ts";
+import { untestableIn } from "../schedule/support.ts";
+import { varied } from "../schedule/variants.ts";
+import { ATTEMPTS, Attempts } from "./attempts.ts";
+import { causeOf, type Control, type Experiment } from "./cause.ts";
+import { type CrashOptions, openSaved, withCrashStates } from "./crash_result.ts";
+import { failureOfRun, ScenarioFailures } from "./failures.ts";
+import type { Failure, ScenarioResult } from "./result.ts";
+import { hasCauseOf } from "./same_cause.ts";
+import { Tally } from "./tally.ts";
+import { blamedFor, whyNoControl } from "./verdict.ts";
+
+/** How each scenario is tested. */
+export interface ExaminationOptions extends Budget {
+  /** The time for shrinking a failure, in seconds. Absent: no shrinking. */
+  readonly shrinkSeconds?: number | undefined;
+  /** True to keep the last run of every scenario, and not only failures. */
+  readonly keep?: boolean | undefined;
+  /** True to stop after the first unexpected failure. */
+  readonly failFast?: boolean | undefined;
+  /** Called before each run and each step. */
+  readonly onProgress?: (text: string) => void;
+  /** Called as soon as a run fails unexpectedly. */
+  readonly onFailure?: (result: ScenarioResult) => void;
+  /** Called before each run that shrinks or repeats a failure, with the shortest failure so far. */
+  readonly onShrinking?: (text: string) => void;
+}
+
+/** What the suites that run side by side have in common. */
+export interface Team extends Group {
+  /** The first failure of each cause. Only these are shrunk. */
+  readonly causes: Failure[];
+}
+
+/** Where a scenario is tested. */
+export interface Setting {
+  readonly runner: Runner;
+  readonly store: Store;
+  readonly team: Team;
+  readonly options: ExaminationOptions;
+  /** Receives each result that stands if an error or an interrupt ends the scenario. */
+  readonly onPartial?: ((result: ScenarioResult) => void) | undefined;
+}
+
+/** One scenario under test. */
+export class Examination {
+  readonly #scenario: Scenario;
+  readonly #setting: Setting;
+  readonly #tally: Tally;
+  readonly #attempts: Attempts;
+  readonly #failures: ScenarioFailures;
+  readonly #watched: Watched[] = [];
+  #sample: Sample | undefined;
+
+  constructor(scenario: Scenario, setting: Setting) {
+    this.#scenario = scenario;
+    this.#setting = setting;
+    this.#tally = new Tally(scenario, setting.store);
+    this.#failures = new ScenarioFailures(scenario, setting.runner, setting.store);
+    this.#attempts = new Attempts(
+      scenario,
+      setting.runner,
+      (...details) => this.#report(...details),
+      (run, reason) => this.#tally.addDoubt(run, reason),
+    );
+  }
+
+  /**
+   * Runs the scenario until a run fails. It goes on after a known failure, which could otherwise hide
+   * another one. A sweep goes on to find each different loss, and a replay to count its failures.
+   *
+   * @param plans The plans, or the reason why there are none.
+   * @param later The plans of the next scenarios, which may share a batch.
+   * @throws {AdapterError} If the adapter is at fault. The history so far is kept.
+   */
+  async run(plans: readonly Plan[] | string, later: readonly Plan[]): Promise<ScenarioResult> {
+    if (typeof plans === "string") return this.#tally.skipped(plans);
+    try {
+      return await this.#runAll(this.#testable(plans), later);
+    } catch (error) {
+      if (error instanceof NotBehindGate) return this.#tally.skipped(error.message);
+      if (error instanceof Interrupted || this.#failures.hasUnexpected) {
+        this.#setting.onPartial?.(unfinished(await this.#result()));
+      }
+      throw error;
+    } finally {
+      this.#setting.runner.forgetAllBut();
+    }
+  }
+
+  /** The plans that this machine can run. The others are noted as untested. */
+  #testable(plans: readonly Plan[]): Plan[] {
+    const untestable = plans.filter((plan) => untestableIn(plan, this.#setting.store).length > 0);
+    for (const plan of untestable) this.#tally.addUntested(plan);
+    return plans.filter((plan) => !untestable.includes(plan));
+  }
+
+  async #runAll(plans: readonly Plan[], later: readonly Plan[]): Promise<ScenarioResult> {
+    const opens = this.#scenario.replay?.opens;
+    if (opens !== undefined && plans.length > 0) {
+      return await openSaved(this.#tally.result, opens, plans[0]!, this.#crashOptions);
+    }
+    for (const i of plans.keys()) {
+      if (this.#isOver) break;
+      const place = plans.length > 1 ? `run ${i + 1} of ${plans.length}` : "";
+      await this.#take([...plans.slice(i), ...later], place);
+    }
+    if (this.#watched.length > 0) await this.#sweep(plans[0]!.seed);
+    await this.#shrink();
+    const result = await this.#result();
+    const { last } = this.#tally;
+    if (result.verdict !== "passed" || last?.recording === undefined) return result;
+    const searched = await withCrashStates(result, last, this.#crashOptions);
+    if (searched.verdict === "failed") this.#setting.team.causes.push(searched.failure!);
+    return searched;
+  }
+
+  get #isOver(): boolean {
+    const goesOn = this.#scenario.replay || this.#sample && !this.#setting.options.failFast;
+    return this.#failures.hasUnexpected && !goesOn;
+  }
+
+  /** Runs the trials of a sweep, round by round. */
+  async #sweep(seed: number): Promise<void> {
+    const { runner, store, options } = this.#setting;
+    const budget = { ...options, seed };
+    const sample = this.#isOver ? undefined : this.#scenario.sample?.(this.#watched, store, budget);
+    if (sample === undefined) return;
+    this.#sample = sample;
+    for (
+      let round = this.#testable(sample.draw());
+      round.length > 0;
+      round = this.#testable(sample.draw())
+    ) {
+      const plans = varied(this.#scenario.name, round, store, budget);
+      const last = sample.counts.tried + plans.length;
+      for (const [i, plan] of plans.entries()) {
+        if (this.#isOver || !sample.isWanted(plan)) {
+          runner.drop(plan);
+          continue;
+        }
+        const waiting = plans.slice(i).filter((one) => sample.isWanted(one));
+        sample.note(
+          round[i]!,
+          await this.#take(waiting, `trial ${sample.counts.tried + 1} of ${last}`),
+        );
+      }
+      if (this.#isOver) return;
+    }
+  }
+
+  /** Runs the first of some plans, and takes note of its run. */
+  async #take(waiting: readonly Plan[], place: string): Promise<Outcome> {
+    const { run, verdict } = await this.#attempts.settle(waiting, place);
+    const { watched, hit } = run.sightings;
+    this.#tally.add(run, verdict);
+    if (watched !== undefined && run.violated.length === 0) {
+      this.#watched.push({ plan: run.plan, ...watched });
+    }
+    const isViolated = verdict.verdict === "violated";
+    const isCounted = this.#scenario.replay && this.#failures.hasUnexpected;
+    const hasFailed = isViolated && (isCounted || await this.#explain(run));
+    this.#setting.runner.forgetAllBut(this.#tally.inconclusive, run);
+    return { hasHappened: isViolated || verdict.verdict === "passed", hasFailed, hit };
+  }
+
+  /** Finds the cause of a run's violations, and saves the failure. Returns whether that is unexpected. */
+  async #explain(run: Run): Promise<boolean> {
+    const { store, team, options, onPartial } = this.#setting;
+    const cause = await causeOf(run, store.knownFailures, this.#experiment);
+    for (const known of cause.known) this.#tally.seen.add(known);
+    const [rule] = cause.unexpected;
+    if (rule === undefined && cause.doubt !== undefined) this.#tally.addDoubt(run, cause.doubt);
+    else await this.#failures.add(run.plan, cause);
+    if (rule === undefined) return false;
+    // A server's error says little, because it is often that of a client which cannot connect.
+    const error = store.batches && kindOf(rule) === "stall" && errorOfStall(cause.run);
+    if (error) team.lastingErrors.add(gistOf(error));
+    const result = await this.#result();
+    onPartial?.(result);
+    options.onFailure?.(result);
+    return true;
+  }
+
+  get #experiment(): Experiment<Run> {
+    const controlOf = this.#controlOf.bind(this);
+    return {
+      checked: ({ history: { actions }, taken, values, violated }) => (
+        { actions, links: linksIn(taken), values: values!, rules: violated.map(({ id }) => id) }
+      ),
+      async *controlsOf(run, known) {
+        for (const plan of brokenChains(run.plan, known)) {
+          yield await controlOf(plan, run, known.kind);
+        }
+      },
+    };
+  }
+
+  /** Runs a plan without one step of a known failure, again while the run proves nothing. */
+  async #controlOf(plan: Plan, first: Run, kind: FailureKind): Promise<Control<Run>> {
+    for (let attempt = 1;; attempt++) {
+      const control = await this.#attempts.runAlone(plan, "without a step of a known failure");
+      const doubt = whyNoControl(control, first, kind, this.#setting.store);
+      if (doubt === undefined || attempt === ATTEMPTS) return doubt ?? control;
+    }
+  }
+
+  /** Shrinks the first unexpected failure, unless another scenario has shown its cause. */
+  async #shrink(): Promise<void> {
+    const { team: { causes }, options: { shrinkSeconds: seconds, variant = {}, onShrinking } } =
+      this.#setting;
+    if (!this.#failures.hasUnexpected) return;
+    const { failure } = this.#failures.first!;
+    if (causes.some((one) => hasCauseOf(failure, one))) return;
+    const place = causes.push(failure) - 1;
+    if (seconds === undefined) return;
+    await this.#failures.shrink({ seconds, fixed: Object.keys(variant), onProgress: onShrinking });
+    causes[place] = this.#failures.first!.failure;
+  }
+
+  /** The result so far. A run that leaves the verdict unknown is saved, and its violation described. */
+  async #result(): Promise<ScenarioResult> {
+    const { result, runs, failures, last, inconclusive, seen } = this.#tally;
+    const totals = {
+      ...result,
+      ...this.#scenario.replay && { replays: { runs, failures } },
+      ...this.#sample && { trials: this.#sample.counts },
+    };
+    const { reason: _, ...counts } = totals;
+    const { found, hasUnexpected } = this.#failures;
+    if (hasUnexpected) return { ...counts, ...found, verdict: "failed" };
+    // A known failure does not make up for the runs that are unknown or untested.
+    if (found !== undefined && !["unknown", "untested"].includes(totals.verdict)) {
+      return { ...counts, ...found, verdict: "expected", mechanisms: blamedFor(seen) };
+    }
+    const kept = inconclusive ?? (this.#setting.options.keep ? last : undefined);
+    if (kept === undefined) return totals;
+    const label = this.#failures.newLabel(kept.plan);
+    const folder = await this.#setting.runner.keep(this.#scenario.name, kept, label);
+    const isEvidence = kept === inconclusive && kept.violated.length > 0;
+    return {
+      ...totals,
+      ...isEvidence && { failure: failureOfRun(kept, []) },
+      ...folder && { folder },
+    };
+  }
+
+  get #crashOptions(): CrashOptions {
+    const { runner, store, options: { states, failFast }, onPartial: onFailure } = this.#setting;
+    return { runner, store, states, failFast, onFailure, onProgress: (text) => this.#report(text) };
+  }
+
+  #report(...details: readonly string[]): void {
+    this.#setting.options.onProgress?.(
+      [this.#scenario.name, ...details].filter(Boolean).join(", "),
+    );
+  }
+}
+
+/** The error with which a store has answered during a stall, if it has answered. */
+function errorOfStall({ history, answers }: Run): string | undefined {
+  const [, { error } = {}] = history.entries().find(([, { type }]) => type === "timeout") ?? [];
+  return answers.last?.isTimeout ? undefined : error;
+}
+
+/** The result of a scenario that was stopped. Its finished runs count, but cannot pass it or skip it. */
+function unfinished(result: ScenarioResult): ScenarioResult {
+  if (result.verdict !== "passed" && result.verdict !== "skipped") return result;
+  return {
+    ...result,
+    verdict: "unfinished",
+    reason: `stopped after ${countOf(result.runs, "run")}`,
+  };
+}

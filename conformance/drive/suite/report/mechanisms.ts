@@ -1,0 +1,130 @@
+/**
+ * The verdict on each mechanism, with one line on what was tested.
+ *
+ * @module
+ */
+import { countOf, printable } from "../../../cli/terminal.ts";
+import type { Store } from "../../api/adapter.ts";
+import { ACTIONS, NEW_WRITER, RESTORED_MARK } from "../../schedule/actions.ts";
+import {
+  hasMechanism,
+  type Mechanism,
+  MECHANISMS,
+  type Scenario,
+} from "../../schedule/scenario.ts";
+import { whyUnavailable } from "../../schedule/support.ts";
+import { type ScenarioResult, type ScenarioVerdict, worstOf } from "../result.ts";
+
+/** What a suite has shown of one mechanism. */
+export interface MechanismReport {
+  readonly name: Mechanism;
+  /** `not run` if the store has the mechanism, and no scenario that could test it has run. */
+  readonly verdict: ScenarioVerdict | "not run";
+  /** What was tested, or why nothing was. */
+  readonly summary: string;
+}
+
+/** For each mechanism, the events that a summary counts, each with its noun in singular and plural. */
+const COUNTED: Readonly<
+  Record<Mechanism, readonly (readonly [event: string, one: string, many: string])[]>
+> = {
+  "quorum writes": [],
+  "ordered commit": [],
+  failover: [[NEW_WRITER, "change of writer", "changes of writer"]],
+  backtrack: [["backtrack", "backtrack", "backtracks"], [
+    RESTORED_MARK,
+    "restored mark",
+    "restored marks",
+  ]],
+  clones: [["clone", "clone", "clones"]],
+};
+
+/** The most kinds of fault that a summary names. */
+const FAULTS_SHOWN = 3;
+
+function sumOf(
+  results: readonly ScenarioResult[],
+  countIn: (result: ScenarioResult) => number | undefined,
+): number {
+  return results.reduce((sum, result) => sum + (countIn(result) ?? 0), 0);
+}
+
+/** The faults of some results, the most frequent first: `crash, power cut and 2 more`. */
+function faultsText(results: readonly ScenarioResult[]): string {
+  const titles = [...Map.groupBy(ACTIONS.filter(({ isFault }) => isFault), ({ title }) => title)]
+    .map(([title, all]) => ({
+      title,
+      count: sumOf(
+        results,
+        ({ faults }) => all.reduce((sum, { name }) => sum + (faults[name] ?? 0), 0),
+      ),
+    }))
+    .filter(({ count }) => count > 0).sort((a, b) => b.count - a.count).map(({ title }) => title);
+  const more = titles.length > FAULTS_SHOWN ? ` and ${titles.length - FAULTS_SHOWN} more` : "";
+  return titles.length === 0 ? "no fault" : titles.slice(0, FAULTS_SHOWN).join(", ") + more;
+}
+
+/** What the runs of a mechanism have had: `5 changes of writer in 3 runs, with crash, isolation`. */
+function testedText(mechanism: Mechanism, results: readonly ScenarioResult[]): string {
+  const events = COUNTED[mechanism].flatMap(([event, one, many]) => {
+    const count = sumOf(results, ({ faults }) => faults[event]);
+    return count === 0 ? [] : countOf(count, one, many);
+  });
+  const subject = events.join(" and ") ||
+    countOf(sumOf(results, ({ commits }) => commits), "commit");
+  const where = mechanism === "quorum writes" ? " on some nodes" : "";
+  const runs = countOf(sumOf(results, ({ runs }) => runs), "run");
+  return `${subject} in ${runs}; faults${where}: ${faultsText(results)}`;
+}
+
+/** What has kept a mechanism from passing: `commit-is-never-lost in 2 of 9 scenarios`. */
+function troubleText(verdict: ScenarioVerdict, results: readonly ScenarioResult[]): string {
+  const worst = results.filter((one) => one.verdict === verdict);
+  const share = `${worst.length} of ${countOf(results.length, "scenario")}`;
+  if (verdict !== "failed") return `${share}: ${printable(worst[0]!.reason!.split("\n")[0]!)}`;
+  return `${[...new Set(worst.map(({ failure }) => failure!.rules[0]))].join(", ")} in ${share}`;
+}
+
+/** Why a store has no such mechanism, if its declarations show that. */
+function whyAbsent(mechanism: Mechanism, store: Store): string | undefined {
+  if (mechanism === "clones") return whyUnavailable("clone", store);
+  if (mechanism === "backtrack") return whyUnavailable("mark", store);
+  if (hasMechanism(store, mechanism)) return undefined;
+  if (store.nodes.length === 1) return "the store has one node";
+  return mechanism === "failover" && store.fixedLeader
+    ? "the store has a `fixedLeader`"
+    : "the store `tolerates` no node that is down";
+}
+
+function reportOn(
+  name: Mechanism,
+  results: readonly ScenarioResult[],
+  notRun: readonly Scenario[],
+  store: Store,
+): MechanismReport {
+  const own = results.filter(({ mechanisms }) => mechanisms.includes(name));
+  const counted = own.filter(({ verdict }) => verdict !== "skipped");
+  const verdict = worstOf(counted);
+  if (verdict === "passed") return { name, verdict, summary: testedText(name, counted) };
+  if (verdict === "expected") {
+    return { name, verdict, summary: `only known failures; ${testedText(name, counted)}` };
+  }
+  if (verdict !== "skipped") return { name, verdict, summary: troubleText(verdict, counted) };
+  const absence = whyAbsent(name, store);
+  if (absence !== undefined) return { name, verdict, summary: absence };
+  if (notRun.some(({ mechanisms }) => mechanisms.includes(name))) {
+    return { name, verdict: "not run", summary: "the suite has ended before its scenarios" };
+  }
+  const [first] = own;
+  const skip = first ? `; ${first.name} is skipped: ${printable(first.reason!)}` : "";
+  return { name, verdict: "not run", summary: `no run has used it${skip}` };
+}
+
+/** @param notRun The selected scenarios that have no result. */
+export function mechanismReports(
+  results: readonly ScenarioResult[],
+  notRun: readonly Scenario[],
+  store: Store,
+): MechanismReport[] {
+  return MECHANISMS.map((name) => reportOn(name, results, notRun, store));
+}
