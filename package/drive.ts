@@ -25,6 +25,7 @@ export type {
   Tolerance,
   Tolerances,
   Variant,
+  Way,
 } from "../conformance/drive/api/adapter.ts";
 export {
   defineSqlStore,

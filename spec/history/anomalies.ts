@@ -59,9 +59,11 @@ function appendText({ key, writers }: List, value: Scalar): string {
   const isOverwrite = by.steps.some(([kind, , written]) =>
     kind === "overwrite" && written === value
   );
-  return isOverwrite
+  const write = isOverwrite
     ? `${nameOf(by)} overwrote key ${key}, adding ${value}`
     : `${nameOf(by)} appended ${value} to key ${key}`;
+  const way = by.wayOf(value);
+  return way === undefined ? write : `${write} by ${way}`;
 }
 
 /** Anomaly: a read contains a value that no transaction appended to its key. */

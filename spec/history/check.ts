@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Anomaly, Finding } from "./citation.ts";
+import { type Anomaly, cited, type Finding, nameOf } from "./citation.ts";
 import { cyclic } from "./cycles.ts";
 import { Dependencies, type Edge } from "./dependencies.ts";
 import { type Doubt, Durability, type Fate } from "./durability.ts";
@@ -80,10 +80,31 @@ export function checkHistory(
     one !== level && history.operations.steps.deleted.size > 0 &&
       search(one).outcome === "explained";
   const strongest = levels.findIndex(passes);
-  const verdicts = [...check.verdicts(outcome), ...verdictsOnClaims(history)];
-  const passesAt = strongest >= 0 ? levels.slice(strongest) : [];
+  const verdicts = [
+    ...verdictsOnAnswers(history),
+    ...check.verdicts(outcome),
+    ...verdictsOnClaims(history),
+  ];
+  const passesAt = strongest >= 0 && history.malformed.length === 0 ? levels.slice(strongest) : [];
   const lost = outcome === "refuted" ? check.lost.size : 0;
   return { verdicts, level, passesAt, unread: check.unread(), lost };
+}
+
+/** A history records only the answers that are malformed, so it can violate this rule but not show it. */
+function verdictsOnAnswers({ malformed, transactions }: History): RuleVerdict[] {
+  if (malformed.length === 0) return [];
+  const rule = "answer-fits-transaction";
+  const { transaction, mistake } = malformed[0]!;
+  const anomaly = {
+    rule,
+    name: "malformed answer",
+    why: `the answer to ${nameOf(transaction)} does not fit it`,
+    operations: cited([transaction], []),
+    given: [`the store acknowledged ${nameOf(transaction)}`, `in its answer, ${mistake}`],
+    so: ["the store has answered with damaged data, or with the result of another transaction"],
+  } as const;
+  const violations = malformed.length;
+  return [{ rule, verdict: "violated", checks: transactions.ok + violations, violations, anomaly }];
 }
 
 function verdictsOnClaims({ claimCheck }: History): RuleVerdict[] {
@@ -270,18 +291,36 @@ class Check implements Attempt {
     return this.#isAcyclic.get(level)! && (!needsCommitOrder || this.order("snapshot-isolation"));
   }
 
-  #search(level: Level): boolean {
+  #cyclesAt(level: Level, hasReplicas: boolean): Edge[][] {
     const history = this.#history;
     const { operations } = history;
     const isCommitted = (one: Operation) =>
       one.outcome === "ok" || one.outcome === "unknown" && this.#durability.isShown(one);
-    const dependencies = new Dependencies(history, level, this.#graph, isCommitted);
+    const dependencies = new Dependencies(history, level, this.#graph, isCommitted, hasReplicas);
     const isValid = (list: List) => !this.#invalidKeys.has(list.key) || isOrdered(operations, list);
     for (const key of operations.steps.keys.keys()) {
       const lists = this.#versions.listsOf(key);
       for (const list of orderedLists(lists, level, isValid)) dependencies.add(list);
     }
-    const cycles = dependencies.cycles();
+    return dependencies.cycles();
+  }
+
+  /**
+   * A stale read on the writer also closes cycles through the replica reads that ended before it. The
+   * writer is blamed for those if its own transactions fit no order.
+   */
+  #blamedCycles(level: Level): Edge[][] {
+    const all = this.#cyclesAt(level, true);
+    const hasReplica = (cycle: Edge[]) => cycle.some(({ from }) => from.kind === "replica read");
+    const ofWriter = all.some(hasReplica) ? this.#cyclesAt(level, false) : [];
+    if (ofWriter.length === 0) return all;
+    const isAheadOfWriter = ({ from, kind }: Edge) =>
+      from.kind === "replica read" && kind === "realtime";
+    return [...ofWriter, ...all.filter((one) => hasReplica(one) && !one.some(isAheadOfWriter))];
+  }
+
+  #search(level: Level): boolean {
+    const cycles = this.#blamedCycles(level);
     // A weaker level mostly finds the same anomalies again.
     const weight = level === this.#level ? 1 : 0;
     for (const cycle of cycles) {

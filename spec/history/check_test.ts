@@ -62,6 +62,8 @@ type Anomaly = readonly [
 
 // deno-fmt-ignore
 const WRONG: readonly Anomaly[] = [
+  ["an answer does not fit its transaction",
+    "answer-fits-transaction", "malformed answer", "x+1; unknown malformed x+2; x=1"],
   ["a read returns a value that nobody wrote", "values-appear-once", "garbage read", "x+1; x=1,7"],
   ["a read returns a value written to another key",
     "values-appear-once", "garbage read", "y+1; x=1"],
@@ -162,6 +164,21 @@ describe("the history checker reports an anomaly exactly if no valid order expla
       assertEquals([first?.rule, first?.name], [rule, name]);
     });
   }
+
+  it("a stale read on the writer is blamed on the writer, although a replica has shown more before it", () => {
+    // The search for a short cycle tries only the first nodes of a component, which this history fills.
+    const early = Array.from({ length: 30 }, () => "replica n2 x=1").join("; ");
+    const history = `A< x+1; ${early}; y+2; x= y=; A>; x=1 y=2`;
+    const found = anomaliesIn(history).map(({ rule }) => rule);
+    assertEquals(found, ["writer-is-strictly-serializable"]);
+  });
+
+  it("the explanation of a lost commit names the way in which its value was written", () => {
+    const ways = [{ value: 1, number: 3, of: 4, name: "upsert" }];
+    const events = historyOf("x+1; x+2; x=2").map((event) => ({ ...event, ways }));
+    const { anomaly } = resultOf(events).verdicts.find(({ anomaly }) => anomaly)!;
+    assertEquals(anomaly!.given[0]!.split(",")[0], "T2 appended 1 to key x by way 3 of 4 (upsert)");
+  });
 
   it("every rule of the history checker has an example history that violates it", () => {
     const ofLevels = LEVELS.map((level) => anomaliesIn("A< x+1 y=2; y+2 x=1; A>", level)[0]!.rule);

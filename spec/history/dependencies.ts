@@ -52,13 +52,21 @@ export class Dependencies {
   /** The number of nodes for each operation. Later nodes are junctions. */
   readonly #width: 1 | 2;
 
-  /** Replaces the contents of `graph` by the operations of a history and their order in time. */
+  readonly #hasReplicas: boolean;
+
+  /**
+   * Replaces the contents of `graph` by the operations of a history and their order in time.
+   *
+   * @param hasReplicas False to leave out the reads on replicas.
+   */
   constructor(
     history: History,
     level: Level,
     graph: Graph,
     isCommitted: (transaction: Operation) => boolean,
+    hasReplicas = true,
   ) {
+    this.#hasReplicas = hasReplicas;
     this.#operations = history.operations;
     this.#graph = graph;
     this.#level = level;
@@ -67,7 +75,7 @@ export class Dependencies {
     graph.reset(this.#width * history.operations.now);
     if (level === "serializable") return;
     this.#linkBranches();
-    for (const { reads } of history.sessions.values()) {
+    for (const { reads } of hasReplicas ? history.sessions.values() : []) {
       const ids = new Column();
       for (const id of reads.toSorted((a, b) => a - b)) ids.push(id);
       this.#linkInTime(ids, "node", () => true, (read) => this.#start(read));
@@ -90,6 +98,7 @@ export class Dependencies {
     for (let id = 0; id < now; id++) {
       const operation = this.#operations.get(id);
       if (operation.outcome === "failed" || operation.isFork && !forks.has(id)) continue;
+      if (!this.#hasReplicas && operation.kind === "replica read") continue;
       const { index, origin } = operation.branch;
       members[index]!.push(id);
       const start = this.#start(operation);
@@ -173,6 +182,7 @@ export class Dependencies {
     const readersOfAll = [];
     for (const { by, length: whole, isPartial } of list.reads) {
       if (isSerial && (by.kind !== "transaction" || by.branch !== list.branch)) continue;
+      if (!this.#hasReplicas && by.kind === "replica read") continue;
       const length = Math.max(0, whole - skipped);
       if (length > 0) this.#link(order[length - 1]!, by, "wr");
       if (isPartial) continue;

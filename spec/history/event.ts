@@ -64,6 +64,16 @@ export const AWAITED = [
   "repeat",
 ] as const;
 
+/** Which of a store's ways to write, such as insert and upsert, was chosen for a value. */
+export interface WayOfValue {
+  readonly value: Scalar;
+  /** The number of the way, from 1. */
+  readonly number: number;
+  /** How many ways there are. */
+  readonly of: number;
+  readonly name?: string;
+}
+
 /** The invocation or completion of an operation, or a note of the operator. Events are listed in real-time order. */
 export interface HistoryEvent {
   /**
@@ -95,6 +105,10 @@ export interface HistoryEvent {
   readonly f?: string;
   /** The operations of a transaction. */
   readonly value?: readonly Step[];
+  /** For the completion of a transaction: how its values were written. Explanations name the way. */
+  readonly ways?: readonly WayOfValue[];
+  /** For a transaction of unknown outcome: what is wrong with the store's answer, if it gave one. */
+  readonly malformed?: string;
   /** The volume that the operation runs on. Default: `v1`. */
   readonly volume?: string;
   /** True for a transaction on a replica, which may lag. */

@@ -74,6 +74,8 @@ export class History {
   readonly awaitedValues: Map<Branch, number> = new Map();
   /** The first timeout of nodes that had not shown all commits. */
   lag: { readonly event: HistoryEvent; readonly line: number } | undefined;
+  /** The transactions whose answers do not fit them, each with what is wrong. */
+  readonly malformed: { readonly transaction: Operation; readonly mistake: string }[] = [];
   #lastLine = 0;
   /** The branch of each volume, or why the volume cannot be used. */
   readonly #volumes = new Map<string, Branch | string>();
@@ -217,6 +219,10 @@ export class History {
       this.transactions.unknown--;
       this.transactions[outcome]++;
       this.operations.end(transaction, outcome, line);
+      if (Array.isArray(event.ways)) transaction.setWays(event.ways);
+      if (typeof event.malformed === "string") {
+        this.malformed.push({ transaction, mistake: event.malformed });
+      }
       if (outcome !== "ok") return;
       this.#acknowledge(transaction, steps, event.node ?? invocation.node);
       if (kind === "replica read") return;

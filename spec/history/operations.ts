@@ -9,7 +9,16 @@
  * @module
  */
 import { Column } from "./column.ts";
-import { isWrite, listOf, type Outcome, type Scalar, type Step, valueOf } from "./event.ts";
+import {
+  isWrite,
+  listOf,
+  type Outcome,
+  type Scalar,
+  type Step,
+  valueOf,
+  type WayOfValue,
+} from "./event.ts";
+import { Ways } from "./ways.ts";
 
 const KINDS = ["transaction", "replica read", "mark", "clone"] as const;
 
@@ -240,6 +249,7 @@ export class Operations {
   /** The branches, each after its parent. */
   readonly branches: Branch[] = [];
   readonly steps: Steps = new Steps();
+  readonly ways: Ways = new Ways();
   readonly labels: Map<number, string> = new Map();
   /** For each operation, its flags and its branch. */
   readonly flags: Column = new Column();
@@ -366,6 +376,25 @@ export class Operation {
       if (this.#table.steps.appended(step) !== undefined) return false;
     }
     return true;
+  }
+
+  /** Records the ways in which the transaction has written its values. */
+  setWays(ways: readonly WayOfValue[]): void {
+    const byValue = new Map<Scalar | undefined, WayOfValue>(ways.map((way) => [way?.value, way]));
+    for (let step = this.firstStep; step < this.endOfSteps; step++) {
+      const value = this.#table.steps.appended(step);
+      if (value !== undefined && byValue.has(value)) {
+        this.#table.ways.set(step, byValue.get(value)!);
+      }
+    }
+  }
+
+  /** The way in which the transaction has written a value, if the history has it. */
+  wayOf(value: Scalar): string | undefined {
+    for (let step = this.firstStep; step < this.endOfSteps; step++) {
+      if (this.#table.steps.appended(step) === value) return this.#table.ways.textOf(step);
+    }
+    return undefined;
   }
 
   /** Was this operation acknowledged before the other began? */

@@ -19,6 +19,10 @@ const AURORA = "Verbitski et al., SIGMOD 2017";
 
 /** The rules by name. If several rules are violated, the first in this order is explained. */
 export const RULES = {
+  "answer-fits-transaction": {
+    statement: "The answer to a transaction has one list of values for each of its reads.",
+    source: 'Kingsbury and Alvaro, "Elle", VLDB 2020, section 2',
+  },
   "values-appear-once": {
     statement: "A list holds only values that were appended to it, each at most once.",
     source: 'Kingsbury and Alvaro, "Elle", VLDB 2020, section 6.1',
@@ -110,6 +114,6 @@ export const RULE_OF_LEVEL: Readonly<Record<Level, RuleName>> = {
 /** The rules that are checked by value at a level, in the order of {@link RULES}. */
 export function rulesAt(level: Level): RuleName[] {
   const others = Object.values(RULE_OF_LEVEL).filter((rule) => rule !== RULE_OF_LEVEL[level]);
-  const excluded = [...others, ...CLAIMED_RULES];
+  const excluded = [...others, ...CLAIMED_RULES, "answer-fits-transaction"];
   return (Object.keys(RULES) as RuleName[]).filter((rule) => !excluded.includes(rule));
 }

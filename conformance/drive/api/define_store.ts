@@ -15,6 +15,7 @@ import type {
   Variant,
 } from "./adapter.ts";
 import { mistakeInDefinition } from "./mistakes.ts";
+import { noteWay } from "./ways.ts";
 
 export type { Command };
 
@@ -303,10 +304,13 @@ export function defineStore(store: ServerStore | EmbeddedStore<unknown>): StoreD
 
 /**
  * Chooses one of a store's ways to write, such as insert, upsert and replace, so that a run mixes
- * them. The same value always gets the same way, whatever its size.
+ * them. The same value always gets the same way, whatever its size. The history records the way, with
+ * its name if it is a named function, a short text, or an object with a `name`.
  */
 export function wayFor<Way>(value: number, ways: readonly Way[]): Way {
-  return ways[(Math.imul(value, 0x9e3779b1) >>> 16) % ways.length]!;
+  const index = (Math.imul(value, 0x9e3779b1) >>> 16) % ways.length;
+  noteWay(value, ways, index);
+  return ways[index]!;
 }
 
 /** Did {@link defineStore} return this value? */

@@ -212,6 +212,8 @@ export interface Reply {
   readonly hasExited?: boolean;
   /** For `transact`: the list that each read returned, in order. An absent key reads as `[]`. */
   readonly reads?: readonly (readonly (number | string)[])[];
+  /** For `transact`, if the store mixes ways to write: the way of each value. Reports name it. */
+  readonly ways?: readonly Way[];
   /**
    * For `writer`: the node that is the writer. For `transact`, optionally: the node that
    * answered. A replica must then never go back to an earlier state while it has no fault.
@@ -246,6 +248,18 @@ export interface Reply {
   readonly hasMore?: boolean;
 }
 
+/** Which of a store's ways to write was chosen for a value. */
+export interface Way {
+  /** The value that is written. */
+  readonly value: number;
+  /** The number of the way, from 1. */
+  readonly number: number;
+  /** How many ways there are. */
+  readonly of: number;
+  /** The name of the way, such as `upsert`. */
+  readonly name?: string;
+}
+
 /** What has become of a node since `reset`. */
 export interface NodeReport {
   /** The name of the node. */
@@ -260,8 +274,8 @@ export interface NodeReport {
   readonly exit?: string;
   /** The last lines that the node's programs have printed. */
   readonly log?: readonly string[];
-  /** The first line about an error that they have printed since the node's last fault or start. */
-  readonly firstError?: string;
+  /** With `exit`: the line of the log that says why the server has ended, if one does. */
+  readonly reasonOfExit?: string;
   /** For each power cut in order, the files that it has changed. */
   readonly cuts?: readonly (readonly ChangedFile[])[];
 }

@@ -9,7 +9,7 @@ import { sleep } from "../../cli/processes.ts";
 import type { ListOperation, NodeReport, Reply, Requests, Variant } from "../api/adapter.ts";
 import type { AdapterConnection } from "../protocol/connection.ts";
 import { kindsFor } from "../api/kinds.ts";
-import { completionOf, invocationOf, type Values } from "../run/workload/values.ts";
+import { completionOf, detailsOf, invocationOf, type Values } from "../run/workload/values.ts";
 import { operationText } from "./recording.ts";
 import type { ExpectedState } from "./expected_state.ts";
 
@@ -222,7 +222,7 @@ export class Recovery {
       if (kind === "read" && list) known.set(key as number, list);
       else known.delete(key as number);
     }
-    this.#record({ ...request, ...endOf(reply), value });
+    this.#record({ ...request, type: endOf(reply).type, value, ...detailsOf(reply) });
     return reply;
   }
 

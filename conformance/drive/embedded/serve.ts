@@ -3,11 +3,13 @@
  *
  * @module
  */
+import type { Way } from "../api/adapter.ts";
 import { type EmbeddedStore, Rejected } from "../api/define_store.ts";
 import { messageWithCauses } from "../protocol/errors.ts";
 import { stringifyWithBigints } from "../protocol/json_lines.ts";
 import { performOn } from "../api/kinds.ts";
 import { variantsRead, watched } from "../api/variants_read.ts";
+import { notingWays } from "../api/ways.ts";
 import { SerialQueue } from "../protocol/serial_queue.ts";
 import {
   type CallReply,
@@ -52,19 +54,20 @@ class Connections {
   /** Returns an {@link CallReply} as JSON. */
   async answer({ id, site, call }: CallRequest): Promise<string> {
     const { connection = FIRST_CONNECTION } = call === "close" ? {} : call[1];
+    const ways: Way[] = [];
     try {
       if (this.#isClosing) throw new Rejected("the store is closed");
       const reads = call === "close"
         ? await this.#close()
         : await this.#queueOf(connection, call).take(async () =>
-          await perform(this.#store, await this.open(site, connection), call)
+          await perform(this.#store, await this.open(site, connection), call, ways)
         );
-      return stringifyWithBigints({ id, reads, variantsRead: [...variantsRead] });
+      return stringifyWithBigints({ id, reads, ways, variantsRead: [...variantsRead] });
     } catch (error) {
       const { name = "Error" } = Object(error);
       const message = messageWithCauses(error);
       console.error(`${call === "close" ? call : call[0]} on ${connection}: ${message}`);
-      return JSON.stringify({ id, error: { name, message } } satisfies CallReply);
+      return JSON.stringify({ id, ways, error: { name, message } } satisfies CallReply);
     }
   }
 
@@ -96,9 +99,12 @@ async function perform(
   store: EmbeddedStore<unknown>,
   database: unknown,
   [name, request]: StoreCall,
+  ways: Way[],
 ) {
   if (name === "transact") {
-    return await store.transact(database, request.operations, { volume: request.volume });
+    const { operations, volume } = request;
+    const transact = () => store.transact(database, operations, { volume });
+    return await notingWays(operations, ways, transact);
   }
   if (name === "maintain") await store.maintenance![request.operation]!(database, request);
   else await performOn(store, name, database, request);

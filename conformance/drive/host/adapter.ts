@@ -19,6 +19,7 @@ import {
   type ListOperation,
   type Reply,
   type Requests,
+  type Way,
 } from "../api/adapter.ts";
 import { presentSlot } from "./batch.ts";
 import { type Beginning, TestbedCluster } from "./cluster.ts";
@@ -27,14 +28,16 @@ import { assertForgets, assertReconnects, assertSilent, type ProbeSite } from ".
 import { NoAnswer, withTimeout } from "./timeout.ts";
 import { FIRST_CONNECTION } from "../embedded/calls.ts";
 import { declareFaults } from "./declare_faults.ts";
+import { FirstRequests, WrongRequest } from "./first_requests.ts";
 import { jobsFor, memoryFor } from "./resources.ts";
-import { messageWithCauses, withAdviceOnFiles } from "../protocol/errors.ts";
+import { messageWithCauses, operationsText, withAdviceOnFiles } from "../protocol/errors.ts";
 import type { TestbedNode } from "./node.ts";
 import { OpenTransactions } from "./open_transactions.ts";
 import { kindsOf, ON_VOLUMES, performOn } from "../api/kinds.ts";
 import { IS_EMBEDDED, Rejected, type ServerStore, Unsupported } from "../api/define_store.ts";
 import { frontendsAmong, nodesOf, tolerancesOf } from "./roles.ts";
 import { variantsRead } from "../api/variants_read.ts";
+import { notingWays } from "../api/ways.ts";
 import { copyTree } from "../testbed/files.ts";
 import { TEMPLATE } from "../testbed/machine.ts";
 import { runsAs, Testbed, type TestbedOptions } from "../testbed/testbed.ts";
@@ -54,6 +57,10 @@ const VOLUMES = "volumes";
 
 function subjectOf({ overlaps }: Requests["delete"]): string {
   return overlaps ? "overlap" : VOLUMES;
+}
+
+function transactText(operations: readonly ListOperation[]): string {
+  return `\`transact\` of ${operationsText(operations)}`;
 }
 
 /** Loads a new copy of a store's file. */
@@ -179,6 +186,7 @@ class Driver {
   /** The time that the store has for a transaction, and for any other call. Unit: milliseconds. */
   readonly #limits: { readonly transaction: number; readonly action: number };
   readonly #open = new OpenTransactions<TestbedNode>();
+  readonly #first: Readonly<Record<"create" | "read" | "write", FirstRequests>>;
   #testbed: Promise<Testbed> | undefined;
   /** Present from the first run of a store with a bucket. */
   #objects: ObjectStorage | undefined;
@@ -192,6 +200,7 @@ class Driver {
   /** The one check that a store whose nodes are all dead answers no read. */
   #silence: Promise<void> | undefined;
   #hasLastTransactionFailed = false;
+  #isInstalled = false;
   #hasProbedDisk = false;
   /** The trace that is being passed on in parts. */
   #events: readonly string[] = [];
@@ -204,6 +213,8 @@ class Driver {
     this.#options = options;
     const { timeoutSeconds, recoverySeconds } = { ...HELLO_DEFAULTS, ...store };
     this.#limits = { transaction: 2000 * timeoutSeconds, action: 1000 * recoverySeconds };
+    const watch = () => new FirstRequests(recoverySeconds, store.recoverySeconds !== undefined);
+    this.#first = { create: watch(), read: watch(), write: watch() };
   }
 
   async close(): Promise<void> {
@@ -212,19 +223,23 @@ class Driver {
   }
 
   async reset(request: Requests["reset"]): Promise<Reply> {
-    if (!this.#hasProbedDisk) await this.#probeDisk(request);
+    if (!this.#hasProbedDisk) {
+      const probed = await this.#probeDisk(request);
+      if (probed.outcome !== "ok") return probed;
+      this.#hasProbedDisk = true;
+    }
     return await this.#reset(request);
   }
 
   /** Checks once, in a run of its own, that a server of one node keeps its data on its disk. */
-  async #probeDisk({ volume, seed, logs, variant }: Requests["reset"]): Promise<void> {
-    this.#hasProbedDisk = true;
+  async #probeDisk({ volume, seed, logs, variant }: Requests["reset"]): Promise<Reply> {
     const store = this.#store;
-    if (nodesOf(store).length > 1 || IS_EMBEDDED in store || store.bucket) return;
+    if (nodesOf(store).length > 1 || IS_EMBEDDED in store || store.bucket) return { outcome: "ok" };
     const request = { volume, seed, logs, events: false, faults: [], ...variant && { variant } };
-    if ((await this.#reset(request)).outcome !== "ok") return;
+    const reply = await this.#reset(request);
+    if (reply.outcome !== "ok") return reply;
     const node = this.cluster.nodes[0]!;
-    if (!node.machine.hasLogs) return;
+    if (!node.machine.hasLogs) return reply;
     const emptyDisk = async () => {
       await node.kill();
       await node.machine.replaceDisk(TEMPLATE);
@@ -232,6 +247,7 @@ class Driver {
       await this.#untilReady(volume);
     };
     await assertForgets(store, this.#siteOfProbes(), emptyDisk, this.#limits.transaction);
+    return reply;
   }
 
   async #untilReady(volume: string): Promise<void> {
@@ -239,8 +255,9 @@ class Driver {
     if (!this.cluster.frontends.some((node) => node.shouldRun)) {
       throw new Error("no server was started, because `start` has returned no command");
     }
+    const operations = [["read", 0]] as const;
     try {
-      await this.#retry("a read", () => this.transact({ volume, operations: [["read", 0]] }));
+      await this.#retry(transactText(operations), () => this.transact({ volume, operations }));
     } catch (error) {
       await this.#assertReconnects();
       throw error;
@@ -280,16 +297,21 @@ class Driver {
     const place = record !== undefined && dir !== undefined && { dir };
     if (outcome === "ok") return { outcome, ...place };
     (await this.#testbed)?.assertMemorySuffices();
-    return { outcome: "failed", error: image ? error! : withAdviceOnFiles(error!), ...place };
+    return { outcome: "failed", error: image ? error! : await this.#withAdvice(error!), ...place };
+  }
+
+  async #withAdvice(error: string): Promise<string> {
+    return withAdviceOnFiles(error, await (await this.#testbed)?.writableFolders() ?? []);
   }
 
   async #replaceCluster(request: Beginning): Promise<void> {
     await this.cluster?.retire();
-    const isFirst = this.#testbed === undefined;
     this.#testbed ??= Testbed.create(this.#options, memoryFor(nodesOf(this.#store).length));
     const testbed = await this.#testbed;
-    if (isFirst) await TestbedCluster.install(this.#store, testbed, request.logs);
+    if (!this.#isInstalled) await TestbedCluster.install(this.#store, testbed, request.logs);
+    this.#isInstalled = true;
     this.cluster = await TestbedCluster.create(this.#store, testbed, request);
+    for (const requests of Object.values(this.#first)) requests.beginRun();
     const { nodes } = this.cluster;
     this.#writer = nodes.find(({ name }) => name === this.#store.fixedLeader);
   }
@@ -340,7 +362,12 @@ class Driver {
   /** Creates the store's tables. */
   async #create(): Promise<void> {
     const create = () => this.#store.create!(this.#anyNode(), this.cluster);
-    if (this.#store.create) await this.#retry("`create`", () => this.act(VOLUMES, create));
+    if (this.#store.create === undefined) return;
+    await this.#retry("`create`", async () => {
+      const reply = await this.act(VOLUMES, create);
+      this.#first.create.note(() => "`create`", reply);
+      return reply;
+    });
   }
 
   /** Repeats a request until it succeeds. Throws once a server has exited, or the store's time is up. */
@@ -353,7 +380,7 @@ class Driver {
       const exit = cluster.nodes.find((node) => node.exit)?.exit;
       if (exit !== undefined) throw exit;
       if (performance.now() > deadline) {
-        const servers = IS_EMBEDDED in this.#store ? [] : await this.#describeServers();
+        const servers = IS_EMBEDDED in this.#store ? [] : await this.#describeServers(error!);
         throw new Error([`${what} still fails: ${error}`, ...servers].join("\n  "));
       }
       await sleep(RETRY_MS);
@@ -361,12 +388,12 @@ class Driver {
   }
 
   /** Says whether a frontend listens, and what a server of each role has printed last. */
-  async #describeServers(): Promise<string[]> {
+  async #describeServers(error: string): Promise<string[]> {
     const { nodes, frontends: [frontend] } = this.cluster;
     const all = [frontend!, ...nodes];
     const logs = [...new Set(all.flatMap(({ roles }) => roles))]
       .map((role) => all.find(({ roles }) => roles.includes(role))!.describeLog(role));
-    return [await frontend!.describePort(), ...logs];
+    return [await frontend!.describePort(error), ...logs];
   }
 
   async transact(request: Requests["transact"]): Promise<Reply> {
@@ -374,7 +401,16 @@ class Driver {
     if (this.#wrongWriter !== undefined) throw this.#wrongWriter;
     this.#hasLastTransactionFailed = reply.outcome !== "ok";
     if (reply.outcome !== "ok") this.cluster.assertDisksSuffice();
+    this.#noteFirst(request, reply);
     return reply;
+  }
+
+  /** Only the writer of a cluster without faults must take every transaction. */
+  #noteFirst({ operations, node, replica }: Requests["transact"], reply: Reply): void {
+    const mustSucceed = node === undefined && !replica && this.cluster.isUndisturbed;
+    if (reply.outcome !== "ok" && !mustSucceed) return;
+    const kind = operations.every(([kind]) => kind === "read") ? "read" : "write";
+    this.#first[kind].note(() => transactText(operations), reply);
   }
 
   async #transact(
@@ -390,21 +426,25 @@ class Driver {
     node.batch.noteTransaction();
     let reads: Reply["reads"];
     const options = { volume, replica: replica ?? false, cluster, ...connection && { connection } };
+    const ways: Way[] = [];
     const send = (signal: AbortSignal) =>
-      this.#store.transact(node, operations, { ...options, signal });
+      notingWays(
+        operations,
+        ways,
+        () => this.#store.transact(node, operations, { ...options, signal }),
+      );
     const run = () => this.#open.run(node, () => withTimeout(this.#limits.transaction, send));
     const isWriting = operations.some(([kind]) => kind !== "read");
     if (isWriting) node.record.bucket?.noteCommit();
     const reply = await replyTo(async () => {
       reads = await (isWriting ? cluster.watching(run) : run());
     });
-    if (reply.outcome === "ok") return { ...reply, reads: reads ?? [], node: node.name };
+    const chosen = ways.length > 0 && { ways };
+    if (reply.outcome === "ok") return { ...reply, reads: reads ?? [], node: node.name, ...chosen };
     if (name === undefined && !replica) this.#findWriter();
-    // The advice to keep data in `dir` would mislead if the error is about a file in `dir`.
-    const mayBeMisplaced = node.faults.count === 0 && !reply.error!.includes(node.dir);
-    const error = mayBeMisplaced ? withAdviceOnFiles(reply.error!) : reply.error;
+    const error = node.faults.count === 0 ? await this.#withAdvice(reply.error!) : reply.error;
     const outcome = this.#mayTakeEffect(operations) ? "unknown" : reply.outcome;
-    return { ...reply, outcome, error: `${node.name}: ${error}` };
+    return { ...reply, outcome, error: `${node.name}: ${error}`, ...chosen };
   }
 
   /** Without transactions, an overwrite or a delete that is rejected may have reached some copies. */
@@ -585,7 +625,8 @@ async function replyTo(work: () => unknown): Promise<Reply> {
     await work();
     return { outcome: "ok" };
   } catch (error) {
-    if (error instanceof AdapterError) throw error;
+    // A start that fails for a wrong request is tried again, as any other.
+    if (error instanceof AdapterError && !(error instanceof WrongRequest)) throw error;
     // Compare by name, because the store's file may import another copy of Redoubt.
     return {
       outcome: OUTCOMES.get((error as Error)?.name) ?? "unknown",

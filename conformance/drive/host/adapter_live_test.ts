@@ -3,7 +3,13 @@ import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/
 import { existsSync, writeFileSync } from "node:fs";
 import { sleep } from "../../cli/processes.ts";
 import { AdapterError } from "../api/adapter.ts";
-import { type Cluster, type Node, type ServerStore, Unsupported } from "../api/define_store.ts";
+import {
+  type Cluster,
+  type Node,
+  type ServerStore,
+  Unsupported,
+  wayFor,
+} from "../api/define_store.ts";
 import { listenerCommand, openLocalTestbed } from "./testing/local_testbed.ts";
 
 const READ = { volume: "v1", operations: [["read", 0]] } as const;
@@ -185,4 +191,40 @@ Deno.test("a long trace of a store is passed on in parts, none of which is too l
   const rest = await bed.events({ from: first.events!.length });
   assertEquals([first.hasMore, rest.hasMore], [true, false]);
   assertEquals([...first.events!, ...rest.events!], lines);
+});
+
+Deno.test("a `setUp` that has failed is made again by the next reset, after `install` on empty disks", async () => {
+  let attempts = 0;
+  await using bed = await openLocalTestbed({
+    name: "listener",
+    start: listenerCommand,
+    transact: () => [[]],
+    install: (node) => node.run(["mkdir", "db"]),
+    setUp() {
+      attempts++;
+      if (attempts === 1) throw new Error("not yet");
+    },
+  }, 2);
+  assertEquals([attempts, (await bed.transact(READ)).outcome], [2, "ok"]);
+});
+
+Deno.test("a store whose server rejects its first read is shown that request, and no advice about addresses", async () => {
+  const transact = () => Promise.reject(new Error("status 400"));
+  const { message } = await assertRejects(() => openStore({ transact }), Error);
+  assertStringIncludes(message, '`transact` of [["read",0]] keeps failing');
+  assert(!message.includes("connect"), message);
+});
+
+Deno.test("the reply to a transaction has the way that `wayFor` has chosen for each value", async () => {
+  await using bed = await openStore({
+    transact(_, operations) {
+      for (const [, , value] of operations) wayFor(value ?? 0, ["insert", "upsert"]);
+      return [[]];
+    },
+  });
+  const { ways } = await bed.transact({
+    volume: "v1",
+    operations: [["append", 0, 1], ["read", 0]],
+  });
+  assertEquals(ways, [{ value: 1, number: 2, of: 2, name: "upsert" }]);
 });

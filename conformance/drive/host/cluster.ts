@@ -95,15 +95,19 @@ export class TestbedCluster implements Cluster {
   /** Runs the store's `install` on empty disks and then its `setUp`, and saves the disks after each. */
   static async install(store: ServerStore, testbed: Testbed, logs: string): Promise<void> {
     if (store.install === undefined && store.setUp === undefined) return;
+    // An earlier attempt may have failed, and left processes and a template behind.
+    await testbed.clear();
     const cluster = new TestbedCluster(store, testbed, logs);
-    await cluster.#addNodes(TEMPLATE);
-    for (const node of cluster.nodes) await store.install?.(node, cluster);
-    await cluster.#saveDisks(TEMPLATE);
-    if (store.setUp !== undefined) {
+    try {
+      await cluster.#addNodes(EMPTY);
+      for (const node of cluster.nodes) await store.install?.(node, cluster);
+      await cluster.#saveDisks(TEMPLATE);
+      if (store.setUp === undefined) return;
       await store.setUp(cluster);
       await cluster.#saveDisks(SET_UP);
+    } finally {
+      await cluster.retire();
     }
-    await cluster.retire();
   }
 
   async #saveDisks(copy: string): Promise<void> {
@@ -168,6 +172,11 @@ export class TestbedCluster implements Cluster {
   /** Sets the variant of the run that the running code serves. */
   setVariant(variant: Variant | undefined): void {
     this.#variants.set(presentSlot.getStore() ?? 0, variant);
+  }
+
+  /** True if the run has begun on the store's own set-up, and no node has had a fault. */
+  get isUndisturbed(): boolean {
+    return this.#needsEvidence && this.nodes.every(({ faults }) => faults.count === 0);
   }
 
   /** The nodes that take transactions. */
@@ -300,6 +309,7 @@ export class TestbedCluster implements Cluster {
     return nodes.map(({ record, exit }) => ({
       ...record.report(),
       ...exit && { exit: exit.how, log: exit.log },
+      ...exit?.reason && { reasonOfExit: exit.reason },
     }));
   }
 }

@@ -4,7 +4,7 @@
  * @module
  */
 import type { ChildProcess } from "node:child_process";
-import { closeSync } from "node:fs";
+import { closeSync, fstatSync } from "node:fs";
 import type { Machine } from "../testbed/machine.ts";
 import type { Command } from "../api/define_store.ts";
 import type { NodeRecord } from "./node_record.ts";
@@ -16,8 +16,16 @@ export class ServerExited extends Error {
   readonly how: string;
   /** The last lines of the server's log. */
   readonly log: readonly string[];
+  /** The line of the log that says why the server has exited, if one does. */
+  readonly reason: string | undefined;
 
-  constructor(node: string, how: string, command: Command, log: readonly string[]) {
+  constructor(
+    node: string,
+    how: string,
+    command: Command,
+    log: readonly string[],
+    reason?: string,
+  ) {
     const advice = how.startsWith("exit code 0") ? "; a server must stay in the foreground" : "";
     super(
       `${node} ended with ${how}${advice}\n  its command: ${command.join(" ")}\n` +
@@ -25,6 +33,7 @@ export class ServerExited extends Error {
     );
     this.how = how;
     this.log = log;
+    this.reason = reason;
   }
 }
 
@@ -59,6 +68,7 @@ export class Daemon {
     const ownLog = this.role === roles[0] ? undefined : this.role;
     record.note(`start ${command.join(" ")}`);
     const log = record.openLog(ownLog);
+    const { size } = fstatSync(log);
     const child = machine.spawn(command.map(String), log);
     closeSync(log);
     this.#process = child;
@@ -67,7 +77,8 @@ export class Daemon {
       this.#process = undefined;
       const whose = roles.length > 1 ? ` of its ${this.role}` : "";
       const how = `${signal ?? `exit code ${code}`}${whose}`;
-      this.exit = new ServerExited(name, how, command, this.#site.record.lastLines(ownLog));
+      const reason = record.reasonOfExit(ownLog, size);
+      this.exit = new ServerExited(name, how, command, this.#site.record.lastLines(ownLog), reason);
     });
   }
 

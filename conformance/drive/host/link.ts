@@ -7,6 +7,7 @@ import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { type Reads, Rejected } from "../api/define_store.ts";
 import { variantsRead } from "../api/variants_read.ts";
+import { announceWay } from "../api/ways.ts";
 import { bufferWrites, splitLines } from "../protocol/json_lines.ts";
 import type { CallReply, CallRequest, ServingPlace, Site } from "../embedded/calls.ts";
 
@@ -52,8 +53,9 @@ export class ProcessLink {
     return answer.promise;
   }
 
-  #settle({ id, reads, error, variantsRead: names = [] }: CallReply): void {
+  #settle({ id, reads, ways = [], error, variantsRead: names = [] }: CallReply): void {
     for (const name of names) variantsRead.add(name);
+    ways.forEach(announceWay);
     const { resolve, reject } = this.#open.get(id)!;
     this.#open.delete(id);
     if (error === undefined) resolve(reads ?? []);

@@ -23,6 +23,9 @@ import { withTimeout } from "./timeout.ts";
 const START_MS = 2000;
 const POLL_MS = 20;
 
+/** The errors of a client that has not reached its server. */
+const UNREACHED = /connect|ECONN|ENOTFOUND|unreachable|fetch failed|no answer|timed? ?out/i;
+
 /** Returns the command of a role's server on a node, if one is to run. */
 type CommandOf = (role: string, node: Node) => Eventually<Command | undefined>;
 
@@ -127,12 +130,13 @@ export class TestbedNode implements Node, Placement {
     this.#assertUsable();
   }
 
-  /** Says where the node's server should listen, and whether it does. */
-  async describePort(): Promise<string> {
+  /** Says whether the node's server listens, and where, if that may explain a client's error. */
+  async describePort(error: string): Promise<string> {
     const place = `${this.host}:${this.port}, the node's \`host\` and \`port\``;
-    return await this.#isListening()
+    if (!await this.#isListening()) return `${this.name} does not listen on ${place}`;
+    return UNREACHED.test(error)
       ? `${this.name} listens on ${place}; the client must connect there`
-      : `${this.name} does not listen on ${place}`;
+      : `${this.name} listens, so the request may be wrong, or the store needs a higher recoverySeconds`;
   }
 
   /** Quotes what the server of one of the node's roles has printed last. */

@@ -3,21 +3,11 @@
  *
  * @module
  */
-import { Buffer } from "node:buffer";
-import {
-  appendFileSync,
-  closeSync,
-  fchownSync,
-  fstatSync,
-  openSync,
-  readSync,
-  statSync,
-  writeFileSync,
-} from "node:fs";
+import { appendFileSync, fchownSync, openSync, statSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { stripVTControlCharacters } from "node:util";
 import type { RunBucket } from "../testbed/s3/storage.ts";
 import type { NodeReport } from "../api/adapter.ts";
+import { partOf, printedLines, reasonOfExitIn, TESTBED_NOTE } from "../protocol/node_logs.ts";
 import { filesOf } from "../testbed/files.ts";
 import type { Machine } from "../testbed/machine.ts";
 import { unlessThrows } from "../testbed/system.ts";
@@ -29,11 +19,8 @@ const LOG_COLUMNS = 300;
 /** How much of the end of a log is searched for those lines. Unit: bytes. */
 const LOG_TAIL = 2 ** 15;
 
-const NOTE = "== testbed: ";
-
-/** How much of a log is searched for the first error. Unit: bytes. */
+/** How much of a log is searched for the reason of an exit. Unit: bytes. */
 const LOG_SEARCHED = 2 ** 20;
-const ABOUT_AN_ERROR = /\b(error|err|fatal|panic|exception|failed|corrupt\w*)\b/i;
 
 /** The record of a node. */
 export class NodeRecord {
@@ -47,8 +34,6 @@ export class NodeRecord {
   readonly #stem: string;
   readonly #onDisk: WriteWatch;
   readonly #elsewhere: WriteWatch;
-  /** The size of the log after the last line of the testbed. Unit: bytes. */
-  #lastNoteEnd = 0;
 
   /** @param logs The run's folder for logs. */
   constructor(name: string, machine: Machine, logs: string, dir = machine.disk.dir) {
@@ -62,8 +47,7 @@ export class NodeRecord {
 
   /** Adds a line of the testbed to the log. */
   note(line: string): void {
-    appendFileSync(this.#logOf(), `${NOTE}${line.replaceAll("\n", " ")}\n`);
-    this.#lastNoteEnd = statSync(this.#logOf()).size;
+    appendFileSync(this.#logOf(), `${TESTBED_NOTE}${line.replaceAll("\n", " ")}\n`);
   }
 
   /** Opens the node's log, or that of a role, for the output of a program. The caller closes it. */
@@ -77,15 +61,16 @@ export class NodeRecord {
 
   /** The last lines that the node's programs have printed to its log, or to that of a role. */
   lastLines(role?: string): string[] {
-    const lines = (unlessThrows(() => partOf(this.#logOf(role), LOG_TAIL)) ?? "").split("\n");
-    const printed = lines.filter((line) => line.trim() !== "" && !line.startsWith(NOTE));
+    const printed = printedLines(unlessThrows(() => partOf(this.#logOf(role), LOG_TAIL)) ?? "");
     return printed.slice(-LOG_LINES).map((line) => line.slice(0, LOG_COLUMNS));
   }
 
-  /** Later errors often only follow from the first one. */
-  #firstError(): string | undefined {
-    const text = unlessThrows(() => partOf(this.#logOf(), LOG_SEARCHED, this.#lastNoteEnd)) ?? "";
-    return text.split("\n").find((line) => ABOUT_AN_ERROR.test(line))?.slice(0, LOG_COLUMNS);
+  /** The line that says why a server has exited, among those after an offset of its log. */
+  reasonOfExit(role: string | undefined, since: number): string | undefined {
+    const log = this.#logOf(role);
+    const start = () => Math.max(since, statSync(log).size - LOG_SEARCHED);
+    const text = unlessThrows(() => partOf(log, LOG_SEARCHED, start())) ?? "";
+    return reasonOfExitIn(printedLines(text))?.slice(0, LOG_COLUMNS);
   }
 
   #logOf(role?: string): string {
@@ -116,13 +101,11 @@ export class NodeRecord {
   report(): NodeReport {
     this.#onDisk.update();
     this.#elsewhere.update();
-    const firstError = this.#firstError();
     return {
       name: this.#name,
       hasWritten: this.#onDisk.changed.size > 0,
       writtenElsewhere: [...this.#elsewhere.changed],
       log: this.lastLines(),
-      ...firstError && { firstError },
       cuts: this.#machine.cuts,
       ...this.#machine.gate && { slowSyncs: this.#machine.gate.slowSyncs },
     };
@@ -135,19 +118,5 @@ export class NodeRecord {
     if (this.bucket !== undefined) {
       writeFileSync(`${dirname(this.#stem)}/bucket.log`, this.bucket.log);
     }
-  }
-}
-
-/** The text of at most `length` bytes of a file: from the offset `start`, or else its last. */
-function partOf(path: string, length: number, start?: number): string {
-  const file = openSync(path, "r");
-  try {
-    const { size } = fstatSync(file);
-    const from = start ?? Math.max(0, size - length);
-    const part = Buffer.alloc(Math.min(length, size - from));
-    readSync(file, part, 0, part.length, from);
-    return stripVTControlCharacters(part.toString());
-  } finally {
-    closeSync(file);
   }
 }

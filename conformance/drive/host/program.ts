@@ -18,6 +18,7 @@ import {
 } from "../api/define_store.ts";
 import { messageWithCauses } from "../protocol/errors.ts";
 import { ON_VOLUMES, withKindsOf } from "../api/kinds.ts";
+import { announceWay } from "../api/ways.ts";
 import { MAIN_ROLE } from "./roles.ts";
 import { takeLine } from "../protocol/transport.ts";
 
@@ -168,6 +169,7 @@ export async function programStore(
     const surroundings = { at: at && placeOf(at), nodes: nodes.map(placeOf), run, variant };
     const request = { ...fields, ...surroundings };
     const answer = await program.ask(op, request, (call) => perform(call, cluster));
+    answer.ways?.forEach(announceWay);
     if (answer.outcome === "ok") return answer;
     throw new ERRORS[answer.outcome](answer.error ?? answer.outcome);
   };

@@ -5,12 +5,24 @@
  * @module
  */
 import { inspect, stripVTControlCharacters as withoutColours } from "node:util";
-import { type Adapter, AdapterError, type Reply } from "../api/adapter.ts";
-import { mistakeInReply, type Request } from "./schema/validate.ts";
+import { type Adapter, AdapterError, type ListOperation, type Reply } from "../api/adapter.ts";
+import { NOTICE } from "./errors.ts";
+import { RightAnswers } from "./right_answers.ts";
+import {
+  acknowledges,
+  type MalformedAnswer,
+  malformedAnswer,
+  malformedText,
+  mistakeInReply,
+  type Request,
+} from "./schema/validate.ts";
 import { objectTransport, programTransport, type Transport } from "./transport.ts";
 
 /** An adapter object, or a program with its arguments. */
 export type AdapterTarget = Adapter | readonly string[];
+
+/** A valid reply. A transaction whose answer is malformed has an unknown outcome. */
+export type CheckedReply = Reply & { readonly malformed?: MalformedAnswer };
 
 /** How many characters of a line an error message shows. */
 const LINE_SHOWN = 300;
@@ -22,12 +34,17 @@ const STDERR_SHOWN = 12;
 export class Channel {
   /** The first fault of the adapter, in words that complete "The adapter ...". */
   fault: string | undefined;
+  readonly rightAnswers = new RightAnswers();
   readonly #transport: Transport;
-  readonly #open = new Map<unknown, { request: Request; onReply: (reply: Reply) => void }>();
+  readonly #open = new Map<unknown, { request: Request; onReply: (reply: CheckedReply) => void }>();
   #ids = 0;
 
-  constructor(target: AdapterTarget) {
-    const listener = { onReply: this.#onReply.bind(this), onFault: this.blame.bind(this) };
+  constructor(target: AdapterTarget, onNotice: (text: string) => void = () => {}) {
+    const listener = {
+      onReply: this.#onReply.bind(this),
+      onFault: this.blame.bind(this),
+      onNotice,
+    };
     this.#transport = Array.isArray(target)
       ? programTransport(target, listener)
       : objectTransport(target as Adapter, listener);
@@ -44,7 +61,7 @@ export class Channel {
   }
 
   /** Sends a request, and returns it with its id. `onReply` is called later, with a valid reply. */
-  send(op: string, fields: object, onReply: (reply: Reply) => void): Request {
+  send(op: string, fields: object, onReply: (reply: CheckedReply) => void): Request {
     this.#ids++;
     const request: Request = { id: this.#ids, op, ...fields };
     this.#open.set(request.id, { request, onReply });
@@ -54,7 +71,9 @@ export class Channel {
 
   /** Builds an error from a message that completes "The adapter ...", plus recent standard error. */
   error(message: string): AdapterError {
-    const tail = this.stderr.trimEnd().split("\n").slice(-STDERR_SHOWN).filter(Boolean);
+    const tail = this.stderr.trimEnd().split("\n").slice(-STDERR_SHOWN).filter((line) =>
+      line !== "" && !line.startsWith(NOTICE)
+    );
     const lines = tail.map((line) => `\n    ${line.slice(0, LINE_SHOWN)}`).join("");
     return new AdapterError(`the adapter ${message}${lines && `\n  its standard error:${lines}`}`);
   }
@@ -75,6 +94,23 @@ export class Channel {
     if (mistake !== undefined) return this.blame(mistake, line ?? inspect(reply, ONE_LINE));
     this.#open.delete(id);
     const valid = reply as Reply;
-    open!.onReply(valid.error ? { ...valid, error: withoutColours(valid.error) } : valid);
+    const { request, onReply } = open!;
+    if (acknowledges(valid, request)) this.#onAnswer(valid, request, onReply);
+    else onReply(valid.error ? { ...valid, error: withoutColours(valid.error) } : valid);
+  }
+
+  /** Until a read has returned a value, nothing shows that the adapter can answer rightly. */
+  #onAnswer(reply: Reply, request: Request, onReply: (reply: CheckedReply) => void): void {
+    const operations = request["operations"] as readonly ListOperation[];
+    const { reads, ...rest } = reply;
+    const malformed = malformedAnswer(operations, reads);
+    if (malformed === undefined) {
+      this.rightAnswers.add(operations, reads);
+      onReply(reply);
+    } else if (this.rightAnswers.valueTypes.size === 0) {
+      this.blame(malformedText(malformed));
+    } else {
+      onReply({ ...rest, outcome: "unknown", error: malformed.mistake, malformed });
+    }
   }
 }

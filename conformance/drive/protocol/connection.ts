@@ -6,15 +6,10 @@
  */
 import { setImmediate as yieldToEvents } from "node:timers/promises";
 import { Interrupted, sleep } from "../../cli/processes.ts";
-import {
-  type AdapterError,
-  HELLO_DEFAULTS,
-  type Reply,
-  type Requests,
-  type Store,
-} from "../api/adapter.ts";
+import { type AdapterError, HELLO_DEFAULTS, type Requests, type Store } from "../api/adapter.ts";
 import { type Request, storeOf } from "./schema/validate.ts";
-import { type AdapterTarget, Channel } from "./channel.ts";
+import { type AdapterTarget, Channel, type CheckedReply } from "./channel.ts";
+import type { RightAnswers } from "./right_answers.ts";
 
 export type { AdapterTarget as Target, Store };
 
@@ -65,10 +60,15 @@ export class AdapterConnection implements AsyncDisposable {
   /**
    * Starts an adapter, and asks it what it can do.
    *
+   * @param onNotice Receives what the adapter wants the user to see at once.
    * @throws {AdapterError} If it does not start, or its hello is wrong.
    */
-  static async open(target: AdapterTarget, signal?: AbortSignal): Promise<AdapterConnection> {
-    const connection = new AdapterConnection(new Channel(target), signal);
+  static async open(
+    target: AdapterTarget,
+    signal?: AbortSignal,
+    onNotice?: (text: string) => void,
+  ): Promise<AdapterConnection> {
+    const connection = new AdapterConnection(new Channel(target, onNotice), signal);
     try {
       connection.#startTimer();
       const hello = await connection.call("hello" as never, { version: 1 } as never);
@@ -118,6 +118,11 @@ export class AdapterConnection implements AsyncDisposable {
     return this.can("tick") ? this.#virtualTime : performance.now();
   }
 
+  /** What the adapter has answered rightly, in any run. */
+  get rightAnswers(): RightAnswers {
+    return this.#channel.rightAnswers;
+  }
+
   /** The adapter's recent output on standard error. */
   get stderr(): string {
     return this.#channel.stderr;
@@ -127,7 +132,7 @@ export class AdapterConnection implements AsyncDisposable {
   send<Name extends keyof Requests>(
     op: Name,
     fields: Requests[Name],
-    onReply: (reply: Reply) => void,
+    onReply: (reply: CheckedReply) => void,
   ): Request {
     const { slot } = this;
     const request = this.#channel.send(
@@ -145,9 +150,9 @@ export class AdapterConnection implements AsyncDisposable {
   }
 
   /** Sends a request, and waits for its reply in real time: no tick is sent meanwhile. */
-  async call<Name extends keyof Requests>(op: Name, fields: Requests[Name]): Promise<Reply> {
+  async call<Name extends keyof Requests>(op: Name, fields: Requests[Name]): Promise<CheckedReply> {
     const began = performance.now();
-    let reply: Reply | undefined;
+    let reply: CheckedReply | undefined;
     if (op === "reset") this.#virtualTime = 0;
     const request = this.send(op, fields, (answer) => reply = answer);
     while (reply === undefined) {

@@ -12,6 +12,7 @@ import { runToEnd } from "../../cli/processes.ts";
 import type { Adapter, Reply } from "../api/adapter.ts";
 import { OPTIONAL_REQUESTS } from "./schema/requests.ts";
 import type { Request } from "./schema/validate.ts";
+import { NOTICE } from "./errors.ts";
 import { bufferWrites, splitLines } from "./json_lines.ts";
 
 /** Receives the replies and failures of an adapter. */
@@ -22,6 +23,8 @@ export interface Listener {
    * Called when the adapter cannot continue. The message completes the sentence "The adapter ...".
    */
   onFault(message: string, line?: string): void;
+  /** Called with a line that a program wants the user to see at once. */
+  onNotice?(text: string): void;
 }
 
 /** The channel to one adapter. */
@@ -75,6 +78,9 @@ export function programTransport(command: readonly string[], listener: Listener)
   child.stdin?.on("error", () => {}); // The exit is reported.
   child.stderr?.setEncoding("utf8").on("data", (text) => {
     stderr += text;
+    for (const line of text.includes(NOTICE) ? text.split("\n") : []) {
+      if (line.startsWith(NOTICE)) listener.onNotice?.(line.slice(NOTICE.length));
+    }
     if (stderr.length > 2 * STDERR_KEPT) stderr = stderr.slice(-STDERR_KEPT);
   });
   const take = splitLines((line) => takeLine(line, listener));

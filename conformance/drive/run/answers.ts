@@ -6,24 +6,13 @@
  */
 import { isWrite } from "../../../spec/history/mod.ts";
 import type { ListOperation, Reply } from "../api/adapter.ts";
-import { ORDINARY_SIZE } from "./workload/workload.ts";
+import { ORDINARY_SIZE, shapeOf } from "../protocol/right_answers.ts";
+import type { MalformedAnswer } from "../protocol/schema/validate.ts";
 
 /** The last failure of a shape of transaction. */
 interface Failure {
   readonly operations: readonly ListOperation[];
   readonly error: string;
-}
-
-/** Transactions have one shape if they agree in all that an adapter may treat differently. */
-function shapeOf(
-  operations: readonly ListOperation[],
-  isBulk = operations.length > ORDINARY_SIZE,
-): string {
-  const writes = operations.filter(isWrite).length;
-  const reads = operations.length - writes;
-  const deletes = operations.some(([kind]) => kind === "delete");
-  const repeatsKey = new Set(operations.map(([, key]) => key)).size < operations.length;
-  return [Math.min(writes, 2), Math.min(reads, 2), repeatsKey, deletes, isBulk].join();
 }
 
 /** The words of an error, without the paths and numbers that differ from run to run. */
@@ -40,6 +29,8 @@ export class Answers {
   lastWorking: readonly ListOperation[] | undefined;
   /** The last reply to a transaction on the writer, or to a request that the history records. */
   last: Reply | undefined;
+  /** The answers to transactions that were malformed. */
+  readonly malformed: MalformedAnswer[] = [];
 
   add(kind: string, { outcome, error }: Reply): void {
     if (outcome === "ok") this.#working.add(kind);

@@ -12,13 +12,14 @@ import {
   type Step,
 } from "../../../spec/history/mod.ts";
 import type { AdapterConnection } from "../protocol/connection.ts";
-import type { Reply, Requests } from "../api/adapter.ts";
+import type { CheckedReply } from "../protocol/channel.ts";
+import type { Requests } from "../api/adapter.ts";
 import type { Plan } from "../schedule/plan.ts";
 import { Answers } from "./answers.ts";
 import { ClientConnections } from "./workload/client_connections.ts";
 import type { Journal } from "./journal.ts";
 import { LoadWatch } from "./workload/load_watch.ts";
-import { completionOf, invocationOf } from "./workload/values.ts";
+import { completionOf, corrupt, detailsOf, invocationOf } from "./workload/values.ts";
 import { type SentTransaction, Workload } from "./workload/workload.ts";
 
 /** The maximum number of open transactions per client, however slow the store is. */
@@ -290,26 +291,29 @@ export class Clients {
     return transaction;
   }
 
-  #end(transaction: Transaction, reply: Reply): Completion | undefined {
-    const { outcome, reads, error, node } = reply;
+  #end(transaction: Transaction, reply: CheckedReply): Completion | undefined {
+    const { outcome, reads, node, malformed } = reply;
     const { request, request: { operations, volume }, process, begun } = transaction;
     begun.end(outcome);
     this.#open.delete(transaction);
     // A node that is not the writer may reject every transaction.
     if (request.replica) this.answers.add("replica read", reply);
     else if (request.node === undefined) this.answers.addTransaction(operations, reply);
+    if (malformed !== undefined) this.answers.malformed.push(malformed);
     if (outcome !== "unknown") this.#idle.push(process);
+    const isNamed = node !== undefined &&
+      (request.replica || this.#connection.store.nodes.length > 1);
+    const answerer = isNamed && { node };
     if (outcome !== "ok") {
       const type = outcome === "unknown" ? outcome : "failed";
       const event = eventOf(type, process, request, operations.map(invocationOf));
-      this.record({ ...event, ...error && { error } });
+      this.record({ ...event, ...answerer, ...detailsOf(reply) });
       return undefined;
     }
     const lists = (reads ?? []).map((list) => this.#unpadded(list));
     const value = completionOf(operations, lists, begun.known);
-    const isNamed = node !== undefined &&
-      (request.replica || this.#connection.store.nodes.length > 1);
-    const line = this.record({ ...eventOf("ok", process, request, value), ...isNamed && { node } });
+    const event = eventOf("ok", process, request, value);
+    const line = this.record({ ...event, ...answerer, ...detailsOf(reply) });
     if (operations.some(isWrite)) {
       this.commits.set(volume, (this.commits.get(volume) ?? 0) + 1);
       for (const [, , value, text] of operations) {
@@ -326,6 +330,8 @@ export class Clients {
     return list.map((read) => {
       const value = this.workload.values.unpadded(read);
       if (value !== undefined) return value;
+      const expected = typeof read === "number" ? "string" : "number";
+      if (this.#connection.rightAnswers.valueTypes.has(expected)) return corrupt(read);
       throw this.#connection.error(
         typeof read === "number"
           ? "returns no padding: for --value-size, store and return the fourth element of an append"

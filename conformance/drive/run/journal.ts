@@ -7,6 +7,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { HistoryEvent } from "../../../spec/history/mod.ts";
+import type { LogPositions } from "./log_positions.ts";
 
 const EVENTS_PER_FILE = 2000;
 
@@ -16,6 +17,8 @@ export class Journal implements Iterable<HistoryEvent> {
   readonly actions: (HistoryEvent & { readonly line: number })[] = [];
   /** Called whenever an event is added. */
   onEvent: (() => void) | undefined;
+  /** Follows the logs of the nodes, if they have any. */
+  logs: LogPositions | undefined;
   readonly #folder: string | undefined;
   #files = 0;
   #recent: HistoryEvent[] = [];
@@ -34,7 +37,9 @@ export class Journal implements Iterable<HistoryEvent> {
   add(event: HistoryEvent): number {
     this.onEvent?.();
     this.#recent.push(event);
-    if ((event.f ?? "txn") !== "txn") this.actions.push({ ...event, line: this.length });
+    const isAction = (event.f ?? "txn") !== "txn";
+    this.logs?.note(this.length, isAction);
+    if (isAction) this.actions.push({ ...event, line: this.length });
     if (this.#folder !== undefined && this.#recent.length === EVENTS_PER_FILE) {
       mkdirSync(this.#folder, { recursive: true });
       writeFileSync(this.#path(this.#files), JSON.stringify(this.#recent));

@@ -14,9 +14,10 @@ import {
 } from "../faults/of_nodes.ts";
 import type { Reply } from "../api/adapter.ts";
 import { NEW_WRITER } from "../schedule/actions.ts";
-import { NodeLayout, type NodeSet } from "../schedule/node_sets.ts";
+import { NodeLayout, type NodeSet, nodeSetText } from "../schedule/node_sets.ts";
 import { admits } from "../schedule/state.ts";
 import { impossible, type Miss, missOf, missOfNodes, unsupported } from "../schedule/miss.ts";
+import { partsOf, type Step } from "../schedule/step.ts";
 import { type OperatorSession, TIMEOUTS_BEFORE_REVIVAL } from "./session.ts";
 
 /** The nodes of one run. */
@@ -31,6 +32,10 @@ export class Nodes {
   /** The last history line at which the first writer was seen, before any other. */
   #firstWriterSeenAt = 0;
   #lastWriter: string | undefined;
+  /** The history line at which a second writer was first seen. */
+  #newWriterSeenAt = Infinity;
+  /** The nodes that `writer` and `all-but-writer` have last stood for. */
+  readonly #meant = new Map<string, readonly string[]>();
   /** The last node that a step has meant by `writer`. */
   #harmedWriter: string | undefined;
   readonly #session: OperatorSession;
@@ -84,13 +89,22 @@ export class Nodes {
     }
     this.#lastWriter = node;
     this.writers.add(node!);
-    if (this.writers.size === 1) this.#firstWriterSeenAt = this.#session.clients.history.length;
+    const line = this.#session.clients.history.length;
+    if (this.writers.size === 1) this.#firstWriterSeenAt = line;
+    else this.#newWriterSeenAt = Math.min(this.#newWriterSeenAt, line);
     return node!;
   }
 
-  /** May the writer have changed before a history line? A store may change it by itself. */
+  /**
+   * May the writer have changed before a history line? A store may change it by itself, but a request
+   * that has met the first writer only after that line is the likelier reason.
+   */
   mayHaveNewWriter(line: number): boolean {
-    return this.writers.size > 1 && this.#firstWriterSeenAt < line;
+    if (this.writers.size <= 1 || this.#firstWriterSeenAt >= line) return false;
+    const [first] = this.writers;
+    const reason = this.#session.clients.history.actions
+      .find(({ f, node }) => f === "failover" || node === first);
+    return reason === undefined || reason.line <= line || reason.line > this.#newWriterSeenAt;
   }
 
   /** Requests a failover once, if possible `to` a node. One client stays with the old writer. */
@@ -133,10 +147,27 @@ export class Nodes {
     if (!session.clients.hasVolume(FIRST_VOLUME)) return [];
     const writer = await session.retry(() => session.patience, () => this.writer());
     if (writer === undefined) return [];
-    if (set.isInverted) return this.layout.storage.filter((node) => node !== writer);
+    const nodes = set.isInverted ? this.layout.storage.filter((node) => node !== writer) : [writer];
+    this.#meant.set(nodeSetText(set), nodes);
+    if (set.isInverted) return nodes;
     session.clients.stayWith(writer);
     this.#harmedWriter = writer;
-    return [writer];
+    return nodes;
+  }
+
+  /** The nodes that the sets of a step have stood for, by the text of each set. `all` needs no names. */
+  namesIn(step: Step): Record<string, readonly string[]> {
+    const sets = partsOf(step).flatMap((part) =>
+      "on" in part ? part.on : "to" in part ? part.to : []
+    );
+    const names: Record<string, readonly string[]> = {};
+    for (const set of sets) {
+      if (typeof set !== "object" || set.kind === "all") continue;
+      const text = nodeSetText(set);
+      const nodes = set.kind === "writer" ? this.#meant.get(text) : this.layout.select(set);
+      if (nodes?.length) names[text] = nodes;
+    }
+    return names;
   }
 
   /** The members of a set that is to be healed. `writer` is the node that a fault has hit as such. */

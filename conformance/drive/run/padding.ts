@@ -8,6 +8,7 @@ import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
 import { AdapterError, type ListOperation } from "../api/adapter.ts";
 import { MAX_VALUE_SIZE } from "../schedule/plan.ts";
 import type { AdapterConnection } from "../protocol/connection.ts";
+import { ResetError } from "./starts.ts";
 import { SIZE_COUNT, Values } from "./workload/values.ts";
 
 /** What a store does with padding. `rejected` padding may have broken the adapter. */
@@ -25,13 +26,14 @@ const PAUSE_MS = 200;
  * padding counts as kept if the store commits nothing, and if an acknowledged value is missing, cut
  * short or unreadable. The runs then report that.
  *
- * @throws {AdapterError} If the adapter is at fault before it has seen any padding.
+ * @throws {AdapterError} If the store does not start, or the adapter is at fault before it has seen any padding.
  */
 export async function tryPadding(connection: AdapterConnection, logs: string): Promise<Padding> {
   // In a slot, the run needs no disk of its own, which would take longer than the run.
   const cheap = connection.store.batches ? connection.inSlot(0) : connection;
   const fields = { volume: FIRST_VOLUME, seed: 1, logs, events: false, faults: [] };
-  if ((await cheap.call("reset", fields)).outcome !== "ok") return "kept";
+  const { outcome, error = outcome } = await cheap.call("reset", fields);
+  if (outcome !== "ok") throw new ResetError(connection, error);
   try {
     return await writeLargeValue(cheap);
   } catch (error) {

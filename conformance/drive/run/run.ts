@@ -6,7 +6,7 @@
  */
 import { mkdirSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
+import { FIRST_VOLUME, namedInstances } from "../../../spec/history/mod.ts";
 import { HistoryCheck } from "../../check/check_history.ts";
 import { type FileReport, type InvariantReport, violatedIn } from "../../check/report/report.ts";
 import { requestOf } from "../faults/of_nodes.ts";
@@ -28,9 +28,11 @@ import type { AdapterConnection } from "../protocol/connection.ts";
 import { type Positions, positionsIn } from "../testbed/strace.ts";
 import { Answers } from "./answers.ts";
 import { type CpuShare, WHOLE_CPU } from "./concurrent_runs.ts";
-import { brokenShapeText, UNUSED_BUCKET, unusedDisksText } from "./sanity_checks.ts";
+import { brokenShapeText, miscountText, UNUSED_BUCKET, unusedDisksText } from "./sanity_checks.ts";
 import type { Sightings } from "./during.ts";
 import { Journal } from "./journal.ts";
+import { LogPositions } from "./log_positions.ts";
+import { ResetError } from "./starts.ts";
 import { mechanismsOf } from "./mechanisms.ts";
 import { Operator } from "./operator.ts";
 import { isReadAfterReturn } from "./returns.ts";
@@ -52,12 +54,24 @@ export interface RunOptions {
   readonly cpuShare?: CpuShare | undefined;
   /** The gists of the errors with which the store has stalled in earlier runs. */
   readonly lastingErrors?: ReadonlySet<string>;
+  /** Called once the store has started. */
+  readonly onStart?: () => void;
   /** Receives each place that the run reaches, such as "step 5" or "final reads". */
   readonly onPlace?: ((place: string) => void) | undefined;
 }
 
+/** How a step of the schedule was taken. */
+export interface TakenStep {
+  /** The first history line after the step began. */
+  readonly line: number;
+  /** The nodes that each of its sets has stood for: `{ writer: ["n2"] }`. */
+  readonly nodes: Readonly<Record<string, readonly string[]>>;
+}
+
 /** A run of a plan. Its history can be read even if one of its parts throws. */
 export class Run {
+  /** One entry for each step of the plan that has begun. */
+  readonly takenSteps: TakenStep[] = [];
   /** The steps that did not happen. */
   misses: readonly MissedStep[] = [];
   /** What the run has seen of the store's system calls and requests. */
@@ -191,6 +205,7 @@ export class Run {
     this.#options = { ...options, wantsEvents: !!options.wantsEvents && connection.can("events") };
     connection.claimMachine = () => cpuShare.claim();
     await this.#reset(connection);
+    options.onStart?.();
     const operator = new Operator(connection, this.plan, this.history, cpuShare);
     const { session, nodes } = operator;
     this.#operator = operator;
@@ -230,7 +245,13 @@ export class Run {
       ...isRecorded && { record: folder },
       ...variant && { variant },
     });
-    if (outcome !== "ok") throw connection.error(`cannot reset: ${error ?? outcome}`);
+    if (outcome !== "ok") throw new ResetError(connection, error ?? outcome);
+    // A failure in a batch is reported from a run of its own.
+    if (connection.can("inspect") && connection.slot === undefined) {
+      const { nodes, instances } = connection.store;
+      const names = [...nodes, ...namedInstances({ instances })].map(({ name }) => name);
+      this.history.logs = new LogPositions(this.logs, names);
+    }
     if (!isRecorded) return;
     const positions: Positions[] = [];
     this.recording = { folder, dir, positions };
@@ -254,7 +275,9 @@ export class Run {
         : `${Math.floor(passed)} of ${seconds} s`;
       this.#options.onPlace?.(place);
       taken.push(step);
+      const line = this.history.length + 1;
       await this.#operator.take(step, plan.steps.slice(i + 1));
+      this.takenSteps.push({ line, nodes: this.#operator.nodes.namesIn(step) });
       if (seconds !== undefined && await this.#hasFailedSoFar()) break;
     }
     if (beginsPart(plan.steps, plan.steps.length)) yield;
@@ -326,6 +349,9 @@ export class Run {
   }
 
   #unfitness(): string | undefined {
+    const { rightAnswers } = this.#operator.session.connection;
+    const miscount = miscountText(this.answers.malformed, rightAnswers);
+    if (miscount !== undefined) return miscount;
     const isClean = this.violated.length === 0;
     const { brokenShape } = this.#operator;
     const isBroken = brokenShape && !this.answers.hasShapeWorked(brokenShape.operations);
@@ -345,7 +371,8 @@ export class Run {
     const until = Math.min(isCited ? rule.violation!.line : Infinity, this.endOfSchedule);
     const isProvoked = this.history.actions.some(({ line }) => line <= until) ||
       this.#operator.nodes.mayHaveNewWriter(until);
-    const attempts = { type: "invoke", until, hasLostWriter: this.#hasLostWriter } as const;
+    const hasLostWriter = this.#hasLostWriter && !isCited;
+    const attempts = { type: "invoke", until, hasLostWriter } as const;
     const suspects = isProvoked ? mechanismsOf(this.#operator, attempts) : [];
     const isInRestore = rule.id === "store-makes-progress"
       ? this.#endOfRestart < this.history.length

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { mkdirSync, rmSync } from "node:fs";
+import { cpSync, mkdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { temporaryFolder } from "../../cli/file_system.ts";
 import { Interrupted } from "../../cli/processes.ts";
@@ -14,6 +14,7 @@ import { DISKS, keepRun, type KeptRun } from "./folder.ts";
 import { Journal } from "./journal.ts";
 import { tryPadding } from "./padding.ts";
 import { Run } from "./run.ts";
+import { CannotStart, ResetError, type Starts } from "./starts.ts";
 import { beginsBehindGate } from "../schedule/step.ts";
 import { NOT_BEHIND_GATE } from "../schedule/support.ts";
 import { MAX_VALUE_SIZE, type Plan } from "../schedule/plan.ts";
@@ -27,6 +28,8 @@ export interface RunnerOptions {
   readonly out?: string | undefined;
   /** The command line that replays the run in a folder. */
   readonly replayOf?: (folder: string) => string;
+  /** Receives what the user should see at once, such as the error of a store that is slow to start. */
+  readonly onNotice?: ((text: string) => void) | undefined;
   /** Stops the runs with an `Interrupted`. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -34,6 +37,7 @@ export interface RunnerOptions {
 /** What the runners that work side by side have in common. */
 export interface Group {
   readonly concurrentRuns: ConcurrentRuns;
+  readonly starts: Starts;
   /** The adapter, with the testbed around it if it needs one. */
   readonly target: Target;
   /** The gists of the errors with which the store has stalled unexpectedly. They end later waits early. */
@@ -53,6 +57,8 @@ export class NotBehindGate extends Error {}
 /** One instance of an adapter. `scenario` names the runs in errors and in saved folders. */
 export class Runner implements AsyncDisposable {
   connection: AdapterConnection;
+  /** The errors of the failed starts after which a run was begun again. The suite takes them out. */
+  readonly failedStarts: string[] = [];
   readonly #group: Group;
   readonly #options: RunnerOptions;
   readonly #scratch: Awaited<ReturnType<typeof temporaryFolder>>;
@@ -81,7 +87,7 @@ export class Runner implements AsyncDisposable {
     const scratch = await temporaryFolder();
     try {
       return new Runner(
-        await AdapterConnection.open(group.target, options.signal),
+        await AdapterConnection.open(group.target, options.signal, options.onNotice),
         group,
         options,
         scratch,
@@ -144,21 +150,29 @@ export class Runner implements AsyncDisposable {
   }
 
   /** A plan with mixed sizes of values, unless the store has no bytes or its file takes no padding. */
-  async #fitted(plan: Plan): Promise<Plan> {
+  async #fitted(plan: Plan, logs?: string): Promise<Plan> {
     const { maxValueSize = MAX_VALUE_SIZE, ...workload } = plan.workload ?? {};
     if (workload.valueSize !== undefined || this.connection.can("tick")) return plan;
     const isPadded = this.connection.store.padding ||
-      await (this.#group.takesPadding ??= this.#takesPadding());
+      await (this.#group.takesPadding ??= this.#takesPadding(logs));
     return { ...plan, workload: isPadded ? { ...workload, maxValueSize } : workload };
   }
 
-  async #takesPadding(): Promise<boolean> {
+  /** @param logs The folder that gets the logs of a store which does not start. */
+  async #takesPadding(logs: string | undefined): Promise<boolean> {
+    const folder = this.newFolder();
     try {
-      const padding = await this.withCpuShare(() => tryPadding(this.connection, this.newFolder()));
+      const padding = await this.withCpuShare(() => tryPadding(this.connection, folder));
+      this.#group.starts.noteSuccess();
       if (padding === "rejected") await this.#restartAdapter();
       return padding === "kept";
     } catch (error) {
-      if (!(error instanceof AdapterError)) throw error;
+      // The next attempt at the run asks again.
+      if (error instanceof ResetError) {
+        delete this.#group.takesPadding;
+        if (logs !== undefined) cpSync(folder, logs, { recursive: true });
+      }
+      if (!(error instanceof AdapterError) || error instanceof ResetError) throw error;
       // The error is not about the padding. It recurs in the run, which names its scenario.
       await this.#restartAdapter();
       return true;
@@ -191,9 +205,9 @@ export class Runner implements AsyncDisposable {
     const batch = this.#mayBatch ? batchFrom(plans) : [];
     if (batch.length < 2) return;
     const { lastingErrors } = this.#group;
-    const fitted = await Promise.all(batch.map((plan) => this.#fitted(plan)));
-    using cpuShare = await this.#group.concurrentRuns.enter();
     try {
+      const fitted = await Promise.all(batch.map((plan) => this.#fitted(plan)));
+      using cpuShare = await this.#group.concurrentRuns.enter();
       const runs = await runTogether(
         fitted,
         this.connection,
@@ -205,6 +219,7 @@ export class Runner implements AsyncDisposable {
       for (const [i, run] of runs.entries()) this.#ahead.set(batch[i]!, run);
     } catch (error) {
       if (!(error instanceof AdapterError)) throw error;
+      if (error instanceof ResetError) this.failedStarts.push(error.reason);
       // The store may keep state in its process, or need too much memory for a batch. Any other error
       // recurs in a run of its own.
       this.endBatches();
@@ -223,22 +238,38 @@ export class Runner implements AsyncDisposable {
     const { target } = this.#group;
     if (!Array.isArray(target)) return;
     await this.connection[Symbol.asyncDispose]();
-    this.connection = await AdapterConnection.open(target, this.#options.signal);
+    this.connection = await AdapterConnection.open(
+      target,
+      this.#options.signal,
+      this.#options.onNotice,
+    );
+  }
+
+  async #attempt(run: Run, onPlace: OnPlace | undefined): Promise<void> {
+    // Load on the machine does not slow down virtual time.
+    using cpuShare = this.connection.can("tick")
+      ? WHOLE_CPU
+      : await this.#group.concurrentRuns.enter();
+    await run.execute(this.connection, {
+      wantsEvents: !this.#options.valuesOnly,
+      cpuShare,
+      lastingErrors: this.#group.lastingErrors,
+      onStart: () => this.#group.starts.noteSuccess(),
+      onPlace,
+    });
   }
 
   async #execute(scenario: string, plan: Plan, onPlace?: OnPlace): Promise<Run> {
-    const run = this.#newRun(await this.#fitted(plan));
+    let run!: Run;
+    const attempt = async () => {
+      run = this.#newRun(plan);
+      run.plan = await this.#fitted(plan, run.logs);
+      await this.#attempt(run, onPlace);
+    };
+    const errors: string[] = [];
     try {
-      // Load on the machine does not slow down virtual time.
-      using cpuShare = this.connection.can("tick")
-        ? WHOLE_CPU
-        : await this.#group.concurrentRuns.enter();
-      await run.execute(this.connection, {
-        wantsEvents: !this.#options.valuesOnly,
-        cpuShare,
-        lastingErrors: this.#group.lastingErrors,
-        onPlace,
-      });
+      await this.#group.starts.persist(attempt, (error) => errors.push(error));
+      this.failedStarts.push(...errors);
       return run;
     } catch (error) {
       // A run that is limited by time may have hours of history, which `check` can still read.
@@ -250,6 +281,7 @@ export class Runner implements AsyncDisposable {
       if (run.history.length === 0 && beginsBehindGate(plan.steps)) {
         await this.#blameGate(scenario, plan);
       }
+      if (error instanceof CannotStart) throw error;
       throw await this.#keepUnfinished(scenario, run, error);
     }
   }

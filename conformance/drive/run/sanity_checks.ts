@@ -7,6 +7,8 @@
 import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
 import type { BucketReport, ListOperation, NodeReport } from "../api/adapter.ts";
 import { invocationOf } from "./workload/values.ts";
+import type { RightAnswers } from "../protocol/right_answers.ts";
+import { type MalformedAnswer, malformedText } from "../protocol/schema/validate.ts";
 import type { Completion } from "./clients.ts";
 import { awaitCommits } from "./commits.ts";
 import type { Nodes } from "./nodes.ts";
@@ -83,6 +85,19 @@ export async function findBrokenShape(
     if (await failsAlone(shape.operations)) return shape;
   }
   return undefined;
+}
+
+/**
+ * The advice for an adapter that has returned the wrong number of lists only for shapes of transaction
+ * that it has never answered rightly. It completes "the adapter ...".
+ */
+export function miscountText(
+  malformed: readonly MalformedAnswer[],
+  right: RightAnswers,
+): string | undefined {
+  const isOfAdapter = ({ isMiscounted, operations }: MalformedAnswer) =>
+    isMiscounted && !right.hasShapeOf(operations);
+  return malformed[0] && malformed.every(isOfAdapter) ? malformedText(malformed[0]) : undefined;
 }
 
 /** The advice for a shape of transaction that always fails. It completes "the adapter ...". */

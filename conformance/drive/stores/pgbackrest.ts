@@ -88,8 +88,8 @@ export default defineSqlStore({
       ...["postgres", "-D", "db", "-h", host, "-p", `${port}`, "-k", "/tmp"],
       ...["--default_transaction_isolation=serializable", "--archive_mode=on"],
       `--archive_command=${commandOn(node).join(" ")} archive-push %p`,
-      // These only make a start cheaper.
-      ...["--shared_buffers=1MB", "--recovery_init_sync_method=syncfs"],
+      // This only makes a start cheaper.
+      "--shared_buffers=1MB",
     ];
   },
   create: (node) => pgbackrest(node, "stanza-create"),

@@ -13,9 +13,8 @@ export async function connectToPostgres({ host, port }: Node): Promise<SqlSessio
 const SETTINGS = [
   "--default_transaction_isolation=serializable",
   "--unix_socket_directories=",
-  // These only make a start cheaper.
+  // This only makes a start cheaper.
   "--shared_buffers=1MB",
-  "--recovery_init_sync_method=syncfs",
 ];
 
 export default defineSqlStore({

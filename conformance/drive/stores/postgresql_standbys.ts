@@ -81,8 +81,8 @@ export default defineSqlStore({
       `--primary_conninfo=${addresses} target_session_attrs=primary connect_timeout=2`,
       ...["--default_transaction_isolation=serializable", "--unix_socket_directories="],
       ...["--wal_keep_size=256MB", "--wal_retrieve_retry_interval=100ms"],
-      // These only make a start cheaper.
-      ...["--shared_buffers=1MB", "--recovery_init_sync_method=syncfs"],
+      // This only makes a start cheaper.
+      "--shared_buffers=1MB",
     ];
   },
   connect: connectToPostgres,

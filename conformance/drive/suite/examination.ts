@@ -10,6 +10,7 @@ import type { Store } from "../api/adapter.ts";
 import { gistOf } from "../run/answers.ts";
 import type { Run } from "../run/run.ts";
 import { type Group, NotBehindGate, type Runner } from "../run/runner.ts";
+import { CannotStart } from "../run/starts.ts";
 import { brokenChains, type FailureKind, kindOf, linksIn } from "../schedule/known_failures.ts";
 import type { Plan } from "../schedule/plan.ts";
 import type { Outcome, Sample } from "../schedule/sample.ts";
@@ -94,6 +95,10 @@ export class Examination {
       return await this.#runAll(this.#testable(plans), later);
     } catch (error) {
       if (error instanceof NotBehindGate) return this.#tally.skipped(error.message);
+      if (error instanceof CannotStart) {
+        this.#tally.addMissingRun(error.message);
+        return await this.#result();
+      }
       if (error instanceof Interrupted || this.#failures.hasUnexpected) {
         this.#setting.onPartial?.(unfinished(await this.#result()));
       }

@@ -10,12 +10,14 @@ import { countOf } from "../../cli/terminal.ts";
 import { AdapterError, type KnownFailure, type Store } from "../api/adapter.ts";
 import type { Run } from "../run/run.ts";
 import type { Runner } from "../run/runner.ts";
-import { chainOf, type FailureKind, kindOf } from "../schedule/known_failures.ts";
+import { CannotStart } from "../run/starts.ts";
+import { type FailureKind, kindOf } from "../schedule/known_failures.ts";
 import type { Plan } from "../schedule/plan.ts";
 import { hasVirtualTime, type Mechanism, type Scenario } from "../schedule/scenario.ts";
 import { shrunk } from "../schedule/shrink.ts";
 import { siteOf, stepText } from "../schedule/step.ts";
 import type { Cause } from "./cause.ts";
+import { momentOf } from "./moment.ts";
 import { decisiveRules, type Failure, type SavedFailure } from "./result.ts";
 import { blamed } from "./verdict.ts";
 
@@ -124,7 +126,10 @@ export class ScenarioFailures {
         countOf(first.plan.steps.length, "step")
       }`;
       onProgress?.(`shrinking ${name}: ${size} left, run ${tries}`);
-      const again = await this.#runner.run(name, plan);
+      const again = await this.#runner.run(name, plan).catch((error) => {
+        if (!(error instanceof CannotStart)) throw error;
+      });
+      if (!again) return false;
       // A lost commit shows as a violation of one rule or another, depending on what reads it first.
       const rules = violatedOfKind(again, kindOf(rule!))
         .filter((one) => isSeenByClients(again, one) || !isSeenByClients(first, rule!));
@@ -168,7 +173,9 @@ function nodesOfCited({ history, values }: Run): Record<number, string> {
       .map(({ line }) => line),
   );
   const served = history.entries()
-    .filter(([line, { type, f, node }]) => cited.has(line) && type === "ok" && f === "txn" && node);
+    .filter(([line, { type, f, node, malformed }]) =>
+      cited.has(line) && (type === "ok" || malformed) && f === "txn" && node
+    );
   return Object.fromEntries(served.map(([line, { node }]) => [line, node!]));
 }
 
@@ -187,7 +194,7 @@ export function failureOfRun(
   return {
     ...run.plan,
     steps: run.plan.steps.map(stepText),
-    chain: chainOf(run.plan.steps),
+    ...momentOf(run, rules[0]!),
     rules,
     unexpected,
     ...unexpected.length === 0 && known.length > 0 && { known },
@@ -196,9 +203,7 @@ export function failureOfRun(
     endOfSchedule: run.endOfSchedule,
     values: run.values!,
     ...run.protocol && { protocol: run.protocol.report },
-    nodes: run.nodes,
     answeredBy: nodesOfCited(run),
     ...run.bucket && { bucket: run.bucket },
-    ...run.sightings.hit && { failedCall: run.sightings.hit },
   };
 }

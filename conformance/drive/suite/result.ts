@@ -6,6 +6,7 @@
 import type { FileReport } from "../../check/report/report.ts";
 import type { CrashCause } from "../crash_states/cause.ts";
 import type { BucketReport, KnownFailure, NodeReport } from "../api/adapter.ts";
+import type { TakenStep } from "../run/run.ts";
 import type { Slowdown } from "../run/slowdown.ts";
 import type { Plan } from "../schedule/plan.ts";
 import type { CallHit, TrialCounts } from "../schedule/sample.ts";
@@ -35,7 +36,11 @@ export type ScenarioVerdict =
 export interface Failure extends Omit<Plan, "steps"> {
   /** The text of each step. */
   readonly steps: readonly string[];
-  /** The faults and operations of the schedule, in order. */
+  /** For each step that has begun: its history line, and its nodes. A crash state has none. */
+  readonly takenSteps?: readonly TakenStep[];
+  /** How many steps had begun when the first rule was violated. Default: all. */
+  readonly stepsBefore?: number;
+  /** The faults and operations of those steps, in order. */
   readonly chain: readonly string[];
   /**
    * The names of the violated rules: those that no known failure excuses first, and otherwise those of
@@ -56,7 +61,7 @@ export interface Failure extends Omit<Plan, "steps"> {
   readonly values: FileReport;
   /** The verdicts on the protocol events, if the adapter passed them along. */
   readonly protocol?: FileReport;
-  /** What has become of each node, if the adapter can tell. */
+  /** What has become of each node, with its log from the time of the violation. */
   readonly nodes: readonly NodeReport[];
   /** For a store of several nodes: the node that has answered each cited transaction, by its line. */
   readonly answeredBy?: Readonly<Record<number, string>>;
@@ -137,6 +142,8 @@ export interface ScenarioResult {
   readonly crashStates?: CrashStates;
   /** The failed calls at which the store has crashed or hung, or has ignored a sync. None is a failure. */
   readonly notedCalls?: readonly CallHit[];
+  /** The error of each failed start of the store after which a run was begun again. */
+  readonly failedStarts?: readonly string[];
   /** For a replay: how often it ran, and how often it violated a rule. */
   readonly replays?: Recurrence;
   /** What the S3 server gets wrong, if the store has a bucket. */

@@ -10,6 +10,7 @@ import type { StoreSource } from "../host/task.ts";
 import type { Target } from "../protocol/connection.ts";
 import { ConcurrentRuns } from "../run/concurrent_runs.ts";
 import { Runner, type RunnerOptions } from "../run/runner.ts";
+import { Starts } from "../run/starts.ts";
 import { withoutGroups } from "../schedule/actions.ts";
 import { mistakeInChains } from "../schedule/known_failures.ts";
 import type { Plan, WorkloadSettings } from "../schedule/plan.ts";
@@ -73,7 +74,13 @@ export class Suite implements AsyncDisposable {
       ? await testbedCommand(subject as StoreSource, options.fileSystem)
       : subject as Target;
     const lastingErrors = new Set<string>();
-    const team = { concurrentRuns: new ConcurrentRuns(), target, lastingErrors, causes: [] };
+    const team = {
+      concurrentRuns: new ConcurrentRuns(),
+      starts: new Starts(),
+      target,
+      lastingErrors,
+      causes: [],
+    };
     const suite = new Suite(await Runner.open(team, options), options, team);
     const mistake = mistakeInChains(suite.store.knownFailures, suite.store);
     if (mistake === undefined && !suite.#runner.connection.can("start")) return suite;
@@ -131,6 +138,8 @@ export class Suite implements AsyncDisposable {
       options: this.#options,
       onPartial,
     };
-    return await new Examination(scenario, setting).run(plans, later);
+    const result = await new Examination(scenario, setting).run(plans, later);
+    const failedStarts = this.#runner.failedStarts.splice(0);
+    return { ...result, ...failedStarts.length > 0 && { failedStarts } };
   }
 }

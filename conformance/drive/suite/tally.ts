@@ -85,6 +85,11 @@ export class Tally {
     this.#verdict = { verdict: "unknown", reason };
   }
 
+  /** Notes why a run could not be made. */
+  addMissingRun(reason: string): void {
+    if (this.inconclusive === undefined) this.#verdict = { verdict: "unknown", reason };
+  }
+
   /** Adds a run with its verdict. */
   add(run: Run, { verdict, reason = "" }: RunVerdict): void {
     this.#last = run;

@@ -154,6 +154,12 @@ export class Testbed {
     return this.#machines[index];
   }
 
+  /** The data folder and the folder for logs of each machine. */
+  async writableFolders(): Promise<string[]> {
+    const machines = await Promise.all(this.#machines);
+    return machines.flatMap(({ disk, folders }) => [disk.dir, folders.logs]);
+  }
+
   /** Builds a machine for a server that is not under test. It keeps its processes until {@link close}. */
   async serviceMachine(): Promise<Machine> {
     this.#service = await this.#build(SERVICE);

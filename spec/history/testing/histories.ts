@@ -24,7 +24,7 @@ export const CLAIMS: Claims = {
 
 /**
  * Parses a history whose operations are separated by newlines or `;`. `x+1` appends, `x=1,2`
- * reads, `x-1,2` deletes those values, and `x!1,2,3` overwrites `1,2`. Each may be preceded by a volume, `replica`, a node, `failed` or `unknown`. `A<` begins
+ * reads, `x-1,2` deletes those values, and `x!1,2,3` overwrites `1,2`. Each may be preceded by a volume, `replica`, a node, `failed` or `unknown`, and `malformed`. `A<` begins
  * the operation of process A, and `A>` ends it. The other operations are `mark v1 m1`, `backtrack v1
  * m1`, `clone v1 v2 [m1]`, `delete v1`, `crash n1`, `restart n1`, `failover` and `heal`.
  * `claims` states the {@link CLAIMS}, and `timeout commit` that the operator has waited in vain.
@@ -71,7 +71,12 @@ function fieldsOf(words: readonly string[]): Partial<HistoryEvent> {
     if (sign === "!") return [["overwrite", key!, values.at(-1)!, values.slice(0, -1)]];
     return [[sign === "-" ? "delete" : "read", key!, values]];
   });
-  return { value, ...place, ...words.includes("replica") && { replica: true } };
+  return {
+    value,
+    ...place,
+    ...words.includes("replica") && { replica: true },
+    ...words.includes("malformed") && { malformed: "a list is missing" },
+  };
 }
 
 /** Checks events that stand on the lines 1, 2, and so on. */

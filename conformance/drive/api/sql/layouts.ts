@@ -54,13 +54,16 @@ function statementsFor(
 ): string[] {
   const into = (v: string) => `INTO lists (id, k, v) VALUES (${row.id}, ${key}, '${v}')`;
   const update = `UPDATE lists SET v = '${row.text}' WHERE id = ${row.id}`;
-  const plain = row.exists ? update : `INSERT ${into(row.text)}`;
+  const plain = row.exists
+    ? { name: "update", statements: [update] }
+    : { name: "insert", statements: [`INSERT ${into(row.text)}`] };
+  const inTwoSteps = [`INSERT ${into("unfinished")}`, update];
   return wayFor(value, [
-    [plain],
-    row.exists ? [update] : [`INSERT ${into("unfinished")}`, update],
-    [upsert ? `INSERT ${into(row.text)} ${upsert}` : plain],
-    [replace ? `${replace} ${into(row.text)}` : plain],
-  ]);
+    plain,
+    row.exists ? plain : { name: "insert, then update", statements: inTwoSteps },
+    upsert ? { name: "upsert", statements: [`INSERT ${into(row.text)} ${upsert}`] } : plain,
+    replace ? { name: "replace", statements: [`${replace} ${into(row.text)}`] } : plain,
+  ]).statements;
 }
 
 const among = (column: string, keys: readonly number[]) =>

@@ -20,8 +20,8 @@ export function listenerCommand({ host, port }: Node): Command {
 /** An adapter with all requests. `nextRun` resets it. */
 type Bed = Required<Adapter> & AsyncDisposable & { nextRun(): Promise<void> };
 
-/** Makes the adapter of a store, and begins its first run. */
-export async function openLocalTestbed(store: ServerStore): Promise<Bed> {
+/** Makes the adapter of a store, and begins its first run in at most `attempts` resets. */
+export async function openLocalTestbed(store: ServerStore, attempts = 1): Promise<Bed> {
   const logs = await temporaryFolder();
   const options = {
     isolation: "none",
@@ -41,7 +41,9 @@ export async function openLocalTestbed(store: ServerStore): Promise<Bed> {
     await adapter.close();
     await logs[Symbol.asyncDispose]();
   };
-  await nextRun().catch(async (error) => {
+  let first = nextRun();
+  for (let attempt = 1; attempt < attempts; attempt++) first = first.catch(nextRun);
+  await first.catch(async (error) => {
     await close();
     throw error;
   });

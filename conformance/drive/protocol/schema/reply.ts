@@ -31,8 +31,8 @@ export const nodeReportSchema = z.object({
   log: z.array(z.string()).optional().describe(
     "The last lines that the node's programs have printed.",
   ),
-  firstError: z.string().optional().describe(
-    "The first line about an error that they have printed since the node's last fault or start.",
+  reasonOfExit: z.string().optional().describe(
+    "With `exit`: the line of the log that says why the server has ended, if one does.",
   ),
   cuts: z.array(z.array(changedFileSchema)).optional().describe(
     "For each power cut in order, the files that it has changed.",
@@ -74,6 +74,13 @@ export const bucketRequestSchema = z.object({
   ),
 }).meta({ id: "BucketRequest", description: "A request that a store has made to its bucket." });
 
+export const waySchema = z.object({
+  value: z.int().describe("The value that is written."),
+  number: z.int().min(1).describe("The number of the way, from 1."),
+  of: z.int().min(1).describe("How many ways there are."),
+  name: z.string().optional().describe("The name of the way, such as `upsert`."),
+}).meta({ id: "Way", description: "Which of a store's ways to write was chosen for a value." });
+
 const AS_APPENDED = "must be a whole number: return numbers, as they were appended";
 
 /** A value that was read. Only a padded value is text, and it never consists of digits alone. */
@@ -94,6 +101,9 @@ export const replySchema = z.object({
   ),
   reads: z.array(z.array(Value)).optional().describe(
     "For `transact`: the list that each read returned, in order. An absent key reads as `[]`.",
+  ),
+  ways: z.array(waySchema).optional().describe(
+    "For `transact`, if the store mixes ways to write: the way of each value. Reports name it.",
   ),
   node: nameSchema.optional().describe(
     "For `writer`: the node that is the writer. For `transact`, optionally: the node that " +

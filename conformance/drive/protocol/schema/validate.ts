@@ -7,6 +7,7 @@ import { inspect } from "node:util";
 import type * as z from "zod";
 import { mistakeInKinds } from "../../api/kinds.ts";
 import type { ListOperation, StorageNode, Store, Tolerance } from "../../api/adapter.ts";
+import { operationsText } from "../errors.ts";
 import { helloSchema } from "./hello.ts";
 import { callSchema, TESTBED_REQUESTS, testbedReplySchema } from "./on_testbed.ts";
 import { REQUESTS } from "./requests.ts";
@@ -19,7 +20,47 @@ export type Request = Readonly<Record<string, unknown>> & {
 
 const KINDS = { ...REQUESTS, ...TESTBED_REQUESTS };
 
-/** Describes what is wrong with a reply, in words that complete "The adapter ...". */
+/** The lists of an acknowledged transaction that do not fit it. */
+export interface MalformedAnswer {
+  readonly operations: readonly ListOperation[];
+  /** What is wrong. */
+  readonly mistake: string;
+  /** True if each list is well-formed, and only their number is wrong. */
+  readonly isMiscounted: boolean;
+}
+
+const readsSchema = testbedReplySchema.pick({ reads: true });
+
+/** Is this reply the acknowledgement of a transaction? */
+export function acknowledges(reply: unknown, request: Request): boolean {
+  return request.op === "transact" && Object(reply).outcome === "ok";
+}
+
+/** Checks the lists with which a transaction is acknowledged. They come from the store itself. */
+export function malformedAnswer(
+  operations: readonly ListOperation[],
+  reads: unknown = [],
+): MalformedAnswer | undefined {
+  const ofType = mistakeAgainst(readsSchema, { reads });
+  if (ofType !== undefined) return { operations, mistake: ofType, isMiscounted: false };
+  const expected = operations.filter(([kind]) => kind === "read").length;
+  const { length } = reads as unknown[];
+  if (length === expected) return undefined;
+  const shown = inspect(reads, { maxArrayLength: 4, maxStringLength: 12, breakLength: Infinity });
+  const mistake = `"reads" is ${shown}, but must have one list for each read and none for a ` +
+    `write, so ${expected} and not ${length}`;
+  return { operations, mistake, isMiscounted: true };
+}
+
+/** The advice for an adapter whose answers are malformed by its own fault. It completes "The adapter ...". */
+export function malformedText({ operations, mistake }: MalformedAnswer): string {
+  return `sent a wrong reply to transact: ${mistake}\n  for ${operationsText(operations)}`;
+}
+
+/**
+ * Describes what is wrong with a reply, in words that complete "The adapter ...". The lists of an
+ * acknowledged transaction are left to {@link malformedAnswer}.
+ */
 export function mistakeInReply(reply: unknown, request: Request | undefined): string | undefined {
   if (request === undefined) return 'wrote a line whose "id" is not that of an open request';
   if (request.op === "hello") {
@@ -27,7 +68,8 @@ export function mistakeInReply(reply: unknown, request: Request | undefined): st
       mistakeInStore(storeOf(reply));
     return mistake && `describes the store wrongly: ${mistake}`;
   }
-  const mistake = mistakeAgainst(testbedReplySchema, reply) ??
+  const envelope = acknowledges(reply, request) ? { ...reply as object, reads: undefined } : reply;
+  const mistake = mistakeAgainst(testbedReplySchema, envelope) ??
     mistakeInAnswer(reply as z.infer<typeof testbedReplySchema>, request);
   return mistake && `sent a wrong reply to ${request.op}: ${mistake}`;
 }
@@ -94,7 +136,7 @@ function plainMessage(issue: z.core.$ZodRawIssue): string {
 
 function mistakeInAnswer(
   reply: z.infer<typeof testbedReplySchema>,
-  { op, operations }: Request,
+  { op }: Request,
 ): string | undefined {
   if (op === "transact" && reply.outcome === "unsupported") {
     return "every transaction that the hello allows must be supported";
@@ -102,12 +144,7 @@ function mistakeInAnswer(
   if (reply.outcome !== "ok") return undefined;
   const answer = KINDS[op]?.answer as keyof typeof reply | undefined;
   if (answer !== undefined && reply[answer] === undefined) return `"${answer}" is missing`;
-  if (op !== "transact") return undefined;
-  const reads = (operations as ListOperation[]).filter(([kind]) => kind === "read").length;
-  const lists = reply.reads?.length ?? 0;
-  if (lists === reads) return undefined;
-  return `"reads" must have one list for each read and none for a write, so ${reads} and not ` +
-    `${lists} for ${JSON.stringify(operations)}`;
+  return undefined;
 }
 
 function mistakeInStore(store: Store): string | undefined {

@@ -2,7 +2,7 @@ import { assertEquals, assertStringIncludes } from "@std/assert";
 import { it } from "@std/testing/bdd";
 import { FAULTS, requestFieldsOf, requestOf } from "../../faults/of_nodes.ts";
 import { REQUESTS } from "./requests.ts";
-import { mistakeInCall, mistakeInReply, storeOf } from "./validate.ts";
+import { malformedAnswer, mistakeInCall, mistakeInReply, storeOf } from "./validate.ts";
 
 const nodes = ["a1", "a2", "b1"].map((name) => ({ name, az: name[0] }));
 const none = { down: "none", wiped: "none" };
@@ -67,16 +67,16 @@ const WRONG_READS: Record<string, [unknown, string]> = {
   "null for an absent key": [[null], '"reads[0]" is null, but must be a list'],
 };
 
-const TRANSACT = { id: 1, op: "transact", operations: [["append", 0, 1], ["read", 0]] };
+const OPERATIONS = [["append", 0, 1], ["read", 0]] as const;
 
 for (const [mistake, [reads, advice]] of Object.entries(WRONG_READS)) {
   it(`a reply to a transaction with ${mistake} is rejected with advice`, () => {
-    assertStringIncludes(mistakeInReply({ outcome: "ok", reads }, TRANSACT) ?? "", advice);
+    assertStringIncludes(malformedAnswer(OPERATIONS, reads)?.mistake ?? "", advice);
   });
 }
 
 it("a reply to a transaction may hold numbers and padded values", () => {
-  assertEquals(mistakeInReply({ outcome: "ok", reads: [[1, "2:padding"]] }, TRANSACT), undefined);
+  assertEquals(malformedAnswer(OPERATIONS, [[1, "2:padding"]]), undefined);
 });
 
 it("a call that runs a program on a node is rejected without a command", () => {

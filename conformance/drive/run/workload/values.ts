@@ -5,8 +5,9 @@
  * @module
  */
 import { Random } from "../../../../checker/mod.ts";
-import type { Scalar, Step } from "../../../../spec/history/mod.ts";
+import type { HistoryEvent, Scalar, Step } from "../../../../spec/history/mod.ts";
 import type { ListOperation } from "../../api/adapter.ts";
+import type { CheckedReply } from "../../protocol/channel.ts";
 import type { WorkloadSettings } from "../../schedule/plan.ts";
 
 /** The number of different paddings. It is prime, so that a misplaced padding seldom fits. */
@@ -77,7 +78,7 @@ export class Values {
     }
     if (this.#valueSize === undefined && !this.#hasReadNumber) return undefined;
     const value = Number.parseInt(read);
-    return read === this.#padded(value) ? value : `corrupt-${/^\d{1,12}/.exec(read) ?? "text"}`;
+    return read === this.#padded(value) ? value : corrupt(read);
   }
 
   #padded(value: Scalar): string | undefined {
@@ -91,6 +92,11 @@ export class Values {
   }
 }
 
+/** The value that stands for a damaged one in the history. Nobody has written it. */
+export function corrupt(read: number | string): string {
+  return `corrupt-${/^\d{1,12}/.exec(`${read}`) ?? "text"}`;
+}
+
 let longestNoise = "";
 
 /** At least `length` random small letters and digits. Every result is a prefix of the same text. */
@@ -101,6 +107,14 @@ function noise(length: number): string {
     longestNoise = letters.join("");
   }
   return longestNoise;
+}
+
+/** What the history keeps of the reply to a transaction, besides its outcome and its lists. */
+export function detailsOf(
+  { outcome, error, ways, malformed }: CheckedReply,
+): Pick<HistoryEvent, "error" | "ways" | "malformed"> {
+  if (malformed !== undefined) return { malformed: malformed.mistake, ...ways && { ways } };
+  return { ...outcome !== "ok" && error && { error }, ...ways && { ways } };
 }
 
 /** An operation as the history has it when it is invoked. */

@@ -19,12 +19,10 @@ import {
   type Scalar,
 } from "../../../../spec/history/mod.ts";
 import type { ListOperation, Reply, Store } from "../../api/adapter.ts";
+import { ORDINARY_SIZE } from "../../protocol/right_answers.ts";
 import type { WorkloadSettings } from "../../schedule/plan.ts";
 import { Keys } from "./keys.ts";
 import { SIZE_COUNT, Values } from "./values.ts";
-
-/** The most operations in an ordinary transaction. Bulk work has up to the store's `transactionSize`. */
-export const ORDINARY_SIZE = 4;
 
 /**
  * The shares of reads among operations, of deletes and of replica reads among transactions, and of

@@ -19,7 +19,6 @@ const SETTINGS: Settings = {
   shared_buffers: "1MB",
   // A killed server would leave its files in /dev/shm.
   dynamic_shared_memory_type: "mmap",
-  recovery_init_sync_method: "syncfs",
   autovacuum: "off",
   max_logical_replication_workers: "0",
   // No WAL is removed, so that it can be streamed or archived at any later time.

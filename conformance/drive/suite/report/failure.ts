@@ -32,14 +32,15 @@ import { chainOf, kindOf } from "../../schedule/known_failures.ts";
 import { actionOf, callKindOf, type Step, stepText } from "../../schedule/step.ts";
 import { parseStep } from "../../schedule/step_grammar.ts";
 import { variantText } from "../../schedule/variants.ts";
+import { namedSteps, namesInStep, withNames } from "./node_names.ts";
 import { causeRows } from "./crash_states.ts";
 import { failedCallRows, failedCallText, FIX_OF_RACES, overlapText } from "./during.ts";
 import { faultNamed } from "../../faults/of_nodes.ts";
 
 /** The most steps that a failure shows. Its folder has all. */
 const STEPS_SHOWN = 80;
-/** How many of a node's last log lines a failure shows, if the node has exited and if it has not. */
-const LOG_LINES = { exited: 6, running: 2 };
+/** The most log lines of a node that a failure shows, if the node has exited and if it has not. */
+const LOG_LINES = { exited: 6, running: 4 };
 /** How many characters of a log line a failure shows. */
 const LOG_COLUMNS = 160;
 /** The most changed files that a failure shows. */
@@ -91,20 +92,18 @@ function answeredText({ answeredBy = {} }: Failure, harm: ReportedViolation | un
     : [named.map(({ line }) => `T${line} by ${printable(answeredBy[line]!)}`).join(", ")];
 }
 
-/** Beside a loss, the errors of a node that runs are mostly the harmless ones of its start. */
-function nodeLines({ name, exit, log = [], ...node }: NodeReport, isStall: boolean): string[] {
-  const firstError = exit || isStall ? node.firstError : undefined;
+function nodeLines({ name, exit, log = [], reasonOfExit }: NodeReport): string[] {
   const last = [...new Set(log)].slice(-(exit ? LOG_LINES.exited : LOG_LINES.running));
   const lines =
-    (firstError === undefined || last.includes(firstError) ? last : [firstError, ...last])
+    (reasonOfExit === undefined || last.includes(reasonOfExit) ? last : [reasonOfExit, ...last])
       .map((line) => `${name}: ${printable(line.slice(0, LOG_COLUMNS))}`);
   return exit ? [`${name} has ended with ${printable(exit)}`, ...lines] : lines;
 }
 
-/** The first error of a node that has exited, which mostly says why it does not start. */
+/** Why a node has exited, which mostly says why it does not start. */
 function errorsOfExited(nodes: readonly NodeReport[]): string[] {
-  return nodes.filter(({ exit, firstError }) => exit && firstError).slice(0, 1)
-    .map(({ name, firstError }) => `${name}: ${printable(firstError!.slice(0, LOG_COLUMNS))}`);
+  return nodes.filter(({ reasonOfExit }) => reasonOfExit).slice(0, 1)
+    .map(({ name, reasonOfExit }) => `${name}: ${printable(reasonOfExit!.slice(0, LOG_COLUMNS))}`);
 }
 
 function changeText({ path, before, after }: ChangedFile): string {
@@ -143,7 +142,7 @@ function evidenceRows(failure: Failure, isHarm: boolean): Row[] {
     ["Power cut", cutLines(nodes)],
     ["Requests", bucket?.writes.map(printable) ?? []],
     ["Usual fix", REQUEST_FAULTS.find(({ name }) => failure.chain.includes(name))?.fix ?? []],
-    ["Logs", nodes.flatMap((node) => nodeLines(node, kindOf(failure.rules[0]!) === "stall"))],
+    ["Logs", nodes.flatMap(nodeLines)],
     // Only a store on the testbed has a file, and only that reports its nodes.
     ["Rule out", hints.length > 0 && nodes.length > 0 ? [MISTAKE_IN_FILE, ...hints] : []],
   ];
@@ -198,15 +197,19 @@ function withRepeatsCounted(texts: readonly string[]): string[] {
  * @param textOf Gives the name of a fault or an operation.
  */
 export function causeText(failure: Failure, textOf: (step: Step) => string = stepText): string {
-  const { steps, shrunk, crash } = failure;
+  const { shrunk, crash } = failure;
+  const steps = failure.steps.slice(0, failure.stepsBefore);
   if (crash !== undefined) return printable(crash.cause);
   if (failure.failedCall !== undefined) return failedCallText(failure);
   const isUse = (step: string) => parseStep(step).do === "use";
   const links = withRepeatsCounted(
-    steps.filter((step) => chainOf([parseStep(step)]).length > 0 && !isUse(step))
-      .map(parseStep).map((step) =>
-        step.do === "during" && actionOf(step) === "overlap" ? overlapText(step) : textOf(step)
-      ),
+    steps.map(parseStep).flatMap((step, i) => {
+      if (chainOf([step]).length === 0 || step.do === "use") return [];
+      const text = step.do === "during" && actionOf(step) === "overlap"
+        ? overlapText(step)
+        : textOf(step);
+      return withNames(text, namesInStep(failure, i));
+    }),
   );
   const omitted = links.length - CAUSES_SHOWN;
   const shown = omitted > 1 ? [`${omitted} earlier steps`, ...links.slice(omitted)] : links;
@@ -271,7 +274,7 @@ export function explanationOf(
   replayOf?: (folder: string) => string,
   sameCause: readonly ScenarioResult[] = [],
 ): Violation {
-  const { rules: [rule], values, protocol, steps, seed, shrunk, nodes } = failure!;
+  const { rules: [rule], values, protocol, seed, shrunk, nodes } = failure!;
   const isHarm = violatedIn(values).some(({ id }) => id === rule);
   const { consistency, ...report } = isHarm ? values : protocol!;
   // A stall or a missing quorum is no matter of the consistency level.
@@ -304,7 +307,7 @@ export function explanationOf(
     ],
     argument: [...violation.argument, ...evidenceRows(failure!, isHarm)],
     steps: [
-      ["Schedule", `${scheduleText(steps)}${ending} (seed ${seed})`],
+      ["Schedule", `${scheduleText(namedSteps(failure!))}${ending} (seed ${seed})`],
       ["Variant", variantLines(failure!)],
       ["Replayed", replays ? `it failed ${recurrenceText(replays)}` : []],
       ["Shrunk", shrunk ? shrunkText(failure!, shrunk) : []],
@@ -343,6 +346,8 @@ export function checkRow(folder: string, page: Page): string {
 
 /** What the file must do for a rule to hold when there is no fault. */
 const WITHOUT_FAULTS: Readonly<Record<string, string>> = {
+  "answer-fits-transaction":
+    "`transact` must return one list for each read, and throw for any error",
   "clones-are-isolated":
     "`transact` must use the `volume` in its third argument, and any `clone` must have ended " +
     "when it returns",
@@ -359,7 +364,8 @@ const OF_TRANSACTIONS =
  * a mistake from a bug of the store, so the report asks the user to rule it out.
  */
 function storeFileHints(failure: Failure): string[] {
-  const { rules: [rule], unprovoked, chain, steps } = failure;
+  const { rules: [rule], unprovoked, chain } = failure;
+  const steps = failure.steps.slice(0, failure.stepsBefore);
   if (harmOf(failure) === undefined || rule === "store-makes-progress" || failure.crash) return [];
   if (failure.failedCall) {
     return ["The failed call may be one that the file makes, and not the store."];

@@ -66,7 +66,7 @@ describe("a failure explains itself", () => {
       });
       assertMatch(
         text,
-        /^# disk \(no-sync\) loses 3 of \d+ acknowledged commits: power cut on node1\n/,
+        /^# disk \(no-sync\) loses 3 of \d+ acknowledged commits: power cut on a\n/,
       );
       assertMatch(
         text,

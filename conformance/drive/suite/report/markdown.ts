@@ -7,6 +7,7 @@ import process from "node:process";
 import { VERSION } from "../../../cli/installation.ts";
 import { countOf, formatCount, PLAIN_PAGE } from "../../../cli/terminal.ts";
 import { type Violation, violationLines } from "../../../check/report/violation.ts";
+import { chainOf } from "../../schedule/known_failures.ts";
 import { nodeSetText } from "../../schedule/node_sets.ts";
 import {
   type During,
@@ -20,6 +21,7 @@ import { parseStep } from "../../schedule/step_grammar.ts";
 import { variantText } from "../../schedule/variants.ts";
 import type { Failure, ScenarioResult } from "../result.ts";
 import { causeText, explanationOf, lossText, recurrenceText, SCRIPT_FOLDER } from "./failure.ts";
+import { type NameOfSet, namesInStep, withNames } from "./node_names.ts";
 
 /** What a report needs besides its failure. */
 export interface ReportContext {
@@ -56,7 +58,7 @@ function nameOf(step: Step): string {
 }
 
 /** A step for a reader who does not know Redoubt. */
-function stepInWords(step: Step): string {
+function stepInWords(step: Step, nameOfSet: NameOfSet): string {
   switch (step.do) {
     case "commit":
       return `Commit ${countOf(step.count, "transaction")}.`;
@@ -71,9 +73,11 @@ function stepInWords(step: Step): string {
         step.connection === "any" ? "both connections" : `the connection ${step.connection}`
       }.`;
     case "inject":
-      return `Fault: ${step.fault.title}, on \`${nodeSetText(step.on)}\`. ${step.fault.summary}`;
+      return `Fault: ${step.fault.title}, on ${
+        nameOfSet(nodeSetText(step.on))
+      }. ${step.fault.summary}`;
     case "heal":
-      return `End the faults of \`${nodeSetText(step.on)}\`, and start what is down.`;
+      return `End the faults of ${nameOfSet(nodeSetText(step.on))}, and start what is down.`;
     case "mark":
       return `Back up the database ${step.volume} as ${step.mark}.`;
     case "backtrack":
@@ -83,13 +87,13 @@ function stepInWords(step: Step): string {
     case "maintain":
       return `Run the maintenance \`${step.operation}\` on the database ${step.volume}.`;
     case "during":
-      return duringInWords(step);
+      return duringInWords(step, nameOfSet);
     case "outgrow-log":
       return "Commit until the store has trimmed its log.";
     case "read":
       return "Read every key.";
     default:
-      return `\`${stepText(step)}\``;
+      return `\`${withNames(stepText(step), nameOfSet)}\``;
   }
 }
 
@@ -99,15 +103,15 @@ function pointInWords(at: Point): string {
   return `At its \`${at.name}\` number ${at.number} on \`${at.path}\``;
 }
 
-function duringInWords(step: During): string {
+function duringInWords(step: During, nameOfSet: NameOfSet): string {
   const { operation, at, error } = step;
   return [
     operation.do === "heal" && error
       ? "Start the store, and read every key."
-      : stepInWords(operation),
+      : stepInWords(operation, nameOfSet),
     `${pointInWords(at)}:`,
     ...error ? [error.summary] : [],
-    ...innerStepsOf(step).map(stepInWords),
+    ...innerStepsOf(step).map((inner) => stepInWords(inner, nameOfSet)),
     ...faultsInside(step).length > 0 ? ["Then end that fault, and repeat what has failed."] : [],
     ...error && at.kind === "call" ? ["Then try one commit, and read."] : [],
   ].join(" ");
@@ -119,7 +123,9 @@ const FINAL_RESTART = "Kill and restart the store, and read again.";
 
 const FINAL_RESTORES = "Restore each backup, and read it.";
 
-function stepLines({ steps, chain, crash, lacksRestart }: Failure): string[] {
+function stepLines(failure: Failure): string[] {
+  const { crash, lacksRestart, takenSteps } = failure;
+  const steps = failure.steps.slice(0, takenSteps?.length).map(parseStep);
   const ending = crash
     ? [
       ...crash.after ? [`Start the store again, given that ${crash.after}.`] : [],
@@ -129,11 +135,12 @@ function stepLines({ steps, chain, crash, lacksRestart }: Failure): string[] {
     : [
       FINAL_READS,
       ...lacksRestart ? [] : [FINAL_RESTART],
-      ...chain.includes("mark") ? [FINAL_RESTORES] : [],
+      ...chainOf(steps).includes("mark") ? [FINAL_RESTORES] : [],
     ];
-  return [...steps.map(parseStep).map(stepInWords), ...ending].map((text, i) =>
-    `${i + 1}. ${text}`
-  );
+  return [...steps.map((step, i) => stepInWords(step, namesInStep(failure, i))), ...ending].map((
+    text,
+    i,
+  ) => `${i + 1}. ${text}`);
 }
 
 function settingLines(

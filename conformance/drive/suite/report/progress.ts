@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type Io, pageFor, statusLine } from "../../../cli/terminal.ts";
+import { type Io, pageFor, printable, statusLine } from "../../../cli/terminal.ts";
 import type { JobOptions } from "../jobs.ts";
 import type { ScenarioResult } from "../result.ts";
 import { isSummedUp, scenarioLine } from "./text.ts";
@@ -17,6 +17,7 @@ const SILENCE_MS = 10_000;
 /** The callbacks that print a suite's progress, and `done`, which clears the progress line. */
 export type Progress =
   & Required<Pick<JobOptions, "onStart" | "onProgress" | "onShrinking" | "onFailure" | "onResult">>
+  & { readonly onNotice: (text: string) => void }
   & { readonly done: () => void };
 
 /**
@@ -31,6 +32,7 @@ export function printedProgress(
   const status = statusLine(io);
   const page = pageFor(io);
   const announced = new Set<string>();
+  let hasNoticed = false;
   let total = 1;
   let finished = 0;
   let lastLine = -Infinity;
@@ -62,6 +64,13 @@ export function printedProgress(
       if (io.terminal || now() - lastLine < PIPE_MS) return;
       lastLine = now();
       io.err(`${text}\n`);
+    },
+    onNotice(text) {
+      // Every instance of the adapter meets the same error.
+      if (hasNoticed) return;
+      hasNoticed = true;
+      status.done();
+      io.err(`waiting: ${printable(text)}\n`);
     },
     onFailure: announce,
     onResult(result) {

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { countOf } from "../../../cli/terminal.ts";
 import type { Level } from "../../../../spec/history/mod.ts";
 import { type KnownFailure, NEEDS_ROOT, type Store } from "../../api/adapter.ts";
 import { decisiveRules, type ScenarioResult, type ScenarioVerdict, worstOf } from "../result.ts";
@@ -152,7 +153,17 @@ function notesOf(scenarios: readonly ScenarioResult[], store: Store): string[] {
   const slowdowns = scenarios.flatMap(({ slowdown, seed }) =>
     slowdown && seed === undefined ? slowdownText(slowdown) : []
   );
-  return [...reasons, ...notesOnCalls(scenarios), ...slowdowns];
+  return [...reasons, ...notesOnCalls(scenarios), ...slowdowns, ...notesOnStarts(scenarios)];
+}
+
+function notesOnStarts(scenarios: readonly ScenarioResult[]): string[] {
+  const all = scenarios.filter(({ failedStarts }) => failedStarts);
+  if (all.length === 0) return [];
+  const errors = all.flatMap(({ failedStarts }) => failedStarts!);
+  return [
+    `the store did not start ${countOf(errors.length, "time")}, and the run was begun again; ` +
+    `first in ${all[0]!.name}: ${errors[0]!.split("\n")[0]}`,
+  ];
 }
 
 /**
