@@ -1,7 +1,6 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { applicationStore } from "../testing/application_store.ts";
-import { majorityStore, resultOfSchedule } from "../testing/stores.ts";
+import { applicationStore, majorityStore, resultOfSchedule } from "../testing/stores.ts";
 import type { Adapter } from "../api/adapter.ts";
 
 /** A store that rejects the bulk inserts with some numbers. `sizes` gets the size of each other one. */

@@ -1,7 +1,15 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { DURATION, SLOW_OPERATIONS, slowStore } from "../testing/losing_stores.ts";
-import { diskStore, resultOf, rulesOf, runOf, withOneRun } from "../testing/stores.ts";
+import { SLOW_OPERATIONS } from "../testing/memory/behaviour.ts";
+import {
+  diskStore,
+  DURATION,
+  resultOf,
+  rulesOf,
+  runOf,
+  slowStore,
+  withOneRun,
+} from "../testing/stores.ts";
 import { type Adapter, HELLO_DEFAULTS } from "../api/adapter.ts";
 import { selectScenarios } from "../schedule/select.ts";
 import { Suite } from "../suite/suite.ts";

@@ -1,12 +1,12 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { type Adapter, AdapterError, type Reply } from "../api/adapter.ts";
-import { type LogBug, logStore } from "../testing/log_stores.ts";
-import { resultOf } from "../testing/stores.ts";
+import type { Bug } from "../testing/memory/behaviour.ts";
+import { logStore, resultOf } from "../testing/stores.ts";
 
 const NO_LOG: Reply = { outcome: "failed", error: "there is no server.log" };
 
-function resultWith(reply: Reply, bug?: LogBug) {
+function resultWith(reply: Reply, bug?: Bug) {
   const store: Adapter = { ...logStore(bug), events: () => reply };
   return resultOf(store, "catch-up-by-a-snapshot");
 }

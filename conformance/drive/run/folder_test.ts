@@ -2,9 +2,13 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { UsageError } from "../../cli/command.ts";
 import { inTempFolder, runCli } from "../../cli/testing/commands.ts";
-import { followerStore } from "../testing/followers.ts";
-import { diskStore, majorityStore, resultOf } from "../testing/stores.ts";
-import { laggingStore } from "../testing/weak_stores.ts";
+import {
+  diskStore,
+  followerStore,
+  laggingStore,
+  majorityStore,
+  resultOf,
+} from "../testing/stores.ts";
 import type { Adapter } from "../api/adapter.ts";
 import { readPlan } from "./folder.ts";
 

@@ -1,8 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { Random } from "../../../checker/mod.ts";
-import { followerStore } from "../testing/followers.ts";
-import { declarationsOf, resultOf, runOf, runOfPlan } from "../testing/stores.ts";
+import { declarationsOf, followerStore, resultOf, runOf, runOfPlan } from "../testing/stores.ts";
 import { type Adapter, type Hello, HELLO_DEFAULTS } from "../api/adapter.ts";
 import { SCENARIOS } from "../schedule/select.ts";
 import type { Plan } from "../schedule/plan.ts";

@@ -50,7 +50,10 @@ describe("`drive` corrupts files on no more nodes than the store claims it can l
   });
 
   it("`drive` wipes and restarts a node that refuses to start after a file was corrupted", async () => {
-    const run = await runOf(diskStore({ onDamage: "refuses" }), "damage node2; heal all");
+    const run = await runOf(
+      diskStore({ quirks: ["damaged-node-refuses"] }),
+      "damage node2; heal all",
+    );
     assertEquals(requestsOf(run), ["damage b", "restart b", "wipe b", "restart b"]);
   });
 });
@@ -59,7 +62,10 @@ describe("`drive` restarts a store that stops after a disk fault, before it repo
   const fault = "commit 1; mark v1 m1; fail-sync node1; heal all";
   for (const step of ["commit 1", "backtrack v1 m1", "clone v1 v2 m1", "wipe node2; heal all"]) {
     it(`a store that stopped committing after a disk fault is restarted for the step "${step}"`, async () => {
-      const run = await runOf(diskStore({ onDiskFault: "gives-up" }), `${fault}; ${step}`);
+      const run = await runOf(
+        diskStore({ quirks: ["gives-up-after-disk-fault"] }),
+        `${fault}; ${step}`,
+      );
       assertEquals([rulesOf(run), reasonsOf(run)], [[], []]);
       const requests = requestsOf(run);
       const crash = requests.findIndex((one) => one.startsWith("crash"));
@@ -69,7 +75,7 @@ describe("`drive` restarts a store that stops after a disk fault, before it repo
   }
 
   it("a store stuck after a disk fault is restarted even if its recovery time limit is very short", async () => {
-    const store = diskStore({ onDiskFault: "gives-up" }, { recoverySeconds: 1 });
+    const store = diskStore({ quirks: ["gives-up-after-disk-fault"] }, { recoverySeconds: 1 });
     assertEquals(rulesOf(await runOf(store, fault)), []);
   });
 
@@ -103,7 +109,7 @@ describe("`drive` restarts a store that stops after a disk fault, before it repo
   });
 
   it("a store stuck after a disk fault is reported as stalled if the test has no way to restart it", async () => {
-    const { crash: _, ...store } = diskStore({ onDiskFault: "gives-up" });
+    const { crash: _, ...store } = diskStore({ quirks: ["gives-up-after-disk-fault"] });
     assertEquals(rulesOf(await runOf(store, fault)), ["store-makes-progress"]);
   });
 });

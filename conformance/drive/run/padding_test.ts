@@ -1,7 +1,8 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { temporaryFolder } from "../../cli/file_system.ts";
-import { applied, majorityStore, resultOfSchedule } from "../testing/stores.ts";
+import { applied } from "../testing/memory/files.ts";
+import { majorityStore, resultOfSchedule } from "../testing/stores.ts";
 import type { Adapter, Reply } from "../api/adapter.ts";
 import { driveReport } from "../suite/report/report.ts";
 import { omissionsText } from "../suite/report/text.ts";

@@ -1,8 +1,8 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { sleep } from "../../cli/processes.ts";
-import { diskStore, resultOf } from "../testing/stores.ts";
-import { versionedStore, type VersionQuirk } from "../testing/versioned_stores.ts";
+import type { Quirk } from "../testing/memory/behaviour.ts";
+import { diskStore, resultOf, versionedStore } from "../testing/stores.ts";
 import { runScenarios } from "../suite/jobs.ts";
 import type { Adapter } from "../api/adapter.ts";
 import { type Scenario, story } from "../schedule/scenario.ts";
@@ -13,7 +13,7 @@ import { selectScenarios } from "../schedule/select.ts";
  *
  * @param quirkOf The quirk of a run, by whether the run is in a batch.
  */
-function batchingStore(slots: number[], quirkOf: (isInBatch: boolean) => VersionQuirk | undefined) {
+function batchingStore(slots: number[], quirkOf: (isInBatch: boolean) => Quirk | undefined) {
   const runs: Adapter[] = [];
   const runOf = (request: object) => runs["slot" in request ? request.slot as number : 0]!;
   const store = versionedStore();

@@ -6,8 +6,15 @@ import { runScenarios } from "../suite/jobs.ts";
 import { driveReport } from "../suite/report/report.ts";
 import { verdictOf } from "../suite/verdict.ts";
 import { SYNC_DELAY } from "../faults/of_nodes.ts";
-import { type LogBug, logStore } from "../testing/log_stores.ts";
-import { declarationsOf, resultOf, resultOfSchedule, runOf, runOfPlan } from "../testing/stores.ts";
+import type { Bug } from "../testing/memory/behaviour.ts";
+import {
+  declarationsOf,
+  logStore,
+  resultOf,
+  resultOfSchedule,
+  runOf,
+  runOfPlan,
+} from "../testing/stores.ts";
 import { NO_KNOWN_WRITER, NOT_READ } from "./evidence.ts";
 import { selectScenarios } from "./select.ts";
 import { beginsBehindGate } from "./step.ts";
@@ -16,7 +23,7 @@ import { AFTER_OVERTAKES } from "./stories/overtakes.ts";
 import { whyUnsupported } from "./support.ts";
 
 /** For each story, the bug that it catches. */
-const CATCHES: Readonly<Record<string, LogBug>> = {
+const CATCHES: Readonly<Record<string, Bug>> = {
   "catch-up-by-a-snapshot": "snapshot-is-old",
   "catch-up-from-a-member-that-caught-up": "relays-no-snapshot",
   "member-returns-after-an-overtake": "compares-positions",
@@ -48,7 +55,7 @@ describe("the stories of members with a history", () => {
   }
 
   it("an undone archive shows on every seed, even in a store that logs whole values", async () => {
-    const verdictOn = async (seed: number, bug?: LogBug) => {
+    const verdictOn = async (seed: number, bug?: Bug) => {
       const store = logStore(bug, { overwrites: true, transactionSize: 1 });
       return (await resultOf(store, "maintenance-after-an-overtake", { seed })).verdict;
     };

@@ -93,7 +93,7 @@ describe("randomly generated schedules contain only steps that the store under t
     const { plans } = await drawn({}, 2);
     assert(plans.length > 0);
     for (const plan of plans) {
-      const store = diskStore({ onDiskFault: "gives-up", onDamage: "refuses" });
+      const store = diskStore({ quirks: ["gives-up-after-disk-fault", "damaged-node-refuses"] });
       assertEquals(rulesOf(await runOfPlan(store, plan)), [], textOf(plan));
     }
   });

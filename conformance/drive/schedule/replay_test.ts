@@ -1,7 +1,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { PLAIN_PAGE } from "../../cli/terminal.ts";
-import { losingStore } from "../testing/losing_stores.ts";
+import { losingStore } from "../testing/stores.ts";
 import type { Adapter } from "../api/adapter.ts";
 import { scenarioLine } from "../suite/report/text.ts";
 import { Suite, type SuiteOptions } from "../suite/suite.ts";

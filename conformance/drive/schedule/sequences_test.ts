@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { versionedStore } from "../testing/versioned_stores.ts";
+import { versionedStore } from "../testing/stores.ts";
 import { Suite } from "../suite/suite.ts";
 import type { Plan } from "./plan.ts";
 import { SHORT_SEQUENCES } from "./sequences.ts";

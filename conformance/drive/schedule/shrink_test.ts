@@ -1,7 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { losingStore } from "../testing/losing_stores.ts";
-import { resultOfSchedule } from "../testing/stores.ts";
+import { losingStore, resultOfSchedule } from "../testing/stores.ts";
 import { shrunk } from "./shrink.ts";
 import { stepText } from "./step.ts";
 import { parseSchedule } from "./step_grammar.ts";

@@ -1,7 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { applicationStore } from "../testing/application_store.ts";
-import { resultOf, resultOfSchedule } from "../testing/stores.ts";
+import { applicationStore, resultOf, resultOfSchedule } from "../testing/stores.ts";
 import type { Adapter, Kinds } from "../api/adapter.ts";
 import { Suite } from "../suite/suite.ts";
 import type { Plan } from "./plan.ts";

@@ -1,8 +1,7 @@
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { inTempFolder, runCli } from "../../cli/testing/commands.ts";
-import { losingStore } from "../testing/losing_stores.ts";
-import { diskStore, resultOf, resultOfSchedule } from "../testing/stores.ts";
+import { diskStore, losingStore, resultOf, resultOfSchedule } from "../testing/stores.ts";
 import { type Adapter, AdapterError, type KnownFailure } from "../api/adapter.ts";
 
 const CHAIN = "fail-sync crash cut-power";

@@ -6,13 +6,14 @@ import { recordings } from "../../explorer/write.ts";
 import { inTempFolder, runCli } from "../../cli/testing/commands.ts";
 import {
   diskStore,
+  laggingStore,
   majorityStore,
   resultOf,
   rulesOf,
   runOf,
+  snapshotStore,
   withOneRun,
 } from "../testing/stores.ts";
-import { laggingStore, snapshotStore } from "../testing/weak_stores.ts";
 import { runScenarios } from "./jobs.ts";
 import type { Adapter, Reply } from "../api/adapter.ts";
 import { failureLines } from "./report/failure.ts";

@@ -1,7 +1,13 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { diskStore, majorityStore, resultOf, resultOfSchedule, runOf } from "../testing/stores.ts";
-import { versionedStore } from "../testing/versioned_stores.ts";
+import {
+  diskStore,
+  majorityStore,
+  resultOf,
+  resultOfSchedule,
+  runOf,
+  versionedStore,
+} from "../testing/stores.ts";
 import { type Adapter, AdapterError } from "../api/adapter.ts";
 import { OF_MECHANISMS } from "../schedule/stories/mechanisms.ts";
 import { MECHANISMS } from "../schedule/scenario.ts";

@@ -1,7 +1,12 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { diskStore, majorityStore, resultOf, resultOfSchedule } from "../testing/stores.ts";
-import { snapshotStore } from "../testing/weak_stores.ts";
+import {
+  diskStore,
+  majorityStore,
+  resultOf,
+  resultOfSchedule,
+  snapshotStore,
+} from "../testing/stores.ts";
 import type { Reply } from "../api/adapter.ts";
 
 const failing = () => ({ outcome: "failed" }) as const;

@@ -3,9 +3,15 @@ import { describe, it } from "@std/testing/bdd";
 import { isWrite } from "../../../../spec/history/mod.ts";
 import { UsageError } from "../../../cli/command.ts";
 import { PLAIN_PAGE } from "../../../cli/terminal.ts";
-import { applicationStore, type Bug } from "../../testing/application_store.ts";
+import type { Bug } from "../../testing/memory/behaviour.ts";
+import {
+  applicationStore,
+  resultOf,
+  resultOfSchedule,
+  runOfPlan,
+  withOneRun,
+} from "../../testing/stores.ts";
 import { inTempFolder } from "../../../cli/testing/commands.ts";
-import { resultOf, resultOfSchedule, runOfPlan, withOneRun } from "../../testing/stores.ts";
 import { runScenarios } from "../../suite/jobs.ts";
 import type { Adapter, Hello, ListOperation } from "../../api/adapter.ts";
 import { failureLines } from "../../suite/report/failure.ts";

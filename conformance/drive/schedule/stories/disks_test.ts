@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { replicatedStore } from "../../testing/replicated_stores.ts";
-import { diskStore, type Quirks, resultOf, SYNCING } from "../../testing/stores.ts";
+import { type Behaviour, SYNCING } from "../../testing/memory/behaviour.ts";
+import { diskStore, replicatedStore, resultOf } from "../../testing/stores.ts";
 import type { Adapter } from "../../api/adapter.ts";
 import { Suite } from "../../suite/suite.ts";
 import { selectScenarios } from "../select.ts";
@@ -17,8 +17,11 @@ const STALL = "store-makes-progress";
 const POWER_CUTS = named("power-cuts").map(({ name }) => name);
 
 /** The scenarios that a store does not pass, each with the first violated rule or the verdict. */
-async function notPassed(quirks: Quirks, ...words: string[]): Promise<Record<string, string>> {
-  await using suite = await Suite.open(diskStore(quirks), { seed: 1, damageFiles: true });
+async function notPassed(
+  behaviour: Behaviour,
+  ...words: string[]
+): Promise<Record<string, string>> {
+  await using suite = await Suite.open(diskStore(behaviour), { seed: 1, damageFiles: true });
   const results: Record<string, string> = {};
   for (const scenario of named(...words)) {
     const { verdict, failure } = await suite.test(scenario);
@@ -68,21 +71,27 @@ describe("the power-cut scenarios catch a missing fsync, which process crashes d
 
 describe("under disk faults, a store may reject commits or stop, but must not lose an acknowledged commit", () => {
   it("a store that carries on as if a failed disk write had succeeded fails only scenarios that restart it", async () => {
-    assertEquals(Object.keys(await notPassed({ onDiskFault: "builds-on-it" }, "disk-faults")), [
-      "sync-fails-then-restart-and-power-cut",
-      "disk-full-then-restart-and-power-cut",
-      "sync-fails-in-an-az",
-    ]);
+    assertEquals(
+      Object.keys(await notPassed({ quirks: ["builds-on-failed-write"] }, "disk-faults")),
+      [
+        "sync-fails-then-restart-and-power-cut",
+        "disk-full-then-restart-and-power-cut",
+        "sync-fails-in-an-az",
+      ],
+    );
   });
 
   it("a full disk lasts until a write fails, even if dozens of commits fit into the log's last block", async () => {
     const name = "disk-full-then-restart-and-power-cut";
-    const results = await notPassed({ onDiskFault: "builds-on-it", roomInLastBlock: 80 }, name);
+    const results = await notPassed(
+      { quirks: ["builds-on-failed-write"], roomInLastBlock: 80 },
+      name,
+    );
     assertEquals(results, { [name]: "commit-is-never-lost" });
   });
 
   it("a store passes the disk-fault scenarios if it rejects all commits from the fault until its restart", async () => {
-    assertEquals(await notPassed({ onDiskFault: "gives-up" }, "disk-faults"), {});
+    assertEquals(await notPassed({ quirks: ["gives-up-after-disk-fault"] }, "disk-faults"), {});
   });
 });
 
@@ -95,12 +104,12 @@ describe("a node with a corrupted file may refuse to work, but must not serve wr
   });
 
   it("a store passes if a node with a corrupted file refuses to start, or blocks commits until it is wiped", async () => {
-    assertEquals(await notPassed({ onDamage: "refuses" }, "damaged-files"), {});
-    assertEquals(await notPassed({ onDamage: "blocks-commits" }, "damaged-files"), {});
+    assertEquals(await notPassed({ quirks: ["damaged-node-refuses"] }, "damaged-files"), {});
+    assertEquals(await notPassed({ quirks: ["damaged-node-blocks"] }, "damaged-files"), {});
   });
 
   it("a store that spreads one node's corrupted data fails every file-corruption scenario", async () => {
-    assertEquals(await notPassed({ onDamage: "spreads-it" }, "damaged-files"), {
+    assertEquals(await notPassed({ quirks: ["spreads-damage"] }, "damaged-files"), {
       "damaged-follower": "commit-is-never-lost",
       "damaged-node-returns-first": "commit-is-never-lost",
     });
@@ -112,7 +121,7 @@ describe("to survive a disk that returns with older contents is a claim of its o
   const SCENARIO = "older-disk-meets-a-lagging-node";
 
   it("a store whose quorums meet in one copy fails if it claims to survive an older disk", async () => {
-    const { failure } = await resultOf(replicatedStore(undefined, CLAIM), SCENARIO);
+    const { failure } = await resultOf(replicatedStore("trusts-older-disk", CLAIM), SCENARIO);
     assertEquals(failure?.rules[0], "commit-is-never-lost");
   });
 

@@ -1,13 +1,13 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { diskStore, majorityStore, resultOf, runOf } from "../../testing/stores.ts";
-import { versionedStore, type VersionQuirk } from "../../testing/versioned_stores.ts";
+import type { Quirk } from "../../testing/memory/behaviour.ts";
+import { diskStore, majorityStore, resultOf, runOf, versionedStore } from "../../testing/stores.ts";
 import { type Adapter, AdapterError } from "../../api/adapter.ts";
 import { Suite } from "../../suite/suite.ts";
 import { selectScenarios } from "../select.ts";
 
 /** The verdicts of the scenarios with maintenance or stale connections that apply to the store. */
-async function verdictsOn(quirk?: VersionQuirk): Promise<Record<string, string>> {
+async function verdictsOn(quirk?: Quirk): Promise<Record<string, string>> {
   await using suite = await Suite.open(versionedStore(quirk), { seed: 1, runs: 4 });
   const verdicts: Record<string, string> = {};
   for (const scenario of selectScenarios(["maintenance", "stale-connections"])) {

@@ -1,8 +1,14 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { historyOverview } from "../../../explorer/engine/history_overview.ts";
-import { replicatedStore } from "../../testing/replicated_stores.ts";
-import { majorityStore, resultOf, rulesOf, runOf, scheduledActions } from "../../testing/stores.ts";
+import {
+  majorityStore,
+  replicatedStore,
+  resultOf,
+  rulesOf,
+  runOf,
+  scheduledActions,
+} from "../../testing/stores.ts";
 import type { Adapter } from "../../api/adapter.ts";
 import type { Run } from "../../run/run.ts";
 import { Suite } from "../../suite/suite.ts";
