@@ -143,6 +143,9 @@ export const FIRST_VOLUME = "v1";
 /** A second volume that exists from the start, and is empty. It shares nothing with the first. */
 export const BYSTANDER = "bystander";
 
+/** The volumes that a history may use although no clone has made them. */
+export const INITIAL_VOLUMES: readonly string[] = [FIRST_VOLUME, BYSTANDER];
+
 /** The operations that end the fault of a node. */
 export const REMEDIES: readonly string[] = ["restart", "heal", "add-member"];
 

@@ -9,10 +9,10 @@ import { wrongFieldOf } from "./claims.ts";
 import { EFFECTS } from "./effects.ts";
 import {
   AWAITED,
-  BYSTANDER,
   FIRST_VOLUME,
   HistoryError,
   type HistoryEvent,
+  INITIAL_VOLUMES,
   isFault,
   isScalar,
   isWrite,
@@ -182,7 +182,7 @@ export class History {
   }
 
   #branchOf({ volume = FIRST_VOLUME }: HistoryEvent, line: number): Branch {
-    if (volume === BYSTANDER && !this.#volumes.has(volume)) this.#addBranch(volume);
+    if (INITIAL_VOLUMES.includes(volume) && !this.#volumes.has(volume)) this.#addBranch(volume);
     const branch = this.#volumes.get(volume) ??
       `no clone has made it; ${FIRST_VOLUME} is the first`;
     if (typeof branch !== "string") return branch;

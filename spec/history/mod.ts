@@ -15,6 +15,7 @@ export {
   FIRST_VOLUME,
   HistoryError,
   type HistoryEvent,
+  INITIAL_VOLUMES,
   isWrite,
   listOf,
   REMEDIES,

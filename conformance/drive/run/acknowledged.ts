@@ -4,8 +4,8 @@
  * @module
  */
 import {
-  FIRST_VOLUME,
   type HistoryEvent,
+  INITIAL_VOLUMES,
   listOf,
   type Scalar,
   valueOf,
@@ -31,7 +31,7 @@ type Writes = (Acknowledged | SentDelete)[];
 
 /** Follows the writes of a history through its marks, backtracks and clones. */
 class Ledger {
-  readonly volumes = new Map<string, Writes>([[FIRST_VOLUME, []]]);
+  readonly volumes = new Map<string, Writes>(INITIAL_VOLUMES.map((volume) => [volume, []]));
   readonly #marks = new Map<string, Writes>();
   /** The marks and clones that have not succeeded yet. They may get the deletes of their source. */
   readonly #unfinished = new Map<string, { readonly source: string; readonly writes: Writes }>();

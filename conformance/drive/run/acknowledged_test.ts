@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
+import { INITIAL_VOLUMES } from "../../../spec/history/mod.ts";
 import { historyOf } from "../../../spec/history/testing/histories.ts";
 import { acknowledgedOn } from "./acknowledged.ts";
 import { Journal } from "./journal.ts";
@@ -25,6 +26,14 @@ describe("the final reads of a store that may read stale wait for the writes tha
   for (const [situation, [history, awaited]] of Object.entries(CASES)) {
     it(`the final reads wait for ${JSON.stringify(awaited)} after ${situation}`, () => {
       assertEquals(awaitedAfter(history), awaited);
+    });
+  }
+
+  for (const volume of INITIAL_VOLUMES) {
+    it(`the final reads of ${volume}, which no clone has made, wait for its writes`, () => {
+      const journal = new Journal();
+      for (const event of historyOf("x+1")) journal.add({ ...event, volume });
+      assertEquals([...acknowledgedOn(volume, journal).keys()], ["x"]);
     });
   }
 });
