@@ -161,7 +161,7 @@ export function logStore(bug?: Bug, hello: Partial<Hello> = {}): Adapter {
   return memoryStore(
     { name: "log", ...THREE_NODES, ...OF_ONE_NODE, ...own, clients: 1, ...hello },
     [...OF_MEMBERS, "failover", "mark", "backtrack", "maintain", "slow-sync"],
-    () => ({ quirks: bug ? ["names-its-node", bug] : ["names-its-node"] }),
+    () => ({ quirks: ["names-its-node", "keeps-its-new-writer", ...bug ? [bug] : []] }),
   );
 }
 

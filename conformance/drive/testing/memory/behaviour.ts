@@ -58,6 +58,8 @@ export type Habit =
   | "damaged-node-refuses"
   /** A node with a damaged file makes the store reject all requests until the node is wiped. */
   | "damaged-node-blocks"
+  /** A former writer that returns does not become the writer again. */
+  | "keeps-its-new-writer"
   /** A first removal is answered `unknown`, and happens with the next transaction. */
   | "removes-late"
   /** A removed node does not start with its old data. */

@@ -44,12 +44,21 @@ export class MemoryNode {
 
   constructor(readonly name: string) {}
 
+  /** A node with a full disk serves, because some commits may fit into the last block of its log. */
   get isInService(): boolean {
-    return this.fault === undefined && this.membership !== "removed";
+    const isUp = this.fault === undefined || this.fault === "fill-disk";
+    return isUp && this.membership !== "removed";
   }
 
   get hasDiskFault(): boolean {
     return this.fault === "fill-disk" || this.fault === "fail-sync";
+  }
+
+  /** Gives the node a disk with some files, and an empty cache. */
+  load(files: NodeFiles): void {
+    this.files = files;
+    this.synced = files;
+    this.tail = "whole";
   }
 
   /** Makes all earlier changes durable too, which is how a later sync hides a missing one. */
@@ -135,10 +144,9 @@ export class MemoryCluster {
     if (!via.isInService && via.fault !== "isolate") return undefined;
     if (this.nodes.some((node) => node.isStuck)) return undefined;
     const members = this.#members;
-    // A full disk still takes what fits into the last block of its log.
     const reached = via.fault === "isolate"
       ? members.filter((node) => node === via)
-      : members.filter((node) => node.isInService || node.fault === "fill-disk");
+      : members.filter((node) => node.isInService);
     const isHalf = reached.length === members.length / 2 && this.has("half-is-a-quorum");
     if (reached.length <= members.length / 2 && !isHalf) return undefined;
     const [leader, ...others] = reached as [MemoryNode, ...MemoryNode[]];
@@ -208,18 +216,21 @@ export class MemoryCluster {
   // Faults.
 
   harm(node: MemoryNode, fault: keyof Requests): Reply {
+    if (node === this.writer && this.has("keeps-its-new-writer")) this.failOver(undefined);
     node.fault = fault;
     if (fault === "crash" && this.has("deleted-keys-return")) {
       node.files = losing(node.files, ([kind]) => kind === "delete");
     }
-    if (fault === "wipe") node.synced = NO_FILES;
-    if (fault === "revert-disk") node.synced = node.snapshot;
-    if (fault === "wipe" || fault === "revert-disk" || fault === "cut-power") {
-      node.files = node.synced;
-      node.tail = "whole";
+    // All nodes lose their caches, so that a missing sync shows without a lucky election.
+    if (fault === "cut-power") this.nodes.forEach((one) => one.load(one.synced));
+    if (fault === "wipe") {
+      node.load(NO_FILES);
+      node.needsRepair = true;
     }
-    if (fault === "wipe") node.needsRepair = true;
-    if (fault === "revert-disk" && !this.has("trusts-older-disk")) node.needsRepair = true;
+    if (fault === "revert-disk") {
+      node.load(node.snapshot);
+      node.needsRepair ||= !this.has("trusts-older-disk");
+    }
     return DONE;
   }
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { BYSTANDER } from "../../../../spec/history/mod.ts";
+import { BYSTANDER, FIRST_VOLUME } from "../../../../spec/history/mod.ts";
 import type { Adapter, Handler, Hello, Reply, Requests } from "../../api/adapter.ts";
 import type { Behaviour, SlowOperation } from "./behaviour.ts";
 import { DONE, MemoryCluster, rejection } from "./cluster.ts";
@@ -167,8 +167,8 @@ export function memoryStore(
   requests: readonly MemoryRequest[],
   behaviourIn: (reset: Requests["reset"]) => Behaviour,
 ): Adapter {
-  let run: MemoryRun;
-  let handlers: ReturnType<typeof handlersOf>;
+  let run = new MemoryRun(hello, {}, FIRST_VOLUME);
+  let handlers = handlersOf(run);
   const handlerOf = (name: keyof typeof handlers) => (request: never) => {
     run.noteRequest(name);
     return handlers[name](request);

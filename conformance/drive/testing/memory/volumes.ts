@@ -276,10 +276,11 @@ export class MemoryVolumes {
     });
   }
 
-  /** Only the operations `archive`, `rebuild` and `gc` do anything. */
+  /** Only `archive`, `rebuild` and `gc` change anything, and `nothing` needs no quorum. */
   maintain(request: Requests["maintain"]): Reply {
     const cluster = this.#cluster;
     const { operation, volume } = request;
+    if (operation === "nothing") return DONE;
     return this.#serve(request, ({ quorum, latest, cached }) => {
       if (operation === "archive") cluster.archive.set(volume, latest);
       if (operation === "rebuild") cluster.rebuild(quorum[0], quorum[0]);
