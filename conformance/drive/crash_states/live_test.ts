@@ -15,22 +15,26 @@ async function resultOf(store: StoreSource, subject: string, states = 60) {
 
 /** For each planted bug: its scenario, the tier of its state, and its cause. */
 const FAILURES = {
-  earlyDeletion: ["maintenance", "kill", /^the process was killed after unlink\(snapshot\)$/],
-  staleDraft: ["maintenance", "kill", /^the process was killed after create\(draft\)$/],
-  lateSync: ["commits", "lost", /^write\(log, .*\) was not synced before T\d+ was acknowledged$/],
-  unsyncedDraft: [
+  "early-deletion": ["maintenance", "kill", /^the process was killed after unlink\(snapshot\)$/],
+  "stale-draft": ["maintenance", "kill", /^the process was killed after create\(draft\)$/],
+  "late-sync": [
+    "commits",
+    "lost",
+    /^write\(log, .*\) was not synced before T\d+ was acknowledged$/,
+  ],
+  "unsynced-draft": [
     "maintenance",
     "lost",
     /^write\(draft, .*\) was not synced before rename\(draft, snapshot\)$/,
   ],
-  noChecksum: ["commits", "torn", /^write\(log, .*\) (was cut short|left only zeros)/],
-  keptTail: ["commits", "torn", /^write\(log, .*\) (was cut short|left only zeros)/],
-  rewriteInPlace: ["commits", "kill", /^the process was killed after truncate\(log, 0\)$/],
+  "no-checksum": ["commits", "torn", /^write\(log, .*\) (was cut short|left only zeros)/],
+  "kept-tail": ["commits", "torn", /^write\(log, .*\) (was cut short|left only zeros)/],
+  "rewrite-in-place": ["commits", "kill", /^the process was killed after truncate\(log, 0\)$/],
 } as const;
 
 const NOTES = {
-  checkedEnds: ["commits", "zeros", /of write\(log, .*\) are zeros$/],
-  unsyncedFolder: [
+  "checked-ends": ["commits", "zeros", /of write\(log, .*\) are zeros$/],
+  "unsynced-folder": [
     "maintenance",
     "posix",
     /^rename\(draft, snapshot\) was not synced before truncate\(log, 0\)$/,
@@ -40,19 +44,19 @@ const NOTES = {
 for (const [bug, [subject, tier, cause]] of Object.entries(FAILURES)) {
   Deno.test(`the crash states of a log with the planted bug ${bug} give one failure, with its cause`, async () => {
     const { failure, otherFailures } = await resultOf(
-      storeIn(`../host/testing/planted.ts#${bug}`),
+      storeIn(`../host/testing/log_file.ts#${bug}`),
       subject,
     );
     assertEquals([failure?.crash?.tier, otherFailures], [tier, undefined]);
     assertMatch(failure!.crash!.cause, cause);
-    assertEquals(failure!.crash!.when === "during recovery", bug === "rewriteInPlace");
+    assertEquals(failure!.crash!.when === "during recovery", bug === "rewrite-in-place");
   });
 }
 
 for (const [bug, [subject, tier, cause]] of Object.entries(NOTES)) {
   Deno.test(`the crash states of a log with the planted bug ${bug} give a note, and no failure`, async () => {
     const { verdict, crashStates } = await resultOf(
-      storeIn(`../host/testing/planted.ts#${bug}`),
+      storeIn(`../host/testing/log_file.ts#${bug}`),
       subject,
       100,
     );
@@ -62,7 +66,7 @@ for (const [bug, [subject, tier, cause]] of Object.entries(NOTES)) {
 }
 
 const CORRECT = {
-  "the log without a planted bug": storeIn("../host/testing/planted.ts#correct"),
+  "the log without a planted bug": storeIn("../host/testing/log_file.ts"),
   "SQLite": shippedStore("sqlite"),
   "a storage node of the cluster": storeIn("../stores/cluster/testing/storage_node.ts"),
 };
@@ -77,7 +81,7 @@ for (const [name, store] of Object.entries(CORRECT)) {
 
 Deno.test("even a sample of four crash states shows that a store does not sync its commits", async () => {
   const { failure } = await resultOf(
-    storeIn("../host/testing/planted.ts#unsyncedLog"),
+    storeIn("../host/testing/log_file.ts#unsynced-log"),
     "maintenance",
     4,
   );
@@ -86,7 +90,7 @@ Deno.test("even a sample of four crash states shows that a store does not sync i
 
 Deno.test("a store that hangs on a crash state fails, and the search goes on", async () => {
   const { failure, crashStates } = await resultOf(
-    storeIn("../host/testing/planted.ts#hanging"),
+    storeIn("../host/testing/log_file.ts#hangs-on-torn-tail"),
     "commits",
     12,
   );
@@ -105,7 +109,7 @@ Deno.test("a store that writes a file through mmap gets the verdict unknown, whi
 
 Deno.test("a store that declares its data as scratch gets the verdict unknown, and no accusation", async () => {
   const { verdict, reason } = await resultOf(
-    storeIn("../host/testing/planted.ts#wrongScratch"),
+    storeIn("../host/testing/log_file.ts#log-is-scratch"),
     "commits",
   );
   assertEquals(verdict, "unknown");
@@ -123,16 +127,16 @@ Deno.test("the crash states of Valkey show that it forgets the commits after a t
 
 Deno.test("a saved crash state is checked, opened and found again by the commands that its failure shows", () =>
   inTempFolder(async (out) => {
-    const planted = new URL("../host/testing/planted.ts", import.meta.url).pathname;
+    const planted = new URL("../host/testing/log_file.ts", import.meta.url).pathname;
     const drive = (bug: string, ...args: string[]) =>
       runCli("drive", `${planted}#${bug}`, "--out", out, "--states", "20", ...args);
-    const first = await drive("keptTail", "--only", "crash-states-of-commits");
+    const first = await drive("kept-tail", "--only", "crash-states-of-commits");
     const folder = /Open +.* --open --replay (\S+)/.exec(first.out)![1]!;
     const codes = [
       await runCli("check", folder),
-      await drive("keptTail", "--open", "--replay", folder),
-      await drive("correct", "--open", "--replay", folder),
-      await drive("keptTail", "--replay", folder),
+      await drive("kept-tail", "--open", "--replay", folder),
+      await drive("default", "--open", "--replay", folder),
+      await drive("kept-tail", "--replay", folder),
     ].map(({ code }) => code);
     assertEquals([first.code, ...codes], [1, 1, 1, 0, 1]);
   }));

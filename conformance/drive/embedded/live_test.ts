@@ -11,10 +11,10 @@ import { AdapterError } from "../api/adapter.ts";
 import { openProbe } from "../testing/open_probe.ts";
 
 const storeNamed = (name: string) =>
-  sourceOf(new URL(`../host/testing/shared_file.ts#${name}`, import.meta.url));
+  sourceOf(new URL(`../host/testing/log_file.ts#${name}`, import.meta.url));
 
 Deno.test("a store without a lock loses commits when two connections overlap", () =>
-  assertCaught(storeNamed("unlocked"), "two-connections", "commit-is-never-lost"));
+  assertCaught(storeNamed("no-lock"), "two-connections", "commit-is-never-lost"));
 
 Deno.test("a store with a file lock keeps its commits when two connections overlap", (t) =>
   assertPasses(t, storeNamed("locked"), ["two-connections"]));
@@ -23,13 +23,15 @@ const readOn = (connection: string) =>
   ({ volume: "v1", connection, operations: [["read", 1]] }) as const;
 
 Deno.test("a store that a second process cannot open is told to declare that", async () => {
-  await using bed = await openProbe(await testbedCommand(storeNamed("undeclaredOneProcess")));
+  await using bed = await openProbe(await testbedCommand(storeNamed("undeclared-one-process")));
   const read = () => bed.ask("transact", readOn("c2"));
   await assertRejects(read, AdapterError, 'declare connections: "one-process"');
 });
 
 Deno.test("in one process, calls on two connections overlap, and calls on one take turns", async () => {
-  await using bed = await openProbe(await testbedCommand(storeNamed("counting")));
+  await using bed = await openProbe(
+    await testbedCommand(sourceOf(new URL("../host/testing/probe.ts#counting", import.meta.url))),
+  );
   const mostAtOnce = async (...connections: string[]) => {
     const replies: number[] = [];
     for (const name of connections) {
@@ -66,7 +68,7 @@ Deno.test("the runs of a batch have their own data, and share one kill and one n
 Deno.test("a store whose runs do not fit into memory together passes with one run at a time", () =>
   inTempFolder(async (out) => {
     const path = (name: string) => fileURLToPath(new URL(name, import.meta.url));
-    const store = `${path("../host/testing/shared_file.ts")}#preallocating`;
+    const store = `${path("../host/testing/log_file.ts")}#preallocating`;
     const options = ["--only", "short-sequences", "--runs", "6", "--out", out];
     const { success, stdout, stderr } = await runToEnd(
       Deno.execPath(),

@@ -58,7 +58,7 @@ Deno.test("a store that crashes or hangs after a failed call passes, with notes"
 });
 
 Deno.test("a store that recovers slowly after a failed call has not hung", async () => {
-  const store = storeIn(`${LOG_FILE}#slowToRecover`);
+  const store = storeIn(`${LOG_FILE}#slow-recovery`);
   const [result] = await resultsOf(store, ["failed-calls-sample"], { states: 2 });
   assertEquals([result!.verdict, result!.notedCalls], ["passed", undefined]);
 });
@@ -78,7 +78,7 @@ Deno.test("failed calls that are cut off after the watching run are unfinished, 
 
 Deno.test("a store that does not start behind the gate skips its failed calls, and the suite goes on", async () => {
   const only = ["failed-calls-sample", "all-nodes-crash"];
-  const [calls, crash] = await resultsOf(storeIn(`${LOG_FILE}#withoutGate`), only);
+  const [calls, crash] = await resultsOf(storeIn(`${LOG_FILE}#no-gate`), only);
   assertEquals([calls!.verdict, crash!.verdict], ["skipped", "passed"]);
   assertMatch(calls!.reason!, /may need io_uring/);
 });
@@ -90,32 +90,32 @@ Deno.test("a call that a store no longer makes is not counted as a fault", async
 });
 
 Deno.test("a maintenance is repeated in the process in which one of its calls has failed", async () => {
-  const store = storeIn(`${LOG_FILE}#forgetfulCompaction`);
+  const store = storeIn(`${LOG_FILE}#forgetful-compaction`);
   const [result] = await resultsOf(store, ["failed-calls-of-maintenance"]);
   assertMatch(result!.failure!.steps.join("; "), /error-once; maintain v1 compact; crash all$/);
 });
 
 Deno.test("reads run inside a maintenance that is held", async () => {
-  const store = storeIn(`${LOG_FILE}#blindInCompaction`);
+  const store = storeIn(`${LOG_FILE}#blind-in-compaction`);
   const [result] = await resultsOf(store, ["overlaps-of-maintenance"]);
   assertEquals(result!.verdict, "failed");
 });
 
 Deno.test("a synchronous store has no overlap, and its trials are reported as such", async () => {
-  const [result] = await resultsOf(storeIn(`${LOG_FILE}#synchronous`), ["overlaps-of-maintenance"]);
+  const [result] = await resultsOf(storeIn(LOG_FILE), ["overlaps-of-maintenance"]);
   assertEquals(result!.verdict, "skipped");
   assertMatch(result!.reached!, /^(\d+) of \1 held writes, of which \1 did not happen$/);
 });
 
 Deno.test("a compaction that drops the commits made meanwhile fails under load", () =>
   assertCaught(
-    storeIn(`${LOG_FILE}#racingCompaction`),
+    storeIn(`${LOG_FILE}#racing-compaction`),
     "maintenance-under-load",
     "commit-is-never-lost",
   ));
 
 Deno.test("maintenance that takes turns with the clients does not count as tested under load", async () => {
-  const [result] = await resultsOf(storeIn(`${LOG_FILE}#exclusiveCompaction`), [
+  const [result] = await resultsOf(storeIn(`${LOG_FILE}#exclusive-compaction`), [
     "maintenance-under-load",
   ]);
   assertEquals(result!.verdict, "skipped");
@@ -124,14 +124,14 @@ Deno.test("maintenance that takes turns with the clients does not count as teste
 
 Deno.test("a store that gives up its log when it starts on a full disk loses commits", () =>
   assertCaught(
-    storeIn(`${LOG_FILE}#makingRoom`),
+    storeIn(`${LOG_FILE}#makes-room`),
     "disk-full-through-a-restart",
     "commit-is-never-lost",
   ));
 
 Deno.test("a maintenance that empties the bystander loses its commits", () =>
   assertCaught(
-    storeIn(`${LOG_FILE}#collectingBystander`),
+    storeIn(`${LOG_FILE}#collects-bystander`),
     "much-data-with-busy-clients",
     "commit-is-never-lost",
   ));

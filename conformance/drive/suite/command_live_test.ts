@@ -24,25 +24,30 @@ async function assertEnds(
 
 Deno.test("a store with a fixed path in place of its folder exits with 3, and is told where it wrote", () =>
   assertEnds(
-    "fixedPath",
+    "fixed-path",
     "power-cut-under-load",
     3,
     /wrote nothing to any node's disk; it wrote to/,
   ));
 
 Deno.test("a store that throws in every transaction with two appends exits with 3, with its error", () =>
-  assertEnds("withoutBatches", "concurrent-commits", 3, /log\.batch is not a function/));
+  assertEnds("no-batches", "concurrent-commits", 3, /log\.batch is not a function/));
 
 Deno.test("a store that returns text exits with 3, and is told to return numbers", () =>
-  assertEnds("textual", "concurrent-commits", 3, /return numbers/));
+  assertEnds("returns-text", "concurrent-commits", 3, /return numbers/));
 
 Deno.test("a store that never syncs exits with 1, and is shown what the power cut did to its file", () =>
-  assertEnds("unsynced", "power-cut-under-load", 1, /Lost +\d+ of[^]*log: [\d,]+ bytes before/));
+  assertEnds(
+    "unsynced-log",
+    "power-cut-under-load",
+    1,
+    /Lost +\d+ of[^]*log: [\d,]+ bytes before/,
+  ));
 
 Deno.test("a store that never syncs fails by its crash states where the machine cannot cut the power", async () => {
   await using folder = await temporaryFolder();
   const options = ["--only", "power-cuts", "--fail-fast", "--out", folder.path];
-  const drive = [pathOf("../../cli.ts"), "drive", `${LOG_FILE}#unsynced`, ...options];
+  const drive = [pathOf("../../cli.ts"), "drive", `${LOG_FILE}#unsynced-log`, ...options];
   const args = ["--bounding-set", "-sys_admin", Deno.execPath(), "run", "-A", ...drive];
   const { code, stdout } = await new Deno.Command("setpriv", { args }).output();
   assertMatch(new TextDecoder().decode(stdout), /Cause +write\(log, .*\) was not synced before/);
@@ -50,11 +55,11 @@ Deno.test("a store that never syncs fails by its crash states where the machine 
 });
 
 Deno.test("a store that has exited stalls without a wait for its time to recover, and shows its first error", () =>
-  assertEnds("dying", "concurrent-commits", 1, /in 4 s[^]*n1: error: the index is full/));
+  assertEnds("exits-when-full", "concurrent-commits", 1, /in 4 s[^]*n1: error: the index is full/));
 
 Deno.test("a store that keeps up one error is not awaited again, and its variant is found not to matter", () =>
   assertEnds(
-    "unreadable",
+    "malformed-after-restart",
     "all-nodes-crash",
     1,
     /in 1 s[^]*with another color, it failed too/,
@@ -62,10 +67,10 @@ Deno.test("a store that keeps up one error is not awaited again, and its variant
   ));
 
 Deno.test("a store whose compaction deletes its file for 200 ms fails when a crash interrupts that", () =>
-  assertEnds("unsafeCompaction", "crash-during-maintenance", 1, /commit-is-never-lost/));
+  assertEnds("unsafe-compaction", "crash-during-maintenance", 1, /commit-is-never-lost/));
 
 Deno.test("a store whose compaction replaces its file at once passes when crashes interrupt that", () =>
-  assertEnds("safeCompaction", "crash-during-maintenance", 0, /interrupted operation [5-8]/));
+  assertEnds("slow-compaction", "crash-during-maintenance", 0, /interrupted operation [5-8]/));
 
 Deno.test("SQLite's known loss is expected in a replayed schedule, and is blamed on no backtrack", async () => {
   await using folder = await temporaryFolder();
@@ -94,7 +99,7 @@ Deno.test("a store may import a package on demand, although the testbed has no r
   await using folder = await temporaryFolder();
   await Deno.chmod(folder.path, 0o755);
   // Nothing else in the repository has this package, so the empty cache of CI lacks it.
-  const store = `import { correct } from "${import.meta.resolve("../host/testing/planted.ts")}";
+  const store = `import correct from "${import.meta.resolve("../host/testing/log_file.ts")}";
     export default { ...correct, async open(...args) {
       await import("npm:is-number@7.0.0");
       return correct.open(...args);

@@ -208,7 +208,7 @@ async function driveAsUser(folder: string, ...args: string[]) {
 
 Deno.test("without root, crash states test the claim about power cuts, and a correct embedded store passes", () =>
   inTempFolder(async (folder) => {
-    const store = "clone/conformance/drive/host/testing/planted.ts#correct";
+    const store = "clone/conformance/drive/host/testing/log_file.ts";
     const only = ["--only", "crash-states-of-commits,power-cut-under-load,disk-full"];
     const { success, stdout, stderr } = await driveAsUser(folder, store, ...only, "--states", "20");
     assert(success, stdout + stderr);
@@ -225,7 +225,7 @@ Deno.test("without root, the first tier finds a copy that a power cut empties", 
 
 Deno.test("without root, the first tier fails a store that takes an unreadable log for an empty one", () =>
   inTempFolder(async (folder) => {
-    const store = "clone/conformance/drive/suite/script/testing/forgetful_log.ts";
+    const store = "clone/conformance/drive/host/testing/log_file.ts#unreadable-log-is-empty";
     const options = ["--quick", "--fail-fast", "--shrink", "0"];
     const { stdout, stderr } = await driveAsUser(folder, store, ...options);
     assertMatch(stdout, /FAILED +failed-calls-sample[^]*Fix +only ENOENT/, stdout + stderr);

@@ -1,18 +1,33 @@
 /**
- * A store whose log is in a bucket, one object for each entry, correct and with one bug at a time.
+ * Stores with a bucket. The default export is correct, and keeps each entry of its log in an object.
+ * `bucket_log.ts#NAME` has one quirk.
  *
  * @module
  */
 import { AwsClient } from "aws4fetch";
 import type { ListOperation } from "../../api/adapter.ts";
 import { type Bucket, defineStore, type StoreDefinition } from "../../api/define_store.ts";
-import { correct as onDisk } from "./planted.ts";
+import onDisk, { LogFile } from "./log_file.ts";
 
-type Bug =
-  | "repeats a commit whose answer was lost"
-  | "repeats a backtrack whose answer was lost"
-  | "ignores the status of a write"
-  | "writes without a condition";
+const OF_THE_LOG = {
+  "doubled-commit": "A bug: a commit whose answer was lost is repeated.",
+  "doubled-backtrack": "A bug: a backtrack whose answer was lost is repeated.",
+  "ignores-status": "A bug: every write counts as done.",
+  "unconditional": "A bug: an entry is written without a condition.",
+  "writes-when-it-opens": "No bug: the store has one connection, which saves two marks first.",
+} as const;
+
+const OF_THE_ARCHIVE = {
+  "archived": "No bug: commits go to a file, and maintenance moves them to the bucket.",
+  "unsynced-log": "A bug: a commit does not sync that file.",
+  "unreadable-archive-is-empty": "A bug: a start ignores the error of a read of the archive.",
+  "unused-archive": "A mistake: the archive is declared, and never written.",
+} as const;
+
+type Quirk = keyof typeof OF_THE_LOG;
+
+/** How often a failed read of the archive is repeated, as by the SDK of AWS. */
+const READ_RETRIES = 2;
 
 /** The whole state after one entry. `id` tells a writer's own entry from that of another. */
 interface Entry {
@@ -21,7 +36,7 @@ interface Entry {
 }
 
 /** A client that by default repeats no request. */
-export function clientOf({ variables }: Bucket, retries = 0): AwsClient {
+function clientOf({ variables }: Bucket, retries = 0): AwsClient {
   const { AWS_ACCESS_KEY_ID: accessKeyId = "", AWS_SECRET_ACCESS_KEY: secretAccessKey = "" } =
     variables;
   return new AwsClient({ accessKeyId, secretAccessKey, service: "s3", retries });
@@ -33,7 +48,7 @@ class Log {
   #length = 0;
   #last: Entry = { id: "", lists: {} };
 
-  constructor(bucket: Bucket, readonly bug?: Bug) {
+  constructor(bucket: Bucket, readonly quirk?: Quirk) {
     this.#client = clientOf(bucket);
     this.#url = `${bucket.endpoint}/${bucket.name}`;
   }
@@ -53,7 +68,7 @@ class Log {
       body,
     });
     await response.text();
-    return response.ok || this.bug === "ignores the status of a write";
+    return response.ok || this.quirk === "ignores-status";
   }
 
   async #latest(): Promise<Entry> {
@@ -70,7 +85,7 @@ class Log {
     for (;;) {
       const entry = { id: crypto.randomUUID(), lists: change((await this.#latest()).lists) };
       const key = `log/${this.#length}`;
-      if (await this.#put(key, entry, this.bug !== "writes without a condition")) return;
+      if (await this.#put(key, entry, this.quirk !== "unconditional")) return;
       if (looks && (await this.#get(key))?.id === entry.id) return;
     }
   }
@@ -78,7 +93,7 @@ class Log {
   async transact([operation]: readonly ListOperation[]): Promise<(readonly number[])[]> {
     const [kind, key, value] = operation!;
     if (kind === "read") return [(await this.#latest()).lists[key] ?? []];
-    const looks = this.bug !== "repeats a commit whose answer was lost";
+    const looks = this.quirk !== "doubled-commit";
     await this.#commit((lists) => ({ ...lists, [key]: [...lists[key] ?? [], value!] }), looks);
     return [];
   }
@@ -91,43 +106,69 @@ class Log {
 
   async backtrack(mark: string): Promise<void> {
     const { lists } = (await this.#get(mark))!;
-    await this.#commit(() => lists, this.bug !== "repeats a backtrack whose answer was lost");
+    await this.#commit(() => lists, this.quirk !== "doubled-backtrack");
   }
 }
 
-function storeWith(bug?: Bug): StoreDefinition {
-  return defineStore({
-    name: bug === undefined ? "a log in a bucket" : `a log that ${bug}`,
+function inBucket(quirk?: Quirk): StoreDefinition {
+  return defineStore<Log>({
+    name: `a log in a bucket${quirk ? `: ${quirk}` : ""}`,
     bucket: true,
-    connections: "one-process",
     transactionSize: 1,
-    open: (_, bucket) => new Log(bucket, bug),
+    async open(_, bucket) {
+      const log = new Log(bucket, quirk);
+      if (quirk === "writes-when-it-opens") {
+        for (const mark of ["opened", "ready"]) await log.mark(mark);
+      }
+      return log;
+    },
     transact: (log, operations) => log.transact(operations),
-    mark: (log, { mark }) => log.mark(mark),
-    backtrack: (log, { mark }) => log.backtrack(mark),
+    ...quirk !== "writes-when-it-opens" && {
+      connections: "one-process",
+      mark: (log, { mark }) => log.mark(mark),
+      backtrack: (log, { mark }) => log.backtrack(mark),
+    },
   });
 }
 
-export const correctLog: StoreDefinition = storeWith();
-export const doubledCommit: StoreDefinition = storeWith("repeats a commit whose answer was lost");
-export const doubledBacktrack: StoreDefinition = storeWith(
-  "repeats a backtrack whose answer was lost",
-);
-export const ignoresStatus: StoreDefinition = storeWith("ignores the status of a write");
-export const unconditional: StoreDefinition = storeWith("writes without a condition");
+/** Sends a request for the object `archive`. It is a write if it has a body. */
+export function requestArchive(bucket: Bucket, body?: string, retries = 0): Promise<Response> {
+  const url = `${bucket.endpoint}/${bucket.name}/archive`;
+  return clientOf(bucket, retries).fetch(url, body === undefined ? {} : { method: "PUT", body });
+}
 
-/** Has one connection, and saves two marks whenever it opens. */
-export const openingLog: StoreDefinition = defineStore({
-  name: "a log that writes when it opens",
-  bucket: true,
-  transactionSize: 1,
-  async open(_, bucket) {
-    const log = new Log(bucket);
-    for (const mark of ["opened", "ready"]) await log.mark(mark);
-    return log;
-  },
-  transact: (log, operations) => log.transact(operations),
-});
+function withArchive(quirk: keyof typeof OF_THE_ARCHIVE): StoreDefinition {
+  const archive = async ({ log, bucket }: { log: LogFile; bucket: Bucket }) => {
+    const answer = await requestArchive(bucket, JSON.stringify(log.appends));
+    if (!answer.ok) throw new Error(await answer.text());
+    log.emptyLog();
+  };
+  return defineStore({
+    name: `a log with an archive: ${quirk}`,
+    bucket: true,
+    commitsTo: "disks",
+    backgroundMaintenance: false,
+    async open(dir, bucket) {
+      const answer = await requestArchive(bucket, undefined, READ_RETRIES);
+      const text = await answer.text();
+      const isAbsent = answer.status === 404 ||
+        !answer.ok && quirk === "unreadable-archive-is-empty";
+      const archived = isAbsent ? [] : JSON.parse(text);
+      return {
+        bucket,
+        log: new LogFile(dir, quirk === "unsynced-log" ? quirk : undefined, archived),
+      };
+    },
+    transact: ({ log }, operations) => log.transact(operations),
+    maintenance: quirk === "unused-archive" ? {} : { archive },
+  });
+}
 
-/** Asks for a bucket, and keeps its log on its disk. */
-export const elsewhere: StoreDefinition = { ...onDisk, bucket: true };
+export default inBucket();
+
+/** The stores with a quirk, by its name. `elsewhere` asks for a bucket, and keeps its log on its disk. */
+export const BUCKET_LOGS = Object.fromEntries([
+  ...Object.keys(OF_THE_LOG).map((quirk) => [quirk, inBucket(quirk as never)]),
+  ...Object.keys(OF_THE_ARCHIVE).map((quirk) => [quirk, withArchive(quirk as never)]),
+  ["elsewhere", { ...onDisk, bucket: true }],
+]);

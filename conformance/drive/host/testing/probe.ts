@@ -128,3 +128,19 @@ export const blocking: StoreDefinition = defineStore({
     return [];
   },
 });
+
+let openCalls = 0;
+
+/** An embedded store without data. A read returns the number of calls that are open in its process. */
+export const counting: StoreDefinition = defineStore({
+  name: "a counter of calls",
+  connections: "one-process",
+  open() {},
+  async transact() {
+    openCalls++;
+    const seen = openCalls;
+    await sleep(100);
+    openCalls--;
+    return [[seen]];
+  },
+});

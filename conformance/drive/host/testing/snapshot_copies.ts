@@ -1,6 +1,7 @@
 /**
  * A store of our own whose members catch up by copying a snapshot, in processes on the two nodes, and
- * are repaired from an archive. Each of its three planted bugs needs a fault inside such a copy.
+ * are repaired from an archive. The default export is correct, and `snapshot_copies.ts#NAME` has one
+ * quirk. Each bug needs a fault inside a copy.
  *
  * @module
  */
@@ -12,7 +13,19 @@ import {
   type ServerStore,
   type StoreDefinition,
 } from "../../api/define_store.ts";
-import { clientOf } from "./bucket_log.ts";
+import { requestArchive } from "./bucket_log.ts";
+
+const QUIRKS = {
+  "position-first": "A bug: a member saves the position of a snapshot before its data.",
+  "snapshot-in-place":
+    "A bug: a source writes a snapshot in place, and may later send a part of it.",
+  "repairs-without-archive": "A bug: a repair that cannot read the archive goes on without it.",
+  "repairs-from-archive": "No bug: a wiped node is repaired from an archive in a bucket.",
+  "no-failover": "No bug: the first node is always the writer, so no client reads another.",
+  "needs-aio": "No bug: the servers do not start without Linux's AIO.",
+} as const;
+
+type Quirk = keyof typeof QUIRKS;
 
 const LISTEN =
   "import signal, socket, sys; s = socket.create_server(('', int(sys.argv[1]))); signal.pause()";
@@ -28,12 +41,6 @@ const SAVE_DATA = 'printf %s "$2" > data.new; mv data.new data';
 /** The commands that write a snapshot to a file of the source, unless an earlier attempt has. */
 const writingTo = (file: string) =>
   `[ -e snapshot ] || { echo "$1" > ${file}; printf %s "$2" >> ${file}; }`;
-
-/** The shell scripts of a copy, on its source and on its member. */
-const CORRECT = {
-  source: `${writingTo("next")}; [ ! -e next ] || mv next snapshot`,
-  member: `${SAVE_DATA}; ${SAVE_POSITION}`,
-};
 
 interface State {
   writer: Node;
@@ -57,14 +64,22 @@ function sendLog(node: Node, state: State): void {
   state.current.add(node);
 }
 
-async function sendSnapshot(source: Node, member: Node, scripts: typeof CORRECT): Promise<void> {
+async function sendSnapshot(source: Node, member: Node, quirk?: Quirk): Promise<void> {
+  const onSource = quirk === "snapshot-in-place"
+    ? writingTo("snapshot")
+    : `${writingTo("next")}; [ ! -e next ] || mv next snapshot`;
+  const saves = quirk === "position-first"
+    ? [SAVE_POSITION, SAVE_DATA]
+    : [SAVE_DATA, SAVE_POSITION];
   const parts = [read(source, "position"), read(source, "data")];
-  await source.run(["sh", "-ec", scripts.source, "sh", ...parts]);
+  await source.run(["sh", "-ec", onSource, "sh", ...parts]);
   const [position = "", ...appends] = read(source, "snapshot").split(/^/m);
-  await member.run(["sh", "-ec", scripts.member, "sh", position.trim(), appends.join("")]);
+  await member.run(["sh", "-ec", saves.join("; "), "sh", position.trim(), appends.join("")]);
 }
 
-function storeThatRuns(scripts: typeof CORRECT, more?: Partial<ServerStore<State>>) {
+function storeWith(quirk?: Quirk): StoreDefinition {
+  const server = quirk === "needs-aio" ? `${SET_UP_AIO}; ${LISTEN}` : LISTEN;
+  const hasArchive = quirk === "repairs-from-archive" || quirk === "repairs-without-archive";
   return defineStore<State>({
     name: "copies of a snapshot",
     nodes: 3,
@@ -81,9 +96,10 @@ function storeThatRuns(scripts: typeof CORRECT, more?: Partial<ServerStore<State
       writeFileSync(`${dir}/position`, "0");
       writeFileSync(`${dir}/data`, "");
     },
-    start: ({ port }) => ["/usr/bin/python3", "-S", "-c", LISTEN, `${port}`],
+    start: ({ port }) => ["/usr/bin/python3", "-S", "-c", server, `${port}`],
     writer: (_, { state }) => state.writer.name,
     failover({ state }, to) {
+      if (quirk === "no-failover") return;
       const next = [...state.current].filter((node) => node.isHealthy);
       if (next.length === 0) throw new Rejected("no member is current");
       state.writer = next.find((node) => node === to) ?? next[0]!;
@@ -109,71 +125,43 @@ function storeThatRuns(scripts: typeof CORRECT, more?: Partial<ServerStore<State
       // The log is trimmed once, when the first member returns.
       state.trimmed ??= { position: state.position, source: state.writer };
       if (Number(read(node, "position")) < state.trimmed.position) {
-        await sendSnapshot(state.trimmed.source, node, scripts);
+        await sendSnapshot(state.trimmed.source, node, quirk);
       }
       sendLog(node, state);
     },
-    ...more,
+    ...hasArchive && archiving(quirk),
   });
 }
 
-async function requestArchive(node: Node, request?: RequestInit): Promise<Response> {
-  const bucket = await node.bucket();
-  return await clientOf(bucket).fetch(`${bucket.endpoint}/${bucket.name}/archive`, request);
-}
-
-/** The store with an archive. `dataOf` takes the appends from the answer to a read of that. */
-function storeWithArchive(dataOf: (answer: Response) => Promise<string>): StoreDefinition {
-  return storeThatRuns(CORRECT, {
+function archiving(quirk: Quirk): Partial<ServerStore<State>> {
+  return {
     tolerates: { down: "node", wiped: "node" },
     bucket: true,
     maintenance: {
       async archive({ state }) {
         const { position, writer } = state;
-        const answer = await requestArchive(writer, { method: "PUT", body: read(writer, "data") });
+        const data = read(writer, "data");
+        const answer = await requestArchive(await writer.bucket(), data);
         if (!answer.ok) throw new Error(await answer.text());
         state.archived = position;
       },
     },
     async repair(node, { state }) {
       state.current.delete(node);
-      writeFileSync(`${node.dir}/data`, await dataOf(await requestArchive(node)));
+      const answer = await requestArchive(await node.bucket());
+      const text = await answer.text();
+      if (!answer.ok && quirk !== "repairs-without-archive") throw new Error(text);
+      writeFileSync(`${node.dir}/data`, answer.ok ? text : "");
       writeFileSync(`${node.dir}/position`, `${state.archived}`);
       await node.start();
       sendLog(node, state);
     },
-  });
+  };
 }
 
-export const dataFirst: StoreDefinition = storeThatRuns(CORRECT);
+export default storeWith();
 
-/** A store whose first node is always the writer, so that no client reads another. */
-export const withoutFailover: StoreDefinition = storeThatRuns(CORRECT, { failover() {} });
-
-/** A store whose servers do not start without Linux's AIO. */
-export const needsAio: StoreDefinition = storeThatRuns(CORRECT, {
-  start: ({ port }) => ["/usr/bin/python3", "-S", "-c", `${SET_UP_AIO}; ${LISTEN}`, `${port}`],
-});
-
-/** A member that is killed between its two saves takes itself for current. */
-export const positionFirst: StoreDefinition = storeThatRuns({
-  ...CORRECT,
-  member: `${SAVE_POSITION}; ${SAVE_DATA}`,
-});
-
-/** A source that is killed while it writes a snapshot later sends the part that it has written. */
-export const snapshotInPlace: StoreDefinition = storeThatRuns({
-  ...CORRECT,
-  source: writingTo("snapshot"),
-});
-
-export const repairedFromArchive: StoreDefinition = storeWithArchive(async (answer) => {
-  if (!answer.ok) throw new Error(await answer.text());
-  return await answer.text();
-});
-
-/** A repair that cannot read the archive goes on without it. */
-export const repairedWithoutArchive: StoreDefinition = storeWithArchive(async (answer) => {
-  const text = await answer.text();
-  return answer.ok ? text : "";
-});
+/** The stores with a quirk, by its name. */
+export const SNAPSHOT_COPIES = Object.fromEntries(
+  (Object.keys(QUIRKS) as Quirk[]).map((quirk) => [quirk, storeWith(quirk)]),
+);

@@ -11,16 +11,16 @@ import type { ListOperation } from "../../api/adapter.ts";
 import { defineStore, Rejected } from "../../api/define_store.ts";
 import { SerialQueue } from "../../protocol/serial_queue.ts";
 
-const BUGS = [
-  "compaction-drops-commits",
-  "compaction-drops-a-flush",
-  "compaction-undoes-a-backtrack",
-  "unreadable-log-is-empty",
-  "failed-write-is-continued",
-  "short-read-is-the-end",
-] as const;
+const BUGS = {
+  "compaction-drops-commits": "A compaction installs the log as it was at its beginning.",
+  "compaction-drops-a-flush": "A compaction drops the segments that were flushed meanwhile.",
+  "compaction-undoes-a-backtrack": "A compaction installs its segment even after a backtrack.",
+  "unreadable-log-is-empty": "Recovery ignores the error of a read of the log.",
+  "failed-write-is-continued": "Commits go on after a write that may have torn the log.",
+  "short-read-is-the-end": "Recovery takes a short read for the end of a file.",
+} as const;
 
-type Bug = typeof BUGS[number];
+type Bug = keyof typeof BUGS;
 type Entry = readonly [key: number, value: number | string];
 
 interface Manifest {
@@ -190,4 +190,6 @@ function segmentLog(bug?: Bug) {
 export default segmentLog();
 
 /** The stores with a bug, by its name. */
-export const PLANTED = Object.fromEntries(BUGS.map((bug) => [bug, segmentLog(bug)]));
+export const PLANTED = Object.fromEntries(
+  (Object.keys(BUGS) as Bug[]).map((bug) => [bug, segmentLog(bug)]),
+);

@@ -40,7 +40,7 @@ for (const name of ["library", "sqlLibrary", "server", "sqlServer"]) {
 
 Deno.test("the script for a crash state opens the files that the crash has left", async () => {
   await using copy = await temporaryFolder();
-  const store = `${pathOf("../../host/testing/planted.ts")}#unsyncedLog`;
+  const store = `${pathOf("../../host/testing/log_file.ts")}#unsynced-log`;
   assertMatch(await copyScript(store, "crash-states-sample", copy.path), /was not synced/);
   assertMatch((await runScript(copy.path)).errors, /The bug: key \d+ of v1 should have/);
 });
@@ -48,7 +48,7 @@ Deno.test("the script for a crash state opens the files that the crash has left"
 Deno.test("the script for a failed call repeats it with strace, and exits with 0 after the fix", async () => {
   await using copy = await temporaryFolder();
   const report = await copyScript(
-    pathOf("testing/forgetful_log.ts"),
+    `${pathOf("../../host/testing/log_file.ts")}#unreadable-log-is-empty`,
     "failed-calls-sample",
     copy.path,
   );

@@ -13,7 +13,7 @@ const storeNamed = (name: string) =>
 const START = "clients 0; use c2; commit 1; mark v1 m1; commit 1";
 
 Deno.test("a correct log in a bucket survives each fault at each write of its backtracks", async () => {
-  const [result] = await resultsOf(storeNamed("correctLog"), ["requests-of-backtracks"]);
+  const [result] = await resultsOf(storeNamed("default"), ["requests-of-backtracks"]);
   const { verdict, faults, serverFlaws } = result!;
   assertEquals(
     [verdict, ...REQUEST_FAULTS.map(({ name }) => faults[name])],
@@ -26,7 +26,7 @@ Deno.test("the second write with which a store of one connection opens meets eac
   const faults = REQUEST_FAULTS.filter(({ meets }) => meets === "write").map(({ name }) => name);
   const restarts = faults.map((name) => `commit 1; crash all; during heal all at write 2 ${name}`);
   const result = await resultOnTestbed(
-    storeNamed("openingLog"),
+    storeNamed("writes-when-it-opens"),
     `clients 0; ${restarts.join("; ")}`,
   );
   assertEquals(
@@ -37,13 +37,17 @@ Deno.test("the second write with which a store of one connection opens meets eac
 
 /** For each planted bug: the step that shows it, the rule that it violates, and the request behind it. */
 const BUGS = {
-  doubledCommit: ["commit 1 at write 1 lose-answer", "values-appear-once", /200, but ANSWERED 500/],
-  doubledBacktrack: [
+  "doubled-commit": [
+    "commit 1 at write 1 lose-answer",
+    "values-appear-once",
+    /200, but ANSWERED 500/,
+  ],
+  "doubled-backtrack": [
     "backtrack v1 m1 at write 1 lose-answer",
     "commit-is-never-lost",
     /ANSWERED 500/,
   ],
-  ignoresStatus: [
+  "ignores-status": [
     "commit 1 at write 1 drop",
     "commit-is-never-lost",
     /not applied, but ANSWERED 500/,
@@ -71,24 +75,21 @@ Deno.test("a store that commits without a write to its bucket does not pass", as
   await assertRejects(run, AdapterError, "wrote nothing to its bucket");
 });
 
-const archiveNamed = (name: string) =>
-  sourceOf(new URL(`../../host/testing/archived_log.ts#${name}`, import.meta.url));
-
 Deno.test("a store with disks and an archive gets the faults of both", async () => {
   const only = ["power-cut-under-load", "requests-of-commits", "requests-of-maintenance"];
-  const [cut, commits, maintenance] = await resultsOf(archiveNamed("archived"), only);
+  const [cut, commits, maintenance] = await resultsOf(storeNamed("archived"), only);
   assertEquals([cut!.verdict, cut!.hasUsedBucket], ["passed", undefined]);
   assertEquals(commits!.reason, "the store commits to its disks");
   assertEquals([maintenance!.verdict, maintenance!.faults["drop"]], ["passed", 1]);
   await assertCaught(
-    archiveNamed("unsyncedArchive"),
+    storeNamed("unsynced-log"),
     "power-cut-under-load",
     "commit-is-never-lost",
   );
 });
 
 Deno.test("a store that takes an unreadable archive for an empty one fails a fault of a read", async () => {
-  const [result] = await resultsOf(archiveNamed("ignoresUnreadableArchive"), [
+  const [result] = await resultsOf(storeNamed("unreadable-archive-is-empty"), [
     "requests-of-opening",
   ]);
   assertEquals(result!.failure!.steps.at(-1), "during heal all at read 1 fail-read");
@@ -99,14 +100,14 @@ Deno.test("a repair that goes on without its archive fails a fault of a read, an
     const url = new URL(`../../host/testing/snapshot_copies.ts#${name}`, import.meta.url);
     return (await resultsOf(sourceOf(url), ["requests-of-repairs"]))[0]!;
   };
-  const { failure } = await resultOf("repairedWithoutArchive");
+  const { failure } = await resultOf("repairs-without-archive");
   assertMatch(failure!.steps.join("; "), /during heal losable2 at read 1 fail-read/);
-  const { verdict, faults } = await resultOf("repairedFromArchive");
+  const { verdict, faults } = await resultOf("repairs-from-archive");
   assertEquals([verdict, faults["fail-read"]], ["passed", 1]);
 });
 
 Deno.test("an archive that no run writes to leaves the suite unknown", async () => {
-  const file = archiveNamed("unusedArchive");
+  const file = storeNamed("unused-archive");
   const { code, out } = await runCli(
     "drive",
     `${fileURLToPath(file.url)}#${file.name}`,
