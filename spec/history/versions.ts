@@ -82,12 +82,13 @@ export class Versions {
   }
 
   /**
-   * Is a write probably beyond what a replica had applied at a read? It is if the replica lacks an
+   * Is a write probably beyond the state that a stale read has seen? It is if the reader lacks an
    * earlier one. The answer only orders the search, and rules out no order of versions.
    */
-  seemsBeyondReplica(write: Operation, reader: Operation): boolean {
-    if (reader.kind !== "replica read") return false;
-    this.#missed ??= missedByReplicas(this.history);
+  seemsBeyondReader(write: Operation, reader: Operation): boolean {
+    const mayBeStale = ({ kind }: Operation) => kind === "replica read" || !this.isInRealTime;
+    if (!mayBeStale(reader)) return false;
+    this.#missed ??= missedByReaders(this.history, mayBeStale);
     return this.#missed.get(reader.id)?.precedes(write) ?? false;
   }
 
@@ -256,7 +257,7 @@ class KeyLog {
       this.#versions.seemsAfterFork((this.#writers.get(one.found?.[0]) ?? one).by, by);
     const isEarlier = (one: Entry) =>
       (one.step < step || overtakes(one)) && !isOfLaterList(one) &&
-      !this.#versions.seemsBeyondReplica(one.by, by);
+      !this.#versions.seemsBeyondReader(one.by, by);
     const all = [
       ...deletes.filter(isEarlier),
       undefined,
@@ -315,8 +316,11 @@ function inheritanceIn(operations: Operations): Map<number, Inheritance> {
   return byFork;
 }
 
-/** For each replica read, by its id: the earliest write that it, or a later read of its session, lacks. */
-function missedByReplicas({ operations, sessions }: History): Map<number, Operation> {
+/** For each read that may be stale, by its id: the earliest write that it, or a later read of its session, lacks. */
+function missedByReaders(
+  { operations, sessions }: History,
+  mayBeStale: (reader: Operation) => boolean,
+): Map<number, Operation> {
   const missed = new Map<number, Operation>();
   const note = (read: number, write: Operation | undefined) => {
     if (write && write.ended < (missed.get(read)?.ended ?? Infinity)) missed.set(read, write);
@@ -327,7 +331,7 @@ function missedByReplicas({ operations, sessions }: History): Map<number, Operat
       // An empty read of a key with deletes may follow any of them.
       if (operations.steps.deleted.has(key)) next.delete(undefined);
       for (const { by, found } of entries) {
-        if (by.kind === "replica read" && found) note(by.id, next.get(found.at(-1)));
+        if (mayBeStale(by) && found) note(by.id, next.get(found.at(-1)));
       }
     }
   }

@@ -131,6 +131,13 @@ describe("the history checker follows keys through deletes and overwrites", () =
     });
   }
 
+  it("a serializable store is correct although its stale reads lag behind many lives of a key", () => {
+    const lives = Array.from({ length: 20 }, (_, value) => `x+${value}; x-${value}`);
+    const reads = "; x= y=1".repeat(300);
+    const history = ["y+1; y+2 z+1", ...lives, `x= y=1,2 z=1${reads}`].join("; ");
+    assertEquals(flawsOf(history, "serializable"), []);
+  });
+
   it("a backtrack is correct although its mark overlaps the whole life of a key that is read often", () => {
     const overlap = "A< x+1; y+2; B< mark v1 m1; A>; x=1 z+3; x-1; B>; backtrack v1 m1; y=2 z=";
     assertEquals(flawsOf(overlap + "; x=".repeat(30)), []);
