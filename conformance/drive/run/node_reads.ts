@@ -88,8 +88,10 @@ export class NodeReads {
     const session = this.#session;
     const began = session.connection.now;
     for (let round = 0;; round++) {
+      // The reads take time too, so only a round that begins too late shows that a node is too late.
+      const isLastRound = session.isOverdue(began, patience);
       for (const node of this.#behind.keys()) await this.#readNode(node);
-      if (this.#behind.size === 0 || isDecided() || session.isOverdue(began, patience)) return;
+      if (this.#behind.size === 0 || isDecided() || isLastRound) return;
       if (round > 0 && round <= MAX_PROBES) await this.#sendProbe();
       await session.work(RETRY * session.timeout);
     }

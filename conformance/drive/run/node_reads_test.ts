@@ -1,7 +1,14 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { Random } from "../../../checker/mod.ts";
-import { declarationsOf, followerStore, resultOf, runOf, runOfPlan } from "../testing/stores.ts";
+import {
+  declarationsOf,
+  diskStore,
+  followerStore,
+  resultOf,
+  runOf,
+  runOfPlan,
+} from "../testing/stores.ts";
 import { type Adapter, type Hello, HELLO_DEFAULTS } from "../api/adapter.ts";
 import { SCENARIOS } from "../schedule/select.ts";
 import type { Plan } from "../schedule/plan.ts";
@@ -104,6 +111,18 @@ describe("reads on every node tell a follower that has skipped a commit from one
     const schedule = "commit 3; mark v1 m1; fail-sync node3; heal all; backtrack v1 m1";
     const { history } = await runOf(withEndedFollower(), schedule);
     assertEquals([...history].find(({ type }) => type === "timeout")!.awaited, "catch-up");
+  });
+
+  it("a lagging node is read again if one round of reads outlasts the time to recover", async () => {
+    const hello = {
+      replicas: true,
+      readsOnEveryNode: true,
+      transactionSize: 1,
+      recoverySeconds: 2,
+    };
+    const store = diskStore({ replicaLag: 1500 }, hello);
+    const { history } = await runOf(store, "clients 0; bulk-insert 90; clients 2; commit 9");
+    assertEquals([...history].filter(({ type }) => type === "timeout"), []);
   });
 
   it("a follower that only lags by some commits passes", async () => {
