@@ -35,39 +35,38 @@ export async function reportOfDraw(draw: StoreDraw): Promise<DriveReport> {
   return report;
 }
 
-/** Checks the property, and returns the number of draws. Throws the smallest draw that fails. */
+/**
+ * Checks the property. Returns how many scenarios have had each verdict, and `unknown` for each reason.
+ *
+ * @throws {Error} With the smallest draw that fails, and the command that replays it.
+ */
 export async function checkCorrectStores(
   parameters: fc.Parameters<[StoreDraw]>,
-  onReport: (report: DriveReport) => void = () => {},
-): Promise<number> {
-  const property = fc.asyncProperty(
-    STORE_DRAWS,
-    async (draw) => onReport(await reportOfDraw(draw)),
-  );
-  const { counterexample, errorInstance, numRuns } = await fc.check(property, parameters);
-  if (counterexample === null) return numRuns;
+): Promise<Map<string, number>> {
+  const verdicts = new Map<string, number>();
+  const property = fc.asyncProperty(STORE_DRAWS, async (draw) => {
+    for (const { name, verdict, reason } of (await reportOfDraw(draw)).scenarios) {
+      const key = verdict === "unknown" ? `unknown: ${name}: ${reason}` : verdict;
+      verdicts.set(key, (verdicts.get(key) ?? 0) + 1);
+    }
+  });
+  const { counterexample, errorInstance } = await fc.check(property, {
+    unbiased: true,
+    ...parameters,
+  });
+  if (counterexample === null) return verdicts;
   const replay = "deno run -A conformance/drive/testing/any_store.ts";
   const message = `A draw fails. To replay it:\n${replay} '${JSON.stringify(counterexample[0])}'`;
   throw new Error(message, { cause: errorInstance });
 }
 
-/** Tries new draws for some time, and prints how often each reason has left a scenario unknown. */
-async function search(seconds: number): Promise<void> {
-  const verdicts = new Map<string, number>();
-  const count = ({ scenarios }: DriveReport) => {
-    for (const { name, verdict, reason } of scenarios) {
-      const key = verdict === "unknown" ? `unknown: ${name}: ${reason}` : verdict;
-      verdicts.set(key, (verdicts.get(key) ?? 0) + 1);
-    }
-  };
-  const limits = { numRuns: Infinity, interruptAfterTimeLimit: 1000 * seconds, unbiased: true };
-  const draws = await checkCorrectStores(limits, count);
-  for (const key of [...verdicts.keys()].sort()) console.log(`${verdicts.get(key)} ${key}`);
-  console.log(`None of ${draws} draws has failed.`);
-}
-
 if (import.meta.main) {
   const given: number | StoreDraw = JSON.parse(Deno.args[0] ?? "60");
-  if (typeof given === "number") await search(given);
-  else console.log(driveReportText(await reportOfDraw(given), PLAIN_PAGE));
+  if (typeof given === "number") {
+    const limits = { numRuns: Infinity, interruptAfterTimeLimit: 1000 * given };
+    const verdicts = await checkCorrectStores(limits);
+    for (const key of [...verdicts.keys()].sort()) console.log(`${verdicts.get(key)} ${key}`);
+  } else {
+    console.log(driveReportText(await reportOfDraw(given), PLAIN_PAGE));
+  }
 }

@@ -140,7 +140,12 @@ export class MemoryCluster {
 
   /** The quorum of the writer, or of the node to which a client is connected, if there is one. */
   quorum(via = this.writer): MemoryQuorum | undefined {
-    if (via === undefined || this.writer === undefined) return undefined;
+    return this.writer === undefined ? undefined : this.#gather(via);
+  }
+
+  /** Brings the members that a node reaches up to date, and returns them if they are a quorum. */
+  #gather(via: MemoryNode | undefined): MemoryQuorum | undefined {
+    if (via === undefined) return undefined;
     if (!via.isInService && via.fault !== "isolate") return undefined;
     if (this.nodes.some((node) => node.isStuck)) return undefined;
     const members = this.#members;
@@ -276,7 +281,9 @@ export class MemoryCluster {
       node.membership = "leaving";
       return { outcome: "unknown" };
     }
-    if (node.membership !== "removed" && this.quorum() === undefined) return NO_QUORUM;
+    // A removal needs no writer, because the node may be a fixed leader that is wiped already.
+    const via = this.nodes.find((one) => one.isInService);
+    if (node.membership !== "removed" && this.#gather(via) === undefined) return NO_QUORUM;
     node.membership = "removed";
     return DONE;
   }
