@@ -132,9 +132,9 @@ describe("the history checker follows keys through deletes and overwrites", () =
   }
 
   it("a serializable store is correct although its stale reads lag behind many lives of a key", () => {
-    const lives = Array.from({ length: 20 }, (_, value) => `x+${value}; x-${value}`);
+    const lives = Array.from({ length: 20 }, (_, value) => `y=1,2 x+${value}; x-${value}`);
     const reads = "; x= y=1".repeat(300);
-    const history = ["y+1; y+2 z+1", ...lives, `x= y=1,2 z=1${reads}`].join("; ");
+    const history = ["y+1; y+2 z+1", ...lives].join("; ") + `${reads}; x= y=1,2 z=1`;
     assertEquals(flawsOf(history, "serializable"), []);
   });
 
