@@ -49,13 +49,22 @@ export class Members {
     return missOf(await this.#nodes.insist(attempt, ["failed", "unknown"]));
   }
 
+  /** Repeats the uncertain removals, if the wipe of their nodes would leave no quorum for that. */
+  async #confirmRemovals(nodes: readonly string[]): Promise<Miss | undefined> {
+    const { hasQuorum, removed } = this.#session.health;
+    const uncertain = nodes.filter((node) => removed.get(node) === "unknown");
+    if (hasQuorum || uncertain.length === 0) return undefined;
+    return await this.remove(uncertain);
+  }
+
   /** Wipes those of the named nodes that may have been removed, and adds them to the members. */
   async add(named: readonly string[]): Promise<Miss | undefined> {
     const session = this.#session;
     const { removed } = session.health;
     const nodes = named.filter((node) => removed.has(node));
     if (nodes.length === 0) return undefined;
-    let miss: Miss | undefined;
+    let miss = await this.#confirmRemovals(nodes);
+    if (miss !== undefined) return miss;
     await session.retry(() => session.patience, async () => {
       miss = await this.#nodes.wipe(nodes);
       return miss === undefined;

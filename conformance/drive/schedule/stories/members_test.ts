@@ -69,6 +69,22 @@ describe("`drive` removes and adds members, and finds data loss by such changes"
     assertEquals(actionsOf(run).slice(-3), ["wipe b", "remove-member b", "add-member b"]);
   });
 
+  it("an uncertain removal is repeated before the wipe if the store needs the node for its quorum", async () => {
+    const nodes = ["a", "b"].map((name) => ({ name, az: name }));
+    const tolerates = { down: "none", wiped: "node" } as const;
+    const store = replicatedStore(undefined, { nodes, tolerates });
+    let isHealed = false;
+    const run = await runOf({
+      ...store,
+      heal(request) {
+        isHealed = true;
+        return store.heal!(request);
+      },
+      "remove-member": (one) => isHealed ? store["remove-member"]!(one) : { outcome: "unknown" },
+    }, "isolate node1; remove-member node2; heal all; add-member all");
+    assertEquals(rulesOf(run), []);
+  });
+
   it("a store may commit on one node while the second is dead and the third is removed", async () => {
     const store = majorityStore();
     const withOneVote: Adapter = {
