@@ -31,7 +31,8 @@ export async function readAll(
   if (!store.readsOnEveryNode) return true;
   const before = commits.get(volume);
   const isLive = health.hasQuorum && !session.hasStalled;
-  const behind = await nodeReads.run(health.inService, isLive ? session.recovery : session.timeout);
+  const timeToCatchUp = isLive ? session.recovery : session.timeout;
+  const behind = await nodeReads.run(health.inService, timeToCatchUp, readWriter);
   // During a fault, a store does not claim that the other nodes catch up.
   if (behind.length > 0 && isLive && health.outOfService.size === 0) {
     if (await revive?.()) return await readAll(session, volume, patience);

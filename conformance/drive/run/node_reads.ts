@@ -60,14 +60,23 @@ export class NodeReads {
    * Reads every key on each node, until the node has caught up. Returns the nodes that have not.
    *
    * @param patience How long a node may take. Unit: milliseconds.
+   * @param readWriter Calls {@link expect} anew. A stale read on the writer may have lacked a write of
+   * unknown outcome, so that a node which shows that write only seems to lag.
    */
-  async run(nodes: readonly string[], patience: number): Promise<string[]> {
+  async run(
+    nodes: readonly string[],
+    patience: number,
+    readWriter?: () => Promise<boolean>,
+  ): Promise<string[]> {
     const session = this.#session;
     const reads = session.clients.readsOfAll(this.#volume);
     const since = session.clients.lastCommitAt.get(this.#volume) ?? session.connection.now;
     for (const node of nodes) this.#behind.set(node, reads);
     // At a weaker level, a node may apply the commits of different keys in any order.
     await this.#awaitNodes(patience, () => this.#skipped.size > 0 && !session.mayReadStale);
+    if (this.#behind.size > 0 && session.mayReadStale && await readWriter?.()) {
+      for (const node of this.#behind.keys()) await this.#readNode(node);
+    }
     const behind = [...this.#behind.keys()];
     if (behind.length === 0) {
       await this.#awaitProbes(nodes, reads[0]!, Math.min(patience, session.connection.now - since));

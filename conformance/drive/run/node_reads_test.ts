@@ -9,7 +9,7 @@ import {
   runOf,
   runOfPlan,
 } from "../testing/stores.ts";
-import { type Adapter, type Hello, HELLO_DEFAULTS } from "../api/adapter.ts";
+import { type Adapter, type Hello, HELLO_DEFAULTS, type Requests } from "../api/adapter.ts";
 import { SCENARIOS } from "../schedule/select.ts";
 import type { Plan } from "../schedule/plan.ts";
 import { stepText } from "../schedule/step.ts";
@@ -122,6 +122,26 @@ describe("reads on every node tell a follower that has skipped a commit from one
     };
     const store = diskStore({ replicaLag: 1500 }, hello);
     const { history } = await runOf(store, "clients 0; bulk-insert 90; clients 2; commit 9");
+    assertEquals([...history].filter(({ type }) => type === "timeout"), []);
+  });
+
+  it("a node does not lag if it shows a write of unknown outcome that the writer shows later", async () => {
+    const hello = { replicas: true, readsOnEveryNode: true, consistency: "serializable" } as const;
+    const store = diskStore({ staleness: 700 }, hello);
+    let reads = 0;
+    // The first bulk insert takes effect between the final reads on the writer and those on the nodes.
+    const late: Requests["transact"][] = [];
+    const transact: Adapter["transact"] = (request) => {
+      const isInsert = request.operations.filter(([kind]) => kind === "append").length > 4;
+      if (isInsert && late.length === 0) {
+        late.push(request);
+        return { outcome: "unknown" };
+      }
+      if (request.replica && request.node !== undefined) reads++;
+      if (reads === 1) store.transact(late[0]!);
+      return store.transact(request);
+    };
+    const { history } = await runOf({ ...store, transact }, "clients 0; bulk-insert 8");
     assertEquals([...history].filter(({ type }) => type === "timeout"), []);
   });
 
