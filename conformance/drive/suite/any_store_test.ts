@@ -3,6 +3,6 @@ import { it } from "@std/testing/bdd";
 import { checkCorrectStores } from "../testing/any_store.ts";
 
 it("no correct store of a small sample makes `drive` crash, blame the adapter or accuse the store", async () => {
-  const verdicts = await checkCorrectStores({ seed: 1, numRuns: 40 });
-  assertGreater(verdicts.get("passed")!, 40);
+  const verdicts = await checkCorrectStores({ seed: 1, numRuns: 60 });
+  assertGreater(verdicts.get("passed")!, 60);
 });

@@ -100,9 +100,9 @@ export class LogFile {
   constructor(readonly dir: string, readonly quirk?: Quirk, archived?: LoggedAppend[]) {
     this.#log = `${dir}/log`;
     this.appends = archived ?? JSON.parse(this.#read("snapshot") || "[]");
-    appendFileSync(this.#log, "");
     if (quirk === "makes-room") this.#makeRoom();
     this.#replay(this.#read("log"));
+    appendFileSync(this.#log, "");
     sync(this.#log);
     sync(dir);
     if (quirk === "malformed-after-restart" && this.appends.length > 0) {
@@ -124,7 +124,7 @@ export class LogFile {
     try {
       writeFileSync(`${this.dir}/opened-${Date.now()}`, "x".repeat(2 ** 16));
     } catch {
-      truncateSync(this.#log);
+      writeFileSync(this.#log, "");
     }
   }
 

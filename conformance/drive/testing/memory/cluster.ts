@@ -16,7 +16,7 @@ import {
   withoutWrites,
 } from "./files.ts";
 
-export const DONE: Reply = { outcome: "ok" };
+export const OK_REPLY: Reply = { outcome: "ok" };
 export const rejection = (error: string): Reply => ({ outcome: "failed", error });
 export const NO_QUORUM = rejection("no quorum");
 
@@ -129,7 +129,7 @@ export class MemoryCluster {
     const next = this.#frontends.find((node) => node.name === to && node.isInService);
     const rankOf = (node: MemoryNode) => node === next ? -1 : Number(!next && node === writer);
     this.#frontends.sort((a, b) => rankOf(a) - rankOf(b));
-    return DONE;
+    return OK_REPLY;
   }
 
   // Replication.
@@ -175,7 +175,7 @@ export class MemoryCluster {
       for (const node of sharing) node.files = changed;
     }
     if (!this.#behaviour.unsynced?.includes(operation)) nodes.forEach((node) => node.sync());
-    return DONE;
+    return OK_REPLY;
   }
 
   #catchUp(node: MemoryNode, source: MemoryNode): void {
@@ -236,7 +236,7 @@ export class MemoryCluster {
       node.load(node.snapshot);
       node.needsRepair ||= !this.has("trusts-older-disk");
     }
-    return DONE;
+    return OK_REPLY;
   }
 
   heal(node: MemoryNode): Reply {
@@ -244,7 +244,7 @@ export class MemoryCluster {
     node.fault = undefined;
     node.isSlow = false;
     this.quorum();
-    return DONE;
+    return OK_REPLY;
   }
 
   restart(node: MemoryNode): Reply {
@@ -285,7 +285,7 @@ export class MemoryCluster {
     const via = this.nodes.find((one) => one.isInService);
     if (node.membership !== "removed" && this.#gather(via) === undefined) return NO_QUORUM;
     node.membership = "removed";
-    return DONE;
+    return OK_REPLY;
   }
 
   add(node: MemoryNode): Reply {

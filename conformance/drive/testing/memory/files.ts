@@ -9,7 +9,7 @@ import type { ListOperation, Reply } from "../../api/adapter.ts";
 export type ListsByKey = Map<number, readonly (number | string)[]>;
 
 /** A commit in the log of a volume. */
-export interface LogEntry {
+export interface CommitEntry {
   /** Rises with each new writer and each backtrack, so that histories can be told apart. */
   readonly term: number;
   /** The number of the commit in its run, from 1. */
@@ -21,7 +21,7 @@ export interface LogEntry {
 
 /** The state of a volume, or of a mark. */
 export interface VolumeState {
-  readonly log: readonly LogEntry[];
+  readonly log: readonly CommitEntry[];
   readonly lists: ListsByKey;
 }
 
@@ -48,7 +48,7 @@ export function applied(operations: readonly ListOperation[], lists: ListsByKey)
 }
 
 /** A volume with further commits. */
-export function extended(volume: VolumeState, entries: readonly LogEntry[]): VolumeState {
+export function extended(volume: VolumeState, entries: readonly CommitEntry[]): VolumeState {
   const lists = new Map(volume.lists);
   for (const { writes } of entries) applied(writes, lists);
   return { log: volume.log.concat(entries), lists };
@@ -59,7 +59,7 @@ export function withoutWrites(
   { log }: VolumeState,
   isLost: (write: ListOperation, position: number) => boolean,
 ): VolumeState {
-  const kept = (entry: LogEntry, i: number) => entry.writes.filter((write) => !isLost(write, i));
+  const kept = (entry: CommitEntry, i: number) => entry.writes.filter((write) => !isLost(write, i));
   return extended(EMPTY_VOLUME, log.map((entry, i) => ({ ...entry, writes: kept(entry, i) })));
 }
 

@@ -6,7 +6,7 @@
 import { BYSTANDER, FIRST_VOLUME } from "../../../../spec/history/mod.ts";
 import type { Adapter, Handler, Hello, Reply, Requests } from "../../api/adapter.ts";
 import type { Behaviour, SlowOperation } from "./behaviour.ts";
-import { DONE, MemoryCluster, rejection } from "./cluster.ts";
+import { MemoryCluster, OK_REPLY, rejection } from "./cluster.ts";
 import { EMPTY_VOLUME, losing, NO_FILES, withEach, withoutWrites } from "./files.ts";
 import { MemoryVolumes } from "./volumes.ts";
 
@@ -87,7 +87,7 @@ class MemoryRun {
       if (request.age >= request.duration) this.#end(request, request.reply!);
     }
     this.volumes.noteSkip();
-    return DONE;
+    return OK_REPLY;
   }
 
   /** Kills a node. Every open request ends as unknown, and every other transaction has committed. */
@@ -121,7 +121,8 @@ function handlersOf(run: MemoryRun) {
   return {
     tick: ({ ms }) => run.tick(ms),
     transact: (request) => run.transact(request),
-    writer: () => cluster.writer ? { ...DONE, node: cluster.writer.name } : rejection("no writer"),
+    writer: () =>
+      cluster.writer ? { ...OK_REPLY, node: cluster.writer.name } : rejection("no writer"),
     failover: ({ to }) => run.slowly("failover", () => cluster.failOver(to)),
     mark: (request) => run.slowly("mark", () => volumes.mark(request)),
     backtrack: (request) => run.slowly("backtrack", () => volumes.backtrack(request)),
@@ -140,14 +141,14 @@ function handlersOf(run: MemoryRun) {
     partition: harm("partition"),
     "fill-disk": harm("fill-disk"),
     "fail-sync": harm("fail-sync"),
-    relaunch: () => DONE,
+    relaunch: () => OK_REPLY,
     "slow-sync"({ node }) {
       cluster.node(node).isSlow = true;
-      return DONE;
+      return OK_REPLY;
     },
     "snapshot-disk"({ node }) {
       cluster.node(node).snapshot = cluster.node(node).synced;
-      return DONE;
+      return OK_REPLY;
     },
     restart: ({ node }) => run.restart(node),
     heal: ({ node }) => cluster.heal(cluster.node(node)),
@@ -180,7 +181,7 @@ export function memoryStore(
     reset(request) {
       run = new MemoryRun(hello, behaviourIn(request), request.volume);
       handlers = handlersOf(run);
-      return DONE;
+      return OK_REPLY;
     },
   };
 }

@@ -5,13 +5,19 @@
  */
 import type { Hello, ListOperation, OnConnection, Reply, Requests } from "../../api/adapter.ts";
 import type { Behaviour, Syncing } from "./behaviour.ts";
-import { DONE, type MemoryCluster, type MemoryQuorum, NO_QUORUM, rejection } from "./cluster.ts";
+import {
+  type MemoryCluster,
+  type MemoryQuorum,
+  NO_QUORUM,
+  OK_REPLY,
+  rejection,
+} from "./cluster.ts";
 import {
   applied,
+  type CommitEntry,
   EMPTY_VOLUME,
   extended,
   type ListsByKey,
-  type LogEntry,
   losing,
   type NodeFiles,
   type VolumeState,
@@ -186,7 +192,7 @@ export class MemoryVolumes {
   }
 
   /** Has the follower come to an entry? */
-  #isDue({ number, time }: LogEntry): boolean {
+  #isDue({ number, time }: CommitEntry): boolean {
     const { lags = 0, delay = 0 } = this.#behaviour.follower!;
     return number <= this.#commits - lags && time + delay <= this.now;
   }
@@ -280,7 +286,7 @@ export class MemoryVolumes {
   maintain(request: Requests["maintain"]): Reply {
     const cluster = this.#cluster;
     const { operation, volume } = request;
-    if (operation === "nothing") return DONE;
+    if (operation === "nothing") return OK_REPLY;
     return this.#serve(request, ({ quorum, latest, cached }) => {
       if (operation === "archive") cluster.archive.set(volume, latest);
       if (operation === "rebuild") cluster.rebuild(quorum[0], quorum[0]);
@@ -290,7 +296,7 @@ export class MemoryVolumes {
       if (operation === "gc" && cluster.has("collects-from-its-cache")) {
         this.#put(quorum, "commit", "volumes", volume, cached);
       }
-      return DONE;
+      return OK_REPLY;
     });
   }
 
@@ -315,7 +321,7 @@ function readsOf(operations: readonly ListOperation[], lists: ListsByKey) {
 function readOf(
   reads: readonly ListOperation[],
   { log, lists }: VolumeState,
-  isVisible: (entry: LogEntry) => boolean,
+  isVisible: (entry: CommitEntry) => boolean,
 ): Reply {
   if (log.every(isVisible)) return { outcome: "ok", reads: readsOf(reads, lists) };
   const keys = new Set(reads.map(([, key]) => key));
