@@ -50,6 +50,7 @@ describe("scenarios check a store at the consistency level that it declares", ()
         ["slow-disk-is-hidden", "the adapter has no slow-sync"],
         ["slow-disk-of-the-writer", "the adapter has no slow-sync"],
         ["member-returns-after-an-overtake", NOT_READ],
+        ["member-returns-after-a-term-is-reused", NOT_READ],
         ["member-is-repaired-after-an-overtake", NOT_READ],
         ["member-is-added-after-an-overtake", NOT_READ],
         ["older-disk-returns-at-once", NO_OLDER_DISKS],
