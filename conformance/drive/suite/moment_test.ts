@@ -39,7 +39,8 @@ function storeWith(bug: "garbage" | "stall"): Adapter {
         return { outcome: "failed" };
       }
       const reply = await store.transact(request);
-      return restarts === 1 ? { ...reply, reads: reply.reads!.map(() => [-1]) } : reply;
+      const invents = restarts === 1 && reply.reads !== undefined;
+      return invents ? { ...reply, reads: reply.reads.map(() => [-1]) } : reply;
     },
   };
 }
