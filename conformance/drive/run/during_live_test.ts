@@ -1,5 +1,8 @@
 /** Puts failed calls and other operations inside those of real processes. Needs root. */
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { existsSync } from "node:fs";
+import { fileURLToPath } from "node:url";
+import { inTempFolder, runCli } from "../../cli/testing/commands.ts";
 import { sourceOf } from "../api/import_store.ts";
 import { shippedStore } from "../suite/shipped_stores.ts";
 import { causeText } from "../suite/report/failure.ts";
@@ -34,6 +37,39 @@ for (const bug of ["drops-commits", "drops-a-flush", "undoes-a-backtrack"]) {
   });
 }
 
+Deno.test("a sweep reports each different loss of a recovery, also after a known one", async () => {
+  const store = storeIn(`${LOG_FILE}#unreadable-files-are-empty`);
+  const after = ["error-once:open(log)"];
+  const [result] = await resultsOf(store, ["failed-calls-sample"], {
+    expected: [{ kind: "loss", after, cause: "" }],
+  });
+  const failures = [result!.failure!, ...result!.otherFailures!.map(({ failure }) => failure)];
+  const sites = failures.map(({ failedCall, known }) =>
+    `${failedCall!.call.name}(${failedCall!.call.path})${known ? ", known" : ""}`
+  );
+  assertEquals(result!.verdict, "failed");
+  for (const site of ["open(log), known", "read(log)", "open(snapshot)", "read(snapshot)"]) {
+    assert(sites.includes(site), `${sites}`);
+  }
+});
+
+Deno.test("a power cut shows the loss of a store that ignores a failed sync", async () => {
+  const store = storeIn(`${LOG_FILE}#ignores-failed-sync`);
+  const [result] = await resultsOf(store, ["failed-calls-of-commits"], { failFast: true });
+  assertMatch(result!.failure!.steps.join("; "), /at sync\(log\) 1 error-\w+; cut-power all$/);
+});
+
+Deno.test("a loss in a batch that does not recur alone is unknown, and its evidence is kept", () =>
+  inTempFolder(async (out) => {
+    const url = new URL(LOG_FILE, import.meta.url);
+    const store = `${fileURLToPath(url)}#only-first-folder-commits`;
+    const only = "concurrent-commits,failed-calls-of-commits";
+    const { code, out: text } = await runCli("drive", store, "--only", only, "--out", out);
+    assertMatch(text, /VIOLATED[^]*Unknown +a run violated .*\n[^]*check that the store's\s+file/);
+    assert([...Deno.readDirSync(out)].some(({ name }) => existsSync(`${out}/${name}/report.md`)));
+    assertEquals(code, 2);
+  }));
+
 Deno.test("the log with segments passes its failed calls and overlaps if it has no bug", async () => {
   const only = ["failed-calls-of-recovery", "failed-calls-of-commits", "overlaps-of-maintenance"];
   const results = await resultsOf(storeIn(SEGMENTS), only, { states: 24 });
@@ -63,13 +99,13 @@ Deno.test("a store that recovers slowly after a failed call has not hung", async
   assertEquals([result!.verdict, result!.notedCalls], ["passed", undefined]);
 });
 
-Deno.test("failed calls that are cut off after the watching run are unfinished, and not skipped", async () => {
+Deno.test("failed calls that are stopped after the watching run are unfinished, and not skipped", async () => {
   const stop = new AbortController();
   const verdicts: string[] = [];
   await assertRejects(() =>
     resultsOf(storeIn(SEGMENTS), ["failed-calls-sample"], {
       signal: stop.signal,
-      onProgress: (text) => /run 1 of/.test(text) && stop.abort(),
+      onProgress: (text) => /trial 1 of/.test(text) && stop.abort(),
       onResult: ({ verdict }) => verdicts.push(verdict),
     })
   );
@@ -104,7 +140,8 @@ Deno.test("reads run inside a maintenance that is held", async () => {
 Deno.test("a synchronous store has no overlap, and its trials are reported as such", async () => {
   const [result] = await resultsOf(storeIn(LOG_FILE), ["overlaps-of-maintenance"]);
   assertEquals(result!.verdict, "skipped");
-  assertMatch(result!.reached!, /^(\d+) of \1 held writes, of which \1 did not happen$/);
+  assert(result!.trials!.tried > 0);
+  assertEquals(result!.trials!.happened, 0);
 });
 
 Deno.test("a compaction that drops the commits made meanwhile fails under load", () =>

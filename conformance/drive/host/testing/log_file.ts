@@ -34,6 +34,10 @@ const BUGS = {
   "rewrite-in-place": "Recovery removes a torn record by writing the log anew.",
   "hangs-on-torn-tail": "Recovery never gets past a torn record.",
   "unreadable-log-is-empty": "Recovery ignores the error of a read, unless `FIXED` is set.",
+  "unreadable-files-are-empty": "Recovery ignores that error for the snapshot too.",
+  "ignores-failed-sync": "A commit is acknowledged although its sync has failed.",
+  "only-first-folder-commits":
+    "Of the folders that one process opens, only the first gets its log.",
   "makes-room": "Recovery empties the log if the disk is full.",
   "malformed-after-restart": "Every transaction fails if recovery has found a commit.",
   "exits-when-full": "The process exits in its sixth append. Its last error says nothing.",
@@ -80,6 +84,9 @@ type Entry = readonly [position: number, appends: readonly LoggedAppend[]];
 /** How long a slow compaction takes. Unit: milliseconds. */
 const COMPACTION_MS = 200;
 
+/** The first folder that this process has opened. */
+let firstFolder: string | undefined;
+
 function sync(path: string): void {
   const file = openSync(path, "r");
   fsyncSync(file);
@@ -98,6 +105,7 @@ export class LogFile {
 
   /** @param archived The appends that come before the log, if the snapshot is elsewhere. */
   constructor(readonly dir: string, readonly quirk?: Quirk, archived?: LoggedAppend[]) {
+    firstFolder ??= dir;
     this.#log = `${dir}/log`;
     this.appends = archived ?? JSON.parse(this.#read("snapshot") || "[]");
     if (quirk === "makes-room") this.#makeRoom();
@@ -114,8 +122,9 @@ export class LogFile {
     try {
       return readFileSync(`${this.dir}/${name}`, "latin1");
     } catch (error) {
-      const isIgnored = this.quirk === "unreadable-log-is-empty" && !process.env["FIXED"];
-      if ((error as { code?: string }).code === "ENOENT" || isIgnored && name === "log") return "";
+      const isIgnored = this.quirk === "unreadable-files-are-empty" ||
+        this.quirk === "unreadable-log-is-empty" && name === "log" && !process.env["FIXED"];
+      if ((error as { code?: string }).code === "ENOENT" || isIgnored) return "";
       throw error;
     }
   }
@@ -171,13 +180,17 @@ export class LogFile {
   }
 
   #write(entry: Entry): void {
+    if (this.quirk === "only-first-folder-commits" && this.dir !== firstFolder) return;
     const json = `${JSON.stringify(entry)}\n`;
+    let isWritten = false;
     try {
       appendFileSync(this.#log, `${crc32(json)} ${json}`);
+      isWritten = true;
       if (this.quirk === "late-sync") {
         openFile(this.#log).then((file) => file.sync().then(() => file.close()));
       } else if (this.quirk !== "unsynced-log") sync(this.#log);
     } catch (error) {
+      if (this.quirk === "ignores-failed-sync" && isWritten) return;
       this.#failure = error;
       throw error;
     }

@@ -98,6 +98,23 @@ describe("the report of `drive` says which faults were injected, and why the oth
   });
 });
 
+describe("the summary of `drive` has one line for each mechanism", () => {
+  it("a mechanism's line says what was tested, and why nothing was", async () => {
+    const { text } = await reportOn(majorityStore(), "node-down", "backtrack-to-a-mark");
+    assertMatch(text, /^ {2}quorum writes +passed +\d+ commits in 1 run; faults .*: crash$/m);
+    assertMatch(text, /^ {2}failover +not run +no run has used it$/m);
+    assertMatch(text, /^ {2}backtrack +skipped +the \w+ has no `?mark`?$/m);
+  });
+
+  it("a mechanism that the suite has not reached is not run, and not skipped", async () => {
+    const scenarios = selectScenarios(["power-cut-under-load", "backtrack-to-a-mark"]);
+    const options = { seed: 1, failFast: true, jobs: 1 };
+    const findings = await runScenarios(diskStore({ drops: 1 }), scenarios, options);
+    const text = driveReportText(driveReport(scenarios, findings, ""), PLAIN_PAGE);
+    assertMatch(text, /^ {2}backtrack +not run +the suite has ended before its scenarios$/m);
+  });
+});
+
 it("a rule that a store violates without any fault is not blamed on its backtracks or clones", async () => {
   const store = snapshotStore({ consistency: "serializable" });
   const { report, text } = await reportOn(store, "concurrent-commits", "backtrack", "clones");

@@ -17,7 +17,7 @@ Deno.test("a correct log in a bucket survives each fault at each write of its ba
   const { verdict, faults, serverFlaws } = result!;
   assertEquals(
     [verdict, ...REQUEST_FAULTS.map(({ name }) => faults[name])],
-    ["passed", 2, 2, 2, 2, 2, undefined],
+    ["passed", 2, 2, 2, 2, 4, undefined],
   );
   assertEquals(serverFlaws, ["accepts If-Match on a missing key", "ignores If-Match on DELETE"]);
 });
@@ -62,7 +62,7 @@ const BUGS = {
 for (const [bug, [step, rule, request]] of Object.entries(BUGS)) {
   Deno.test(`a log in a bucket with the planted bug ${bug} violates ${rule}, in \`drive\` and in \`check\``, () =>
     inTempFolder(async (out) => {
-      const schedule = `${START}; during ${step} while commit 1`;
+      const schedule = `${START}; during ${step} while read, commit 1, read`;
       const { failure, folder } = await resultOnTestbed(storeNamed(bug), schedule, { out });
       assertEquals(failure?.rules.includes(rule), true, `${failure?.rules}`);
       assertMatch(failure!.bucket!.writes.join("\n"), request);
@@ -86,6 +86,15 @@ Deno.test("a store with disks and an archive gets the faults of both", async () 
     "power-cut-under-load",
     "commit-is-never-lost",
   );
+});
+
+Deno.test("a kill that waits for a commit, and so comes after its operation, has not happened", async () => {
+  const resultOf = (action: string) =>
+    resultOnTestbed(storeNamed("archived"), `commit 1; during maintain v1 archive at ${action}`);
+  const late = await resultOf("write 1 die while commit 1");
+  assertEquals([late.verdict, late.faults["die"]], ["skipped", undefined]);
+  const inTime = await resultOf("write 1 die");
+  assertEquals([inTime.verdict, inTime.faults["die"]], ["passed", 1]);
 });
 
 Deno.test("a store that takes an unreadable archive for an empty one fails a fault of a read", async () => {
