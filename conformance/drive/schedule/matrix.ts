@@ -18,7 +18,7 @@ import {
   whyNotTolerated,
 } from "./scenario.ts";
 import { parseSchedule } from "./step_grammar.ts";
-import { supportedSteps, whyUnsupported } from "./support.ts";
+import { hasCrashStates, supportedSteps, whyUnsupported } from "./support.ts";
 
 const [QUORUM, ORDER, FAILOVER, BACKTRACK, CLONES] = MECHANISMS;
 
@@ -111,7 +111,16 @@ const INTERRUPTIBLE: readonly Interruptible[] = [
 ];
 
 /** The number of interrupted rounds in a run. A fault of several nodes takes much longer. */
-const ROUNDS = { single: 8, cluster: 6 };
+const ROUNDS = { single: 8, cluster: 6, least: 2 };
+
+/** Crash states have a crash at every write, so there the forms of an operation share its rounds. */
+function roundsFor({ name }: Interruptible, store: Store): number {
+  if (store.nodes.length > 1) return ROUNDS.cluster;
+  const forms = name === "maintenance" && hasCrashStates(store) ? store.maintenance.length : 1;
+  return Math.max(ROUNDS.least, Math.ceil(ROUNDS.single / Math.max(1, forms)));
+}
+
+const IN_CRASH_STATES = "the store's crash states have a power cut at every write";
 
 /** The number of runs on a store with virtual time. */
 const VIRTUAL_RUNS = 3;
@@ -127,7 +136,7 @@ function momentsOf(count: number, seed: number): number[] {
 function interrupted(operation: Interruptible, fault: Fault, store: Store, seed: number) {
   const isCluster = store.nodes.length > 1;
   const hasWriter = whyUnsupported(parseSchedule(`${fault.name} writer`), store) === undefined;
-  const moments = momentsOf(isCluster ? ROUNDS.cluster : ROUNDS.single, seed);
+  const moments = momentsOf(roundsFor(operation, store), seed);
   const hits = moments.map((at, i) => {
     // The writer does most of an operation, but has no part in a recovery of all nodes.
     const isOnAll = !isCluster || !hasWriter || operation.name === "recovery" || i % 3 === 0;
@@ -161,7 +170,8 @@ function during(fault: Fault): Scenario[] {
       const length = hasVirtualTime(store) ? VIRTUAL_RUNS : 1;
       const plans = Array.from({ length }, (_, nth) => seed + SEED_STRIDE * nth)
         .flatMap((one) => forms.map(interrupted(operation, fault, store, one)));
-      return whyUnsupported(plans[0]!.steps, store) ?? plans;
+      const isRedundant = fault.isOnDisk && hasCrashStates(store);
+      return whyUnsupported(plans[0]!.steps, store) ?? (isRedundant ? IN_CRASH_STATES : plans);
     },
   }));
 }

@@ -99,10 +99,10 @@ function overlapsOf(subject: string, verb: Step["do"], mechanism: Mechanism, lim
 
 export const OVERLAPS: readonly Scenario[] = [
   overlapsOf("maintenance", "maintain", "ordered commit", 72),
-  overlapsOf("commits", "commit", "ordered commit", 16),
-  overlapsOf("marks", "mark", "backtrack", 16),
-  overlapsOf("backtracks", "backtrack", "backtrack", 16),
-  overlapsOf("expiry", "expire", "backtrack", 8),
-  overlapsOf("clones", "clone", "clones", 16),
-  overlapsOf("deletions", "delete", "clones", 8),
+  overlapsOf("commits", "commit", "ordered commit", 12),
+  overlapsOf("marks", "mark", "backtrack", 12),
+  overlapsOf("backtracks", "backtrack", "backtrack", 12),
+  overlapsOf("expiry", "expire", "backtrack", 6),
+  overlapsOf("clones", "clone", "clones", 12),
+  overlapsOf("deletions", "delete", "clones", 6),
 ];

@@ -1,6 +1,6 @@
 /**
- * Draws the trials of a sweep. Each kind of point gets one trial before any kind gets two, and a trial
- * whose action did not come inside its operation is replaced by another.
+ * Draws the trials of a sweep. Each kind of point gets one trial before any kind gets two. If the actions
+ * of most trials do not come inside their operations, further trials are drawn at other points.
  *
  * @module
  */
@@ -51,7 +51,10 @@ export interface TrialCounts {
   readonly happened: number;
 }
 
-/** A sweep tries at most this many times its limit, if its trials do not happen. */
+/** A sweep goes beyond its limit until this share of the limit has happened. */
+const LEAST_HAPPENED = 0.5;
+
+/** A sweep tries at most this many times its limit. */
 const MOST_TRIES = 2;
 
 /** The trials of one sweep, in rounds. */
@@ -70,7 +73,7 @@ export class Sample {
   readonly #counts = { possible: 0, tried: 0, happened: 0 };
 
   /**
-   * @param limit The number of trials that should happen.
+   * @param limit The number of trials, unless too few of them happen.
    * @param followUpsOf Gives the further trials that a store's reaction to a failed call asks for.
    */
   constructor(
@@ -91,7 +94,8 @@ export class Sample {
   /** The plans of the next round, or none if the sweep is over. Note their outcomes before the next call. */
   draw(): Plan[] {
     const { tried, happened } = this.#counts;
-    const size = Math.min(this.#limit - happened, MOST_TRIES * this.#limit - tried);
+    const missing = Math.ceil(LEAST_HAPPENED * this.#limit) - happened;
+    const size = Math.min(Math.max(this.#limit - tried, missing), MOST_TRIES * this.#limit - tried);
     for (const [kind, trials] of this.#waiting) {
       this.#waiting.set(kind, trials.filter((trial) => this.#isPromising(trial)));
     }

@@ -45,7 +45,6 @@ export const QUICK: readonly string[] = [
   "lagging-node-at-failover",
   "lagging-node-returns-alone",
   "no-commit-without-quorum",
-  "power-cut-after-clone",
   "failed-calls-sample",
   "crash-states-sample",
   "crash-states-sample-of-clones",

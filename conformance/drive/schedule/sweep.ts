@@ -35,7 +35,7 @@ export interface Sweep extends Pick<Scenario, "name" | "summary" | "mechanisms" 
   watches(store: Store, budget: Budget): readonly Plan[] | string;
   /** The actions that fit a point of a watched operation. */
   actionsAt(point: SeenPoint, watch: Watch, store: Store): readonly PointAction[];
-  /** The number of trials that should happen, unless the budget has `states`. */
+  /** The number of trials, unless the budget has `states`. */
   limitFor(store: Store): number;
   /** The kinds of call that are tried first. The others follow from a place that the seed decides. */
   readonly firstCalls?: readonly string[];

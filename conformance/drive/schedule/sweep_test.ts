@@ -88,13 +88,13 @@ describe("a sweep draws its trials from the points that it has watched", () => {
     ]);
   });
 
-  it("a sweep replaces the trials that did not happen, and counts both", async () => {
+  it("a sweep draws further trials if most did not happen, and counts both", async () => {
     const writes = ["log", "index", "table"].flatMap((path) => callsOf("write", path, 5));
     const sample = await sampleOf("overlaps-of-maintenance", writes, 8);
     const happensAt = (plan: Plan) => /table/.test(pointOf(plan));
     const tried = tryAll(sample, (plan) => ({ hasHappened: happensAt(plan), hasFailed: false }));
-    assertEquals(tried.filter(happensAt).length, 8);
-    assertEquals([sample.counts.tried, sample.counts.happened], [tried.length, 8]);
+    assertEquals(tried.filter(happensAt).length, 4);
+    assertEquals([sample.counts.tried, sample.counts.happened], [tried.length, 4]);
     assert(tried.length > 8);
   });
 });

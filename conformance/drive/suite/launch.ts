@@ -52,6 +52,9 @@ const HOST_FLAGS = [
   "--invocation-count-for-turbofan=20000",
 ];
 
+/** The process of an embedded store seldom lives long enough to repay V8's background threads. */
+const EMBED_FLAGS = ["--single-threaded"];
+
 /** The time that a store's file has to load, which may include downloads. */
 const LOAD_MS = 300_000;
 
@@ -77,7 +80,7 @@ export async function testbedCommand(
   const readable = readableFor(source, denoConfig());
   const machine = { isolation, outerNamespace, fileSystem, isRoot, whyNoStrace: lack };
   const options = { ...machine, readable, launcher: commandOf("gate") };
-  const embed = [...commandOf("embed"), SETS_OWN_USER, INSTALLS_FILTER];
+  const embed = [...commandOf("embed", EMBED_FLAGS), SETS_OWN_USER, INSTALLS_FILTER];
   const task: HostTask = { job: "serve", source, options, embed };
   return [...PREFIXES[isolation], ...command, JSON.stringify(task)];
 }
