@@ -14,7 +14,7 @@ import { runToEnd } from "./processes.ts";
 export const PROGRAMS = {
   host: "conformance/drive/host/main.ts",
   embed: "conformance/drive/embedded/main.ts",
-  gate: "conformance/drive/testbed/gate/main.ts",
+  interceptor: "conformance/drive/testbed/interceptor/main.ts",
   node: "conformance/cluster/node.ts",
   mutated_node: "conformance/cluster/mutated_node.ts",
 } as const;

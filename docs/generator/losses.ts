@@ -18,11 +18,11 @@ function rowOf(loss: Loss): string[] {
 }
 
 function sectionOf(loss: Loss): string {
-  const { system, version, claim, cause, script } = loss;
+  const { system, version, settings, cause, script } = loss;
   return [
     `## ${headingOf(loss)}\n`,
     `${cause}\n`,
-    `- ${system} ${version}. Settings and claim: ${claim}`,
+    `- ${system} ${version}. Settings and promise: ${settings}`,
     `- \`deno task drive ${argumentsOf(loss).join(" ")}\``,
     ...script ? [`- [Without Redoubt](../../findings/${script}.sh)`] : [],
   ].join("\n");

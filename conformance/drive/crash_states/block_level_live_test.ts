@@ -12,7 +12,7 @@ import { runTool } from "../testbed/system.ts";
 import { PAGE } from "./contents.ts";
 import { DiskState, hashOfTree } from "./disk.ts";
 import { treeOf } from "./tester.ts";
-import { type Damage, isBinding, TIERS } from "./persistence.ts";
+import { CRASH_KINDS, type Damage, isBinding } from "./persistence.ts";
 import { readDisk } from "./real_folders.ts";
 import { readCalls, Recording } from "./recording.ts";
 
@@ -143,7 +143,7 @@ async function damagesOn(fileSystem: FileSystem): Promise<(Damage | undefined)[]
     scratch: [],
   });
   assertEquals(recording.doubt, undefined);
-  const rank = ({ tier }: Damage) => TIERS.indexOf(tier);
+  const rank = ({ kind }: Damage) => CRASH_KINDS.indexOf(kind);
   const mildestLast = recording.points.flatMap(({ states }) => states)
     .sort((a, b) => rank(a.damage) - rank(b.damage)).reverse();
   const model = new Map(mildestLast.map((state) => [hashOfTree(treeOf(state)), state.damage]));
@@ -157,7 +157,7 @@ Deno.test("ext4 or XFS produces each kind of crash state that fails a store, and
   for (const fileSystem of FILE_SYSTEMS) {
     const damages = await damagesOn(fileSystem);
     assertGreater(damages.length, 8);
-    assertEquals(damages.filter((one) => !one || !isBinding(one.tier)), [], fileSystem);
+    assertEquals(damages.filter((one) => !one || !isBinding(one.kind)), [], fileSystem);
     seen.push(...damages as Damage[]);
   }
   const manners = new Set(seen.map(({ manner }) => manner.split(" ")[0]));

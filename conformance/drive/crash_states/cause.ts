@@ -6,13 +6,13 @@
 import { dirname } from "node:path";
 import { type Act, actText } from "./interpreter.ts";
 import type { Trial } from "./tester.ts";
-import type { Tier } from "./persistence.ts";
+import type { CrashKind } from "./persistence.ts";
 import { type CrashState, operationText, type Recording } from "./recording.ts";
 import { expectedAfter } from "./expected_state.ts";
 
 /** Why a crash state violates a rule. */
 export interface CrashCause {
-  readonly tier: Tier;
+  readonly kind: CrashKind;
   /** The first rule that the state violates. */
   readonly rule: string;
   /** Such as `write(draft, 0-11506) was not synced before rename(draft, snapshot)`. */
@@ -29,7 +29,7 @@ export interface CrashCause {
 export function crashCauseOf({ state, rules: [rule] }: Trial): CrashCause {
   const { after } = state.point.recording;
   return {
-    tier: state.damage.tier,
+    kind: state.damage.kind,
     rule: rule!,
     cause: causeText(state),
     when: momentOf(state),
@@ -43,9 +43,9 @@ export function crashCauseOf({ state, rules: [rule] }: Trial): CrashCause {
  *
  * @param isHarmful False for the crash before a crash in recovery, which has broken no rule itself.
  */
-function causeText({ point, damage: { tier, act, text } }: CrashState, isHarmful = true): string {
+function causeText({ point, damage: { kind, act, text } }: CrashState, isHarmful = true): string {
   if (act === undefined) return `the process was killed after ${point.text}`;
-  if (tier === "torn" || tier === "zeros" || !isHarmful) return text;
+  if (kind === "torn" || kind === "zeros" || !isHarmful) return text;
   const since = point.recording.acts.slice(point.recording.acts.indexOf(act) + 1, point.acts);
   // The harm may show only later, but a file must be synced before it gets its final name.
   const naming = since.find(({ inode, verb }) =>
@@ -72,14 +72,14 @@ function folderOf({ paths }: Act): string {
   return folder === "." ? "the store's folder" : `the folder ${folder}`;
 }
 
-function fixFor({ damage: { tier, act } }: CrashState): string {
+function fixFor({ damage: { kind, act } }: CrashState): string {
   if (act === undefined) {
     return "no sync can help: a kill can come between any two calls. Make the whole change one " +
       "step, such as one record or a rename over the old file, or let recovery finish or undo it, " +
       "however often it runs";
   }
   const [path] = act.paths;
-  if (tier === "torn" || tier === "zeros") {
+  if (kind === "torn" || kind === "zeros") {
     return `recovery must detect an incomplete write to ${path}, as by a checksum, and must undo ` +
       "it or cut it off before it writes again";
   }

@@ -13,7 +13,7 @@ async function resultOf(store: StoreSource, subject: string, states = 60) {
   return result!;
 }
 
-/** For each planted bug: its scenario, the tier of its state, and its cause. */
+/** For each planted bug: its scenario, the kind of its state, and its cause. */
 const FAILURES = {
   "early-deletion": ["maintenance", "kill", /^the process was killed after unlink\(snapshot\)$/],
   "stale-draft": ["maintenance", "kill", /^the process was killed after create\(draft\)$/],
@@ -41,19 +41,19 @@ const NOTES = {
   ],
 } as const;
 
-for (const [bug, [subject, tier, cause]] of Object.entries(FAILURES)) {
+for (const [bug, [subject, kind, cause]] of Object.entries(FAILURES)) {
   Deno.test(`the crash states of a log with the planted bug ${bug} give one failure, with its cause`, async () => {
     const { failure, otherFailures } = await resultOf(
       storeIn(`../host/testing/log_file.ts#${bug}`),
       subject,
     );
-    assertEquals([failure?.crash?.tier, otherFailures], [tier, undefined]);
+    assertEquals([failure?.crash?.kind, otherFailures], [kind, undefined]);
     assertMatch(failure!.crash!.cause, cause);
     assertEquals(failure!.crash!.when === "during recovery", bug === "rewrite-in-place");
   });
 }
 
-for (const [bug, [subject, tier, cause]] of Object.entries(NOTES)) {
+for (const [bug, [subject, kind, cause]] of Object.entries(NOTES)) {
   Deno.test(`the crash states of a log with the planted bug ${bug} give a note, and no failure`, async () => {
     const { verdict, crashStates } = await resultOf(
       storeIn(`../host/testing/log_file.ts#${bug}`),
@@ -61,7 +61,7 @@ for (const [bug, [subject, tier, cause]] of Object.entries(NOTES)) {
       100,
     );
     assertEquals(verdict, "passed");
-    assert(crashStates!.notes.some((note) => note.tier === tier && cause.test(note.cause)));
+    assert(crashStates!.notes.some((note) => note.kind === kind && cause.test(note.cause)));
   });
 }
 
@@ -85,7 +85,7 @@ Deno.test("even a sample of four crash states shows that a store does not sync i
     "maintenance",
     4,
   );
-  assertEquals(failure?.crash?.tier, "lost");
+  assertEquals(failure?.crash?.kind, "lost");
 });
 
 Deno.test("a store that hangs on a crash state fails, and the search goes on", async () => {
@@ -94,7 +94,7 @@ Deno.test("a store that hangs on a crash state fails, and the search goes on", a
     "commits",
     12,
   );
-  assertEquals([failure?.rules, failure?.crash?.tier], [["store-makes-progress"], "torn"]);
+  assertEquals([failure?.rules, failure?.crash?.kind], [["store-makes-progress"], "torn"]);
   assert(crashStates!.checked > 12);
 });
 
@@ -122,7 +122,7 @@ Deno.test("the crash states of Valkey show that it forgets the commits after a t
     "commits",
     40,
   );
-  assertEquals([failure?.rules[0], failure?.crash?.tier], ["commit-is-never-lost", "torn"]);
+  assertEquals([failure?.rules[0], failure?.crash?.kind], ["commit-is-never-lost", "torn"]);
 });
 
 Deno.test("a saved crash state is checked, opened and found again by the commands that its failure shows", () =>

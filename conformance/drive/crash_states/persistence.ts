@@ -19,14 +19,14 @@ import { type Act, actText } from "./interpreter.ts";
  * - `zeros`: any other part of an append is zeros. Real file systems hardly do that.
  * - `posix`: one unsynced name is lost, and later names stay. Only POSIX allows that.
  */
-export const TIERS = ["kill", "lost", "torn", "zeros", "posix"] as const;
+export const CRASH_KINDS = ["kill", "lost", "torn", "zeros", "posix"] as const;
 
-/** One of the {@link TIERS}. */
-export type Tier = typeof TIERS[number];
+/** One of the {@link CRASH_KINDS}. */
+export type CrashKind = typeof CRASH_KINDS[number];
 
-/** Must a store survive the states of a tier? A violation in any other tier is only a note. */
-export function isBinding(tier: Tier): boolean {
-  return tier !== "zeros" && tier !== "posix";
+/** Must a store survive the states of a kind? A violation in any other kind is only a note. */
+export function isBinding(kind: CrashKind): boolean {
+  return kind !== "zeros" && kind !== "posix";
 }
 
 /** The unit that a disk writes atomically. Unit: bytes. */
@@ -37,7 +37,7 @@ const AT_EACH_END = 3;
 
 /** One way in which a crash departs from keeping all acts. */
 export interface Damage {
-  readonly tier: Tier;
+  readonly kind: CrashKind;
   /** The kind of damage, in a word or two. */
   readonly manner: string;
   /** The act that suffers. A kill has none. */
@@ -118,8 +118,8 @@ export class Unsynced {
       ...files.flatMap((writes) => this.#lostAppends(writes)),
       ...this.#lostNames(),
       ...this.#totalLosses(),
-      ...tears.filter(({ tier }) => tier === "torn"),
-      ...tears.filter(({ tier }) => tier === "zeros"),
+      ...tears.filter(({ kind }) => kind === "torn"),
+      ...tears.filter(({ kind }) => kind === "zeros"),
       ...this.#reorderedNames(),
     ];
   }
@@ -138,7 +138,7 @@ export class Unsynced {
         !later.some(({ kind }) => kind === "resize");
     };
     return ends(writes.filter(isInJournal), AT_EACH_END).filter(isOvertaken).map((act) => ({
-      tier: "lost",
+      kind: "lost",
       manner: "size",
       act,
       text: `${actText(act)} was not synced`,
@@ -150,7 +150,7 @@ export class Unsynced {
   /** The journal ends before an act. A file that loses a change of its size loses its later writes too. */
   #lostNames(): Damage[] {
     return ends(this.#uncommitted, AT_EACH_END).toReversed().map((act) => ({
-      tier: "lost",
+      kind: "lost",
       manner: "journal",
       act,
       text: `${actText(act)} was not synced`,
@@ -173,15 +173,15 @@ export class Unsynced {
     const text = `${actText(act)} and all later writes were not synced`;
     const all = [...writes, ...this.#uncommitted];
     return [
-      { tier: "lost", manner: "all data", act, text, replacements: () => dropping(writes) },
-      { tier: "lost", manner: "everything", act, text, replacements: () => dropping(all) },
+      { kind: "lost", manner: "all data", act, text, replacements: () => dropping(writes) },
+      { kind: "lost", manner: "everything", act, text, replacements: () => dropping(all) },
     ];
   }
 
   #reorderedNames(): Damage[] {
     const acts = this.#acts.filter((act) => !isWrite(act));
     return ends(acts, AT_EACH_END).toReversed().map((act) => ({
-      tier: "posix",
+      kind: "posix",
       manner: "one name",
       act,
       text: `${actText(act)} was not synced`,
@@ -197,7 +197,7 @@ export class Unsynced {
 /** The unsynced writes of a file are lost from one of them on. */
 function lostWrites(writes: readonly WriteAct[]): Damage[] {
   return ends(writes, AT_EACH_END).toReversed().map((act) => ({
-    tier: "lost",
+    kind: "lost",
     manner: "data",
     act,
     text: `${actText(act)} was not synced`,
@@ -217,7 +217,7 @@ function tearsOf(act: WriteAct, writes: readonly WriteAct[]): Damage[] {
   const { inode, offset, sizeBefore } = act;
   const fromHere = () => writes.slice(writes.indexOf(act));
   const tears: Damage[] = edgesIn(act, PAGE).filter((size) => size > sizeBefore).map((size) => ({
-    tier: "torn",
+    kind: "torn",
     manner: "cut",
     act,
     text: `${actText(act)} was cut short at byte ${size}`,
@@ -228,7 +228,7 @@ function tearsOf(act: WriteAct, writes: readonly WriteAct[]): Damage[] {
   const size = Math.min(endOf(writes.at(-1)!), Math.ceil(offset / PAGE) * PAGE);
   if (offset === sizeBefore && size > offset) {
     tears.push({
-      tier: "torn",
+      kind: "torn",
       manner: "zeros",
       act,
       text: `${actText(act)} left only zeros, up to byte ${size}`,
@@ -276,7 +276,7 @@ function staleOf(
     ];
   };
   return {
-    tier: isNew ? "zeros" : "torn",
+    kind: isNew ? "zeros" : "torn",
     manner: `stale ${place}`,
     act,
     text: `bytes ${Math.max(from, act.offset)}-${end - 1} of ${actText(act)} ` +

@@ -57,7 +57,7 @@ export function readCalls(folder: string): SystemCall[] {
   );
 }
 
-const KILL: Damage = { tier: "kill", manner: "kill", text: "", replacements: () => new Map() };
+const KILL: Damage = { kind: "kill", manner: "kill", text: "", replacements: () => new Map() };
 
 /** The recording of a run, or of a recovery from a crash state. */
 export class Recording {
@@ -99,7 +99,7 @@ export class Recording {
    * scratch files are gone, as in every state.
    */
   #legacyOf(state: CrashState): [DiskState, readonly Act[]] {
-    const isKill = state.damage.tier === "kill";
+    const isKill = state.damage.kind === "kill";
     const disk = this.#diskOf(state);
     const links = disk.linksOf(this.#isScratch);
     const call = { program: 0, position: 0, began: 0, ended: 0 };

@@ -6,7 +6,7 @@ import { openCall, recordingOf, sync, write } from "./testing/recordings.ts";
 import { FileContents } from "./contents.ts";
 import { DiskState, type Tree } from "./disk.ts";
 import { treeOf } from "./tester.ts";
-import type { Tier } from "./persistence.ts";
+import type { CrashKind } from "./persistence.ts";
 
 function textOf(tree: Tree): string {
   const files = [...tree].map(([path, { kind, contents }]) =>
@@ -15,10 +15,10 @@ function textOf(tree: Tree): string {
   return files.sort().join(" ").replaceAll("\0", "0");
 }
 
-/** The different folders of one tier at the last point. */
-function foldersAfter(script: readonly string[], tier: Tier): string[] {
+/** The different folders of one kind at the last point. */
+function foldersAfter(script: readonly string[], kind: CrashKind): string[] {
   const { states } = recordingOf(script).points.at(-1)!;
-  const own = states.filter(({ damage }) => damage.tier === tier);
+  const own = states.filter(({ damage }) => damage.kind === kind);
   return [...new Set(own.map((state) => textOf(treeOf(state))))].sort();
 }
 

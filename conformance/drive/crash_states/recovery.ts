@@ -175,7 +175,7 @@ export class Recovery {
         !hasPassed(timeoutSeconds, sent) && hasPassed(timeoutSeconds, started);
       if (exit === undefined && !keepsThrowing) {
         const isOverdue = hasPassed(recoverySeconds, began) &&
-          hasPassed(recoverySeconds, connection.claimMachine());
+          hasPassed(recoverySeconds, connection.reserveMachine());
         if (isOverdue) this.#giveUp({ ...what, error });
         await sleep(RETRY_MS);
       } else if (this.#starts >= STARTS) {

@@ -87,11 +87,11 @@ export class Search {
     this.checkedInRecovery = this.checked - before;
   }
 
-  /** The states whose recovery is recorded: the last kill, and then those of each tier in turn. */
+  /** The states whose recovery is recorded: the last kill, and then those of each kind in turn. */
   #seeds({ points }: Recording): CrashState[] {
     const tester = this.#tester;
     const passed = [...this.#passed.values()].filter((state) =>
-      isBinding(state.damage.tier) && tester.expectedFor(state).hasCommitted
+      isBinding(state.damage.kind) && tester.expectedFor(state).hasCommitted
     );
     const kinds = Map.groupBy(
       passed,
@@ -103,10 +103,10 @@ export class Search {
   }
 
   #groupOf(state: CrashState): string {
-    const { point: { shape, recording }, damage: { tier, manner, act } } = state;
+    const { point: { shape, recording }, damage: { kind, manner, act } } = state;
     const { hasCommitted, interrupted } = this.#tester.expectedFor(state);
     const activity = [interrupted?.f, interrupted?.operation, recording.after !== undefined];
-    return JSON.stringify([tier, manner, act && shapeOf(act), shape, hasCommitted, activity]);
+    return JSON.stringify([kind, manner, act && shapeOf(act), shape, hasCommitted, activity]);
   }
 
   /**
@@ -117,8 +117,8 @@ export class Search {
     const groups = [...Map.groupBy(states, (state) => this.#groupOf(state)).values()]
       .sort(([a], [b]) => Number(b!.point.isAcknowledgement) - Number(a!.point.isAcknowledgement));
     const kindOfGroup = ([state]: readonly CrashState[]) => {
-      const { tier, manner } = state!.damage;
-      return isBinding(tier) ? manner.split(" ")[0] : tier;
+      const { kind, manner } = state!.damage;
+      return isBinding(kind) ? manner.split(" ")[0] : kind;
     };
     const mixed = (some: CrashState[][]) => inTurns([...Map.groupBy(some, kindOfGroup).values()]);
     const { early = [], late = [] } = Object.groupBy(
@@ -132,7 +132,7 @@ export class Search {
     const tester = this.#tester;
     const points = recordings.flatMap(({ points }) => points);
     const states = points.flatMap(({ states }) => states)
-      .filter(({ damage }) => this.#options.survivesPowerCuts || damage.tier === "kill");
+      .filter(({ damage }) => this.#options.survivesPowerCuts || damage.kind === "kill");
     this.points += points.length;
     this.states += states.length;
     const queue = inTurns(this.#groupsOf(states));
@@ -212,17 +212,17 @@ export class Search {
   #isNote({ state, rules }: Trial): boolean {
     const isEarlyStall = !this.#tester.expectedFor(state).hasCommitted &&
       rules.every((rule) => kindOf(rule) === "stall");
-    return isEarlyStall || !isBinding(state.damage.tier);
+    return isEarlyStall || !isBinding(state.damage.kind);
   }
 
   /** The same for trials with one cause. All errors after a crash inside creation count as one. */
   #causeOf(trial: Trial): string {
-    const { point, damage: { tier, act } } = trial.state;
+    const { point, damage: { kind, act } } = trial.state;
     const isNote = this.#isNote(trial);
     if (isNote && !this.#tester.expectedFor(trial.state).hasCommitted) return "creation";
     // A store may refuse one kind of tear and misread another, for two different reasons.
-    const harm = tier === "torn" ? kindOf(trial.rules[0]!) : "";
-    return `${isNote} ${tier} ${act === undefined ? point.shape : shapeOf(act)} ${harm}`;
+    const harm = kind === "torn" ? kindOf(trial.rules[0]!) : "";
+    return `${isNote} ${kind} ${act === undefined ? point.shape : shapeOf(act)} ${harm}`;
   }
 
   /**
@@ -264,7 +264,7 @@ function* reachableFrom(first: CrashState, neighboursOf: (state: CrashState) => 
 function milderThan(state: CrashState): CrashState[] {
   const { states } = state.point;
   return states.slice(0, states.indexOf(state))
-    .filter(({ damage: { tier } }) => tier === "kill" || tier === "lost");
+    .filter(({ damage: { kind } }) => kind === "kill" || kind === "lost");
 }
 
 /** The crash states at the previous point that are a plain kill, or have the same damage. */

@@ -109,7 +109,7 @@ export class CrashTester {
   #historyOf({ point: { recording, events }, damage }: CrashState): HistoryEvent[] {
     // The first event has the store's claims, which also hold while it is being created.
     const before = recording.events.slice(0, Math.max(1, events));
-    const fault = damage.tier === "kill" ? "crash" : "cut-power";
+    const fault = damage.kind === "kill" ? "crash" : "cut-power";
     return endingInCrash(before, this.#connection.store.nodes[0]!.name, fault);
   }
 

@@ -9,20 +9,20 @@ import type { EmbedTask } from "./calls.ts";
 import { importStore } from "../api/import_store.ts";
 import { serveEmbedded } from "./serve.ts";
 import { messageWithCauses } from "../protocol/errors.ts";
-import { IS_GATED } from "../testbed/gate/words.ts";
+import { IS_INTERCEPTED } from "../testbed/interceptor/arguments.ts";
 import { setOwnUser } from "../testbed/own_user.ts";
 import type { EmbeddedStore } from "../api/define_store.ts";
 
-const { args, isGated } = await surroundings();
+const { args, isIntercepted } = await surroundings();
 const { source, place }: EmbedTask = JSON.parse(args.at(-1)!);
 try {
   const store = await importStore(source);
-  const installFilter = isGated ? await loadFilter() : undefined;
+  const installFilter = isIntercepted ? await loadFilter() : undefined;
   await setOwnUser(args);
   installFilter?.();
-  // Behind the gate, the first request opens the store, as it does for each further run of a batch.
+  // Behind the interceptor, the first request opens the store, as it does for each further run of a batch.
   const { host, port } = place;
-  await serveEmbedded(store as EmbeddedStore<unknown>, isGated ? { host, port } : place);
+  await serveEmbedded(store as EmbeddedStore<unknown>, isIntercepted ? { host, port } : place);
 } catch (error) {
   // An error report quotes only the last lines of the log, which a stack trace would fill.
   console.error(`the store did not open: ${messageWithCauses(error)}`);
@@ -30,15 +30,15 @@ try {
   exit(1);
 }
 
-/** Loads the gate's filter and its library, which the node's user may be unable to read. */
+/** Loads the interceptor's filter and its library, which the node's user may be unable to read. */
 async function loadFilter(): Promise<() => void> {
-  const { installFilter } = await import("../testbed/gate/filter.ts");
-  const libc = await (await import("../testbed/gate/libc.ts")).Libc.load();
+  const { installFilter } = await import("../testbed/interceptor/filter.ts");
+  const libc = await (await import("../testbed/interceptor/libc.ts")).Libc.load();
   return () => installFilter(libc);
 }
 
 async function surroundings() {
-  if ("Deno" in globalThis) return { args: Deno.args, isGated: Deno.env.has(IS_GATED) };
+  if ("Deno" in globalThis) return { args: Deno.args, isIntercepted: Deno.env.has(IS_INTERCEPTED) };
   const { argv, env } = await import("node:process");
-  return { args: argv, isGated: IS_GATED in env };
+  return { args: argv, isIntercepted: IS_INTERCEPTED in env };
 }

@@ -7,7 +7,7 @@
 import type { Effect } from "../../../spec/history/effects.ts";
 
 /** What a fault may need of a machine: a network of its own, a kind of disk, or intercepted calls. */
-export type Feature = "network" | "loop" | "strict" | "gate";
+export type Feature = "network" | "loop" | "strict" | "interceptor";
 
 /** A kind of fault. */
 export interface Fault {
@@ -39,7 +39,7 @@ export interface Fault {
   /** True if the fault tests only a store that keeps its data on the node's disk. */
   readonly isOnDisk?: boolean;
   /** What a store must claim to survive, to get the fault. */
-  readonly claim?: "power cuts" | "a disk with older contents";
+  readonly declaration?: "power cuts" | "a disk with older contents";
   /** What the testbed needs for the fault, beyond processes and a folder. */
   readonly needs?: Feature;
   /** True if the spare nodes get the fault too, once all other nodes have it. */
@@ -72,7 +72,7 @@ export const cutPower: Fault = {
   effect: "death",
   follows: ["death", "absence", "network", "disk"],
   isOnDisk: true,
-  claim: "power cuts",
+  declaration: "power cuts",
   needs: "loop",
   reachesSpares: true,
 };
@@ -83,7 +83,7 @@ const snapshotDisk: Fault = {
   summary: "The contents of its disk are saved. It stays in service.",
   group: "older-disks",
   effect: "none",
-  claim: "a disk with older contents",
+  declaration: "a disk with older contents",
 };
 
 /** The delay of each sync of a slow disk. No client waits that long. Unit: timeouts of a client. */
@@ -99,7 +99,7 @@ export const slowSync: Fault = {
   // No store claims to hide a slow writer.
   effectOnWriter: "disk",
   isOnDisk: true,
-  needs: "gate",
+  needs: "interceptor",
 };
 
 /** What all partitions share. Clients reach every node during a partition. */
@@ -188,7 +188,7 @@ export const FAULTS: readonly Fault[] = [
     effect: "disk",
     isOnDisk: true,
     // A failed sync loses unsynced writes as a power cut does, and only a store that syncs can notice.
-    claim: "power cuts",
+    declaration: "power cuts",
     // A file system may stop after the error, and its machine then restarts.
     mayEndIn: cutPower,
     needs: "strict",
@@ -224,13 +224,13 @@ export const FAULTS: readonly Fault[] = [
     follows: ["death"],
     precededBy: snapshotDisk,
     isOnDisk: true,
-    claim: "a disk with older contents",
+    declaration: "a disk with older contents",
   },
   slowSync,
 ];
 
 /** The faults of generated schedules. Intercepting system calls slows a store, and some machines refuse it. */
-export const DRAWN_FAULTS: readonly Fault[] = FAULTS.filter(({ needs }) => needs !== "gate");
+export const DRAWN_FAULTS: readonly Fault[] = FAULTS.filter(({ needs }) => needs !== "interceptor");
 
 /** The fault of this name, if there is one. */
 export function faultNamed(name: string): Fault | undefined {

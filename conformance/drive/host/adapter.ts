@@ -7,8 +7,8 @@
 import { inspect } from "node:util";
 import { sleep } from "../../cli/processes.ts";
 import { callFaultNamed, HOLD } from "../faults/of_calls.ts";
-import type { Gate } from "../testbed/gate/gate.ts";
-import { Trap } from "../testbed/gate/trap.ts";
+import type { Interceptor } from "../testbed/interceptor/interceptor.ts";
+import { Trap } from "../testbed/interceptor/trap.ts";
 import { requestFaultNamed } from "../faults/of_requests.ts";
 import type { ObjectStorage } from "../testbed/s3/storage.ts";
 import {
@@ -130,7 +130,7 @@ async function helloOf(store: ServerStore, options: TestbedOptions): Promise<Hel
   const hasOneWriter = store.fixedLeader !== undefined || frontendsAmong(nodes).length === 1;
   const faults = await declareFaults(nodes.length, {
     canRepair: store.repair !== undefined,
-    claimsWipes: declared.tolerates.wiped !== "none",
+    toleratesWipes: declared.tolerates.wiped !== "none",
     hasBucket: Boolean(store.bucket),
     usesDisks: store.commitsTo !== "bucket",
     canClose: store.close !== undefined,
@@ -162,16 +162,18 @@ function declarationsOf(store: ServerStore): Hello {
   const placesWith = (holdsData: boolean) =>
     all.filter((node) => node.holdsData === holdsData).map(({ name, az }) => ({ name, az }));
   const instances = placesWith(false);
-  const claims = Object.entries(store).filter(([key]) => key in HELLO_DEFAULTS);
-  const roleClaims = Object.entries(roles).map(([name, { start: _, ...role }]) => [name, role]);
+  const declarations = Object.entries(store).filter(([key]) => key in HELLO_DEFAULTS);
+  const roleDeclarations = Object.entries(roles).map((
+    [name, { start: _, ...role }],
+  ) => [name, role]);
   return {
     readsOnEveryNode: replicas && frontendsAmong(all).length === all.length,
-    ...Object.fromEntries(claims),
+    ...Object.fromEntries(declarations),
     name,
     bucket: Boolean(store.bucket),
     nodes: placesWith(true),
     instances: instances.length > 0 ? instances : HELLO_DEFAULTS.instances,
-    roles: Object.fromEntries(roleClaims),
+    roles: Object.fromEntries(roleDeclarations),
     tolerates: tolerancesOf(store),
     ...fixedLeader !== undefined && { fixedLeader },
   };
@@ -190,8 +192,8 @@ class Driver {
   #testbed: Promise<Testbed> | undefined;
   /** Present from the first run of a store with a bucket. */
   #objects: ObjectStorage | undefined;
-  /** The trap of the `intercept-call` that has not been released, and its gate. */
-  #trapped: { readonly trap: Trap; readonly gate: Gate } | undefined;
+  /** The trap of the `intercept-call` that has not been released, and its interceptor. */
+  #trapped: { readonly trap: Trap; readonly interceptor: Interceptor } | undefined;
   /** The node that was last seen as the writer. */
   #writer: TestbedNode | undefined;
   #isLooking = false;
@@ -343,19 +345,19 @@ class Driver {
   interceptCall({ node, call, fault = HOLD }: Requests["intercept-call"]): Promise<Reply> {
     const { cluster } = this;
     const target = node ? cluster.named(node) : cluster.nodes[0]!;
-    const gate = cluster.gateOf(target);
+    const interceptor = cluster.interceptorOf(target);
     const trap = new Trap(target.dir, call && { call, fault: callFaultNamed(fault) ?? HOLD });
-    this.#trapped = { trap, gate };
-    gate.keeper = trap;
+    this.#trapped = { trap, interceptor };
+    interceptor.handler = trap;
     return trap.met;
   }
 
   release(): Reply {
     const requests = this.#objects?.proxy.release();
     if (this.#trapped === undefined) return { outcome: "ok", ...requests && { requests } };
-    const { trap, gate } = this.#trapped;
+    const { trap, interceptor } = this.#trapped;
     this.#trapped = undefined;
-    gate.keeper = undefined;
+    interceptor.handler = undefined;
     return { outcome: "ok", calls: trap.release() };
   }
 

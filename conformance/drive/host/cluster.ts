@@ -14,7 +14,7 @@ import { watched } from "../api/variants_read.ts";
 import { type Fault, FAULTS, requestOf } from "../faults/of_nodes.ts";
 import { type FaultTarget, injectorOf } from "../testbed/injectors.ts";
 import { DISK_GIB, type DiskKind } from "../testbed/disk.ts";
-import type { Gate } from "../testbed/gate/gate.ts";
+import type { Interceptor } from "../testbed/interceptor/interceptor.ts";
 import { TEMPLATE } from "../testbed/machine.ts";
 import { presentSlot } from "./batch.ts";
 import { TestbedNode } from "./node.ts";
@@ -127,24 +127,26 @@ export class TestbedCluster implements Cluster {
     const kind = diskKindFor(testbed, cluster.#faults, (slot ?? record ?? image) !== undefined);
     await cluster.#addNodes(image ? EMPTY : store.setUp ? SET_UP : TEMPLATE, kind);
     cluster.nodes[0]!.machine.recording = record;
-    for (const node of faults.includes("intercept-call") ? cluster.nodes : []) cluster.gateOf(node);
+    for (const node of faults.includes("intercept-call") ? cluster.nodes : []) {
+      cluster.interceptorOf(node);
+    }
     cluster.#needsEvidence = image === undefined;
     return cluster;
   }
 
   /**
-   * Returns a node's gate. A node that has none gets one, for the programs that it starts from now on.
+   * Returns a node's interceptor. A node that has none gets one, for the programs that it starts from now on.
    *
-   * @throws {AdapterError} If the node already runs without a gate.
+   * @throws {AdapterError} If the node already runs without an interceptor.
    */
-  gateOf({ machine, isRunning }: TestbedNode): Gate {
-    if (machine.gate === undefined && isRunning) {
+  interceptorOf({ machine, isRunning }: TestbedNode): Interceptor {
+    if (machine.interceptor === undefined && isRunning) {
       throw new AdapterError("intercept-call on a running node must be announced by `reset`");
     }
-    // AIO hides reads and writes from the gate. Failed calls, on a single node, must see them all.
+    // AIO hides reads and writes from the interceptor. Failed calls, on a single node, must see them all.
     // A cluster only needs some calls at which to inject a fault, and Ceph does not start without AIO.
-    machine.gate ??= this.#testbed.gate({ allowsAio: this.nodes.length > 1 });
-    return machine.gate;
+    machine.interceptor ??= this.#testbed.interceptor({ allowsAio: this.nodes.length > 1 });
+    return machine.interceptor;
   }
 
   async #addNodes(copy: string, kind?: DiskKind) {

@@ -5,7 +5,7 @@
  */
 import { SEVERAL_NODES } from "../api/adapter.ts";
 import { type Fault, FAULTS, requestOf } from "../faults/of_nodes.ts";
-import { whyNoGate } from "../testbed/gate/gate.ts";
+import { whyNoInterceptor } from "../testbed/interceptor/interceptor.ts";
 import { missingFeatures, type TestbedOptions } from "../testbed/testbed.ts";
 
 /** The parts of a hello that concern faults, each by the name of the request. */
@@ -19,21 +19,21 @@ export interface DeclaredFaults {
 }
 
 const IN_BUCKET = "the store commits to its bucket";
-const CLAIM_WITHOUT_REPAIR = "the store claims `tolerates.wiped`, and needs `repair` to test that";
+const WIPES_WITHOUT_REPAIR = "the store claims `tolerates.wiped`, and needs `repair` to test that";
 
 /** What decides which faults a store can have. */
 type Traits = Readonly<
-  Record<"canRepair" | "claimsWipes" | "hasBucket" | "usesDisks" | "canClose", boolean>
+  Record<"canRepair" | "toleratesWipes" | "hasBucket" | "usesDisks" | "canClose", boolean>
 >;
 
 /** Sorts the faults for a store with a number of nodes. */
 export async function declareFaults(
   nodes: number,
-  { canRepair, claimsWipes, hasBucket, usesDisks, canClose }: Traits,
+  { canRepair, toleratesWipes, hasBucket, usesDisks, canClose }: Traits,
   options: TestbedOptions,
 ): Promise<DeclaredFaults> {
-  const gate = usesDisks ? await whyNoGate(options.launcher) : undefined;
-  const missing = { ...missingFeatures(options), gate };
+  const interceptor = usesDisks ? await whyNoInterceptor(options.launcher) : undefined;
+  const missing = { ...missingFeatures(options), interceptor };
   const capabilities = new Set<string>();
   const unavailable: Record<string, string> = {};
   const untestable: Record<string, string> = {};
@@ -43,9 +43,9 @@ export async function declareFaults(
       ? IN_BUCKET
       : fault.isClean && !canClose
       ? "the store has no `close`"
-      : whyUnavailable(fault, nodes, canRepair || claimsWipes);
+      : whyUnavailable(fault, nodes, canRepair || toleratesWipes);
     const lacksRepair = needsRepair(fault) && !canRepair;
-    const lack = lacksRepair ? CLAIM_WITHOUT_REPAIR : fault.needs && missing[fault.needs];
+    const lack = lacksRepair ? WIPES_WITHOUT_REPAIR : fault.needs && missing[fault.needs];
     if (ofStore !== undefined) unavailable[request] = ofStore;
     else capabilities.add(request);
     if (ofStore === undefined && lack !== undefined) untestable[request] = lack;
@@ -54,7 +54,7 @@ export async function declareFaults(
   else unavailable["intercept"] = "the store has no `bucket`";
   if (usesDisks) capabilities.add("intercept-call").add("release");
   else unavailable["intercept-call"] = IN_BUCKET;
-  if (gate !== undefined) untestable["intercept-call"] = gate;
+  if (interceptor !== undefined) untestable["intercept-call"] = interceptor;
   if (nodes > 1) unavailable["load"] = SEVERAL_NODES;
   else if (hasBucket) unavailable["load"] = "a crash state would lack the state of the bucket";
   else {
@@ -69,7 +69,10 @@ function needsRepair({ effect }: Fault): boolean {
 }
 
 function whyUnavailable(fault: Fault, nodes: number, survivesWipes: boolean) {
-  if (nodes === 1 && (needsRepair(fault) || fault.needs === "network" || fault.needs === "gate")) {
+  if (
+    nodes === 1 &&
+    (needsRepair(fault) || fault.needs === "network" || fault.needs === "interceptor")
+  ) {
     return "the store has one node";
   }
   return needsRepair(fault) && !survivesWipes ? "the store has no `repair`" : undefined;

@@ -107,7 +107,7 @@ export class NodeRecord {
       writtenElsewhere: [...this.#elsewhere.changed],
       log: this.lastLines(),
       cuts: this.#machine.cuts,
-      ...this.#machine.gate && { slowSyncs: this.#machine.gate.slowSyncs },
+      ...this.#machine.interceptor && { slowSyncs: this.#machine.interceptor.slowSyncs },
     };
   }
 

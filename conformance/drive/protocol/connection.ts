@@ -29,7 +29,7 @@ export class AdapterConnection implements AsyncDisposable {
    * Called before the adapter is accused of hanging. Holds other runs back, and returns when one
    * last loaded the machine. Unit: milliseconds of real time.
    */
-  claimMachine: () => number = () => -Infinity;
+  reserveMachine: () => number = () => -Infinity;
   /** The number of the connection's run in its batch, if it is in one. */
   readonly slot: number | undefined;
   readonly #channel: Channel;
@@ -206,7 +206,7 @@ export class AdapterConnection implements AsyncDisposable {
     // A reset may install a store, start it and create its tables, each as slowly as it recovers.
     const limit = (request.op === "reset" ? 6 : 2) * this.store.recoverySeconds;
     if (waited <= limit * 1000) return;
-    if (performance.now() - this.claimMachine() <= limit * 1000) return;
+    if (performance.now() - this.reserveMachine() <= limit * 1000) return;
     this.#channel.blame(
       `hangs: it has not answered this request in ${limit} s; flush after each reply, and ` +
         'answer "unknown" if the store does not respond',

@@ -11,7 +11,7 @@ import {
   faultsIn,
   isCompound,
   needsBucket,
-  needsGate,
+  needsInterceptor,
   type Schedule,
 } from "../schedule/step.ts";
 import { crash } from "../faults/of_nodes.ts";
@@ -32,13 +32,15 @@ export function fitsInBatch({ steps, isRecorded }: Plan): boolean {
   const overlaps = steps.some((step) =>
     needsBucket(step) || step.do === "use" && step.connection === "any"
   );
-  const hasFault = faultsIn(steps).some((fault) => fault !== crash || !steps.some(needsGate));
+  const hasFault = faultsIn(steps).some((fault) =>
+    fault !== crash || !steps.some(needsInterceptor)
+  );
   return !hasFault && !overlaps && !isRecorded;
 }
 
-/** The first of some plans, as far as they fit in one batch. They have like parts, and all or none need the gate. */
+/** The first of some plans, as far as they fit in one batch. They have like parts, and all or none need the interceptor. */
 export function batchFrom(plans: readonly Plan[]): Plan[] {
-  const sortOf = ({ steps }: Plan) => `${steps.some(needsGate)} ${partsAlone(steps)}`;
+  const sortOf = ({ steps }: Plan) => `${steps.some(needsInterceptor)} ${partsAlone(steps)}`;
   const some = plans.slice(0, LARGEST);
   const end = some.findIndex((plan) => !fitsInBatch(plan) || sortOf(plan) !== sortOf(some[0]!));
   return end < 0 ? some : some.slice(0, end);

@@ -11,17 +11,21 @@ export interface CpuShare extends Disposable {
    * Keeps further runs from starting until this run ends or releases its claim. Returns the
    * last time at which another run was at work: now, if one still is. Unit: milliseconds.
    */
-  claim(): number;
+  reserve(): number;
   /** Ends a claim, because the store has answered after all. */
   release(): void;
 }
 
 /** The share of a run that has the machine to itself. */
-export const WHOLE_CPU: CpuShare = { claim: () => -Infinity, release() {}, [Symbol.dispose]() {} };
+export const WHOLE_CPU: CpuShare = {
+  reserve: () => -Infinity,
+  release() {},
+  [Symbol.dispose]() {},
+};
 
 interface ActiveRun {
   /** True if the run only waits for its store, which takes no processor time from the others. */
-  isClaiming: boolean;
+  isWaiting: boolean;
   contendedUntil: number;
 }
 
@@ -38,21 +42,21 @@ export class ConcurrentRuns {
 
   /** Waits until no run claims the machine, and returns the share of a new run. */
   async enter(): Promise<CpuShare> {
-    while (this.#runs.values().some(({ isClaiming }) => isClaiming)) {
+    while (this.#runs.values().some(({ isWaiting }) => isWaiting)) {
       await this.#change.promise;
     }
-    const self = { isClaiming: false, contendedUntil: -Infinity };
+    const self = { isWaiting: false, contendedUntil: -Infinity };
     this.#runs.add(self);
     return {
-      claim: () => this.#claim(self),
+      reserve: () => this.#reserve(self),
       release: () => this.#release(self),
       [Symbol.dispose]: () => this.#leave(self),
     };
   }
 
-  #claim(self: ActiveRun): number {
+  #reserve(self: ActiveRun): number {
     this.#stopWorking(self);
-    const isContended = this.#runs.values().some(({ isClaiming }) => !isClaiming);
+    const isContended = this.#runs.values().some(({ isWaiting }) => !isWaiting);
     return isContended ? this.#now() : self.contendedUntil;
   }
 
@@ -63,7 +67,7 @@ export class ConcurrentRuns {
   }
 
   #release(self: ActiveRun): void {
-    self.isClaiming = false;
+    self.isWaiting = false;
     this.#wakeWaiting();
   }
 
@@ -73,8 +77,8 @@ export class ConcurrentRuns {
   }
 
   #stopWorking(self: ActiveRun): void {
-    if (self.isClaiming) return;
-    self.isClaiming = true;
+    if (self.isWaiting) return;
+    self.isWaiting = true;
     for (const other of this.#runs) if (other !== self) other.contendedUntil = this.#now();
   }
 }

@@ -41,7 +41,7 @@ describe("a store that is slowed down by parallel runs is not reported as stalle
   it("no new run starts while another waits to see whether its slow store recovers", async () => {
     const concurrentRuns = new ConcurrentRuns();
     const waiting = await concurrentRuns.enter();
-    waiting.claim();
+    waiting.reserve();
     const next = concurrentRuns.enter().then(() => "started");
     assertEquals(await Promise.race([next, setImmediate("held back")]), "held back");
     waiting[Symbol.dispose]();
@@ -51,7 +51,7 @@ describe("a store that is slowed down by parallel runs is not reported as stalle
   it("a run that has waited for its store lets new runs start once it takes another step", async () => {
     const concurrentRuns = new ConcurrentRuns();
     using cpuShare = await concurrentRuns.enter();
-    cpuShare.claim();
+    cpuShare.reserve();
     const next = concurrentRuns.enter().then(() => "started");
     await runOf(majorityStore(), "commit 1", cpuShare);
     assertEquals(await Promise.race([next, setImmediate("held back")]), "started");
@@ -62,10 +62,10 @@ describe("a store that is slowed down by parallel runs is not reported as stalle
     const concurrentRuns = new ConcurrentRuns(() => now);
     using first = await concurrentRuns.enter();
     using second = await concurrentRuns.enter();
-    first.claim();
+    first.reserve();
     now = 2;
-    second.claim();
+    second.reserve();
     now = 9;
-    assertEquals([first.claim(), second.claim()], [2, 1]);
+    assertEquals([first.reserve(), second.reserve()], [2, 1]);
   });
 });

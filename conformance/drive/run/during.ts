@@ -17,7 +17,7 @@ import {
   type InnerStep,
   innerStepsOf,
   needsBucket,
-  needsGate,
+  needsInterceptor,
   nodesAtPoint,
   type Operation,
   operationsInside,
@@ -158,7 +158,7 @@ class Scene {
     // An overwrite would bring back the values that a backtrack beside it undoes.
     if (store.overwrites && this.#hasBacktrack) return workload.writeTo(FIRST_VOLUME);
     // Only the system calls of a large write can be short.
-    if (needsGate(this.#step)) return workload.largeWrite(FIRST_VOLUME);
+    if (needsInterceptor(this.#step)) return workload.largeWrite(FIRST_VOLUME);
     return workload.writeTo(FIRST_VOLUME, 0);
   }
 
@@ -233,7 +233,7 @@ class Scene {
   /** Is an operation under way? One that lingers ends with the next commit, or with its last system call. */
   #isOpen({ endedOn }: Running): boolean {
     if (endedOn === undefined) return true;
-    const isTimed = !needsGate(this.#step) && !needsBucket(this.#step);
+    const isTimed = !needsInterceptor(this.#step) && !needsBucket(this.#step);
     return this.#lingers && !(isTimed && this.#stage.session.clients.hasCommittedAfter(endedOn));
   }
 

@@ -32,7 +32,7 @@ for (const bug of ["drops-commits", "drops-a-flush", "undoes-a-backtrack"]) {
   Deno.test(`an overlap finds the planted race in which a compaction ${bug}`, async () => {
     const store = storeIn(`${SEGMENTS}#compaction-${bug}`);
     const [result] = await resultsOf(store, ["overlaps-of-maintenance"], { states: 36 });
-    assert(result!.failure?.chain.includes("overlap"), result!.verdict);
+    assert(result!.failure?.actions.includes("overlap"), result!.verdict);
     assertMatch(causeText(result!.failure!), / inside the maintenance (compact|flush)/);
   });
 }
@@ -112,9 +112,9 @@ Deno.test("failed calls that are stopped after the watching run are unfinished, 
   assertEquals(verdicts, ["unfinished"]);
 });
 
-Deno.test("a store that does not start behind the gate skips its failed calls, and the suite goes on", async () => {
+Deno.test("a store that does not start behind the interceptor skips its failed calls, and the suite goes on", async () => {
   const only = ["failed-calls-sample", "all-nodes-crash"];
-  const [calls, crash] = await resultsOf(storeIn(`${LOG_FILE}#no-gate`), only);
+  const [calls, crash] = await resultsOf(storeIn(`${LOG_FILE}#no-interceptor`), only);
   assertEquals([calls!.verdict, crash!.verdict], ["skipped", "passed"]);
   assertMatch(calls!.reason!, /may need io_uring/);
 });

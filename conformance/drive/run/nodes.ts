@@ -291,12 +291,12 @@ export class Nodes {
     if (miss === undefined) return left.length > 0 ? await this.tryToHeal(left) : undefined;
     // A damaged or removed node may refuse to start. It is then wiped, for the next attempt.
     const mayRefuse = (node: string) => health.impaired.has(node) || health.removed.has(node);
-    await this.#wipeIfClaimed(left.filter((node) => mayRefuse(node) && !health.isBusy(node)));
+    await this.#wipeIfTolerated(left.filter((node) => mayRefuse(node) && !health.isBusy(node)));
     await this.replaceFaultyWriter();
     return miss;
   }
 
-  async #wipeIfClaimed(nodes: readonly string[]): Promise<void> {
+  async #wipeIfTolerated(nodes: readonly string[]): Promise<void> {
     if (!this.#session.connection.can("wipe") || !this.#health.canLose(nodes, "erasure")) return;
     await this.wipe(nodes);
   }
@@ -332,7 +332,7 @@ export class Nodes {
     const suspects = [...inService, ...awaited.filter((node) => shaken.has(node))];
     const toCrash = suspects.filter((node) => !impaired.has(node));
     if (connection.can("crash")) await this.#inject(crash, toCrash);
-    await this.#wipeIfClaimed(suspects.filter((node) => impaired.has(node)));
+    await this.#wipeIfTolerated(suspects.filter((node) => impaired.has(node)));
     return suspects.filter((node) => faulty.has(node) && !shaken.has(node));
   }
 }

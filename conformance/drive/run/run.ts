@@ -17,13 +17,13 @@ import type { MissedStep } from "../schedule/miss.ts";
 import type { Plan } from "../schedule/plan.ts";
 import type { Mechanism } from "../schedule/scenario.ts";
 import {
-  beginsBehindGate,
+  beginsIntercepted,
   beginsPart,
   faultsIn,
   type Schedule,
   type Step,
 } from "../schedule/step.ts";
-import { GATE, withNamedMaintenance } from "../schedule/support.ts";
+import { INTERCEPT_CALL, withNamedMaintenance } from "../schedule/support.ts";
 import type { AdapterConnection } from "../protocol/connection.ts";
 import { type Positions, positionsIn } from "../testbed/strace.ts";
 import { Answers } from "./answers.ts";
@@ -203,7 +203,7 @@ export class Run {
     const steps = withNamedMaintenance(this.plan.steps, connection.store);
     this.plan = { ...this.plan, steps };
     this.#options = { ...options, wantsEvents: !!options.wantsEvents && connection.can("events") };
-    connection.claimMachine = () => cpuShare.claim();
+    connection.reserveMachine = () => cpuShare.reserve();
     await this.#reset(connection);
     options.onStart?.();
     const operator = new Operator(connection, this.plan, this.history, cpuShare);
@@ -240,7 +240,7 @@ export class Run {
       events: this.#options.wantsEvents!,
       faults: [
         ...new Set(faultsIn(steps).map(requestOf)),
-        ...beginsBehindGate(steps) ? [GATE] : [],
+        ...beginsIntercepted(steps) ? [INTERCEPT_CALL] : [],
       ],
       ...isRecorded && { record: folder },
       ...variant && { variant },

@@ -15,8 +15,8 @@ import { Journal } from "./journal.ts";
 import { tryPadding } from "./padding.ts";
 import { Run } from "./run.ts";
 import { CannotStart, ResetError, type Starts } from "./starts.ts";
-import { beginsBehindGate } from "../schedule/step.ts";
-import { NOT_BEHIND_GATE } from "../schedule/support.ts";
+import { beginsIntercepted } from "../schedule/step.ts";
+import { CANNOT_START_INTERCEPTED } from "../schedule/support.ts";
 import { MAX_VALUE_SIZE, type Plan } from "../schedule/plan.ts";
 import { AdapterConnection, type Target } from "../protocol/connection.ts";
 
@@ -52,7 +52,7 @@ export interface Group {
 type OnPlace = (place: string) => void;
 
 /** The store works, but not while its system calls are intercepted. */
-export class NotBehindGate extends Error {}
+export class CannotStartIntercepted extends Error {}
 
 /** One instance of an adapter. `scenario` names the runs in errors and in saved folders. */
 export class Runner implements AsyncDisposable {
@@ -145,7 +145,7 @@ export class Runner implements AsyncDisposable {
   /** Works on the connection as a run does, with a share of the machine. */
   async withCpuShare<Result>(work: () => Promise<Result>): Promise<Result> {
     using cpuShare = await this.#group.concurrentRuns.enter();
-    this.connection.claimMachine = () => cpuShare.claim();
+    this.connection.reserveMachine = () => cpuShare.reserve();
     return await work();
   }
 
@@ -278,8 +278,8 @@ export class Runner implements AsyncDisposable {
         if (kept) throw new Interrupted(`${error.message}, with the unchecked history in ${kept}`);
       }
       if (!(error instanceof AdapterError)) throw error;
-      if (run.history.length === 0 && beginsBehindGate(plan.steps)) {
-        await this.#blameGate(scenario, plan);
+      if (run.history.length === 0 && beginsIntercepted(plan.steps)) {
+        await this.#blameInterceptor(scenario, plan);
       }
       if (error instanceof CannotStart) throw error;
       throw await this.#keepUnfinished(scenario, run, error);
@@ -287,15 +287,15 @@ export class Runner implements AsyncDisposable {
   }
 
   /**
-   * Finds out why a store has not started behind the gate.
+   * Finds out why a store has not started behind the interceptor.
    *
-   * @throws {NotBehindGate} If the store starts without the gate.
+   * @throws {CannotStartIntercepted} If the store starts without the interceptor.
    * @throws {AdapterError} If the store does not start at all.
    */
-  async #blameGate(scenario: string, plan: Plan): Promise<never> {
+  async #blameInterceptor(scenario: string, plan: Plan): Promise<never> {
     await this.#restartAdapter();
     await this.#execute(scenario, { ...plan, steps: [], lacksRestart: true });
-    throw new NotBehindGate(NOT_BEHIND_GATE);
+    throw new CannotStartIntercepted(CANNOT_START_INTERCEPTED);
   }
 
   /**

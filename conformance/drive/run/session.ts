@@ -105,7 +105,7 @@ export class OperatorSession {
   isOverdue(since: number, patience: number): boolean {
     const { now } = this.connection;
     if (now - since < this.#shortened(patience)) return false;
-    return this.#shortened(patience) < this.recovery || now - this.#cpuShare.claim() >= patience;
+    return this.#shortened(patience) < this.recovery || now - this.#cpuShare.reserve() >= patience;
   }
 
   /**

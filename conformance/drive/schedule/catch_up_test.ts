@@ -17,7 +17,7 @@ import {
 } from "../testing/stores.ts";
 import { NO_KNOWN_WRITER, NOT_READ } from "./evidence.ts";
 import { selectScenarios } from "./select.ts";
-import { beginsBehindGate } from "./step.ts";
+import { beginsIntercepted } from "./step.ts";
 import { parseSchedule } from "./step_grammar.ts";
 import { AFTER_OVERTAKES } from "./stories/overtakes.ts";
 import { whyUnsupported } from "./support.ts";
@@ -121,7 +121,7 @@ describe("the stories of members with a history", () => {
     assertMatch(whyNot({ capabilities: ["intercept-call", "writer"], instances }), /holds no data/);
   });
 
-  it("a run begins without the gate only if its held call is of a node that is killed by then", () => {
+  it("a run begins without the interceptor only if its held call is of a node that is killed by then", () => {
     const held = (node: string) => `during heal node2 at write(log) 1 slow-sync ${node}`;
     const wanted = {
       [`crash node2; outgrow-log; ${held("node2")}`]: false,
@@ -132,8 +132,8 @@ describe("the stories of members with a history", () => {
       [`crash node2; heal all; ${held("node2")}`]: true,
       "crash node2; watch heal node2 on node2": true,
     };
-    for (const [schedule, isGated] of Object.entries(wanted)) {
-      assertEquals(beginsBehindGate(parseSchedule(schedule)), isGated, schedule);
+    for (const [schedule, isIntercepted] of Object.entries(wanted)) {
+      assertEquals(beginsIntercepted(parseSchedule(schedule)), isIntercepted, schedule);
     }
   });
 

@@ -60,10 +60,10 @@ export function needing(
 ): Need {
   const steps: Need = (run) => {
     const misses = run.misses.filter((miss) => miss.wasPromised || isNeeded(miss, run));
-    const unclaimed = misses.find(({ kind }) => kind === "unsupported");
+    const undeclared = misses.find(({ kind }) => kind === "unsupported");
     // A sweep has many `during` steps that miss for one reason, so the text of one would mislead.
-    if (unclaimed && isCompound(unclaimed.step)) return skipped(unclaimed.reason);
-    if (unclaimed) return skipped(missText(unclaimed));
+    if (undeclared && isCompound(undeclared.step)) return skipped(undeclared.reason);
+    if (undeclared) return skipped(missText(undeclared));
     return misses[0] && unknown(missText(misses[0]));
   };
   const certainty: Need = ({ doubt }) => doubt === undefined ? undefined : unknown(doubt);

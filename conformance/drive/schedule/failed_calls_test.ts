@@ -13,7 +13,7 @@ const ONE_NODE = {
 
 const failed = () => ({ outcome: "failed" }) as const;
 
-/** The report on a store that has the requests of the gate, for one story and the failed calls. */
+/** The report on a store that has the requests of the interceptor, for one story and the failed calls. */
 async function reportOn(hello: Partial<Hello>) {
   const store = {
     ...diskStore({}, { ...ONE_NODE, ...hello }),
@@ -25,7 +25,7 @@ async function reportOn(hello: Partial<Hello>) {
 }
 
 describe("the scenarios with failed calls say when they have not run", () => {
-  it("a machine that refuses the gate gives a note, and the suite still passes", async () => {
+  it("a machine that refuses the interceptor gives a note, and the suite still passes", async () => {
     const { verdict, notes } = await reportOn({ untestable: { "intercept-call": "needs Linux" } });
     assertEquals(verdict, "passed");
     assertMatch(notes.join(), /^failed-calls-sample: not tested, because .* it needs Linux$/);

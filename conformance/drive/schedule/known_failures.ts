@@ -33,7 +33,7 @@ const OPERATIONS =
   "outgrow-log";
 
 /** The links that a chain can have. One such as `maintain:compact` or `mark:full` names one kind. */
-function linksFor({ maintenance, kinds }: Pick<Store, "maintenance" | "kinds">): string[] {
+function stepNamesFor({ maintenance, kinds }: Pick<Store, "maintenance" | "kinds">): string[] {
   const operations = Object.entries({ maintain: maintenance, ...kinds })
     .flatMap(([verb, names]) => names.map((name) => `${verb}:${name}`));
   return [
@@ -47,56 +47,56 @@ function linksFor({ maintenance, kinds }: Pick<Store, "maintenance" | "kinds">):
 const AT_A_CALL = new RegExp(`^(${CALL_FAULTS.map(({ name }) => name).join("|")}):\\w+\\(.+\\)$`);
 
 /** The links that a step counts as. */
-function linksOf(step: Step): string[] {
-  const links = [actionOf(step)];
-  if (step.do === "inject" && step.fault.mayEndIn) links.push(step.fault.mayEndIn.name);
-  if (step.do === "maintain") links.push(`maintain:${step.operation}`);
-  if (hasKinds(step) && step.kind) links.push(`${step.do}:${step.kind}`);
+function namesOf(step: Step): string[] {
+  const names = [actionOf(step)];
+  if (step.do === "inject" && step.fault.mayEndIn) names.push(step.fault.mayEndIn.name);
+  if (step.do === "maintain") names.push(`maintain:${step.operation}`);
+  if (hasKinds(step) && step.kind) names.push(`${step.do}:${step.kind}`);
   if (step.do === "during" && step.error && step.at.kind === "call") {
-    links.push(`${step.error.name}:${callKindOf(step.at)}`);
+    names.push(`${step.error.name}:${callKindOf(step.at)}`);
   }
-  return links;
+  return names;
 }
 
-function isLink(step: Step, link: string): boolean {
-  return linksOf(step).includes(link);
+function hasName(step: Step, name: string): boolean {
+  return namesOf(step).includes(name);
 }
 
 /** The faults and operations of a schedule in order, as the links of a chain. */
-export function chainOf(steps: Schedule): string[] {
-  const links = linksFor({ maintenance: [], kinds: {} });
-  return steps.flatMap(partsOf).map(actionOf).filter((action) => links.includes(action));
+export function actionSequenceOf(steps: Schedule): string[] {
+  const names = stepNamesFor({ maintenance: [], kinds: {} });
+  return steps.flatMap(partsOf).map(actionOf).filter((action) => names.includes(action));
 }
 
 /** The restart with which a run ends, as a step that a chain can end with. */
 const CLOSING_CRASH: Step = { do: "inject", fault: crash, on: { kind: "all" } };
 
 /** The steps of a plan, each as the links that it counts as. */
-export function linksIn({ steps, lacksRestart }: Plan): string[][] {
-  return [...steps.flatMap(partsOf), ...lacksRestart ? [] : [CLOSING_CRASH]].map(linksOf);
+export function stepNamesIn({ steps, lacksRestart }: Plan): string[][] {
+  return [...steps.flatMap(partsOf), ...lacksRestart ? [] : [CLOSING_CRASH]].map(namesOf);
 }
 
 /** Does a plan have the links of a chain in order? Other steps may lie between them. */
-export function hasChain(plan: Plan, { after }: KnownFailure): boolean {
-  return hasLinks(linksIn(plan), after);
+export function hasStepsOf(plan: Plan, { after }: KnownFailure): boolean {
+  return hasInOrder(stepNamesIn(plan), after);
 }
 
 /** Do some actions have the links of a chain in order? Each action is the links that it counts as. */
-export function hasLinks(
+export function hasInOrder(
   actions: readonly (readonly string[])[],
-  chain: readonly string[],
+  after: readonly string[],
 ): boolean {
   let found = 0;
-  for (const links of actions) if (links.includes(chain[found]!)) found++;
-  return found === chain.length;
+  for (const names of actions) if (names.includes(after[found]!)) found++;
+  return found === after.length;
 }
 
 /** A schedule without the steps of one link of a chain that come after all earlier links. */
-function brokenAt(steps: Schedule, chain: readonly string[], index: number): Schedule {
+function brokenAt(steps: Schedule, after: readonly string[], index: number): Schedule {
   let found = 0;
   const isKept = (part: Step) => {
-    if (found === index) return !isLink(part, chain[index]!);
-    if (isLink(part, chain[found]!)) found++;
+    if (found === index) return !hasName(part, after[index]!);
+    if (hasName(part, after[found]!)) found++;
     return true;
   };
   return steps.flatMap((step) => {
@@ -107,22 +107,25 @@ function brokenAt(steps: Schedule, chain: readonly string[], index: number): Sch
 }
 
 /** For each link of a chain, the plan in which the chain breaks off before that link. */
-export function brokenChains(plan: Plan, known: KnownFailure): Plan[] {
+export function plansWithoutEachStep(plan: Plan, known: KnownFailure): Plan[] {
   return known.after.map((_, index) => {
     const broken = { ...plan, steps: brokenAt(plan.steps, known.after, index) };
-    return hasChain(broken, known) ? { ...broken, lacksRestart: true } : broken;
+    return hasStepsOf(broken, known) ? { ...broken, lacksRestart: true } : broken;
   });
 }
 
 /** Describes the first link of some known failures that is no fault and no operation, if any. */
-export function mistakeInChains(all: readonly KnownFailure[], store: Store): string | undefined {
-  const links = linksFor(store);
+export function mistakeInKnownFailures(
+  all: readonly KnownFailure[],
+  store: Store,
+): string | undefined {
+  const names = stepNamesFor(store);
   for (const { kind, after } of all) {
     if (!["loss", "stall"].includes(kind) || !Array.isArray(after) || after.length === 0) {
       return 'expected a kind, "loss" or "stall", and the faults or operations that it comes after';
     }
-    const wrong = after.find((link) => !links.includes(link) && !AT_A_CALL.test(link));
-    if (wrong !== undefined) return unknownName("step", wrong, links).message;
+    const wrong = after.find((name) => !names.includes(name) && !AT_A_CALL.test(name));
+    if (wrong !== undefined) return unknownName("step", wrong, names).message;
   }
   return undefined;
 }

@@ -53,20 +53,20 @@ export class NodeLayout {
   readonly storage: readonly string[];
   /** The names of the storage nodes, and then of the named instances. */
   readonly all: readonly string[];
-  readonly #claims: Claims;
+  readonly #declared: Claims;
   /** The storage nodes of each AZ. */
   readonly #zones: readonly (readonly Placement[])[];
 
-  constructor(claims: Claims, writer?: string) {
-    const { nodes } = claims;
-    const instances = namedInstances(claims);
+  constructor(declared: Claims, writer?: string) {
+    const { nodes } = declared;
+    const instances = namedInstances(declared);
     const home = [...nodes, ...instances].find(({ name }) => name === writer)?.az;
     const ordered = new Set([
       ...nodes.filter(({ name }) => name === writer),
       ...nodes.filter(({ az }) => az === home),
       ...nodes,
     ]);
-    this.#claims = claims;
+    this.#declared = declared;
     this.#zones = [...Map.groupBy(ordered, ({ az }) => az).values()];
     this.storage = namesOf(this.#zones.flat());
     this.all = [...this.storage, ...namesOf(instances)];
@@ -86,7 +86,7 @@ export class NodeLayout {
 
   /** Does the store claim to commit while any set of nodes of a tolerance is down? */
   toleratesDown(tolerance: Tolerance): boolean {
-    const { nodes, tolerates: { down } } = this.#claims;
+    const { nodes, tolerates: { down } } = this.#declared;
     if (down === "none") return tolerance === "none";
     return this.setsOf(tolerance).every((set) => covers(down, nodes, this.select(set)));
   }
@@ -101,20 +101,20 @@ export class NodeLayout {
 
   /** Those of some nodes that can take transactions: the named instances, if there are any. */
   frontendsAmong(nodes: readonly string[]): string[] {
-    const hasInstances = this.#claims.instances !== 1;
+    const hasInstances = this.#declared.instances !== 1;
     return nodes.filter((node) => this.storage.includes(node) !== hasInstances);
   }
 
   #named({ kind, number, plus }: NumberedSet): readonly string[] {
     if (kind === "node") return nth(this.storage, number);
     if (kind !== "az") {
-      const { wiped, reverted = "none" } = this.#claims.tolerates;
+      const { wiped, reverted = "none" } = this.#declared.tolerates;
       const sets = this.setsOf(kind === "losable" ? wiped : reverted);
       return nth(sets, number).flatMap((set) => this.#named(set));
     }
     const index = (number - 1) % this.#zones.length;
     const [zone = [], ...others] = [...this.#zones.slice(index), ...this.#zones.slice(0, index)];
-    const instances = namedInstances(this.#claims).filter(({ az }) => az === zone[0]?.az);
+    const instances = namedInstances(this.#declared).filter(({ az }) => az === zone[0]?.az);
     return namesOf([...zone, ...instances, ...plus ? nth(others.flat(), plus) : []]);
   }
 }

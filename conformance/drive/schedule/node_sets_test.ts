@@ -10,10 +10,10 @@ import { parseStep } from "./step_grammar.ts";
 const placed = (names: string) => names.split(" ").map((name) => ({ name, az: name[0]! }));
 const SIX = placed("a1 a2 b1 b2 c1 c2");
 
-function layoutOf(claims: Partial<Claims>, writer?: string): NodeLayout {
+function layoutOf(declared: Partial<Claims>, writer?: string): NodeLayout {
   const tolerates = { down: "az", wiped: "az+1" } as const;
   const defaults = { consistency: "serializable", instances: 1, recoverySeconds: 1 } as const;
-  return new NodeLayout({ ...defaults, nodes: SIX, tolerates, ...claims }, writer);
+  return new NodeLayout({ ...defaults, nodes: SIX, tolerates, ...declared }, writer);
 }
 
 const setNamed = (text: string) => (parseStep(`crash ${text}`) as Injection).on as NumberedSet;
@@ -53,11 +53,11 @@ describe("symbolic node names in a schedule resolve to the right nodes and AZs",
 });
 
 describe("scenarios apply to a store by the sets of nodes that it claims to commit without", () => {
-  const claiming = (down: Tolerance) => ({ tolerates: { down, wiped: "node" } }) as const;
+  const tolerating = (down: Tolerance) => ({ tolerates: { down, wiped: "node" } }) as const;
 
   it("to tolerate a node is to tolerate an AZ, if each AZ has one node", async () => {
-    assertEquals((await resultOf(majorityStore(claiming("node")), "az-down")).verdict, "passed");
-    const six = majorityStore({ ...claiming("node"), nodes: SIX });
+    assertEquals((await resultOf(majorityStore(tolerating("node")), "az-down")).verdict, "passed");
+    const six = majorityStore({ ...tolerating("node"), nodes: SIX });
     assertEquals((await resultOf(six, "az-down")).verdict, "skipped");
   });
 

@@ -11,7 +11,7 @@ import { parseSchedule, parseStep } from "./step_grammar.ts";
 import {
   supportedSteps,
   TAKES_TURNS,
-  whyNoGateAlone,
+  whyNoInterceptorAlone,
   whyNoOverlap,
   whyNoWatch,
   whyUnavailable,
@@ -85,7 +85,7 @@ function overlapsOf(subject: string, verb: Step["do"], mechanism: Mechanism, lim
       const firsts = operationsOf(store, 1).filter((one) =>
         one.step.do === verb && canOverlap(one)
       );
-      const reason = whyNoGateAlone(store) ?? whyUnavailable("overlap", store) ??
+      const reason = whyNoInterceptorAlone(store) ?? whyUnavailable("overlap", store) ??
         (verb === "commit" ? undefined : whyUnavailable(verb, store)) ?? whyNoWatch(store);
       if (reason !== undefined || firsts.length === 0) return reason ?? TAKES_TURNS;
       return firsts.map((first) => (

@@ -65,8 +65,8 @@ describe("randomly generated schedules contain only steps that the store under t
     const every = await faultsOf({});
     const lacking = ["close", "isolate", "pause", "relaunch", "revert-disk", "snapshot-disk"];
     assertEquals(without(DRAWN_FAULTS.map(({ name }) => name), every), lacking);
-    const claimed = await faultsOf({ survivesPowerCuts: false }, { damageFiles: false });
-    assertEquals(without(every, claimed), ["cut-power", "damage", "fail-sync"]);
+    const declared = await faultsOf({ survivesPowerCuts: false }, { damageFiles: false });
+    assertEquals(without(every, declared), ["cut-power", "damage", "fail-sync"]);
     const chosen = await faultsOf({}, { skip: ["disk-faults"] });
     assertEquals(without(every, chosen), ["fail-sync", "fill-disk"]);
   });

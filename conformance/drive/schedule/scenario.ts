@@ -11,7 +11,7 @@ import { type Lack, type Need, needingEveryStep, type RunFacts } from "./evidenc
 import { NodeLayout } from "./node_sets.ts";
 import type { Plan } from "./plan.ts";
 import type { Sample } from "./sample.ts";
-import { actionsIn, needsGate, type Schedule } from "./step.ts";
+import { actionsIn, needsInterceptor, type Schedule } from "./step.ts";
 import { parseSchedule } from "./step_grammar.ts";
 import { supportedSteps, whyNoWatch, whyUnsupported } from "./support.ts";
 import { inEachVariant } from "./variants.ts";
@@ -88,7 +88,7 @@ export interface StoryOptions {
   /** True to run often enough to try every kind of backup with every variant of the store. */
   readonly triesEachVariant?: boolean;
   /** What the store must claim. */
-  readonly claims?: keyof typeof WITHOUT;
+  readonly declares?: keyof typeof WITHOUT;
   /** The nodes that the store must claim to commit without. */
   readonly down?: Tolerance;
   /** The number of seeds to run on a store with virtual time. Default: 1. */
@@ -104,7 +104,7 @@ export function story(
   mechanisms: readonly Mechanism[],
   summary: string,
   steps: string,
-  { needs = [], triesEachVariant, claims, down = "none", seeds = 1 }: StoryOptions = {},
+  { needs = [], triesEachVariant, declares, down = "none", seeds = 1 }: StoryOptions = {},
 ): Scenario {
   const script = parseSchedule(steps.replaceAll("?", ""));
   const required = parseSchedule(steps.replace(/[^;]*\?/g, ""));
@@ -116,10 +116,10 @@ export function story(
     groups: groupsOf(actionsIn(required)).slice(-1),
     lacks: needingEveryStep(...needs),
     plans(store, budget) {
-      const unclaimed = claims !== undefined && !store[claims] ? WITHOUT[claims] : undefined;
-      const reason = whyUnsupported(required, store) ?? unclaimed ??
+      const undeclared = declares !== undefined && !store[declares] ? WITHOUT[declares] : undefined;
+      const reason = whyUnsupported(required, store) ?? undeclared ??
         whyNoMechanism(store, mechanisms) ?? whyNotTolerated(store, down) ??
-        (script.some(needsGate) ? whyNoWatch(store) : undefined);
+        (script.some(needsInterceptor) ? whyNoWatch(store) : undefined);
       if (reason !== undefined) return reason;
       const length = hasVirtualTime(store) ? seeds : 1;
       const steps = supportedSteps(script, store);

@@ -60,7 +60,7 @@ describe("the shrinker finds the shortest schedule that still fails", () => {
     const failureOf = async (shrinkSeconds?: number) =>
       (await resultOfSchedule(losingStore(["cut-power"]), steps, { shrinkSeconds })).failure!;
     assertEquals((await failureOf()).rules[0], "clone-keeps-fork-state");
-    const { rules, chain } = await failureOf(60);
-    assertEquals([rules[0], chain], ["commit-is-never-lost", ["cut-power"]]);
+    const { rules, actions } = await failureOf(60);
+    assertEquals([rules[0], actions], ["commit-is-never-lost", ["cut-power"]]);
   });
 });

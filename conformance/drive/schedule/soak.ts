@@ -8,7 +8,7 @@ import { Random } from "../../../checker/mod.ts";
 import { FAULTS } from "../faults/of_nodes.ts";
 import type { Store } from "../api/adapter.ts";
 import { needing } from "./evidence.ts";
-import { chainOf } from "./known_failures.ts";
+import { actionSequenceOf } from "./known_failures.ts";
 import { NodeLayout, nodeSetText } from "./node_sets.ts";
 import { pick } from "./templates.ts";
 import { MECHANISMS, type Scenario } from "./scenario.ts";
@@ -60,7 +60,9 @@ function faultsOf(store: Store): Schedule[][] {
 
 /** A step that begins a known failure is left out, because that failure would end the soak. */
 function isFit(steps: Schedule, store: Store): boolean {
-  const beginsKnown = store.knownFailures.some(({ after }) => chainOf(steps).includes(after[0]!));
+  const beginsKnown = store.knownFailures.some(({ after }) =>
+    actionSequenceOf(steps).includes(after[0]!)
+  );
   return !beginsKnown && whyUnsupported(steps, store) === undefined;
 }
 

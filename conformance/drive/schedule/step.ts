@@ -187,10 +187,10 @@ export function nodesAtPoint(step: CompoundStep): NodeSet | undefined {
 }
 
 /** Does a step need the store's system calls to be intercepted? */
-export function needsGate(step: Step): boolean {
-  if (step.do === "inject") return step.fault.needs === "gate";
+export function needsInterceptor(step: Step): boolean {
+  if (step.do === "inject") return step.fault.needs === "interceptor";
   if (step.do === "watch") return step.on !== "bucket";
-  return step.do === "during" && (step.at.kind === "call" || step.meanwhile.some(needsGate));
+  return step.do === "during" && (step.at.kind === "call" || step.meanwhile.some(needsInterceptor));
 }
 
 /** Does a step act at the store's requests to object storage? */
@@ -205,8 +205,8 @@ export function needsBucket(step: Step): boolean {
  * a killed node, that can begin with the restart whose call is held. A watch intercepts all nodes, and so
  * shows whether the store starts at all while it is intercepted.
  */
-export function beginsBehindGate(steps: Schedule): boolean {
-  return steps.some((step, i) => needsGate(step) && !holdsRestart(step, steps.slice(0, i)));
+export function beginsIntercepted(steps: Schedule): boolean {
+  return steps.some((step, i) => needsInterceptor(step) && !holdsRestart(step, steps.slice(0, i)));
 }
 
 /** Is the point of a step a call of a node that is still dead from the last fault before the step? */

@@ -17,7 +17,7 @@ import {
   faultsIn,
   type KindedOperation,
   needsBucket,
-  needsGate,
+  needsInterceptor,
   nodesAtPoint,
   type Operation,
   operationsInside,
@@ -29,51 +29,53 @@ import {
 } from "./step.ts";
 
 const TOO_FEW_NODES = "the store has too few nodes";
-const NO_CLAIM_ON_CALLS = "the store does not claim to survive a failed system call";
+const FAILED_CALLS_UNDECLARED = "the store does not claim to survive a failed system call";
 const NO_WRITER = "the store has no `writer`, so no fault can aim at its writer";
 
 /** Why two operations cannot overlap. */
 export const TAKES_TURNS = "the store's calls take turns, because it has no `connections`";
 
 /** Why a store's system calls cannot be intercepted, although the machine allows that. */
-export const NOT_BEHIND_GATE =
+export const CANNOT_START_INTERCEPTED =
   "the store does not start while its system calls are intercepted: it may need io_uring or AIO";
 
 /** The request that all steps at system calls need. */
-export const GATE = "intercept-call";
+export const INTERCEPT_CALL = "intercept-call";
 
 function whyNoRequest(request: string, store: Store): string | undefined {
   if (store.capabilities.includes(request)) return undefined;
-  const isOfTestbed = ["load", "intercept", GATE].includes(request);
+  const isOfTestbed = ["load", "intercept", INTERCEPT_CALL].includes(request);
   return store.unavailable[request] ??
     (isOfTestbed ? "the store is not on the testbed" : `the adapter has no ${request}`);
 }
 
 /** Why the calls of a store of one node cannot be intercepted, if they cannot. */
-export function whyNoGateAlone(store: Store): string | undefined {
+export function whyNoInterceptorAlone(store: Store): string | undefined {
   const isAlone = new NodeLayout(store).all.length === 1;
-  return whyNoRequest(GATE, store) ?? (isAlone ? undefined : SEVERAL_NODES);
+  return whyNoRequest(INTERCEPT_CALL, store) ?? (isAlone ? undefined : SEVERAL_NODES);
 }
 
-function whyUnclaimed({ claim }: Fault, { survivesPowerCuts, tolerates }: Store) {
-  const isClaimed = {
+function whyUndeclared({ declaration }: Fault, { survivesPowerCuts, tolerates }: Store) {
+  const isDeclared = {
     "power cuts": survivesPowerCuts,
     "a disk with older contents": (tolerates.reverted ?? "none") !== "none",
   };
-  return claim && !isClaimed[claim] ? `the store does not claim to survive ${claim}` : undefined;
+  return declaration && !isDeclared[declaration]
+    ? `the store does not claim to survive ${declaration}`
+    : undefined;
 }
 
 /** Why a store cannot have a fault or take an operation at all, if it cannot. */
 export function whyUnavailable(action: string, store: Store): string | undefined {
   const fault = faultNamed(action);
   if (fault !== undefined) {
-    return whyUnclaimed(fault, store) ?? whyNoRequest(requestOf(fault), store) ??
+    return whyUndeclared(fault, store) ?? whyNoRequest(requestOf(fault), store) ??
       (fault.spares && store.nodes.length <= fault.spares ? TOO_FEW_NODES : undefined);
   }
   if (requestFaultNamed(action) !== undefined) return whyNoRequest("intercept", store);
   if (callFaultNamed(action) !== undefined) {
-    const unclaimed = store.survivesFailedCalls ? undefined : NO_CLAIM_ON_CALLS;
-    return store.unavailable[action] ?? unclaimed ?? whyNoGateAlone(store);
+    const undeclared = store.survivesFailedCalls ? undefined : FAILED_CALLS_UNDECLARED;
+    return store.unavailable[action] ?? undeclared ?? whyNoInterceptorAlone(store);
   }
   if (action === "overlap") return store.unavailable[action];
   if (action === "interrupt") return undefined;
@@ -108,7 +110,7 @@ function whyNoTarget(set: NodeSet, fault: Fault, store: Store): string | undefin
 
 function whyNoCallsOn(set: NodeSet, store: Store): string | undefined {
   const isInstance = set.kind === "writer" && Array.isArray(store.instances);
-  return whyNoRequest(GATE, store) ?? whyNoTarget(set, faultNamed("crash")!, store) ??
+  return whyNoRequest(INTERCEPT_CALL, store) ?? whyNoTarget(set, faultNamed("crash")!, store) ??
     (isInstance ? "the writer holds no data" : undefined);
 }
 
@@ -144,7 +146,7 @@ function whyNoPoint(step: CompoundStep, store: Store): string | undefined {
   if (needsBucket(step)) return whyNoRequest("intercept", store);
   if (step.do === "during" && step.at.kind === "time") return undefined;
   const on = nodesAtPoint(step);
-  return on === undefined ? whyNoGateAlone(store) : whyNoCallsOn(on, store);
+  return on === undefined ? whyNoInterceptorAlone(store) : whyNoCallsOn(on, store);
 }
 
 function whyNoDuring(step: During, store: Store): string | undefined {
@@ -205,13 +207,13 @@ export function supportedSteps(steps: Schedule, store: Store): Schedule {
 /** What this machine needs for a fault or an operation, if it lacks anything. */
 export function lackFor(action: string, { untestable }: Store): string | undefined {
   const fault = faultNamed(action);
-  if (callFaultNamed(action) !== undefined) return untestable[GATE];
+  if (callFaultNamed(action) !== undefined) return untestable[INTERCEPT_CALL];
   return untestable[fault ? requestOf(fault) : action];
 }
 
 /** Why a step cannot be watched on this machine, if it cannot. That fails no suite. */
 export function whyNoWatch(store: Store): string | undefined {
-  const lack = lackFor(GATE, store);
+  const lack = lackFor(INTERCEPT_CALL, store);
   return lack && `this machine cannot intercept system calls: it ${lack}`;
 }
 
@@ -219,7 +221,7 @@ export function whyNoWatch(store: Store): string | undefined {
 export function untestableIn({ steps, isRecorded }: Plan, store: Store): string[] {
   const actions = faultsIn(steps).map(({ name }) => name);
   if (isRecorded) actions.push("load");
-  if (steps.some(needsGate)) actions.push(GATE);
+  if (steps.some(needsInterceptor)) actions.push(INTERCEPT_CALL);
   return actions.filter((action) => lackFor(action, store) !== undefined);
 }
 

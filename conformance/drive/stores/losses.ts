@@ -12,7 +12,7 @@ export interface Loss {
   /** What is lost, and when. It completes a heading that begins with the system. */
   readonly title: string;
   /** The settings, and what the store says about them. */
-  readonly claim: string;
+  readonly settings: string;
   /** A `promise` is in the store's documentation. An `expectation` is only what its users assume. */
   readonly breaks: "promise" | "expectation";
   readonly cause: string;
@@ -66,7 +66,7 @@ export const LOSSES: readonly Loss[] = [
     system: "Ceph RBD",
     version: "16.2.15",
     title: "a repeated rollback keeps undone data",
-    claim: "`snap rollback` takes an image back to a snapshot",
+    settings: "`snap rollback` takes an image back to a snapshot",
     breaks: "expectation",
     cause:
       "The writer dies during a rollback. The rollback is run again and reports success, but " +
@@ -80,7 +80,7 @@ export const LOSSES: readonly Loss[] = [
     version: "16.2.15",
     title: "a flushed write is lost in a failover",
     headline: "a flushed write, in a failover",
-    claim: "a flush writes all cached data to the cluster, with the default cache",
+    settings: "a flush writes all cached data to the cluster, with the default cache",
     breaks: "promise",
     cause: "The cluster rejects the write of a fenced client. The cache keeps that error for a " +
       "flush, but a flush that finds no write in flight ignores it. Few runs show this, " +
@@ -94,7 +94,7 @@ export const LOSSES: readonly Loss[] = [
     system: "DoltLite",
     version: "0.50.12",
     title: "an idle connection erases the commits of another",
-    claim: "SQLite's transactions, with `synchronous = FULL`",
+    settings: "SQLite's transactions, with `synchronous = FULL`",
     breaks: "promise",
     cause: "A connection that sat idle runs `dolt_gc()`, and then writes from the state that it " +
       "last saw. `dolt_commit` and `dolt_checkout` do the same. The report is about a race in " +
@@ -110,7 +110,7 @@ export const LOSSES: readonly Loss[] = [
     version: "0.50.12",
     title: "the database is malformed after a full disk",
     error: FULL_DISK,
-    claim: "SQLite's transactions, with `synchronous = FULL`",
+    settings: "SQLite's transactions, with `synchronous = FULL`",
     breaks: "promise",
     cause: "A commit that fails leaves a part of its record in the file, and the next commit is " +
       "appended after that part. No crash is needed.",
@@ -123,7 +123,7 @@ export const LOSSES: readonly Loss[] = [
     system: "DoltLite",
     version: "0.50.12",
     title: "a rollback undoes the reset before it",
-    claim: "SQLite's transactions, in which a rollback undoes only its own transaction",
+    settings: "SQLite's transactions, in which a rollback undoes only its own transaction",
     breaks: "promise",
     cause:
       "If the first write after a hard reset fails or is rolled back, the state before the reset " +
@@ -138,7 +138,7 @@ export const LOSSES: readonly Loss[] = [
     system: "DuckDB",
     version: "1.5.6",
     title: "an index lacks committed rows",
-    claim: "ACID transactions, with the defaults",
+    settings: "ACID transactions, with the defaults",
     breaks: "promise",
     cause: "Recovery replays rows into a table whose index is not loaded yet. A clean close that " +
       "comes before any use of the table then saves the index without them.",
@@ -151,7 +151,7 @@ export const LOSSES: readonly Loss[] = [
     system: "DuckDB",
     version: "1.5.6",
     title: "a torn checkpoint leaves a database that does not open",
-    claim: "ACID transactions, with the defaults",
+    settings: "ACID transactions, with the defaults",
     breaks: "promise",
     cause: "A checkpoint rewrites a block of 256 KiB in place, although the header on the disk " +
       "still needs that block. Version 2.0.0 does the same.",
@@ -164,7 +164,7 @@ export const LOSSES: readonly Loss[] = [
     system: "DuckDB",
     version: "1.5.6",
     title: "a torn commit leaves a log that recovery refuses",
-    claim: "the defaults; recovery drops a last entry that is only cut short",
+    settings: "the defaults; recovery drops a last entry that is only cut short",
     breaks: "expectation",
     cause: "A last entry that ends in zeros fails its checksum, and the database does not open. " +
       "The acknowledged commits are still in the log. Version 2.0.0 does the same.",
@@ -179,7 +179,7 @@ export const LOSSES: readonly Loss[] = [
     title: "new rows are invisible after a failed commit and a restart",
     headline: "committed rows, after an earlier commit has failed",
     error: FULL_DISK,
-    claim: "ACID transactions, with the defaults",
+    settings: "ACID transactions, with the defaults",
     breaks: "promise",
     cause:
       "A commit of N rows fails in a table that has a deleted row. After a restart, the next " +
@@ -196,7 +196,7 @@ export const LOSSES: readonly Loss[] = [
     system: "DuckDB",
     version: "1.5.6",
     title: "a failed `access` empties the database",
-    claim: "the defaults",
+    settings: "the defaults",
     cause: "DuckDB takes EIO for a missing file, and writes a new database over the old one.",
     known: "[in part](https://github.com/duckdb/duckdb/issues/3438)",
     store: "duckdb.ts",
@@ -205,7 +205,7 @@ export const LOSSES: readonly Loss[] = [
     ...AFTER_A_FAILED_SYNC,
     system: "etcd",
     version: "3.4.23",
-    claim: "durable writes, with the defaults",
+    settings: "durable writes, with the defaults",
     store: "etcd",
     options: "--only sync-fails-in-an-az,sync-fails-then-restart-and-power-cut --value-size 20000",
     rules: [...LOST, "replica-shows-a-prefix"],
@@ -216,7 +216,7 @@ export const LOSSES: readonly Loss[] = [
     version: "for MariaDB 10.11.19",
     title: "the other nodes apply a statement that has failed",
     headline: "the undo of a failed statement, on the other nodes",
-    claim: "atomic statements and equal nodes, without a binary log, which is the default",
+    settings: "atomic statements and equal nodes, without a binary log, which is the default",
     breaks: "promise",
     cause: "A large statement fails inside a transaction, which is then committed. Only its own " +
       "node undoes all of the statement. No fault is needed, and `log_bin` prevents it.",
@@ -229,7 +229,7 @@ export const LOSSES: readonly Loss[] = [
     system: "Galera",
     version: "for MariaDB 10.11.19",
     title: "a node is corrupt after a state transfer and a power cut",
-    claim: "the log is synced at each commit, and `rsync` is the default transfer",
+    settings: "the log is synced at each commit, and `rsync` is the default transfer",
     breaks: "expectation",
     cause: "A node reports that it is synced before its new files are on disk. The other nodes " +
       "keep their data. Few runs show this, because few need a state transfer after their first cut.",
@@ -242,7 +242,7 @@ export const LOSSES: readonly Loss[] = [
     system: "Garage",
     version: "2.2.0",
     title: "writes are lost in a power cut of all nodes",
-    claim: "`metadata_fsync` and `data_fsync` on SQLite, which promise an intact database",
+    settings: "`metadata_fsync` and `data_fsync` on SQLite, which promise an intact database",
     breaks: "expectation",
     cause: "`metadata_fsync` means `synchronous = NORMAL`, with which a commit does not sync the " +
       "log. The manual names that setting.",
@@ -257,7 +257,7 @@ export const LOSSES: readonly Loss[] = [
     version: "2.2.2",
     title: "a reset on S3 is applied twice, and drops a commit",
     error: LOST_ANSWER,
-    claim: "`resetBranch` without its optional condition, `fromSnapshotId`",
+    settings: "`resetBranch` without its optional condition, `fromSnapshotId`",
     breaks: "expectation",
     cause:
       "After a lost answer, the retry meets a conflict and resets the branch again. A commit " +
@@ -271,7 +271,7 @@ export const LOSSES: readonly Loss[] = [
     system: "LadybugDB",
     version: "0.22.0",
     title: "a power cut in a checkpoint leaves wrong values",
-    claim: "ACID transactions, with the defaults",
+    settings: "ACID transactions, with the defaults",
     breaks: "promise",
     cause: "A checkpoint syncs the record that calls it complete before it syncs its new pages. " +
       "Recovery trusts that record, and reads pages that were never written.",
@@ -284,7 +284,7 @@ export const LOSSES: readonly Loss[] = [
     system: "LadybugDB",
     version: "0.22.0",
     title: "a kill during a large commit leaves a log that recovery refuses",
-    claim: "the defaults, with which any error in the log ends a recovery",
+    settings: "the defaults, with which any error in the log ends a recovery",
     breaks: "expectation",
     cause: "A commit takes several writes, and an unfinished last record fails its checksum. " +
       "The option `throwOnWalReplayFailure` can turn that error off.",
@@ -298,7 +298,7 @@ export const LOSSES: readonly Loss[] = [
     version: "0.22.0",
     title: "commits after a full disk are unreadable",
     error: FULL_DISK,
-    claim: "ACID transactions, with the defaults",
+    settings: "ACID transactions, with the defaults",
     breaks: "promise",
     cause: "A commit that fails leaves a part of its record in the log, and later commits are " +
       "appended after that part. Recovery refuses the log, or with `throwOnWalReplayFailure` off " +
@@ -313,7 +313,7 @@ export const LOSSES: readonly Loss[] = [
     title: "a failed write is committed, and the table is unreadable",
     headline: "a table, on a full disk",
     error: FULL_DISK,
-    claim: "atomic commits",
+    settings: "atomic commits",
     breaks: "promise",
     cause: "The error of the last write to a data file is ignored, and the commit refers to the " +
       "incomplete file.",
@@ -326,7 +326,7 @@ export const LOSSES: readonly Loss[] = [
     system: "LanceDB",
     version: "0.40.0",
     title: "pruning a table breaks its shallow clone",
-    claim: "a clone evolves independently of its source",
+    settings: "a clone evolves independently of its source",
     breaks: "expectation",
     cause: "Pruning the old versions of the source deletes files that the clone needs, and so " +
       "does dropping the source.",
@@ -340,7 +340,7 @@ export const LOSSES: readonly Loss[] = [
     system: "LanceDB",
     version: "0.40.0",
     title: "a stale handle corrupts a branch that took its name",
-    claim: "`readConsistencyInterval`, which is left at its default, affects only reads",
+    settings: "`readConsistencyInterval`, which is left at its default, affects only reads",
     breaks: "promise",
     cause: "A write on a handle of a deleted branch succeeds, and leaves the new branch of that " +
       "name unreadable.",
@@ -353,7 +353,7 @@ export const LOSSES: readonly Loss[] = [
     system: "LanceDB",
     version: "0.40.0",
     title: "an upsert on a stale handle doubles its key",
-    claim: "`mergeInsert` updates the row that matches, and inserts one only if none does",
+    settings: "`mergeInsert` updates the row that matches, and inserts one only if none does",
     breaks: "expectation",
     cause: "The match is made in the version that the handle last saw, and the commit does not " +
       "conflict with a later insert of the same key.",
@@ -366,7 +366,7 @@ export const LOSSES: readonly Loss[] = [
     system: "LanceDB",
     version: "0.40.0",
     title: "commits are lost in a power cut",
-    claim: "we found no claim about power cuts, and no setting",
+    settings: "we found no claim about power cuts, and no setting",
     breaks: "expectation",
     cause: "On a local disk, LanceDB makes no `fsync`.",
     known: "[by its users](https://github.com/tenequm/pond/issues/110)",
@@ -379,7 +379,7 @@ export const LOSSES: readonly Loss[] = [
     version: "0.37.1",
     title: "a commit on S3 is applied twice",
     error: LOST_ANSWER,
-    claim: "atomic commits on S3",
+    settings: "atomic commits on S3",
     breaks: "promise",
     cause:
       "After a lost answer, the commit takes its own version for that of another writer, and " +
@@ -395,7 +395,7 @@ export const LOSSES: readonly Loss[] = [
     version: "1.20",
     title: "synced writes after a full disk are lost",
     error: FULL_DISK,
-    claim: "a write with `sync: true` is on disk when it returns",
+    settings: "a write with `sync: true` is on disk when it returns",
     breaks: "promise",
     cause:
       "LevelDB goes on appending to its log after a partly written record, and recovery drops " +
@@ -410,7 +410,7 @@ export const LOSSES: readonly Loss[] = [
     system: "LevelDB",
     version: "1.20",
     title: "a new database does not open after a power cut",
-    claim: "the defaults",
+    settings: "the defaults",
     breaks: "expectation",
     cause:
       "`CURRENT` names a manifest that was never synced. No commit is lost, and version 1.23 " +
@@ -426,7 +426,7 @@ export const LOSSES: readonly Loss[] = [
     system: "LevelDB",
     version: "1.20",
     title: "a failed `access` deletes all tables",
-    claim: "the defaults of classic-level, which create a missing database",
+    settings: "the defaults of classic-level, which create a missing database",
     cause:
       "LevelDB takes EIO for a missing `CURRENT`. It creates a new database, and removes the old tables as garbage.",
     store: "leveldb.ts",
@@ -435,7 +435,7 @@ export const LOSSES: readonly Loss[] = [
     system: "LMDB",
     version: "0.9.35 (lmdb-js 3.5.9)",
     title: "a finished backup is lost in a power cut",
-    claim: "we found no promise that a copy is synced",
+    settings: "we found no promise that a copy is synced",
     breaks: "expectation",
     cause:
       "`backup()` and `mdb_copy` do not sync the copy, and an empty file later opens as a new " +
@@ -450,7 +450,7 @@ export const LOSSES: readonly Loss[] = [
     version: "10.11.19",
     title: "commits to an imported table are lost in a crash",
     headline: "commits to an imported table, in a crash",
-    claim: "durable commits, with `innodb_flush_log_at_trx_commit=1`",
+    settings: "durable commits, with `innodb_flush_log_at_trx_commit=1`",
     breaks: "promise",
     cause:
       "After `IMPORT TABLESPACE`, a kill drops the later commits to that table, and keeps the " +
@@ -465,7 +465,7 @@ export const LOSSES: readonly Loss[] = [
     system: "MariaDB",
     version: "10.11.19",
     title: "an incremental backup after a restore mixes two histories",
-    claim: "`mariadb-backup` accepts a base from before the restore",
+    settings: "`mariadb-backup` accepts a base from before the restore",
     breaks: "expectation",
     cause:
       "Pages are selected by their log sequence number alone, and the restored server uses the " +
@@ -479,7 +479,7 @@ export const LOSSES: readonly Loss[] = [
     system: "MariaDB",
     version: "10.11.19",
     title: "a finished backup or restore is lost in a power cut",
-    claim: "we found no promise that the tools sync",
+    settings: "we found no promise that the tools sync",
     breaks: "expectation",
     cause: "`mariadb-backup` and `mariadb-dump` do not sync what they write. A restored server " +
       "acknowledges commits while its own files are not on the disk.",
@@ -492,7 +492,8 @@ export const LOSSES: readonly Loss[] = [
     system: "MariaDB",
     version: "10.11.19",
     title: "a table is unreadable after a change of its schema and a power cut",
-    claim: "[a crash-safe `ALTER TABLE`](https://jira.mariadb.org/browse/MDEV-25180), with InnoDB",
+    settings:
+      "[a crash-safe `ALTER TABLE`](https://jira.mariadb.org/browse/MDEV-25180), with InnoDB",
     breaks: "promise",
     cause:
       "The rename of the table's new `.frm` file is not synced, so the old file returns, and " +
@@ -506,7 +507,7 @@ export const LOSSES: readonly Loss[] = [
     system: "MariaDB",
     version: "10.11.19",
     title: "the server does not start after a power cut during the rebuild of a table",
-    claim:
+    settings:
       "[a crash-safe `ALTER TABLE`](https://jira.mariadb.org/browse/MDEV-25180), which `OPTIMIZE TABLE` runs",
     breaks: "promise",
     cause: "InnoDB logs the renames of the old and the new `.ibd` file, and does not sync their " +
@@ -522,7 +523,7 @@ export const LOSSES: readonly Loss[] = [
     title: "a write that is rejected or abandoned destroys the old object",
     headline: "an object, by a write that is rejected",
     error: FAILED_SYNC,
-    claim: "strict read-after-write consistency, on six drives with XFS",
+    settings: "strict read-after-write consistency, on six drives with XFS",
     breaks: "promise",
     cause:
       "A write that misses its quorum is undone. The drives of other nodes ignore the option " +
@@ -537,7 +538,7 @@ export const LOSSES: readonly Loss[] = [
     system: "MinIO",
     version: "2025-01-20",
     title: "an acknowledged object is reported as missing after an outage",
-    claim: "strict read-after-write consistency, on six drives with XFS",
+    settings: "strict read-after-write consistency, on six drives with XFS",
     breaks: "promise",
     cause: "Metadata without a quorum is answered with 404 on purpose, although the other drives " +
       "are only away. A conditional write believes that answer, and replaces the object. A " +
@@ -553,7 +554,7 @@ export const LOSSES: readonly Loss[] = [
     system: "MinIO",
     version: "2025-01-20",
     title: "writes are lost in a power cut",
-    claim: "the defaults; we found no promise about power cuts",
+    settings: "the defaults; we found no promise about power cuts",
     breaks: "expectation",
     cause: "No sync follows the rename of a new version into its place.",
     known: "[reported](https://github.com/minio/minio/issues/18304)",
@@ -566,7 +567,7 @@ export const LOSSES: readonly Loss[] = [
     system: "MongoDB",
     version: "8.3.7",
     title: "a majority write is rolled back after one disk is lost",
-    claim: "`w: majority` with the journal; the manual warns that a resync can lose data",
+    settings: "`w: majority` with the journal; the manual warns that a resync can lose data",
     breaks: "expectation",
     cause:
       "A member that restarts with an empty folder votes before it has copied any data. While " +
@@ -581,7 +582,7 @@ export const LOSSES: readonly Loss[] = [
     ...AFTER_A_FAILED_SYNC,
     system: "MySQL",
     version: "9.6.0",
-    claim: "the defaults, which sync InnoDB's redo log and the binary log at each commit",
+    settings: "the defaults, which sync InnoDB's redo log and the binary log at each commit",
     cause: `${AFTER_A_FAILED_SYNC.cause} About one run in three shows this.`,
     store: "mysql.ts",
   },
@@ -589,7 +590,7 @@ export const LOSSES: readonly Loss[] = [
     ...AFTER_A_FAILED_SYNC,
     system: "NATS",
     version: "2.15.1",
-    claim: "`sync_interval: always`",
+    settings: "`sync_interval: always`",
     store: "nats",
     options: "--only sync-fails-in-an-az",
     script: "nats_loses_messages_acknowledged_after_a_failed_sync",
@@ -599,7 +600,7 @@ export const LOSSES: readonly Loss[] = [
     version: "2.15.1",
     title: "a follower discards its log after a full disk",
     error: FULL_DISK,
-    claim: "a message is acknowledged once a quorum has it, with `sync_interval: always`",
+    settings: "a message is acknowledged once a quorum has it, with `sync_interval: always`",
     breaks: "promise",
     cause:
       "A server that cannot store a message goes on acknowledging for two seconds, if it leads " +
@@ -615,7 +616,7 @@ export const LOSSES: readonly Loss[] = [
     system: "NATS",
     version: "2.15.1",
     title: "a failed `stat` deletes a stream",
-    claim: "one server, with `sync_interval: always`",
+    settings: "one server, with `sync_interval: always`",
     cause:
       "After EIO, the server cannot recreate the stream at its start. It logs one warning, and removes the stream's folder.",
     store: "nats_alone.ts",
@@ -625,7 +626,7 @@ export const LOSSES: readonly Loss[] = [
     system: "NeDB",
     version: "0.8.9",
     title: "a kill during loading empties the file",
-    claim: "data is kept when the process ends",
+    settings: "data is kept when the process ends",
     breaks: "expectation",
     cause: "Loading rewrites the file in place. Version 1.1.2 passes.",
     known: "[reported](https://github.com/louischatriot/nedb/issues/92)",
@@ -638,7 +639,7 @@ export const LOSSES: readonly Loss[] = [
     version: "0.8.9",
     title: "the insert after a full disk is lost",
     error: FULL_DISK,
-    claim: "data is kept when the process ends",
+    settings: "data is kept when the process ends",
     breaks: "expectation",
     cause:
       "A failed insert leaves a line without an end, and the next insert continues it. Loading " +
@@ -653,7 +654,7 @@ export const LOSSES: readonly Loss[] = [
     system: "NeDB",
     version: "0.8.9",
     title: "a failed `access` empties the file",
-    claim: "data is kept when the process ends",
+    settings: "data is kept when the process ends",
     cause: "Loading takes EIO for a missing file, and goes on with an empty one.",
     store: "nedb.ts",
   },
@@ -661,7 +662,7 @@ export const LOSSES: readonly Loss[] = [
     system: "PGlite",
     version: "0.6.4",
     title: "commits are lost in a power cut",
-    claim: "the defaults",
+    settings: "the defaults",
     breaks: "expectation",
     cause: "PGlite makes no `fsync`.",
     known: "[reported](https://github.com/electric-sql/pglite/issues/1107)",
@@ -674,7 +675,7 @@ export const LOSSES: readonly Loss[] = [
     version: "15.18",
     title: "after a failover, commits are acknowledged that no standby has",
     headline: "the standby's copy of commits, after a failover",
-    claim: "a synchronous commit waits for its standby",
+    settings: "a synchronous commit waits for its standby",
     breaks: "promise",
     cause: "A standby that is ahead on the old timeline calls the new primary once. Its position " +
       "counts on the new timeline, so the commits below that position wait for nobody.",
@@ -687,7 +688,7 @@ export const LOSSES: readonly Loss[] = [
     version: "0.11.1",
     title: "expiry on a stale handle removes a branch",
     headline: "a table, when a stale handle expires snapshots",
-    claim: "expiry keeps the head of every branch",
+    settings: "expiry keeps the head of every branch",
     breaks: "promise",
     cause: "Expiry protects only the heads that its own handle knows, and its commit does not " +
       "require them to be unchanged. It removes the branch with its head, also if that is `main`.",
@@ -700,7 +701,7 @@ export const LOSSES: readonly Loss[] = [
     system: "Restate",
     version: "1.7.12",
     title: "a snapshot brings back what a restore has undone",
-    claim: "one node with snapshots in S3, which is restored from a copy of its folder",
+    settings: "one node with snapshots in S3, which is restored from a copy of its folder",
     breaks: "expectation",
     cause: "The bucket knows a snapshot by its log position alone, and keeps that of the undone " +
       "history. Once the new log has passed that position, state that is derived anew has the " +
@@ -714,7 +715,7 @@ export const LOSSES: readonly Loss[] = [
     version: "0.12.1",
     title: "a database never opens again after one conflict from S3",
     error: "409 from S3, without the write",
-    claim: "durable writes in S3, with the defaults",
+    settings: "durable writes in S3, with the defaults",
     breaks: "expectation",
     cause: "A writer that opens takes a 409 for its fence to mean that this number of the log is " +
       "in use, and writes the next. Every replay then stops at the missing object.",
@@ -727,7 +728,7 @@ export const LOSSES: readonly Loss[] = [
     ...AFTER_A_FAILED_SYNC,
     system: "SQLite",
     version: "3.53.2",
-    claim: "WAL mode with `synchronous = EXTRA`",
+    settings: "WAL mode with `synchronous = EXTRA`",
     known: "[in part](../real_bugs.md#failed-syncs)",
     store: "sqlite",
     script: "sqlite_loses_commits_made_after_a_failed_sync_and_a_restart",
@@ -736,7 +737,7 @@ export const LOSSES: readonly Loss[] = [
     system: "SQLite",
     version: "3.53.2",
     title: "a finished backup is emptied after a power cut",
-    claim: "`VACUUM INTO` syncs its output, with `synchronous = FULL`, which is the default",
+    settings: "`VACUUM INTO` syncs its output, with `synchronous = FULL`, which is the default",
     breaks: "expectation",
     cause:
       "The deletion of the backup's journal is not synced. The journal returns, and the first " +
@@ -750,7 +751,7 @@ export const LOSSES: readonly Loss[] = [
     system: "SurrealDB",
     version: "3.0.2",
     title: "an upsert overwrites the commits before it",
-    claim: "`UPSERT` updates a record that exists",
+    settings: "`UPSERT` updates a record that exists",
     breaks: "promise",
     cause: "The values of a `SET` clause are computed from an empty record. No fault is needed.",
     known: "[reported](https://github.com/surrealdb/surrealdb/issues/7036)",
@@ -765,7 +766,7 @@ export const LOSSES: readonly Loss[] = [
     version: "3.0.2 (SurrealKV 0.20.2)",
     title: "commits after a repair of the log go to a deleted file",
     error: "a short read",
-    claim: "`sync=every`, which syncs each commit",
+    settings: "`sync=every`, which syncs each commit",
     breaks: "promise",
     cause: "Recovery replaces a log that seems cut short by a repaired copy, while the writer " +
       "keeps the old file open. A torn write does the same as a short read.",
@@ -777,7 +778,7 @@ export const LOSSES: readonly Loss[] = [
     system: "SurrealDB",
     version: "3.0.2 (SurrealKV 0.20.2)",
     title: "commits after a log that ends in zeros are lost",
-    claim: "`sync=every`, which syncs each commit",
+    settings: "`sync=every`, which syncs each commit",
     breaks: "promise",
     cause: "Recovery leaves the zeros of a torn write in the log, and new commits follow them. " +
       "The next recovery drops those commits.",
@@ -789,7 +790,7 @@ export const LOSSES: readonly Loss[] = [
     system: "Turso",
     version: "0.8.4",
     title: "a backup by an idle connection lacks commits",
-    claim: "`VACUUM INTO` copies the database, as in SQLite",
+    settings: "`VACUUM INTO` copies the database, as in SQLite",
     breaks: "promise",
     cause: "The copy has the rows that its connection last saw, although no transaction is open. " +
       "The source keeps its data.",
@@ -802,7 +803,7 @@ export const LOSSES: readonly Loss[] = [
     ...AFTER_A_FAILED_SYNC,
     system: "Turso",
     version: "0.8.4",
-    claim: "`synchronous = FULL`",
+    settings: "`synchronous = FULL`",
     store: "turso.ts",
   },
   {
@@ -811,7 +812,7 @@ export const LOSSES: readonly Loss[] = [
     version: "0.8.4",
     title: "a short read drops the end of the log",
     error: "a short read",
-    claim: "`synchronous = FULL`",
+    settings: "`synchronous = FULL`",
     cause:
       "Recovery takes a read that returns only some pages for the end of the log, and the next commit overwrites the rest.",
     store: "turso.ts",
@@ -821,7 +822,7 @@ export const LOSSES: readonly Loss[] = [
     system: "Valkey",
     version: "9.1.0",
     title: "writes after a torn transaction are lost at the next restart",
-    claim: "`appendfsync always`",
+    settings: "`appendfsync always`",
     breaks: "promise",
     cause:
       "Recovery leaves the beginning of a torn `MULTI` in the log, and appends after it. The " +
@@ -836,7 +837,7 @@ export const LOSSES: readonly Loss[] = [
     system: "Valkey",
     version: "9.1.0",
     title: "the log is corrupt after a failed sync and a power cut",
-    claim: "`appendfsync always`",
+    settings: "`appendfsync always`",
     store: "valkey/mod.ts",
     rules: [...LOST, ...UNREADABLE],
     script: "valkey_log_is_corrupt_after_a_failed_sync_and_a_power_cut",
@@ -846,7 +847,7 @@ export const LOSSES: readonly Loss[] = [
     system: "Valkey",
     version: "9.1.0",
     title: "a failed `stat` starts the server without its keys",
-    claim: "`appendfsync always`",
+    settings: "`appendfsync always`",
     cause: "Valkey takes EIO for a missing `appendonlydir`, and replaces the manifest of its log.",
     store: "valkey/mod.ts",
     script: "valkey_starts_empty_after_one_failed_stat",
@@ -856,7 +857,7 @@ export const LOSSES: readonly Loss[] = [
     version: "9.1.0",
     title: "the migration of a slot puts writes into another database",
     headline: "writes, while a slot migrates",
-    claim: "a cluster with two databases; `CLUSTER MIGRATESLOTS` moves a slot atomically",
+    settings: "a cluster with two databases; `CLUSTER MIGRATESLOTS` moves a slot atomically",
     breaks: "promise",
     cause:
       "On the new primary, the writes to database 0 that arrive during the migration land in " +
@@ -869,7 +870,7 @@ export const LOSSES: readonly Loss[] = [
     system: "ZooKeeper",
     version: "3.8.0",
     title: "a server that has missed a restore splices two histories",
-    claim: "three servers, of which two are restored from a backup while the third is down",
+    settings: "three servers, of which two are restored from a backup while the third is down",
     breaks: "expectation",
     cause: "The restored servers use the undone transaction ids again. Once they have passed the " +
       "last of those, the third returns as if it only lagged. It serves the undone writes, and " +
@@ -882,7 +883,7 @@ export const LOSSES: readonly Loss[] = [
     system: "ZooKeeper",
     version: "3.8.0",
     title: "a new ensemble does not start after a power cut",
-    claim: "the default `forceSync`, which syncs each transaction",
+    settings: "the default `forceSync`, which syncs each transaction",
     breaks: "expectation",
     cause: "A server does not sync its first snapshot. A power cut before the kernel has written " +
       "that leaves it empty, and the server refuses to start beside its intact log.",
@@ -897,7 +898,7 @@ export const LOSSES: readonly Loss[] = [
     system: "ZooKeeper",
     version: "3.8.0",
     title: "a server lacks a transaction for good after a failed sync and a power cut",
-    claim: "the default `forceSync`, which syncs each transaction",
+    settings: "the default `forceSync`, which syncs each transaction",
     cause:
       `${AFTER_A_FAILED_SYNC.cause} Recovery replays the later logs across the hole, and only ` +
       "logs that its digest is wrong. Fewer than half of the runs show this.",
@@ -915,7 +916,7 @@ export const LOSSES: readonly Loss[] = [
     system: "ZooKeeper",
     version: "3.8.0",
     title: "a follower lacks transactions for good after one slow sync",
-    claim: "the default `forceSync`; all servers apply the same transactions",
+    settings: "the default `forceSync`; all servers apply the same transactions",
     breaks: "promise",
     cause: "The leader drops the follower, whose thread for the log then ends with transactions " +
       "in its queue. The follower has them in memory and fetches only later ones, so its next " +
@@ -930,7 +931,7 @@ export const LOSSES: readonly Loss[] = [
     system: "Zvec",
     version: "0.7.0",
     title: "a collection is lost in a power cut",
-    claim: "the defaults; its README says that no data is lost in a power failure",
+    settings: "the defaults; its README says that no data is lost in a power failure",
     breaks: "promise",
     cause:
       "Zvec syncs neither its log nor the manifest of a new collection. Its binding for Node.js " +
@@ -943,7 +944,7 @@ export const LOSSES: readonly Loss[] = [
     system: "Zvec",
     version: "0.7.0",
     title: "a kill during `optimize` loses the documents in the log",
-    claim: "the defaults; its README says that no data is lost in a crash",
+    settings: "the defaults; its README says that no data is lost in a crash",
     breaks: "promise",
     cause:
       "The process dies shortly before `optimize` writes its first manifest. The log is still " +
@@ -959,7 +960,7 @@ export const LOSSES: readonly Loss[] = [
     version: "0.7.0",
     title: "writes after a full disk are lost",
     error: FULL_DISK,
-    claim: "the defaults; its README says that no data is lost in a crash",
+    settings: "the defaults; its README says that no data is lost in a crash",
     breaks: "promise",
     cause: "Zvec goes on appending to its log after a partly written record, and recovery drops " +
       "all that follows.",
@@ -972,7 +973,7 @@ export const LOSSES: readonly Loss[] = [
     system: "Zvec",
     version: "0.7.0",
     title: "a failed `stat` hides the log",
-    claim: "the defaults",
+    settings: "the defaults",
     cause: "Recovery takes EIO for a missing log, and opens the collection without its documents.",
     store: "zvec.ts",
     rules: [...LOST, "writer-is-strictly-serializable"],

@@ -11,7 +11,7 @@ import { faultNamed, requestOf } from "../faults/of_nodes.ts";
 import type { KnownFailure } from "../api/adapter.ts";
 import {
   type FailureKind,
-  hasLinks,
+  hasInOrder,
   kindOf,
   knownFailureText,
 } from "../schedule/known_failures.ts";
@@ -21,7 +21,7 @@ export interface CheckedRun {
   /** The operator's requests, each with its line in the history. */
   readonly actions: readonly (Pick<HistoryEvent, "f"> & { readonly line: number })[];
   /** The faults and operations that have happened, each as the links that it counts as. */
-  readonly links: readonly (readonly string[])[];
+  readonly stepNames: readonly (readonly string[])[];
   readonly values: FileReport;
   /** The names of the violated rules, those of the protocol included. */
   readonly rules: readonly string[];
@@ -50,9 +50,9 @@ export interface Cause<Run> {
 }
 
 /** Has a history shown a loss before the first link of a chain began? */
-function isTooEarly({ actions, values }: CheckedRun, { kind, after: [link = ""] }: KnownFailure) {
-  const fault = faultNamed(link);
-  const request = fault ? requestOf(fault) : link.split(":")[0];
+function isTooEarly({ actions, values }: CheckedRun, { kind, after: [first = ""] }: KnownFailure) {
+  const fault = faultNamed(first);
+  const request = fault ? requestOf(fault) : first.split(":")[0];
   const begun = actions.find(({ f }) => f === request)?.line ?? 0;
   // A stall cites the last progress, which may lie before its cause.
   return kind === "loss" &&
@@ -66,7 +66,7 @@ export function suspectOf(
   all: readonly KnownFailure[],
 ): KnownFailure | undefined {
   return all.find((one) =>
-    one.kind === kind && hasLinks(run.links, one.after) && !isTooEarly(run, one)
+    one.kind === kind && hasInOrder(run.stepNames, one.after) && !isTooEarly(run, one)
   );
 }
 
@@ -84,22 +84,22 @@ export async function causeOf<Run>(
     if (unexpected.length > 0) return { run, unexpected, known };
     for (const kind of new Set(facts.rules.map(kindOf))) {
       const suspect = suspectOf(facts, kind, all)!;
-      let needsChain = true;
+      let needsAllSteps = true;
       for await (const control of controlsOf(run, suspect)) {
         if (typeof control === "string") {
           doubt ??= `this may be the known ${knownFailureText(suspect)}, but the run without one ` +
             `of its links proves nothing: ${control}`;
-          needsChain = false;
+          needsAllSteps = false;
           continue;
         }
         // Whatever fails without the chain has another cause, which may also be known.
         const other = await findUnexpected(control);
         if (other !== undefined) return other;
         if (checked(control).rules.every((rule) => kindOf(rule) !== kind)) continue;
-        needsChain = false;
+        needsAllSteps = false;
         break;
       }
-      if (needsChain) known.push(suspect);
+      if (needsAllSteps) known.push(suspect);
     }
     return undefined;
   };

@@ -4,13 +4,13 @@ import { inTempFolder, runCli } from "../../cli/testing/commands.ts";
 import { diskStore, losingStore, resultOf, resultOfSchedule } from "../testing/stores.ts";
 import { type Adapter, AdapterError, type KnownFailure } from "../api/adapter.ts";
 
-const CHAIN = "fail-sync crash cut-power";
+const KNOWN_STEPS = "fail-sync crash cut-power";
 const KNOWN: KnownFailure = {
   kind: "loss",
-  after: CHAIN.split(" "),
+  after: KNOWN_STEPS.split(" "),
   cause: "It trusts the cache.",
 };
-const WITH_CHAIN =
+const WITH_KNOWN_STEPS =
   "commit 3; fail-sync all; crash all; heal all; commit 2; cut-power all; heal all";
 
 /** A store that declares the known loss, and loses its data after each of some chains. */
@@ -18,14 +18,17 @@ const storeWith = (...chains: string[]) => losingStore(chains, { knownFailures: 
 
 describe("a known failure excuses a run only if the run needs the whole chain of its cause", () => {
   it("a known loss is expected in scripted and random scenarios, and the search goes on past it", async () => {
-    const scripted = await resultOf(storeWith(CHAIN), "sync-fails-then-restart-and-power-cut");
-    const random = await resultOf(storeWith(CHAIN), "random-disk-faults", { runs: 12 });
+    const scripted = await resultOf(
+      storeWith(KNOWN_STEPS),
+      "sync-fails-then-restart-and-power-cut",
+    );
+    const random = await resultOf(storeWith(KNOWN_STEPS), "random-disk-faults", { runs: 12 });
     assertEquals([scripted.verdict, random.verdict, random.runs], ["expected", "expected", 12]);
   });
 
   it("a known loss is not blamed on a backtrack that follows it", async () => {
-    const steps = `${WITH_CHAIN}; mark v1 m1; backtrack v1 m1`;
-    const { verdict, mechanisms } = await resultOfSchedule(storeWith(CHAIN), steps);
+    const steps = `${WITH_KNOWN_STEPS}; mark v1 m1; backtrack v1 m1`;
+    const { verdict, mechanisms } = await resultOfSchedule(storeWith(KNOWN_STEPS), steps);
     assertEquals([verdict, mechanisms], ["expected", ["ordered commit"]]);
   });
 
@@ -38,15 +41,15 @@ describe("a known failure excuses a run only if the run needs the whole chain of
   it("a loss that needs only a part of the known chain fails, with a schedule that lacks the rest", async () => {
     const { verdict, failure } = await resultOfSchedule(
       storeWith("fail-sync cut-power"),
-      WITH_CHAIN,
+      WITH_KNOWN_STEPS,
     );
-    assertEquals([verdict, failure!.chain], ["failed", ["fail-sync", "cut-power"]]);
+    assertEquals([verdict, failure!.actions], ["failed", ["fail-sync", "cut-power"]]);
   });
 
   it("a known loss may end with the crash of the restart that ends every run, if it needs that crash", async () => {
     const knownFailures = [{ ...KNOWN, after: ["backtrack", "crash"] }];
-    const verdictWith = async (chain: string) => {
-      const store = losingStore([chain], { knownFailures });
+    const verdictWith = async (after: string) => {
+      const store = losingStore([after], { knownFailures });
       return (await resultOfSchedule(store, "commit 3; mark v1 m1; backtrack v1 m1")).verdict;
     };
     assertEquals(await verdictWith("backtrack crash"), "expected");
@@ -116,7 +119,10 @@ describe("a known failure excuses a run only if the run needs the whole chain of
       hasInvented = true;
       return { ...reply, reads: reply.reads.with(0, [...reply.reads[0], 99_999]) };
     };
-    const { verdict } = await resultOfSchedule({ ...store, transact }, `commit 30; ${WITH_CHAIN}`);
+    const { verdict } = await resultOfSchedule(
+      { ...store, transact },
+      `commit 30; ${WITH_KNOWN_STEPS}`,
+    );
     assertEquals(verdict, "failed");
   });
 
@@ -138,31 +144,34 @@ describe("a known failure excuses a run only if the run needs the whole chain of
 
   it("`check` passes a saved run whose violations are expected, and no other", () =>
     inTempFolder(async (out) => {
-      const checked = async (chain: string) => {
-        const { folder } = await resultOfSchedule(storeWith(chain), WITH_CHAIN, { out });
+      const checked = async (after: string) => {
+        const { folder } = await resultOfSchedule(storeWith(after), WITH_KNOWN_STEPS, { out });
         return await runCli("check", folder!);
       };
-      const expected = await checked(CHAIN);
+      const expected = await checked(KNOWN_STEPS);
       assertMatch(expected.out, /expected +every violation is a known failure\n +It trusts/);
       assertEquals([expected.code, (await checked("fail-sync cut-power")).code], [0, 1]);
     }));
 
   it("a second loss is reported although the known one happens in the same run", async () => {
-    const steps = `${WITH_CHAIN}; commit 2; fill-disk all`;
-    assertEquals((await resultOfSchedule(storeWith(CHAIN), steps)).verdict, "expected");
-    assertEquals((await resultOfSchedule(storeWith(CHAIN, "fill-disk"), steps)).verdict, "failed");
+    const steps = `${WITH_KNOWN_STEPS}; commit 2; fill-disk all`;
+    assertEquals((await resultOfSchedule(storeWith(KNOWN_STEPS), steps)).verdict, "expected");
+    assertEquals(
+      (await resultOfSchedule(storeWith(KNOWN_STEPS, "fill-disk"), steps)).verdict,
+      "failed",
+    );
   });
 
   it("random schedules find a loss on a full disk beside the known loss", async () => {
-    const store = storeWith(CHAIN, "fill-disk cut-power");
+    const store = storeWith(KNOWN_STEPS, "fill-disk cut-power");
     const { verdict, failure } = await resultOf(store, "random-disk-faults", { runs: 12 });
     assertEquals(verdict, "failed");
-    assert(failure!.chain.includes("fill-disk"));
+    assert(failure!.actions.includes("fill-disk"));
   });
 
   it("a known loss does not excuse a stall in the same run, and the stall is explained first", async () => {
-    const store: Adapter = { ...storeWith(CHAIN), backtrack: () => ({ outcome: "failed" }) };
-    const steps = `${WITH_CHAIN}; mark v1 m1; backtrack v1 m1`;
+    const store: Adapter = { ...storeWith(KNOWN_STEPS), backtrack: () => ({ outcome: "failed" }) };
+    const steps = `${WITH_KNOWN_STEPS}; mark v1 m1; backtrack v1 m1`;
     const { verdict, failure } = await resultOfSchedule(store, steps);
     assertEquals([verdict, failure!.unexpected], ["failed", ["store-makes-progress"]]);
     assertEquals(failure!.rules.slice(0, 2), ["store-makes-progress", "commit-is-never-lost"]);
@@ -177,8 +186,8 @@ describe("a known failure excuses a run only if the run needs the whole chain of
 
   it("a loss with the chain of one known failure is excused by another one that causes it", async () => {
     const expected = [{ ...KNOWN, after: ["fill-disk"] }];
-    const steps = `fill-disk all; heal all; ${WITH_CHAIN}`;
-    const result = await resultOfSchedule(storeWith(CHAIN), steps, { expected });
+    const steps = `fill-disk all; heal all; ${WITH_KNOWN_STEPS}`;
+    const result = await resultOfSchedule(storeWith(KNOWN_STEPS), steps, { expected });
     assertEquals(result.verdict, "expected");
     assertEquals(result.expected!.map(({ happened }) => happened), [false, true]);
   });
@@ -187,9 +196,9 @@ describe("a known failure excuses a run only if the run needs the whole chain of
 describe("known failures are declared by the store", () => {
   it("a misspelt link of a known failure is rejected, with a suggestion", async () => {
     for (
-      const [link, meant] of [["cut-powr", "cut-power"], ["maintain:nothin", "maintain:nothing"]]
+      const [step, meant] of [["cut-powr", "cut-power"], ["maintain:nothin", "maintain:nothing"]]
     ) {
-      const store = diskStore({}, { knownFailures: [{ ...KNOWN, after: [link!] }] });
+      const store = diskStore({}, { knownFailures: [{ ...KNOWN, after: [step!] }] });
       await assertRejects(() => resultOf(store, "az-down"), AdapterError, `did you mean ${meant}`);
     }
   });

@@ -104,16 +104,16 @@ Deno.test("`drive --list` folds a group of steps that a schedule repeats", async
 
 Deno.test("`drive` rejects a selection of which it would run only a part", async () => {
   const twoRuns = await runCli("drive", "--list", "--only", "clones:1,clones:2");
-  const ofLaterTier = await runCli(
+  const notInQuick = await runCli(
     "drive",
     "--list",
     "--quick",
     "--only",
     "concurrent-commits,az-down",
   );
-  assertEquals([twoRuns.code, ofLaterTier.code], [3, 3]);
+  assertEquals([twoRuns.code, notInQuick.code], [3, 3]);
   assertMatch(twoRuns.err, /clones:1 and clones:2: select one run/);
-  assertMatch(ofLaterTier.err, /--quick does not have the scenario az-down/);
+  assertMatch(notInQuick.err, /--quick does not have the scenario az-down/);
 });
 
 Deno.test("`merge` names the scenarios for which a shard had no time", () =>

@@ -25,7 +25,12 @@ import type { CrashStates, Failure, SavedFailure, ScenarioResult } from "./resul
 import { DISKS } from "../run/folder.ts";
 import { HISTORY_FILE, type Run } from "../run/run.ts";
 import type { Runner } from "../run/runner.ts";
-import { brokenChains, chainOf, type FailureKind, kindOf } from "../schedule/known_failures.ts";
+import {
+  actionSequenceOf,
+  type FailureKind,
+  kindOf,
+  plansWithoutEachStep,
+} from "../schedule/known_failures.ts";
 import type { Plan } from "../schedule/plan.ts";
 import { stepText } from "../schedule/step.ts";
 import { whyNoControl } from "./verdict.ts";
@@ -158,8 +163,8 @@ async function searchIn(
 function checked({ events, report, rules }: Trial): CheckedRun {
   const actions = events.map((event, i) => ({ ...event, line: i + 1 }))
     .filter(({ type, value }) => type === "invoke" && value === undefined);
-  const links = actions.map(({ f, operation, kind }) => [f!, `${f}:${operation ?? kind}`]);
-  return { actions, links, values: report, rules };
+  const stepNames = actions.map(({ f, operation, kind }) => [f!, `${f}:${operation ?? kind}`]);
+  return { actions, stepNames, values: report, rules };
 }
 
 /**
@@ -184,7 +189,7 @@ function experimentOf(
     checked,
     async *controlsOf(found, known) {
       const own = found.events.filter(({ process }) => process === "fault").map(({ f }) => f);
-      for (const [i, plan] of brokenChains(found.plan, known).entries()) {
+      for (const [i, plan] of plansWithoutEachStep(found.plan, known).entries()) {
         if (own.includes(known.after[i])) continue;
         yield known.after[i] === "crash"
           ? withoutRestart(found)
@@ -291,7 +296,7 @@ function failureOf(
   return {
     ...plan,
     steps: plan.steps.map(stepText),
-    chain: [...chainOf(plan.steps), events[line - 1]!.f!],
+    actions: [...actionSequenceOf(plan.steps), events[line - 1]!.f!],
     rules,
     unexpected: rules,
     unprovoked: [],

@@ -9,9 +9,14 @@ import { countOf } from "../../cli/terminal.ts";
 import type { Store } from "../api/adapter.ts";
 import { gistOf } from "../run/answers.ts";
 import type { Run } from "../run/run.ts";
-import { type Group, NotBehindGate, type Runner } from "../run/runner.ts";
+import { CannotStartIntercepted, type Group, type Runner } from "../run/runner.ts";
 import { CannotStart } from "../run/starts.ts";
-import { brokenChains, type FailureKind, kindOf, linksIn } from "../schedule/known_failures.ts";
+import {
+  type FailureKind,
+  kindOf,
+  plansWithoutEachStep,
+  stepNamesIn,
+} from "../schedule/known_failures.ts";
 import type { Plan } from "../schedule/plan.ts";
 import type { Outcome, Sample } from "../schedule/sample.ts";
 import type { Budget, Scenario, Watched } from "../schedule/scenario.ts";
@@ -94,7 +99,7 @@ export class Examination {
     try {
       return await this.#runAll(this.#testable(plans), later);
     } catch (error) {
-      if (error instanceof NotBehindGate) return this.#tally.skipped(error.message);
+      if (error instanceof CannotStartIntercepted) return this.#tally.skipped(error.message);
       if (error instanceof CannotStart) {
         this.#tally.addMissingRun(error.message);
         return await this.#result();
@@ -206,10 +211,15 @@ export class Examination {
     const controlOf = this.#controlOf.bind(this);
     return {
       checked: ({ history: { actions }, taken, values, violated }) => (
-        { actions, links: linksIn(taken), values: values!, rules: violated.map(({ id }) => id) }
+        {
+          actions,
+          stepNames: stepNamesIn(taken),
+          values: values!,
+          rules: violated.map(({ id }) => id),
+        }
       ),
       async *controlsOf(run, known) {
-        for (const plan of brokenChains(run.plan, known)) {
+        for (const plan of plansWithoutEachStep(run.plan, known)) {
           yield await controlOf(plan, run, known.kind);
         }
       },

@@ -15,7 +15,7 @@ import type { HostTask, StoreSource } from "../host/task.ts";
 import { AdapterError } from "../api/adapter.ts";
 import type { FileSystem } from "../testbed/disk.ts";
 import type { Command } from "../api/define_store.ts";
-import { INSTALLS_FILTER } from "../testbed/gate/words.ts";
+import { INSTALLS_FILTER } from "../testbed/interceptor/arguments.ts";
 import { SETS_OWN_USER } from "../testbed/own_user.ts";
 import { whyNoStrace } from "../testbed/strace.ts";
 import { type Isolation, missingTools, NAMESPACE_TOOLS } from "../testbed/system.ts";
@@ -72,14 +72,14 @@ export async function testbedCommand(
     whyNoStrace(),
     assertLoads(source, command),
     // The testbed has no route out, and its programs and the store may import packages on demand.
-    download(["host", "embed", "gate"], "url" in source ? [source.url] : []),
+    download(["host", "embed", "interceptor"], "url" in source ? [source.url] : []),
   ]);
   const isRoot = process.getuid?.() === 0;
   const isolation = await bestIsolation(isRoot);
   const outerNamespace = (await runToEnd("readlink", ["/proc/self/ns/mnt"])).stdout.trim();
   const readable = readableFor(source, denoConfig());
   const machine = { isolation, outerNamespace, fileSystem, isRoot, whyNoStrace: lack };
-  const options = { ...machine, readable, launcher: commandOf("gate") };
+  const options = { ...machine, readable, launcher: commandOf("interceptor") };
   const embed = [...commandOf("embed", EMBED_FLAGS), SETS_OWN_USER, INSTALLS_FILTER];
   const task: HostTask = { job: "serve", source, options, embed };
   return [...PREFIXES[isolation], ...command, JSON.stringify(task)];

@@ -5,11 +5,11 @@
  */
 import type { NodeReport } from "../api/adapter.ts";
 import type { Run } from "../run/run.ts";
-import { chainOf, kindOf } from "../schedule/known_failures.ts";
+import { actionSequenceOf, kindOf } from "../schedule/known_failures.ts";
 import { lastDuringIn } from "../schedule/step.ts";
 import type { Failure } from "./result.ts";
 
-type Moment = Pick<Failure, "takenSteps" | "stepsBefore" | "chain" | "nodes" | "failedCall">;
+type Moment = Pick<Failure, "takenSteps" | "stepsBefore" | "actions" | "nodes" | "failedCall">;
 
 /** The parts of a failure that depend on when a rule was violated. */
 export function momentOf(run: Run, rule: string): Moment {
@@ -31,7 +31,7 @@ export function momentOf(run: Run, rule: string): Moment {
   return {
     takenSteps,
     stepsBefore,
-    chain: chainOf(before),
+    actions: actionSequenceOf(before),
     nodes: run.nodes.map(withLog),
     ...hit && lastDuringIn(before) && { failedCall: hit },
   };

@@ -49,7 +49,7 @@ const SCHEDULE = "commit 5; crash node3; heal node3; commit 20; crash writer; he
 
 it("the cause and the mechanisms of a failure have only the steps that began before its violation", async () => {
   const { failure, mechanisms } = await resultOfSchedule(storeWith("garbage"), SCHEDULE);
-  assertEquals([causeText(failure!), failure!.chain], ["crash c", ["crash"]]);
+  assertEquals([causeText(failure!), failure!.actions], ["crash c", ["crash"]]);
   assertEquals(mechanisms, ["quorum writes"]);
 });
 

@@ -41,7 +41,7 @@ export interface Failure extends Omit<Plan, "steps"> {
   /** How many steps had begun when the first rule was violated. Default: all. */
   readonly stepsBefore?: number;
   /** The faults and operations of those steps, in order. */
-  readonly chain: readonly string[];
+  readonly actions: readonly string[];
   /**
    * The names of the violated rules: those that no known failure excuses first, and otherwise those of
    * the client history before those of the protocol.

@@ -10,9 +10,12 @@ import { parseStep } from "../schedule/step_grammar.ts";
 import type { Failure, ScenarioResult } from "./result.ts";
 
 /** The faults and operations that a failure may need. A crash state needs only those at its crash. */
-function needsOf({ chain, crash }: Failure): Set<string> {
-  if (crash === undefined) return new Set(chain);
-  return new Set([chain.at(-1)!, ...chain.filter((link) => crash.when.includes(` ${link} `))]);
+function needsOf({ actions, crash }: Failure): Set<string> {
+  if (crash === undefined) return new Set(actions);
+  return new Set([
+    actions.at(-1)!,
+    ...actions.filter((action) => crash.when.includes(` ${action} `)),
+  ]);
 }
 
 /**
@@ -25,7 +28,7 @@ export function hasCauseOf(failure: Failure, earlier: Failure): boolean {
   if (site !== undefined && earlierSite !== undefined) return site === earlierSite;
   const needs = needsOf(earlier);
   const harmOf = ({ rules: [rule] }: Failure) => [...needs].some(faultNamed) ? kindOf(rule!) : rule;
-  return harmOf(failure) === harmOf(earlier) && needs.isSubsetOf(new Set(failure.chain));
+  return harmOf(failure) === harmOf(earlier) && needs.isSubsetOf(new Set(failure.actions));
 }
 
 /** The site of a failure, if it is that of a trial. */

@@ -100,12 +100,12 @@ function unusedIn(report: DriveReport): JobResult[] {
 
 /** The scenarios that have not ended, and the adapter's error if that was the cause. */
 function unfinishedIn({ notRun, scenarios, isTimeUp, error }: DriveReport): JobResult[] {
-  const cutOff = scenarios.filter(({ verdict }) => verdict === "unfinished").map(({ name }) =>
+  const stopped = scenarios.filter(({ verdict }) => verdict === "unfinished").map(({ name }) =>
     name
   );
   const jobs: JobResult[] = isTimeUp
     ? notRun.map((job) => ({ job, verdict: "skipped", text: "not run: the time was up" }))
-    : [...notRun, ...cutOff].map((job) => ({ job, verdict: "unknown", text: "" }));
+    : [...notRun, ...stopped].map((job) => ({ job, verdict: "unknown", text: "" }));
   if (error === undefined) return jobs;
   return [...jobs, { job: "the adapter", verdict: "unreadable", text: `error: ${error}` }];
 }

@@ -12,7 +12,7 @@ import { ConcurrentRuns } from "../run/concurrent_runs.ts";
 import { Runner, type RunnerOptions } from "../run/runner.ts";
 import { Starts } from "../run/starts.ts";
 import { withoutGroups } from "../schedule/actions.ts";
-import { mistakeInChains } from "../schedule/known_failures.ts";
+import { mistakeInKnownFailures } from "../schedule/known_failures.ts";
 import type { Plan, WorkloadSettings } from "../schedule/plan.ts";
 import type { Scenario } from "../schedule/scenario.ts";
 import { assertListed, varied } from "../schedule/variants.ts";
@@ -82,7 +82,7 @@ export class Suite implements AsyncDisposable {
       causes: [],
     };
     const suite = new Suite(await Runner.open(team, options), options, team);
-    const mistake = mistakeInChains(suite.store.knownFailures, suite.store);
+    const mistake = mistakeInKnownFailures(suite.store.knownFailures, suite.store);
     if (mistake === undefined && !suite.#runner.connection.can("start")) return suite;
     await suite[Symbol.asyncDispose]();
     if (mistake !== undefined) throw new AdapterError(`in the known failures: ${mistake}`);

@@ -7,7 +7,7 @@ import type { KnownFailure, Store } from "../api/adapter.ts";
 import type { ScenarioResult } from "./result.ts";
 import type { Run } from "../run/run.ts";
 import { hasMetNoSync, type Slowdown, slowdownIn } from "../run/slowdown.ts";
-import { hasChain } from "../schedule/known_failures.ts";
+import { hasStepsOf } from "../schedule/known_failures.ts";
 import type { Plan } from "../schedule/plan.ts";
 import type { CallHit } from "../schedule/sample.ts";
 import type { Mechanism, Scenario } from "../schedule/scenario.ts";
@@ -122,7 +122,7 @@ export class Tally {
     }
     for (const mechanism of run.exercised) this.#exercised.add(mechanism);
     for (const known of this.#store.knownFailures) {
-      if (hasChain(run.taken, known)) this.#tried.add(known);
+      if (hasStepsOf(run.taken, known)) this.#tried.add(known);
     }
   }
 

@@ -7,7 +7,7 @@
 import type { KnownFailure, Store } from "../api/adapter.ts";
 import type { Run } from "../run/run.ts";
 import type { Lack } from "../schedule/evidence.ts";
-import { type FailureKind, hasChain, kindOf } from "../schedule/known_failures.ts";
+import { type FailureKind, hasStepsOf, kindOf } from "../schedule/known_failures.ts";
 import { isRefusal, missText } from "../schedule/miss.ts";
 import { hasMechanism, type Mechanism, MECHANISMS, type Scenario } from "../schedule/scenario.ts";
 import { stepText } from "../schedule/step.ts";
@@ -56,10 +56,10 @@ const MECHANISM_OF: Readonly<Record<string, Mechanism>> = {
 
 /** The mechanisms that known failures count against: those of their chains, whatever else a run did. */
 export function blamedFor(all: Iterable<KnownFailure>): readonly Mechanism[] {
-  const links = [...all].flatMap(({ after }) => after).map((link) =>
-    MECHANISM_OF[link.split(":")[0]!]
+  const mechanisms = [...all].flatMap(({ after }) => after).map((step) =>
+    MECHANISM_OF[step.split(":")[0]!]
   );
-  return orOrderedCommit(MECHANISMS.filter((one) => links.includes(one)));
+  return orOrderedCommit(MECHANISMS.filter((one) => mechanisms.includes(one)));
 }
 
 /**
@@ -90,7 +90,7 @@ export function whyNoControl(
 ): string | undefined {
   if (control.violated.length > 0) {
     const isOnlyKnownStall = control.violated.every(({ id }) => kindOf(id) === "stall") &&
-      knownFailures.some((one) => one.kind === "stall" && hasChain(control.taken, one));
+      knownFailures.some((one) => one.kind === "stall" && hasStepsOf(control.taken, one));
     return kind === "loss" && isOnlyKnownStall
       ? "a known stall has prevented its last reads"
       : undefined;

@@ -122,7 +122,7 @@ export async function inSandbox(
     view,
     confine(command, tracer) {
       giveTo(user, folders.data);
-      // The launcher of the gate has its program after a `--`.
+      // The launcher of the interceptor has its program after a `--`.
       for (const program of new Set([command[0]!, command[command.indexOf("--") + 1] ?? ""])) {
         if (!programs.has(program)) showProgram(program, view, folders.home);
         programs.add(program);

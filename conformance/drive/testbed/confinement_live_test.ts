@@ -153,7 +153,7 @@ Deno.test("the testbed reports what has become of the files of each node", async
   });
 });
 
-Deno.test("without an announcement, a killed node gets a gate for itself, and a running one an error", async () => {
+Deno.test("without an announcement, a killed node gets an interceptor for itself, and a running one an error", async () => {
   await using bed = await openProbe(COMMAND);
   const filtersOn = async (node: string) =>
     Number((await bed.script("awk '/^Seccomp_filters/ { print $2 }' /proc/self/status", node))[0]);

@@ -26,10 +26,10 @@ export function damageFile(dir: string, since: number, seed: number): string | u
     const used = bytes.findLastIndex((byte) => byte !== 0) + 1;
     if (used === 0) continue;
     const offset = below(used);
-    const isCutOff = below(2) === 0;
+    const isTruncated = below(2) === 0;
     bytes[offset]! ^= 1 << below(8);
-    writeFileSync(path, isCutOff ? bytes.subarray(0, offset) : bytes, { flush: true });
-    return `${isCutOff ? "cut off" : "flipped a bit of"} ${path} at byte ${offset}`;
+    writeFileSync(path, isTruncated ? bytes.subarray(0, offset) : bytes, { flush: true });
+    return `${isTruncated ? "cut off" : "flipped a bit of"} ${path} at byte ${offset}`;
   }
   return undefined;
 }

@@ -92,8 +92,8 @@ const INJECTORS: { readonly [Name in keyof Requests]?: Injector<Requests[Name]> 
   "snapshot-disk": { inject: takeSnapshot },
   "revert-disk": { prepare: takeSnapshot, inject: ({ machine }) => machine.replaceDisk(SNAPSHOT) },
   "slow-sync": {
-    inject: ({ machine, timeout }) => machine.gate!.delaySyncs(SYNC_DELAY * timeout),
-    heal: ({ machine }) => machine.gate!.delaySyncs(0),
+    inject: ({ machine, timeout }) => machine.interceptor!.delaySyncs(SYNC_DELAY * timeout),
+    heal: ({ machine }) => machine.interceptor!.delaySyncs(0),
   },
 };
 

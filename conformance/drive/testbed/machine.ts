@@ -24,7 +24,7 @@ import {
 } from "./confinement.ts";
 import type { Disk, DiskKind } from "./disk.ts";
 import { copyFiles, copyTree, filesOf, type IsSkipped, removeEntries } from "./files.ts";
-import type { Gate } from "./gate/gate.ts";
+import type { Interceptor } from "./interceptor/interceptor.ts";
 import type { TestbedNetwork } from "./network.ts";
 import type { Processes } from "./processes.ts";
 import { BEFORE, openOutput, STRACE } from "./strace.ts";
@@ -83,8 +83,8 @@ export class Machine {
   began = 0;
   /** The folder into which the system calls of this run's programs are recorded, if they are. */
   recording: string | undefined;
-  /** The gate that intercepts the system calls of this run's programs, if the run needs one. */
-  gate: Gate | undefined;
+  /** The interceptor that intercepts the system calls of this run's programs, if the run needs one. */
+  interceptor: Interceptor | undefined;
   /** Further variables for the environment of this run's programs. */
   variables: Readonly<Record<string, string>> = {};
   readonly #confinement: Confinement;
@@ -109,26 +109,26 @@ export class Machine {
   /** Has the machine a feature in this run? */
   has(feature: Feature): boolean {
     if (feature === "network") return this.network !== undefined;
-    if (feature === "gate") return this.gate !== undefined;
+    if (feature === "interceptor") return this.interceptor !== undefined;
     return this.disk.kind === "strict" || this.disk.kind === feature;
   }
 
   /** Starts a program in the data folder, whose files then all belong to the machine's user. */
   spawn(program: Command, output: number | "pipe"): ChildProcess {
-    const { recording, gate } = this;
-    const gated = gate?.around(program);
+    const { recording, interceptor } = this;
+    const intercepted = interceptor?.around(program);
     const { command, ...confined } = this.#confinement.confine(
-      gated?.command ?? program,
+      intercepted?.command ?? program,
       recording ? STRACE : [],
     );
-    const env = { ...confined.env, ...this.variables, ...gated?.variables };
+    const env = { ...confined.env, ...this.variables, ...intercepted?.variables };
     const options = { ...confined, env };
     if (recording === undefined) {
       const child = this.processes.spawn(command, {
         ...options,
         stdio: ["ignore", output, output],
       });
-      gate?.serve(child);
+      interceptor?.serve(child);
       return child;
     }
     const before = `${recording}/${BEFORE}`;
@@ -143,7 +143,7 @@ export class Machine {
   async reset(kind: DiskKind, copy = TEMPLATE): Promise<void> {
     this.cuts = [];
     this.recording = undefined;
-    this.gate = undefined;
+    this.interceptor = undefined;
     this.disk.kind = kind;
     rmSync(this.#afterCut, { recursive: true, force: true });
     removeEntries(this.folders.logs, isCodeCache);

@@ -27,10 +27,10 @@ import {
   type Readable,
 } from "./confinement.ts";
 import { Disk, type FileSystem, isNearlyFull } from "./disk.ts";
-import type { FilterOptions } from "./gate/filter.ts";
-import { Gate } from "./gate/gate.ts";
-import { Libc } from "./gate/libc.ts";
-import { ALLOWS_AIO } from "./gate/words.ts";
+import type { FilterOptions } from "./interceptor/filter.ts";
+import { Interceptor } from "./interceptor/interceptor.ts";
+import { Libc } from "./interceptor/libc.ts";
+import { ALLOWS_AIO } from "./interceptor/arguments.ts";
 import type { Feature } from "../faults/of_nodes.ts";
 import { Machine, makeFolders } from "./machine.ts";
 import { OWN_ADDRESS, TestbedNetwork } from "./network.ts";
@@ -49,7 +49,7 @@ export interface TestbedOptions {
   readonly readable: Readable;
   /** What this machine needs to record system calls, if it lacks anything. */
   readonly whyNoStrace?: string | undefined;
-  /** The command of the program that starts another behind the gate. */
+  /** The command of the program that starts another behind the interceptor. */
   readonly launcher: Command;
 }
 
@@ -104,7 +104,7 @@ export class Testbed {
   readonly #memoryMib: number;
   /** Undefined without namespaces. */
   #network: TestbedNetwork | undefined;
-  /** Undefined on a system without a gate, for which `whyNoGate` has the reason. */
+  /** Undefined on a system without an interceptor, for which `whyNoInterceptor` has the reason. */
   #libc: Libc | undefined;
   readonly #machines: Promise<Machine>[] = [];
   #service: Machine | undefined;
@@ -167,10 +167,10 @@ export class Testbed {
     return this.#service;
   }
 
-  /** Makes a gate for the programs of one run. */
-  gate({ allowsAio }: FilterOptions): Gate {
+  /** Makes an interceptor for the programs of one run. */
+  interceptor({ allowsAio }: FilterOptions): Interceptor {
     const launcher = [...this.options.launcher, SETS_OWN_USER, ...allowsAio ? [ALLOWS_AIO] : []];
-    return new Gate(this.#libc!, launcher);
+    return new Interceptor(this.#libc!, launcher);
   }
 
   /** The address at which the machines reach this process. */

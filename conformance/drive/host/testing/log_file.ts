@@ -23,7 +23,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { crc32 } from "node:zlib";
 import type { ListOperation } from "../../api/adapter.ts";
 import { defineStore, type EmbeddedStore, type StoreDefinition } from "../../api/define_store.ts";
-import { IS_GATED } from "../../testbed/gate/words.ts";
+import { IS_INTERCEPTED } from "../../testbed/interceptor/arguments.ts";
 
 const BUGS = {
   "unsynced-log": "A commit does not sync the log.",
@@ -66,7 +66,7 @@ const HABITS = {
   "exclusive-compaction": "The racing compaction, which is safe because it runs alone.",
   "slow-recovery": "Recovery takes longer than a client waits for an answer.",
   "fragile": "The process dies if it cannot open the log, and hangs after any other error.",
-  "no-gate": "The process does not start while its calls are intercepted, as with io_uring.",
+  "no-interceptor": "The process does not start while its calls are intercepted, as with io_uring.",
   "locked": "Connections in several processes share the log, and lock it for each transaction.",
   "preallocating": "Like `locked`, but each folder takes 16 MiB in advance.",
 } as const;
@@ -234,7 +234,7 @@ export class LogFile {
 }
 
 async function open(dir: string, quirk: Quirk | undefined): Promise<LogFile> {
-  if (quirk === "no-gate" && process.env[IS_GATED] !== undefined) process.exit(2);
+  if (quirk === "no-interceptor" && process.env[IS_INTERCEPTED] !== undefined) process.exit(2);
   try {
     const log = new LogFile(quirk === "fixed-path" ? tmpdir() : dir, quirk);
     if (quirk === "slow-recovery" && log.appends.length > 0) await sleep(700);
@@ -260,7 +260,7 @@ const DECLARATIONS: { readonly [Name in Quirk]?: Partial<EmbeddedStore<LogFile>>
   "exclusive-compaction": { backgroundMaintenance: false },
   "slow-recovery": { timeoutSeconds: 0.25 },
   "fragile": { timeoutSeconds: 0.5, recoverySeconds: 3 },
-  "no-gate": { recoverySeconds: 2 },
+  "no-interceptor": { recoverySeconds: 2 },
 };
 
 function inOneProcess(quirk?: Quirk): StoreDefinition {

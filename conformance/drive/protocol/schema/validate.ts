@@ -168,15 +168,16 @@ function mistakeInStore(store: Store): string | undefined {
   if (fixedLeader !== undefined && !names.includes(fixedLeader)) {
     return `"fixedLeader" is ${fixedLeader}, but the nodes are ${names.join(", ")}`;
   }
-  return mistakeInClaims(store);
+  return mistakeInTolerances(store);
 }
 
-function mistakeInClaims({ nodes, tolerates }: Store): string | undefined {
+function mistakeInTolerances({ nodes, tolerates }: Store): string | undefined {
   if (nodes.length === 0) return undefined;
-  const claim = Object.entries(tolerates).find(([, tolerance]) =>
+  const excessive = Object.entries(tolerates).find(([, tolerance]) =>
     mostFailing(tolerance, nodes) >= nodes.length
   );
-  return claim && `"tolerates.${claim[0]}" is ${claim[1]}, which can be every node that holds ` +
+  return excessive &&
+    `"tolerates.${excessive[0]}" is ${excessive[1]}, which can be every node that holds ` +
       "data; claim less, or declare more nodes or availability zones";
 }
 

@@ -48,7 +48,7 @@ const LARGE_ON_HOT = { most: 1 / 3, writes: 2 };
 const BYSTANDER_KEYS = 12;
 
 /** What a workload needs to know of its store. */
-export type WorkloadClaims = Pick<Store, "transactionSize" | "deletes" | "overwrites">;
+export type WorkloadDeclarations = Pick<Store, "transactionSize" | "deletes" | "overwrites">;
 
 /** A transaction that has been sent. */
 export interface SentTransaction {
@@ -62,7 +62,7 @@ export class Workload {
   readonly values: Values;
   /** The number of keys so far, on all volumes. Keys count from 0. */
   keys: number;
-  readonly #store: WorkloadClaims;
+  readonly #store: WorkloadDeclarations;
   readonly #hasOneWriter: boolean;
   readonly #volumes = new Map<string, Keys>();
   readonly #marks = new Map<string, Keys>();
@@ -70,7 +70,7 @@ export class Workload {
   readonly #attempts = new Map<string, number>();
   #now = 0;
 
-  constructor(seed: number, store: WorkloadClaims, settings: WorkloadSettings) {
+  constructor(seed: number, store: WorkloadDeclarations, settings: WorkloadSettings) {
     this.values = new Values(settings);
     this.keys = settings.keys ?? 4;
     this.#store = store;

@@ -117,11 +117,11 @@ describe("a node with a corrupted file may refuse to work, but must not serve wr
 });
 
 describe("to survive a disk that returns with older contents is a claim of its own", () => {
-  const CLAIM = { tolerates: { down: "node", wiped: "node", reverted: "node" } } as const;
+  const DECLARED = { tolerates: { down: "node", wiped: "node", reverted: "node" } } as const;
   const SCENARIO = "older-disk-meets-a-lagging-node";
 
   it("a store whose quorums meet in one copy fails if it claims to survive an older disk", async () => {
-    const { failure } = await resultOf(replicatedStore("trusts-older-disk", CLAIM), SCENARIO);
+    const { failure } = await resultOf(replicatedStore("trusts-older-disk", DECLARED), SCENARIO);
     assertEquals(failure?.rules[0], "commit-is-never-lost");
   });
 
@@ -134,7 +134,7 @@ describe("to survive a disk that returns with older contents is a claim of its o
   });
 
   it("a store that repairs an older disk passes every scenario with older disks", async () => {
-    const store = diskStore({}, CLAIM);
+    const store = diskStore({}, DECLARED);
     const repairing: Adapter = {
       ...store,
       "snapshot-disk": () => ({ outcome: "ok" }),

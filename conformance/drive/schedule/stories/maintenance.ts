@@ -166,6 +166,6 @@ export const WITH_MAINTENANCE: readonly Scenario[] = [
     // The source is idle, so the deleted volume has more versions than the one that takes its name.
     "clients 0; commit 2; clone v1 v2; idle v1; " +
       times(ROUNDS, "use c2; commit 5; use c1; delete v2; clone v1 v2; commit 1; use c2; commit 1"),
-    { claims: "reusesNames" },
+    { declares: "reusesNames" },
   ),
 ];

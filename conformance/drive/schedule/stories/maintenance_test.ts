@@ -101,23 +101,23 @@ for (
 }
 
 describe("`drive` tests inherited marks and reused volume names if a store claims them", () => {
-  const CLAIMS = { inheritsMarks: true, reusesNames: true };
+  const DECLARED = { inheritsMarks: true, reusesNames: true };
   const NAMES = ["backtrack-to-an-inherited-mark", "name-of-a-deleted-volume"];
 
-  it("a correct store passes with inherited marks and reused names, and skips them unclaimed", async () => {
+  it("a correct store passes with inherited marks and reused names, and skips them undeclared", async () => {
     for (const name of [...NAMES, "random-clones"]) {
-      assertEquals((await resultOf(diskStore({}, CLAIMS), name)).verdict, "passed", name);
+      assertEquals((await resultOf(diskStore({}, DECLARED), name)).verdict, "passed", name);
     }
     for (const name of NAMES) assertEquals((await resultOf(diskStore(), name)).verdict, "skipped");
   });
 
   it("a store whose clone ignores a backtrack to an inherited mark fails", async () => {
-    const store = { ...diskStore({}, CLAIMS), backtrack: () => ({ outcome: "ok" } as const) };
+    const store = { ...diskStore({}, DECLARED), backtrack: () => ({ outcome: "ok" } as const) };
     assertEquals((await resultOf(store, NAMES[0]!)).failure?.rules[0], "backtrack-restores-mark");
   });
 
   it("a store that gives a new clone the data of a deleted volume of the same name fails", async () => {
-    const correct = diskStore({}, CLAIMS);
+    const correct = diskStore({}, DECLARED);
     const made = new Set(["v1"]);
     const store: Adapter = {
       ...correct,

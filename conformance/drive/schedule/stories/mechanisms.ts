@@ -69,7 +69,7 @@ export const OF_MECHANISMS: readonly Scenario[] = [
     [ORDER],
     "A replica shows a prefix of the commit order.",
     "commit 60; wait 20",
-    { claims: "replicas", needs: [triggering("replica-shows-a-prefix")] },
+    { declares: "replicas", needs: [triggering("replica-shows-a-prefix")] },
   ),
   story(
     "all-nodes-crash",
@@ -329,7 +329,7 @@ export const OF_MECHANISMS: readonly Scenario[] = [
     [QUORUM, BACKTRACK],
     "A replica and its AZ are cut off during a backtrack. The replica then serves no undone commit.",
     "commit 5; mark v1 m1; commit 10; partition az2; backtrack v1 m1; commit 30",
-    { seeds: FEW, down: "az", claims: "replicas" },
+    { seeds: FEW, down: "az", declares: "replicas" },
   ),
   story(
     "clone-then-disks-wiped",
@@ -416,7 +416,7 @@ export const OF_MECHANISMS: readonly Scenario[] = [
     "A clone goes back to a mark of its source, and to an older one after the source is deleted.",
     "commit 5; mark v1 m1; commit 5; mark v1 m2; commit 5; clone v1 v2; commit 5; " +
       "backtrack v2 m2; commit 5; delete v1; commit 2; backtrack v2 m1; commit 5",
-    { claims: "inheritsMarks" },
+    { declares: "inheritsMarks" },
   ),
   story(
     "name-of-a-deleted-volume",
@@ -424,7 +424,7 @@ export const OF_MECHANISMS: readonly Scenario[] = [
     "A clone that takes the name of a deleted volume has none of that volume's data.",
     "commit 5; clone v1 v2; commit 10; delete v2; commit 2; clone v1 v2; commit 10; delete v1; " +
       "commit 2; clone v2 v1; commit 5",
-    { claims: "reusesNames" },
+    { declares: "reusesNames" },
   ),
   story(
     "restore-from-a-mark",

@@ -17,7 +17,7 @@ import type { Cluster, Command, Node, StoreDefinition } from "../../api/define_s
 import { defineSqlStore, type SqlSession } from "../../api/sql/mod.ts";
 import { openPgSession } from "../postgres/sessions.ts";
 import {
-  CLUSTER_CLAIMS,
+  CLUSTER_DECLARATIONS,
   CLUSTER_DIALECT,
   CLUSTER_INSTANCES,
   CODES_OF_REJECTION,
@@ -41,7 +41,7 @@ export function referenceCluster(mutant?: string): StoreDefinition {
   const start = (node: Node, { state }: Cluster<Operator>) => state.command(node, mutant);
   return defineSqlStore({
     name: mutant ? `cluster with ${mutant}` : "cluster",
-    ...CLUSTER_CLAIMS,
+    ...CLUSTER_DECLARATIONS,
     padding: true,
     connections: true,
     roles: { instance: { nodes: CLUSTER_INSTANCES, holdsData: false, start } },

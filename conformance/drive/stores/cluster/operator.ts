@@ -13,7 +13,7 @@ import { Rejected, Unsupported } from "../../api/define_store.ts";
 import type { SqlDialect } from "../../api/sql/session.ts";
 
 /** The storage nodes, and what the cluster claims. */
-export const CLUSTER_CLAIMS = {
+export const CLUSTER_DECLARATIONS = {
   nodes: FIRST_NODES.map((name) => ({ name, az: azOf(name) })),
   tolerates: { down: "az", wiped: "az+1" },
   replicas: true,

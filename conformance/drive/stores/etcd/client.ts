@@ -38,13 +38,13 @@ const MAINTENANCE_MS = 15_000;
 
 /** Returns the first healthy member that reports being the leader. */
 export function leaderOf({ nodes }: Cluster): Promise<Node> {
-  const claims = nodes.filter((node) => node.isHealthy).map(async (node) => {
+  const answers = nodes.filter((node) => node.isHealthy).map(async (node) => {
     // A member that has restarted without a majority answers nothing.
     const signal = AbortSignal.timeout(STATUS_MS);
     const { leader, header } = await call<Status>(node, "Maintenance.Status", {}, signal);
     return leader === header.memberId ? node : Promise.reject();
   });
-  return Promise.any(claims).catch(() => Promise.reject(new Error("there is no leader")));
+  return Promise.any(answers).catch(() => Promise.reject(new Error("there is no leader")));
 }
 
 /** Lists the members that a member knows. */

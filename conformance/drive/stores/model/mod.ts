@@ -10,7 +10,7 @@ import { rulesWith } from "../../../cluster/mutants.ts";
 import { VirtualCluster } from "../../../cluster/simulation/cluster.ts";
 import { drawParameters } from "../../../cluster/simulation/parameters.ts";
 import type { Adapter, Hello, Reply, Requests } from "../../api/adapter.ts";
-import { CLUSTER_CLAIMS, CLUSTER_INSTANCES } from "../cluster/operator.ts";
+import { CLUSTER_DECLARATIONS, CLUSTER_INSTANCES } from "../cluster/operator.ts";
 import { VirtualStore } from "./store.ts";
 
 /** The options of the suite that cost a simulation little, and that `drive model` therefore has. */
@@ -19,7 +19,7 @@ export const MODEL_DEFAULTS = { damageFiles: true, workload: { maxValueSize: 20_
 const OK: Reply = { outcome: "ok" };
 
 const HELLO: Omit<Hello, "name"> = {
-  ...CLUSTER_CLAIMS,
+  ...CLUSTER_DECLARATIONS,
   instances: CLUSTER_INSTANCES,
   unavailable: {
     "fill-disk": "a write to a simulated disk never fails",

@@ -65,9 +65,9 @@ function configuration(node: Node, nodes: readonly Node[], forceSync: string): s
 }
 
 function leaderOf({ nodes }: Cluster): Promise<Node> {
-  const claims = nodes.filter((node) => node.isHealthy)
+  const answers = nodes.filter((node) => node.isHealthy)
     .map(async (node) => await modeOf(node) === "leader" ? node : Promise.reject());
-  return Promise.any(claims).catch(() => Promise.reject(new Rejected("there is no leader")));
+  return Promise.any(answers).catch(() => Promise.reject(new Rejected("there is no leader")));
 }
 
 async function assertFormed({ nodes }: Cluster): Promise<void> {

@@ -5,12 +5,12 @@
  */
 import { countOf, formatCount, printable, type Row } from "../../../cli/terminal.ts";
 import type { CrashCause } from "../../crash_states/cause.ts";
-import { isBinding, type Tier } from "../../crash_states/persistence.ts";
+import { type CrashKind, isBinding } from "../../crash_states/persistence.ts";
 import type { CrashStates } from "../result.ts";
 import type { DriveReport } from "./report.ts";
 
-/** The crash of each tier. */
-const CRASHES: Readonly<Record<Tier, string>> = {
+/** The crash of each kind. */
+const CRASHES: Readonly<Record<CrashKind, string>> = {
   kill: "a kill",
   lost: "a power cut",
   torn: "a power cut that tears a write",
@@ -27,10 +27,10 @@ export function extentText({ points, states, checked, isSampled }: CrashStates):
 }
 
 /** The cause of a failure in a crash state, and how to fix it. */
-export function causeRows({ tier, cause, when, after, fix }: CrashCause): Row[] {
+export function causeRows({ kind, cause, when, after, fix }: CrashCause): Row[] {
   return [
     ["First", after === undefined ? [] : printable(after)],
-    ["Crash", `${CRASHES[tier]}, ${when}`],
+    ["Crash", `${CRASHES[kind]}, ${when}`],
     ["Cause", printable(cause)],
     ["Fix", printable(fix)],
   ];
@@ -41,9 +41,9 @@ function summaryOf({ rule, cause, when }: CrashCause): string {
 }
 
 function noteText(note: CrashCause): string {
-  const why = isBinding(note.tier)
+  const why = isBinding(note.kind)
     ? "nothing was committed yet"
-    : `this needs ${CRASHES[note.tier]}`;
+    : `this needs ${CRASHES[note.kind]}`;
   return `${summaryOf(note)}. It is no failure, because ${why}. Fix: ${printable(note.fix)}.`;
 }
 
@@ -66,7 +66,7 @@ export function crashStateRows({ scenarios, faults }: DriveReport): Row[] {
   if (cuts > 0) methods.push(`${countOf(cuts, "power cut")} of a real file system`);
   const notes = Map.groupBy(
     searches.flatMap(({ notes }) => notes),
-    ({ tier, fix }) => isBinding(tier) ? "creation" : fix.replace(/\d+/g, "N"),
+    ({ kind, fix }) => isBinding(kind) ? "creation" : fix.replace(/\d+/g, "N"),
   );
   return [["Method", methods], ["Notes", [...notes.values()].map(([note]) => noteText(note!))]];
 }

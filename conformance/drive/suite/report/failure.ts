@@ -28,7 +28,7 @@ import type { Failure, SavedFailure, ScenarioResult } from "../result.ts";
 import { hasCauseOf } from "../same_cause.ts";
 import { DISKS } from "../../run/folder.ts";
 import type { Recurrence, ShrunkSchedule } from "../../schedule/shrink.ts";
-import { chainOf, kindOf } from "../../schedule/known_failures.ts";
+import { actionSequenceOf, kindOf } from "../../schedule/known_failures.ts";
 import { actionOf, callKindOf, type Step, stepText } from "../../schedule/step.ts";
 import { parseStep } from "../../schedule/step_grammar.ts";
 import { variantText } from "../../schedule/variants.ts";
@@ -141,7 +141,7 @@ function evidenceRows(failure: Failure, isHarm: boolean): Row[] {
     ["Clients", values.verdict === "violated" ? [] : "saw nothing wrong in this run"],
     ["Power cut", cutLines(nodes)],
     ["Requests", bucket?.writes.map(printable) ?? []],
-    ["Usual fix", REQUEST_FAULTS.find(({ name }) => failure.chain.includes(name))?.fix ?? []],
+    ["Usual fix", REQUEST_FAULTS.find(({ name }) => failure.actions.includes(name))?.fix ?? []],
     ["Logs", nodes.flatMap(nodeLines)],
     // Only a store on the testbed has a file, and only that reports its nodes.
     ["Rule out", hints.length > 0 && nodes.length > 0 ? [MISTAKE_IN_FILE, ...hints] : []],
@@ -202,17 +202,17 @@ export function causeText(failure: Failure, textOf: (step: Step) => string = ste
   if (crash !== undefined) return printable(crash.cause);
   if (failure.failedCall !== undefined) return failedCallText(failure);
   const isUse = (step: string) => parseStep(step).do === "use";
-  const links = withRepeatsCounted(
+  const causes = withRepeatsCounted(
     steps.map(parseStep).flatMap((step, i) => {
-      if (chainOf([step]).length === 0 || step.do === "use") return [];
+      if (actionSequenceOf([step]).length === 0 || step.do === "use") return [];
       const text = step.do === "during" && actionOf(step) === "overlap"
         ? overlapText(step)
         : textOf(step);
       return withNames(text, namesInStep(failure, i));
     }),
   );
-  const omitted = links.length - CAUSES_SHOWN;
-  const shown = omitted > 1 ? [`${omitted} earlier steps`, ...links.slice(omitted)] : links;
+  const omitted = causes.length - CAUSES_SHOWN;
+  const shown = omitted > 1 ? [`${omitted} earlier steps`, ...causes.slice(omitted)] : causes;
   const isOfMark = failure.rules[0] === "backtrack-restores-mark";
   const ending = isOfMark ? "the restore of each mark" : "the restart";
   if (isAfterRestart(failure)) shown.push(`${ending} that ends every run`);
@@ -224,7 +224,7 @@ export function causeText(failure: Failure, textOf: (step: Step) => string = ste
 function causeRowsOf(failure: Failure): Row[] {
   if (failure.crash !== undefined) return causeRows(failure.crash);
   if (failure.failedCall !== undefined) return failedCallRows(failure);
-  const isRace = failure.chain.includes("overlap") && failure.shrunk?.isMinimal;
+  const isRace = failure.actions.includes("overlap") && failure.shrunk?.isMinimal;
   return [["Cause", causeText(failure)], ["Usual fix", isRace ? FIX_OF_RACES : []]];
 }
 
@@ -246,15 +246,15 @@ function othersText(all: readonly SavedFailure[]): string[] {
 
 /** The declaration that makes a failure known, if it is certain which steps the failure needs. */
 function declarationText(
-  { rules: [rule], unexpected, chain, shrunk, failedCall }: Failure,
+  { rules: [rule], unexpected, actions, shrunk, failedCall }: Failure,
 ): string[] {
   const after = failedCall
     ? [`${failedCall.fault}:${callKindOf(failedCall.call)}`]
     : shrunk?.isMinimal
-    ? chain
+    ? actions
     : [];
   if (after.length === 0 || unexpected.length === 0) return [];
-  const steps = after.map((link) => JSON.stringify(link)).join(", ");
+  const steps = after.map((action) => JSON.stringify(action)).join(", ");
   return [`knownFailures: [{ kind: "${kindOf(rule!)}", after: [${steps}], cause: "..." }]`];
 }
 
@@ -364,14 +364,14 @@ const OF_TRANSACTIONS =
  * a mistake from a bug of the store, so the report asks the user to rule it out.
  */
 function storeFileHints(failure: Failure): string[] {
-  const { rules: [rule], unprovoked, chain } = failure;
+  const { rules: [rule], unprovoked, actions } = failure;
   const steps = failure.steps.slice(0, failure.stepsBefore);
   if (harmOf(failure) === undefined || rule === "store-makes-progress" || failure.crash) return [];
   if (failure.failedCall) {
     return ["The failed call may be one that the file makes, and not the store."];
   }
   const hints: string[] = [];
-  const hasNoFault = !chain.some((link) => faultNamed(link) ?? requestFaultNamed(link));
+  const hasNoFault = !actions.some((action) => faultNamed(action) ?? requestFaultNamed(action));
   if ((hasNoFault || unprovoked.includes(rule!)) && !isAfterRestart(failure)) {
     hints.push(`No fault came first. ${WITHOUT_FAULTS[rule!] ?? OF_TRANSACTIONS}.`);
   }
@@ -380,7 +380,7 @@ function storeFileHints(failure: Failure): string[] {
       "An interrupted operation is called again, and must cope with what it has left behind.",
     );
   }
-  if (chain.includes("overlap") || chain.includes("maintain") && !steps.includes("clients 0")) {
+  if (actions.includes("overlap") || actions.includes("maintain") && !steps.includes("clients 0")) {
     hints.push(
       "Maintenance runs beside other calls, and so do two connections. If the store forbids " +
         "that, declare `backgroundMaintenance: false`, and no `connections`.",

@@ -7,7 +7,7 @@ import process from "node:process";
 import { VERSION } from "../../../cli/installation.ts";
 import { countOf, formatCount, PLAIN_PAGE } from "../../../cli/terminal.ts";
 import { type Violation, violationLines } from "../../../check/report/violation.ts";
-import { chainOf } from "../../schedule/known_failures.ts";
+import { actionSequenceOf } from "../../schedule/known_failures.ts";
 import { nodeSetText } from "../../schedule/node_sets.ts";
 import {
   type During,
@@ -135,7 +135,7 @@ function stepLines(failure: Failure): string[] {
     : [
       FINAL_READS,
       ...lacksRestart ? [] : [FINAL_RESTART],
-      ...chainOf(steps).includes("mark") ? [FINAL_RESTORES] : [],
+      ...actionSequenceOf(steps).includes("mark") ? [FINAL_RESTORES] : [],
     ];
   return [...steps.map((step, i) => stepInWords(step, namesInStep(failure, i))), ...ending].map((
     text,

@@ -17,7 +17,12 @@ import {
   NOT_READ,
   TOO_LATE,
 } from "../../schedule/evidence.ts";
-import { lackFor, NOT_BEHIND_GATE, whyNoWatch, whyUnavailable } from "../../schedule/support.ts";
+import {
+  CANNOT_START_INTERCEPTED,
+  lackFor,
+  whyNoWatch,
+  whyUnavailable,
+} from "../../schedule/support.ts";
 import { slowdownText } from "../../run/slowdown.ts";
 import { notesOnCalls } from "./during.ts";
 import { type MechanismReport, mechanismReports } from "./mechanisms.ts";
@@ -54,7 +59,7 @@ export interface DriveReport {
   /** Every kind of fault, so that a pass says what it is worth. */
   readonly faults: readonly ReportedFault[];
   /** The store's claims that this machine could not test. */
-  readonly untested: readonly UntestedClaim[];
+  readonly untested: readonly UntestedFaults[];
   /** What the reader should know, although it changes no verdict. */
   readonly notes: readonly string[];
   readonly scenarios: readonly ScenarioResult[];
@@ -70,7 +75,7 @@ export interface ReportedFault {
 }
 
 /** Faults that the store claims to survive, and that this machine lacks for one reason. */
-export interface UntestedClaim {
+export interface UntestedFaults {
   readonly faults: readonly string[];
   /** What would test them. */
   readonly reason: string;
@@ -130,7 +135,7 @@ export function driveReport(
     ...isBucketUnused && { isBucketUnused },
     mechanisms: store ? mechanismReports(scenarios, unrun, store) : [],
     faults: store ? faultsOf(scenarios, store) : [],
-    untested: store ? untestedClaims(scenarios, store, command) : [],
+    untested: store ? untestedFaults(scenarios, store, command) : [],
     notes: store ? notesOf(scenarios, store) : [],
     scenarios,
   };
@@ -139,7 +144,7 @@ export function driveReport(
 function notesOf(scenarios: readonly ScenarioResult[], store: Store): string[] {
   const reasons = [
     whyNoWatch(store),
-    NOT_BEHIND_GATE,
+    CANNOT_START_INTERCEPTED,
     NO_OVERLAP,
     TOO_LATE,
     NO_SYNC,
@@ -210,7 +215,7 @@ function faultsOf(scenarios: readonly ScenarioResult[], store: Store): ReportedF
   });
 }
 
-function untestedClaims(scenarios: readonly ScenarioResult[], store: Store, command: string) {
+function untestedFaults(scenarios: readonly ScenarioResult[], store: Store, command: string) {
   const names = scenarios.flatMap(({ untested = [] }) => untested);
   const actions = ACTIONS.filter(({ name }) => names.includes(name));
   return [...Map.groupBy(actions, ({ name }) => lackFor(name, store)!)].map(([lack, all]) => ({

@@ -195,11 +195,11 @@ export function summedUp(scenarios: readonly ScenarioResult[]): ScenarioResult[]
 
 function knownLines(known: ReturnType<typeof knownFailuresIn>[number], page: Page): string[] {
   const { cause, shownBy } = known;
-  const chain = knownFailureText(known);
+  const knownText = knownFailureText(known);
   if (shownBy.length === 0) {
     return labelled(
       "Not seen",
-      `the known ${chain}: it is fixed or rare, or its chain is wrong`,
+      `the known ${knownText}: it is fixed or rare, or its chain is wrong`,
       page,
       "unsure",
     );
@@ -208,13 +208,13 @@ function knownLines(known: ReturnType<typeof knownFailuresIn>[number], page: Pag
     ...failure ? [{ failure, ...folder && { folder } }] : [],
     ...otherFailures,
   ]).filter(({ failure }) =>
-    siteOfFailure(failure) && failure.known?.some((one) => knownFailureText(one) === chain)
+    siteOfFailure(failure) && failure.known?.some((one) => knownFailureText(one) === knownText)
   );
   const folder = shownBy.find(({ verdict }) => verdict === "expected")?.folder;
   return [
     ...labelled(
       "Expected",
-      `${chain}, in ${shownBy.map(({ name }) => name).join(", ")}`,
+      `${knownText}, in ${shownBy.map(({ name }) => name).join(", ")}`,
       page,
       "unsure",
     ),
@@ -245,8 +245,8 @@ const NO_LARGE_VALUES =
 
 /** What the runs were without: one line for each reason, unless the machine lacks a fault. */
 export function omissionsText({ faults, untested, scenarios }: DriveReport): string[] {
-  const claimed = untested.flatMap((claim) => claim.faults);
-  const absent = faults.filter((one) => one.untested && !claimed.includes(one.name));
+  const declared = untested.flatMap((one) => one.faults);
+  const absent = faults.filter((one) => one.untested && !declared.includes(one.name));
   const lines = [...Map.groupBy(absent, (one) => one.untested!)].map(([why, all]) =>
     `${all.map(({ name }) => name).join(", ")}: ${printable(why)}`
   );
@@ -333,7 +333,7 @@ function faultLines(report: DriveReport, page: Page): string[] {
 /** These lines are not wrapped, because one may end in a command. */
 function untestedLines({ untested }: DriveReport, page: Page): string[] {
   if (untested.length === 0) return [];
-  const groups = [...new Set(untested.flatMap((claim) => claim.groups))].join(",");
+  const groups = [...new Set(untested.flatMap((one) => one.groups))].join(",");
   return [
     ...untested.map(({ faults, reason }) =>
       unwrappedRow("Untested", `${faults.join(", ")}: ${printable(reason)}`, page)

@@ -17,7 +17,7 @@ import { gistOf } from "../../run/answers.ts";
 import { DISKS } from "../../run/folder.ts";
 import { HISTORY_FILE } from "../../run/run.ts";
 import { Values } from "../../run/workload/values.ts";
-import { chainOf, kindOf } from "../../schedule/known_failures.ts";
+import { actionSequenceOf, kindOf } from "../../schedule/known_failures.ts";
 import { parseStep } from "../../schedule/step_grammar.ts";
 import type { CallHit } from "../../schedule/sample.ts";
 import type { StoreModule } from "../../api/import_store.ts";
@@ -40,8 +40,8 @@ const KILLS = ["crash", "close"];
 
 /** Could a script show a failure? It makes no fault but kills and errors, and expects that no read is stale. */
 export function mayHaveScript(failure: Failure, { bucket, consistency }: Store): boolean {
-  const needsOnlyKills = chainOf(failure.steps.map(parseStep)).every((link) =>
-    !faultNamed(link) || KILLS.includes(link)
+  const needsOnlyKills = actionSequenceOf(failure.steps.map(parseStep)).every((action) =>
+    !faultNamed(action) || KILLS.includes(action)
   );
   const isShort = failure.failedCall && !callFaultNamed(failure.failedCall.fault)!.error;
   return failure.nodes.length === 1 && !bucket && !isShort &&

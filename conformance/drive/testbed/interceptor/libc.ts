@@ -1,5 +1,5 @@
 /**
- * The few functions of the C library that the gate needs: by Deno's own FFI, which loads at once, or on
+ * The few functions of the C library that the interceptor needs: by Deno's own FFI, which loads at once, or on
  * Node.js by Koffi.
  *
  * @module
@@ -99,7 +99,7 @@ export class Libc {
   }
 }
 
-/** The processors on which the gate works. */
+/** The processors on which the interceptor works. */
 export type Architecture = "x86_64" | "aarch64";
 
 /** The number of a system call on each architecture that has the call. */

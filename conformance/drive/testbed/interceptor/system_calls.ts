@@ -1,5 +1,5 @@
 /**
- * The system calls that the gate sees, and those that it makes. The numbers are those of Linux's
+ * The system calls that the interceptor sees, and those that it makes. The numbers are those of Linux's
  * `syscall_64.tbl` for x86-64, and of its generic `unistd.h` for arm64, which lacks the older calls.
  *
  * @module
@@ -10,7 +10,7 @@ const numbered = (x86_64: number, aarch64?: number): CallNumbers => (
   { x86_64, ...aarch64 !== undefined && { aarch64 } }
 );
 
-/** The calls that the gate and its filter make, or refuse. */
+/** The calls that the interceptor and its filter make, or refuse. */
 export const OWN = {
   close: numbered(3, 57),
   ioctl: numbered(16, 29),
@@ -51,7 +51,7 @@ function callsWith(
   ));
 }
 
-/** The calls that go through the gate. */
+/** The calls that go through the interceptor. */
 export const FILE_SYSCALLS: readonly FileSyscall[] = [
   ...callsWith({ descriptor: 0 }, [
     ["read", "read", 0, 63],

@@ -1,15 +1,15 @@
 /**
- * How the testbed lets a program of Redoubt put itself behind the gate, after it has loaded its modules.
+ * How the testbed lets a program of Redoubt put itself behind the interceptor, after it has loaded its modules.
  * Every start of an embedded store loads this module, and only some need the filter.
  *
  * @module
  */
 
-/** The argument that marks a program which installs the gate's filter itself. `main.ts` starts all others. */
+/** The argument that marks a program which installs the interceptor's filter itself. `main.ts` starts all others. */
 export const INSTALLS_FILTER = "--installs-filter";
 
 /** The argument of `main.ts` that lets its program use Linux's asynchronous I/O (AIO). */
 export const ALLOWS_AIO = "--allows-aio";
 
 /** The environment variable that tells a program with {@link INSTALLS_FILTER} to install the filter. */
-export const IS_GATED = "REDOUBT_GATED";
+export const IS_INTERCEPTED = "REDOUBT_INTERCEPTED";

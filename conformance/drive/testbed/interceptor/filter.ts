@@ -1,5 +1,5 @@
 /**
- * The store's end of the gate: a seccomp filter that makes each call on a file wait for the testbed.
+ * The store's end of the interceptor: a seccomp filter that makes each call on a file wait for the testbed.
  * It needs no root, and all threads and children inherit it. Source: `seccomp_unotify(2)`.
  *
  * @module
@@ -21,7 +21,7 @@ const PR_SET_NO_NEW_PRIVS = 38;
 const SIGKILL = 9;
 const SET_MODE_FILTER = 1;
 
-/** All threads get the filter, and no signal repeats a call that the gate has counted. Linux 5.19. */
+/** All threads get the filter, and no signal repeats a call that the interceptor has counted. Linux 5.19. */
 const FLAGS = { TSYNC: 1, NEW_LISTENER: 8, TSYNC_ESRCH: 16, WAIT_KILLABLE_RECV: 32 };
 
 /** One `struct sock_filter`. A jump passes over `ifTrue` or `ifFalse` instructions. */
@@ -31,7 +31,7 @@ function instruction(code: number, operand: number, { ifTrue = 0, ifFalse = 0 } 
 
 /** What a filter leaves to a program. */
 export interface FilterOptions {
-  /** True if the program may use Linux's AIO, whose reads and writes do not wait at the gate. */
+  /** True if the program may use Linux's AIO, whose reads and writes do not wait at the interceptor. */
   readonly allowsAio?: boolean;
 }
 
@@ -56,7 +56,7 @@ export function programFor(architecture: Architecture, { allowsAio }: FilterOpti
 }
 
 /**
- * Puts this process behind the gate. Returns once the testbed has taken the listener.
+ * Puts this process behind the interceptor. Returns once the testbed has taken the listener.
  *
  * @throws {Error} If the machine refuses the filter.
  */
@@ -70,6 +70,6 @@ export function installFilter(libc: Libc, options: FilterOptions = {}): void {
   const flags = Object.values(FLAGS).reduce((all, flag) => all | flag);
   const listener = libc.syscall(OWN.seccomp, SET_MODE_FILTER, flags, header);
   if (listener < 0) throw new Error("the kernel refuses a seccomp filter with a listener");
-  // This call waits at the gate too. With a listener of its own, a store would outlive the testbed.
+  // This call waits at the interceptor too. With a listener of its own, a store would outlive the testbed.
   libc.syscall(OWN.close, listener);
 }

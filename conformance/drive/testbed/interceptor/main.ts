@@ -1,5 +1,5 @@
 /**
- * The program that puts itself behind the gate, and then becomes the command after its `--`.
+ * The program that puts itself behind the interceptor, and then becomes the command after its `--`.
  *
  * @module
  */
@@ -7,7 +7,7 @@ import { setOwnUser } from "../own_user.ts";
 import { installFilter } from "./filter.ts";
 import { Libc } from "./libc.ts";
 import { OWN } from "./system_calls.ts";
-import { ALLOWS_AIO } from "./words.ts";
+import { ALLOWS_AIO } from "./arguments.ts";
 
 const SIGPIPE = 13;
 const F_SETFD = 2;

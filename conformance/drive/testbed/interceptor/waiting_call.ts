@@ -1,5 +1,5 @@
 /**
- * A system call that waits at the gate: what it is about, and the answers that it can get.
+ * A system call that waits at the interceptor: what it is about, and the answers that it can get.
  *
  * @module
  */

@@ -1,5 +1,5 @@
 /**
- * The testbed's end of the gate: it sees each call that a node's programs make on a file, and lets the
+ * The testbed's end of the interceptor: it sees each call that a node's programs make on a file, and lets the
  * call pass unless a trap is set.
  *
  * @module
@@ -15,11 +15,11 @@ import { backOff, unlessThrows } from "../system.ts";
 import { Libc } from "./libc.ts";
 import { FILE_SYSCALLS, type FileSyscall, OWN } from "./system_calls.ts";
 import { borrow, WaitingCall } from "./waiting_call.ts";
-import { INSTALLS_FILTER, IS_GATED } from "./words.ts";
+import { INSTALLS_FILTER, IS_INTERCEPTED } from "./arguments.ts";
 
 const RECEIVE = 0xc0502100;
 const SET_FLAGS = 0x40082104;
-/** Switches between caller and gate on one processor. Kernels before 6.6 ignore the request. */
+/** Switches between caller and interceptor on one processor. Kernels before 6.6 ignore the request. */
 const SYNC_WAKE_UP = 1;
 const POLLIN = 1;
 const POLLHUP = 16;
@@ -27,7 +27,7 @@ const POLLHUP = 16;
 /** The number of words in a `struct seccomp_notif`. */
 const NOTIFICATION_WORDS = 10;
 
-/** Calls come in bursts, so the gate waits a moment for the next before it turns to other work. */
+/** Calls come in bursts, so the interceptor waits a moment for the next before it turns to other work. */
 const MOMENT = new BigInt64Array([0n, 200_000n]);
 const BURST_MS = 2;
 
@@ -39,15 +39,15 @@ const ADOPTION_POLL_MS = 10;
 /** The time in which the program of a probe must end. */
 const PROBE_MS = 10_000;
 
-/** Answers the calls that wait at a gate. */
-export interface Gatekeeper {
+/** Answers the calls that wait at an interceptor. */
+export interface CallHandler {
   decide(call: WaitingCall): void;
 }
 
-/** The gate of one machine. */
-export class Gate {
-  /** Without a keeper, every call passes. */
-  keeper: Gatekeeper | undefined;
+/** The interceptor of one machine. */
+export class Interceptor {
+  /** Without a handler, every call passes. */
+  handler: CallHandler | undefined;
   /** How many syncs have been delayed. */
   slowSyncs = 0;
   readonly #libc: Libc;
@@ -76,10 +76,10 @@ export class Gate {
     for (const call of this.#delayed.keys()) this.#admit(call);
   }
 
-  /** The command and the further variables that start a program behind the gate. */
+  /** The command and the further variables that start a program behind the interceptor. */
   around(program: Command): { command: Command; variables: Record<string, string> } {
     if (program.includes(INSTALLS_FILTER)) {
-      return { command: program, variables: { [IS_GATED]: "1" } };
+      return { command: program, variables: { [IS_INTERCEPTED]: "1" } };
     }
     return { command: [...this.#launcher, "--", ...program], variables: {} };
   }
@@ -130,8 +130,8 @@ export class Gate {
   #admit(call: WaitingCall): void {
     clearTimeout(this.#delayed.get(call));
     this.#delayed.delete(call);
-    if (this.keeper === undefined) call.pass();
-    else this.keeper.decide(call);
+    if (this.handler === undefined) call.pass();
+    else this.handler.decide(call);
   }
 }
 
@@ -142,18 +142,18 @@ function listenerIn(pid: number): number | undefined {
   return names.map(Number).findLast((one) => linkOf(`${one}`) === "anon_inode:seccomp notify");
 }
 
-/** What this machine needs for the gate, if it lacks anything. A program is tried behind one. */
-export async function whyNoGate(launcher: Command): Promise<string | undefined> {
+/** What this machine needs for the interceptor, if it lacks anything. A program is tried behind one. */
+export async function whyNoInterceptor(launcher: Command): Promise<string | undefined> {
   const need = "needs Linux 5.19 with glibc, on x86-64 or arm64";
   if (process.platform !== "linux") return need;
   const libc = await Libc.load().catch(({ message }: Error) => `${need}: ${message}`);
   if (typeof libc === "string") return libc.split("\n")[0];
-  const gate = new Gate(libc, launcher);
-  if (!gate.mayBorrow()) return "needs pidfd_getfd (in Docker: --cap-add=SYS_PTRACE)";
-  const [program, ...args] = gate.around(["true"]).command;
+  const interceptor = new Interceptor(libc, launcher);
+  if (!interceptor.mayBorrow()) return "needs pidfd_getfd (in Docker: --cap-add=SYS_PTRACE)";
+  const [program, ...args] = interceptor.around(["true"]).command;
   const options = { timeout: PROBE_MS, killSignal: "SIGKILL" } as const;
   const child = spawn(program!, args, { ...options, stdio: ["ignore", "ignore", "pipe"] });
-  gate.serve(child);
+  interceptor.serve(child);
   const [errors, [code]] = await Promise.all([text(child.stderr), once(child, "close")]);
   if (code === 0) return undefined;
   return code === null ? "needs the right to trace its own children" : `${need}: ${errors.trim()}`;
