@@ -9,10 +9,10 @@ import type { Hello, Reply, Requests } from "./messages.ts";
 
 export * from "./messages.ts";
 
-/** What a store says about itself, with the defaults filled in. */
+/** A store's declarations, with the defaults filled in. */
 export type Store = Required<Omit<Hello, "fixedLeader">> & Pick<Hello, "fixedLeader">;
 
-/** The reason in `untestable` for which the report shows how to run the command as root. */
+/** The reason in `untestable` that makes the report show how to run the command as root. */
 export const NEEDS_ROOT = "needs root";
 
 /** Answers one kind of request. Calls overlap. An exception ends the run as an adapter error. */
@@ -30,7 +30,7 @@ export type Adapter =
   & { readonly [Name in "reset" | "transact"]: Handler<Name> }
   & { readonly [Name in keyof Requests]?: Handler<Name> };
 
-/** The adapter is at fault, not the store: it cannot start, hangs, dies or breaks the protocol. */
+/** An error of the adapter, not of the store: it cannot start, hangs, dies or breaks the protocol. */
 export class AdapterError extends Error {
   /** The name of this class. */
   override readonly name = "AdapterError";

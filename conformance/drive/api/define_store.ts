@@ -27,7 +27,7 @@ export type Eventually<T> = T | Promise<T>;
 
 /** One machine of the testbed, with its own processes, address and disk. */
 export interface Node extends StorageNode {
-  /** The names of the node's roles. That of the store's own `start` is `server`. */
+  /** The names of the node's roles. The role of the store's own `start` is `server`. */
   readonly roles: readonly string[];
   /** The address at which clients and the other nodes reach this node. */
   readonly host: string;
@@ -75,7 +75,7 @@ export interface Cluster<State = unknown> {
   readonly state: State;
   /**
    * Runs work after all work that was passed in earlier. Calls for different nodes overlap, so use
-   * this for steps that must not.
+   * this for work that must run one at a time.
    */
   inTurn<T>(work: () => Eventually<T>): Promise<T>;
   /**
@@ -84,11 +84,11 @@ export interface Cluster<State = unknown> {
    * one. Spare nodes lose power when all storage nodes do, and have no other faults.
    */
   spare(name: string): Promise<Node>;
-  /** Returns the spare node of this name, if `spare` has been asked for it. */
+  /** Returns the spare node of this name, if `spare` has already created it. */
   findSpare(name: string): Promise<Node> | undefined;
 }
 
-/** What a request says about a transaction, beyond its operations. */
+/** The options of a transaction request, besides its operations. */
 export interface TransactionOptions extends OnConnection {
   /** The volume: `v1`, the name of a clone, or `bystander` if the store has one. */
   readonly volume: string;
@@ -143,13 +143,14 @@ export interface StoreBasics<Target> extends
    */
   readonly bucket?: boolean | ((place: ServerPlace) => Command);
   /**
-   * Names the current state of a volume. Transactions go on meanwhile. Each kind of backup has a name,
-   * as in `{ full, incremental }`. A backtrack or a clone of the same name is used for such marks.
+   * Saves the current state of a volume under a name, as a backup or a snapshot does. Transactions
+   * continue meanwhile. Name each kind of backup, as in `{ full, incremental }`. A mark is restored by
+   * the backtrack or the clone with the name of its kind.
    */
   readonly mark?: OfKinds<Target, "mark">;
   /** Removes a mark. All other marks must stay restorable. */
   expire?(target: Target, request: Requests["expire"]): unknown;
-  /** Takes a volume back to one of its marks. */
+  /** Restores a volume to one of its marks. */
   readonly backtrack?: OfKinds<Target, "backtrack">;
   /** Makes the volume `as` from the current state of a volume, or from one of its marks. */
   readonly clone?: OfKinds<Target, "clone">;
@@ -157,7 +158,8 @@ export interface StoreBasics<Target> extends
   delete?(target: Target, request: Requests["delete"]): unknown;
   /**
    * The operations that must not change what clients read, nor what a mark restores, by name:
-   * compaction, garbage collection, a checkpoint, work that is undone. Give each mode of an operation its own name.
+   * compaction, garbage collection, a checkpoint, work that is rolled back. Give each mode of an
+   * operation its own name.
    */
   readonly maintenance?: Readonly<
     Record<string, (target: Target, request: Requests["maintain"]) => unknown>
@@ -166,7 +168,7 @@ export interface StoreBasics<Target> extends
 
 /** A kind of server: its start command, its nodes, and what it tolerates. */
 export interface Role<State = unknown> extends RoleDeclaration {
-  /** Returns the command of the server, which must stay in the foreground; or none for now. */
+  /** Returns the command of the server, which must stay in the foreground, or undefined to start none. */
   start(node: Node, cluster: Cluster<State>): Eventually<Command | undefined>;
 }
 
@@ -196,8 +198,8 @@ export interface ServerStore<State = unknown>
    */
   install?(node: Node, cluster: Cluster<NoInfer<State>>): unknown;
   /**
-   * Sets up the whole cluster, once, after `install`. It starts the nodes that it needs. They are
-   * then killed, their disks are synced, and every run starts from copies of those.
+   * Sets up the whole cluster, once, after `install`. It must start the nodes that it needs. The nodes
+   * are then killed, their disks are synced, and every run starts from copies of those disks.
    */
   setUp?(cluster: Cluster<NoInfer<State>>): unknown;
   /** Creates the tables or streams of a run. Repeated until it does not throw. Nothing is synced. */
@@ -226,8 +228,8 @@ export interface ServerStore<State = unknown>
    */
   repair?(node: Node, cluster: Cluster<NoInfer<State>>): unknown;
   /**
-   * Takes a node out of the members, unless it is out already. The node may have a fault, or be the
-   * writer. Leave its server running. Needs `addMember` and `repair`.
+   * Removes a node from the members, unless it is already removed. The node may have a fault, or be
+   * the writer. Leave its server running. Needs `addMember` and `repair`.
    */
   removeMember?(node: Node, cluster: Cluster<NoInfer<State>>): unknown;
   /** Like `repair`, for a wiped node that was removed from the members, and must join them again. */
@@ -240,8 +242,8 @@ export interface ServerStore<State = unknown>
 }
 
 /**
- * A store that is a library. It runs in processes of its own, one call at a time on a connection.
- * Without `connections`, each maintenance operation runs beside the other calls.
+ * A store that is a library. It runs in separate processes, one call at a time on each connection.
+ * Without `connections`, each maintenance operation runs concurrently with the other calls.
  */
 export interface EmbeddedStore<Database> extends Omit<StoreBasics<Database>, "connections"> {
   /**
@@ -253,7 +255,7 @@ export interface EmbeddedStore<Database> extends Omit<StoreBasics<Database>, "co
    * Opens the store in a folder, and creates it if the folder is empty. With `connections`, it is
    * called once for each connection, and the results stay open side by side.
    *
-   * @param bucket Only for a store with a `bucket`: the connection's way to it.
+   * @param bucket Only for a store with a `bucket`: how this connection reaches the bucket.
    * @param variant This run's value for each of the store's `variants`.
    */
   open(dir: string, bucket: Bucket, variant: Variant): Eventually<Database>;
@@ -269,14 +271,14 @@ export interface EmbeddedStore<Database> extends Omit<StoreBasics<Database>, "co
 
 /** A store for the testbed, as {@link defineStore} returns it. */
 export type StoreDefinition = (ServerStore | EmbeddedStore<unknown>) & {
-  /** Tells a store from the other exports of its file. */
+  /** Distinguishes a store from the other exports of its file. */
   readonly isStoreDefinition: true;
 };
 
 /** Marks the server that Redoubt makes of an embedded store. */
 export const IS_EMBEDDED: unique symbol = Symbol("embedded");
 
-/** Says that a request did not take effect and never will. Any other exception leaves that open. */
+/** Says that a request did not take effect and never will. Any other exception is an unknown outcome. */
 export class Rejected extends Error {
   /** The name of this class. */
   override readonly name = "Rejected";
@@ -330,7 +332,7 @@ export interface Bucket {
   readonly variables: Readonly<Record<string, string>>;
 }
 
-/** Where an S3 server is to run, and the one key that it is to accept. */
+/** Where an S3 server must listen, and the one access key that it must accept. */
 export interface ServerPlace {
   /** The address to listen on. */
   readonly host: string;

@@ -17,7 +17,7 @@ export function sourceOf({ href }: URL): StoreModule {
   return { url: url!, ...name && { name: decodeURIComponent(name) } };
 }
 
-/** What Node.js and Deno say when a file that they take for CommonJS has `import` or `export`. */
+/** The errors of Node.js and Deno for `import` or `export` in a file that they load as CommonJS. */
 const READ_AS_COMMONJS = /Cannot use import statement|Unexpected token 'export'/;
 
 /**

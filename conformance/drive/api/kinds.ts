@@ -6,12 +6,12 @@
  */
 import type { Kinds, Store } from "./adapter.ts";
 
-/** The operations that can go back to a mark. */
+/** The operations that can restore a mark. */
 export const RESTORES = ["backtrack", "clone"] as const;
 
 /**
- * The kinds that an operation can have. One that goes back to a mark has the kind of the same name as
- * the mark's, if there is one, and otherwise a kind that belongs to no other kind of mark.
+ * The kinds that an operation can have. A restore of a mark uses the kind with the same name as the
+ * mark's kind, if there is one, and otherwise a kind that belongs to no other kind of mark.
  */
 export function kindsFor(
   verb: keyof Kinds,
@@ -23,7 +23,7 @@ export function kindsFor(
   return all.includes(markKind) ? [markKind] : all.filter((kind) => !kinds.mark?.includes(kind));
 }
 
-/** Can an operation of a store go back to a mark of some kind? */
+/** Can an operation of a store restore a mark of some kind? */
 export function canRestore(verb: keyof Kinds, markKind: string | undefined, store: Store): boolean {
   const hasKind = store.kinds[verb] === undefined || kindsFor(verb, markKind, store).length > 0;
   return hasKind && store.capabilities.includes(verb);
@@ -79,7 +79,7 @@ export function performOn(
   return Reflect.apply(operation, store, [target, request]);
 }
 
-/** An operation with the same kinds as another, all of which call one function. */
+/** Copies the kinds of an operation, so that all of them call one function. */
 export function withKindsOf<Call>(
   declared: object | readonly string[] | undefined,
   call: Call,

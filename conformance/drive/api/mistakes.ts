@@ -46,7 +46,7 @@ const SERVER = {
   ],
 };
 
-/** Pairs of a function and another one that it cannot be tested without. */
+/** Pairs of functions: the first cannot be tested without the second. */
 const NEEDS = [
   ["backtrack", "mark"],
   ["expire", "mark"],

@@ -12,7 +12,7 @@ type Listener = (way: Way) => void;
 const shared = globalThis as { [key: symbol]: Set<Listener> | undefined };
 const listeners = shared[Symbol.for("redoubt.ways")] ??= new Set();
 
-/** A longer text, such as a statement, is no name. Unit: characters. */
+/** A longer text, such as a statement, is not used as a name. Unit: characters. */
 const LONGEST_NAME = 40;
 
 /** Tells the open transactions that a value is written by the way with an index. */

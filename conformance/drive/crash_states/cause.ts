@@ -21,7 +21,7 @@ export interface CrashCause {
   readonly when: string;
   /** For a crash in recovery: the crash before it. */
   readonly after?: string;
-  /** What a store does against such a cause. */
+  /** How a store can prevent this cause. */
   readonly fix: string;
 }
 
@@ -81,7 +81,7 @@ function fixFor({ damage: { kind, act } }: CrashState): string {
   const [path] = act.paths;
   if (kind === "torn" || kind === "zeros") {
     return `recovery must detect an incomplete write to ${path}, as by a checksum, and must undo ` +
-      "it or cut it off before it writes again";
+      "or truncate it before it writes again";
   }
   const subject = act.kind === "names" ? `${folderOf(act)}, opened like a file,` : path;
   return `call fsync on ${subject} after that ${act.verb}, and wait for it before going on`;

@@ -37,7 +37,7 @@ export class FileContents {
     this.pages = pages;
   }
 
-  /** The same for equal contents, however they were written. */
+  /** A digest that is the same for equal contents, however they were written. */
   get hash(): string {
     if (this.#hash !== undefined) return this.#hash;
     const pages = [...this.pages].map(([offset, page]) => `${offset} ${hashOfPage(page)}`);
@@ -58,7 +58,7 @@ export class FileContents {
     return new FileContents(Math.max(this.size, offset + bytes.length), pages);
   }
 
-  /** The contents cut off at a size, or extended to it with zeros. */
+  /** The contents truncated to a size, or extended to it with zeros. */
   resized(size: number): FileContents {
     const pages = new Map([...this.pages].filter(([start]) => start < size));
     const last = size - size % PAGE;
@@ -66,7 +66,7 @@ export class FileContents {
     return new FileContents(size, pages);
   }
 
-  /** Some bytes. Those beyond the file's end are zeros. */
+  /** Reads a range of bytes. Bytes beyond the file's end are zeros. */
   read(offset: number, length: number): Uint8Array {
     const bytes = new Uint8Array(length);
     for (const start of pagesOf(offset, length)) {

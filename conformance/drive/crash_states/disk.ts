@@ -41,7 +41,7 @@ export type Tree = ReadonlyMap<string, DirectoryEntry & { readonly contents: Fil
 
 type Folders = ReadonlyMap<number, ReadonlyMap<string, DirectoryEntry>>;
 
-/** The files and folders at one moment. A disk never changes. */
+/** The files and folders at one moment. A state is immutable. */
 export class DiskState {
   static readonly EMPTY: DiskState = new DiskState(new Map(), new Map());
   readonly #files: ReadonlyMap<number, FileContents>;
@@ -95,7 +95,7 @@ export class DiskState {
     });
   }
 
-  /** The entries that have a path, without those that are left out and all below them. */
+  /** The entries that have a path, except the entries that are left out and everything below them. */
   tree(isLeftOut: (path: string) => boolean = () => false): Tree {
     const tree = new Map<string, DirectoryEntry & { readonly contents: FileContents }>();
     const add = (folder: number, prefix: string, above: readonly number[]) => {
@@ -111,7 +111,7 @@ export class DiskState {
   }
 }
 
-/** The same for two trees with the same paths and contents. */
+/** A digest that is the same for two trees with the same paths and contents. */
 export function hashOfTree(tree: Tree): string {
   const lines = [...tree].map(([path, entry]) =>
     `${path}\0${entry.kind === "symlink" ? entry.target : entry.kind}\0${entry.contents.hash}`

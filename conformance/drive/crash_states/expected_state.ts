@@ -1,5 +1,5 @@
 /**
- * What a history has left for the recovery from a crash.
+ * What a store must have after a crash, according to the history.
  *
  * @module
  */

@@ -8,14 +8,14 @@ import { basename, dirname, relative, resolve } from "node:path";
 import type { Change, DirectoryEntry, DirectoryLink, DiskState, Write } from "./disk.ts";
 import { bytesIn, numberIn, pathOfDescriptor, type SystemCall } from "./system_calls.ts";
 
-/** A change, as one call of the store has made it. */
+/** An *act*: a change of the folder, with the system call that made it. */
 export type Act = Change & {
   /** The call in the store's own terms, such as `write` and `["log"]`. */
   readonly verb: string;
   readonly paths: readonly string[];
   /** The size of the file before the call. Unit: bytes. */
   readonly sizeBefore: number;
-  /** For the sync at the end of a write with `O_DSYNC`: that write, which is all that it covers. */
+  /** For the sync at the end of a write with `O_DSYNC`: the only write that the sync covers. */
   readonly only?: Write;
   readonly call: Pick<SystemCall, "program" | "position" | "began" | "ended">;
 };
@@ -44,7 +44,7 @@ function newInode(): number {
   return lastInode;
 }
 
-/** The calls that have a form with a folder's descriptor before each path, by that form. */
+/** The calls that take a folder's descriptor before each path, each with the name of its plain form. */
 const WITH_FOLDERS: Readonly<Record<string, string>> = {
   openat: "open",
   openat2: "open",
@@ -327,7 +327,7 @@ export function actText(act: Act): string {
   return `${act.verb}(${details.join(", ")})`;
 }
 
-/** What like acts have in common: their call and their files, without numbers and random names. */
+/** What similar acts have in common: their call and their files, without numbers and random names. */
 export function shapeOf({ verb, paths }: Act): string {
   const isVarying = (word: string) => /\d|[a-z][A-Z]|^[a-f]{4,}$/.test(word);
   return `${verb}(${paths.join(", ").replace(/[^\W_]+/g, (word) => isVarying(word) ? "N" : word)})`;

@@ -24,7 +24,7 @@ export const CRASH_KINDS = ["kill", "lost", "torn", "zeros", "posix"] as const;
 /** One of the {@link CRASH_KINDS}. */
 export type CrashKind = typeof CRASH_KINDS[number];
 
-/** Must a store survive the states of a kind? A violation in any other kind is only a note. */
+/** Must a store survive a kind of crash? If not, a violation in such a crash state is only a note. */
 export function isBinding(kind: CrashKind): boolean {
   return kind !== "zeros" && kind !== "posix";
 }
@@ -38,13 +38,13 @@ const AT_EACH_END = 3;
 /** One way in which a crash departs from keeping all acts. */
 export interface Damage {
   readonly kind: CrashKind;
-  /** The kind of damage, in a word or two. */
+  /** The damage in a word or two, more specific than `kind`. */
   readonly manner: string;
-  /** The act that suffers. A kill has none. */
+  /** The damaged act. A kill has none. */
   readonly act?: Act;
-  /** What becomes of the act, as a sentence. */
+  /** What happens to the act, as a sentence. */
   readonly text: string;
-  /** What takes the place of each act that is not kept as it is. */
+  /** The changes that replace each act that is not kept intact. */
   replacements(): ReadonlyMap<Act, readonly Change[]>;
   /** A change that follows all others. */
   readonly last?: Change;
@@ -66,7 +66,7 @@ export class Unsynced {
   static readonly NONE: Unsynced = new Unsynced([], 0);
   /** Oldest first. */
   readonly #acts: readonly Act[];
-  /** How many of those acts come before the last commit of the journal. */
+  /** How many of the acts come before the last commit of the journal. */
   readonly #committed: number;
 
   private constructor(acts: readonly Act[], committed: number) {
@@ -86,7 +86,7 @@ export class Unsynced {
     return this.#synced(act.inode, (other) => !isWrite(other) || sharesPage(other));
   }
 
-  /** POSIX makes a name durable only by a sync of its folder. The journal needs no more than its file. */
+  /** POSIX makes a name durable only by a sync of its folder. A journal needs only a sync of the file. */
   #synced(inode: number | "all", isCovered: (act: Act) => boolean): Unsynced {
     const isDurable = (act: Act) =>
       isCovered(act) && (inode === "all" ||
@@ -129,7 +129,7 @@ export class Unsynced {
     return this.#acts.slice(this.#committed).filter((act) => !isWrite(act));
   }
 
-  /** A file's new size is lost, but a later write inside its old size is not, as to a header. */
+  /** A file's new size is lost, but a later write inside its old size, such as to a header, is kept. */
   #lostAppends(writes: readonly WriteAct[]): Damage[] {
     const isOvertaken = (act: WriteAct) => {
       const later = this.#acts.slice(this.#acts.indexOf(act) + 1)
@@ -194,7 +194,7 @@ export class Unsynced {
   }
 }
 
-/** The unsynced writes of a file are lost from one of them on. */
+/** The damages in which a file loses one unsynced write and all later writes. */
 function lostWrites(writes: readonly WriteAct[]): Damage[] {
   return ends(writes, AT_EACH_END).toReversed().map((act) => ({
     kind: "lost",
@@ -220,7 +220,7 @@ function tearsOf(act: WriteAct, writes: readonly WriteAct[]): Damage[] {
     kind: "torn",
     manner: "cut",
     act,
-    text: `${actText(act)} was cut short at byte ${size}`,
+    text: `${actText(act)} was truncated at byte ${size}`,
     replacements: () => new Map(),
     last: { kind: "resize", inode, size },
   }));

@@ -1,5 +1,5 @@
 /**
- * Moves between the model of a disk and real folders.
+ * Converts between the model of a disk and real folders.
  *
  * @module
  */

@@ -1,6 +1,6 @@
 /**
- * A recording: what a store has done to its folder, in one order with what its clients have seen. From
- * it follow the points at which the store can crash, and the states that a crash can leave.
+ * A recording: what a store has done to its folder, ordered together with what its clients have seen.
+ * It determines the points at which the store can crash, and the states that a crash can leave.
  *
  * @module
  */
@@ -24,7 +24,7 @@ export interface CrashPoint {
   /** What has just happened, such as `unlink(log)` or `T7 was acknowledged`. */
   readonly text: string;
   readonly isAcknowledgement: boolean;
-  /** What like points have in common. */
+  /** What similar points have in common. */
   readonly shape: string;
   /** The states that a crash can leave, the mildest first. */
   readonly states: readonly CrashState[];
@@ -64,10 +64,10 @@ export class Recording {
   readonly events: readonly HistoryEvent[];
   /** For the recording of a recovery: the crash before it. */
   readonly after: CrashState | undefined;
-  /** The acts that matter. Those that an earlier kill has left unsynced are among them. */
+  /** The acts that matter, including the acts that an earlier kill has left unsynced. */
   readonly acts: readonly Act[];
   readonly points: CrashPoint[] = [];
-  /** Why the recording does not explain the folder, if it does not. */
+  /** Why the recording does not explain the folder, or undefined. */
   readonly doubt: string | undefined;
   readonly #dir: string;
   readonly #isScratch: (path: string) => boolean;
@@ -128,7 +128,7 @@ export class Recording {
     let newest: Act | undefined;
     const add = (place: Omit<CrashPoint, "recording" | "previous" | "states">) => {
       const next = this.acts[place.acts];
-      // A write is torn while it is the newest, and again just before a sync, when most is unsynced.
+      // A write is torn while it is the newest, and again just before a sync, when the most is unsynced.
       const mayTear = (act: Act) =>
         act === newest || next?.kind === "sync" && next.inode === act.inode;
       const states: CrashState[] = [];
@@ -239,7 +239,7 @@ function doubtAbout(
   const [ours, real] = [disk, end].map((one) =>
     new Map(one.tree(isScratch).entries().filter(([, { kind }]) => kind === "file"))
   );
-  // A file that was deleted later leaves no difference, and was part of some crash states all the same.
+  // A file that was deleted later leaves no difference, but was still part of some crash states.
   const wrong = [...imported].find((path) => !isScratch(path)) ??
     [...real!.keys(), ...ours!.keys()].find((path) =>
       !unsettled.has(path) && ours!.get(path)?.contents.hash !== real!.get(path)?.contents.hash

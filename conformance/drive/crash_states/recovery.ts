@@ -29,7 +29,7 @@ export interface RecoveryContext {
 /** How a recovery is carried out. */
 export interface RecoveryOptions {
   readonly context: RecoveryContext;
-  /** False to give up at the first error. The result then cannot accuse the store of a stall. */
+  /** False to give up at the first error. The result is then not evidence of a stall. */
   readonly isPatient: boolean;
   /** Called before each event is added. */
   readonly onEvent?: () => void;
@@ -48,7 +48,7 @@ type Awaited = Pick<HistoryEvent, "awaited" | "volume" | "mark" | "nodes" | "ope
 
 type Backtrack = Requests["backtrack"];
 
-/** One recovery. Its parts do nothing once the store has stalled. */
+/** One recovery. Its methods do nothing once the store has stalled. */
 export class Recovery {
   /** What has happened since the crash. */
   readonly events: HistoryEvent[] = [];
@@ -170,7 +170,7 @@ export class Recovery {
       if (!this.#options.isPatient) this.#giveUp({ ...what, error: reply.error! });
       const { exit, log } = await this.inspect();
       const error = exit && log?.at(-1) || reply.error!;
-      // A server may reject requests while it recovers. A library that has opened has no such excuse.
+      // A server may reject requests while it recovers. A library that has opened must not.
       const keepsThrowing = isEmbedded && reply.outcome === "unknown" &&
         !hasPassed(timeoutSeconds, sent) && hasPassed(timeoutSeconds, started);
       if (exit === undefined && !keepsThrowing) {
@@ -248,7 +248,8 @@ export class Recovery {
 
   /**
    * Writes each key whose write may be torn, because a store may keep keys in different files. Each
-   * write is alone: the end of a larger transaction could pass for that of the torn one.
+   * write is its own transaction: the end of a larger transaction could be mistaken for the end of the
+   * torn transaction.
    */
   async #commit(volume: string): Promise<void> {
     const { keys, values } = this.#options.context;
@@ -274,8 +275,9 @@ export class Recovery {
   }
 
   /**
-   * Makes an interrupted request again, which must succeed: a half-made file must not block it for good.
-   * A mark or a clone may have taken its name, and so gets another if the store rejects that one.
+   * Repeats an interrupted request, which must succeed: a partial file must not block it forever. An
+   * interrupted mark or clone may have taken its name, and gets a new name if the store rejects the
+   * old.
    */
   async #repeat({ type: _type, process: _process, f, ...fields }: HistoryEvent): Promise<void> {
     if (f !== "mark" && f !== "clone" && f !== "maintain") return;

@@ -13,10 +13,10 @@ import { type CrashTester, type Trial } from "./tester.ts";
 import { isBinding } from "./persistence.ts";
 import type { CrashState, Recording } from "./recording.ts";
 
-/** The sizes of the first batch and of the others. A small first batch settles the failing groups early. */
+/** The sizes of the first batch and of later batches. A small first batch finds failing groups early. */
 const BATCHES = { first: 44, later: 256 };
 
-/** How many states the search for a cause opens together. Alone, a stall takes several starts. */
+/** How many states the search for a cause opens together. A stall in a lone state takes several starts. */
 const AHEAD = 16;
 
 /** How much a search does. */
@@ -87,7 +87,7 @@ export class Search {
     this.checkedInRecovery = this.checked - before;
   }
 
-  /** The states whose recovery is recorded: the last kill, and then those of each kind in turn. */
+  /** The states whose recovery is recorded: the last kill, and then each kind of crash in turn. */
   #seeds({ points }: Recording): CrashState[] {
     const tester = this.#tester;
     const passed = [...this.#passed.values()].filter((state) =>
@@ -111,7 +111,8 @@ export class Search {
 
   /**
    * The groups in the order in which they are tried. The kinds of damage take turns, so that a small
-   * sample has some of each. Each begins at the acknowledgements, where a store has promised most.
+   * sample has some of each. Each kind begins at the acknowledgements, where a store has promised the
+   * most.
    */
   #groupsOf(states: readonly CrashState[]): CrashState[][] {
     const groups = [...Map.groupBy(states, (state) => this.#groupOf(state)).values()]
@@ -191,11 +192,11 @@ export class Search {
     this.#settled.add(group);
   }
 
-  /** Returns the trial of a state alone, if that violates a rule too. */
+  /** Opens a state alone, and returns the result if the state violates a rule again. */
   async #confirm({ state, rules }: Trial): Promise<Trial | undefined> {
     const alone = await this.#tester.checkAlone(state);
     if (alone.rules.length > 0) return alone;
-    // The other folders of a batch explain a stall. Wrong values show that they share data.
+    // The other folders of a batch can explain a stall. Wrong values show that the folders share data.
     if (rules.some((rule) => kindOf(rule) === "loss")) this.#tester.endBatches();
     return undefined;
   }
@@ -208,19 +209,19 @@ export class Search {
     else this.failures.push(trial);
   }
 
-  /** A store that has acknowledged nothing may refuse a half-made folder. */
+  /** A store that has acknowledged nothing may reject a partly created folder. */
   #isNote({ state, rules }: Trial): boolean {
     const isEarlyStall = !this.#tester.expectedFor(state).hasCommitted &&
       rules.every((rule) => kindOf(rule) === "stall");
     return isEarlyStall || !isBinding(state.damage.kind);
   }
 
-  /** The same for trials with one cause. All errors after a crash inside creation count as one. */
+  /** A key that failures with one cause share. All errors after a crash in creation are one cause. */
   #causeOf(trial: Trial): string {
     const { point, damage: { kind, act } } = trial.state;
     const isNote = this.#isNote(trial);
     if (isNote && !this.#tester.expectedFor(trial.state).hasCommitted) return "creation";
-    // A store may refuse one kind of tear and misread another, for two different reasons.
+    // A store may reject one kind of tear and misread another, for two different reasons.
     const harm = kind === "torn" ? kindOf(trial.rules[0]!) : "";
     return `${isNote} ${kind} ${act === undefined ? point.shape : shapeOf(act)} ${harm}`;
   }
@@ -235,7 +236,7 @@ export class Search {
     return first === mildest ? first : await this.#rootOf(first);
   }
 
-  /** Follows a chain of neighbouring crash states that all fail, and returns the trial of the last. */
+  /** Follows neighbouring crash states for as long as they fail, and returns the last failure. */
   async #follow(trial: Trial, neighboursOf: (state: CrashState) => CrashState[]): Promise<Trial> {
     for (const state of neighboursOf(trial.state)) {
       const folders = this.#tester.folders.size;
@@ -251,7 +252,7 @@ export class Search {
   }
 }
 
-/** A state, its neighbours, theirs and so on, the nearest first. */
+/** A state and all states that are reachable through neighbours, the nearest first. */
 function* reachableFrom(first: CrashState, neighboursOf: (state: CrashState) => CrashState[]) {
   const found = new Set([first]);
   for (const state of found) {

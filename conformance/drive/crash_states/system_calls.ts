@@ -1,6 +1,6 @@
 /**
- * Reads the output of `strace`, with the options of `../testbed/strace.ts`. Those print every string
- * and path in hexadecimal, so that no data looks like punctuation.
+ * Reads the output of `strace`, with the options of `../testbed/strace.ts`. Those options print every
+ * string and path in hexadecimal, so that no data looks like punctuation.
  *
  * @module
  */

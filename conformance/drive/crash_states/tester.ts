@@ -24,7 +24,7 @@ import { endingInCrash, expectedAfter, type ExpectedState } from "./expected_sta
 /** A batch ends after this time, because a slow store is often large, and all its folders stay open. */
 const BATCH_MS = 10_000;
 
-/** The most recoveries that overlap. If one ends the store's process, the others must be repeated. */
+/** The most recoveries that overlap. If the store's process ends, all of them must be repeated. */
 const MAX_OVERLAP = 16;
 
 /** Where the logs and the system calls of a recovery go. */
@@ -33,7 +33,7 @@ type Place = Pick<Requests["load"], "logs" | "record">;
 /** What the recovery from a folder has done. */
 interface Opening {
   readonly events: readonly HistoryEvent[];
-  /** Present if the folder was opened alone. Only that can accuse a store. */
+  /** Present if the folder was opened alone. A failure counts only if it happens alone. */
   readonly alone?: { readonly logs: string; readonly node: NodeReport };
 }
 
@@ -90,7 +90,7 @@ export class CrashTester {
     return this.#expectedStates.get(point)!;
   }
 
-  /** The same for all states that need only one recovery between them. */
+  /** A key that is equal for all states that can share one recovery. */
   keyOf(state: CrashState): string {
     const { isCreated, volumes, interrupted } = this.expectedFor(state);
     return `${this.#hashOf(state)} ${JSON.stringify([isCreated, volumes, interrupted])}`;
@@ -107,13 +107,13 @@ export class CrashTester {
 
   /** The history up to a crash, and the crash. */
   #historyOf({ point: { recording, events }, damage }: CrashState): HistoryEvent[] {
-    // The first event has the store's claims, which also hold while it is being created.
+    // The first event has the store's declarations, which also hold while the store is being created.
     const before = recording.events.slice(0, Math.max(1, events));
     const fault = damage.kind === "kill" ? "crash" : "cut-power";
     return endingInCrash(before, this.#connection.store.nodes[0]!.name, fault);
   }
 
-  /** Checks a state, and opens its folder alone if it has not been opened. */
+  /** Checks a state, and opens its folder alone if the folder has not been opened. */
   async check(state: CrashState): Promise<Trial> {
     if (!this.isOpened(state)) return await this.checkAlone(state);
     const opening = this.#openings.get(this.keyOf(state))!;
@@ -152,7 +152,7 @@ export class CrashTester {
     return mkdtempSync(join(this.#scratch, "recovery-"));
   }
 
-  /** Puts a folder on the node. The adapter copies it from the stage, which holds one at a time. */
+  /** Puts a folder on the node. The adapter copies it from the stage, which holds one folder at a time. */
   #loader(connection: AdapterConnection, tree: () => Tree, place: Place): Loader {
     return (create) =>
       this.#turns.take(() => {
@@ -163,7 +163,7 @@ export class CrashTester {
       });
   }
 
-  /** Forgets what batches have shown, and makes no more of them. */
+  /** Discards the results of batches, and opens all further folders alone. */
   endBatches(): void {
     this.mayBatch = false;
     for (const [key, { alone }] of this.#openings) if (!alone) this.#openings.delete(key);

@@ -58,5 +58,5 @@ async function writeAll(socket: Deno.TcpConn, bytes: Uint8Array): Promise<void> 
   while (written < bytes.length) written += await socket.write(bytes.subarray(written));
 }
 
-/** A peer that has gone needs no answer. */
+/** A peer that has disconnected needs no answer. */
 function ignoreReset(): void {}

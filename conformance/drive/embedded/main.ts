@@ -20,7 +20,7 @@ try {
   const installFilter = isIntercepted ? await loadFilter() : undefined;
   await setOwnUser(args);
   installFilter?.();
-  // Behind the interceptor, the first request opens the store, as it does for each further run of a batch.
+  // With the interceptor, the first request opens the store, as for each further run of a batch.
   const { host, port } = place;
   await serveEmbedded(store as EmbeddedStore<unknown>, isIntercepted ? { host, port } : place);
 } catch (error) {

@@ -51,7 +51,7 @@ class Connections {
     return this.#databases.get(key);
   }
 
-  /** Returns an {@link CallReply} as JSON. */
+  /** Returns a {@link CallReply} as JSON. */
   async answer({ id, site, call }: CallRequest): Promise<string> {
     const { connection = FIRST_CONNECTION } = call === "close" ? {} : call[1];
     const ways: Way[] = [];

@@ -5,7 +5,7 @@
  */
 import type { CallPoint, FileCall } from "../api/adapter.ts";
 
-/** A kind of fault that meets one call. */
+/** A kind of fault that affects one call. */
 export interface CallFault {
   /** The word for the fault in a step. */
   readonly name: string;
@@ -15,7 +15,7 @@ export interface CallFault {
   readonly needs: string;
   /** Absent if the call succeeds with fewer bytes. */
   readonly error?: "EIO" | "EMFILE" | "ENOSPC";
-  /** The later calls of the step that fail too: those like the first, or all that need room. */
+  /** The later calls of the step that also fail: the same call on the same file, or all that need space. */
   readonly lasts?: "alike" | "growing";
   /** Can a call get this fault? */
   fits(call: FileCall): boolean;
@@ -34,14 +34,14 @@ export const CALL_FAULTS: readonly CallFault[] = [
   },
   {
     name: "short-count",
-    summary: "The read or the write moves only its first pages.",
-    needs: "a bad block for a read, and no bad disk for a write: one that fills up is enough",
+    summary: "The read or the write transfers only its first pages.",
+    needs: "a bad block for a read; for a write, only a disk that fills up",
     fits: ({ spansPages }) => spansPages,
   },
   {
     name: "no-space",
-    summary: "Until the step ends, all that needs room fails with ENOSPC, and no block is free.",
-    needs: "no bad disk: a full one is enough, or for an overwrite a full one that copies on write",
+    summary: "Until the step ends, every call that needs space fails with ENOSPC, and no block is free.",
+    needs: "only a full disk; for an overwrite, a full copy-on-write file system",
     error: "ENOSPC",
     lasts: "growing",
     fits: ({ name, needsRoom }) => needsRoom || name === "statfs",
@@ -57,7 +57,7 @@ export const CALL_FAULTS: readonly CallFault[] = [
   {
     name: "no-descriptor",
     summary: "The open fails with EMFILE.",
-    needs: "no bad disk: a process with too many open files is enough",
+    needs: "only a process with too many open files",
     error: "EMFILE",
     fits: ({ name }) => name === "open",
   },

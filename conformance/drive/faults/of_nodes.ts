@@ -26,7 +26,7 @@ export interface Fault {
   readonly isClean?: boolean;
   /** The request that injects the fault into one node. Default: `name`. */
   readonly request?: string;
-  /** The effects under which a node can get this fault too. Default: only a healthy node can. */
+  /** The effects under which a node can also get this fault. Default: the node must be healthy. */
   readonly follows?: readonly Effect[];
   /** The fault that the same nodes must have had some commits earlier. */
   readonly precededBy?: Fault;
@@ -38,11 +38,11 @@ export interface Fault {
   readonly drops?: { readonly direction: "in" | "out" | "both"; readonly bridges: number };
   /** True if the fault tests only a store that keeps its data on the node's disk. */
   readonly isOnDisk?: boolean;
-  /** What a store must claim to survive, to get the fault. */
+  /** What a store must declare that it survives, to get the fault. */
   readonly declaration?: "power cuts" | "a disk with older contents";
   /** What the testbed needs for the fault, beyond processes and a folder. */
   readonly needs?: Feature;
-  /** True if the spare nodes get the fault too, once all other nodes have it. */
+  /** True if the spare nodes also get the fault, once all other nodes have it. */
   readonly reachesSpares?: boolean;
 }
 
@@ -96,7 +96,7 @@ export const slowSync: Fault = {
   summary: "Each sync takes three times a client's timeout, and succeeds.",
   group: "slow-disks",
   effect: "absence",
-  // No store claims to hide a slow writer.
+  // No store is expected to hide a slow writer.
   effectOnWriter: "disk",
   isOnDisk: true,
   needs: "interceptor",
@@ -111,7 +111,7 @@ export const FAULTS: readonly Fault[] = [
   {
     name: "close",
     title: "clean close",
-    summary: "The store is asked to close, and its processes are killed only when it has.",
+    summary: "The store is asked to close. Its processes are killed once it has closed.",
     group: "node-faults",
     effect: "death",
     // An adapter object already has a method `close`.
@@ -147,7 +147,7 @@ export const FAULTS: readonly Fault[] = [
     ...PARTITION,
     name: "bridge",
     title: "partial partition",
-    summary: "It reaches the set and one more node, which sees both sides.",
+    summary: "It reaches the other nodes of the set, and one more node that reaches both sides.",
     effect: "network",
     spares: 2,
     drops: { direction: "both", bridges: 1 },
@@ -208,7 +208,7 @@ export const FAULTS: readonly Fault[] = [
   {
     name: "damage",
     title: "damaged file",
-    summary: "It is killed, and one of its files has a bit flipped or its tail cut off.",
+    summary: "It is killed, and one of its files has a bit flipped or its tail truncated.",
     group: "damaged-files",
     effect: "damage",
     follows: ["death"],

@@ -8,19 +8,19 @@
 /** A class of requests. A conditional write is also a write. */
 export type RequestClass = "write" | "conditional write" | "read";
 
-/** A kind of fault that meets one request of a client. */
+/** A kind of fault that affects one request of a client. */
 export interface RequestFault {
   /** The word for the fault in a step. */
   readonly name: string;
   /** What happens, in one sentence. */
   readonly summary: string;
-  /** What a store does against the fault. */
+  /** How a store should handle the fault. */
   readonly fix: string;
   /** When the server gets the request: before the gap, after it, or never. */
   readonly applies: "before" | "after" | "never";
   /** The error that the client gets after the gap, in place of the server's answer. */
   readonly answer?: { readonly status: number; readonly code: string };
-  /** The requests that the fault can meet. A conditional write has `If-Match` or `If-None-Match`. */
+  /** The requests that the fault applies to. A conditional write has `If-Match` or `If-None-Match`. */
   readonly meets: RequestClass;
   /** True if the node is killed at the end of the gap. */
   readonly kills?: boolean;
@@ -59,7 +59,7 @@ export const REQUEST_FAULTS: readonly RequestFault[] = [
   {
     name: "conflict",
     summary: "The conditional write is not applied, and answered with 409.",
-    fix: "after a 409 nothing is written, and no other client need have won: read again, and retry",
+    fix: "after a 409 nothing is written, even if no other client has won: read again, and retry",
     applies: "never",
     answer: { status: 409, code: "ConditionalRequestConflict" },
     meets: "conditional write",

@@ -1,6 +1,6 @@
 /**
- * Makes an adapter of a store and a testbed. The testbed answers the requests for faults, and
- * passes the other requests to the store, with the node that each is for.
+ * Makes an adapter from a store and a testbed. The testbed answers the requests for faults, and passes
+ * each other request to the store, together with the target node.
  *
  * @module
  */
@@ -44,7 +44,7 @@ import { runsAs, Testbed, type TestbedOptions } from "../testbed/testbed.ts";
 
 const RETRY_MS = 25;
 
-/** The least time between two searches for the writer that failed transactions cause. */
+/** The least time between two searches for the writer after failed transactions. */
 const LOOKUP_MS = 100;
 
 /** The most lines of a trace in one reply. The whole trace of a soak exceeds a reply's size limit. */
@@ -464,7 +464,7 @@ class Driver {
     return this.#next(this.#open.leastBusy(replicas)) ?? this.#anyNode();
   }
 
-  /** Takes the healthy frontends in turn, or if there are none those that run, or else any. */
+  /** Takes the healthy frontends in turn, or else the running frontends, or else any frontend. */
   #anyNode(): TestbedNode {
     const nodes = this.cluster.frontends;
     return this.#next(nodes.filter((node) => node.isHealthy)) ??
@@ -531,7 +531,7 @@ class Driver {
     const reply = await injecting.finally(async () =>
       (await this.#testbed)!.assertMemorySuffices()
     );
-    // A store that has failed to close is killed all the same.
+    // A store that has failed to close is killed anyway.
     return reply.outcome === "ok"
       ? reply
       : { ...reply, outcome: fault.isClean ? "unknown" : "failed" };
@@ -557,7 +557,7 @@ class Driver {
     const store = this.#store;
     const { count, killedAt, isWiped } = node.faults;
     const needsRepair = isWiped && node.holdsData;
-    // A call from before the node was killed can no longer use it, so no later call waits for that.
+    // A call from before the node was killed can no longer use the node, so no later call waits for it.
     const step = async (what: string, work: () => unknown) => {
       await cluster.operator.call(`${what} of ${node.name} after ${killedAt}`, work);
       if (node.faults.count !== count) throw new Error(`${node.name} has had another fault`);
@@ -621,13 +621,13 @@ const OUTCOMES = new Map<string, Reply["outcome"]>([
   [Unsupported.name, "unsupported"],
 ]);
 
-/** Turns the end of some work into a reply. An error of the testbed itself is thrown on. */
+/** Turns the result of some work into a reply. An error of the testbed itself is rethrown. */
 async function replyTo(work: () => unknown): Promise<Reply> {
   try {
     await work();
     return { outcome: "ok" };
   } catch (error) {
-    // A start that fails for a wrong request is tried again, as any other.
+    // A start that fails because of a wrong request is retried like any other start.
     if (error instanceof AdapterError && !(error instanceof WrongRequest)) throw error;
     // Compare by name, because the store's file may import another copy of Redoubt.
     return {

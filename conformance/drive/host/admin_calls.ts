@@ -1,6 +1,6 @@
 /**
- * Makes the calls with which an operator runs a store: marks, failovers, repairs and so on. A call
- * of JavaScript cannot be cancelled, so one that is given up goes on. It is made harmless in two
+ * Makes the calls with which an operator runs a store: marks, failovers, repairs and so on. A
+ * JavaScript call cannot be cancelled, so an abandoned call keeps running. It is made harmless in two
  * ways: its repeat waits for it, and a node that was killed after it began rejects it.
  *
  * @module
@@ -12,7 +12,7 @@ import { NoAnswer } from "./timeout.ts";
 /** How long an open call may still take after a fault has begun. */
 const AFTER_FAULT_MS = 1000;
 
-/** When the call began that the running code is part of. */
+/** The start time of the call that the running code belongs to. */
 const callBegan = new AsyncLocalStorage<number>();
 
 /** Is the running code part of a call that began before this value of `performance.now()`? */
@@ -24,7 +24,7 @@ export function isInCallFromBefore(time: number): boolean {
 export class AdminCalls {
   readonly #limitMs: number;
   readonly #queues = new Map<string, SerialQueue>();
-  /** For each open call, a function that gives it up after some time. */
+  /** For each open call, a function that abandons the call after some time. */
   readonly #open = new Set<(ms: number, why: string) => void>();
 
   /** @param limitMs The time that a call has, with its wait for earlier calls. */
@@ -33,8 +33,8 @@ export class AdminCalls {
   }
 
   /**
-   * Runs a call after the earlier calls on the same subject have returned, even those that were
-   * given up. Rejects when its time is up; a call that has not begun by then never does.
+   * Runs a call after the earlier calls on the same subject have returned, including abandoned calls.
+   * Rejects when its time is up; a call that has not begun by then never begins.
    */
   async call(subject: string, work: () => unknown): Promise<void> {
     const { promise: givenUp, reject } = Promise.withResolvers<never>();

@@ -59,7 +59,7 @@ export function asServer(embedded: EmbeddedStore<unknown>, commandOf: CommandOf)
   };
 }
 
-/** The links to the two processes on a node. The second starts when it is first asked. */
+/** The links to the two processes on a node. The second process starts with its first call. */
 type Links = Readonly<Record<"first" | "second", LinkKeeper>>;
 
 /** Takes each call to the process of its connection. */
@@ -84,7 +84,7 @@ class StoreProcesses {
     return { dir: node!.dir, variant, ...bucket };
   }
 
-  /** Closes the store in each process, the first last, and then ends the processes. */
+  /** Closes the store in the second process and then in the first, and ends the processes. */
   async close(cluster: Cluster): Promise<void> {
     const node = cluster.nodes[0]!;
     const { first, second } = this.#linksOf(node);
@@ -123,7 +123,7 @@ class StoreProcesses {
 
 const READ = [["read", 0]] as const;
 
-/** `c2` starts the second process. While that runs, it also has the later even numbers. */
+/** `c2` starts the second process. While that process runs, it also has the later even connections. */
 function isInSecond(connection: string, second: LinkKeeper): boolean {
   return connection === "c2" || second.hasLink && /[02468]$/.test(connection);
 }

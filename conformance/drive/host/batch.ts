@@ -1,6 +1,6 @@
 /**
  * A batch: runs of an embedded store that share their processes, each in a folder of its own. A start
- * of a process costs more than a short run, and one kill and one start then serve all of them.
+ * of a process costs more than a short run, so one kill and one start serve all runs.
  *
  * @module
  */
@@ -12,7 +12,7 @@ import { NodeRecord } from "./node_record.ts";
 /** The slot of the request that the running code serves, if its run is in a batch. */
 export const presentSlot = new AsyncLocalStorage<number | undefined>();
 
-/** The runs on one node. A run that is in no batch is the only one. */
+/** The runs on one node. Outside a batch, there is only one run. */
 export class Batch {
   readonly #name: string;
   readonly #machine: Machine;

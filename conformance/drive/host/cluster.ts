@@ -52,7 +52,7 @@ function faultsOf(requests: readonly string[]): Fault[] {
 
 /**
  * The kind of disk for a run. A real file system has direct I/O, and syncs that take time, so that
- * calls overlap. Short runs do without one, which would cost more than they do.
+ * calls overlap. Short runs use a plain folder, because a file system would cost more than the run.
  */
 function diskKindFor(testbed: Testbed, faults: readonly Fault[], isShort: boolean): DiskKind {
   const missing = missingFeatures(testbed.options);
@@ -75,7 +75,7 @@ export class TestbedCluster implements Cluster {
   /** The variant of each run of a batch. */
   readonly #variants = new Map<number, Variant | undefined>();
   #isRetired = false;
-  /** False for a run that begins on an image, whose own run has given the evidence. */
+  /** False for a run that begins on an image, because the run that made the image gave the evidence. */
   #needsEvidence = true;
 
   private constructor(
@@ -135,7 +135,7 @@ export class TestbedCluster implements Cluster {
   }
 
   /**
-   * Returns a node's interceptor. A node that has none gets one, for the programs that it starts from now on.
+   * Returns a node's interceptor. A new interceptor applies only to the programs that start after it.
    *
    * @throws {AdapterError} If the node already runs without an interceptor.
    */
@@ -186,7 +186,7 @@ export class TestbedCluster implements Cluster {
     return frontendsAmong(this.nodes);
   }
 
-  /** A property, so that a store can take it out of the cluster as it does `nodes` and `state`. */
+  /** This is a property, so that a store can destructure it as it does `nodes` and `state`. */
   readonly inTurn = <T>(work: () => Eventually<T>): Promise<T> => this.#turns.take(work);
 
   spare(name: string): Promise<TestbedNode> {
@@ -198,7 +198,7 @@ export class TestbedCluster implements Cluster {
     return node;
   }
 
-  /** The spare node of this name, if the store has asked for one. */
+  /** The spare node of this name, if the store has requested it. */
   findSpare(name: string): Promise<TestbedNode> | undefined {
     return this.#spares.get(name);
   }
@@ -287,8 +287,8 @@ export class TestbedCluster implements Cluster {
   // Evidence.
 
   /**
-   * Runs a transaction that writes, and watches the nodes' files from then on. If it fails, a server
-   * may still be starting, and what that writes is no evidence.
+   * Runs a transaction that writes, and watches the nodes' files from then on. If the transaction
+   * fails, a server may still be starting, and the writes of a start are not evidence.
    */
   async watching<T>(transaction: () => Promise<T>): Promise<T> {
     if (!this.#needsEvidence) return await transaction();
@@ -301,7 +301,7 @@ export class TestbedCluster implements Cluster {
     }
   }
 
-  /** Says what has become of each node, and copies its disk and its logs if `keep` names a folder. */
+  /** Reports the state of each node, and copies its disk and its logs if `keep` names a folder. */
   async inspect(keep: string | undefined): Promise<NodeReport[]> {
     const nodes = [...this.nodes, ...await Promise.all(this.#spares.values())];
     for (const node of keep === undefined ? [] : nodes) {

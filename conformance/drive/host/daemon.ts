@@ -62,7 +62,7 @@ export class Daemon {
     return this.#process !== undefined;
   }
 
-  /** Starts the server. That of a node's first role prints to the node's log, any other to its own. */
+  /** Starts the server. A node's first role prints to the node's log, and each other role to its own. */
   launch(command: Command): void {
     const { name, roles, machine, record } = this.#site;
     const ownLog = this.role === roles[0] ? undefined : this.role;

@@ -19,14 +19,14 @@ export interface DeclaredFaults {
 }
 
 const IN_BUCKET = "the store commits to its bucket";
-const WIPES_WITHOUT_REPAIR = "the store claims `tolerates.wiped`, and needs `repair` to test that";
+const WIPES_WITHOUT_REPAIR = "the store declares `tolerates.wiped`, and needs `repair` to test that";
 
 /** What decides which faults a store can have. */
 type Traits = Readonly<
   Record<"canRepair" | "toleratesWipes" | "hasBucket" | "usesDisks" | "canClose", boolean>
 >;
 
-/** Sorts the faults for a store with a number of nodes. */
+/** Sorts the faults into available, unavailable and untestable, for a store with a number of nodes. */
 export async function declareFaults(
   nodes: number,
   { canRepair, toleratesWipes, hasBucket, usesDisks, canClose }: Traits,

@@ -10,10 +10,10 @@ import { NOTICE } from "../protocol/errors.ts";
 /** After this time of failures, the user is shown the error. */
 const NOTICE_MS = 4000;
 
-/** After this time of errors that blame the request, no more is tried. */
+/** After errors have blamed the request for this long, the request is not retried. */
 const WRONG_REQUEST_MS = 2000;
 
-/** The errors that waiting does not cure: of an HTTP request's form, of SQL's syntax, and of code. */
+/** The errors that waiting does not cure: a malformed HTTP request, a SQL syntax error, a coding error. */
 const WRONG_REQUEST =
   /(?<![\w.:/-])(400|405|415|422)(?![\w/-]|\.\d| ?ms)|bad request|syntax error|is not (a function|defined|iterable)/i;
 
@@ -30,7 +30,7 @@ export class FirstRequests {
   #failingSince: number | undefined;
   #wrongSince: number | undefined;
 
-  /** @param isDeclared True if the store claims this time itself. It then gets all of it. */
+  /** @param isDeclared True if the store declares `recoverySeconds`. It then gets the whole time. */
   constructor(recoverySeconds: number, isDeclared: boolean) {
     this.#recoverySeconds = recoverySeconds;
     this.#mayEndEarly = !isDeclared;
@@ -56,7 +56,7 @@ export class FirstRequests {
       throw new WrongRequest(
         `${request()} keeps failing: ${error}\n` +
           "  the error blames the request, so check the store's file; keys and values are numbers\n" +
-          "  if the store answers so while it starts, declare `recoverySeconds`",
+          "  if the store returns this error while it starts, declare `recoverySeconds`",
       );
     }
     if (this.#hasShownError || now - this.#failingSince < NOTICE_MS) return;

@@ -65,7 +65,7 @@ export class ProcessLink {
 
 const ENDED = "the store's process has ended";
 
-/** The link to whichever process holds a place, one after another. */
+/** The link to the current process at an address. A new process gets a new link. */
 export class LinkKeeper {
   readonly #make: () => Promise<ProcessLink>;
   #present: Promise<ProcessLink> | undefined;
@@ -79,7 +79,7 @@ export class LinkKeeper {
     return this.#present !== undefined;
   }
 
-  /** Makes a call on the present link, or on a new one if there is none. */
+  /** Makes a call on the present link, or on a new link if there is none. */
   async ask(site: Site, call: CallRequest["call"]): Promise<Reads> {
     if (this.#present === undefined) {
       const forget = () => {

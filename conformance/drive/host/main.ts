@@ -27,7 +27,7 @@ async function load(source: StoreSource): Promise<ServerStore | EmbeddedStore<un
   return await importStore(source);
 }
 
-/** Imports a server's file under a new URL, so that its variables start anew. */
+/** Imports a server's file under a new URL, so that its variables are initialised again. */
 async function loadAgain({ url, ...rest }: StoreModule): Promise<ServerStore> {
   return await importStore({ ...rest, url: `${url}?${randomUUID()}` }) as ServerStore;
 }

@@ -29,7 +29,7 @@ const UNREACHED = /connect|ECONN|ENOTFOUND|unreachable|fetch failed|no answer|ti
 /** Returns the command of a role's server on a node, if one is to run. */
 type CommandOf = (role: string, node: Node) => Eventually<Command | undefined>;
 
-/** A node as the store sees it, with the methods that the testbed needs besides. */
+/** A node as the store sees it, with the further methods that the testbed needs. */
 export class TestbedNode implements Node, Placement {
   readonly name: string;
   readonly az: string;
@@ -103,7 +103,7 @@ export class TestbedNode implements Node, Placement {
 
   async start(given?: Command): Promise<void> {
     this.#assertUsable();
-    // A server that has exited may have left processes behind, and takes the others with it.
+    // A server that has exited may have left processes behind. The node's other servers restart with it.
     if (this.exit !== undefined) await this.kill();
     let hasLaunched = false;
     for (const [i, daemon] of this.#daemons.entries()) {

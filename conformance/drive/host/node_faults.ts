@@ -12,7 +12,7 @@ import { SerialQueue } from "../protocol/serial_queue.ts";
 export class NodeFaults {
   /** How many faults have begun in this run. */
   count = 0;
-  /** How many faults the store has brought the node back from, by its `rejoin` or `repair`. */
+  /** How many faults the node has recovered from, through the store's `rejoin` or `repair`. */
   overcome = 0;
   /** When a fault last killed the node, as a value of `performance.now()`. */
   killedAt = -Infinity;
@@ -38,9 +38,9 @@ export class NodeFaults {
     return this.#present.some((one) => one.fault === fault);
   }
 
-  /** Begins a fault. The kill, if the fault has one, waits only for a clean close. */
+  /** Begins a fault. If the fault kills the node, the kill waits only for a clean close. */
   async inject(fault: Fault, target: FaultTarget, fields: object): Promise<void> {
-    // A killed node runs no program, and the store may need one to close.
+    // A killed node runs no program, and the store may need to run a program to close.
     if (fault.isClean) await target.close().finally(() => this.#begin(fault, target, fields));
     else await this.#begin(fault, target, fields);
   }

@@ -77,7 +77,7 @@ export class NodeRecord {
     return `${this.#stem}${role === undefined ? "" : `.${encodeURIComponent(role)}`}.log`;
   }
 
-  /** Counts changes of files from now on, unless it does so already. Returns true if it did not. */
+  /** Counts changes of files from now on. Returns false if they were already being counted. */
   beginWatch(): boolean {
     const hasBegun = this.#onDisk.begin();
     if (hasBegun) this.#elsewhere.begin();
@@ -90,14 +90,14 @@ export class NodeRecord {
     this.#elsewhere.end();
   }
 
-  /** Counts the changes since {@link beginWatch}, and no later ones. */
+  /** Stops counting, and keeps the changes since {@link beginWatch}. */
   endWatch(): void {
     this.#onDisk.update();
     this.#elsewhere.update();
     this.cancelWatch();
   }
 
-  /** What has become of the node's files, and what it has printed. */
+  /** The changes to the node's files, and its output. */
   report(): NodeReport {
     this.#onDisk.update();
     this.#elsewhere.update();

@@ -1,6 +1,6 @@
 /**
- * Counts the transactions that each node has not answered, so that replica reads can avoid a node
- * that hangs. Otherwise all clients would soon wait for it, and the writer would have no load.
+ * Counts the transactions that each node has not answered, so that replica reads can avoid a node that
+ * hangs. Otherwise all clients would soon wait for that node, and the writer would have no load.
  *
  * @module
  */

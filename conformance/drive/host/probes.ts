@@ -1,5 +1,6 @@
 /**
- * Reads that tell a mistake in a store's file from a fault of the store. They are not in the history.
+ * Reads that distinguish a mistake in a store's file from a bug of the store. They are not in the
+ * history.
  *
  * @module
  */
@@ -24,7 +25,8 @@ function answers(store: ServerStore, { cluster, node, volume }: ProbeSite, ms: n
 }
 
 /**
- * The store's file outlives every fault, so whatever it answers by itself hides the store's losses.
+ * Checks that the store's file answers no read by itself. It outlives every fault, and would hide
+ * losses.
  *
  * @throws {AdapterError} If a read is answered, although every node is dead.
  */
@@ -68,7 +70,7 @@ export async function assertForgets(
 }
 
 /**
- * A client that does not connect again after a restart would have the store accused of a stall.
+ * Checks that the client reconnects after a restart. Otherwise the store would seem to stall.
  *
  * @param loadAgain Loads a new copy of the store's file, which has no client yet.
  * @param ms The time for each read.

@@ -51,7 +51,7 @@ class Program {
     this.#write = (message) => child.stdin.write(`${JSON.stringify(message)}\n`);
     const lines = createInterface({ input: child.stdout });
     const reject = (mistake: string, line = "") => {
-      // Take no more replies, because the errors that they lead to would hide this one.
+      // Ignore further replies, because the errors that they cause would hide this error.
       lines.removeAllListeners("line");
       onFault(`${program} ${mistake}\n  ${line.slice(0, LINE_SHOWN)}`);
     };

@@ -46,7 +46,7 @@ export function nodesOf(store: ServerStore): readonly Placement[] {
   return [...placements.values()];
 }
 
-/** The nodes that take transactions: the instances, or without any the nodes of the main role. */
+/** The nodes that take transactions: the instances if there are any, or else the nodes of the main role. */
 export function frontendsAmong<Node extends Placement>(nodes: readonly Node[]): readonly Node[] {
   const instances = nodes.filter(({ holdsData }) => !holdsData);
   return instances.length > 0 ? instances : nodes.filter(({ roles }) => roles.includes(MAIN_ROLE));

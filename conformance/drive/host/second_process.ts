@@ -37,8 +37,8 @@ export async function startSecond(
 type Reader = () => Promise<unknown>;
 
 /**
- * Finds out once whether a second process can open a store. One that cannot would fail every call,
- * and be accused of a stall.
+ * Finds out once whether a second process can open a store. If it cannot, all its calls would fail,
+ * and the store would seem to stall.
  */
 export class SharingCheck {
   /** Present once the second process has been found unable to open the store. */

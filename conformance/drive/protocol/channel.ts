@@ -99,7 +99,7 @@ export class Channel {
     else onReply(valid.error ? { ...valid, error: withoutColours(valid.error) } : valid);
   }
 
-  /** Until a read has returned a value, nothing shows that the adapter can answer rightly. */
+  /** Until a read has returned a value, nothing shows that the adapter can answer correctly. */
   #onAnswer(reply: Reply, request: Request, onReply: (reply: CheckedReply) => void): void {
     const operations = request["operations"] as readonly ListOperation[];
     const { reads, ...rest } = reply;

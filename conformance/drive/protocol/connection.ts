@@ -26,11 +26,11 @@ const STANDING_REQUESTS: readonly string[] = ["intercept", "intercept-call"];
 export class AdapterConnection implements AsyncDisposable {
   store = { ...HELLO_DEFAULTS, capabilities: [] } as unknown as Store;
   /**
-   * Called before the adapter is accused of hanging. Holds other runs back, and returns when one
-   * last loaded the machine. Unit: milliseconds of real time.
+   * Called before a hang of the adapter is reported. Holds other runs back, and returns the time at
+   * which another run last loaded the machine. Unit: milliseconds of real time.
    */
   reserveMachine: () => number = () => -Infinity;
-  /** The number of the connection's run in its batch, if it is in one. */
+  /** The number of the connection's run in its batch, if the run is in a batch. */
   readonly slot: number | undefined;
   readonly #channel: Channel;
   readonly #signal: AbortSignal | undefined;
@@ -81,7 +81,7 @@ export class AdapterConnection implements AsyncDisposable {
     }
   }
 
-  /** A connection to the same adapter for one run of a batch. It lasts as long as this one. */
+  /** A connection to the same adapter for one run of a batch. It closes with this connection. */
   inSlot(slot: number): AdapterConnection {
     const connection = new AdapterConnection(this.#channel, this.#signal, this.#waits, slot);
     connection.store = this.store;
@@ -118,7 +118,7 @@ export class AdapterConnection implements AsyncDisposable {
     return this.can("tick") ? this.#virtualTime : performance.now();
   }
 
-  /** What the adapter has answered rightly, in any run. */
+  /** What the adapter has answered correctly, in any run. */
   get rightAnswers(): RightAnswers {
     return this.#channel.rightAnswers;
   }

@@ -29,8 +29,8 @@ export function isErrorLine(line: string): boolean {
 }
 
 /**
- * The line that says why a server has exited, among all that it has printed. A server outlives most of
- * its errors, so only a panic counts before its last lines. Later errors often follow from the first.
+ * The line that says why a server has exited, among all that it has printed. A server survives most
+ * errors, so before its last lines only a panic counts. Later errors often follow from the first.
  */
 export function reasonOfExitIn(lines: readonly string[]): string | undefined {
   const isStackFrame = (line: string) => /^\s/.test(line);
@@ -41,7 +41,7 @@ export function reasonOfExitIn(lines: readonly string[]): string | undefined {
     errors.findLast((line) => FATAL.test(line)) ?? (endsInError ? errors[0] : undefined);
 }
 
-/** The text of at most `length` bytes of a file: from the offset `start`, or else its last. */
+/** The text of at most `length` bytes of a file: from the offset `start`, or else from its end. */
 export function partOf(path: string, length: number, start?: number): string {
   const file = openSync(path, "r");
   try {

@@ -1,16 +1,17 @@
 /**
- * What an adapter has answered rightly. A malformed answer is a failure of a store that has answered
- * its like rightly, and otherwise a mistake in the adapter.
+ * What an adapter has answered correctly. A malformed answer is a failure of the store if a
+ * transaction of the same shape was answered correctly before. Otherwise it is a mistake in the
+ * adapter.
  *
  * @module
  */
 import { isWrite } from "../../../spec/history/mod.ts";
 import type { ListOperation, Reply } from "../api/adapter.ts";
 
-/** The most operations of a transaction that is no bulk work. */
+/** The most operations in a transaction that is not bulk work. */
 export const ORDINARY_SIZE = 4;
 
-/** Transactions have one shape if they agree in all that an adapter may treat differently. */
+/** Transactions have the same shape if they agree in all that an adapter may treat differently. */
 export function shapeOf(
   operations: readonly ListOperation[],
   isBulk = operations.length > ORDINARY_SIZE,

@@ -1,5 +1,5 @@
 /**
- * What the acknowledged writes to a volume must have left, by the history of a run.
+ * What a volume must contain, according to the acknowledged writes in the history of a run.
  *
  * @module
  */
@@ -72,7 +72,7 @@ class Ledger {
   }
 }
 
-/** The writes to a volume by key, inherited ones included, but not those that a delete may have followed. */
+/** The writes to a volume by key, including inherited writes, except those that may have been deleted. */
 export function acknowledgedOn(volume: string, journal: Journal): Map<Scalar, Acknowledged[]> {
   const ledger = new Ledger();
   for (const [line, event] of journal.entries()) {

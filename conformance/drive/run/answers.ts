@@ -42,7 +42,7 @@ export class Answers {
     this.last = reply;
     for (const operation of operations) this.add(isWrite(operation) ? "write" : "read", reply);
     if (reply.outcome === "ok" && operations.length <= ORDINARY_SIZE) this.lastWorking = operations;
-    // The final reads are bulk work, and stand for the smaller reads too.
+    // The final reads are bulk work. Their success also shows that smaller reads work.
     if (reply.outcome === "ok") this.#shapes.set(shapeOf(operations, false), "works");
     const shape = shapeOf(operations);
     if (this.#shapes.get(shape) === "works") return;

@@ -1,6 +1,7 @@
 /**
- * A batch: runs of an embedded store that share its processes, each in a folder of its own. All take
- * one part of their schedules before any takes the next, so that one kill and one start serve them all.
+ * A batch: runs of an embedded store that share its processes, each in a folder of its own. All runs
+ * take one part of their schedules before any run takes the next, so that one kill and one start serve
+ * them all.
  *
  * @module
  */
@@ -25,8 +26,8 @@ const LARGEST = 256;
 const BATCH_MS = 15_000;
 
 /**
- * A run in a batch has no calls that must overlap by chance, and no fault of a node. Only around a
- * failed call may it have kills, whose moment is of no interest there.
+ * A run in a batch has no calls that must overlap by chance, and no fault of a node. It may have kills
+ * only around a failed call, where their timing does not matter.
  */
 export function fitsInBatch({ steps, isRecorded }: Plan): boolean {
   const overlaps = steps.some((step) =>
@@ -38,7 +39,7 @@ export function fitsInBatch({ steps, isRecorded }: Plan): boolean {
   return !hasFault && !overlaps && !isRecorded;
 }
 
-/** The first of some plans, as far as they fit in one batch. They have like parts, and all or none need the interceptor. */
+/** The leading plans that fit in one batch: they have the same parts, and all or none are intercepted. */
 export function batchFrom(plans: readonly Plan[]): Plan[] {
   const sortOf = ({ steps }: Plan) => `${steps.some(needsInterceptor)} ${partsAlone(steps)}`;
   const some = plans.slice(0, LARGEST);
@@ -47,8 +48,8 @@ export function batchFrom(plans: readonly Plan[]): Plan[] {
 }
 
 /**
- * For each part of a schedule, whether the runs take it one at a time. A failed call may end the process,
- * and a held one must meet no request of another run.
+ * For each part of a schedule, whether the runs take it one at a time. A failed call may end the
+ * process, and a held call must not overlap a request of another run.
  */
 function partsAlone(steps: Schedule): boolean[] {
   const alone = [false];
@@ -76,7 +77,7 @@ export async function runTogether(
   const limitsIn = (part: number) => ({ timeoutSeconds, most: alone[part] ? 1 : Infinity });
   const runs: Run[] = [];
   const paused = new Map<Run, AsyncGenerator<void>>();
-  // One cause stalls many trials, each for its whole time to recover, so the later ones are given up.
+  // One cause stalls many trials, each for the whole recovery time, so later trials are abandoned.
   const isWanted = (run: Run) =>
     !alone.includes(true) || !runs.slice(0, runs.indexOf(run)).some(({ hasStalled }) => hasStalled);
   const goOn = async (run: Run) => {

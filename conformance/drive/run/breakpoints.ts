@@ -1,5 +1,5 @@
 /**
- * Breakpoints: how the operator waits for a point inside an operation, and lets the store go on from it.
+ * Breakpoints: how the operator waits for a point inside an operation, and lets the store continue.
  *
  * @module
  */
@@ -36,7 +36,7 @@ export interface Breakpoint {
   readonly call?: FileCall | undefined;
   /** Waits until the point has come, or cannot come inside the operation. */
   reach(operation: Running): Promise<void>;
-  /** Lets the store go on. The reply has the store's calls since the point. It may be called again. */
+  /** Lets the store continue, and may be called twice. The reply has the store's calls since the point. */
   release(): Promise<Reply>;
 }
 
@@ -90,7 +90,7 @@ export class Interception implements Breakpoint {
   /** @param onArrival Called before any later answer of the store is recorded. */
   constructor(session: OperatorSession, [op, fields]: Trap, onArrival?: (call?: FileCall) => void) {
     this.#session = session;
-    // An operation on object storage takes several round trips, which a short hold would cut off.
+    // An operation on object storage takes several round trips, for which a short hold is too short.
     this.patience = op === "intercept" ? Infinity : HOLD_MS;
     session.connection.send(op, fields, ({ outcome, calls }) => {
       this.hasCome = outcome === "ok";

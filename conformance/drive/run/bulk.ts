@@ -58,8 +58,8 @@ export async function fillBystander(session: OperatorSession): Promise<Miss | un
 }
 
 /**
- * Sends transactions one at a time on a new connection, and then others in place of those that have
- * failed. Returns false after `MAX_FAILURES` failures in a row, or if all have failed.
+ * Sends transactions one at a time on a new connection, and draws new transactions to replace the
+ * failed ones. Returns false after `MAX_FAILURES` failures in a row, or if all have failed.
  */
 async function sendAlone(
   session: OperatorSession,
@@ -80,7 +80,7 @@ async function sendAlone(
       if (sent.hasFailed) isComplete = false;
     }
   }
-  // A key is not drawn again after a delete of unknown outcome, so the work can run out undone.
+  // A key is not drawn again after a delete of unknown outcome, so the keys can run out early.
   return failures === 0 || done > 0;
 }
 

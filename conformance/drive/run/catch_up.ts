@@ -10,12 +10,12 @@ import type { Nodes } from "./nodes.ts";
 import type { OperatorSession } from "./session.ts";
 
 /**
- * How long a restarted member is given to catch up, because no request reports that: until both
- * have passed. On a busy machine the member is slow, and so are the commits.
+ * How long a restarted member is given to catch up, which no request reports: until both the timeouts
+ * and the commits have passed. On a busy machine the member is slow, and so are the commits.
  */
 const CATCH_UP = { timeouts: 2, commits: 30 };
 
-/** The number of keys that are written at once, until enough bytes are. */
+/** The number of keys in each bulk insert, until enough bytes are written. */
 const BULK_KEYS = 64;
 
 /** Commits as much as the store's `trimsLogAfter` says. */
@@ -25,7 +25,7 @@ export async function outgrowLog(
 ): Promise<Miss | undefined> {
   const { clients, connection: { store: { trimsLogAfter: { commits = 1, bytes = 0 } } } } = session;
   if (bytes > 0 && !clients.workload.values.isPadded) {
-    return unsupported("the store takes no padding, so declare `trimsLogAfter` in commits");
+    return unsupported("the store does not keep padding, so declare `trimsLogAfter` in commits");
   }
   const goal = { commits: clients.totalCommits + commits, bytes: clients.writtenBytes + bytes };
   while (clients.writtenBytes < goal.bytes) {

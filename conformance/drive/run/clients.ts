@@ -95,7 +95,7 @@ export class Clients {
   /** How many transactions have begun on each volume in the present period. */
   readonly #begun = new Map<string, number>();
   #periodEnd = -Infinity;
-  /** The latest history line on which a transaction began that has committed. */
+  /** The history line on which the newest committed transaction began. */
   #newestCommit = 0;
   readonly #open = new Set<Transaction>();
   /**
@@ -207,7 +207,7 @@ export class Clients {
     this.#begun.clear();
   }
 
-  /** Ends the rest of the clients whose last transaction has failed, because its cause has ended. */
+  /** Ends the back-off of the clients whose last transaction has failed, because the fault has ended. */
   wake(): void {
     for (const client of [...this.#clients.values()].flat()) {
       if (client.open !== undefined && !this.#open.has(client.open)) client.due = -Infinity;

@@ -11,7 +11,7 @@ import type { OperatorSession } from "./session.ts";
 
 /** The reason why a store need not commit or have a writer. */
 export const NO_INSTANCE =
-  "no instance took over, and the store declares no further one in `instances`";
+  "no instance took over, and the store declares no other instance in `instances`";
 
 /**
  * Waits for `count` commits on each volume that is not idle, or only on the first volume during
@@ -59,8 +59,8 @@ async function awaitProgress(session: OperatorSession, nodes: Nodes, hasProgress
 }
 
 /**
- * Waits for a new commit for the store's whole time to recover, whether or not it has a quorum. A
- * store may commit unsafely only once it has given up on its peers.
+ * Waits for a new commit for the store's whole recovery time, whether or not it has a quorum. An
+ * unsafe store may commit only after it has timed out on its peers.
  */
 export async function outlast(session: OperatorSession, nodes: Nodes): Promise<void> {
   const { clients, connection } = session;

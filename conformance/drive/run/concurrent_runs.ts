@@ -8,11 +8,11 @@
 /** One run's share of the processor. */
 export interface CpuShare extends Disposable {
   /**
-   * Keeps further runs from starting until this run ends or releases its claim. Returns the
-   * last time at which another run was at work: now, if one still is. Unit: milliseconds.
+   * Keeps further runs from starting until this run ends or releases the machine. Returns the last
+   * time at which another run was working, which is now if one still works. Unit: milliseconds.
    */
   reserve(): number;
-  /** Ends a claim, because the store has answered after all. */
+  /** Ends the reservation, because the store has answered after all. */
   release(): void;
 }
 
@@ -24,7 +24,7 @@ export const WHOLE_CPU: CpuShare = {
 };
 
 interface ActiveRun {
-  /** True if the run only waits for its store, which takes no processor time from the others. */
+  /** True if the run only waits for its store, and so takes no processor time from the other runs. */
   isWaiting: boolean;
   contendedUntil: number;
 }
@@ -40,7 +40,7 @@ export class ConcurrentRuns {
     this.#now = now;
   }
 
-  /** Waits until no run claims the machine, and returns the share of a new run. */
+  /** Waits until no run has reserved the machine, and returns the share of a new run. */
   async enter(): Promise<CpuShare> {
     while (this.#runs.values().some(({ isWaiting }) => isWaiting)) {
       await this.#change.promise;

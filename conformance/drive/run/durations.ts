@@ -71,7 +71,7 @@ export class Durations {
     return undefined;
   }
 
-  /** Lets no later commit end the last operation, because another operation begins. */
+  /** Stops measuring the last operation, because another operation begins before the next commit. */
   stopMeasuring(): void {
     this.#unfinished = undefined;
   }

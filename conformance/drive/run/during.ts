@@ -1,6 +1,6 @@
 /**
- * The steps `during` and `watch`: an operation runs, and at one of its points an error, faults or other
- * operations happen. They count only if they come inside the operation.
+ * The steps `during` and `watch`: an operation runs, and at one of its points an error, faults or
+ * other operations happen. These count only if they come inside the operation.
  *
  * @module
  */
@@ -30,7 +30,7 @@ import { type Durations, outlastsRequest } from "./durations.ts";
 import { reactionTo } from "./reactions.ts";
 import { type Hands, SingleAttempts } from "./single_attempts.ts";
 
-/** What a run has seen of the store's system calls and requests. */
+/** The system calls and requests intercepted during a run. */
 export interface Sightings {
   /** The points of the last step `watch`. */
   watched?: { readonly calls: readonly FileCall[]; readonly requests: readonly BucketRequest[] };
@@ -38,7 +38,7 @@ export interface Sightings {
   hit?: CallHit;
 }
 
-/** What these steps need of the operator. */
+/** What `during` and `watch` need of the operator. */
 export interface Stage extends Hands {
   readonly durations: Durations;
   readonly sightings: Sightings;
@@ -56,13 +56,14 @@ interface Taken {
   readonly endedOn: number;
 }
 
-const NOT_COME = "the operation has not come to that point";
+const NOT_COME = "the operation did not reach that point";
 
 const isTransaction = (step: Operation) => step.do === "commit" || step.do === "read";
 
 /**
- * Do the clients rest during a step, while each of its requests is made once? Calls and requests then have
- * the same numbers in each run. If only nodes get faults inside an operator's work, all goes on as usual.
+ * Are the clients paused during a step, and is each of its requests made only once? Calls and requests
+ * then have the same numbers in each run. Clients keep working if the step only injects node faults
+ * into an operation of the operator.
  */
 function isQuiet(step: CompoundStep): boolean {
   if (isTransaction(step.operation)) return true;
@@ -132,7 +133,7 @@ class Scene {
     for (const one of hasCome ? inner : []) {
       taken.push(await this.#takeAt(point, operation, one, targets.get(one)));
     }
-    // The error of a system call may last, and so meet later calls of the operation.
+    // The error of a system call may persist, and so affect later calls of the operation.
     if (step.error !== undefined && step.at.kind === "call") await operation.result;
     const { calls: later = [] } = await point.release();
     const ofHealing = await this.#heal(hasCome ? [...targets.values()].flat() : [], operation);
@@ -181,7 +182,7 @@ class Scene {
     const trap: Trap = "path" in call
       ? ["intercept-call", { ...node && { node }, call, fault }]
       : ["intercept", { ...this.#intercepted, write: at.number, fault }];
-    // As after an error of its disk, a store may give up until the operator restarts it.
+    // After a disk error, a store may stop serving until the operator restarts it.
     return new Interception(session, trap, (met) => {
       const text = met && `${met.name}(${met.file})`;
       for (const one of error ? nodes.layout.all : []) session.noteFault(fault, one, "disk", text);
@@ -230,7 +231,7 @@ class Scene {
     return { step, miss, wasOpen: this.#isOpen(outer), endedOn };
   }
 
-  /** Is an operation under way? One that lingers ends with the next commit, or with its last system call. */
+  /** Is an operation under way? If it lingers, it ends with the next commit or its last system call. */
   #isOpen({ endedOn }: Running): boolean {
     if (endedOn === undefined) return true;
     const isTimed = !needsInterceptor(this.#step) && !needsBucket(this.#step);
@@ -261,18 +262,18 @@ class Scene {
     return miss ?? taken.find((one) => one.step.do === "inject" && one.miss)?.miss;
   }
 
-  /** Lets the operator repeat an operation that the store has refused. Returns any other miss. */
+  /** Lets the operator repeat an operation that the store has rejected. Returns any other miss. */
   #settle(operation: Operation, miss: Miss | undefined): Miss | undefined {
     if (!isRefusal(miss)) return miss;
     if (operation.do === "commit" || operation.do === "read") return undefined;
-    // An operation may lose against another, but a volume is of no use until its backtrack has ended.
+    // An operation may lose a conflict, but a volume is unusable until its backtrack has ended.
     const { volumes } = this.#stage.session.clients;
     const isHalfDone = operation.do === "backtrack" && !volumes.includes(operation.volume);
     if (isHalfDone || actionOf(this.#step) !== "overlap") this.#stage.repeatLater(operation);
     return undefined;
   }
 
-  /** Every fault must have come inside the operation. Without a fault or an error, the last step must. */
+  /** Every fault must come inside the operation. Without a fault or an error, the last inner step must. */
   #whyOutside(
     step: During,
     { endedOn }: Running,

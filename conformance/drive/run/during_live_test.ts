@@ -109,7 +109,7 @@ Deno.test("failed calls that are stopped after the watching run are unfinished, 
       onResult: ({ verdict }) => verdicts.push(verdict),
     })
   );
-  assertEquals(verdicts, ["unfinished"]);
+  assertEquals(verdicts, ["stopped"]);
 });
 
 Deno.test("a store that does not start behind the interceptor skips its failed calls, and the suite goes on", async () => {

@@ -14,8 +14,8 @@ import { type OperatorSession, RETRY } from "./session.ts";
  * Reads every key of a volume on which no transaction is open: on the writer, and then on each node.
  *
  * @param patience How long to wait for the next successful read. Unit: milliseconds.
- * @param revive Restarts the nodes that may have given up, if one lags. Returns whether it has.
- * @returns False if that time has passed.
+ * @param revive If a node lags, restarts the nodes that may have given up. Returns true if it did.
+ * @returns False if `patience` has run out.
  */
 export async function readAll(
   session: OperatorSession,
@@ -33,7 +33,7 @@ export async function readAll(
   const isLive = health.hasQuorum && !session.hasStalled;
   const timeToCatchUp = isLive ? session.recovery : session.timeout;
   const behind = await nodeReads.run(health.inService, timeToCatchUp, readWriter);
-  // During a fault, a store does not claim that the other nodes catch up.
+  // During a fault, a store does not promise that the other nodes catch up.
   if (behind.length > 0 && isLive && health.outOfService.size === 0) {
     if (await revive?.()) return await readAll(session, volume, patience);
     const error = session.clients.answers.errorOf("replica read");
@@ -64,8 +64,8 @@ export async function compareNodes(
 }
 
 /**
- * Reads every key on the writer. Below strict serializability a read may be stale, so one that lacks
- * an acknowledged write is repeated, until the store's time to recover has passed.
+ * Reads every key on the writer. Below strict serializability a read may be stale, so a read that
+ * lacks an acknowledged write is repeated, until the store's recovery time has passed.
  */
 async function readOnWriter(
   session: OperatorSession,

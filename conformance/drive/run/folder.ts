@@ -37,7 +37,7 @@ interface Circumstances {
   readonly replay: string | undefined;
 }
 
-/** Writes the files of a run into a folder, in place of those of an earlier run. */
+/** Writes the files of a run into a folder, and replaces the files of an earlier run. */
 export async function keepRun(
   folder: string,
   { plan, history, protocol, logs }: KeptRun,
@@ -84,7 +84,7 @@ export async function readPlan(place: string): Promise<Plan & { readonly scenari
   const { scenario, seed, steps, workload, variant, lacksRestart, isRecorded } =
     await Promise.resolve(text).then(JSON.parse).catch(() => ({})) ?? {};
   if (!Number.isSafeInteger(seed) || seed < 0 || !Array.isArray(steps)) {
-    throw new UsageError(`${path} is no run: expected JSON with "seed" and "steps"`);
+    throw new UsageError(`${path} is not a run: expected JSON with "seed" and "steps"`);
   }
   for (const [name, value] of Object.entries<number>(workload ?? {})) {
     const limits = WORKLOAD_LIMITS[name as keyof WorkloadSettings];

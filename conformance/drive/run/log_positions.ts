@@ -1,6 +1,6 @@
 /**
- * How far the log of each node had come at each line of a history, so that a report can quote the lines
- * from the time of a violation.
+ * The size of each node's log at each line of a history, so that a report can quote the lines from the
+ * time of a violation.
  *
  * @module
  */
@@ -49,7 +49,7 @@ export class LogPositions {
     this.#due = now + SAMPLE_MS;
     const sizes = this.#paths.map((path) => statSync(path, { throwIfNoEntry: false })?.size ?? 0);
     const last = this.#samples.at(-1)?.sizes;
-    // A line between two looks gets the later sizes, so that nothing before it is missing.
+    // A line between two samples gets the later sizes, so that nothing before it is missing.
     if (sizes.some((size, i) => size !== last?.[i])) {
       this.#samples.push({ line: this.#lastLine + 1, sizes });
     }

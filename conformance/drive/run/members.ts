@@ -8,7 +8,7 @@ import { impossible, type Miss, missOf, unsupported } from "../schedule/miss.ts"
 import type { Nodes } from "./nodes.ts";
 import type { OperatorSession } from "./session.ts";
 
-/** The changes of members of one run. Each returns the reason if it did not happen. */
+/** The changes of members in one run. Each method returns the reason if its change did not happen. */
 export class Members {
   readonly #session: OperatorSession;
   readonly #nodes: Nodes;
@@ -26,7 +26,7 @@ export class Members {
     );
     if (nodes.length === 0) return impossible("no such node is a member");
     if (!health.canLose(nodes, "erasure")) {
-      return unsupported("the store does not claim to survive that");
+      return unsupported("the store does not declare that it survives this fault");
     }
     for (const node of nodes) {
       const miss = await this.#remove(node);
@@ -49,7 +49,7 @@ export class Members {
     return missOf(await this.#nodes.insist(attempt, ["failed", "unknown"]));
   }
 
-  /** Repeats the uncertain removals, if the wipe of their nodes would leave no quorum for that. */
+  /** Repeats the uncertain removals, if wiping their nodes would leave no quorum for a later repeat. */
   async #confirmRemovals(nodes: readonly string[]): Promise<Miss | undefined> {
     const { hasQuorum, removed } = this.#session.health;
     const uncertain = nodes.filter((node) => removed.get(node) === "unknown");
@@ -57,7 +57,7 @@ export class Members {
     return await this.remove(uncertain);
   }
 
-  /** Wipes those of the named nodes that may have been removed, and adds them to the members. */
+  /** Wipes the named nodes that may have been removed, and adds them to the members. */
   async add(named: readonly string[]): Promise<Miss | undefined> {
     const session = this.#session;
     const { removed } = session.health;

@@ -1,7 +1,7 @@
 /**
- * The reads that show what each node has kept of a volume. A node that has skipped a commit looks
- * like one that lags, until it shows a later commit. So a lagging node is sent *probes*: commits on
- * a new key.
+ * The reads that show what each node has kept of a volume. A node that has skipped a commit looks like
+ * a lagging node, until it shows a later commit. So a lagging node is sent *probes*: commits on a new
+ * key.
  *
  * @module
  */
@@ -25,7 +25,7 @@ export class NodeReads {
   readonly #behind = new Map<string, Transaction[]>();
   /** The keys whose last value a node lacked, although the node had already shown a later commit. */
   readonly #skipped = new Set<number>();
-  /** The key that the probes append to, and the value of the last one. */
+  /** The key that the probes append to, and the value of the last probe. */
   #probe: { readonly key: number; readonly value: number } | undefined;
 
   constructor(session: OperatorSession, volume: string) {
@@ -83,8 +83,8 @@ export class NodeReads {
       return behind;
     }
     if (this.#skipped.size === 0) return behind;
-    // A later value of the same key shows the skip at every level. It comes last, because it repairs
-    // the node if the store replicates whole lists.
+    // A later value of the same key shows the skip at every level. That write comes last, because it
+    // repairs the node if the store replicates whole lists.
     for (const key of this.#skipped) {
       const { value } = await this.#writeTo(key);
       this.#ends.get(key)!.push(value);
@@ -107,8 +107,9 @@ export class NodeReads {
   }
 
   /**
-   * Waits for the last probe, because a node may skip that too. If a node still lacks it after `lag`,
-   * one more probe shows whether it has. A node that always trails by a commit leaves no doubt.
+   * Waits for the last probe, because a node may skip that too. If a node still lacks the probe after
+   * `lag`, one more probe shows whether it was skipped. A node that always trails by a commit only
+   * lags.
    *
    * @param like A read whose volume and connection are used.
    * @param lag How long the nodes took to show the last commit before the probes. Unit: milliseconds.
@@ -129,7 +130,7 @@ export class NodeReads {
     this.#probe = await this.#writeTo(this.#probe?.key);
   }
 
-  /** Repeats the open reads of a node, until one of them is not answered. */
+  /** Repeats the open reads of a node, until a read is not answered. */
   async #readNode(node: string): Promise<void> {
     const waiting = this.#behind.get(node)!.slice();
     const hasProbe = (await this.#probesOn(node, waiting[0]!)).length > 0;

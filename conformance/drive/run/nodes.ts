@@ -29,7 +29,7 @@ export class Nodes {
   /** True once a fault has been requested. */
   hasHadFault = false;
   layout: NodeLayout;
-  /** The last history line at which the first writer was seen, before any other. */
+  /** The last history line at which the first writer was seen, before any other writer. */
   #firstWriterSeenAt = 0;
   #lastWriter: string | undefined;
   /** The history line at which a second writer was first seen. */
@@ -96,8 +96,8 @@ export class Nodes {
   }
 
   /**
-   * May the writer have changed before a history line? A store may change it by itself, but a request
-   * that has met the first writer only after that line is the likelier reason.
+   * May the writer have changed before a history line? A store may change its writer by itself, but a
+   * request that hit the first writer only after that line is the likelier reason.
    */
   mayHaveNewWriter(line: number): boolean {
     if (this.writers.size <= 1 || this.#firstWriterSeenAt >= line) return false;
@@ -115,8 +115,8 @@ export class Nodes {
   }
 
   /**
-   * Requests a failover if the writer is faulty or absent. If the adapter has no `failover`, the
-   * store must fail over by itself.
+   * Requests a failover if the writer is faulty or absent. A store without `failover` must fail over
+   * by itself.
    */
   async replaceFaultyWriter(): Promise<void> {
     const { connection, clients } = this.#session;
@@ -137,7 +137,7 @@ export class Nodes {
 
   // Faults.
 
-  /** The members of a set. `all` has every faulty instance too. */
+  /** The nodes of a set. `all` includes every faulty instance. */
   async select(set: NodeSet): Promise<readonly string[]> {
     const session = this.#session;
     if (set.kind === "all") {
@@ -170,14 +170,14 @@ export class Nodes {
     return names;
   }
 
-  /** The members of a set that is to be healed. `writer` is the node that a fault has hit as such. */
+  /** The nodes of a set that is to be healed. `writer` is the node that was the writer at its fault. */
   async selectToHeal(set: NodeSet): Promise<readonly string[]> {
     if (set.kind !== "writer" || set.isInverted) return await this.select(set);
     return this.#harmedWriter === undefined ? [] : [this.#harmedWriter];
   }
 
   /**
-   * Injects a fault into those of the named nodes that can have it.
+   * Injects a fault into each named node that can have it.
    *
    * @param running A node that is known to run, even if its restart has not been answered.
    */
@@ -195,7 +195,7 @@ export class Nodes {
     if (nodes.length === 0 && named.length > 0 && named.every(hasIt)) return undefined;
     if (nodes.length === 0) return impossible("no such node is in service");
     if (losesData(fault.effect) && !health.canLose(nodes, fault.effect)) {
-      return unsupported("the store does not claim to survive that");
+      return unsupported("the store does not declare that it survives this fault");
     }
     const hit = storage.filter((node) => named.includes(node));
     if (storage.length - hit.length < (fault.spares ?? 0)) {
@@ -233,8 +233,9 @@ export class Nodes {
   // Remedies.
 
   /**
-   * Heals nodes, with retries, because a node may be unable to return until the others have, or
-   * until there is a new writer. If these are all faulty nodes, they get the store's time to recover.
+   * Heals nodes, with retries, because a node may be unable to return until the other nodes have
+   * returned, or until there is a new writer. If all faulty nodes are named, they get the store's
+   * recovery time.
    */
   async heal(named: readonly string[]): Promise<Miss | undefined> {
     const { faulty, impaired, removed } = this.#health;
@@ -302,8 +303,8 @@ export class Nodes {
   }
 
   /**
-   * Does what an operator would if a store has made no progress since a time: restarts the nodes that
-   * have had a disk fault, and wipes and repairs those with bad data. Returns whether it did.
+   * Intervenes if a store has made no progress since a time: restarts the nodes that have had a disk
+   * fault, and wipes and repairs the nodes with bad data. Returns true if it intervened.
    */
   async revive(since: number): Promise<boolean> {
     // Without a quorum a store need not answer, so its silence shows nothing about any node.
@@ -321,7 +322,7 @@ export class Nodes {
   }
 
   /**
-   * Kills the running nodes that may have given up. Returns those killed.
+   * Kills the running nodes that may have given up, and returns them.
    *
    * @param awaited The nodes that still count as faulty only because they have not returned.
    */

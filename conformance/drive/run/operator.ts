@@ -39,7 +39,7 @@ import { Nodes } from "./nodes.ts";
 import { OperatorSession } from "./session.ts";
 import { Volumes } from "./volumes.ts";
 
-/** A removal is not repeated, because nothing is promised of its subject once it has begun. */
+/** A removal is not repeated, because nothing is promised of its volume or mark once it has begun. */
 const isRemoval = (operation: StepOperation) =>
   operation.do === "delete" || operation.do === "expire";
 
@@ -129,16 +129,16 @@ export class Operator {
     if (wasPromised && !this.session.hasStalled) await awaitCommits(this.session, this.nodes, 1);
   }
 
-  /** Why the store's claims do not promise that a step is possible under the present faults. */
+  /** Why the store's declarations do not promise that a step is possible under the present faults. */
   #whyMayMiss(step: Step): string | undefined {
     const { faulty, outOfService, removed, isTolerated, hasWriterLeft } = this.session.health;
     if (outOfService.size === 0) return undefined;
-    if (step.do === "failover") return "the store takes no failover during a fault";
-    if (step.do === "maintain") return "the store takes no maintenance during a fault";
+    if (step.do === "failover") return "the store rejects a failover during a fault";
+    if (step.do === "maintain") return "the store rejects maintenance during a fault";
     const hasFault = step.do === "add-member"
       ? faulty.keys().some((node) => !removed.has(node))
       : step.do === "remove-member" && faulty.size > 0;
-    if (hasFault) return "the store takes no change of members during a fault";
+    if (hasFault) return "the store rejects a change of members during a fault";
     if (step.do !== "inject" || step.on.kind !== "writer" || isTolerated) return undefined;
     return hasWriterLeft ? "the store has no writer without a quorum" : NO_INSTANCE;
   }
@@ -172,7 +172,7 @@ export class Operator {
       case "outgrow-log":
         return await outgrowLog(this.session, this.nodes);
       case "fill-bystander":
-        if (this.#hasBystander) return impossible("the bystander is filled");
+        if (this.#hasBystander) return impossible("the bystander is already filled");
         this.#hasBystander = true;
         return await fillBystander(this.session);
       case "during":
@@ -242,7 +242,7 @@ export class Operator {
       }
       case "backtrack":
       case "delete":
-        // A mark or a clone that is repeated after this would be of another state.
+        // A mark or a clone that is repeated after this step would capture another state.
         this.#interrupted = this.#interrupted.filter((one) =>
           one.do === "backtrack" || !("volume" in one) || one.volume !== operation.volume
         );
@@ -295,7 +295,7 @@ export class Operator {
 
   /**
    * Restarts every node and reads everything again, because a cache can hide what a disk has lost.
-   * Returns why the restart did not happen, if the store claims that it can.
+   * Returns the reason if the store should have restarted, and did not.
    */
   async recover(): Promise<string | undefined> {
     if (this.session.hasStalled || !this.session.connection.can("crash")) return undefined;
@@ -304,7 +304,7 @@ export class Operator {
     return isRefusal(miss) ? `the closing restart did not happen: ${miss!.reason}` : undefined;
   }
 
-  /** Restores every mark that should still exist, and reads it. Returns why one was not restored. */
+  /** Restores every mark that should still exist, and reads it. Returns the reason if a restore failed. */
   async restoreMarks(): Promise<string | undefined> {
     const { session } = this;
     let declined: MissedStep | undefined;
@@ -323,7 +323,7 @@ export class Operator {
       }
       await session.drain();
     }
-    // A store may decline some marks, but without any restore the run has not tested them.
+    // A store may decline some marks, but a run without any restore has not tested marks.
     if (declined !== undefined && !this.hasRestored) this.misses.push(declined);
     return undefined;
   }

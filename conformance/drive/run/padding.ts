@@ -14,17 +14,17 @@ import { SIZE_COUNT, Values } from "./workload/values.ts";
 /** What a store does with padding. `rejected` padding may have broken the adapter. */
 export type Padding = "kept" | "ignored" | "rejected";
 
-/** The most small writes of one trial. */
+/** The most small writes of the check. */
 const ATTEMPTS = 10;
-/** The trial ends once this many large writes have failed. */
+/** The check ends once this many large writes have failed. */
 const REJECTIONS = 3;
 /** The pause after a small write has failed. */
 const PAUSE_MS = 200;
 
 /**
- * Resets a store, and writes a padded value. Runs lose their large values only on evidence, so the
- * padding counts as kept if the store commits nothing, and if an acknowledged value is missing, cut
- * short or unreadable. The runs then report that.
+ * Resets a store, and writes a padded value. Large values are turned off only on evidence, so the
+ * padding counts as kept if the store commits nothing, or if an acknowledged value is missing,
+ * truncated or unreadable. The runs then report that failure.
  *
  * @throws {AdapterError} If the store does not start, or the adapter is at fault before it has seen any padding.
  */

@@ -50,7 +50,7 @@ const LEAST_MS_BETWEEN_CHECKS = 5000;
 export interface RunOptions {
   /** True if the monitor checks the protocol events that an adapter offers. */
   readonly wantsEvents?: boolean;
-  /** The run's share of the machine, if other runs are beside it. */
+  /** The run's share of the machine, if other runs are concurrent. */
   readonly cpuShare?: CpuShare | undefined;
   /** The gists of the errors with which the store has stalled in earlier runs. */
   readonly lastingErrors?: ReadonlySet<string>;
@@ -74,7 +74,7 @@ export class Run {
   readonly takenSteps: TakenStep[] = [];
   /** The steps that did not happen. */
   misses: readonly MissedStep[] = [];
-  /** What the run has seen of the store's system calls and requests. */
+  /** The system calls and requests intercepted during the run. */
   sightings: Sightings = {};
   /** How many transactions with a write were acknowledged. */
   commits = 0;
@@ -85,23 +85,24 @@ export class Run {
   /** The mechanisms that the run exercised. Failover needs a new writer. */
   exercised: readonly Mechanism[] = [];
   /**
-   * For each violated rule, the mechanisms that may have caused it: those that were asked for before
-   * the violation, even in vain. Empty if no fault, action or new writer came before it.
+   * For each violated rule, the mechanisms that may have caused it: those requested before the
+   * violation, even without success. Empty if no fault, action or new writer came before the
+   * violation.
    */
   suspects: ReadonlyMap<string, readonly Mechanism[]> = new Map();
   /** The last history line before the restart with which every run ends. */
   endOfSchedule = Infinity;
-  /** The last history line before the marks are restored, with which every run ends. */
+  /** The last history line before the final restores of the marks. */
   #endOfRestart = Infinity;
   /** Why the run cannot pass, even if it violates no rule. */
   doubt: string | undefined;
   /** How the adapter has answered. */
   answers = new Answers();
-  /** What has become of each node, if the adapter can tell. */
+  /** The state of each node, if the adapter can tell. */
   nodes: readonly NodeReport[] = [];
   /** What has happened in the run's bucket, if the store has one. */
   bucket: BucketReport | undefined;
-  /** Whose rights the store has, if the adapter can tell. */
+  /** The user that the store runs as, if the adapter can tell. */
   runsAs: string | undefined;
   /** The names of the variants that the store's file has read so far, if the adapter can tell. */
   variantsRead: readonly string[] | undefined;
@@ -138,7 +139,7 @@ export class Run {
     return { ...this.plan, steps: this.#stepsBeforeStall, lacksRestart: true };
   }
 
-  /** Has the store missed a deadline that its claims promise? */
+  /** Has the store missed a deadline that it declares? */
   get hasStalled(): boolean {
     return this.#operator?.session.hasStalled ?? false;
   }
@@ -153,7 +154,7 @@ export class Run {
     return [this.values, this.protocol?.report].flatMap((one) => one ? violatedIn(one) : []);
   }
 
-  /** What has happened in the checked run, for its scenario to say what it lacks. */
+  /** The facts of the checked run, from which its scenario decides what the run lacks. */
   get facts(): RunFacts {
     const { history, protocol, misses, happened, endOfSchedule } = this;
     const { session: { connection: { store } }, nodes: { layout } } = this.#operator;
@@ -219,7 +220,7 @@ export class Run {
       nodes.writers.values().some((node) => session.health.faulty.has(node));
     await operator.finish();
     if (session.hasStalled) this.#stepsBeforeStall = taken;
-    // Every run ends with a restart, so that restart is no evidence of a fault or a mechanism.
+    // Every run ends with a restart, so that restart is not evidence of a fault or a mechanism.
     this.happened = new Map(session.happened);
     this.exercised = mechanismsOf(operator, { type: "ok", until: Infinity, hasLostWriter: false });
     this.endOfSchedule = this.history.length;
@@ -246,7 +247,7 @@ export class Run {
       ...variant && { variant },
     });
     if (outcome !== "ok") throw new ResetError(connection, error ?? outcome);
-    // A failure in a batch is reported from a run of its own.
+    // A failure in a batch is reported from a separate run, so a batch needs no inspection.
     if (connection.can("inspect") && connection.slot === undefined) {
       const { nodes, instances } = connection.store;
       const names = [...nodes, ...namedInstances({ instances })].map(({ name }) => name);
@@ -258,7 +259,7 @@ export class Run {
     this.history.onEvent = () => positions.push(positionsIn(folder));
   }
 
-  /** Returns the steps that it has taken. */
+  /** Takes the schedule, and returns the steps that were taken. */
   async *#takeSteps(): AsyncGenerator<void, Schedule> {
     const { session } = this.#operator;
     const { seconds, ...plan } = this.plan;
@@ -335,14 +336,14 @@ export class Run {
   }
 
   /**
-   * Checks the history, as `check` does a saved one.
+   * Checks the history, as the command `check` checks a saved history.
    *
    * @throws {AdapterError} If the run shows that the store is unfit to be tested.
    */
   check(): void {
     this.values = this.#historyCheck().report(HISTORY_FILE);
     this.suspects = new Map(this.violated.map((rule) => [rule.id, this.#suspectsOf(rule)]));
-    // A loss may be the reason why the logs are unreadable, and says more.
+    // A loss may be the reason why the logs are unreadable, and is the more useful report.
     if (this.#errorOfEvents !== undefined && this.violated.length === 0) throw this.#errorOfEvents;
     const unfitness = this.#unfitness();
     if (unfitness !== undefined) throw this.#operator.session.connection.error(unfitness);
@@ -418,12 +419,12 @@ async function monitored(connection: AdapterConnection): Promise<Run["protocol"]
   if (events === undefined) return undefined;
   const { checkTrace } = await import("../../check/check_trace.ts");
   const trace = await traceOf(events).catch(({ message }: Error) => {
-    throw connection.error(`sent events that are no trace: ${message}`);
+    throw connection.error(`sent events that are not a trace: ${message}`);
   });
   const source = typeof trace === "string" ? trace : trace.stream();
   const report = (await checkTrace(source, { file: TRACE_FILE })).files[0]!;
   if (report.error) {
-    throw connection.error(`sent events that are no trace: ${report.error.message}`);
+    throw connection.error(`sent events that are not a trace: ${report.error.message}`);
   }
   return { trace, report };
 }

@@ -34,7 +34,7 @@ export interface RunnerOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** What the runners that work side by side have in common. */
+/** The state that concurrent runners share. */
 export interface Group {
   readonly concurrentRuns: ConcurrentRuns;
   readonly starts: Starts;
@@ -57,7 +57,7 @@ export class CannotStartIntercepted extends Error {}
 /** One instance of an adapter. `scenario` names the runs in errors and in saved folders. */
 export class Runner implements AsyncDisposable {
   connection: AdapterConnection;
-  /** The errors of the failed starts after which a run was begun again. The suite takes them out. */
+  /** The errors of the failed starts after which a run was retried. The suite removes the entries. */
   readonly failedStarts: string[] = [];
   readonly #group: Group;
   readonly #options: RunnerOptions;
@@ -119,7 +119,7 @@ export class Runner implements AsyncDisposable {
     return run;
   }
 
-  /** Removes the files of all runs but some. The store may still write to those of its last run. */
+  /** Removes the files of all runs except `kept`. The store may still write to its last run's files. */
   forgetAllBut(...kept: readonly (Run | undefined)[]): void {
     const all = [...kept, ...this.#ahead.values(), this.#runs.at(-1)];
     const isKept = ({ logs }: Run) => all.some((run) => run?.logs === logs);
@@ -167,7 +167,7 @@ export class Runner implements AsyncDisposable {
       if (padding === "rejected") await this.#restartAdapter();
       return padding === "kept";
     } catch (error) {
-      // The next attempt at the run asks again.
+      // The next attempt at the run checks the padding again.
       if (error instanceof ResetError) {
         delete this.#group.takesPadding;
         if (logs !== undefined) cpSync(folder, logs, { recursive: true });
@@ -287,7 +287,7 @@ export class Runner implements AsyncDisposable {
   }
 
   /**
-   * Finds out why a store has not started behind the interceptor.
+   * Finds out why a store did not start with the interceptor.
    *
    * @throws {CannotStartIntercepted} If the store starts without the interceptor.
    * @throws {AdapterError} If the store does not start at all.
@@ -299,9 +299,9 @@ export class Runner implements AsyncDisposable {
   }
 
   /**
-   * Tells a broken adapter from a failure of the store. A violation in a run without both a commit and
-   * a read is followed by a trial without faults, unless that run was one. The trial has a run of its
-   * own, because a commit after each `reset` could hide a missing sync.
+   * Distinguishes a broken adapter from a failure of the store. If a run with a violation lacks a
+   * commit or a read, a check without faults follows, unless the run itself had no faults. The check
+   * is a separate run, because a commit after each `reset` could hide a missing sync.
    *
    * @throws {AdapterError} If the store does not commit or does not read after `reset`.
    */
@@ -309,22 +309,22 @@ export class Runner implements AsyncDisposable {
     if (run.hasWorked) this.#group.workingSeed ??= run.plan.seed;
     if (run.hasWorked || run.violated.length === 0) return;
     const { workingSeed } = this.#group;
-    const isTrial = workingSeed === undefined && run.history.actions.length === 0;
+    const isCheck = workingSeed === undefined && run.history.actions.length === 0;
     const { variant } = run.plan;
     const plan: Plan = {
       seed: workingSeed ?? run.plan.seed,
       steps: [{ do: "commit", count: 1 }],
       ...variant && { variant },
     };
-    const trial = isTrial ? run : await this.#execute(scenario, plan);
-    if (trial.hasWorked) return;
-    const kind = trial.answers.works("write") ? "read" : "write";
+    const check = isCheck ? run : await this.#execute(scenario, plan);
+    if (check.hasWorked) return;
+    const kind = check.answers.works("write") ? "read" : "write";
     const what = kind === "read" ? "answered no read" : "committed no transaction";
     const error = this.connection.error(
       `${what} in ${this.connection.store.recoverySeconds} s after reset\n` +
-        `  its last error: ${trial.answers.errorOf(kind) ?? "none"}`,
+        `  its last error: ${check.answers.errorOf(kind) ?? "none"}`,
     );
-    throw await this.#keepUnfinished(scenario, trial, error);
+    throw await this.#keepUnfinished(scenario, check, error);
   }
 
   /** Saves a run that an error has ended, and returns the error with the scenario and the folder. */

@@ -1,6 +1,6 @@
 /**
- * Sanity checks of a store. A store that fails one of these has a mistake in its
- * adapter, and its runs could pass or fail for no good reason.
+ * Sanity checks of a store. A store that fails a check has a mistake in its adapter, and its runs
+ * could pass or fail for no good reason.
  *
  * @module
  */
@@ -76,7 +76,7 @@ export async function findBrokenShape(
       await awaitCommits(session, nodes, 1);
       await session.drain();
     }
-    // Those commits may have come on old connections, while the store gives a new one no writer.
+    // The commits may have used old connections, while the store gives a new connection no writer.
     const control = answers.lastWorking;
     if (session.hasStalled || control === undefined) return false;
     return await worksAlone(control) && !await worksAlone(example);
@@ -89,7 +89,7 @@ export async function findBrokenShape(
 
 /**
  * The advice for an adapter that has returned the wrong number of lists only for shapes of transaction
- * that it has never answered rightly. It completes "the adapter ...".
+ * that it has never answered correctly. It completes "the adapter ...".
  */
 export function miscountText(
   malformed: readonly MalformedAnswer[],
@@ -105,7 +105,7 @@ export function brokenShapeText({ operations, error }: BrokenShape): string {
   const example = JSON.stringify(operations.slice(0, SHOWN).map(invocationOf));
   const size = operations.length > SHOWN ? ` of ${operations.length} operations` : "";
   return `fails every transaction${size} like ${example}, even alone: ${error}\n` +
-    "  make `transact` take it, or declare a smaller `transactionSize`";
+    "  make `transact` accept it, or declare a smaller `transactionSize`";
 }
 
 /**

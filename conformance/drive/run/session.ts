@@ -38,7 +38,7 @@ export class OperatorSession {
   readonly health: Health;
   /** How often each fault, and each operation, has happened. */
   readonly happened = new Map<string, number>();
-  /** True once the store has missed a deadline that its claims promise. */
+  /** True once the store has missed a deadline that it declares. */
   hasStalled = false;
   /** Called whenever a recorded request is sent. */
   onAction: ((action: RecordedRequest) => void) | undefined;
@@ -109,8 +109,8 @@ export class OperatorSession {
   }
 
   /**
-   * A wait is hopeless if no server runs and the operator starts none, or if the store answers with an
-   * error that it has kept up for its whole time to recover before.
+   * A wait is hopeless if no server runs and the operator starts none, or if the store returns an
+   * error that has already lasted for a whole recovery time in an earlier run.
    */
   #shortened(patience: number): number {
     const { error = "", hasExited } = this.clients.answers.last ?? {};
@@ -239,8 +239,8 @@ export class OperatorSession {
   }
 
   /**
-   * Records that the operator has waited for the store's whole time to recover in vain, or until
-   * that was hopeless. The checker decides what that shows.
+   * Records that the operator has waited in vain for the store's whole recovery time, or until the
+   * wait was hopeless. The checker decides whether that is a violation.
    */
   async giveUp(
     { error, ...what }:

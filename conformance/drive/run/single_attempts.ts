@@ -22,7 +22,7 @@ export interface Hands {
 
 const FAILED: Miss = { kind: "failed", reason: "the transaction has failed" };
 
-/** The attempts of one step. Each returns the reason if it has not succeeded. */
+/** The attempts of one step. Each method returns the reason if its attempt did not succeed. */
 export class SingleAttempts {
   /** True once the store has given no answer for its whole time to recover. */
   hasHung = false;

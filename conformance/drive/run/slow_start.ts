@@ -15,9 +15,9 @@ export interface SlowStartLimits {
 }
 
 /**
- * Works on items side by side, in rounds. The first round has one item. Each further round has as many
- * as should take a quarter of a timeout together, so that no request waits long, and at most twice as
- * many as the last.
+ * Works on items concurrently, in rounds. The first round has one item. Each further round has as many
+ * items as should take a quarter of a timeout together, so that no request waits long, and at most
+ * twice as many as the previous round.
  */
 export async function withSlowStart<T>(
   items: readonly T[],

@@ -53,7 +53,7 @@ function latenciesIn(history: Journal, from: number, to: number): CommitTimes {
   };
 }
 
-/** Returns undefined if no node was slow. */
+/** Measures the first slow node of a history. Returns undefined if no node was slow. */
 export function slowdownIn(history: Journal): Slowdown | undefined {
   const faults = history.actions.filter(({ type, f }) => type === "ok" && f === slowSync.name);
   const [start] = faults;

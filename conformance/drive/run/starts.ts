@@ -1,5 +1,5 @@
 /**
- * Begins a run again if the store does not start for it. A start may fail by chance, as when an election
+ * Retries a run if the store does not start for it. A start may fail by chance, as when an election
  * takes too long on a busy machine.
  *
  * @module
@@ -7,10 +7,10 @@
 import { AdapterError } from "../api/adapter.ts";
 import type { AdapterConnection } from "../protocol/connection.ts";
 
-/** How often one run is begun, if the store has started before and if it has not. */
+/** The attempts at one run, for a store that has started before and for a store that never has. */
 const ATTEMPTS = { hasStarted: 3, never: 2 };
 
-/** After this many failed starts in a row, the store is taken to be broken for good. */
+/** After this many failed starts in a row, the store counts as permanently broken. */
 const MOST_IN_A_ROW = 12;
 
 /** The store has not started for one attempt at a run. */
@@ -21,7 +21,7 @@ export class ResetError extends AdapterError {
   }
 }
 
-/** A store that has started before has not started for any attempt at a run. The suite can go on. */
+/** A store that has started before failed to start in every attempt at a run. The suite can continue. */
 export class CannotStart extends AdapterError {}
 
 /** The starts of a store in one suite. */

@@ -18,11 +18,11 @@ interface Mark {
   /** The volume on which the mark was set, until that is deleted. */
   volume: string | undefined;
   readonly kind: string | undefined;
-  /** The marks on the way to this one, and the mark itself. */
+  /** The earlier marks in this mark's history, and the mark itself. */
   readonly past: readonly string[];
 }
 
-/** The numbers in the names that the operator makes up begin above this one. */
+/** The numbers in the names that the operator invents are above this number. */
 const SPARE_NAMES = 1000;
 
 /** How a request on a volume is sent. */
@@ -35,7 +35,7 @@ export class Volumes {
   readonly #session: OperatorSession;
   readonly #clients: Clients;
   readonly #nodes: Nodes;
-  /** The marks that were requested. One that has not succeeded, or has expired, has only its name. */
+  /** The marks that were requested. A mark that has failed or expired has only its name. */
   readonly #marks = new Map<string, Mark | undefined>();
   /** For each volume whose name is taken, the marks on the way to its state. */
   readonly #pasts = new Map<string, readonly string[]>([[FIRST_VOLUME, []]]);
@@ -64,9 +64,9 @@ export class Volumes {
     return await this.#conclude(operation, reply, reply.outcome === "failed");
   }
 
-  /** Tries maintenance among the transactions, and without them if the store rejects it. */
+  /** Tries maintenance under load, and with the clients paused if the store rejects it. */
   async #maintain(operation: VolumeOperation): Promise<Miss | undefined> {
-    // No store claims that maintenance works during a fault.
+    // No store promises that maintenance works during a fault.
     const isTriedOnce = this.#session.health.outOfService.size > 0;
     const reply = await this.#attempt(operation);
     if (isTriedOnce || reply.outcome !== "failed") {
@@ -91,7 +91,7 @@ export class Volumes {
 
   /**
    * The operations that restore every mark that should still exist, the newest first, by each of its
-   * kinds: backtracks, or else clones. Carry each out by {@link restore} before the next is taken.
+   * kinds: backtracks, or else clones. Pass each operation to {@link restore} before taking the next.
    */
   *restores(): Iterable<Of<"backtrack" | "clone">> {
     const { store } = this.#session.connection;
@@ -159,7 +159,7 @@ export class Volumes {
       const miss = await this.#conclude(operation, reply, false);
       const isNamed = operation.do === "mark" || operation.do === "clone";
       if (!isNamed || !isRefusal(miss)) return miss;
-      // A store may reject the name that the interrupted attempt has taken, but no other.
+      // A store may reject the name that the interrupted attempt has taken, but must accept a new name.
       return await this.#performUnderNewName(operation) ??
         impossible(`it could not be repeated: ${miss!.reason}`);
     }
@@ -168,8 +168,8 @@ export class Volumes {
   }
 
   /**
-   * Makes one more attempt at each backtrack that may be half done. Returns whether one has succeeded.
-   * The volume of each stays out of use until {@link repeat} has ended the backtrack.
+   * Makes one more attempt at each backtrack that may be half done. Returns true if any succeeded.
+   * Each volume stays out of use until {@link repeat} has ended its backtrack.
    */
   async finishBacktracks(): Promise<boolean> {
     const outcomes = [];
@@ -210,7 +210,7 @@ export class Volumes {
     return `no ${operation.do} restores a mark of the kind ${kind}`;
   }
 
-  /** Can a volume be restored to a mark: one of its own, or one that it has inherited? */
+  /** Can a volume be restored to a mark, which it has either set or inherited? */
   #has(volume: string, mark: string): boolean {
     if (this.#marks.get(mark) === undefined) return false;
     return this.#marks.get(mark)!.volume === volume ||
@@ -279,8 +279,8 @@ export class Volumes {
   }
 
   /**
-   * Reads those of the named volumes that exist, and then runs `action`. Their clients wait until it
-   * has ended, so that no commit falls between the reads and the action.
+   * Reads the named volumes that exist, and then runs `action`. Their clients wait until it has ended,
+   * so that no commit falls between the reads and the action.
    */
   readBefore<T>(named: readonly string[], action: () => Promise<T>): Promise<T> {
     const volumes = this.#clients.volumes.filter((volume) => named.includes(volume));

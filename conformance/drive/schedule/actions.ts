@@ -17,7 +17,7 @@ export interface Action {
   readonly title: string;
   /** The word that selects the action's scenarios. */
   readonly group: string;
-  /** False for an operation, and for a way in which operations meet. */
+  /** False for an operation, and for a combination of operations such as an overlap. */
   readonly isFault: boolean;
 }
 
@@ -65,7 +65,7 @@ const OF_MECHANISM: Readonly<Record<string, readonly string[]>> = {
   requests: ["intercept"],
 };
 
-/** The actions that are no requests of their own, and so no capabilities. */
+/** The actions that have no request of their own, and so are not capabilities. */
 const WITHOUT_REQUEST = [...CALL_FAULTS.map(({ name }) => name), "overlap", "outgrow-log"];
 
 /** A store that does not declare the actions of some groups, so that no schedule has them. */

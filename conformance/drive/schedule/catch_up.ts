@@ -18,7 +18,7 @@ const TRIM = "outgrow-log; maintain v1 all?";
 
 const AWAY = `commit 5; crash node2; ${TRIM}`;
 
-/** A store may read only on its writer, and so show nothing of a member until that is the writer. */
+/** A store may read only on its writer, so a member's data shows only once it becomes the writer. */
 const RETURNED = "heal all; commit 5; failover node2?; commit 5";
 
 /**
@@ -44,7 +44,7 @@ function atCallsOf(subject: string, node: string): Scenario {
   const { plans, ...description } = story(
     `catch-up-at-calls-of-the-${subject}`,
     [QUORUM],
-    `While a member catches up, the ${subject} is killed, isolated, closed or held at a system call.`,
+    `While a member catches up, the ${subject} is killed, isolated, closed or paused at a system call.`,
     `${AWAY}; watch heal node2 on ${node}; ${RETURNED}`,
     { down: "node" },
   );
@@ -75,7 +75,7 @@ export const CATCH_UP: readonly Scenario[] = [
   story(
     "catch-up-from-a-member-that-caught-up",
     [FAILOVER],
-    "Two members are away. The first to return has caught up by a snapshot, and leads while the second does.",
+    "Two members are down. The first catches up by a snapshot, and leads while the second catches up.",
     `${AWAY}; ${RETURNED}; crash node3; ${TRIM}; crash node1; heal node3; ` +
       "commit 5; heal all; commit 1; failover node3?; commit 5",
     { down: "node", needs: [readAfterReturn(nthNode(3))] },

@@ -29,7 +29,7 @@ function crashStatesOf(
   return {
     name: `crash-states-of-${subject}`,
     summary:
-      `The store recovers from a crash at any write, also in a recovery. The run has ${subject}.`,
+      `The store recovers from a crash at any write, even during recovery, in a run with ${subject}.`,
     mechanisms: [mechanism],
     groups: ["crash-states", "power-cuts"],
     lacks: needing(),
@@ -43,7 +43,7 @@ function crashStatesOf(
   };
 }
 
-/** Each operation runs twice, because only the second time replaces what the first has made. */
+/** Each operation runs twice, because only its second run replaces files from an earlier run. */
 function maintaining({ maintenance }: Store): string {
   const round = maintenance.map((name) => `maintain v1 ${name}; commit 1`).join("; ");
   return `clients 0; commit 3; ${round}; commit 1; ${round}`;
@@ -60,12 +60,12 @@ export const CRASH_STATES: readonly Scenario[] = [
     ),
     name: "crash-states-sample",
     summary:
-      "The store recovers from a small sample of the crashes in a few commits and a maintenance.",
+      "The store recovers from a small sample of crashes during commits and maintenance.",
   },
   {
     ...crashStatesOf("", "clones", "clone v1 v2", () => "clients 0; commit 1; clone v1 v2", true),
     name: "crash-states-sample-of-clones",
-    summary: "The store recovers from a small sample of the crashes in and after a clone.",
+    summary: "The store recovers from a small sample of crashes during and after a clone.",
   },
   crashStatesOf("commits", "ordered commit", "", () => "clients 0; commit 9"),
   crashStatesOf(

@@ -21,7 +21,7 @@ export interface RunFacts {
   readonly doubt: string | undefined;
   /** True if more than one node has been the writer. */
   readonly hasNewWriter: boolean;
-  /** Why a rule has not been seen to hold, unless it has. */
+  /** Why a rule was not seen to hold, or undefined if it held. */
   whyNotHeld(rule: RuleName): string | undefined;
   /** Has one of some members shown its data since it returned? */
   isReadAfterReturn(members: NumberedSet): boolean;
@@ -36,7 +36,7 @@ export interface Lack {
   /**
    * - `unknown`: the run should have shown more. It is tried again, and can leave its scenario unknown.
    * - `skipped`: the store cannot show what the run is about.
-   * - `idle`: the run has drawn nothing that its scenario is about. Another run must have.
+   * - `idle`: the run drew none of the steps that its scenario is about. Another run must draw some.
    */
   readonly verdict: "unknown" | "skipped" | "idle";
   readonly reason: string;
@@ -49,8 +49,8 @@ const unknown = (reason: string): Lack => ({ verdict: "unknown", reason });
 const skipped = (reason: string): Lack => ({ verdict: "skipped", reason });
 
 /**
- * The function `lacks` of a scenario. Every run must take the steps that the store's claims promise,
- * commit, and show that no commit is lost.
+ * The function `lacks` of a scenario. Every run must take the steps that the store's declarations
+ * promise, commit, and show that no commit is lost.
  *
  * @param isNeeded Selects the further steps that must happen.
  */
@@ -61,7 +61,7 @@ export function needing(
   const steps: Need = (run) => {
     const misses = run.misses.filter((miss) => miss.wasPromised || isNeeded(miss, run));
     const undeclared = misses.find(({ kind }) => kind === "unsupported");
-    // A sweep has many `during` steps that miss for one reason, so the text of one would mislead.
+    // Many `during` steps of a sweep miss for the same reason, so naming one step would mislead.
     if (undeclared && isCompound(undeclared.step)) return skipped(undeclared.reason);
     if (undeclared) return skipped(missText(undeclared));
     return misses[0] && unknown(missText(misses[0]));
@@ -81,11 +81,11 @@ export function needingOneOf(actions: readonly string[], ...others: readonly Nee
   const isIdle = ({ happened }: RunFacts) => !actions.some((action) => happened.has(action));
   const explainsIdleness = ({ kind, step }: MissedStep, run: RunFacts) =>
     isIdle(run) && kind === "unsupported" && actionsIn([step]).some((one) => actions.includes(one));
-  const idle: Lack = { verdict: "idle", reason: `no run has had any of: ${actions.join(", ")}` };
+  const idle: Lack = { verdict: "idle", reason: `no run had any of: ${actions.join(", ")}` };
   return needing(explainsIdleness, ...others, (run) => isIdle(run) ? idle : undefined);
 }
 
-/** One failover may elect the same node again, so only several must change the writer. */
+/** One failover may elect the same node again, so the writer must change only after several. */
 const newWriterAfterFailovers: Need = ({ happened, hasNewWriter }) => {
   const failovers = happened.get("failover") ?? 0;
   if (failovers <= 1 || hasNewWriter) return undefined;
@@ -101,7 +101,7 @@ export function triggering(rule: RuleName | "consistency"): Need {
 }
 
 /** Why a run has tested no overlap. */
-export const NO_OVERLAP = "nothing has overlapped: the store's calls have taken turns";
+export const NO_OVERLAP = "nothing overlapped: the store's calls ran one at a time";
 
 /** Why a run has tested no fault inside an operation. */
 export const TOO_LATE = "the operation had ended before the fault came";
@@ -121,7 +121,7 @@ export function readAfterReturn(members: NumberedSet): Need {
 }
 
 /** Why a run has tested no slow disk. */
-export const NO_SYNC = "the slow node has called no fsync and no fdatasync";
+export const NO_SYNC = "the slow node never called fsync or fdatasync";
 
 /** Needs a slow node to have called a sync. */
 export const aDelayedSync: Need = (run) => run.mayHaveDelayedSyncs ? undefined : skipped(NO_SYNC);
@@ -130,6 +130,6 @@ export const aDelayedSync: Need = (run) => run.mayHaveDelayedSyncs ? undefined :
 export const NO_KNOWN_WRITER =
   "the commits have stalled, and `writer` has not shown that the writer is another node";
 
-/** Needs commits while a node is slow. A stall is a violation only if that node is known not to write. */
+/** Needs commits while a node is slow. A stall is a violation only if that node is not the writer. */
 export const commitsBesideSlowNode: Need = (run) =>
   run.commitsBesideSlowNode === 0 ? skipped(NO_KNOWN_WRITER) : undefined;

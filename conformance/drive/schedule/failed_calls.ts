@@ -20,13 +20,13 @@ const START = "clients 0; bulk-insert 6; maintain v1 next; bulk-insert 4";
 /** The largest values span three pages, so that a read or a write can be short. Unit: bytes. */
 const MAX_VALUE_SIZE = 9000;
 
-/** The calls whose error a store may take for "there is no such file" or "the file ends here". */
+/** The calls whose error a store may mistake for "there is no such file" or "the file ends here". */
 const READING_CALLS = ["access", "stat", "open", "read", "list"];
 
 /** The number of trials of a scenario. In real stores, nearly all losses come from a recovery. */
 const LIMITS = { sample: 32, recovery: 120, maintenance: 60, other: 24 };
 
-/** The restart after a failed call has no fault, so it also stands for the restart that ends every run. */
+/** The restart after a failed call has no fault, so it replaces the restart that ends every run. */
 const RESTART = parseSchedule("crash all");
 
 const [SINGLE_ERROR, SHORT_COUNT] = CALL_FAULTS;
@@ -34,7 +34,7 @@ const [SINGLE_ERROR, SHORT_COUNT] = CALL_FAULTS;
 /** Each error that fits a call. About half of the trials are single errors. */
 const errorsAt: Sweep["actionsAt"] = (point, { operation }) => {
   if (point.kind !== "call") return [];
-  // A second maintenance may build on what the first has forgotten, or hide what it has damaged.
+  // A second maintenance may build on what the first forgot, or hide what the first damaged.
   const endings = operation.do === "maintain" ? [[operation, ...RESTART], RESTART] : [RESTART];
   return CALL_FAULTS.filter(({ fits }) => fits(point.call)).flatMap((error) =>
     endings.map((after): PointAction => (
@@ -44,8 +44,9 @@ const errorsAt: Sweep["actionsAt"] = (point, { operation }) => {
 };
 
 /**
- * Only a power cut shows what an ignored sync has lost. It comes at once, because the next sync may save
- * the data after all; and after a commit, whose sync may make the removal of older data durable.
+ * Only a power cut shows what an ignored sync has lost. One trial cuts the power at once, because the
+ * next sync may save the data after all. Another cuts it after a commit, whose sync may make the
+ * removal of older data durable.
  */
 function powerCutsAfter(plan: Plan, { reaction }: CallHit, store: Store): Plan[] {
   const upToError = plan.steps.slice(0, plan.steps.findIndex((step) => step.do === "during") + 1);

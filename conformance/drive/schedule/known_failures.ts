@@ -1,6 +1,6 @@
 /**
- * Known failures. Each is declared by its cause, a chain of faults or operations, and so holds in
- * every scenario.
+ * Known failures. Each is declared by its cause, a sequence of faults or operations in `after`, and so
+ * holds in every scenario.
  *
  * @module
  */
@@ -32,7 +32,7 @@ const OPERATIONS =
   "mark expire backtrack clone delete maintain failover remove-member add-member use overlap " +
   "outgrow-log";
 
-/** The links that a chain can have. One such as `maintain:compact` or `mark:full` names one kind. */
+/** The steps that `after` can name. A name such as `maintain:compact` or `mark:full` means one kind. */
 function stepNamesFor({ maintenance, kinds }: Pick<Store, "maintenance" | "kinds">): string[] {
   const operations = Object.entries({ maintain: maintenance, ...kinds })
     .flatMap(([verb, names]) => names.map((name) => `${verb}:${name}`));
@@ -43,10 +43,10 @@ function stepNamesFor({ maintenance, kinds }: Pick<Store, "maintenance" | "kinds
   ];
 }
 
-/** The link of an error at one kind of call, such as `error-once:read(db/*.log)`. */
+/** The name of an error at one kind of call, such as `error-once:read(db/*.log)`. */
 const AT_A_CALL = new RegExp(`^(${CALL_FAULTS.map(({ name }) => name).join("|")}):\\w+\\(.+\\)$`);
 
-/** The links that a step counts as. */
+/** The names that match a step in `after`. */
 function namesOf(step: Step): string[] {
   const names = [actionOf(step)];
   if (step.do === "inject" && step.fault.mayEndIn) names.push(step.fault.mayEndIn.name);
@@ -62,26 +62,26 @@ function hasName(step: Step, name: string): boolean {
   return namesOf(step).includes(name);
 }
 
-/** The faults and operations of a schedule in order, as the links of a chain. */
+/** The faults and operations of a schedule in order, as `after` names them. */
 export function actionSequenceOf(steps: Schedule): string[] {
   const names = stepNamesFor({ maintenance: [], kinds: {} });
   return steps.flatMap(partsOf).map(actionOf).filter((action) => names.includes(action));
 }
 
-/** The restart with which a run ends, as a step that a chain can end with. */
+/** The restart that ends every run. It can be the last step of a known failure. */
 const CLOSING_CRASH: Step = { do: "inject", fault: crash, on: { kind: "all" } };
 
-/** The steps of a plan, each as the links that it counts as. */
+/** The steps of a plan, each as the names that match it. */
 export function stepNamesIn({ steps, lacksRestart }: Plan): string[][] {
   return [...steps.flatMap(partsOf), ...lacksRestart ? [] : [CLOSING_CRASH]].map(namesOf);
 }
 
-/** Does a plan have the links of a chain in order? Other steps may lie between them. */
+/** Does a plan have the steps of a known failure in order? Other steps may lie between them. */
 export function hasStepsOf(plan: Plan, { after }: KnownFailure): boolean {
   return hasInOrder(stepNamesIn(plan), after);
 }
 
-/** Do some actions have the links of a chain in order? Each action is the links that it counts as. */
+/** Do some actions have the steps of `after` in order? Each action is the list of its names. */
 export function hasInOrder(
   actions: readonly (readonly string[])[],
   after: readonly string[],
@@ -91,8 +91,8 @@ export function hasInOrder(
   return found === after.length;
 }
 
-/** A schedule without the steps of one link of a chain that come after all earlier links. */
-function brokenAt(steps: Schedule, after: readonly string[], index: number): Schedule {
+/** A schedule without the steps that match `after[index]` and follow all earlier steps of `after`. */
+function withoutStepAt(steps: Schedule, after: readonly string[], index: number): Schedule {
   let found = 0;
   const isKept = (part: Step) => {
     if (found === index) return !hasName(part, after[index]!);
@@ -106,15 +106,15 @@ function brokenAt(steps: Schedule, after: readonly string[], index: number): Sch
   });
 }
 
-/** For each link of a chain, the plan in which the chain breaks off before that link. */
+/** For each step of a known failure, the plan without that step. */
 export function plansWithoutEachStep(plan: Plan, known: KnownFailure): Plan[] {
   return known.after.map((_, index) => {
-    const broken = { ...plan, steps: brokenAt(plan.steps, known.after, index) };
+    const broken = { ...plan, steps: withoutStepAt(plan.steps, known.after, index) };
     return hasStepsOf(broken, known) ? { ...broken, lacksRestart: true } : broken;
   });
 }
 
-/** Describes the first link of some known failures that is no fault and no operation, if any. */
+/** Describes the first mistake in some known failures, such as a step that does not exist. */
 export function mistakeInKnownFailures(
   all: readonly KnownFailure[],
   store: Store,
@@ -122,7 +122,7 @@ export function mistakeInKnownFailures(
   const names = stepNamesFor(store);
   for (const { kind, after } of all) {
     if (!["loss", "stall"].includes(kind) || !Array.isArray(after) || after.length === 0) {
-      return 'expected a kind, "loss" or "stall", and the faults or operations that it comes after';
+      return 'expected a kind, "loss" or "stall", and in `after` the faults or operations that lead to it';
     }
     const wrong = after.find((name) => !names.includes(name) && !AT_A_CALL.test(name));
     if (wrong !== undefined) return unknownName("step", wrong, names).message;

@@ -24,11 +24,11 @@ const [QUORUM, ORDER, FAILOVER, BACKTRACK, CLONES] = MECHANISMS;
 
 const hyphenated = (words: string) => words.replaceAll(" ", "-");
 
-// After.
+// A fault after an operation.
 
 /**
- * The operations whose success must be durable: the steps up to and including each, and those that
- * show whether it has survived. Every run also reads all keys, and restores all marks.
+ * The operations whose success must be durable, each with the steps that lead to it, and the steps
+ * that show whether it has survived. Every run also reads all keys, and restores all marks.
  */
 const DURABLE: readonly (readonly [name: string, Mechanism, steps: string, proof?: string])[] = [
   ["creation", ORDER, ""],
@@ -58,7 +58,7 @@ function after({ name: fault, title }: Fault): Scenario[] {
   );
 }
 
-// During.
+// A fault during an operation.
 
 /** An operation that a fault can interrupt again and again in one run. */
 interface Interruptible {
@@ -155,8 +155,8 @@ function interrupted(operation: Interruptible, fault: Fault, store: Store, seed:
 function during(fault: Fault): Scenario[] {
   return INTERRUPTIBLE.map((operation) => ({
     name: hyphenated(`${fault.title} during ${operation.name}`),
-    summary: `A ${fault.title} interrupts the ${operation.name} at varied moments. It is then ` +
-      "repeated, and nothing is lost.",
+    summary: `A ${fault.title} interrupts the ${operation.name} at varied moments. It is ` +
+      "retried, and nothing is lost.",
     mechanisms: [operation.mechanism],
     groups: [
       "interruptions",
@@ -176,19 +176,19 @@ function during(fault: Fault): Scenario[] {
   }));
 }
 
-// Under.
+// Operations under a fault.
 
-/** A store takes those of these operations that it has. Under the fault, it may reject any. */
+/** A store runs the operations that it supports. Under the fault, it may reject any of them. */
 const OPERATIONS = "mark v1 m2; maintain v1 all; clone v1 v2; backtrack v1 m1; failover";
 
 function under({ name, title, group, effect }: Fault): Scenario {
-  // A store needs no tolerance for a disk fault, because it may stop under one.
+  // A store needs no tolerance for a disk fault, because it may stop during the fault.
   const isOnAll = effect === "disk";
   return {
     name: `operations-under-${name}`,
     summary:
-      `Every operation is tried under one fault: ${title}. None that succeeds, then or when it is ` +
-      "repeated, does harm.",
+      `Every operation is tried during one fault: ${title}. An operation that succeeds, at once or ` +
+      "on a retry, loses no data.",
     mechanisms: [isOnAll ? ORDER : QUORUM],
     groups: [group],
     lacks: needingOneOf([name]),

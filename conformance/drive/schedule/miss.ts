@@ -9,9 +9,9 @@ import { type Step, stepText } from "./step.ts";
 /** Why a step did not happen. */
 export interface Miss {
   /**
-   * - `unsupported`: the store does not claim that it can take the step now.
-   * - `impossible`: the run so far rules the step out, as a missing mark does a backtrack.
-   * - `failed`, `unknown`: the adapter has answered so.
+   * - `unsupported`: the store does not declare that it can take the step now.
+   * - `impossible`: the run so far rules the step out, such as a backtrack to a missing mark.
+   * - `failed`, `unknown`: the adapter replied with this outcome.
    */
   readonly kind: "unsupported" | "impossible" | "failed" | "unknown";
   readonly reason: string;
@@ -32,13 +32,13 @@ export function missText({ step, reason }: MissedStep): string {
 /** A step that the run so far rules out. */
 export const impossible = (reason: string): Miss => ({ kind: "impossible", reason });
 
-/** A step that the store does not claim to take. */
+/** A step that the store does not declare it can take. */
 export const unsupported = (reason: string): Miss => ({ kind: "unsupported", reason });
 
 /** Why a request took no effect, unless its reply is `ok`. */
 export function missOf({ outcome, error }: Reply): Miss | undefined {
   if (outcome === "ok") return undefined;
-  return { kind: outcome, reason: `the adapter answered "${outcome}"${error ? `: ${error}` : ""}` };
+  return { kind: outcome, reason: `the store answered "${outcome}"${error ? `: ${error}` : ""}` };
 }
 
 /**

@@ -13,13 +13,13 @@ import {
 
 /** A set of nodes whose members follow from the store's declarations and its first writer. */
 export interface NumberedSet {
-  /** `losable` and `revertible` are the largest sets that the store claims can be wiped or reverted. */
+  /** `losable` and `revertible` are the largest sets that `tolerates` lets be wiped or reverted. */
   readonly kind: "node" | "az" | "losable" | "revertible";
   /** Counts from 1, and wraps around. */
   readonly number: number;
   /** For an availability zone (AZ): one more node, counted from the first node of the next AZ. */
   readonly plus?: number;
-  /** True for all nodes but those. */
+  /** True to select all other nodes instead. */
   readonly isInverted?: boolean;
 }
 
@@ -84,14 +84,14 @@ export class NodeLayout {
     );
   }
 
-  /** Does the store claim to commit while any set of nodes of a tolerance is down? */
+  /** Does the store declare that it commits while any set of nodes of a tolerance is down? */
   toleratesDown(tolerance: Tolerance): boolean {
     const { nodes, tolerates: { down } } = this.#declared;
     if (down === "none") return tolerance === "none";
     return this.setsOf(tolerance).every((set) => covers(down, nodes, this.select(set)));
   }
 
-  /** The members of a set. An AZ has its instances too, and a set to be wiped or reverted does not. */
+  /** The nodes of a set. An AZ includes its instances, and a set to be wiped or reverted has none. */
   select(set: Exclude<NodeSet, { kind: "writer" }>): readonly string[] {
     if (set.kind === "all") return this.all;
     const named = this.#named(set);
@@ -99,7 +99,7 @@ export class NodeLayout {
     return pool.filter((name) => named.includes(name) !== (set.isInverted ?? false));
   }
 
-  /** Those of some nodes that can take transactions: the named instances, if there are any. */
+  /** The given nodes that can take transactions: the named instances, if there are any. */
   frontendsAmong(nodes: readonly string[]): string[] {
     const hasInstances = this.#declared.instances !== 1;
     return nodes.filter((node) => this.storage.includes(node) !== hasInstances);

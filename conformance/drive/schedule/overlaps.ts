@@ -19,7 +19,7 @@ import {
 } from "./support.ts";
 import { type Sweep, sweep } from "./sweep.ts";
 
-/** An operation, and the steps that make what it acts on. */
+/** An operation, and the steps that create the volume or mark that it needs. */
 interface Operation {
   readonly step: ConnectionStep;
   readonly needs: string;
@@ -58,7 +58,7 @@ function startFor(operations: readonly Operation[], store: Store): Schedule {
 /** Each operation, at the start of the watched operation and at its writes. */
 const operationsAt: Sweep["actionsAt"] = (point, { operation }, store) => {
   if (point.kind === "call" && !point.call.changes) return [];
-  // The watched operation may have been given a kind, which its text then ends with.
+  // The watched operation may have been given a kind, which then ends its text.
   const first = operationsOf(store, 1)
     .find(({ step }) => `${stepText(operation)} `.startsWith(`${stepText(step)} `))!;
   return operationsOf(store, 2).map((second) => {
@@ -75,8 +75,8 @@ function overlapsOf(subject: string, verb: Step["do"], mechanism: Mechanism, lim
   return sweep({
     name: `overlaps-of-${subject}`,
     summary:
-      `Each operation runs inside the store's ${subject}: from the start, and while one of ` +
-      "the writes is held.",
+      `Each operation runs inside the store's ${subject}: at its start, and while one of ` +
+      "its writes is paused.",
     mechanisms: [mechanism],
     groups: ["overlaps"],
     watches(store, { seed }) {

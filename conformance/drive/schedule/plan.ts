@@ -17,7 +17,7 @@ export interface Plan {
   readonly lacksRestart?: boolean;
   /** True to record the store's system calls, and to try the states that a crash can leave. */
   readonly isRecorded?: boolean;
-  /** True to open only a small sample of those states. */
+  /** True to open only a small sample of the crash states. */
   readonly isSample?: boolean;
   /** The time after which the remaining steps are left out, on the store's clock. */
   readonly seconds?: number;

@@ -92,7 +92,7 @@ const RUNS = 12;
 
 /**
  * A real run costs about as much as the store has nodes, so a larger store gets fewer runs by default.
- * A store counts as at least three nodes, because a disk and its restarts cost the same on one.
+ * A store counts as at least three nodes, because disks and restarts cost as much on a single node.
  */
 function defaultRuns(store: Store): number {
   return hasVirtualTime(store) ? RUNS : Math.ceil(RUNS / Math.max(3, store.nodes.length));
@@ -164,7 +164,7 @@ export const RANDOM: readonly Scenario[] = TOPICS.map((own) => ({
       ? whyUnsupported(exampleOf(own.templates[0]!, store), store) ?? "the store has too few nodes"
       : whyNoMechanism(store, [own.mechanism]);
     if (reason !== undefined) return reason;
-    // The name, and not the place in the list, keeps the schedules the same when a topic is added.
+    // The seed depends on the topic's name, so that a new topic does not change the other schedules.
     const seeds = new Random(new Random(seed).next() + crc32(own.name));
     const plans = Array.from({ length: runs }, () => {
       const seed = seeds.next() >>> 1;

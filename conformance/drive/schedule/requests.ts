@@ -13,7 +13,7 @@ import { parseSchedule } from "./step_grammar.ts";
 import { supportedSteps, whyUnavailable, whyUnsupported } from "./support.ts";
 import { sweep } from "./sweep.ts";
 
-/** The number of trials of a scenario. Most operations make fewer requests than that covers. */
+/** The number of trials of a scenario. It covers all requests of most operations. */
 const LIMIT = 240;
 
 /** Opens both connections, and leaves a mark that is one commit old. */
@@ -41,7 +41,7 @@ interface Subject {
   readonly start?: string;
   /** For each watch: the steps after the start, of which a store takes those that it can. */
   watchesFor(store: Store): readonly string[];
-  /** What runs beside a commit whose requests have errors. Beside any other operation, a commit runs. */
+  /** What runs during a commit whose requests have errors. During any other operation, a commit runs. */
   besideCommits?(store: Store): readonly string[];
   readonly needs?: readonly Need[];
 }
@@ -50,7 +50,7 @@ function requestsOf(subject: Subject): Scenario {
   const { name, mechanism, requires = "", start = START, needs = [] } = subject;
   return sweep({
     name: `requests-of-${name}`,
-    summary: `Each error of object storage, at each request of the store's ${name}.`,
+    summary: `Each S3 error is injected at each request of the store's ${name}.`,
     mechanisms: [mechanism],
     groups: ["requests"],
     watches(store, { seed }) {
@@ -86,7 +86,7 @@ function errorsFor({ commitsTo }: Store) {
 /** The watch of a commit, if commits make requests. */
 const ofCommit = ({ commitsTo }: Store) => commitsTo === "bucket" ? [watching(COMMIT)] : [];
 
-/** The watches of some operations, and of a commit beside which a second connection can run them. */
+/** The watches of some operations, and of a commit during which a second connection can run them. */
 const withCommit = (operations: readonly string[], store: Store) => [
   ...operations.map(watching),
   ...store.connections ? ofCommit(store) : [],
@@ -134,7 +134,7 @@ const SUBJECTS: readonly Subject[] = [
     mechanism: "quorum writes",
     requires: "wipe losable2",
     start: "clients 0; commit 5; mark v1 m1; maintain v1 all; commit 2; wipe losable2",
-    // A store may read only on its writer, and so show nothing of the member until it is the writer.
+    // A store may read only on its writer, so a member's data shows only once it becomes the writer.
     watchesFor: () => [
       "watch heal losable2 on bucket; heal all; commit 1; failover losable2; commit 1",
     ],

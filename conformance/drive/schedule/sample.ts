@@ -26,8 +26,8 @@ export interface CallHit {
   readonly fault: string;
   /**
    * - `refused`: a request of the step has failed.
-   * - `went on`: all its requests have succeeded.
-   * - `ignored a sync`: they have, although the call was a sync, and was not repeated.
+   * - `went on`: all requests of the step have succeeded.
+   * - `ignored a sync`: all requests have succeeded, although a sync failed and was not repeated.
    * - `exited`, `crashed`: the store's process has ended by itself, or by a signal.
    * - `hung`: the store has given no answer for its whole time to recover.
    */
@@ -128,7 +128,7 @@ export class Sample {
     this.#counts.possible += followUps.length;
   }
 
-  /** A store that has shut out both a kind of point and an action each time would do so again. */
+  /** A trial is not promising if all earlier trials of both its kind and its action have missed. */
   #isPromising({ plan, kind, action }: Trial): boolean {
     return this.isWanted(plan) && (this.#isOpen(kind) || this.#isOpen(action));
   }
@@ -138,7 +138,7 @@ export class Sample {
     return this.#hasHappened.get(key) ?? true;
   }
 
-  /** Takes a trial of the least drawn kind, with its least drawn action. What has only missed comes last. */
+  /** Takes a trial of the least drawn kind and action. Kinds and actions that always missed are last. */
   #takeNext(): Trial | undefined {
     const drawsOf = (key: string) => this.#draws.get(key) ?? 0;
     const penaltyOf = (key: string) => this.#isOpen(key) ? 0 : this.#limit;

@@ -36,7 +36,7 @@ export interface Budget {
   readonly seed: number;
   /** The number of runs of a random scenario. Default: what the scenario chooses for the store. */
   readonly runs?: number | undefined;
-  /** The most crash states of a scenario, or the trials of a sweep. Default: by the kind of store. */
+  /** The limit on a scenario's crash states or a sweep's trials. Default: depends on the store. */
   readonly states?: number | undefined;
   /** The values of the store's variants that all runs have. The others are drawn. */
   readonly variant?: Variant | undefined;
@@ -74,10 +74,10 @@ export interface Scenario {
   lacks(run: RunFacts): Lack | undefined;
 }
 
-/** The claims of a hello that a story may need, and why the story is skipped without each. */
+/** The declarations that a story may need, and why the story is skipped without each. */
 const WITHOUT = {
-  inheritsMarks: "the store does not claim that clones inherit marks",
-  reusesNames: "the store does not claim that names can be used again",
+  inheritsMarks: "the store does not declare `inheritsMarks`",
+  reusesNames: "the store does not declare `reusesNames`",
   replicas: "the store has no replicas",
 } as const;
 
@@ -87,9 +87,9 @@ export interface StoryOptions {
   readonly needs?: readonly Need[];
   /** True to run often enough to try every kind of backup with every variant of the store. */
   readonly triesEachVariant?: boolean;
-  /** What the store must claim. */
+  /** What the store must declare. */
   readonly declares?: keyof typeof WITHOUT;
-  /** The nodes that the store must claim to commit without. */
+  /** The nodes that the store must tolerate being down. */
   readonly down?: Tolerance;
   /** The number of seeds to run on a store with virtual time. Default: 1. */
   readonly seeds?: number;
@@ -142,7 +142,7 @@ export function hasVirtualTime({ capabilities }: Store): boolean {
   return capabilities.includes("tick");
 }
 
-/** Can a store have a mechanism, by what it claims? The requests that it lacks are not considered. */
+/** Do a store's declarations allow a mechanism? The requests that it lacks are not considered. */
 export function hasMechanism(store: Store, mechanism: Mechanism): boolean {
   const { nodes, tolerates: { down, wiped }, capabilities, fixedLeader } = store;
   if (mechanism === "failover") {
@@ -151,15 +151,15 @@ export function hasMechanism(store: Store, mechanism: Mechanism): boolean {
   return mechanism !== "quorum writes" || nodes.length > 1 && (down !== "none" || wiped !== "none");
 }
 
-/** Why a scenario about failover alone does not apply to a store, if it does not. */
+/** Why a scenario that tests only failover does not apply to a store, or undefined. */
 export function whyNoMechanism(store: Store, mechanisms: readonly Mechanism[]): string | undefined {
   const isAboutFailover = mechanisms.length === 1 && mechanisms[0] === "failover";
   if (!isAboutFailover || hasMechanism(store, "failover")) return undefined;
   return "the store has no failover";
 }
 
-/** Says that a store does not claim to commit with some nodes down, if that is so. */
+/** The reason to skip a story if a store does not tolerate some nodes being down. */
 export function whyNotTolerated(store: Store, down: Tolerance): string | undefined {
   if (new NodeLayout(store).toleratesDown(down)) return undefined;
-  return `the store does not claim to commit with "${down}" down`;
+  return `the store does not declare that it commits with "${down}" down`;
 }

@@ -54,7 +54,7 @@ export const QUICK: readonly string[] = [
   "short-soak",
 ];
 
-/** The families of scenarios, by the same measure. Random schedules find the least for their time. */
+/** The families of scenarios, by bugs found per processor time. Random schedules find the fewest. */
 const FAMILIES: readonly Scenario[] = [
   ...FAILED_CALLS,
   ...ON_DISKS,

@@ -62,7 +62,7 @@ function* plansOf(store: Store, seed: number): Generator<Plan> {
   const start = supportedSteps(parseSchedule(START), store);
   const random = new Random(seed);
   for (let length = 1; length <= MAX_LENGTH; length++) {
-    // The budget may end within this length, so each seed has its own order.
+    // The budget may end before all sequences of this length have run, so each seed has its own order.
     const all = [...sequences(length, new Map([["v1", "m1"]]), store)]
       .map((steps) => ({ steps, rank: random.next() }))
       .sort((a, b) => a.rank - b.rank);

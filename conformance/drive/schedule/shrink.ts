@@ -21,7 +21,7 @@ export interface ShrunkSchedule {
   readonly isMinimal: boolean;
   /** The runs of the shrunk schedule. */
   readonly again: Recurrence;
-  /** For each variant with another value that was tried: true if the schedule has passed with that. */
+  /** For each variant that was tried with another value: true if the schedule then passed. */
   readonly needsVariant?: Readonly<Record<string, boolean>>;
 }
 
@@ -46,7 +46,7 @@ const TRIES_IF_FLAKY = 5;
 /** The share of the time that is left for repeating the shortest schedule. */
 const SHARE_OF_REPEATS = 0.2;
 
-/** A failure that needs no concurrent clients is easier to read, and mostly less flaky. */
+/** A failure that needs no concurrent clients is easier to read, and usually less flaky. */
 function withoutClients(steps: Schedule): Schedule {
   return [{ do: "clients", count: 0 }, ...steps.filter((step) => step.do !== "clients")];
 }

@@ -26,12 +26,12 @@ const KEYS = 256;
 /** How long a fault may last. Unit: percent of a client's timeout. */
 const DURATIONS = [200, 400, 800];
 
-/** The disk faults. A store need not commit under them, so a round of the soak ends them early. */
+/** The disk faults. A store need not commit during them, so a round of the soak ends them early. */
 const ON_DISKS = FAULTS.filter(({ effect }) => effect === "disk").map(({ name }) => name);
 
 /**
- * The kinds of fault that a store supports, each with its forms. The store must go on committing
- * after each. A power cut of all nodes shows the most, so even the shortest soak begins with one.
+ * The kinds of fault that a store supports, each with its forms. The store must keep committing after
+ * each fault. A power cut of all nodes finds the most, so even the shortest soak begins with it.
  */
 function faultsOf(store: Store): Schedule[][] {
   const layout = new NodeLayout(store);

@@ -14,7 +14,7 @@ import { whyUnsupported } from "./support.ts";
 /** The maximum number of simultaneous volumes. */
 const MAX_VOLUMES = 3;
 
-/** Can a node get a fault now? It has one fault at a time, unless the new one may follow the old. */
+/** Can a node get a fault now? It has one fault at a time, unless the new fault `follows` the old. */
 export function admits({ faulty }: Health, node: string, { name, follows = [] }: Fault): boolean {
   const present = faulty.get(node);
   return present === undefined || present.name !== name && follows.includes(present.effect);
@@ -83,7 +83,7 @@ export class ScheduleState {
     }
   }
 
-  /** May the store carry out an operation? Under a disk or network fault, it still may. */
+  /** May the store carry out an operation? It may even during a disk or network fault. */
   get #isServing(): boolean {
     const { hasQuorum, faulty } = this.#health;
     return hasQuorum || faulty.values().every(({ effect }) => ["disk", "network"].includes(effect));
@@ -106,7 +106,7 @@ export class ScheduleState {
     return step.do !== "clone" || this.volumes.size < MAX_VOLUMES && !this.#pasts.has(step.as);
   }
 
-  /** Which node becomes the writer is an outcome, so the first without a fault stands in for it. */
+  /** The writer is not known in advance, so the first node without a fault represents it. */
   #nodesOf(set: NodeSet): readonly string[] {
     if (set.kind !== "writer") return this.layout.select(set);
     const { storage, all } = this.layout;

@@ -49,7 +49,7 @@ export interface Injection {
 /** What one connection does in one request. */
 export type ConnectionStep = { readonly do: "commit"; readonly count: 1 } | VolumeOperation;
 
-/** What something can happen inside. A `heal` stands for a recovery, a repair or a catch-up. */
+/** An operation that can have points. A `heal` stands for a recovery, a repair or a catch-up. */
 export type Operation = StepOperation | ConnectionStep | { readonly do: "read" };
 
 /** A place inside an operation. A system call or a request waits there until the step lets it go on. */
@@ -58,7 +58,7 @@ export type Point =
   | { readonly kind: "time"; readonly percent: number }
   /** A system call on the store's files. In a cluster, a call of the first node that gets a fault. */
   | CallPoint & { readonly kind: "call" }
-  /** A request to object storage, by its number among the requests that the error can meet. */
+  /** A request to object storage, by its number among the requests that the error applies to. */
   | { readonly kind: "request"; readonly access: "read" | "write"; readonly number: number };
 
 /** A step that can happen at a point. An operation runs on a second connection, if the store has several. */
@@ -69,8 +69,8 @@ export type InnerStep =
   | { readonly do: "wait"; readonly count: number };
 
 /**
- * An operation with something inside it. Faults that begin inside are then healed, and an operation that
- * they or the error have made fail is repeated.
+ * An operation with an error, faults or other operations at one of its points. The faults are then
+ * healed, and the operation is repeated if a fault or the error made it fail.
  */
 export interface During {
   readonly do: "during";
@@ -159,7 +159,7 @@ export function callKindOf({ name, path }: Omit<CallPoint, "number">): string {
   return `${name}(${path})`;
 }
 
-/** Has a step an operation in it? */
+/** Does a step contain an operation? */
 export function isCompound(step: Step): step is CompoundStep {
   return step.do === "during" || step.do === "watch";
 }
@@ -240,7 +240,7 @@ export function partsOf(step: Step): Step[] {
   return [step.operation, step, ...innerStepsOf(step), ...remedies];
 }
 
-/** A step, or a compound step in which each step is replaced by another of its verb. */
+/** Replaces a plain step, or each step inside a compound step, by a step with the same verb. */
 export function withOperations(step: Step, replace: (step: Step) => Step): Step {
   if (!isCompound(step)) return replace(step);
   const operation = replace(step.operation) as Operation;
@@ -261,8 +261,8 @@ export function lastDuringIn(steps: Schedule): During | undefined {
 }
 
 /**
- * The site of a trial. Failures at one site are taken for one loss: the same kind of call has failed or
- * was short, the same error has met the same operation, or the same operations or faults have met.
+ * The site of a trial. Failures at one site count as one loss: the same kind of call failed or was
+ * short, the same error hit the same operation, or the same operations or faults overlapped.
  */
 export function siteOf(steps: Schedule): string | undefined {
   const step = lastDuringIn(steps);

@@ -29,11 +29,11 @@ import {
 } from "./step.ts";
 
 const TOO_FEW_NODES = "the store has too few nodes";
-const FAILED_CALLS_UNDECLARED = "the store does not claim to survive a failed system call";
-const NO_WRITER = "the store has no `writer`, so no fault can aim at its writer";
+const FAILED_CALLS_UNDECLARED = "the store does not declare that it survives a failed system call";
+const NO_WRITER = "the store has no `writer`, so no fault can target its writer";
 
 /** Why two operations cannot overlap. */
-export const TAKES_TURNS = "the store's calls take turns, because it has no `connections`";
+export const TAKES_TURNS = "the store's calls cannot overlap, because it does not declare `connections`";
 
 /** Why a store's system calls cannot be intercepted, although the machine allows that. */
 export const CANNOT_START_INTERCEPTED =
@@ -46,10 +46,10 @@ function whyNoRequest(request: string, store: Store): string | undefined {
   if (store.capabilities.includes(request)) return undefined;
   const isOfTestbed = ["load", "intercept", INTERCEPT_CALL].includes(request);
   return store.unavailable[request] ??
-    (isOfTestbed ? "the store is not on the testbed" : `the adapter has no ${request}`);
+    (isOfTestbed ? "the store is not on the testbed" : `the store has no ${request}`);
 }
 
-/** Why the calls of a store of one node cannot be intercepted, if they cannot. */
+/** Why the system calls of a single-node store cannot be intercepted, or undefined. */
 export function whyNoInterceptorAlone(store: Store): string | undefined {
   const isAlone = new NodeLayout(store).all.length === 1;
   return whyNoRequest(INTERCEPT_CALL, store) ?? (isAlone ? undefined : SEVERAL_NODES);
@@ -61,11 +61,11 @@ function whyUndeclared({ declaration }: Fault, { survivesPowerCuts, tolerates }:
     "a disk with older contents": (tolerates.reverted ?? "none") !== "none",
   };
   return declaration && !isDeclared[declaration]
-    ? `the store does not claim to survive ${declaration}`
+    ? `the store does not declare that it survives ${declaration}`
     : undefined;
 }
 
-/** Why a store cannot have a fault or take an operation at all, if it cannot. */
+/** Why a store cannot have a fault or take an operation at all, or undefined. */
 export function whyUnavailable(action: string, store: Store): string | undefined {
   const fault = faultNamed(action);
   if (fault !== undefined) {
@@ -82,9 +82,9 @@ export function whyUnavailable(action: string, store: Store): string | undefined
   if (action === "outgrow-log") {
     const isDeclared = Object.keys(store.trimsLogAfter).length > 0;
     return store.unavailable[action] ??
-      (isDeclared ? undefined : "the store has no `trimsLogAfter`");
+      (isDeclared ? undefined : "the store does not declare `trimsLogAfter`");
   }
-  if (action === "use") return store.connections ? undefined : "the adapter has no connections";
+  if (action === "use") return store.connections ? undefined : "the store does not declare `connections`";
   // A removed node is wiped before it is added again.
   if (action !== "remove-member") return whyNoRequest(action, store);
   return whyNoRequest(action, store) ?? whyNoRequest("wipe", store);
@@ -98,14 +98,14 @@ function whyNoTarget(set: NodeSet, fault: Fault, store: Store): string | undefin
     return isEmpty ? TOO_FEW_NODES : undefined;
   }
   if (set.kind === "losable" && store.tolerates.wiped === "none") {
-    return "the store does not claim to survive a wiped disk";
+    return "the store does not declare that it survives a wiped disk";
   }
   const layout = new NodeLayout(store);
   const nodes = layout.select(set);
   const spared = layout.storage.filter((node) => !nodes.includes(node));
   if (nodes.length === 0 || spared.length < (fault.spares ?? 0)) return TOO_FEW_NODES;
   if (!losesData(fault.effect) || new Health(store).canLose(nodes, fault.effect)) return undefined;
-  return "the store does not claim to survive the loss of that much data";
+  return "the store does not declare that it survives the loss of that much data";
 }
 
 function whyNoCallsOn(set: NodeSet, store: Store): string | undefined {
@@ -165,7 +165,7 @@ function whyUnsupportedAlone(step: Step, store: Store): string | undefined {
     case "watch":
       return whyNoPoint(step, store);
     case "fill-bystander":
-      return store.bystander ? undefined : "the store has no `bystander`";
+      return store.bystander ? undefined : "the store does not declare `bystander`";
     case "remove-member":
       return whyUnavailable(step.do, store) ?? whyNoTarget(step.on, faultNamed("wipe")!, store);
     case "maintain": {
@@ -174,7 +174,7 @@ function whyUnsupportedAlone(step: Step, store: Store): string | undefined {
         (isKnown ? undefined : `the store has no maintenance ${step.operation}`);
     }
     case "bulk-delete":
-      return store.deletes ? undefined : "the store has no `deletes`";
+      return store.deletes ? undefined : "the store does not declare `deletes`";
     case "client-on":
       return whyNoClientOn(step.on, store);
     case "mark":
@@ -193,13 +193,13 @@ function whyUnsupportedAlone(step: Step, store: Store): string | undefined {
   }
 }
 
-/** Why a store cannot take all of some steps, if it cannot. The answer is the same on every machine. */
+/** Why a store cannot take all of some steps, or undefined. The answer is the same on every machine. */
 export function whyUnsupported(steps: Schedule, store: Store): string | undefined {
   const parts = steps.flatMap(partsOf);
   return parts.values().map((step) => whyUnsupportedAlone(step, store)).find(Boolean);
 }
 
-/** Those of some steps that a store can take. */
+/** The given steps that a store can take. */
 export function supportedSteps(steps: Schedule, store: Store): Schedule {
   return steps.filter((step) => whyUnsupported([step], store) === undefined);
 }
@@ -211,7 +211,7 @@ export function lackFor(action: string, { untestable }: Store): string | undefin
   return untestable[fault ? requestOf(fault) : action];
 }
 
-/** Why a step cannot be watched on this machine, if it cannot. That fails no suite. */
+/** Why this machine cannot watch a step, or undefined. This does not fail a suite. */
 export function whyNoWatch(store: Store): string | undefined {
   const lack = lackFor(INTERCEPT_CALL, store);
   return lack && `this machine cannot intercept system calls: it ${lack}`;
@@ -225,14 +225,14 @@ export function untestableIn({ steps, isRecorded }: Plan, store: Store): string[
   return actions.filter((action) => lackFor(action, store) !== undefined);
 }
 
-/** Can this machine try the store's crash states, which test its claim about power cuts? */
+/** Can this machine try the store's crash states, which test whether it survives power cuts? */
 export function hasCrashStates(store: Store): boolean {
   return whyUnavailable("load", store) === undefined && lackFor("load", store) === undefined;
 }
 
 /**
- * Replaces the maintenance `all` by each of a store's operations, and `next` by one after another. A
- * compound step is taken once for each.
+ * Replaces the maintenance `all` by each of a store's operations, and `next` by the operations in
+ * turn. A compound step is taken once for each operation.
  */
 export function withNamedMaintenance(steps: Schedule, { maintenance }: Store): Schedule {
   if (maintenance.length === 0) return steps;

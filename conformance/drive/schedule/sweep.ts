@@ -29,7 +29,7 @@ export interface PointAction extends Pick<During, "error" | "meanwhile"> {
   readonly weight?: number;
 }
 
-/** What tells one sweep from another. */
+/** The definition of a sweep. */
 export interface Sweep extends Pick<Scenario, "name" | "summary" | "mechanisms" | "groups"> {
   /** The plans that each have one step `watch`, or the reason why the sweep does not apply. */
   watches(store: Store, budget: Budget): readonly Plan[] | string;
@@ -37,7 +37,7 @@ export interface Sweep extends Pick<Scenario, "name" | "summary" | "mechanisms" 
   actionsAt(point: SeenPoint, watch: Watch, store: Store): readonly PointAction[];
   /** The number of trials, unless the budget has `states`. */
   limitFor(store: Store): number;
-  /** The kinds of call that are tried first. The others follow from a place that the seed decides. */
+  /** The kinds of call that are tried first. The seed decides where the other kinds begin. */
   readonly firstCalls?: readonly string[];
   /** Gives the further trials that a store's reaction to a failed call asks for. */
   followUpsOf?(plan: Plan, hit: CallHit, store: Store): readonly Plan[];
@@ -48,7 +48,7 @@ export interface Sweep extends Pick<Scenario, "name" | "summary" | "mechanisms" 
 /** How many of the first points of a kind are tried, besides the last. */
 const FIRST_OF_KIND = 4;
 
-/** A run that only watches is no evidence. Its reason stands if the sweep has no trial. */
+/** A run that only watches is not evidence. This is the scenario's reason if the sweep has no trial. */
 const NO_POINT = "the operation makes no such call on the store's files, and no such request";
 
 /** Makes the scenario of a sweep. */
@@ -82,7 +82,7 @@ function kindOf(point: SeenPoint): string {
   return point.kind === "request" ? `${point.request.method}(${point.request.path})` : point.kind;
 }
 
-/** Of the points of each kind: the first, the last, and then the second to the fourth. */
+/** Selects points of each kind: the first, the last, and then the second to the fourth. */
 function someOfEachKind(points: readonly SeenPoint[]): SeenPoint[] {
   return [...Map.groupBy(points, kindOf).values()].flatMap((all) => [
     ...new Set([all[0]!, all.at(-1)!, ...all.slice(1, FIRST_OF_KIND)]),
@@ -135,13 +135,13 @@ function duringAt(
   return { ...step, at: { kind: "request", access: meets === "read" ? meets : "write", number } };
 }
 
-/** The variants of a store mostly make the same calls, and take turns at the trials that they share. */
+/** The variants of a store mostly make the same calls, so a trial that they share runs on only one. */
 function withoutTwins(trials: readonly PlacedTrial[]): PlacedTrial[] {
   const twins = Map.groupBy(trials, ({ text }) => text);
   return [...twins.values()].map((all, i) => all[i % all.length]!);
 }
 
-/** Orders the kinds of point, so that a limit leaves out others for each seed and no operation as a whole. */
+/** Orders the kinds of point, so that a limit omits other kinds for each seed, but no whole operation. */
 function inOrder(
   trials: readonly PlacedTrial[],
   { firstCalls = [] }: Sweep,

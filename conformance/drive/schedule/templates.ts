@@ -14,7 +14,7 @@ export function pick<T>(random: Random, items: readonly T[]): T | undefined {
   return items[Math.floor(random.fraction() * items.length)];
 }
 
-/** Draws the values for a template. Each set of nodes that a claim covers can be drawn. */
+/** Draws the values for a template. Each set of nodes that a tolerance covers can be drawn. */
 export function drawValues(state: ScheduleState, random: Random) {
   const { layout, volumes, store: { tolerates, maintenance } } = state;
   const upTo = (limit: number) => 1 + Math.floor(random.fraction() * limit);
@@ -68,7 +68,7 @@ export const PAUSES: readonly StepTemplate[] = [
   (v) => `client-on ${v.node}; heal ${v.node}`,
 ];
 
-/** The operations that the death of all nodes may follow directly. */
+/** The operations that may come directly before all nodes are killed. */
 const BEFORE_DEATH: readonly StepTemplate[] = [
   () => "commit 1",
   () => "crash all; heal all; commit 1",

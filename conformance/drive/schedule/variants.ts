@@ -12,7 +12,7 @@ import type { Store, Variant } from "../api/adapter.ts";
 import type { Plan } from "./plan.ts";
 import { hasKinds, partsOf, type Schedule, type Step, withOperations } from "./step.ts";
 
-/** Chooses one of some names. `subject` tells the choices of one run apart. */
+/** Chooses one of some names. `subject` distinguishes the choices of one run. */
 type Chooser = (subject: string, names: readonly string[]) => string;
 
 /** The kinds of a mark that all steps which use the mark can restore, or else all kinds. */
@@ -74,7 +74,7 @@ interface Choices {
 }
 
 /**
- * Gives the plans of a scenario their variants and kinds, in turn. What a plan names already stays.
+ * Gives the plans of a scenario their variants and kinds, in turn. A plan's own choices are kept.
  *
  * @param period The number of plans in a row that have the same kinds.
  */

@@ -1,6 +1,6 @@
 /**
- * Turns plans into runs with verdicts: in a batch where the store allows that, and alone where a batch
- * leaves a doubt.
+ * Turns plans into runs with verdicts: in a batch if the store allows it, and alone if the batch gives
+ * no certain verdict.
  *
  * @module
  */
@@ -14,7 +14,7 @@ import { type RunVerdict, verdictOf } from "./verdict.ts";
 /** How often a plan is run while its verdict is unknown. */
 export const ATTEMPTS = 3;
 
-/** The distance between the seeds of those attempts. */
+/** The distance between the seeds of a plan's attempts. */
 const ATTEMPT_STRIDE = 1_000_000;
 
 /** A run, and its verdict. */
@@ -69,8 +69,8 @@ export class Attempts {
   }
 
   /**
-   * Runs a plan on its own, with further seeds while its verdict is unknown. A run that may have lost a
-   * commit stands, because another seed says nothing about that commit. A soak is not repeated either,
+   * Runs a plan alone, with further seeds while its verdict is unknown. A run that may have lost a
+   * commit is not repeated, because another seed says nothing about that commit. Neither is a soak,
    * because the user has chosen its duration.
    */
   async #settleAlone(plan: Plan, place: string): Promise<Attempt> {

@@ -1,7 +1,7 @@
 /**
- * Decides whether the violations of a run are known failures, whatever has made the run: a story, a
- * crash state or a fault of a request. One is excused only if the run has taken its chain, the
- * violation comes after the chain's first link, and it goes away whichever link is taken out.
+ * Decides whether the violations of a run are known failures, for stories, crash states and trials
+ * alike. A known failure excuses a violation only if the run took the steps of its `after`, the
+ * violation came after the first of those steps, and it goes away whichever step is left out.
  *
  * @module
  */
@@ -20,20 +20,20 @@ import {
 export interface CheckedRun {
   /** The operator's requests, each with its line in the history. */
   readonly actions: readonly (Pick<HistoryEvent, "f"> & { readonly line: number })[];
-  /** The faults and operations that have happened, each as the links that it counts as. */
+  /** The faults and operations that have happened, each as the names that match it in `after`. */
   readonly stepNames: readonly (readonly string[])[];
   readonly values: FileReport;
   /** The names of the violated rules, those of the protocol included. */
   readonly rules: readonly string[];
 }
 
-/** A run without one link of a chain. A text says why there is none that proves anything. */
+/** A run without one step of a known failure, or the reason why no such run is conclusive. */
 export type Control<Run> = Run | string;
 
-/** How the runs of one origin are read, and repeated without a link. */
+/** How runs of one type are checked, and repeated without a step of a known failure. */
 export interface Experiment<Run> {
   checked(run: Run): CheckedRun;
-  /** One control for each link of a chain whose absence needs a run. */
+  /** One control for each step of the known failure whose absence needs a run. */
   controlsOf(run: Run, known: KnownFailure): AsyncIterable<Control<Run>>;
 }
 
@@ -45,11 +45,11 @@ export interface Cause<Run> {
   readonly unexpected: readonly string[];
   /** The known failures that have happened. */
   readonly known: readonly KnownFailure[];
-  /** Why it stays unknown whether a known failure is the cause, if it does. */
+  /** Why it is uncertain whether a known failure is the cause, if it is uncertain. */
   readonly doubt?: string | undefined;
 }
 
-/** Has a history shown a loss before the first link of a chain began? */
+/** Does a history show a loss before the first step of a known failure began? */
 function isTooEarly({ actions, values }: CheckedRun, { kind, after: [first = ""] }: KnownFailure) {
   const fault = faultNamed(first);
   const request = fault ? requestOf(fault) : first.split(":")[0];
@@ -88,11 +88,11 @@ export async function causeOf<Run>(
       for await (const control of controlsOf(run, suspect)) {
         if (typeof control === "string") {
           doubt ??= `this may be the known ${knownFailureText(suspect)}, but the run without one ` +
-            `of its links proves nothing: ${control}`;
+            `of its steps proves nothing: ${control}`;
           needsAllSteps = false;
           continue;
         }
-        // Whatever fails without the chain has another cause, which may also be known.
+        // A failure without one of the steps has another cause, which may also be known.
         const other = await findUnexpected(control);
         if (other !== undefined) return other;
         if (checked(control).rules.every((rule) => kindOf(rule) !== kind)) continue;

@@ -59,27 +59,27 @@ import { verdictOfJobs } from "../../cli/shards.ts";
 const options = {
   quick: {
     type: "boolean",
-    summary: "Runs only the scenarios that find most bugs for their time",
+    summary: "Runs only the scenarios that find the most bugs per minute",
   },
   time: {
     type: "string",
     value: "DURATION",
-    summary: "Ends the suite after 90s, 10m or 2h, and until then goes on with new seeds",
+    summary: "Runs the suite for this long (90s, 10m, 2h), repeating it with new seeds",
   },
   only: {
     type: "list",
     value: "NAME,...",
     summary:
-      `Runs only these: scenarios, one run of them as NAME:3, mechanisms such as quorum-writes, ${
+      `Runs only these scenarios. A name is a scenario, one of its runs (NAME:3), a mechanism such as quorum-writes, or a group: ${
         TOPICS.join(", ")
       }, named or random`,
   },
-  skip: { type: "list", value: "NAME,...", summary: "Leaves these out, in the words of --only" },
+  skip: { type: "list", value: "NAME,...", summary: "Skips these; takes the names of --only" },
   runs: {
     type: "number",
     value: "N",
     to: 1_000_000,
-    summary: "The runs of each random scenario, or of a replay (default: by the size of the store)",
+    summary: "The number of runs of each random scenario or of a replay (default: depends on the store)",
   },
   shrink: {
     type: "number",
@@ -92,29 +92,29 @@ const options = {
     type: "number",
     value: "N",
     to: 1_000_000,
-    summary: "The most crash states of a scenario, or the trials of a sweep (default: 6 to 300)",
+    summary: "The limit on a scenario's crash states or a sweep's trials (default: 6 to 300)",
   },
   "allow-unknown": {
     type: "boolean",
-    summary: "Exits with 0 even if a scenario is unknown, or this machine cannot test a claim",
+    summary: "Exits with 0 even if a scenario is unknown, or this machine cannot inject a fault",
   },
   seed: { type: "number", value: "N", from: 0, summary: "The random seed (default: 1)" },
   soak: {
     type: "string",
     value: "DURATION",
-    summary: "Runs no scenarios, but one run under full load and faults: 90s, 10m or 2h",
+    summary: "Replaces the scenarios by one long run with full load and faults (90s, 10m, 2h)",
   },
   keys: {
     type: "number",
     value: "N",
     ...WORKLOAD_LIMITS.keys,
-    summary: "The hot keys, which get most operations (default: 4, or 256 with --soak)",
+    summary: "The number of hot keys, which get most operations (default: 4, or 256 with --soak)",
   },
   clients: {
     type: "number",
     value: "N",
     ...WORKLOAD_LIMITS.clients,
-    summary: "The transactions that run at once (default: what the store declares)",
+    summary: "The number of concurrent transactions (default: what the store declares)",
   },
   "value-size": {
     type: "number",
@@ -125,7 +125,7 @@ const options = {
   variant: {
     type: "list",
     value: "NAME=VALUE,...",
-    summary: "Gives every run these values of the store's variants (default: runs draw them)",
+    summary: "Fixes the values of the store's variants (default: they vary between runs)",
   },
   mutant: {
     type: "string",
@@ -145,7 +145,7 @@ const options = {
     to: 256,
     summary: "Runs N scenarios at once (default: several on the testbed, otherwise 1)",
   },
-  "values-only": { type: "boolean", summary: "Ignores the protocol events of the adapter" },
+  "values-only": { type: "boolean", summary: "Ignores the store's protocol events" },
   "fail-fast": { type: "boolean", summary: "Stops after the first unexpected failure" },
   replay: {
     type: "string",
@@ -175,7 +175,7 @@ const options = {
   open: {
     type: "boolean",
     summary:
-      "With --replay: only lets the store recover from the crash state that the run has kept",
+      "With --replay: only starts the store on the saved crash state",
   },
   out: { type: "string", value: "DIR", summary: "Where runs are saved (default: counterexamples)" },
   keep: { type: "boolean", summary: "Also saves runs that pass, each with its history for Jepsen" },
@@ -189,7 +189,7 @@ const options = {
   },
   list: {
     type: "boolean",
-    summary: "Lists the scenarios; with a store, those that it gets, and their schedules",
+    summary: "Lists the scenarios; with a store, those that apply to it, and their schedules",
     besides: [
       ..."only skip quick json seed runs variant".split(" "),
       ..."mutant misconfig disk damage-files".split(" "),
@@ -200,7 +200,7 @@ const options = {
 } as const satisfies Options;
 
 const names: NamedArguments = {
-  title: "Adapters",
+  title: "Stores",
   rows: Object.entries(SHIPPED_STORES).map(([name, { summary }]) => [name, summary]),
   more: `Your own store: ${shipped("docs/test_your_store.md")}`,
 };
@@ -349,7 +349,7 @@ async function chosenAdapter(
     throw new UsageError("--mutant is for model and cluster");
   }
   if (misconfig !== undefined && (name === undefined || hasMachines || isFile)) {
-    throw new UsageError("--misconfig is for the real stores that ship");
+    throw new UsageError("--misconfig is only for the real stores that ship with Redoubt");
   }
   if (name === undefined && program[0]) {
     return { open: () => Promise.resolve(program), args: [...flags, "--", ...program] };
@@ -405,7 +405,7 @@ async function namedAdapter(
   }
 }
 
-/** Each attempt to shrink a soak is as long as the soak, and a saved run is mostly shrunk already. */
+/** Each attempt to shrink a soak takes as long as the soak, and a saved run is usually shrunk already. */
 function shrinkSecondsOf({ shrink, soak, replay }: Values): number | undefined {
   if (shrink === 0) return undefined;
   return shrink ?? (soak === undefined && replay === undefined ? SHRINK_SECONDS : undefined);

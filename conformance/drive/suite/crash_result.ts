@@ -53,7 +53,7 @@ const SAMPLE: Limits = { folders: 44, recoveries: 4 };
 /** A search ends at this number of failures with different causes. */
 const MOST_FAILURES = 5;
 
-/** A start of a server costs ten times as much as a recovery in a batch, and a large folder more again. */
+/** A server's start costs ten times as much as a recovery in a batch, and a large folder even more. */
 function limitsFor(mayBatch: boolean, last: Tree, isSample = false): Limits {
   const size = last.values().reduce((sum, { contents }) => sum + PAGE * contents.pages.size, 0);
   if (isSample) return mayBatch && size <= LARGE ? SAMPLE : { folders: 12, recoveries: 1 };
@@ -66,7 +66,7 @@ export interface CrashOptions {
   readonly runner: Runner;
   /** The store, with the failures that the user expects. */
   readonly store: Store;
-  /** The most folders to open. Default: by the size of the store. */
+  /** The most folders to open. Default: depends on the size of the store. */
   readonly states?: number | undefined;
   /** True to end the search at its first failure. */
   readonly failFast?: boolean | undefined;
@@ -78,7 +78,7 @@ export interface CrashOptions {
 /** A trial, with the plan of its recording. */
 type Found = Trial & { readonly plan: Plan };
 
-/** The keys of a history and one more, and values that are new to it and to a repeat of its run. */
+/** The keys of a history plus one, and values that neither the history nor a repeat of its run has. */
 function recoveryContextOf(
   events: readonly HistoryEvent[],
   { workload = {}, variant }: Plan,
@@ -113,7 +113,7 @@ export async function withCrashStates(
   options: CrashOptions,
 ): Promise<ScenarioResult> {
   if (run.nodes.length > 1) {
-    const reason = "crash states are those of one node, and the store has used a spare";
+    const reason = "crash states cover only one node, and the store also used a spare node";
     return { ...passed, verdict: "skipped", reason };
   }
   const search = await searchIn(passed, run, options);
@@ -168,8 +168,8 @@ function checked({ events, report, rules }: Trial): CheckedRun {
 }
 
 /**
- * Takes each link of a chain out of a crash state. Without the state's own fault there is only the
- * recorded run, which has passed.
+ * Leaves each step of a known failure out of a crash state. Without the state's own fault there is
+ * only the recorded run, which has passed.
  */
 function experimentOf(
   passed: ScenarioResult,
@@ -209,7 +209,8 @@ function withoutRestart(found: Found): Found {
 
 /**
  * A state is a copy of the store's folder, without the scratch files and without anything that the
- * store's file has kept in memory. If that fails where a plain restart does not, no state is evidence.
+ * store's file has kept in memory. If the store fails on such a copy but not after a plain restart, no
+ * state is evidence.
  */
 async function doubtAboutCopies(
   tester: CrashTester,

@@ -47,7 +47,7 @@ export interface ExaminationOptions extends Budget {
   readonly onShrinking?: (text: string) => void;
 }
 
-/** What the suites that run side by side have in common. */
+/** The state that concurrent suites share. */
 export interface Team extends Group {
   /** The first failure of each cause. Only these are shrunk. */
   readonly causes: Failure[];
@@ -59,7 +59,7 @@ export interface Setting {
   readonly store: Store;
   readonly team: Team;
   readonly options: ExaminationOptions;
-  /** Receives each result that stands if an error or an interrupt ends the scenario. */
+  /** Receives each provisional result, which counts if an error or an interrupt ends the scenario. */
   readonly onPartial?: ((result: ScenarioResult) => void) | undefined;
 }
 
@@ -87,8 +87,9 @@ export class Examination {
   }
 
   /**
-   * Runs the scenario until a run fails. It goes on after a known failure, which could otherwise hide
-   * another one. A sweep goes on to find each different loss, and a replay to count its failures.
+   * Runs the scenario until a run fails. It continues after a known failure, which could otherwise
+   * hide another failure. A sweep continues to find each different loss, and a replay to count its
+   * failures.
    *
    * @param plans The plans, or the reason why there are none.
    * @param later The plans of the next scenarios, which may share a batch.
@@ -105,7 +106,7 @@ export class Examination {
         return await this.#result();
       }
       if (error instanceof Interrupted || this.#failures.hasUnexpected) {
-        this.#setting.onPartial?.(unfinished(await this.#result()));
+        this.#setting.onPartial?.(stopped(await this.#result()));
       }
       throw error;
     } finally {
@@ -174,7 +175,7 @@ export class Examination {
     }
   }
 
-  /** Runs the first of some plans, and takes note of its run. */
+  /** Runs the first of some plans, and records its run. */
   async #take(waiting: readonly Plan[], place: string): Promise<Outcome> {
     const { run, verdict } = await this.#attempts.settle(waiting, place);
     const { watched, hit } = run.sightings;
@@ -189,7 +190,7 @@ export class Examination {
     return { hasHappened: isViolated || verdict.verdict === "passed", hasFailed, hit };
   }
 
-  /** Finds the cause of a run's violations, and saves the failure. Returns whether that is unexpected. */
+  /** Finds the cause of a run's violations, and saves the failure. Returns true if it is unexpected. */
   async #explain(run: Run): Promise<boolean> {
     const { store, team, options, onPartial } = this.#setting;
     const cause = await causeOf(run, store.knownFailures, this.#experiment);
@@ -198,7 +199,7 @@ export class Examination {
     if (rule === undefined && cause.doubt !== undefined) this.#tally.addDoubt(run, cause.doubt);
     else await this.#failures.add(run.plan, cause);
     if (rule === undefined) return false;
-    // A server's error says little, because it is often that of a client which cannot connect.
+    // A server's error says little, because it often comes from a client that cannot connect.
     const error = store.batches && kindOf(rule) === "stall" && errorOfStall(cause.run);
     if (error) team.lastingErrors.add(gistOf(error));
     const result = await this.#result();
@@ -226,7 +227,7 @@ export class Examination {
     };
   }
 
-  /** Runs a plan without one step of a known failure, again while the run proves nothing. */
+  /** Runs a plan without one step of a known failure, and repeats it while the run proves nothing. */
   async #controlOf(plan: Plan, first: Run, kind: FailureKind): Promise<Control<Run>> {
     for (let attempt = 1;; attempt++) {
       const control = await this.#attempts.runAlone(plan, "without a step of a known failure");
@@ -287,18 +288,18 @@ export class Examination {
   }
 }
 
-/** The error with which a store has answered during a stall, if it has answered. */
+/** The error that a store returned during a stall, if any. */
 function errorOfStall({ history, answers }: Run): string | undefined {
   const [, { error } = {}] = history.entries().find(([, { type }]) => type === "timeout") ?? [];
   return answers.last?.isTimeout ? undefined : error;
 }
 
 /** The result of a scenario that was stopped. Its finished runs count, but cannot pass it or skip it. */
-function unfinished(result: ScenarioResult): ScenarioResult {
+function stopped(result: ScenarioResult): ScenarioResult {
   if (result.verdict !== "passed" && result.verdict !== "skipped") return result;
   return {
     ...result,
-    verdict: "unfinished",
+    verdict: "stopped",
     reason: `stopped after ${countOf(result.runs, "run")}`,
   };
 }

@@ -1,6 +1,6 @@
 /**
  * Completes the folder of each failure for the maintainers of its store: a report, the store's file,
- * and for each cause a script that runs without Redoubt, where one can.
+ * and if possible a script for each cause that runs without Redoubt.
  *
  * @module
  */
@@ -17,7 +17,7 @@ import { copyStore } from "./script/store_files.ts";
 import { lackFor } from "../schedule/support.ts";
 
 /** The most failures of one cause whose script is tried. */
-const TRIALS = 3;
+const SCRIPTS_TRIED = 3;
 
 /** The folder of the copy of the store's files, in the folder of a failure. */
 const STORE_FOLDER = "store";
@@ -47,7 +47,7 @@ export async function completeFolders(
   );
   const completed = new Map<ScenarioResult, ScenarioResult>();
   for (const sameCause of [...byCause(saved), ...singles, ...others]) {
-    let trials = TRIALS;
+    let trials = SCRIPTS_TRIED;
     for (const result of sameCause) {
       const copy = source && copyStore(source, join(result.folder!, STORE_FOLDER));
       const isTried = copy && trials > 0 && !signal.aborted &&

@@ -83,14 +83,14 @@ export class ScenarioFailures {
     };
   }
 
-  /** The end of the name of a folder that no failure has, for a run of a plan. */
+  /** An unused suffix for the name of the folder of a plan's run. */
   newLabel({ seed }: Plan): string {
     const { name, replay } = this.#scenario;
     const number = this.#bySite.size > 0 ? `-${this.#bySite.size + 1}` : "";
     return `${name}${replay ? "-replay" : ""}-${seed}${number}`;
   }
 
-  /** Saves the failure of a plan, unless its site has one. An unexpected failure replaces a known failure. */
+  /** Saves a plan's failure, unless its site has one. An unexpected failure replaces a known failure. */
   async add(plan: Plan, { run, unexpected, known }: Cause<Run>): Promise<void> {
     const site = this.#scenario.sample && siteOf(plan.steps);
     const earlier = this.#bySite.get(site);
@@ -130,7 +130,7 @@ export class ScenarioFailures {
         if (!(error instanceof CannotStart)) throw error;
       });
       if (!again) return false;
-      // A lost commit shows as a violation of one rule or another, depending on what reads it first.
+      // Which rule a lost commit violates depends on what reads it first.
       const rules = violatedOfKind(again, kindOf(rule!))
         .filter((one) => isSeenByClients(again, one) || !isSeenByClients(first, rule!));
       if (rules.length > 0 && isKept) {
@@ -161,7 +161,7 @@ export function violatedOfKind({ violated }: Run, kind: FailureKind): string[] {
   return violated.map(({ id }) => id).filter((rule) => kindOf(rule) === kind);
 }
 
-/** Is a rule one of a run's client history, and not of its protocol events? */
+/** Is a rule checked on a run's client history, and not on its protocol events? */
 function isSeenByClients({ values }: Run, rule: string): boolean {
   return values!.invariants.some(({ id }) => id === rule);
 }

@@ -1,5 +1,5 @@
 /**
- * Runs scenarios side by side, each on an instance of the adapter that has nothing else to do.
+ * Runs scenarios concurrently, each on an idle instance of the adapter.
  *
  * @module
  */
@@ -14,9 +14,9 @@ import { inGroups, runnableIn, type Task, tasksOf } from "./tasks.ts";
 export interface JobOptions extends SuiteOptions {
   /** How many scenarios run at once. Default: what the adapter's hello says. */
   readonly jobs?: number | undefined;
-  /** The time after which the suite ends. Until then it goes on with new seeds. Unit: seconds. */
+  /** The time after which the suite ends. Until then it repeats with new seeds. Unit: seconds. */
   readonly seconds?: number | undefined;
-  /** Receives what the store says about itself, and how many scenarios will run on it. */
+  /** Receives the store's declarations, and the number of scenarios that will run. */
   readonly onStart?: (store: Store, applicable: number) => void;
   /** Receives each result once, as soon as it is final, or when an error ends the suite. */
   readonly onResult?: (result: ScenarioResult) => void;
@@ -57,7 +57,7 @@ class Results {
     for (const task of tasks) this.#all.set(task, undefined);
   }
 
-  /** Notes a result that stands if its task ends early. A failure gives way only to a shorter one. */
+  /** Notes a provisional result, in case the task ends early. Only a shorter failure replaces a failure. */
   note(task: Task, result: ScenarioResult): void {
     if (this.#all.get(task)?.verdict === "failed" && result.verdict !== "failed") return;
     this.#all.set(task, { ...result, ...task.seed !== undefined && { seed: task.seed } });
@@ -157,7 +157,7 @@ async function tasksOn(suite: Suite, scenarios: readonly Scenario[]): Promise<Ta
   }
 }
 
-/** The groups of some tasks. With `seconds`, those that run and have not failed come again and again. */
+/** The groups of some tasks. With `seconds`, the runnable tasks that have not failed are repeated. */
 function* groupsInTurn(
   suite: Suite,
   first: readonly Task[],
@@ -168,7 +168,7 @@ function* groupsInTurn(
   let tasks = first;
   for (let round = 1; tasks.length > 0; round++) {
     results.expect(tasks);
-    // Those that cannot run come first, so that a suite that ends early does not count them as not run.
+    // Tasks that cannot run come first, so that a suite that ends early does not count them as not run.
     yield* tasks.filter((task) => !isRunnable(task)).map((task) => [task]);
     yield* inGroups(tasks.filter(isRunnable), suite.store);
     if (options.seconds === undefined) return;

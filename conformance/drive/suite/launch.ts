@@ -98,7 +98,7 @@ function localFileOf(source: StoreSource): string | undefined {
   return "url" in source && source.url.startsWith("file:") ? fileURLToPath(source.url) : undefined;
 }
 
-/** Root takes no user namespace, in which the store would keep the file access of root. */
+/** Root gets no user namespace, because the store would keep root's access to files in it. */
 async function bestIsolation(isRoot: boolean): Promise<Isolation> {
   if (process.platform !== "linux" || missingTools(NAMESPACE_TOOLS)) return "none";
   const isolation = isRoot ? "root" : "user";

@@ -22,7 +22,7 @@ export function momentOf(run: Run, rule: string): Moment {
   const stepsBefore = takenSteps.filter(({ line }) => line <= until).length;
   const before = run.plan.steps.slice(0, stepsBefore);
   const withLog = (node: NodeReport): NodeReport => {
-    // The last lines of a server that has exited say why.
+    // The last lines of a server that has exited show the reason.
     if (node.exit !== undefined) return node;
     const line = cited ?? run.endOfSchedule;
     const log = isStall ? logs?.linesFrom(node.name, line) : logs?.linesUpTo(node.name, line);

@@ -19,9 +19,9 @@ import type { Recurrence, ShrunkSchedule } from "../schedule/shrink.ts";
  * - `expected`: rules are violated, but only through known failures.
  * - `unknown`: nothing committed, a step did not happen, a required rule was not triggered, or a
  *   violation has no certain cause.
- * - `untested`: the store claims what the scenario tests, but this machine lacks one of its faults.
- * - `unfinished`: the suite has ended during the scenario.
- * - `skipped`: the store does not claim what the scenario tests.
+ * - `untested`: the scenario applies to the store, but this machine lacks one of its faults.
+ * - `stopped`: the suite ended during the scenario.
+ * - `skipped`: the store lacks, or does not declare, what the scenario tests.
  */
 export type ScenarioVerdict =
   | "passed"
@@ -29,7 +29,7 @@ export type ScenarioVerdict =
   | "expected"
   | "unknown"
   | "untested"
-  | "unfinished"
+  | "stopped"
   | "skipped";
 
 /** The run that failed a scenario. */
@@ -40,18 +40,18 @@ export interface Failure extends Omit<Plan, "steps"> {
   readonly takenSteps?: readonly TakenStep[];
   /** How many steps had begun when the first rule was violated. Default: all. */
   readonly stepsBefore?: number;
-  /** The faults and operations of those steps, in order. */
+  /** The faults and operations of the steps that had begun, in order. */
   readonly actions: readonly string[];
   /**
-   * The names of the violated rules: those that no known failure excuses first, and otherwise those of
-   * the client history before those of the protocol.
+   * The names of the violated rules. Unexpected rules come first, and then rules of the client history
+   * before rules of the protocol.
    */
   readonly rules: readonly string[];
-  /** Those of the `rules` that no known failure excuses. */
+  /** The `rules` that no known failure excuses. */
   readonly unexpected: readonly string[];
-  /** The known failures that excuse all of the `rules`, if some do. */
+  /** The known failures that excuse all of the `rules`, if any. */
   readonly known?: readonly KnownFailure[];
-  /** Those of the `rules` that were violated before any fault, action or new writer. */
+  /** The `rules` that were violated before any fault, action or new writer. */
   readonly unprovoked: readonly string[];
   /** The number of commits that the run acknowledged. */
   readonly commits: number;
@@ -61,7 +61,7 @@ export interface Failure extends Omit<Plan, "steps"> {
   readonly values: FileReport;
   /** The verdicts on the protocol events, if the adapter passed them along. */
   readonly protocol?: FileReport;
-  /** What has become of each node, with its log from the time of the violation. */
+  /** The state of each node, with its log from the time of the violation. */
   readonly nodes: readonly NodeReport[];
   /** For a store of several nodes: the node that has answered each cited transaction, by its line. */
   readonly answeredBy?: Readonly<Record<number, string>>;
@@ -91,14 +91,14 @@ export interface CrashStates {
   readonly folders: number;
   /** True if states were left out that could have shown something new. */
   readonly isSampled: boolean;
-  /** How many recoveries were recorded, and how many of the checked states are crashes in those. */
+  /** How many recoveries were recorded, and how many of the checked states are crashes in a recovery. */
   readonly recoveries: number;
   readonly checkedInRecovery: number;
   /** The violations that do not fail the scenario: in unlikely states, or before the first commit. */
   readonly notes: readonly CrashCause[];
 }
 
-/** The rules that decide the verdict on a failure: the unexpected ones, or else all. */
+/** The rules that decide the verdict on a failure: the unexpected rules, or else all rules. */
 export function decisiveRules({ rules, unexpected }: Failure): readonly string[] {
   return unexpected.length > 0 ? unexpected : rules;
 }
@@ -118,7 +118,7 @@ export interface ScenarioResult {
   readonly reason?: string;
   /** The number of runs that count towards the verdict: those that passed or violated a rule. */
   readonly runs: number;
-  /** For a scenario that enumerates its schedules, those that have run. */
+  /** For a scenario that enumerates its schedules: how far the enumeration has come. */
   readonly reached?: string;
   /** For a sweep: how many trials there are, and how many were tried. */
   readonly trials?: TrialCounts;
@@ -132,7 +132,7 @@ export interface ScenarioResult {
   readonly lacksLargeValues?: true;
   /** The faults of the schedules that this machine could not run. */
   readonly untested?: readonly string[];
-  /** The known failures whose chain a schedule had, and whether a run has shown each. */
+  /** The known failures whose steps a schedule had, and whether a run showed each failure. */
   readonly expected?: readonly (KnownFailure & { readonly happened: boolean })[];
   /** The failing run, if the verdict is `failed` or `expected`, or is `unknown` despite a violation. */
   readonly failure?: Failure;
@@ -140,13 +140,13 @@ export interface ScenarioResult {
   readonly otherFailures?: readonly SavedFailure[];
   /** Present if the scenario has tried crash states. */
   readonly crashStates?: CrashStates;
-  /** The failed calls at which the store has crashed or hung, or has ignored a sync. None is a failure. */
+  /** The failed calls at which the store crashed, hung or ignored a sync. These are not failures. */
   readonly notedCalls?: readonly CallHit[];
-  /** The error of each failed start of the store after which a run was begun again. */
+  /** The error of each failed start of the store after which a run was retried. */
   readonly failedStarts?: readonly string[];
   /** For a replay: how often it ran, and how often it violated a rule. */
   readonly replays?: Recurrence;
-  /** What the S3 server gets wrong, if the store has a bucket. */
+  /** Where the S3 server differs from S3, if the store has a bucket. */
   readonly serverFlaws?: readonly string[];
   /** The maintenance operations that a run has requested, if there are any. */
   readonly maintenance?: readonly string[];
@@ -156,7 +156,7 @@ export interface ScenarioResult {
   readonly protocolChecks?: Readonly<Record<string, number>>;
   /** What a slow node has done to the commits, if a run has had one. */
   readonly slowdown?: Slowdown;
-  /** Whose rights the store had, if the adapter can tell. */
+  /** The user that the store ran as, if the adapter can tell. */
   readonly runsAs?: string;
   /** The names of the variants that the store's file has read so far, if the adapter can tell. */
   readonly variantsRead?: readonly string[];
@@ -173,7 +173,7 @@ export const BY_SEVERITY: readonly ScenarioVerdict[] = [
   "untested",
   "expected",
   "passed",
-  "unfinished",
+  "stopped",
   "skipped",
 ];
 

@@ -19,8 +19,8 @@ function needsOf({ actions, crash }: Failure): Set<string> {
 }
 
 /**
- * Does a failure have all that an earlier one has needed, and the same sort of harm? After a fault, lost
- * data violates one rule or another, depending on what reads it first.
+ * Does a failure have every action that an earlier failure needed, and the same kind of harm? After a
+ * fault, which rule a loss violates depends on what reads the data first.
  */
 export function hasCauseOf(failure: Failure, earlier: Failure): boolean {
   if (failure.crash && earlier.crash) return fixOf(failure) === fixOf(earlier);
@@ -31,7 +31,7 @@ export function hasCauseOf(failure: Failure, earlier: Failure): boolean {
   return harmOf(failure) === harmOf(earlier) && needs.isSubsetOf(new Set(failure.actions));
 }
 
-/** The site of a failure, if it is that of a trial. */
+/** The site of a failure, if the failure comes from a trial. */
 export function siteOfFailure({ steps }: Failure): string | undefined {
   return siteOf(steps.map(parseStep));
 }
@@ -42,7 +42,7 @@ function fixOf({ crash }: Failure): string {
 
 /** The unexpected failures among some results, in one list for each cause. The first of a list explains it. */
 export function byCause(results: readonly ScenarioResult[]): ScenarioResult[][] {
-  // A crash state names the call that is at fault, and a shrunk schedule the steps.
+  // A crash state explains a cause best, because it names the call. A shrunk schedule names the steps.
   const rankOf = ({ failure }: ScenarioResult) => failure!.crash ? 0 : failure!.shrunk ? 1 : 2;
   const failed = results.filter(({ verdict }) => verdict === "failed")
     .sort((a, b) => rankOf(a) - rankOf(b));

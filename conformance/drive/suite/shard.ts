@@ -13,7 +13,7 @@ import type { ScenarioResult } from "./result.ts";
 import { ACTIONS } from "../schedule/actions.ts";
 import { type Scenario, SEED_STRIDE } from "../schedule/scenario.ts";
 
-/** The part of the work that this process does. Without `--shard`, that is all of it. */
+/** The part of the work that this process does. Without `--shard`, it is the whole suite. */
 export interface Part {
   readonly seed: number;
   readonly scenarios: readonly Scenario[];
@@ -71,7 +71,7 @@ const JOB_VERDICTS = {
   untested: "unknown",
   expected: "holds",
   passed: "holds",
-  unfinished: "skipped",
+  stopped: "skipped",
   skipped: "skipped",
 } as const;
 
@@ -98,9 +98,9 @@ function unusedIn(report: DriveReport): JobResult[] {
   return unusedText(report).map((text) => ({ job: "declarations", verdict: "unknown", text }));
 }
 
-/** The scenarios that have not ended, and the adapter's error if that was the cause. */
+/** The scenarios that were stopped or not run, and the adapter's error if that was the cause. */
 function unfinishedIn({ notRun, scenarios, isTimeUp, error }: DriveReport): JobResult[] {
-  const stopped = scenarios.filter(({ verdict }) => verdict === "unfinished").map(({ name }) =>
+  const stopped = scenarios.filter(({ verdict }) => verdict === "stopped").map(({ name }) =>
     name
   );
   const jobs: JobResult[] = isTimeUp

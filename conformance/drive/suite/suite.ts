@@ -30,7 +30,7 @@ export interface SuiteOptions extends RunnerOptions, ExaminationOptions {
   readonly workload?: WorkloadSettings | undefined;
   /** The failures that the user knows of, besides the store's `knownFailures`. */
   readonly expected?: readonly KnownFailure[] | undefined;
-  /** The words of `--skip`. No schedule has the faults of a group among them. */
+  /** The words of `--skip`. The faults of a group that is listed here are left out of every schedule. */
   readonly skip?: readonly string[] | undefined;
   /** True to damage files. A store may react badly to that, so it is off by default. */
   readonly damageFiles?: boolean | undefined;
@@ -44,13 +44,13 @@ export interface TestOptions {
   readonly plans?: readonly Plan[] | string;
   /** The plans of the scenarios that are tested next, which may share a batch. */
   readonly later?: readonly Plan[];
-  /** Receives each result that stands if an error or an interrupt ends the scenario. */
+  /** Receives each provisional result, which counts if an error or an interrupt ends the scenario. */
   readonly onPartial?: (result: ScenarioResult) => void;
 }
 
 /** An adapter under test. */
 export class Suite implements AsyncDisposable {
-  /** What the store says about itself, without what the options leave out. */
+  /** The store's declarations, without what the options leave out. */
   readonly store: Store;
   readonly #runner: Runner;
   readonly #options: SuiteOptions;
@@ -91,7 +91,7 @@ export class Suite implements AsyncDisposable {
     throw new AdapterError("an object with `start` must be made by defineStore");
   }
 
-  /** Starts another instance of the adapter, which must be a program, to run beside this one. */
+  /** Starts another instance of the adapter, which must be a program, to run concurrently. */
   async openAnother(): Promise<Suite> {
     return new Suite(await Runner.open(this.#team, this.#options), this.#options, this.#team);
   }

@@ -15,15 +15,15 @@ import { hasCrashStates, lackFor, untestableIn } from "../schedule/support.ts";
 import { variantText } from "../schedule/variants.ts";
 import { type RunVerdict, testable } from "./verdict.ts";
 
-/** Of the verdicts on the runs without a violation, the one that comes first here stands. */
+/** The precedence of the verdicts on runs without a violation, highest first. */
 const PRECEDENCE = ["unknown", "passed", "skipped", "idle"] as const;
 
-/** What a store may do after a failed call, although its maintainers will want to know. */
+/** The reactions to a failed call that are allowed, but that a store's maintainers will want to know. */
 const NOTED: readonly CallHit["reaction"][] = ["crashed", "hung", "ignored a sync"];
 
 type Ranked = typeof PRECEDENCE[number];
 
-/** Of two equal verdicts, the later stands. The reason of a trial thus replaces that of its watch. */
+/** The later of two equal verdicts wins, so a trial's reason replaces the reason of its watch. */
 function outranks(verdict: Ranked, other: Ranked | undefined): boolean {
   return other === undefined || PRECEDENCE.indexOf(verdict) <= PRECEDENCE.indexOf(other);
 }
@@ -34,7 +34,7 @@ export class Tally {
   runs = 0;
   /** The number of runs that violated a rule. */
   failures = 0;
-  /** The run that leaves the verdict unknown: the first with a violation, or else the first. */
+  /** The run that leaves the verdict unknown: the first with a violation, or else the first unknown run. */
   inconclusive: Run | undefined;
   /** The known failures that a run has shown. */
   readonly seen = new Set<KnownFailure>();
@@ -43,7 +43,7 @@ export class Tally {
   readonly #faults: Record<string, number> = {};
   readonly #variants: Record<string, number> = {};
   readonly #exercised = new Set<Mechanism>();
-  /** The known failures whose chain a run has had. */
+  /** The known failures whose steps a run has taken. */
   readonly #tried = new Set<KnownFailure>();
   /** The actions for which this machine could not run a plan. */
   readonly #untested = new Set<string>();
@@ -170,7 +170,7 @@ export class Tally {
     if (untested !== undefined && verdict !== "unknown") {
       const lack = lackFor(untested, this.#store)!;
       if (!hasCrashStates(this.#store)) return { verdict: "untested", reason: lack };
-      if (this.runs === 0) return { verdict: "skipped", reason: `${lack}; crash states stand in` };
+      if (this.runs === 0) return { verdict: "skipped", reason: `${lack}; crash states are tested instead` };
     }
     return { verdict: verdict === "idle" ? "unknown" : verdict, reason };
   }

@@ -12,15 +12,15 @@ import type { ScenarioResult } from "./result.ts";
 export interface DriveOptions {
   /** Scenarios, mechanisms such as `quorum-writes`, faults such as `power-cuts`, `named` or `random`. Default: all. */
   readonly only?: readonly string[];
-  /** What to leave out, in the same words as `only`. No schedule has the faults of a group here. */
+  /** What to leave out, in the same words as `only`. A group's faults are left out of every schedule. */
   readonly skip?: readonly string[];
-  /** The number of runs of each random scenario. Default: by the size of the store. */
+  /** The number of runs of each random scenario. Default: depends on the size of the store. */
   readonly runs?: number;
   /** True to ignore a scenario that is unknown, or that this machine cannot test. Default: false. */
   readonly allowUnknown?: boolean;
   /** The seed of the workload and of the random schedules. Default: 1. */
   readonly seed?: number;
-  /** The values of the store's `variants` that every run has. Default: runs draw them. */
+  /** The values of the store's `variants` that every run has. Default: they vary between runs. */
   readonly variant?: Variant;
   /** The failures that are known, besides the store's `knownFailures`. */
   readonly expectedFailures?: readonly KnownFailure[];
@@ -34,7 +34,7 @@ export interface DriveOptions {
 
 /** One scenario as a step of a test: `await t.step(step)`. */
 export interface ScenarioStep {
-  /** The name of the scenario, and why it is ignored if it is. */
+  /** The name of the scenario, followed by the reason if it is ignored. */
   readonly name: string;
   /** True if the scenario does not apply to the store, or has failed as expected. */
   readonly ignore: boolean;
@@ -89,7 +89,7 @@ export async function scenarioSteps(
   });
   if (scenarios.every(({ name }) => results.get(name)?.verdict === "skipped")) {
     const reasons = new Set(results.values().map(({ reason }) => reason));
-    throw new Error(`No scenario applies to this adapter: ${[...reasons].join("; ")}`);
+    throw new Error(`No scenario applies to this store: ${[...reasons].join("; ")}`);
   }
   const steps = scenarios.flatMap(({ name }) => results.get(name) ?? []).map((result) => {
     const { name, outcome, message, text } = testCaseOf(result, options);

@@ -28,8 +28,8 @@ export function testable({ mechanisms }: Scenario, store: Store): readonly Mecha
 }
 
 /**
- * The mechanisms that violations of some rules count against: those that came before them. Unless
- * the run is shrunk, some of those are incidental, so only those of its scenario count.
+ * The mechanisms that violations of some rules count against: the mechanisms used before the
+ * violations. Unless the run is shrunk, some are incidental, so only its scenario's mechanisms count.
  */
 export function blamed(
   scenario: Scenario,
@@ -42,7 +42,7 @@ export function blamed(
   return orOrderedCommit(needed.filter((one) => isShrunk || scenario.mechanisms.includes(one)));
 }
 
-/** The mechanism of each operation that can be a link of a known failure's chain. */
+/** The mechanism of each operation that can be a step of a known failure. */
 const MECHANISM_OF: Readonly<Record<string, Mechanism>> = {
   "remove-member": "quorum writes",
   "add-member": "quorum writes",
@@ -54,7 +54,7 @@ const MECHANISM_OF: Readonly<Record<string, Mechanism>> = {
   delete: "clones",
 };
 
-/** The mechanisms that known failures count against: those of their chains, whatever else a run did. */
+/** The mechanisms that known failures count against: those of their steps, whatever else a run did. */
 export function blamedFor(all: Iterable<KnownFailure>): readonly Mechanism[] {
   const mechanisms = [...all].flatMap(({ after }) => after).map((step) =>
     MECHANISM_OF[step.split(":")[0]!]
@@ -78,7 +78,7 @@ export function verdictOf(scenario: Scenario, run: Run): RunVerdict {
 }
 
 /**
- * Why a run without a link of a known failure shows nothing about the first run, if it does not.
+ * Why a run without a step of a known failure proves nothing about the first run, or undefined.
  *
  * @param kind The kind of that known failure.
  */

@@ -1,5 +1,5 @@
 /**
- * Whose rights the programs of a node have, and which files they reach. There is one confinement for
+ * Which user the programs of a node run as, and which files they reach. There is one confinement for
  * each combination of root and namespaces.
  *
  * @module
@@ -70,7 +70,7 @@ export const FIRST_USER = 60_700;
 
 const USER_NAME = "redoubt";
 
-/** The id that a caller without root seems to have, in place of root of the testbed's namespace. */
+/** The id that a caller without root appears to have, instead of root of the testbed's namespace. */
 const NOBODY = 65534;
 
 /** Without root, programs have the rights and the environment of the caller. */

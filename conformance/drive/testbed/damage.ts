@@ -8,8 +8,8 @@ import { seededRandom } from "../../cli/random.ts";
 import { filesOf } from "./files.ts";
 
 /**
- * Flips a bit in one file below `dir`, or cuts off its tail, and syncs the file. Returns what was
- * done, or undefined if no file has data.
+ * Flips a bit in one file below `dir`, or truncates the file, and syncs it. Returns what was done, or
+ * undefined if no file has data.
  *
  * @param since Older files, such as the configuration, are left alone. Unit: ms since 1970.
  */
@@ -29,7 +29,7 @@ export function damageFile(dir: string, since: number, seed: number): string | u
     const isTruncated = below(2) === 0;
     bytes[offset]! ^= 1 << below(8);
     writeFileSync(path, isTruncated ? bytes.subarray(0, offset) : bytes, { flush: true });
-    return `${isTruncated ? "cut off" : "flipped a bit of"} ${path} at byte ${offset}`;
+    return `${isTruncated ? "truncated" : "flipped a bit of"} ${path} at byte ${offset}`;
   }
   return undefined;
 }

@@ -14,7 +14,7 @@ export { DISK_GIB, FILE_SYSTEMS, type FileSystem } from "./loop_file_system.ts";
 /**
  * - `folder`: a plain folder, which costs least and has no faults of its own.
  * - `loop`: a file system on a loop device, which can lose power and fill up.
- * - `strict`: the same on a device whose writes can fail, which costs several times as much.
+ * - `strict`: a file system on a device whose writes can fail, which costs several times as much.
  */
 export type DiskKind = "folder" | "loop" | "strict";
 
@@ -22,8 +22,8 @@ export type DiskKind = "folder" | "loop" | "strict";
 const MIN_FREE = 0.01;
 
 /**
- * Takes all free space. The last of it goes block by block, because a larger write that fails leaves
- * room for dozens of commits.
+ * Takes all free space. The last blocks are written one by one, because a larger write that fails
+ * leaves room for dozens of commits.
  */
 const FILL = '{ fallocate -l "$2" "$1"; dd if=/dev/zero bs="$3" >>"$1"; } || true';
 

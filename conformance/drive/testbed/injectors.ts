@@ -25,7 +25,7 @@ export interface FaultTarget {
   note(line: string): void;
 }
 
-/** What carries out one request for a fault. A kill that the fault's effect implies has just happened. */
+/** Carries out one request for a fault, directly after any kill that the fault's effect implies. */
 interface Injector<Request = object> {
   /** Called for each node at the end of a `reset` that announces the fault. */
   prepare?(target: FaultTarget): unknown;
@@ -37,7 +37,7 @@ interface Injector<Request = object> {
 
 const SNAPSHOT = "snapshot";
 
-/** Saves the files as a crash would leave them. Nothing is synced, so a later power cut loses as much. */
+/** Saves the files as a crash would leave them. It syncs nothing, so a later power cut loses as much. */
 async function takeSnapshot({ machine: { processes, disk } }: FaultTarget): Promise<void> {
   await processes.pause();
   try {

@@ -40,7 +40,7 @@ export interface MountSite {
 
 /** A mounted file system. */
 export class LoopFileSystem {
-  /** The device under the loop device, if the file system was made with a strict one. */
+  /** The device under the loop device, if the file system was made with a strict device. */
   strictDevice: StrictDevice | undefined;
   readonly #site: MountSite;
   readonly #isStrict: boolean;

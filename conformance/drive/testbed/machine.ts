@@ -83,7 +83,7 @@ export class Machine {
   began = 0;
   /** The folder into which the system calls of this run's programs are recorded, if they are. */
   recording: string | undefined;
-  /** The interceptor that intercepts the system calls of this run's programs, if the run needs one. */
+  /** Intercepts the system calls of this run's programs, if the run needs that. */
   interceptor: Interceptor | undefined;
   /** Further variables for the environment of this run's programs. */
   variables: Readonly<Record<string, string>> = {};
@@ -106,7 +106,7 @@ export class Machine {
     return this.#confinement.user;
   }
 
-  /** Has the machine a feature in this run? */
+  /** Does the machine have a feature in this run? */
   has(feature: Feature): boolean {
     if (feature === "network") return this.network !== undefined;
     if (feature === "interceptor") return this.interceptor !== undefined;

@@ -12,7 +12,7 @@
  */
 export const SETS_OWN_USER = "--sets-own-user";
 
-/** Takes the user that the program's arguments name, if any, for good. */
+/** Switches permanently to the user that the program's arguments name, if any. */
 export async function setOwnUser(args: readonly string[]): Promise<void> {
   const user = args.find((word) => word.startsWith(`${SETS_OWN_USER}=`))?.split("=")[1];
   if (user === undefined) return;

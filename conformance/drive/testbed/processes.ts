@@ -40,7 +40,7 @@ function signal(pids: Iterable<number>, name: NodeJS.Signals): void {
 export class NamespaceProcesses implements Processes {
   readonly #namespace: string;
   readonly #name: string;
-  /** The programs that were started. One may not have entered the namespace yet. */
+  /** The programs that were started. A program may not have entered the namespace yet. */
   readonly #children = new Set<number>();
 
   /** @param namespace The file that keeps the network namespace. */

@@ -27,7 +27,8 @@ const CALLS = `open openat openat2 creat read readv lseek write writev pwrite64 
 const OPTIONS = [
   ...["-f", "-qq", "--seccomp-bpf", "-e", "signal=none", "-e", `trace=${CALLS.join()}`],
   ...["-y", "-xx", "-s", `${2 ** 28}`, "-ttt", "-T", "-e", "raw=read,readv"],
-  // No call shows what goes through a ring. Most stores do without, as they must in a container.
+  // No system call shows the I/O of a ring. Most stores can run without rings, as they must in a
+  // container.
   ...["-e", "inject=io_uring_setup,io_setup:error=ENOSYS"],
   // A sync in memory is so fast that it would overtake an acknowledgement that has not waited for it.
   ...["-e", "inject=fsync,fdatasync:delay_enter=10ms:when=1..50"],

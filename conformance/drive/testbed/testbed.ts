@@ -49,7 +49,7 @@ export interface TestbedOptions {
   readonly readable: Readable;
   /** What this machine needs to record system calls, if it lacks anything. */
   readonly whyNoStrace?: string | undefined;
-  /** The command of the program that starts another behind the interceptor. */
+  /** The command of the program that starts another program with its calls intercepted. */
   readonly launcher: Command;
 }
 
@@ -64,7 +64,7 @@ export function missingFeatures(
   options: TestbedOptions,
 ): Partial<Record<Feature, string | undefined>> {
   const { isolation, fileSystem, isRoot } = options;
-  // Root that lacks a feature of the kernel is in a container, where `sudo` would not help.
+  // If root lacks a feature of the kernel, it is in a container, where `sudo` would not help.
   const lacking = (feature: string) =>
     isRoot
       ? `needs ${feature}, which this system does not allow (in Docker: --privileged)`
@@ -82,7 +82,7 @@ export function missingFeatures(
   return { network: namespaces ?? missingTools(["nft"]), loop, strict };
 }
 
-/** Whose rights the programs of the nodes have. */
+/** The user that the programs of the nodes run as. */
 export function runsAs({ isolation, isRoot }: TestbedOptions): string {
   if (!isRoot) return "the caller, with the caller's access to files";
   return isolation === "root"

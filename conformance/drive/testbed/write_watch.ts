@@ -36,7 +36,7 @@ export class WriteWatch {
     this.#list = list;
   }
 
-  /** Begins a period, unless one is open or a change is known. Returns true if it has. */
+  /** Begins a period, unless a period is open or a change is known. Returns true if it began one. */
   begin(): boolean {
     if (this.#before !== undefined || this.changed.size > 0) return false;
     this.#before = new Map(

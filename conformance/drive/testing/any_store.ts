@@ -1,6 +1,6 @@
 /**
- * The property that no correct store makes `drive` crash, blame the adapter, or accuse the store.
- * As a command, it tries new draws for some seconds, or replays one draw that it has printed:
+ * The property that no correct store makes `drive` crash, blame the adapter, or report a failure. As a
+ * command, it tries new draws for some seconds, or replays one draw that it has printed:
  *
  *     deno run -A conformance/drive/testing/any_store.ts SECONDS
  *     deno run -A conformance/drive/testing/any_store.ts 'DRAW'

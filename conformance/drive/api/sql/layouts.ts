@@ -3,7 +3,7 @@
  * `id`, the list's key `k`, the text `v`, and spare ones for changes of the schema. Two transactions
  * that append to one list write the same `id`, and so conflict at every level that forbids a lost update.
  *
- * The rows of undone work have negative keys. They are read with key 0, so that any which stay are seen.
+ * The rows of undone work have negative keys. They are read with key 0, so that leftover rows show.
  *
  * @module
  */
@@ -18,7 +18,7 @@ export interface Layout {
   rowsOf(keys: readonly number[]): string;
   /** The condition that selects the rows of key 0, and those of undone work. */
   readonly firstRows: string;
-  /** The statements that append a value to a list. The session may be asked what the list has. */
+  /** The statements that append a value to a list. It may read the list through the session. */
   append(session: SqlSession, append: Append, dialect: SqlDialect): Promise<string[]>;
 }
 
@@ -36,7 +36,7 @@ interface Row {
   readonly exists: boolean;
 }
 
-/** In the layouts with a row for each value, the ids of a key begin at the key times this. */
+/** In the layouts with a row for each value, the first id of a key is the key times this stride. */
 const STRIDE = 1000;
 
 async function appendRow(this: Layout, session: SqlSession, append: Append, dialect: SqlDialect) {
@@ -141,7 +141,7 @@ export async function readList(session: SqlSession, layout: Layout, key: number)
   return valuesIn(await columnOf(session, queryOfList(layout, key)));
 }
 
-/** The values in some rows. A row that holds none, such as a `NULL`, stays as it is, and then counts as corrupt. */
+/** The values in some rows. A row without a value, such as a `NULL`, is kept, and counts as corrupt. */
 export function valuesIn(texts: readonly string[]): (number | string)[] {
   return texts.flatMap((text): (number | string)[] => {
     try {

@@ -101,14 +101,14 @@ export class Lists {
     }
   }
 
-  /** The statements that begin a client's transaction, unless they are those of any write. */
+  /** The statements that begin a client's transaction, if they differ from the default for a write. */
   #beginningOf(operations: readonly ListOperation[], replica: boolean) {
     const keys = [...new Set(operations.map(([, key]) => key))].sort((a, b) => a - b);
     const isRead = operations.every(([kind]) => kind === "read");
     return this.#dialect.begin?.({ keys, replica }) ?? (isRead ? ["BEGIN"] : undefined);
   }
 
-  /** Runs operations as one transaction. Deletes come last in theirs, and become one statement. */
+  /** Runs operations as one transaction. Deletes come last in a transaction, and become one statement. */
   transact(operations: readonly ListOperation[], replica = false): Promise<Reads> {
     const { session } = this;
     const layout = this.#layout;
@@ -189,7 +189,7 @@ export class Lists {
   }
 
   /**
-   * Makes those changes of the schema that the store accepts. They stay.
+   * Makes the schema changes that the store accepts. They are not undone.
    *
    * @throws The store's last error, if it accepts none.
    */

@@ -1,7 +1,7 @@
 /**
- * Defines a store that speaks SQL, from a function that connects to it. The module brings the
+ * Defines a store that speaks SQL, from a function that connects to it. The module supplies the
  * transactions, deletes, three layouts as the variant `layout`, a small cache as the variant `cache`,
- * a bystander, and the work that must change nothing.
+ * a bystander, and *undone work*: maintenance such as a large transaction that is rolled back.
  *
  * @module
  */
@@ -36,8 +36,8 @@ export interface EmbeddedSqlStore
   /**
    * Opens a database, and creates it if it is missing.
    *
-   * @param path A path in the store's folder, without an extension: that of a volume, or of any other
-   * name that is given to `SqlDatabases.on`.
+   * @param path A path in the store's folder, without an extension. It is named after a volume, or
+   *   after any other name that is given to `SqlDatabases.on`.
    */
   connect(path: string, variant: Variant): Eventually<SqlSession>;
   /** A library has no server. Without this field, a server's `connect` is typed as a library's. */
@@ -72,7 +72,7 @@ export interface ServerSqlStore<State = unknown>
   readonly maintenance?: SqlMaintenance<Cluster<NoInfer<State>>>;
 }
 
-/** The databases of one connection to a SQL library. Marks, backtracks and clones get this. */
+/** The databases of one connection to a SQL library: the target of marks, backtracks and clones. */
 export interface SqlDatabases {
   /** The store's folder. */
   readonly dir: string;
@@ -172,7 +172,7 @@ class Databases implements SqlDatabases {
     return lists;
   }
 
-  // Properties, so that a store can take them out of the object as it does `dir`.
+  // These are properties, so that a store can destructure them as it does `dir`.
   readonly on = async (name: string) => (await this.listsOn(name)).session;
 
   readonly close = async (name: string) => {
@@ -199,7 +199,7 @@ function asEmbedded(
         variant,
         async (path) => await listsOn(await connect(path, variant), variant, dialect),
       );
-      // The first start creates the first volume. A later one recovers it, unless it was deleted.
+      // The first start creates the first volume. A later start recovers it, unless it was deleted.
       await databases.listsOn("v1");
       return databases;
     },
@@ -216,7 +216,7 @@ function asEmbedded(
   };
 }
 
-/** A transaction that has got no session has had no effect. */
+/** A transaction that could not get a session has had no effect. */
 function asRejected({ message }: Error): never {
   throw new Rejected(message);
 }
@@ -275,7 +275,7 @@ class Sessions {
     }
   }
 
-  /** Closes the idle sessions on a node's volume, so that the next work gets a new one. */
+  /** Closes the idle sessions on a node's volume, so that the next work gets a new session. */
   closeIdle(node: Node, options: SessionOptions): void {
     this.#idleOn(node, options).splice(0).forEach(discard);
   }

@@ -12,7 +12,7 @@ export interface SqlSession {
    * that throws has an unknown outcome, unless it throws a `Rejected`.
    */
   query(sql: string): Eventually<unknown>;
-  /** Closes the connection cleanly. It may return a promise. Also ends a statement that is given up. */
+  /** Closes the connection cleanly. It may return a promise. Also ends a statement that has timed out. */
   close(): unknown;
   /** False once the connection to a server is known to be lost. The session is then not used again. */
   isOpen?(): boolean;
@@ -23,10 +23,12 @@ export interface SqlDialect {
   /** The statement that begins a transaction which will write. Default: `BEGIN`. */
   readonly beginWrite?: string;
   /**
-   * Returns the statements that begin a client's transaction, for a store that keeps its claims only
-   * with locks, or with other statements on a replica. Default: `beginWrite` for a write, else `BEGIN`.
+   * Returns the statements that begin a client's transaction, for a store that needs locks for its
+   * declared consistency level, or other statements on a replica. Default: `beginWrite` for a write,
+   * else `BEGIN`.
    *
-   * @param transaction Its keys in ascending order, and whether it is a read on a replica.
+   * @param transaction The transaction's keys in ascending order, and whether it is a read on a
+   *   replica.
    */
   begin?(transaction: { keys: readonly number[]; replica: boolean }): readonly string[];
   /** The type of a column for up to a megabyte of text. Default: `TEXT`. */

@@ -28,7 +28,7 @@ import { IS_INTERCEPTED } from "../../testbed/interceptor/arguments.ts";
 const BUGS = {
   "unsynced-log": "A commit does not sync the log.",
   "late-sync": "A commit does not wait for its sync.",
-  "no-checksum": "Recovery takes every record for whole.",
+  "no-checksum": "Recovery assumes that every record is complete.",
   "checked-ends": "Recovery checks only the ends of a record.",
   "kept-tail": "Recovery leaves a torn record in the log, which hides all later ones.",
   "rewrite-in-place": "Recovery removes a torn record by writing the log anew.",
@@ -49,7 +49,7 @@ const BUGS = {
   "racing-compaction": "A slow compaction writes the state from its beginning.",
   "blind-in-compaction": "Reads find nothing while a compaction writes its index.",
   "forgetful-compaction": "After a failed compaction, the next one drops what that had taken.",
-  "collects-bystander": "A compaction takes the bystander's log for garbage.",
+  "collects-bystander": "A compaction mistakes the bystander's log for garbage.",
   "no-lock": "Connections in several processes share the log without a lock.",
 } as const;
 
@@ -196,7 +196,7 @@ export class LogFile {
     }
   }
 
-  /** Waits for nothing unless a quirk does, so that no other call overlaps it. */
+  /** Awaits nothing unless a quirk requires it, so that no other call overlaps the compaction. */
   async compact(): Promise<void> {
     const { quirk } = this;
     const atStart = [...this.appends];

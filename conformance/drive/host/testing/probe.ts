@@ -1,6 +1,6 @@
 /**
- * Stores that are no stores: they report what a program on a node can see and do. A "read" of a key
- * runs the probe of that number.
+ * Fake stores that report what a program on a node can see and do. A "read" of a key runs the probe of
+ * that number.
  *
  * @module
  */

@@ -1,5 +1,5 @@
 /**
- * The reply to `hello`: what a store says about itself.
+ * The reply to `hello`: a store's declarations.
  *
  * @module
  */
@@ -23,7 +23,7 @@ export const tolerancesSchema = only({
   reverted: toleranceSchema.optional().describe(
     "The store loses no commit if these nodes return with older contents. Default: `none`.",
   ),
-}).meta({ id: "Tolerances", description: "The faults that a store claims to tolerate." });
+}).meta({ id: "Tolerances", description: "The faults that a store declares it tolerates." });
 
 const logLengthSchema = only({
   commits: z.int().min(1).max(100_000).optional().describe("The number of commits."),
@@ -56,7 +56,7 @@ export const roleDeclarationSchema = only({
       "instances then take all transactions. Default: true.",
   ),
   tolerates: tolerancesSchema.optional().describe(
-    "What the role tolerates. The store claims only what all of its roles tolerate.",
+    "What the role tolerates. The store tolerates only what all of its roles tolerate.",
   ),
 }).meta({ id: "RoleDeclaration", description: "A further kind of server, and where it runs." });
 
@@ -66,10 +66,10 @@ const Reasons = z.record(z.string(), z.string());
 const Seconds = z.number().min(0.01).max(3600);
 const Maintenance = z.string().regex(
   /^(?!(all|next)$)[a-z0-9-]+$/,
-  'must consist of small letters, digits and hyphens, and be neither "all" nor "next"',
+  'must consist of lowercase letters, digits and hyphens, and be neither "all" nor "next"',
 );
 
-const Word = z.string().regex(/^[a-z0-9-]+$/, "must consist of small letters, digits and hyphens");
+const Word = z.string().regex(/^[a-z0-9-]+$/, "must consist of lowercase letters, digits and hyphens");
 const Words = z.array(Word).min(1);
 
 export const kindsSchema = only({
@@ -93,7 +93,7 @@ export const helloSchema = only({
   )
     .default(1)
     .describe(
-      "Where writers hold no data: the instances that can be the writer, or their number if they " +
+      "If writers hold no data: the instances that can be the writer, or their number if they " +
         "have no fixed names. The store must commit while one of them has no fault.",
     ),
   roles: z.record(nameSchema, roleDeclarationSchema).default({}).describe(
@@ -105,15 +105,15 @@ export const helloSchema = only({
   capabilities: z.array(Capability).optional().describe(
     "The optional requests that the adapter answers. Default: none; for an object, its methods.",
   ),
-  tolerates: tolerancesSchema.describe("The faults that the store claims to tolerate."),
+  tolerates: tolerancesSchema.describe("The faults that the store tolerates."),
   consistency: z.enum(LEVELS).default(DEFAULT_LEVEL).describe(
     "The consistency level of transactions on the writer.",
   ),
   survivesPowerCuts: z.boolean().default(true).describe(
-    "False if the store does not claim to keep its commits through a power cut or a failed sync.",
+    "False if the store may lose commits in a power cut or after a failed sync.",
   ),
   survivesFailedCalls: z.boolean().default(true).describe(
-    "False if the store does not claim to keep its commits when a system call on its files fails.",
+    "False if the store may lose commits when a system call on its files fails.",
   ),
   scratch: z.array(z.string().min(1)).default([]).describe(
     "The files in a node's folder that hold no data, such as `*-shm` or `logs/*`. Crash states " +
@@ -123,7 +123,7 @@ export const helloSchema = only({
     "The failures that the store is known to have. They do not fail the suite.",
   ),
   unavailable: Reasons.default({}).describe(
-    "For requests that the adapter does not answer, the reason, which the report shows.",
+    "For each request that the adapter does not support, the reason to show in the report.",
   ),
   untestable: Reasons.default({}).describe(
     "For `capabilities` that this machine cannot carry out, what the machine needs.",
@@ -136,7 +136,7 @@ export const helloSchema = only({
   ),
   bucket: flag("Only with the capability `start`: true if the store has an S3 bucket."),
   commitsTo: z.enum(["disks", "bucket"]).default("disks").describe(
-    "Where a commit is when it is acknowledged. With `disks`, a bucket is an archive. With " +
+    "Where a commit is stored when it is acknowledged. With `disks`, a bucket is an archive. With " +
       "`bucket`, which is the default of an embedded store that has one, no disk gets a fault.",
   ),
   trimsLogAfter: logLengthSchema.default({}).describe(
@@ -148,14 +148,14 @@ export const helloSchema = only({
   readsOnEveryNode: flag("True if `transact` accepts `replica` together with any of the `nodes`."),
   connections: flag("True if requests may name a client connection, which then stays open."),
   inheritsMarks: flag(
-    "True if a clone can be restored to the marks that its source had set on the way to it.",
+    "True if a clone can be restored to the marks that its source had set before the fork point.",
   ),
   reusesNames: flag("True if a clone can take the name of a deleted volume."),
   maintenance: z.array(Maintenance).default([]).describe(
-    "The operations that `maintain` accepts, such as `compact`: small letters, digits, hyphens.",
+    "The operations that `maintain` accepts, such as `compact`: lowercase letters, digits, hyphens.",
   ),
   backgroundMaintenance: z.boolean().default(true).describe(
-    "False if maintenance must take turns with the other requests of its connection.",
+    "False if maintenance must not overlap the other requests of its connection.",
   ),
   bystander: flag(
     "True if `transact` accepts the volume `bystander`: another table, database or bucket, which " +
@@ -163,10 +163,10 @@ export const helloSchema = only({
   ),
   kinds: kindsSchema.default({}).describe("The kinds of mark, backtrack and clone."),
   variants: z.record(Word, Words).default({}).describe(
-    "The settings, layouts or calls among which each run draws, each with its values.",
+    "The settings to vary, each with its possible values. Each run uses one value of each.",
   ),
   padding: flag(
-    "True if `transact` stores padded values. Otherwise a run of its own finds out whether it does.",
+    "True if `transact` stores padded values. Otherwise a separate run finds that out.",
   ),
   deletes: flag("True if `transact` accepts deletes."),
   overwrites: flag(
@@ -183,4 +183,4 @@ export const helloSchema = only({
   recoverySeconds: Seconds.default(20).describe(
     "How long the store may take to commit again after a fault. Unit: seconds.",
   ),
-}).meta({ id: "Hello", description: "What a store says about itself." });
+}).meta({ id: "Hello", description: "The declarations of a store: what it says about itself." });

@@ -26,7 +26,7 @@ const at = placeSchema.describe("The node that the request is for.");
 
 /** The fields that the testbed adds to every request. */
 export const addedFieldsSchema = z.object({
-  run: z.int().describe("The number of the run. With a new number, drop the state of the last."),
+  run: z.int().describe("The number of the run. When it changes, drop the previous state."),
   variant: variantSchema.describe("The variant of the run."),
   nodes: z.array(placeSchema).describe("The nodes of all roles."),
   at: placeSchema.optional().describe("The node that the request is for, if it is for one."),
@@ -83,9 +83,9 @@ export const callSchema = only({
 
 export const callResultSchema = z.object({
   id: z.int().describe("The id of the call."),
-  op: z.literal("result").describe("Tells a result from a request."),
+  op: z.literal("result").describe("Distinguishes a result from a request."),
   error: z.string().optional().describe("Why the call has failed, if it has."),
   output: z.string().optional().describe("For `run`: the program's standard output."),
-  at: placeSchema.optional().describe("The node after the call, unless that has failed."),
+  at: placeSchema.optional().describe("The node after the call, if the call succeeded."),
   nodes: z.array(placeSchema).describe("The nodes of all roles, after the call."),
 });

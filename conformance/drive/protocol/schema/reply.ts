@@ -13,7 +13,7 @@ export const changedFileSchema = z.object({
 }).meta({
   id: "ChangedFile",
   description:
-    "A file that a power cut has changed. A size is absent if the file was. Unit: bytes.",
+    "A file that a power cut has changed. A size is absent if the file did not exist. Unit: bytes.",
 });
 
 export const nodeReportSchema = z.object({
@@ -37,16 +37,16 @@ export const nodeReportSchema = z.object({
   cuts: z.array(z.array(changedFileSchema)).optional().describe(
     "For each power cut in order, the files that it has changed.",
   ),
-}).meta({ id: "NodeReport", description: "What has become of a node since `reset`." });
+}).meta({ id: "NodeReport", description: "What has happened to a node since `reset`." });
 
 export const bucketReportSchema = z.object({
   hasWritten: z.boolean().describe(
     "True if the store has written to the bucket while it was serving.",
   ),
   writes: z.array(z.string()).describe(
-    "The writes around the first fault of a request, or the last.",
+    "The writes around the first fault of a request, or else the last writes.",
   ),
-  flaws: z.array(z.string()).describe("What the S3 server gets wrong."),
+  flaws: z.array(z.string()).describe("Where the S3 server differs from S3."),
 }).meta({ id: "BucketReport", description: "What has happened in the bucket since `reset`." });
 
 export const callPointSchema = z.object({
@@ -54,7 +54,7 @@ export const callPointSchema = z.object({
   path: z.string().describe(
     "The path in the node's folder, with `*` for numbers and random names.",
   ),
-  number: z.int().min(1).describe("The number of the call among those with this name and path."),
+  number: z.int().min(1).describe("Its index among the calls with this name and path, from 1."),
 }).meta({ id: "CallPoint", description: "One system call on a store's files, in one step." });
 
 export const fileCallSchema = z.object({
@@ -114,14 +114,14 @@ export const replySchema = z.object({
   ),
   bucket: bucketReportSchema.optional().describe("For `inspect`, if the store has a bucket."),
   calls: z.array(fileCallSchema).optional().describe(
-    "For `intercept-call`: the call that is met. For `release`: the calls since that one, or all " +
+    "For `intercept-call`: the intercepted call. For `release`: the later calls, or all calls " +
       "if no call was named.",
   ),
   requests: z.array(bucketRequestSchema).optional().describe(
     "For the `release` of an `intercept` without a number: the requests since that `intercept`.",
   ),
   runsAs: z.string().optional().describe(
-    "For `inspect`: whose rights the store has, such as `a user of its own on each node`.",
+    "For `inspect`: the user that the store runs as, such as `a user of its own on each node`.",
   ),
   variantsRead: z.array(z.string()).optional().describe(
     "For `inspect`: the names of the variants that the store has read in any run so far.",

@@ -16,7 +16,7 @@ export interface RequestKind {
   /** What the adapter does. */
   readonly summary: string;
   readonly fields: z.ZodRawShape;
-  /** The other requests that an adapter must answer if it answers this one. */
+  /** The other requests that an adapter must answer if it answers this request. */
   readonly needs?: readonly string[];
   /** The field that a reply with the outcome `ok` must have. */
   readonly answer?: string;
@@ -69,7 +69,7 @@ const onVolume = {
   ...onConnectionSchema.shape,
   volume,
   overlaps: z.literal(true).optional().describe(
-    "True if the request is meant to overlap another one on a volume. It may wait for that one.",
+    "True if the request is meant to overlap another request on a volume, for which it may wait.",
   ),
 };
 const kind = nameSchema.optional().describe(
@@ -84,7 +84,7 @@ const logs = z.string().describe(
 );
 const record = z.string().optional().describe(
   "Only with the capability `load`: a folder into which the system calls of the node's programs " +
-    "are recorded, with a copy of its data from before the first. The reply has `dir`.",
+    "are recorded, with a copy of its data from before the first call. The reply has `dir`.",
 );
 
 /** The requests that every adapter answers. */
@@ -102,7 +102,7 @@ export const REQUIRED_REQUESTS: RequestKinds = {
       slot: z.int().optional().describe(
         "Only if the hello has `batches`: the number of this run in its batch. Slot 0 begins a " +
           "batch, and any other adds a run with data of its own. Every request of the run has its " +
-          "`slot`, and those of several runs overlap. Their only fault of a node is `crash`, " +
+          "`slot`, and requests of several runs overlap. The only node fault is `crash`, " +
           "while no other request is open. It need not kill a process that has not served the run.",
       ),
     },
@@ -142,7 +142,7 @@ const OPERATIONS: RequestKinds = {
     needs: ["writer"],
   },
   mark: {
-    summary: "Names the current state of a volume. Transactions go on meanwhile.",
+    summary: "Saves the current state of a volume under a name. Transactions continue meanwhile.",
     fields: { ...onVolume, mark, kind },
   },
   expire: {
@@ -151,7 +151,7 @@ const OPERATIONS: RequestKinds = {
     needs: ["mark"],
   },
   backtrack: {
-    summary: "Takes a volume back to one of its marks. A transaction runs on it meanwhile only " +
+    summary: "Restores a volume to one of its marks. A transaction runs on it meanwhile only " +
       "on another named connection.",
     fields: { ...onVolume, mark, kind },
     needs: ["mark"],
@@ -167,11 +167,11 @@ const OPERATIONS: RequestKinds = {
   },
   delete: { summary: "Deletes a volume. Its clones stay.", fields: onVolume },
   maintain: {
-    summary: "Runs an operation of maintenance. No read and no mark may change by it.",
+    summary: "Runs a maintenance operation, which must not change what reads and marks return.",
     fields: { ...onVolume, operation: nameSchema.describe("One of the hello's `maintenance`.") },
   },
   "remove-member": {
-    summary: "Takes a node out of the members, unless it is out already. The node may have a " +
+    summary: "Removes a node from the members, unless it is already removed. The node may have a " +
       "fault, or be the writer. Its server is not stopped. Until it is added again, it counts as " +
       "both down and wiped.",
     fields: { node },
@@ -207,7 +207,7 @@ const INSIDE_OPERATIONS: RequestKinds = {
     fields: {
       ...onConnectionSchema.shape,
       write: z.int().min(1).optional().describe(
-        "The number of the request, among those that the fault can meet. Without a number, the " +
+        "The number of the request, among those that the fault applies to. Without a number, the " +
           "requests are only watched.",
       ),
       fault: nameSchema.optional().describe(
@@ -250,7 +250,7 @@ const ABOUT_THE_RUN: RequestKinds = {
     needs: ["crash", "inspect"],
   },
   inspect: {
-    summary: "Asks what has become of each node since `reset`. The reply has `nodes`.",
+    summary: "Asks what has happened to each node since `reset`. The reply has `nodes`.",
     fields: {
       keep: z.string().optional().describe(
         "A folder into which the contents of each disk are copied, under the name of its node. " +

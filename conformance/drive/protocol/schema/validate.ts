@@ -1,5 +1,5 @@
 /**
- * Checks what an adapter sends against the protocol, and words the first mistake.
+ * Checks what an adapter sends against the protocol, and describes the first mistake.
  *
  * @module
  */
@@ -20,7 +20,7 @@ export type Request = Readonly<Record<string, unknown>> & {
 
 const KINDS = { ...REQUESTS, ...TESTBED_REQUESTS };
 
-/** The lists of an acknowledged transaction that do not fit it. */
+/** The result lists of an acknowledged transaction, if they do not match its operations. */
 export interface MalformedAnswer {
   readonly operations: readonly ListOperation[];
   /** What is wrong. */
@@ -52,7 +52,7 @@ export function malformedAnswer(
   return { operations, mistake, isMiscounted: true };
 }
 
-/** The advice for an adapter whose answers are malformed by its own fault. It completes "The adapter ...". */
+/** The advice for an adapter that is to blame for its malformed answers. It completes "The adapter ...". */
 export function malformedText({ operations, mistake }: MalformedAnswer): string {
   return `sent a wrong reply to transact: ${mistake}\n  for ${operationsText(operations)}`;
 }
@@ -92,7 +92,7 @@ function declarationsIn(reply: unknown): object {
 }
 
 function mistakeAgainst(schema: z.ZodType, value: unknown): string | undefined {
-  // Parsing with options is slower, so only a wrong value is parsed with them.
+  // Parsing with options is slower, so only an invalid value is parsed with options.
   if (schema.safeParse(value).success) return undefined;
   const { issues } = schema.safeParse(value, { error: plainMessage, reportInput: true }).error!;
   // A misspelt field is also a missing one, and the spelling is the better advice.
@@ -178,7 +178,7 @@ function mistakeInTolerances({ nodes, tolerates }: Store): string | undefined {
   );
   return excessive &&
     `"tolerates.${excessive[0]}" is ${excessive[1]}, which can be every node that holds ` +
-      "data; claim less, or declare more nodes or availability zones";
+      "data; declare a smaller tolerance, or more nodes or availability zones";
 }
 
 /** The size of the largest set of nodes that a tolerance covers. */

@@ -1,6 +1,6 @@
 /**
- * Chooses the client connection of each request. An adapter keeps a named connection open, so one
- * that sits idle while another acts becomes stale.
+ * Chooses the client connection of each request. An adapter keeps a named connection open, so a
+ * connection that sits idle while another acts becomes stale.
  *
  * @module
  */

@@ -21,7 +21,7 @@ export interface KeyState {
   readonly list: readonly number[] | undefined;
   /** The number of writes that are open, or whose outcome is unknown. */
   readonly pending: number;
-  /** True while a delete is open, or for good if its outcome is unknown. */
+  /** True while a delete is open, and permanently if its outcome is unknown. */
   readonly isBeingDeleted: boolean;
   /** True once a write has ended with an unknown outcome. */
   readonly isInDoubt: boolean;
@@ -43,14 +43,14 @@ const UNUSED: KeyState = {
 
 /** The keys of one volume. */
 export class Keys {
-  /** The seed from which `random` has last begun. */
+  /** The seed with which `random` was last started. */
   seed: number;
   random: Random;
   /** The number of writes that have been drawn, those before the volume's fork point included. */
   drawn = 0;
   /** The lowest key that has not been taken. */
   next: number;
-  /** The key that has last got a first value. */
+  /** The key that most recently got its first value. */
   newest: number | undefined;
   /** True until the first transaction after a change of connections. */
   isWaking = false;
@@ -73,7 +73,8 @@ export class Keys {
   /**
    * A copy that draws from a new seed.
    *
-   * @param since When the mark or the clone began. A write that has ended later may be in it or not.
+   * @param since When the mark or the clone began. A write that ended later may or may not be
+   *   included.
    */
   copy(seed: number, since = Infinity): Keys {
     const copy = Object.assign(new Keys(0, seed), {
@@ -87,7 +88,7 @@ export class Keys {
     return copy;
   }
 
-  /** Notes that some writes of another branch may have reached this one: those that are open or late. */
+  /** Notes that the open and the late writes of another branch may have reached this branch. */
   doubtWritesOf(other: Keys, since: number): void {
     for (const [key, { pending, isBeingDeleted, endedAt }] of other.#states) {
       if (pending === 0 && endedAt <= since) continue;
@@ -127,7 +128,7 @@ export class Keys {
     return Math.floor(this.random.fraction() * limit);
   }
 
-  /** One of some keys, or undefined if there is none. It draws once in any case. */
+  /** A random key of some keys, or undefined if there is none. It always draws one random number. */
   pick(keys: readonly number[]): number | undefined {
     return keys[this.below(keys.length)];
   }

@@ -11,7 +11,7 @@ export class LoadWatch {
   hasOverlapped = false;
   readonly #takesTurns: boolean;
   #isMaintaining = false;
-  /** The processes that have begun a transaction after an answer, and so behind the maintenance. */
+  /** The processes that began a transaction after an answer, and so after the maintenance began. */
   #later: Set<Scalar | undefined> | undefined;
 
   /** @param takesTurns True if an open request may be waiting for its turn, outside the store. */

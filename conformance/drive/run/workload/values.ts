@@ -1,6 +1,6 @@
 /**
- * The values of a run. Each is new, and may be padded. Its size follows from its number, so that a
- * padding can be checked without a record of what was sent.
+ * The values of a run. Each value is unique, and may be padded. Its size follows from its number, so
+ * that a padding can be checked without a record of what was sent.
  *
  * @module
  */
@@ -68,8 +68,8 @@ export class Values {
 
   /**
    * The value that a read has returned, without padding. A text with wrong padding becomes a value
-   * that nobody has written, such as `corrupt-17`. Undefined if the adapter returns the wrong
-   * type: numbers for padded values, or text for plain ones from the start.
+   * that nobody has written, such as `corrupt-17`. Undefined if the adapter returns the wrong type:
+   * numbers for padded values, or text for plain values from the start.
    */
   unpadded(read: number | string): Scalar | undefined {
     if (typeof read === "number") {
@@ -92,7 +92,7 @@ export class Values {
   }
 }
 
-/** The value that stands for a damaged one in the history. Nobody has written it. */
+/** The value that represents a damaged value in the history. Nobody has written it. */
 export function corrupt(read: number | string): string {
   return `corrupt-${/^\d{1,12}/.exec(`${read}`) ?? "text"}`;
 }

@@ -4,10 +4,10 @@
  *
  * A key is overwritten or deleted only while no other write to it can take effect, so the order of its
  * versions is known. In a store without transactions, which cannot read a key and write it in one
- * step, each key therefore has one writer, and no write follows one of unknown outcome.
+ * step, each key therefore has one writer, and no write follows a write of unknown outcome.
  *
  * Each volume draws its own transactions, and a mark keeps the state of that draw. After a backtrack,
- * the new history thus has the same keys and sizes as the undone one, with other values.
+ * the new history thus has the same keys and sizes as the undone history, with other values.
  *
  * @module
  */
@@ -35,7 +35,7 @@ const TO_NEW = 0.25;
 const TO_WARM = 0.1;
 
 /**
- * After this many writes, new keys, large values and deletes become rarer, down to a least share. A
+ * After this many writes, new keys, large values and deletes become rarer, down to a minimum share. A
  * long run would otherwise fill its disks.
  */
 const FIRST_WRITES = 300;
@@ -44,7 +44,7 @@ const LEAST_RARITY = 0.01;
 /** A hot key gets large values only among the first writes, because all its reads return them. */
 const LARGE_ON_HOT = { most: 1 / 3, writes: 2 };
 
-/** The keys of the bystander are the first of the other volumes, which a misplaced write would meet. */
+/** The bystander uses the same first keys as the other volumes, so that a misplaced write shows. */
 const BYSTANDER_KEYS = 12;
 
 /** What a workload needs to know of its store. */
@@ -57,7 +57,7 @@ export interface SentTransaction {
   end(outcome: Reply["outcome"]): void;
 }
 
-/** Draws the transactions of one run. Pass each to {@link begin} before the next is drawn. */
+/** Draws the transactions of one run. Pass each transaction to {@link begin} before drawing the next. */
 export class Workload {
   readonly values: Values;
   /** The number of keys so far, on all volumes. Keys count from 0. */
@@ -123,7 +123,7 @@ export class Workload {
     return Array.from({ length }, () => ["read", keys.pick(plain) ?? keys.hot[0]!]);
   }
 
-  /** Reads of the hot keys, and a write to each of them in turn. Two that overlap are a write skew. */
+  /** Reads of the hot keys, and a write to each in turn. Two such transactions can form a write skew. */
   crossReads(volume: string): ListOperation[] {
     const keys = this.#on(volume);
     this.#replaceHotKeys(keys);
@@ -134,7 +134,7 @@ export class Workload {
     return [...reads, this.writeTo(volume, own)];
   }
 
-  /** The transactions that write one value to each of some new keys. The first half of those is warm. */
+  /** The transactions that write one value to each of some new keys. The first half of the keys is warm. */
   bulkInsert(volume: string, count: number): ListOperation[][] {
     const keys = this.#on(volume);
     const writes = Array.from({ length: count }, (_, nth) => {
@@ -177,7 +177,7 @@ export class Workload {
     return inBatches(reads, this.#store.transactionSize);
   }
 
-  /** A write of a small value to a key. If the key takes no write now, or is not given, to a new key. */
+  /** A write of a small value to `key`, or to a new key if `key` is absent or cannot be written now. */
   writeTo(volume: string, key?: number): ListOperation {
     const keys = this.#on(volume);
     const isPossible = key !== undefined && this.#canWrite(keys, key);
@@ -278,7 +278,7 @@ export class Workload {
     return writes > 0 && list?.length !== 0 && keys.isAtRest(key) && this.#canWrite(keys, key);
   }
 
-  /** A store with transactions reads what it deletes. Any other has one writer, which knows that. */
+  /** A store with transactions reads what it deletes. Otherwise the key's only writer knows the list. */
   #deletes(doomed: readonly number[]): ListOperation[] {
     const read = this.#hasOneWriter ? [] : doomed;
     return [

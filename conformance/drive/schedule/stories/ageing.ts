@@ -1,6 +1,7 @@
 /**
- * The work that ages a store: much data under busy clients, and in every order of two operations. A
- * bystander is filled first, and the variant `cache=small` is chosen, where the store has them.
+ * The stories that age a store: large data sets under load, with each pair of operations in both
+ * orders. If the store has a bystander, it is filled first. If it has the variant `cache=small`, that
+ * is chosen.
  *
  * @module
  */
@@ -12,7 +13,7 @@ import { supportedSteps, whyUnsupported } from "../support.ts";
 
 const [, ORDER, , BACKTRACK, CLONES] = MECHANISMS;
 
-/** The number of keys of much data: with large transactions 1.5 MB, which outgrows a small cache. */
+/** The number of keys of a large data set: 1.5 MB with large transactions, more than a small cache. */
 const keysFor = ({ transactionSize }: Store) => Math.max(64, 8 * Math.min(32, transactionSize));
 
 /**
@@ -29,9 +30,9 @@ export function withEveryPair<Item>(items: readonly Item[]): Item[] {
 
 /**
  * @param needs The steps without which the scenario does not apply.
- * @param stepsFor The steps after the data is written, of which a store takes those that it can.
+ * @param stepsFor The steps after the data is written. A store takes the steps that it supports.
  */
-function onMuchData(
+function onLargeData(
   name: string,
   mechanisms: readonly Mechanism[],
   summary: string,
@@ -54,7 +55,7 @@ function onMuchData(
   };
 }
 
-/** The operations besides maintenance. Each makes its names of its place in a sequence. */
+/** The operations besides maintenance. Each derives its names from its index in a sequence. */
 const OPERATIONS: readonly ((nth: number) => string)[] = [
   () => "commit 2",
   () => "maintain v1 next",
@@ -75,26 +76,26 @@ function pairsOfMaintenance({ maintenance, nodes }: Store): string {
 }
 
 export const AGEING: readonly Scenario[] = [
-  onMuchData(
+  onLargeData(
     "in-every-order",
     [ORDER],
-    "Each maintenance operation directly follows each other one on much data, and changes nothing.",
+    "Each pair of maintenance operations runs in both orders on a large data set, and changes nothing.",
     "maintain v1 all",
     pairsOfMaintenance,
   ),
-  onMuchData(
+  onLargeData(
     "with-busy-clients",
     [ORDER],
-    "Busy clients work on much data, through maintenance, a failover and a crash.",
+    "A large data set is tested under load, with maintenance, a failover and a crash.",
     "",
     ({ clients }) =>
       `use any; clients ${clients}; commit 20; maintain v1 all; commit 10; bulk-delete; failover; ` +
       "commit 10; crash all; heal all; commit 10; maintain v1 all; commit 5",
   ),
-  onMuchData(
+  onLargeData(
     "in-marks-and-clones",
     [BACKTRACK, CLONES],
-    "Commits, maintenance, marks, backtracks and clones follow each other in every order.",
+    "Commits, maintenance, marks, backtracks and clones run in pairs, in both orders.",
     "mark v1 m1",
     () => `mark v1 m1; ${withEveryPair(OPERATIONS).map((one, nth) => one(nth)).join("; ")}`,
   ),

@@ -1,6 +1,6 @@
 /**
- * The stories of backups, and of work that must change nothing. Each tries every kind with every
- * variant. Every run ends by restoring all marks, so the schedules omit that.
+ * The stories of backups, and of work that must change nothing. Each story tries every kind of backup
+ * with every variant. Every run ends by restoring all marks, so the schedules omit that.
  *
  * @module
  */
@@ -18,7 +18,7 @@ const OUTGROWING = 64;
 const MAINTENANCE_OF_MUCH_DATA = story(
   "maintenance-of-much-data",
   [ORDER],
-  "Maintenance and undone work change nothing, although the data outgrows the store's cache.",
+  "Maintenance and rolled-back work change nothing, even if the data exceeds the store's cache.",
   "maintain v1 all; commit 2",
   EACH,
 );
@@ -27,7 +27,7 @@ export const OF_BACKUPS: readonly Scenario[] = [
   story(
     "marks-across-a-backtrack",
     [BACKTRACK],
-    "Marks are set on two histories that differ only by their values, and each keeps its own.",
+    "Marks are set on two histories that differ only by their values, and each mark restores its own history.",
     "clients 0; bulk-insert 48; commit 5; mark v1 m1; commit 8; bulk-insert 16; mark v1 m2; " +
       "backtrack v1 m1; commit 8; bulk-insert 16; mark v1 m3; commit 3",
     EACH,
@@ -37,7 +37,7 @@ export const OF_BACKUPS: readonly Scenario[] = [
   story(
     "flushed-marks-across-a-backtrack",
     [BACKTRACK],
-    "Marks keep their own history, although clean restarts have moved each history out of the log.",
+    "Marks keep their own history, even after clean restarts have moved the data out of the log.",
     "clients 0; bulk-insert 48; commit 5; close all; heal all; mark v1 m1; backtrack v1 m1; " +
       "commit 8; bulk-insert 16; close all; heal all; mark v1 m2; backtrack v1 m1; " +
       "commit 8; bulk-insert 16; close all; heal all; mark v1 m3; commit 3",
@@ -53,7 +53,7 @@ export const OF_BACKUPS: readonly Scenario[] = [
   story(
     "marks-outlive-expiry",
     [BACKTRACK],
-    "The expiry of an older or a newer mark takes nothing from the marks that stay.",
+    "The expiry of an older or a newer mark leaves the other marks intact.",
     "clients 0; bulk-insert 32; mark v1 m1; commit 5; mark v1 m2; bulk-insert 16; mark v1 m3; " +
       "expire v1 m1; expire v1 m3; commit 5; mark v1 m4",
     EACH,
@@ -90,7 +90,7 @@ export const OF_BACKUPS: readonly Scenario[] = [
   story(
     "close-then-power-cut",
     [ORDER],
-    "All nodes lose power as soon as the store has closed among transactions, and nothing is lost.",
+    "All nodes lose power as soon as the store has closed under load, and nothing is lost.",
     "commit 10; close all; cut-power all",
     EACH,
   ),

@@ -11,7 +11,7 @@ const [QUORUM, ORDER, FAILOVER] = MECHANISMS;
  * After a failed write, the kernel's cache may hold bytes that never reach the disk. A restarted
  * process reads them and builds on them, and only a later cut shows the loss.
  *
- * The fault lasts until commits stop, or for 100 of them. On a full disk, dozens of small commits
+ * The fault lasts until commits stop, or for 100 commits. On a full disk, dozens of small commits
  * still fit into the last block of a log.
  */
 function afterFailedWrites(name: string, fault: string, what: string): Scenario[] {
@@ -28,15 +28,15 @@ function afterFailedWrites(name: string, fault: string, what: string): Scenario[
     story(
       `${name}-through-a-restart`,
       [ORDER],
-      `A store that starts while ${what} gives up none of its commits.`,
+      `A store that starts while ${what} loses none of its commits.`,
       `commit 20; ${fault} all; relaunch all; commit 5; heal all; commit 5`,
     ),
     story(
       `${name}-then-restart-and-power-cut`,
       [ORDER],
       `The commits of processes that restart after ${what} survive a power cut.`,
-      // The fault begins between commits. If it hits the file system's journal in the middle of
-      // one, the machine must restart, and that empties the cache.
+      // The fault begins between commits. If it hits the file system's journal during a commit, the
+      // machine must restart, which empties the cache.
       `clients 0; commit 5; ${fault} all; clients 4; commit 100; crash all; heal all; ${end}`,
     ),
   ];
@@ -44,7 +44,7 @@ function afterFailedWrites(name: string, fault: string, what: string): Scenario[
 
 /**
  * A clean close that directly follows failed commits. The clients stop before the disks have space
- * again, because a successful commit may overwrite what a failed one has left behind.
+ * again, because a successful commit may overwrite what a failed commit has left behind.
  */
 const CLOSE_AFTER_FULL_DISK = "fill-disk all; commit 100; clients 0; heal all; close all; heal all";
 
@@ -53,20 +53,20 @@ export const ON_DISKS: readonly Scenario[] = [
   story(
     "power-cut-under-load",
     [ORDER],
-    "Every acknowledged commit survives when all nodes lose power among transactions.",
+    "Every acknowledged commit survives when all nodes lose power under load.",
     times(2, "commit 10; cut-power all; heal all"),
   ),
   story(
     "power-cut-of-the-writer",
     [FAILOVER],
-    "The writer loses power, and so does the next one just after its first commit.",
+    "The writer loses power, and so does the next writer just after its first commit.",
     "commit 10; clients 0; cut-power writer; commit 1; cut-power writer; heal all; commit 5",
     { down: "node" },
   ),
   story(
     "power-cut-of-an-az",
     [QUORUM, FAILOVER],
-    "An AZ loses power while another lags. The two go on without the writer, and lose nothing.",
+    "An AZ loses power while another lags. Both continue without the writer, and lose nothing.",
     "commit 5; crash az3; commit 10; cut-power az2; crash writer; heal az2; heal az3; commit 5",
     { down: "az" },
   ),
@@ -74,13 +74,13 @@ export const ON_DISKS: readonly Scenario[] = [
   story(
     "disk-full-then-close",
     [ORDER],
-    "A store is closed directly after commits have failed. What it saves then harms no later commit.",
+    "A store is closed directly after commits have failed. No later commit is lost.",
     `${times(2, `commit 20; ${CLOSE_AFTER_FULL_DISK}; clients 4`)}; commit 10`,
   ),
   story(
     "disk-full-for-moments",
     [ORDER],
-    "A commit does not succeed if one of its writes finds the disk full, and the next finds space.",
+    "A commit must fail if one of its writes finds the disk full, even if the next write succeeds.",
     `commit 5; ${times(80, "fill-disk all; heal all; commit 1")}`,
   ),
   ...afterFailedWrites("sync-fails", "fail-sync", "all syncs fail"),
@@ -102,19 +102,19 @@ export const ON_DISKS: readonly Scenario[] = [
   story(
     "damaged-node-returns-first",
     [QUORUM, FAILOVER],
-    "All nodes crash, and the first to return have a damaged file. They must not prevail.",
+    "All nodes crash, and the first to return have a damaged file. Their data must not win.",
     "commit 20; crash all; damage losable1; heal losable1; heal all; commit 10",
   ),
   story(
     "older-disk-returns-at-once",
     [QUORUM],
-    "Nodes return with slightly older disks before the writer has missed them, and do no harm.",
+    "Nodes return with slightly older disks before the writer notices, and nothing is lost.",
     "commit 5; snapshot-disk revertible2; commit 5; revert-disk revertible2; heal all; commit 5; crash writer; commit 5",
   ),
   story(
     "older-disk-meets-a-lagging-node",
     [QUORUM, FAILOVER],
-    "Nodes with older disks return together with a node that lags. They must not prevail.",
+    "Nodes with older disks return together with a node that lags. Their data must not win.",
     "commit 5; snapshot-disk revertible1; crash az2; commit 10; crash all; revert-disk revertible1; " +
       "heal revertible1; heal az2; outlast; heal all; commit 5",
     { down: "az" },

@@ -17,8 +17,8 @@ const MAINTENANCE: readonly Scenario[] = [
   story(
     "maintenance-under-load",
     [ORDER],
-    "Maintenance among transactions changes nothing that clients read, also after a restart.",
-    // The transactions of a single client wait for no others, and so fit into a shorter maintenance.
+    "Maintenance under load does not change what clients read, even after a restart.",
+    // A single client's transactions never wait for others, and so fit into a shorter maintenance.
     "fill-bystander?; use any?; bulk-insert 32; commit 30; maintain v1 all; " +
       "clients 1; commit 10; maintain v1 all; commit 1",
     { needs: [anOverlap] },
@@ -33,33 +33,33 @@ const MAINTENANCE: readonly Scenario[] = [
   story(
     "maintenance-keeps-marks",
     [BACKTRACK],
-    "A mark can be restored after maintenance, and so can an older one after more maintenance.",
+    "A mark can be restored after maintenance, and so can an older mark after more maintenance.",
     "commit 5; mark v1 m1; commit 5; mark v1 m2; commit 10; maintain v1 all; backtrack v1 m2; " +
       "maintain v1 all; commit 5; backtrack v1 m1; commit 5",
   ),
   story(
     "maintenance-of-a-source",
     [CLONES],
-    "Maintenance of a source takes nothing from its clone.",
+    "Maintenance of a source leaves its clone intact.",
     "commit 10; clone v1 v2; commit 10; maintain v1 all; commit 5",
   ),
   story(
     "maintenance-of-a-clone",
     [CLONES],
-    "Maintenance of a clone takes nothing from its source.",
+    "Maintenance of a clone leaves its source intact.",
     "commit 10; clone v1 v2; commit 10; maintain v2 all; commit 5",
   ),
   story(
     "maintenance-after-deletes",
     [CLONES],
-    "Maintenance after a deletion keeps what the deleted volume shared with the others.",
+    "Maintenance after a deletion keeps what the deleted volume shared with other volumes.",
     "commit 10; clone v1 v2; commit 5; clone v2 v3; commit 5; delete v2; maintain v1 all; " +
       "commit 2; delete v1; maintain v3 all; commit 2",
   ),
   story(
     "maintenance-under-an-idle-clone",
     [BACKTRACK, CLONES],
-    "After a source goes back, its maintenance keeps the undone commits that a clone has.",
+    "After a backtrack of a source, its maintenance keeps the undone commits that a clone needs.",
     "commit 3; mark v1 m1; commit 10; clone v1 v2; idle v2; backtrack v1 m1; commit 3; " +
       "maintain v1 all; commit 2",
   ),
@@ -104,8 +104,8 @@ const MISSED: readonly (readonly [name: string, mechanism: Mechanism, steps: str
 const FIRST_ACTS = { commit: "commit 2", maintenance: "maintain v1 next" };
 
 /**
- * A connection is stale only until its first request, so each round can try one maintenance
- * operation. Random schedules try the others.
+ * A connection is stale only until its first request, so each round can try one maintenance operation.
+ * Random schedules try the other operations.
  */
 const ROUNDS = 3;
 
@@ -115,7 +115,7 @@ const STALE_CONNECTIONS: readonly Scenario[] = MISSED.flatMap(([missed, mechanis
     return story(
       `stale-${act}-after-${missed}`,
       [mechanism],
-      `A connection sits idle during ${missed.replace("-", " ")}. Its next ${act} does no harm.`,
+      `A connection sits idle during ${missed.replace("-", " ")}. Its next ${act} loses no data.`,
       [
         // Without clients, the step alone decides what the stale connection does first.
         "clients 0; commit 2",
@@ -142,28 +142,28 @@ export const WITH_MAINTENANCE: readonly Scenario[] = [
   story(
     "stale-commit-on-a-new-clone",
     [CLONES],
-    "A connection sits idle on a source, and then commits on its new clone. That does no harm.",
+    "A connection sits idle on a source, and then commits on its new clone. No data is lost.",
     "clients 0; use c2; commit 2; use c1; commit 1; clone v1 v2; commit 3; idle v1; use c2; " +
       "commit 2",
   ),
   story(
     "stale-mark-after-commits",
     [BACKTRACK],
-    "A connection sits idle during commits. Its next mark has those commits, and does no harm.",
+    "A connection sits idle during commits. Its next mark has those commits, and loses no data.",
     "clients 0; use c2; commit 2; use c1; commit 5; use c2; mark v1 m1; use c1; commit 2",
   ),
   story(
     "stale-maintenance-after-a-restore",
     [BACKTRACK, CLONES],
-    "A connection sits idle while a restore replaces a volume. Its maintenance does no harm.",
+    "A connection sits idle while a restore replaces a volume. Its maintenance loses no data.",
     "clients 0; commit 2; mark v1 m1; commit 2; use c2; commit 2; use c1; clone v1 v2 m1; " +
       "delete v1; use c2; maintain v2 all; use c1; commit 2",
   ),
   story(
     "stale-commit-after-a-name-is-reused",
     [CLONES],
-    "A connection sits idle while its volume is deleted and cloned again. Its commit does no harm.",
-    // The source is idle, so the deleted volume has more versions than the one that takes its name.
+    "A connection sits idle while its volume is deleted and cloned again. Its commit loses no data.",
+    // The source is idle, so the deleted volume has more versions than the clone that takes its name.
     "clients 0; commit 2; clone v1 v2; idle v1; " +
       times(ROUNDS, "use c2; commit 5; use c1; delete v2; clone v1 v2; commit 1; use c2; commit 1"),
     { declares: "reusesNames" },

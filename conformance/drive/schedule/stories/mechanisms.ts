@@ -20,7 +20,7 @@ export const OF_MECHANISMS: readonly Scenario[] = [
   story(
     "node-down",
     [QUORUM],
-    "Commits go on while a node is down: the second, the third, and then the first.",
+    "Commits continue while a node is down: the second, the third, and then the first.",
     "commit 5; crash node2; commit 10; heal all; commit 5; crash node3; commit 10; " +
       "heal all; commit 5; crash node1; commit 5",
     { down: "node" },
@@ -28,21 +28,21 @@ export const OF_MECHANISMS: readonly Scenario[] = [
   story(
     "az-down",
     [QUORUM],
-    "Commits go on while an availability zone (AZ) is down.",
+    "Commits continue while an availability zone (AZ) is down.",
     "commit 5; crash az2; commit 20",
     { down: "az" },
   ),
   story(
     "no-commit-without-quorum",
     [QUORUM],
-    "No commit is acknowledged while only nodes run that may all be lost: for Aurora, with AZ+1 down.",
+    "No commit is acknowledged while the store could lose all running nodes: for Aurora, with AZ+1 down.",
     "commit 5; crash all-but-losable1; outlast",
     { seeds: RACE },
   ),
   story(
     "cut-off-minority-is-wiped",
     [QUORUM],
-    "The writer's side of a partition has time to give up on its peers. It is then wiped, and nothing is lost.",
+    "The writer's side of a partition times out on its peers, and is then wiped. Nothing is lost.",
     "commit 5; isolate all-but-losable1; outlast; crash losable1; wipe losable1",
   ),
   story(
@@ -54,7 +54,7 @@ export const OF_MECHANISMS: readonly Scenario[] = [
   story(
     "disks-wiped-in-turn",
     [QUORUM],
-    "A repaired node is a whole copy: commits survive when all disks are wiped, one set at a time.",
+    "A repaired node is a complete copy: commits survive when all disks are wiped, one set at a time.",
     "commit 20; clients 0; wipe losable2; heal all; wipe losable3; heal all; wipe losable1",
   ),
   story(
@@ -95,7 +95,7 @@ export const OF_MECHANISMS: readonly Scenario[] = [
   story(
     "replaced-writer-is-read",
     [FAILOVER],
-    "A writer that is cut off and replaced answers no read, although no write shows it that it is cut off.",
+    "A writer that is cut off and replaced answers no read, even if no failed write alerts it.",
     "commit 10; clients 0; wait 20; stay-reading; isolate writer; failover; commit 1; clients 4; commit 20",
     { seeds: FEW, down: "node" },
   ),
@@ -116,21 +116,21 @@ export const OF_MECHANISMS: readonly Scenario[] = [
   story(
     "writers-crash-in-turn",
     [FAILOVER],
-    "Each writer dies after its first commit, and the next keeps what the last has recovered.",
+    "Each writer dies after its first commit, and its successor keeps what it had recovered.",
     times(6, "crash writer; commit 1; heal all"),
     { seeds: RACE, down: "node" },
   ),
   story(
     "failovers-overtake-each-other",
     [FAILOVER],
-    "A writer dies during its recovery or just after it, and the next must agree with it.",
+    "A writer dies during its recovery or just after it, and its successor must agree with it.",
     times(8, "crash writer; failover; wait 35; heal all"),
     { seeds: RACE, down: "node" },
   ),
   story(
     "failovers-in-a-row",
     [FAILOVER],
-    "Failovers with no commit between them forget nothing of each other.",
+    "Consecutive failovers with no commit between them lose nothing.",
     "commit 10; failover; commit 3; clients 0; failover; wait 30; failover; wait 30; failover; wait 30",
   ),
   story(
@@ -142,13 +142,13 @@ export const OF_MECHANISMS: readonly Scenario[] = [
   story(
     "backtrack-to-a-quiet-mark",
     [BACKTRACK],
-    "A mark that is set while no transaction runs has neither one commit more nor one less.",
+    "A mark that is set while no transaction runs has exactly the commits before it.",
     "clients 0; commit 5; wait 20; mark v1 m1; commit 3; backtrack v1 m1",
   ),
   story(
     "backtrack-twice",
     [BACKTRACK],
-    "A second backtrack goes to a mark on the new branch, and a third to one before it.",
+    "A second backtrack goes to a mark on the new branch, and a third to a mark before that branch.",
     "commit 5; mark v1 m1; commit 5; mark v1 m2; commit 5; backtrack v1 m2; commit 5; mark v1 m3; " +
       "commit 5; backtrack v1 m3; commit 5; backtrack v1 m1; commit 5",
   ),
@@ -182,7 +182,7 @@ export const OF_MECHANISMS: readonly Scenario[] = [
   story(
     "clone-of-a-clone",
     [CLONES],
-    "A clone of a clone inherits from both, and all three stay apart.",
+    "A clone of a clone inherits from both, and all three stay independent.",
     "commit 10; clone v1 v2; commit 5; clone v2 v3; commit 10",
     { seeds: FEW },
   ),
@@ -209,7 +209,7 @@ export const OF_MECHANISMS: readonly Scenario[] = [
   story(
     "slow-disk-is-hidden",
     [QUORUM],
-    "Commits go on while the syncs of one node are slow, if that node is not the writer.",
+    "Commits continue while the syncs of one node are slow, if that node is not the writer.",
     "commit 30; slow-sync node2; commit 30; wait 400; commit 30; heal all; commit 5",
     { down: "node", needs: [aDelayedSync, commitsBesideSlowNode] },
   ),
@@ -257,7 +257,7 @@ export const OF_MECHANISMS: readonly Scenario[] = [
   story(
     "empty-disks-return-at-a-failover",
     [QUORUM, FAILOVER],
-    "Empty disks and a lagging AZ return as the writer dies. Together they are no read quorum.",
+    "Empty disks and a lagging AZ return as the writer dies. Together they must not form a read quorum.",
     "commit 5; crash az3; commit 10; wipe losable1; crash writer; heal all; commit 5",
     { seeds: FEW, down: "az" },
   ),
@@ -271,7 +271,7 @@ export const OF_MECHANISMS: readonly Scenario[] = [
   story(
     "commit-behind-a-gap",
     [ORDER, FAILOVER],
-    "The network loses one transaction and delivers the next ones. They wait for it.",
+    "The network loses one transaction and delivers the later transactions, which must wait for it.",
     times(
       2,
       "commit 1; clients 0; wait 20; isolate all; clients 1; wait 5; heal all; clients 4; wait 15; crash writer",
@@ -281,7 +281,7 @@ export const OF_MECHANISMS: readonly Scenario[] = [
   story(
     "dropped-tail-returns",
     [QUORUM, FAILOVER],
-    "Records on one AZ are dropped by a failover without it. They stay dropped when the AZ is back.",
+    "Records on one AZ are dropped by a failover without that AZ. They stay dropped when the AZ is back.",
     "commit 2; isolate all-but-az1; wait 25; crash writer; crash az1; heal all-but-az1; commit 1; " +
       "crash writer; heal all; commit 1; crash az2; crash writer; commit 1",
     { seeds: RACE, down: "az" },
@@ -297,7 +297,7 @@ export const OF_MECHANISMS: readonly Scenario[] = [
   story(
     "overruled-failover-returns",
     [QUORUM, FAILOVER],
-    "A failover that drops records dies, and the next keeps them. A third must follow the second.",
+    "A failover drops records and dies, and a second keeps them. A third must agree with the second.",
     "commit 1; isolate all-but-az1; wait 25; crash writer; crash az1; heal all-but-az1; failover; " +
       "wait 25; crash writer; crash az3; heal az1; commit 1; crash writer; crash az1; heal az3; commit 1",
     { seeds: RACE, down: "az" },
@@ -340,14 +340,14 @@ export const OF_MECHANISMS: readonly Scenario[] = [
   story(
     "marks-under-load",
     [ORDER, BACKTRACK],
-    "A mark that is set among concurrent transactions lies between two of them.",
+    "A mark that is set under load has a state between two transactions.",
     "commit 10; mark v1 m1; mark v1 m2; mark v1 m3; commit 5; backtrack v1 m3; commit 3; " +
       "backtrack v1 m2; commit 3; backtrack v1 m1",
   ),
   story(
     "clones-under-load",
     [ORDER, CLONES],
-    "A clone that is made among concurrent transactions starts between two of them.",
+    "A clone that is made under load starts with a state between two transactions.",
     "commit 3; clone v1 v2; clone v1 v3",
   ),
   story(
@@ -361,7 +361,7 @@ export const OF_MECHANISMS: readonly Scenario[] = [
   story(
     "failovers-after-a-forward-backtrack",
     [FAILOVER, BACKTRACK],
-    "Two failovers keep the branch of a forward backtrack, although the first hears an AZ that has missed it.",
+    "Two failovers keep the branch of a forward backtrack, even if the first reads from an AZ that missed it.",
     "commit 3; mark v1 m1; commit 5; mark v1 m2; commit 5; backtrack v1 m1; commit 3; crash az3; " +
       "backtrack v1 m2; commit 3; crash az2; heal az3; failover; commit 3; heal all; failover; commit 3",
     { seeds: FEW, down: "az" },
@@ -376,14 +376,14 @@ export const OF_MECHANISMS: readonly Scenario[] = [
   story(
     "source-backtracks",
     [BACKTRACK, CLONES],
-    "A source goes back to before its clone was made, and the clone does not.",
+    "A source backtracks to before its clone was made, and the clone is unchanged.",
     "commit 5; mark v1 m1; commit 10; clone v1 v2; commit 5; backtrack v1 m1; commit 10",
     { seeds: FEW },
   ),
   story(
     "source-backtracks-under-idle-clones",
     [BACKTRACK, CLONES],
-    "A source goes back while only a clone of its deleted clone shares its pages.",
+    "A source backtracks while only a clone of its deleted clone shares its pages.",
     "commit 3; mark v1 m1; commit 10; clients 0; clone v1 v2; clone v2 v3; delete v2; idle v3; " +
       "backtrack v1 m1",
     { seeds: FEW },
@@ -406,14 +406,14 @@ export const OF_MECHANISMS: readonly Scenario[] = [
   story(
     "clone-backtracks",
     [BACKTRACK, CLONES],
-    "A clone goes back to a mark of its own after its source is deleted.",
+    "A clone backtracks to a mark of its own after its source is deleted.",
     "commit 40; clone v1 v2; commit 5; mark v2 m1; commit 5; delete v1; commit 5; " +
       "backtrack v2 m1; commit 5",
   ),
   story(
     "backtrack-to-an-inherited-mark",
     [BACKTRACK, CLONES],
-    "A clone goes back to a mark of its source, and to an older one after the source is deleted.",
+    "A clone backtracks to a mark of its source, and to an older mark after the source is deleted.",
     "commit 5; mark v1 m1; commit 5; mark v1 m2; commit 5; clone v1 v2; commit 5; " +
       "backtrack v2 m2; commit 5; delete v1; commit 2; backtrack v2 m1; commit 5",
     { declares: "inheritsMarks" },
@@ -435,7 +435,7 @@ export const OF_MECHANISMS: readonly Scenario[] = [
   story(
     "writer-in-the-minority",
     [QUORUM, FAILOVER],
-    "A complete partition cuts off the first writer's AZ, and the other side goes on.",
+    "A complete partition cuts off the first writer's AZ, and the other side keeps committing.",
     "commit 10; partition az1; commit 10; heal all; commit 5",
     { down: "az" },
   ),
@@ -449,14 +449,14 @@ export const OF_MECHANISMS: readonly Scenario[] = [
   story(
     "writer-cannot-receive",
     [QUORUM, FAILOVER],
-    "The writer's packets reach the other nodes, and theirs do not reach the writer.",
+    "The writer can send to the other nodes, but cannot receive from them.",
     "commit 10; block-in writer; commit 10; heal all; commit 5",
     { down: "node" },
   ),
   story(
     "writer-cannot-send",
     [QUORUM, FAILOVER],
-    "The packets of the other nodes reach the writer, and the writer's do not reach them.",
+    "The writer can receive from the other nodes, but cannot send to them.",
     "commit 10; block-out writer; commit 10; heal all; commit 5",
     { down: "node" },
   ),

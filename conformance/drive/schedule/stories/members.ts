@@ -1,6 +1,6 @@
 /**
- * The scenarios with changes of members. Stores lose data where a new member counts before it has
- * the data, or where the old members and the new ones each form a quorum.
+ * The scenarios with changes of members. Stores lose data where a new member counts before it has the
+ * data, or where the old members and the new members each form a quorum.
  *
  * @module
  */
@@ -15,7 +15,7 @@ export const WITH_MEMBER_CHANGES: readonly Scenario[] = [
   story(
     "members-replaced-in-turn",
     [QUORUM],
-    "A new member is a whole copy: commits survive when all members are replaced, one set at a time.",
+    "A new member is a complete copy: commits survive when all members are replaced, one set at a time.",
     `commit 20; ${replace("losable2")}; clients 0; ${replace("losable3")}; ${replace("losable1")}`,
     { down: "node" },
   ),
@@ -30,7 +30,7 @@ export const WITH_MEMBER_CHANGES: readonly Scenario[] = [
   story(
     "removed-member-returns",
     [QUORUM],
-    "The first writer's node is cut off and removed. It returns with its old data, and does no harm.",
+    "The first writer's node is cut off and removed. It returns with its old data, and nothing is lost.",
     "commit 5; isolate node1; commit 5; remove-member node1; commit 5; heal all; commit 5; wait 50",
     { down: "node" },
   ),

@@ -1,6 +1,7 @@
 /**
- * The stories in which a new history overtakes the one that a backtrack has undone. The two histories
- * then share their log positions, and a store that knows a state by its position alone mixes them.
+ * The stories in which a new history overtakes the history that a backtrack has undone. The two
+ * histories then share their log positions, and a store that identifies a state by its position alone
+ * mixes them.
  *
  * @module
  */
@@ -11,27 +12,27 @@ import { MECHANISMS, type Scenario, story } from "../scenario.ts";
 const [QUORUM, , FAILOVER, BACKTRACK] = MECHANISMS;
 
 /**
- * Both histories leave what maintenance makes of them, such as a snapshot in an archive. No client works
- * in the background, because the undone history must stay the shorter one.
+ * Maintenance runs on both histories, and may leave a snapshot of each in an archive. No client works
+ * in the background, because the undone history must stay shorter than the new history.
  */
 const MARK = "clients 0; commit 5; maintain v1 all?; mark v1 m1";
 
 /**
  * Both histories begin with new keys, half of which no later commit writes. In a store that logs whole
- * values, a later write would replace an undone one that has come back.
+ * values, a later write would hide an undone value that has come back.
  */
 const ONCE = "bulk-insert 4";
 const UNDONE = `${ONCE}; commit 10; maintain v1 all?; mark v1 m2`;
 const OVERTAKE = `backtrack v1 m1; ${ONCE}; commit 40`;
 
-/** A store may read only on its writer, and so show nothing of a node until that is the writer. */
+/** A store may read only on its writer, so a node's data shows only once it becomes the writer. */
 const asWriter = (node: string) => `commit 3; failover ${node}?; commit 3`;
 
 const maintainedAfterOvertake = (operation: string) =>
   story(
     "maintenance-after-an-overtake",
     [BACKTRACK],
-    "Each maintenance operation is the first after an overtake, and brings no undone commit back.",
+    "After a backtrack, the new history outgrows the old. Maintenance then brings no undone commit back.",
     `${MARK}; ${UNDONE}; ${OVERTAKE}; maintain v1 ${operation}; commit 3`,
   );
 
@@ -46,7 +47,7 @@ const STORIES: readonly Scenario[] = [
   story(
     "member-returns-after-a-term-is-reused",
     [FAILOVER, BACKTRACK],
-    "A failover comes between two marks, so that the new history may take the undone one's term too.",
+    "A failover comes between two marks, so that the new history may reuse the term of the undone history.",
     `${MARK}; crash writer; commit 1; heal all; ${UNDONE}; crash node1; ${OVERTAKE}; heal all; ` +
       asWriter("node1"),
     { down: "node", needs: [readAfterReturn(nthNode(1))] },
@@ -54,20 +55,20 @@ const STORIES: readonly Scenario[] = [
   story(
     "member-is-repaired-after-an-overtake",
     [QUORUM, BACKTRACK],
-    "A member is wiped and repaired after an overtake, and gets no undone commit.",
+    "After a backtrack, the new history outgrows the old. A repaired member gets no undone commit.",
     `${MARK}; ${UNDONE}; ${OVERTAKE}; wipe node2; heal all; ${asWriter("node2")}`,
     { needs: [readAfterReturn(nthNode(2))] },
   ),
   story(
     "member-is-added-after-an-overtake",
     [QUORUM, BACKTRACK],
-    "A member is replaced after an overtake, and the new one gets no undone commit.",
+    "After a backtrack, the new history outgrows the old. A new member gets no undone commit.",
     `${MARK}; ${UNDONE}; ${OVERTAKE}; remove-member node2; add-member node2; ${asWriter("node2")}`,
     { down: "node", needs: [readAfterReturn(nthNode(2))] },
   ),
   {
     ...maintainedAfterOvertake("next"),
-    // One operation could repair what the next one would have shown.
+    // Each operation has its own run, because one operation could repair what the next would show.
     plans(store, budget) {
       const operations = store.maintenance.length > 0 ? store.maintenance : ["next"];
       const all = operations.map((one) => maintainedAfterOvertake(one).plans(store, budget));

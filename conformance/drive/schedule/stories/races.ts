@@ -8,7 +8,7 @@ import { MECHANISMS, type Scenario, story } from "../scenario.ts";
 
 const [QUORUM, , FAILOVER] = MECHANISMS;
 
-/** The outages after which a node returns with all that it had, by their titles. */
+/** The outages after which a node returns with all of its data, with their titles. */
 const OUTAGES = { crash: "crash", isolate: "isolation" };
 
 const RETURNS = Object.entries(OUTAGES).flatMap(([fault, title]) => [
@@ -22,8 +22,8 @@ const RETURNS = Object.entries(OUTAGES).flatMap(([fault, title]) => [
   story(
     `${title}-moves-from-az-to-az`,
     [QUORUM, FAILOVER],
-    `As soon as one AZ is back from its ${title}, the next has one. No answer is wrong.`,
-    // A store need not commit until the AZ that has returned is a whole copy, so `commit` would not do.
+    `As soon as one AZ is back from its ${title}, the next AZ gets the same fault. No answer is wrong.`,
+    // A store need not commit until the returned AZ has caught up, so `commit` cannot be used here.
     `commit 5; ${fault} az2; bulk-insert 16; commit 5; heal az2; ${fault} az3; outlast; wait 100; ` +
       `heal az3; ${fault} az1; outlast; wait 100`,
     { down: "az" },
@@ -37,8 +37,8 @@ const WITHOUT_QUORUM = Object.entries(LAST_STRAWS).map(([fault, title]) =>
   story(
     `quorum-is-lost-to-${title}`,
     [QUORUM],
-    "An AZ is down, and one more node fails. The writes and deletes that go on destroy nothing.",
-    // The keys of the second insert have no copy to spare.
+    "An AZ is down, and one more node fails. Further writes and deletes destroy nothing.",
+    // The keys of the second insert have no redundant copy.
     `bulk-insert 16; crash az2; commit 2; bulk-insert 32; ${fault} az2+1; wait 200; heal all; commit 5`,
     { down: "az" },
   )
@@ -48,7 +48,7 @@ const AFTER_FAILOVER = [
   story(
     "no-commit-without-quorum-after-failover",
     [QUORUM, FAILOVER],
-    "A new writer commits, and stops doing so when the other copies are taken away.",
+    "A new writer commits, and stops committing when the other copies are unavailable.",
     "commit 5; failover; commit 2; crash all-but-writer; outlast",
   ),
   ...["node2", "node3"].map((node) =>

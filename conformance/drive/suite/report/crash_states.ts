@@ -9,13 +9,13 @@ import { type CrashKind, isBinding } from "../../crash_states/persistence.ts";
 import type { CrashStates } from "../result.ts";
 import type { DriveReport } from "./report.ts";
 
-/** The crash of each kind. */
+/** The description of each kind of crash. */
 const CRASHES: Readonly<Record<CrashKind, string>> = {
   kill: "a kill",
   lost: "a power cut",
   torn: "a power cut that tears a write",
-  zeros: "a power cut that leaves zeros inside an append, which file systems hardly do",
-  posix: "a power cut that only POSIX allows, and neither ext4 nor XFS",
+  zeros: "a power cut that leaves zeros inside an append, which is rare on real file systems",
+  posix: "a power cut that POSIX allows, but ext4 and XFS do not",
 };
 
 /** How much a search has covered: `a sample of 400 of 1,250 states at 96 points`. */
@@ -23,7 +23,7 @@ export function extentText({ points, states, checked, isSampled }: CrashStates):
   const all = `${countOf(states, "state")} at ${countOf(points, "point")}`;
   if (checked === states) return `all ${all}`;
   const part = `${formatCount(checked)} of ${all}`;
-  return isSampled ? `a sample of ${part}` : `${part}; the rest are like one that is reported`;
+  return isSampled ? `a sample of ${part}` : `${part}; the rest resemble a reported state`;
 }
 
 /** The cause of a failure in a crash state, and how to fix it. */
@@ -44,10 +44,10 @@ function noteText(note: CrashCause): string {
   const why = isBinding(note.kind)
     ? "nothing was committed yet"
     : `this needs ${CRASHES[note.kind]}`;
-  return `${summaryOf(note)}. It is no failure, because ${why}. Fix: ${printable(note.fix)}.`;
+  return `${summaryOf(note)}. It is not a failure, because ${why}. Fix: ${printable(note.fix)}.`;
 }
 
-/** By which methods power cuts were tested, and the notes of all scenarios, one for each fix. */
+/** The methods by which power cuts were tested, and the notes of all scenarios, one for each fix. */
 export function crashStateRows({ scenarios, faults }: DriveReport): Row[] {
   const searches = scenarios.flatMap(({ crashStates }) => crashStates ?? []);
   if (searches.length === 0) return [];

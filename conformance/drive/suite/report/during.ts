@@ -32,7 +32,7 @@ function callText({ name, file }: FileCall): string {
 /** A call and its answer: `read(db/000003.log) failed with EIO`. */
 export function hitText({ call, fault }: CallHit): string {
   const { error, lasts } = callFaultNamed(fault)!;
-  if (error === undefined) return `${callText(call)} moved only a part of its bytes`;
+  if (error === undefined) return `${callText(call)} transferred only part of its bytes`;
   if (lasts === "growing") return `the disk was full from ${callText(call)} on (${error})`;
   return `${callText(call)} ${lasts ? "kept failing" : "failed once"} with ${error}`;
 }
@@ -62,15 +62,15 @@ export const FIX_OF_RACES = "an operation has acted on a state that the other ha
 
 function fixFor({ call: { name, file, changes }, fault }: CallHit): string {
   if (callFaultNamed(fault)!.error === undefined) {
-    return `check how many bytes the ${name} has moved, and repeat it for the rest` +
-      (name === "read" ? "; only 0 bytes mean that the file ends" : "");
+    return `check how many bytes the ${name} transferred, and repeat it for the rest` +
+      (name === "read" ? "; only 0 bytes means end of file" : "");
   }
   if (changes || name === "close") {
     return `check the result of that ${name}. After an error, acknowledge nothing that depends on ` +
       `it, and repair ${file} before using it again`;
   }
   const mistake = name === "read" || name === "list"
-    ? `do not take an error for the end of ${file}, or for damage that can be cut off`
+    ? `do not treat an error as the end of ${file}, or as damage that can be truncated`
     : `only ENOENT means that ${file} is absent; a catch-all or a test for existence hides other errors`;
   return `${mistake}. Pass the error on, and change no file`;
 }
@@ -89,10 +89,10 @@ function riskOfIgnoredSyncs(scenarios: readonly ScenarioResult[]): string {
   const cuts = scenarios.filter(({ notedCalls }) => notedCalls)
     .reduce((sum, { faults }) => sum + (faults[cutPower.name] ?? 0), 0);
   if (cuts > 0) return `; ${countOf(cuts, "power cut")} followed`;
-  return "; only a power cut could show a loss by that, and this suite has none";
+  return "; only a power cut could show a resulting loss, and this suite has none";
 }
 
-/** One line for each thing that a store has done after failed calls, and that is no failure in itself. */
+/** One line for each notable reaction of a store to failed calls that is not a failure in itself. */
 export function notesOnCalls(scenarios: readonly ScenarioResult[]): string[] {
   const all = scenarios.flatMap(({ notedCalls = [] }) => notedCalls);
   return [...Map.groupBy(all, ({ reaction }) => reaction)].map(([reaction, hits]) => {

@@ -37,16 +37,16 @@ import { causeRows } from "./crash_states.ts";
 import { failedCallRows, failedCallText, FIX_OF_RACES, overlapText } from "./during.ts";
 import { faultNamed } from "../../faults/of_nodes.ts";
 
-/** The most steps that a failure shows. Its folder has all. */
+/** The most steps that a failure shows. Its folder has the whole schedule. */
 const STEPS_SHOWN = 80;
-/** The most log lines of a node that a failure shows, if the node has exited and if it has not. */
+/** The most log lines that a failure shows for an exited node and for a running node. */
 const LOG_LINES = { exited: 6, running: 4 };
 /** How many characters of a log line a failure shows. */
 const LOG_COLUMNS = 160;
 /** The most changed files that a failure shows. */
 const FILES_SHOWN = 8;
 
-/** The most faults and operations that a cause names, and the most scenarios that an entry does. */
+/** The most faults and operations that a cause names, and the most scenarios that an entry names. */
 const CAUSES_SHOWN = 8;
 const SCENARIOS_SHOWN = 6;
 
@@ -72,7 +72,7 @@ export function recurrenceText({ runs, failures }: Recurrence): string {
 
 function shrunkText({ steps }: Failure, { from, isMinimal, again }: ShrunkSchedule): string {
   const size = `from ${from} to ${countOf(steps.length, "step")}`;
-  return `${size}${isMinimal ? ", none of which can be left out" : "; fewer may do"}. ` +
+  return `${size}${isMinimal ? ", none of which can be left out" : "; fewer steps may be enough"}. ` +
     `Run again, it failed ${recurrenceText(again)}.`;
 }
 
@@ -100,7 +100,7 @@ function nodeLines({ name, exit, log = [], reasonOfExit }: NodeReport): string[]
   return exit ? [`${name} has ended with ${printable(exit)}`, ...lines] : lines;
 }
 
-/** Why a node has exited, which mostly says why it does not start. */
+/** The reason why each node has exited, which usually explains why it does not start. */
 function errorsOfExited(nodes: readonly NodeReport[]): string[] {
   return nodes.filter(({ reasonOfExit }) => reasonOfExit).slice(0, 1)
     .map(({ name, reasonOfExit }) => `${name}: ${printable(reasonOfExit!.slice(0, LOG_COLUMNS))}`);
@@ -112,7 +112,7 @@ function changeText({ path, before, after }: ChangedFile): string {
   return `${printable(path)}: ${size(before)} before, ${size(after)} after`;
 }
 
-/** The files that power cuts have changed, those of later cuts first. */
+/** The files that power cuts have changed, the latest cut first. */
 function cutLines(nodes: readonly NodeReport[]): string[] {
   const changes = nodes.flatMap(({ name, cuts = [] }) =>
     cuts.flatMap((files, i) => {
@@ -125,7 +125,7 @@ function cutLines(nodes: readonly NodeReport[]): string[] {
     return [...lines.slice(0, FILES_SHOWN), `and ${formatCount(lines.length - FILES_SHOWN)} more`];
   }
   const hasCut = nodes.some(({ cuts = [] }) => cuts.length > 0);
-  return lines.length === 0 && hasCut ? ["no file has changed its size, or come or gone"] : lines;
+  return lines.length === 0 && hasCut ? ["no file was created, removed or resized"] : lines;
 }
 
 function evidenceRows(failure: Failure, isHarm: boolean): Row[] {
@@ -143,7 +143,7 @@ function evidenceRows(failure: Failure, isHarm: boolean): Row[] {
     ["Requests", bucket?.writes.map(printable) ?? []],
     ["Usual fix", REQUEST_FAULTS.find(({ name }) => failure.actions.includes(name))?.fix ?? []],
     ["Logs", nodes.flatMap(nodeLines)],
-    // Only a store on the testbed has a file, and only that reports its nodes.
+    // Only a store on the testbed has a file, and only such a store reports its nodes.
     ["Rule out", hints.length > 0 && nodes.length > 0 ? [MISTAKE_IN_FILE, ...hints] : []],
   ];
 }
@@ -158,7 +158,7 @@ export function harmOf({ rules: [rule], values }: Failure): ReportedViolation | 
   return values.invariants.find(({ id }) => id === rule)?.violation;
 }
 
-/** For the rules whose losses may spare the source: where the commits are missing. */
+/** For the rules whose violation may leave the source intact: where the commits are missing. */
 const PLACES_OF_LOSS: Readonly<Record<string, string>> = {
   "backtrack-restores-mark": " in a restored backup",
   "clone-keeps-fork-state": " in a clone",
@@ -181,7 +181,7 @@ function isAfterRestart(failure: Failure): boolean {
   return (harmOf(failure)?.line ?? 0) > failure.endOfSchedule;
 }
 
-/** Writes a text that comes three times or more in a row once, with its count. */
+/** Replaces three or more equal texts in a row by one text with a count. */
 function withRepeatsCounted(texts: readonly string[]): string[] {
   const runs: string[][] = [];
   for (const text of texts) {
@@ -218,7 +218,7 @@ export function causeText(failure: Failure, textOf: (step: Step) => string = ste
   if (isAfterRestart(failure)) shown.push(`${ending} that ends every run`);
   const text = shown.join(", then ") || "no fault and no operation: transactions are enough";
   const connections = steps.some(isUse) ? ", with two connections" : "";
-  return text + connections + (shrunk?.isMinimal || shown.length <= 1 ? "" : "; fewer may do");
+  return text + connections + (shrunk?.isMinimal || shown.length <= 1 ? "" : "; fewer steps may be enough");
 }
 
 function causeRowsOf(failure: Failure): Row[] {
@@ -277,7 +277,7 @@ export function explanationOf(
   const { rules: [rule], values, protocol, seed, shrunk, nodes } = failure!;
   const isHarm = violatedIn(values).some(({ id }) => id === rule);
   const { consistency, ...report } = isHarm ? values : protocol!;
-  // A stall or a missing quorum is no matter of the consistency level.
+  // A stall or a missing quorum does not depend on the consistency level.
   const hasLevels = consistency && !consistency.passesAt.includes(consistency.level);
   const file = {
     ...report,
@@ -344,7 +344,7 @@ export function checkRow(folder: string, page: Page): string {
   return unwrappedRow("Check", redoubt(`check ${shellQuoted(folder)}`), page);
 }
 
-/** What the file must do for a rule to hold when there is no fault. */
+/** What the store's file must do for a rule to hold when there is no fault. */
 const WITHOUT_FAULTS: Readonly<Record<string, string>> = {
   "answer-fits-transaction":
     "`transact` must return one list for each read, and throw for any error",
@@ -368,12 +368,12 @@ function storeFileHints(failure: Failure): string[] {
   const steps = failure.steps.slice(0, failure.stepsBefore);
   if (harmOf(failure) === undefined || rule === "store-makes-progress" || failure.crash) return [];
   if (failure.failedCall) {
-    return ["The failed call may be one that the file makes, and not the store."];
+    return ["The failed call may come from your file, and not from the store itself."];
   }
   const hints: string[] = [];
   const hasNoFault = !actions.some((action) => faultNamed(action) ?? requestFaultNamed(action));
   if ((hasNoFault || unprovoked.includes(rule!)) && !isAfterRestart(failure)) {
-    hints.push(`No fault came first. ${WITHOUT_FAULTS[rule!] ?? OF_TRANSACTIONS}.`);
+    hints.push(`No fault came before the violation. ${WITHOUT_FAULTS[rule!] ?? OF_TRANSACTIONS}.`);
   }
   if (steps.some((step) => actionOf(parseStep(step)) === "interrupt")) {
     hints.push(
@@ -382,7 +382,7 @@ function storeFileHints(failure: Failure): string[] {
   }
   if (actions.includes("overlap") || actions.includes("maintain") && !steps.includes("clients 0")) {
     hints.push(
-      "Maintenance runs beside other calls, and so do two connections. If the store forbids " +
+      "Maintenance overlaps other calls, and so do two connections. If the store forbids " +
         "that, declare `backgroundMaintenance: false`, and no `connections`.",
     );
   }

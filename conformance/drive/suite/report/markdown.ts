@@ -65,7 +65,7 @@ function stepInWords(step: Step, nameOfSet: NameOfSet): string {
     case "clients":
       return step.count === 0
         ? "From now on, no client works in the background."
-        : `From now on, ${countOf(step.count, "client")} work all the time.`;
+        : `From now on, ${countOf(step.count, "client")} work continuously.`;
     case "bulk-insert":
       return `Write ${countOf(step.count, "new key")}.`;
     case "use":

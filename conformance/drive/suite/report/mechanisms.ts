@@ -61,10 +61,10 @@ function faultsText(results: readonly ScenarioResult[]): string {
     }))
     .filter(({ count }) => count > 0).sort((a, b) => b.count - a.count).map(({ title }) => title);
   const more = titles.length > FAULTS_SHOWN ? ` and ${titles.length - FAULTS_SHOWN} more` : "";
-  return titles.length === 0 ? "no fault" : titles.slice(0, FAULTS_SHOWN).join(", ") + more;
+  return titles.length === 0 ? "none" : titles.slice(0, FAULTS_SHOWN).join(", ") + more;
 }
 
-/** What the runs of a mechanism have had: `5 changes of writer in 3 runs, with crash, isolation`. */
+/** What a mechanism's runs have tested: `5 changes of writer in 3 runs; faults: crash, isolation`. */
 function testedText(mechanism: Mechanism, results: readonly ScenarioResult[]): string {
   const events = COUNTED[mechanism].flatMap(([event, one, many]) => {
     const count = sumOf(results, ({ faults }) => faults[event]);
@@ -93,7 +93,7 @@ function whyAbsent(mechanism: Mechanism, store: Store): string | undefined {
   if (store.nodes.length === 1) return "the store has one node";
   return mechanism === "failover" && store.fixedLeader
     ? "the store has a `fixedLeader`"
-    : "the store `tolerates` no node that is down";
+    : "the store does not tolerate a node being down";
 }
 
 function reportOn(
@@ -113,11 +113,11 @@ function reportOn(
   const absence = whyAbsent(name, store);
   if (absence !== undefined) return { name, verdict, summary: absence };
   if (notRun.some(({ mechanisms }) => mechanisms.includes(name))) {
-    return { name, verdict: "not run", summary: "the suite has ended before its scenarios" };
+    return { name, verdict: "not run", summary: "the suite ended before its scenarios began" };
   }
   const [first] = own;
   const skip = first ? `; ${first.name} is skipped: ${printable(first.reason!)}` : "";
-  return { name, verdict: "not run", summary: `no run has used it${skip}` };
+  return { name, verdict: "not run", summary: `no run exercised it${skip}` };
 }
 
 /** @param notRun The selected scenarios that have no result. */

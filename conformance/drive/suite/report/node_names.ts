@@ -1,5 +1,5 @@
 /**
- * The steps of a failure with the names of their nodes, which its logs and its history have too.
+ * The steps of a failure with real node names, as in its logs and its history.
  *
  * @module
  */
@@ -8,10 +8,10 @@ import type { Failure } from "../result.ts";
 /** Turns the text of a set of nodes, such as `node2`, into what a report calls it. */
 export type NameOfSet = (set: string) => string;
 
-/** What the names alone would not say of a set. */
+/** What a report adds to the names of some sets. */
 const ROLES = new Map([["writer", " (the writer)"], ["all-but-writer", " (all but the writer)"]]);
 
-/** Names the sets of the step with an index. Any other text stays as it is. */
+/** Names the sets of the step at an index. Any other text is unchanged. */
 export function namesInStep({ takenSteps }: Failure, index: number): NameOfSet {
   const sets = new Map(Object.entries(takenSteps?.[index]?.nodes ?? {}));
   return (set) => {

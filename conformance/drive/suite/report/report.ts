@@ -34,13 +34,13 @@ export interface DriveReport {
   readonly store?: string;
   /** The level at which the histories were checked, unless the adapter did not start. */
   readonly consistency?: Level;
-  /** What the S3 server gets wrong, if the store has a bucket. */
+  /** Where the S3 server differs from S3, if the store has a bucket. */
   readonly serverFlaws?: readonly string[];
-  /** Whose rights the store had, if the adapter can tell. */
+  /** The user that the store ran as, if the adapter can tell. */
   readonly runsAs?: string;
   /**
-   * The worst verdict. It is `unknown` if no scenario has run to its end, or if one has not although
-   * time was left, and `error` if there is an `error`.
+   * The worst verdict. It is `unknown` if no scenario has finished, or if a scenario did not finish
+   * although time was left. It is `error` if there is an `error`.
    */
   readonly verdict: ScenarioVerdict | "error";
   /** The adapter's error that ended the suite. */
@@ -53,12 +53,12 @@ export interface DriveReport {
   readonly causes: readonly (readonly string[])[];
   /** The store's variants that its file has never read, so that no run has tested their values. */
   readonly unreadVariants: readonly string[];
-  /** Present if the store has run all its operations, and none has written to its bucket. */
+  /** Present if all of the store's operations have run, and none has written to its bucket. */
   readonly isBucketUnused?: true;
   readonly mechanisms: readonly MechanismReport[];
-  /** Every kind of fault, so that a pass says what it is worth. */
+  /** Every kind of fault, so that the reader sees what a pass covers. */
   readonly faults: readonly ReportedFault[];
-  /** The store's claims that this machine could not test. */
+  /** The faults that the store should survive, but that this machine could not inject. */
   readonly untested: readonly UntestedFaults[];
   /** What the reader should know, although it changes no verdict. */
   readonly notes: readonly string[];
@@ -74,12 +74,12 @@ export interface ReportedFault {
   readonly untested?: string;
 }
 
-/** Faults that the store claims to survive, and that this machine lacks for one reason. */
+/** Faults that the store declares it survives, and that this machine lacks for the same reason. */
 export interface UntestedFaults {
   readonly faults: readonly string[];
-  /** What would test them. */
+  /** What the machine needs to test the faults. */
   readonly reason: string;
-  /** The words for `--skip` that leave them out. */
+  /** The words for `--skip` that leave the faults out. */
   readonly groups: readonly string[];
 }
 
@@ -116,8 +116,8 @@ export function driveReport(
   const unreadVariants = isComplete ? unreadVariantsOf(scenarios, store) : [];
   const isBucketUnused = isComplete && store.bucket && scenarios.some(({ runs }) => runs > 0) &&
     !scenarios.some(({ hasUsedBucket }) => hasUsedBucket);
-  const isStopped = notRun.length > 0 || scenarios.some(({ verdict }) => verdict === "unfinished");
-  const isOpen = worst === "skipped" || worst === "unfinished" ||
+  const isStopped = notRun.length > 0 || scenarios.some(({ verdict }) => verdict === "stopped");
+  const isOpen = worst === "skipped" || worst === "stopped" ||
     worst !== "failed" && (isStopped && !isTimeUp || unreadVariants.length > 0 || isBucketUnused);
   const runsAs = scenarios.find((one) => one.runsAs)?.runsAs;
   const serverFlaws = scenarios.find((one) => one.serverFlaws)?.serverFlaws;
@@ -166,7 +166,7 @@ function notesOnStarts(scenarios: readonly ScenarioResult[]): string[] {
   if (all.length === 0) return [];
   const errors = all.flatMap(({ failedStarts }) => failedStarts!);
   return [
-    `the store did not start ${countOf(errors.length, "time")}, and the run was begun again; ` +
+    `the store did not start ${countOf(errors.length, "time")}, and the run was retried; ` +
     `first in ${all[0]!.name}: ${errors[0]!.split("\n")[0]}`,
   ];
 }
@@ -211,7 +211,7 @@ function faultsOf(scenarios: readonly ScenarioResult[], store: Store): ReportedF
     const count = counts.reduce((sum, one) => sum + one, 0);
     if (count > 0) return { name, count };
     const untested = whyUnavailable(actions[0]!.name, store) ?? lackFor(actions[0]!.name, store);
-    return { name, count, untested: untested ?? "in no scenario that ran" };
+    return { name, count, untested: untested ?? "not in any scenario that ran" };
   });
 }
 
@@ -225,7 +225,7 @@ function untestedFaults(scenarios: readonly ScenarioResult[], store: Store, comm
   }));
 }
 
-/** The known failures whose chain a schedule had, each with the scenarios that have shown it. */
+/** The known failures whose steps a schedule had, each with the scenarios that showed the failure. */
 export function knownFailuresIn(scenarios: readonly ScenarioResult[]) {
   const all = new Map<string, KnownFailure & { readonly shownBy: ScenarioResult[] }>();
   for (const scenario of scenarios) {

@@ -30,7 +30,7 @@ import {
 
 type ReplayOf = (folder: string) => string;
 
-/** The rows that say something. */
+/** The rows that are not empty. */
 function linesOf(rows: readonly Row[]): LabelledLines[] {
   return rows.map(([label, says]) => [label, [says].flat()] as const)
     .filter(([, lines]) => lines.length > 0);

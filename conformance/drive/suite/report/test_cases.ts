@@ -41,7 +41,7 @@ export function testCaseOf(
 }
 
 /**
- * A report as test cases: its scenarios, also those that did not run, and what ended the suite.
+ * A report as test cases: its scenarios, including those not run, and what ended the suite.
  *
  * @param interruption The message of an interrupt that ended the suite.
  */

@@ -35,7 +35,7 @@ const VERDICTS: Readonly<
   untested: ["untested", "unsure"],
   expected: ["expected", "unsure"],
   passed: ["passed", "good"],
-  unfinished: ["stopped", "unsure"],
+  stopped: ["stopped", "unsure"],
   "not run": ["not run", "unsure"],
   skipped: ["skipped", "faint"],
 };
@@ -70,7 +70,7 @@ export function scenarioLine(scenario: ScenarioResult, { style }: Page): string 
   return `  ${verdictWord(scenario.verdict, style)}  ${scenario.name.padEnd(40)}  ${detail}\n`;
 }
 
-/** Does a result get no line of its own, because the summary counts it under its reason? */
+/** Is a result only counted in the summary under its reason, without a line of its own? */
 export function isSummedUp({ verdict, runs }: ScenarioResult): boolean {
   return verdict === "skipped" || verdict === "untested" && runs === 0;
 }
@@ -91,10 +91,10 @@ export function scenarioText(
   ]);
 }
 
-/** The longest group of steps that is folded, and how often it must follow itself. */
+/** The longest group of steps that is folded, and how often it must repeat. */
 const FOLDED = { steps: 4, times: 4 };
 
-/** Writes a group of steps that follows itself many times as `64 times (commit 1; heal all)`. */
+/** Writes a group of steps that repeats many times as `64 times (commit 1; heal all)`. */
 function withRepeatsFolded(steps: readonly string[]): string[] {
   for (const start of steps.keys()) {
     for (let size = 1; size <= FOLDED.steps; size++) {
@@ -158,7 +158,7 @@ export function driveReportText(
 /** The most scenarios that the terminal names as not run. */
 const NOT_RUN_SHOWN = 6;
 
-/** Why a suite has left some scenarios out. */
+/** Why some scenarios were not run. */
 export function whyNotRun({ isTimeUp }: DriveReport): string {
   return isTimeUp ? "the time was up" : "the suite stopped early";
 }
@@ -173,12 +173,12 @@ function notRunLines(report: DriveReport, page: Page): string[] {
   return labelled("Not run", text, page, "unsure");
 }
 
-const UNUSED_BUCKET = "the bucket: the store has written to it in no run, so no fault has met it";
+const UNUSED_BUCKET = "the bucket: the store never wrote to it, so no fault affected it";
 
 /** Says what the store has declared and never used, so that no run has tested it. */
 export function unusedText({ unreadVariants, isBucketUnused }: DriveReport): string[] {
   const variants = unreadVariants.map((name) =>
-    `the variant ${name}: the store's file never reads it, so all its values ran alike`
+    `the variant ${name}: the store's file never reads it, so its values made no difference`
   );
   return isBucketUnused ? [...variants, UNUSED_BUCKET] : variants;
 }
@@ -199,7 +199,7 @@ function knownLines(known: ReturnType<typeof knownFailuresIn>[number], page: Pag
   if (shownBy.length === 0) {
     return labelled(
       "Not seen",
-      `the known ${knownText}: it is fixed or rare, or its chain is wrong`,
+      `the known ${knownText}: it is fixed or rare, or its `after` is wrong`,
       page,
       "unsure",
     );
@@ -243,7 +243,7 @@ const NO_LARGE_VALUES =
   "large values and most torn writes: the store has rejected a value of 20,000 " +
   'bytes, or does not keep the `padded` of an ["append", key, value, padded]';
 
-/** What the runs were without: one line for each reason, unless the machine lacks a fault. */
+/** What was not tested: one line for each reason, except for faults that the machine lacks. */
 export function omissionsText({ faults, untested, scenarios }: DriveReport): string[] {
   const declared = untested.flatMap((one) => one.faults);
   const absent = faults.filter((one) => one.untested && !declared.includes(one.name));
@@ -269,7 +269,7 @@ export function variantsText({ scenarios, unreadVariants }: DriveReport): string
   );
 }
 
-/** How many invariants of the protocol the store's `events` have triggered, and then which. */
+/** How many invariants of the protocol the store's `events` have triggered, and their names. */
 export function protocolText({ scenarios }: DriveReport): string[] {
   const all = scenarios.flatMap(({ protocolChecks = {} }) => Object.entries(protocolChecks));
   if (all.length === 0) return [];
@@ -284,8 +284,8 @@ export function protocolText({ scenarios }: DriveReport): string[] {
 /** What the probe of the S3 server has found, if the store has a bucket. */
 export function serverText({ serverFlaws }: DriveReport): string[] {
   if (serverFlaws === undefined) return [];
-  if (serverFlaws.length === 0) return ["has passed the probe of its conditional writes"];
-  return [`unlike S3, it ${serverFlaws.join(" and ")}; a store that relies on that may be accused`];
+  if (serverFlaws.length === 0) return ["passed the check of its conditional writes"];
+  return [`unlike S3, it ${serverFlaws.join(" and ")}; a store that relies on S3's behaviour may fail wrongly`];
 }
 
 /** A space at which a line is not wrapped. */
@@ -299,17 +299,17 @@ function happenedLines({ faults }: DriveReport, page: Page): string[] {
     .map((line) => line.replaceAll(NO_BREAK, " "));
 }
 
-/** Formats the faults that happened, and counts what the rest of the report has. */
+/** Formats the faults that happened, and counts the faults and scenarios that were left out. */
 function briefFaultLines(report: DriveReport, page: Page): string[] {
   const skipped = report.scenarios.filter(({ verdict }) => verdict === "skipped").length;
   const absent = report.faults.filter(({ count }) => count === 0).length;
   const rest = `${countOf(absent, "kind")} of fault, and ${
     countOf(skipped, "scenario")
-  } that the store cannot take`;
+  } that the store does not support`;
   return [
     ...happenedLines(report, page),
     ...labelled("Protocol", protocolText(report).slice(0, 1), page),
-    ...labelled("Left out", `${rest}; --verbose says which, and why`, page),
+    ...labelled("Left out", `${rest}; --verbose lists them`, page),
   ];
 }
 
@@ -330,7 +330,7 @@ function faultLines(report: DriveReport, page: Page): string[] {
   ];
 }
 
-/** These lines are not wrapped, because one may end in a command. */
+/** The lines on untested faults are not wrapped, because a line may end in a command. */
 function untestedLines({ untested }: DriveReport, page: Page): string[] {
   if (untested.length === 0) return [];
   const groups = [...new Set(untested.flatMap((one) => one.groups))].join(",");

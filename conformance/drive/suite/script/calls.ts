@@ -60,7 +60,7 @@ export function plainCalls(values: Values): Calls {
   };
 }
 
-/** Runs some work on a session that only notes its statements. `answer` gives the column of a query. */
+/** Runs work on a session that only records its statements. `answer` gives the column of a query. */
 async function statementsOf(
   work: (session: SqlSession) => Promise<unknown>,
   answer: (query: string) => readonly unknown[] = () => [],

@@ -32,13 +32,13 @@ import { Transcript } from "./transcript.ts";
 
 const SCRIPT_FILE = "reproduce.mjs";
 
-/** The time that the trial of a script may take. */
-const TRIAL_MS = 90_000;
+/** The time that the test run of a script may take. */
+const TEST_RUN_MS = 90_000;
 
 /** The faults that a script can make. */
 const KILLS = ["crash", "close"];
 
-/** Could a script show a failure? It makes no fault but kills and errors, and expects that no read is stale. */
+/** Could a script show a failure? A script injects only kills and errors, and expects no stale reads. */
 export function mayHaveScript(failure: Failure, { bucket, consistency }: Store): boolean {
   const needsOnlyKills = actionSequenceOf(failure.steps.map(parseStep)).every((action) =>
     !faultNamed(action) || KILLS.includes(action)
@@ -83,7 +83,7 @@ function failingIn(process: number, { call: { syscall, file }, fault }: CallHit)
   return { process, syscall, file, error, lasts: lasts !== undefined };
 }
 
-/** How many words at the end of an error tell it from others. */
+/** How many words at the end of an error message identify the error. */
 const LAST_WORDS = 4;
 
 function wordsOf(error: string): string {
@@ -183,7 +183,7 @@ export async function writeScript(
     cpSync(disk, files, { recursive: true, verbatimSymlinks: true });
   }
   const flags = process.versions.deno ? ["run", "-A"] : ["--experimental-strip-types"];
-  const { stderr } = await runToEnd(process.execPath, [...flags, script], { timeout: TRIAL_MS });
+  const { stderr } = await runToEnd(process.execPath, [...flags, script], { timeout: TEST_RUN_MS });
   const program = process.versions.deno ? "deno" : "node";
   if (stderr.includes("The bug:")) return [program, ...flags, shellQuoted(script)].join(" ");
   rmSync(join(folder, SCRIPT_FOLDER), { recursive: true });

@@ -17,7 +17,7 @@ const PACKAGE = "@redoubt/redoubt/drive";
 /** The folder of a failure is often inside a project, whose checks must not fail for the copies. */
 export const UNCHECKED = "// deno-lint-ignore-file\n// @ts-nocheck\n";
 
-/** A store with more files, or with a larger one, is a project of its own. Unit of the size: bytes. */
+/** A store with more files, or with a larger file, is not copied. Unit of the size: bytes. */
 const LIMITS = { files: 50, size: 2 ** 20 };
 
 /** The copy of a store's files. */

@@ -1,6 +1,6 @@
 /**
- * Turns a history into the processes of a script. The script makes one call at a time, and expects what
- * any correct store answers then, so it stays right where the history had calls that overlapped.
+ * Turns a history into the processes of a script. The script makes one call at a time, and expects
+ * what any correct store answers then, so it is valid even if calls of the history overlapped.
  *
  * @module
  */
@@ -28,15 +28,15 @@ export class Transcript {
   /** The lines of each process. */
   readonly processes: string[][] = [];
   readonly #calls: Calls;
-  /** The written keys of each volume and mark. One whose creation has no known outcome is absent. */
+  /** The written keys of each volume and mark. A volume or mark that may not exist has no entry. */
   readonly #states = new Map([[FIRST_VOLUME, new Map<Scalar, Contents>()]]);
   readonly #doubtful = new Set<string>();
   /** The connections that the present process has named, if one runs. */
   #connections: Set<string> | undefined;
-  /** Those of them that a call which must succeed has opened. */
+  /** The connections that are certainly open, because a call that must succeed has opened them. */
   readonly #opened = new Set<string>();
 
-  /** @param opensLate True to open a connection with each call until that has succeeded. */
+  /** @param opensLate True if each call tries to open its connection, until the open has succeeded. */
   constructor(calls: Calls, readonly opensLate = false) {
     this.#calls = calls;
   }
@@ -48,7 +48,7 @@ export class Transcript {
     return this.processes.length - 1;
   }
 
-  /** Adds a call that has not succeeded, and need not. The script must open its connections late. */
+  /** Adds a call that failed in the history, and may fail in the script. Needs `opensLate`. */
   async attempt(event: HistoryEvent): Promise<void> {
     const { volume, connection = FIRST_CONNECTION } = event;
     if (!this.#isUsable(event)) return;
@@ -57,7 +57,7 @@ export class Transcript {
     this.assume(event);
   }
 
-  /** Notes an event that is no part of the script, because the files of a crash state have its effect. */
+  /** Notes an event that the script omits, because the files of a crash state already have its effect. */
   assume(event: HistoryEvent): void {
     const { type, f, value, mark, as } = event;
     if (type === "ok" && this.#isUsable(event)) this.#apply(event);
@@ -122,7 +122,7 @@ export class Transcript {
     this.#opened.clear();
   }
 
-  /** A key that nothing has written shows nothing. */
+  /** A key that was never written is not worth reading. */
   #expectation(place: Place, key: Scalar): string[] {
     if (!this.#states.values().some((lists) => lists.has(key))) return [];
     const { acknowledged, optional } = this.#states.get(place.volume)!.get(key) ?? EMPTY;

@@ -1,6 +1,7 @@
 /**
- * How the testbed lets a program of Redoubt put itself behind the interceptor, after it has loaded its modules.
- * Every start of an embedded store loads this module, and only some need the filter.
+ * The arguments and the variable with which a program of Redoubt installs the interceptor's filter
+ * itself, after it has loaded its modules. Every start of an embedded store loads this module, and
+ * only some starts need the filter.
  *
  * @module
  */

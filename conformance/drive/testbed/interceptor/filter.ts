@@ -31,13 +31,14 @@ function instruction(code: number, operand: number, { ifTrue = 0, ifFalse = 0 } 
 
 /** What a filter leaves to a program. */
 export interface FilterOptions {
-  /** True if the program may use Linux's AIO, whose reads and writes do not wait at the interceptor. */
+  /** True if the program may use Linux's AIO, whose reads and writes are not intercepted. */
   readonly allowsAio?: boolean;
 }
 
 /** The instructions of the filter. */
 export function programFor(architecture: Architecture, { allowsAio }: FilterOptions): bigint[] {
-  // No call shows what goes through a ring. Most stores do without, as they must in a container.
+  // No system call shows the I/O of a ring. Most stores can run without rings, as they must in a
+  // container.
   const refused = [OWN.io_uring_setup, ...allowsAio ? [] : [OWN.io_setup]];
   const on = (number: number | undefined, verdict: number) =>
     number === undefined ? [] : [
@@ -56,7 +57,7 @@ export function programFor(architecture: Architecture, { allowsAio }: FilterOpti
 }
 
 /**
- * Puts this process behind the interceptor. Returns once the testbed has taken the listener.
+ * Intercepts the calls of this process from now on. Returns once the testbed has taken the listener.
  *
  * @throws {Error} If the machine refuses the filter.
  */
@@ -70,6 +71,6 @@ export function installFilter(libc: Libc, options: FilterOptions = {}): void {
   const flags = Object.values(FLAGS).reduce((all, flag) => all | flag);
   const listener = libc.syscall(OWN.seccomp, SET_MODE_FILTER, flags, header);
   if (listener < 0) throw new Error("the kernel refuses a seccomp filter with a listener");
-  // This call waits at the interceptor too. With a listener of its own, a store would outlive the testbed.
+  // This call is intercepted too. If a store kept its own listener, it would outlive the testbed.
   libc.syscall(OWN.close, listener);
 }

@@ -27,7 +27,7 @@ const POLLHUP = 16;
 /** The number of words in a `struct seccomp_notif`. */
 const NOTIFICATION_WORDS = 10;
 
-/** Calls come in bursts, so the interceptor waits a moment for the next before it turns to other work. */
+/** Calls come in bursts, so the interceptor waits briefly for the next call before it yields. */
 const MOMENT = new BigInt64Array([0n, 200_000n]);
 const BURST_MS = 2;
 
@@ -39,7 +39,7 @@ const ADOPTION_POLL_MS = 10;
 /** The time in which the program of a probe must end. */
 const PROBE_MS = 10_000;
 
-/** Answers the calls that wait at an interceptor. */
+/** Answers intercepted calls. */
 export interface CallHandler {
   decide(call: WaitingCall): void;
 }
@@ -70,13 +70,13 @@ export class Interceptor {
     return this.#libc.syscall(OWN.close, copy) === 0;
   }
 
-  /** Delays every later sync, and lets the delayed ones go on. Unit: milliseconds. */
+  /** Delays every later sync, and releases the syncs that are being delayed. Unit: milliseconds. */
   delaySyncs(ms: number): void {
     this.#syncDelayMs = ms;
     for (const call of this.#delayed.keys()) this.#admit(call);
   }
 
-  /** The command and the further variables that start a program behind the interceptor. */
+  /** The command and the further variables that start a program with its calls intercepted. */
   around(program: Command): { command: Command; variables: Record<string, string> } {
     if (program.includes(INSTALLS_FILTER)) {
       return { command: program, variables: { [IS_INTERCEPTED]: "1" } };
@@ -142,7 +142,7 @@ function listenerIn(pid: number): number | undefined {
   return names.map(Number).findLast((one) => linkOf(`${one}`) === "anon_inode:seccomp notify");
 }
 
-/** What this machine needs for the interceptor, if it lacks anything. A program is tried behind one. */
+/** What this machine lacks for the interceptor, or undefined. A test program is started to find out. */
 export async function whyNoInterceptor(launcher: Command): Promise<string | undefined> {
   const need = "needs Linux 5.19 with glibc, on x86-64 or arm64";
   if (process.platform !== "linux") return need;

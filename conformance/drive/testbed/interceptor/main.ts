@@ -1,5 +1,5 @@
 /**
- * The program that puts itself behind the interceptor, and then becomes the command after its `--`.
+ * The program that installs the interceptor's filter, and then executes the command after its `--`.
  *
  * @module
  */

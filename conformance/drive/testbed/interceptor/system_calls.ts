@@ -10,7 +10,7 @@ const numbered = (x86_64: number, aarch64?: number): CallNumbers => (
   { x86_64, ...aarch64 !== undefined && { aarch64 } }
 );
 
-/** The calls that the interceptor and its filter make, or refuse. */
+/** The calls that the interceptor and its filter make or reject. */
 export const OWN = {
   close: numbered(3, 57),
   ioctl: numbered(16, 29),
@@ -51,7 +51,7 @@ function callsWith(
   ));
 }
 
-/** The calls that go through the interceptor. */
+/** The calls that are intercepted. */
 export const FILE_SYSCALLS: readonly FileSyscall[] = [
   ...callsWith({ descriptor: 0 }, [
     ["read", "read", 0, 63],

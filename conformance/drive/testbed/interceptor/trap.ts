@@ -48,7 +48,7 @@ export class Trap implements CallHandler {
     return this.#met.promise;
   }
 
-  /** Lets a held call go on. Returns the calls so far, or with a target those after it. */
+  /** Releases a held call. Returns all calls so far, or with a target only the calls after the target. */
   release(): FileCall[] {
     this.#held?.pass();
     this.#met.resolve({ outcome: "failed" });
@@ -78,7 +78,7 @@ export class Trap implements CallHandler {
     this.#counts.set(`${name} ${path}`, number);
     const needsRoom = GROWING.includes(name) || creates && !existsSync(`${this.#dir}/${file}`);
     const changes = needsRoom || empties || OTHER_CHANGES.includes(name);
-    // Only the calls of a step without a target are chosen from.
+    // Only a step without a target needs this, because the trials are chosen from its calls.
     const spansPages = this.#target === undefined && waiting.shortCount() !== undefined;
     return { name, path, number, syscall, file, changes, needsRoom, spansPages };
   }

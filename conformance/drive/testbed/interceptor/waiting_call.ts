@@ -1,5 +1,5 @@
 /**
- * A system call that waits at the interceptor: what it is about, and the answers that it can get.
+ * An intercepted system call: its arguments, and the answers that it can get.
  *
  * @module
  */
@@ -109,7 +109,7 @@ export class WaitingCall {
     this.#answer(0, errno);
   }
 
-  /** Moves only the first bytes of a read or a write. Returns false, and no answer, if it cannot. */
+  /** Transfers only the first bytes of a read or a write. If it cannot, returns false without an answer. */
   cutShort(): boolean {
     const bytes = new Uint8Array(this.shortCount() ?? 0);
     if (bytes.length === 0) return false;

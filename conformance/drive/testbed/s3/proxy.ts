@@ -21,13 +21,13 @@ import type { BucketRequest } from "../../api/adapter.ts";
 import type { RequestClass, RequestFault } from "../../faults/of_requests.ts";
 import { patternOf } from "../path_patterns.ts";
 
-/** A write to a bucket, or a read that a fault has met. `status` is the server's answer, once it has one. */
+/** A write to a bucket, or a read that got a fault. `status` is the server's answer, once it has come. */
 export interface LoggedWrite {
   readonly connection: string;
   /** The method, the key and the condition, such as `PUT log/3 if-none-match`. */
   readonly text: string;
   status?: number;
-  /** The fault that has met the write. */
+  /** The fault that the write got. */
   fault?: RequestFault;
 }
 
@@ -40,7 +40,7 @@ interface Answer {
 /** How long the repetitions of a failed read fail too, so that the error gets past an SDK's retries. */
 const OUTAGE_MS = 1000;
 
-/** A fault, and the number of its request among the requests that it can meet. */
+/** A fault, and the number of its request among the requests that the fault applies to. */
 interface RequestTarget {
   readonly write: number;
   readonly fault: RequestFault;
@@ -97,8 +97,8 @@ export class Proxy {
   }
 
   /**
-   * Records the requests of a connection, and puts a fault at one of them if a target is given. Resolves
-   * with true when that request has come, and with false if {@link release} comes first.
+   * Records the requests of a connection, and puts a fault at one of them if a target is given.
+   * Resolves with true when that request has come, and with false if {@link release} comes first.
    */
   intercept(connection: string, target?: RequestTarget): Promise<boolean> {
     this.release();

@@ -1,6 +1,6 @@
 /**
- * The real S3 server behind the proxy, and what it gets wrong. No server is exact, and one that ignores
- * a condition would have a correct store accused.
+ * The real S3 server behind the proxy, and where it differs from S3. No server is exact, and a server
+ * that ignores a condition would make a correct store fail.
  *
  * @module
  */
@@ -41,7 +41,7 @@ export function minio({ host, port, dir }: ServerPlace): Command {
 /** A running server. It ends with the processes of its machine. */
 export class S3Server {
   readonly place: ServerPlace;
-  /** What the server gets wrong, each completing "the server ...". */
+  /** Where the server differs from S3. Each text completes "the server ...". */
   flaws: readonly string[] = [];
   readonly #client: AwsClient;
 

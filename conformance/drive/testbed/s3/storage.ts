@@ -82,7 +82,7 @@ export class RunBucket {
     return { name, url: `s3://${name}`, endpoint, variables };
   }
 
-  /** Notes that a commit begins. What a store writes before its first is no evidence. */
+  /** Notes that a commit begins. What a store writes before its first commit is not evidence. */
   noteCommit(): void {
     this.#creation ??= this.#writes.length;
   }

@@ -23,7 +23,7 @@ export type Bug =
   | "snapshot-is-old"
   /** A source that has itself caught up by a snapshot sends only its log. */
   | "relays-no-snapshot"
-  /** A member whose log is not longer than the source's is taken for one that only lags. */
+  /** A member whose log is not longer than the source's is assumed only to lag. */
   | "compares-positions"
   /** A backtrack also takes the term back, by which histories are told apart. */
   | "reuses-terms"

@@ -264,7 +264,7 @@ export class MemoryCluster {
     return this.heal(node);
   }
 
-  /** Repairs a node from half of the members, because those meet every majority. */
+  /** Repairs a node from half of the members, because any half intersects every majority. */
   #repair(node: MemoryNode): boolean {
     const members = this.#members;
     const sources = members.filter((one) => one.isInService && !one.needsRepair);

@@ -25,7 +25,7 @@ export interface StoreDraw {
 const someOf = <T>(fields: { [Name in keyof T]: fc.Arbitrary<T[Name]> }) =>
   fc.record(fields, { requiredKeys: [], noNullPrototype: true });
 
-/** Any of some items. Each is there in three draws of four, because most scenarios need several. */
+/** A subset of some items. Each is in three draws of four, because most scenarios need several items. */
 const mostOf = <T>(items: readonly T[]) =>
   fc.tuple(...items.map((item) => fc.option(fc.constant(item), { freq: 4 })))
     .map((drawn) => drawn.filter((item) => item !== null) as T[]);
@@ -158,7 +158,7 @@ const options = fc.record({
   skip: fc.subarray(["backtrack", "power-cuts", "members"], { maxLength: 1 }),
 });
 
-/** How many scenarios a draw has at most. Many stores with a few each find more than few with all. */
+/** The most scenarios in a draw. Many stores with few scenarios find more bugs than the reverse. */
 const MOST_SCENARIOS = 12;
 
 const scenarios = fc.shuffledSubarray(SCENARIOS.map(({ name }) => name), {

@@ -3,7 +3,7 @@
 /** The store has answered a read with other values than it had acknowledged. */
 export class WrongAnswer extends Error {}
 
-/** Throws unless a list has each acknowledged number once, and at most the optional ones besides. */
+/** Throws unless a list has each acknowledged number once, and otherwise only optional numbers. */
 export function expect(
   place: string,
   list: readonly unknown[],
@@ -16,7 +16,7 @@ export function expect(
   throw new WrongAnswer(`${place} should have [${acknowledged}], but has [${seen}]`);
 }
 
-/** Makes a call that the store may refuse, because one of its system calls fails. */
+/** Makes a call that the store may reject, because one of its system calls fails. */
 export async function mayFail(call: () => Promise<void>): Promise<void> {
   await call().catch((error) => {
     if (error instanceof WrongAnswer) throw error;

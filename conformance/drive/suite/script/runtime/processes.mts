@@ -19,7 +19,7 @@ interface FailingCall {
   readonly lasts: boolean;
 }
 
-/** A wrong answer is always the bug. So is an error with the words `errorWith`, but not where a call fails. */
+/** A wrong answer always shows the bug. So does an error with `errorWith`, if no call is made to fail. */
 interface Bug {
   readonly errorWith?: string;
   readonly failing?: FailingCall;
@@ -33,7 +33,7 @@ interface Outcome {
 /** The exit codes of the script. */
 const EXIT = { passed: 0, bug: 1, otherError: 2 };
 
-/** The exit code of a process that has met the bug. It is not 1, which an uncaught error gives. */
+/** The exit code of a process that has hit the bug. An uncaught error already gives 1. */
 const MET_BUG = 10;
 
 /** Runs the starts in turn on a temporary folder, which begins as a copy of "files" if that exists. */
@@ -95,7 +95,7 @@ function runAll(
   return { code, output };
 }
 
-/** strace counts the calls of each thread from its start, so each number is tried until none is met. */
+/** strace counts each thread's calls from its start, so each number is tried until no call has it. */
 function runWithFailingCall(script: string, count: number, failing: FailingCall): Outcome {
   const { syscall, file, error, lasts } = failing;
   const strace = ["strace", "-f", "-qq", "-Z", "-e", "signal=none", "-e", `trace=${syscall}`];
@@ -109,6 +109,6 @@ function runWithFailingCall(script: string, count: number, failing: FailingCall)
     }
     if (output.includes("(INJECTED)")) continue;
     if (when > 1) return { code, output };
-    return { code: EXIT.otherError, output: `${output}strace has met no such call.\n` };
+    return { code: EXIT.otherError, output: `${output}strace saw no such call.\n` };
   }
 }

@@ -97,7 +97,7 @@ function clusterOf(store: ServerStore, dir: string, logs: string, variant: unkno
   return cluster;
 }
 
-/** Starts the server unless this process has done so, and waits until `ask` gets an answer. */
+/** Starts the server unless this process has started it, and waits until `ask` gets an answer. */
 export async function serve(
   store: ServerStore,
   dir: string,

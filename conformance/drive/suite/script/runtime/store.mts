@@ -29,7 +29,7 @@ interface PlainServer extends ServerStore {
   transact(node: ServerNode, operations: unknown, context: object): unknown;
 }
 
-/** Returns a library as it is, and gives a server the calls of a library. */
+/** Returns a library unchanged, and gives a server the calls of a library. */
 export function defineStore(store: PlainServer | { readonly open: unknown }): object {
   if ("open" in store) return store;
   const transact = (cluster: Cluster, operations: unknown, { volume }: { volume: string }) => {
@@ -53,7 +53,7 @@ interface SqlServer extends ServerStore {
   connect(node: ServerNode, name: string, cluster: Cluster): Session | Promise<Session>;
 }
 
-/** Makes a store of a function that connects to a database. */
+/** Makes a store from a function that connects to a database. */
 export function defineSqlStore(
   store: (SqlLibrary | SqlServer) & { readonly maintenance?: Record<string, unknown> },
 ): object {
