@@ -14,7 +14,7 @@ const MISTAKES: Record<string, [object, string]> = {
   "a command in place of `start`": [{ start: ["true"] }, "`start` must be a function"],
   "a backtrack without marks": [{ backtrack() {} }, "`backtrack` needs `mark`"],
   "a function in place of `maintenance`": [{ maintenance() {} }, "maps names to functions"],
-  "several nodes and no claim": [{ nodes: 3 }, "need `tolerates`"],
+  "several nodes and no tolerances": [{ nodes: 3 }, "need `tolerates`"],
   "names in place of nodes": [{ nodes: ["a", "b"] }, "a list of as many { name, az }"],
   "a role without a command": [{ roles: { proxy: {} } }, "the role proxy needs a function `start`"],
   "a second role `server`": [{ roles: { server: { start } } }, "another name"],

@@ -4,7 +4,8 @@
  * @module
  */
 import { dirname } from "node:path";
-import { type Act, actText } from "./interpreter.ts";
+import { patternOf } from "../testbed/path_patterns.ts";
+import { actText } from "./interpreter.ts";
 import type { Trial } from "./tester.ts";
 import type { CrashKind } from "./persistence.ts";
 import { type CrashState, operationText, type Recording } from "./recording.ts";
@@ -23,6 +24,22 @@ export interface CrashCause {
   readonly after?: string;
   /** How a store can prevent this cause. */
   readonly fix: string;
+  /** What the fix must change. Crash states with equal sites have the same cause. */
+  readonly site: CrashSite;
+}
+
+/** What a store must change to survive a crash state, without numbers and random names. */
+export interface CrashSite {
+  readonly remedy: "atomic change" | "checksum" | "sync";
+  /** For a sync: the call that it must follow. */
+  readonly verb?: string;
+  /** The pattern of the file or the folder. A kill has none. */
+  readonly path?: string;
+}
+
+/** A key that is equal for crash states with the same cause. */
+export function siteKeyOf({ site: { remedy, verb, path } }: CrashCause): string {
+  return JSON.stringify([remedy, verb, path]);
 }
 
 /** Explains a trial that violates a rule. */
@@ -34,7 +51,7 @@ export function crashCauseOf({ state, rules: [rule] }: Trial): CrashCause {
     cause: causeText(state),
     when: momentOf(state),
     ...after && { after: `${causeText(after, false)}, ${momentOf(after)}` },
-    fix: fixFor(state),
+    ...remedyFor(state),
   };
 }
 
@@ -67,24 +84,26 @@ function momentOf({ point: { recording, events, isAcknowledgement } }: CrashStat
   return `${isOver ? "after" : "during"} ${last.value ? "a transaction" : operationText(last)}`;
 }
 
-function folderOf({ paths }: Act): string {
-  const folder = dirname(paths.at(-1)!);
-  return folder === "." ? "the store's folder" : `the folder ${folder}`;
+function folderText(folder: string): string {
+  return `${folder === "." ? "the store's folder" : `the folder ${folder}`}, opened like a file,`;
 }
 
-function fixFor({ damage: { kind, act } }: CrashState): string {
+function remedyFor({ damage: { kind, act } }: CrashState): Pick<CrashCause, "fix" | "site"> {
   if (act === undefined) {
-    return "no sync can help: a kill can come between any two calls. Make the whole change one " +
-      "step, such as one record or a rename over the old file, or let recovery finish or undo it, " +
-      "however often it runs";
+    const fix = "no sync can help: a kill can come between any two calls. Make the whole change " +
+      "one step, such as one record or a rename over the old file, or let recovery finish or " +
+      "undo it, however often it runs";
+    return { fix, site: { remedy: "atomic change" } };
   }
-  const [path] = act.paths;
+  const path = act.kind === "names" ? dirname(act.paths.at(-1)!) : act.paths[0]!;
   if (kind === "torn" || kind === "zeros") {
-    return `recovery must detect an incomplete write to ${path}, as by a checksum, and must undo ` +
-      "or truncate it before it writes again";
+    const fix = `recovery must detect an incomplete write to ${path}, for example by a checksum, ` +
+      "and must undo or truncate it before writing again";
+    return { fix, site: { remedy: "checksum", path: patternOf(path) } };
   }
-  const subject = act.kind === "names" ? `${folderOf(act)}, opened like a file,` : path;
-  return `call fsync on ${subject} after that ${act.verb}, and wait for it before going on`;
+  const subject = act.kind === "names" ? folderText(path) : path;
+  const fix = `call fsync on ${subject} after that ${act.verb}, and wait for it before going on`;
+  return { fix, site: { remedy: "sync", verb: act.verb, path: patternOf(path) } };
 }
 
 /** The calls and acknowledgements of a recording, one in each line, up to a crash. */

@@ -27,8 +27,8 @@ const FAILURES = {
     "lost",
     /^write\(draft, .*\) was not synced before rename\(draft, snapshot\)$/,
   ],
-  "no-checksum": ["commits", "torn", /^write\(log, .*\) (was cut short|left only zeros)/],
-  "kept-tail": ["commits", "torn", /^write\(log, .*\) (was cut short|left only zeros)/],
+  "no-checksum": ["commits", "torn", /^write\(log, .*\) (was truncated|left only zeros)/],
+  "kept-tail": ["commits", "torn", /^write\(log, .*\) (was truncated|left only zeros)/],
   "rewrite-in-place": ["commits", "kill", /^the process was killed after truncate\(log, 0\)$/],
 } as const;
 

@@ -136,7 +136,7 @@ describe("the persistence model loses only what a store has not synced", () => {
       write("log", 3, "x".repeat(5000)),
     ];
     const texts = recordingOf(script).points.at(-2)!.states.map(({ damage }) => damage.text);
-    assert(texts.includes("write(log, 0-4999) was cut short at byte 4096"));
+    assert(texts.includes("write(log, 0-4999) was truncated at byte 4096"));
   });
 
   it("a write with O_DSYNC needs no sync", () => {

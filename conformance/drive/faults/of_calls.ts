@@ -40,7 +40,8 @@ export const CALL_FAULTS: readonly CallFault[] = [
   },
   {
     name: "no-space",
-    summary: "Until the step ends, every call that needs space fails with ENOSPC, and no block is free.",
+    summary:
+      "Until the step ends, every call that needs space fails with ENOSPC, and no block is free.",
     needs: "only a full disk; for an overwrite, a full copy-on-write file system",
     error: "ENOSPC",
     lasts: "growing",

@@ -51,7 +51,7 @@ Deno.test("a store's file that answers a read while every node is dead is a mist
   await assertRejects(async () => await bed.restart(N1), AdapterError, "while every node is dead");
 });
 
-Deno.test("a store that claims to survive wiped disks, but has no repair, leaves that claim untested", async () => {
+Deno.test("wiped disks are untested for a store that tolerates them, but has no repair", async () => {
   await using bed = await openStore({});
   assertStringIncludes((await bed.hello()).untestable!["wipe"]!, "needs `repair`");
 });
@@ -65,7 +65,7 @@ Deno.test("a store whose client reaches no server is told where the server liste
   );
 });
 
-Deno.test("a store claims only what all of its roles tolerate", async () => {
+Deno.test("a store tolerates only what all of its roles tolerate", async () => {
   const tolerates = { down: "az", wiped: "none" } as const;
   await using bed = await openStore({
     roles: { log: { nodes: 2, tolerates, start: listenerCommand } },

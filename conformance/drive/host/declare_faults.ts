@@ -19,7 +19,8 @@ export interface DeclaredFaults {
 }
 
 const IN_BUCKET = "the store commits to its bucket";
-const WIPES_WITHOUT_REPAIR = "the store declares `tolerates.wiped`, and needs `repair` to test that";
+const WIPES_WITHOUT_REPAIR =
+  "the store declares `tolerates.wiped`, and needs `repair` to test that";
 
 /** What decides which faults a store can have. */
 type Traits = Readonly<

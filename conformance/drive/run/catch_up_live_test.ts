@@ -51,5 +51,5 @@ Deno.test("etcd hides a follower whose syncs are slow, and stalls if all are", a
 Deno.test("a slow disk is not tested on a store that calls no sync", async () => {
   const [result] = await resultsOf(copies("default"), ["slow-disk-is-hidden"]);
   assertEquals(result!.verdict, "skipped");
-  assertMatch(result!.reason!, /has called no fsync/);
+  assertMatch(result!.reason!, /never called fsync/);
 });

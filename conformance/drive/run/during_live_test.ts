@@ -112,7 +112,7 @@ Deno.test("failed calls that are stopped after the watching run are unfinished, 
   assertEquals(verdicts, ["stopped"]);
 });
 
-Deno.test("a store that does not start behind the interceptor skips its failed calls, and the suite goes on", async () => {
+Deno.test("a store that does not start with the interceptor skips its failed calls, and the suite goes on", async () => {
   const only = ["failed-calls-sample", "all-nodes-crash"];
   const [calls, crash] = await resultsOf(storeIn(`${LOG_FILE}#no-interceptor`), only);
   assertEquals([calls!.verdict, crash!.verdict], ["skipped", "passed"]);
@@ -156,7 +156,7 @@ Deno.test("maintenance that takes turns with the clients does not count as teste
     "maintenance-under-load",
   ]);
   assertEquals(result!.verdict, "skipped");
-  assertMatch(result!.reason!, /nothing has overlapped/);
+  assertMatch(result!.reason!, /nothing overlapped/);
 });
 
 Deno.test("a store that gives up its log when it starts on a full disk loses commits", () =>

@@ -40,7 +40,7 @@ describe("`drive` tells the adapter which nodes to partition, and in which direc
   });
 });
 
-describe("`drive` corrupts files on no more nodes than the store claims it can lose", () => {
+describe("`drive` corrupts files on no more nodes than the store declares it can lose", () => {
   it("a node with a corrupted file counts as having lost its data, even while it runs, until it is wiped", async () => {
     const steps =
       "damage node1; heal all; damage node2; wipe node3; wipe node1; heal all; damage node2";
@@ -143,12 +143,12 @@ describe("every run of `drive` ends with a restart of all nodes, and reads again
     const { doubt } = await runOf({ ...diskStore(), crash }, "commit 5");
     assertEquals(
       doubt,
-      'the closing restart did not happen: the adapter answered "failed": no such process',
+      'the closing restart did not happen: the store answered "failed": no such process',
     );
   });
 });
 
-describe("`drive` reports a stall only under faults that the store claims to tolerate", () => {
+describe("`drive` reports a stall only under faults that the store tolerates", () => {
   const refusing = (): Adapter => ({ ...diskStore(), backtrack: () => ({ outcome: "failed" }) });
 
   it("a failed backtrack to a mark is reported as a stall only if all nodes are up", async () => {
@@ -192,8 +192,8 @@ describe("`drive` reports a stall only under faults that the store claims to tol
     });
     const { violated } = await runOf({ ...diskStore(), restart }, "cut-power all");
     const given = JSON.stringify(violated[0]!.violation);
-    assertMatch(given, /a, c: the adapter answered [^,]*no quorum/);
-    assertMatch(given, /b: the adapter answered [^,]*corrupt log/);
+    assertMatch(given, /a, c: the store answered [^,]*no quorum/);
+    assertMatch(given, /b: the store answered [^,]*corrupt log/);
   });
 });
 

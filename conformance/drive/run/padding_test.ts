@@ -35,7 +35,7 @@ const resultOn = (store: Adapter) => resultOfSchedule(store, "clients 0; commit 
 const omissionsIn = (result: ScenarioResult) =>
   omissionsText({ ...driveReport([], { results: [] }, ""), scenarios: [result] }).join();
 
-describe("a trial run finds out whether a store takes large values", () => {
+describe("a separate run finds out whether a store takes large values", () => {
   it("a store that keeps large values passes, and its report omits nothing", async () => {
     const result = await resultOn(storeWithBytes());
     assertEquals([result.verdict, omissionsIn(result)], ["passed", ""]);

@@ -61,14 +61,14 @@ export class OperatorSession {
   ) {
     const { consistency, nodes, instances, fixedLeader, tolerates, recoverySeconds } =
       connection.store;
-    const claims = { consistency, nodes, instances, fixedLeader, tolerates, recoverySeconds };
+    const declared = { consistency, nodes, instances, fixedLeader, tolerates, recoverySeconds };
     const { bucket, connections } = connection.store;
     const backtracksOnline = bucket && connections || hasOverlaps;
     clients.record({
       type: "claims",
-      claims: { ...claims, ...backtracksOnline && { backtracksOnline } },
+      claims: { ...declared, ...backtracksOnline && { backtracksOnline } },
     });
-    this.health = new Health(claims);
+    this.health = new Health(declared);
     this.#cpuShare = cpuShare;
   }
 

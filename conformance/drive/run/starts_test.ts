@@ -23,7 +23,7 @@ for (const [which, start] of [["first", 1], ["second", 2]] as const) {
   it(`a run is begun again if the ${which} start of a store fails, and the report says so`, async () => {
     const { verdict, notes } = await reportIf((nth) => nth === start);
     assertEquals(verdict, "passed");
-    assertMatch(notes.join(), /did not start 1 time, and the run was begun again.*: no table/);
+    assertMatch(notes.join(), /did not start 1 time, and the run was retried.*: no table/);
   });
 }
 

@@ -184,9 +184,9 @@ describe("the step outgrow-log", () => {
     const whyNotTrimmed = async (store: Adapter) =>
       (await reportOn(store, "node-down")).faults.find(({ name }) => name === "outgrown log")!
         .untested;
-    assertEquals(await whyNotTrimmed(logStore()), "in no scenario that ran");
+    assertEquals(await whyNotTrimmed(logStore()), "not in any scenario that ran");
     const silent = logStore(undefined, { trimsLogAfter: {} });
-    assertEquals(await whyNotTrimmed(silent), "the store has no `trimsLogAfter`");
+    assertEquals(await whyNotTrimmed(silent), "the store does not declare `trimsLogAfter`");
   });
 });
 

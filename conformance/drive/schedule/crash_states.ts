@@ -59,8 +59,7 @@ export const CRASH_STATES: readonly Scenario[] = [
       true,
     ),
     name: "crash-states-sample",
-    summary:
-      "The store recovers from a small sample of crashes during commits and maintenance.",
+    summary: "The store recovers from a small sample of crashes during commits and maintenance.",
   },
   {
     ...crashStatesOf("", "clones", "clone v1 v2", () => "clients 0; commit 1; clone v1 v2", true),

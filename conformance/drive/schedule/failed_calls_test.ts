@@ -31,9 +31,9 @@ describe("the scenarios with failed calls say when they have not run", () => {
     assertMatch(notes.join(), /^failed-calls-sample: not tested, because .* it needs Linux$/);
   });
 
-  it("a store can decline the claim, and then gets no note", async () => {
+  it("a store that declares `survivesFailedCalls: false` gets no note", async () => {
     const { scenarios: [first], notes } = await reportOn({ survivesFailedCalls: false });
     assertEquals([first!.verdict, notes], ["skipped", []]);
-    assertMatch(first!.reason!, /does not claim to survive a failed system call/);
+    assertMatch(first!.reason!, /does not declare that it survives a failed system call/);
   });
 });

@@ -30,7 +30,7 @@ describe("symbolic node names in a schedule resolve to the right nodes and AZs",
     assert(covers("az+1", SIX, ["a1", "b1"]) && !covers("az+1", SIX, ["a1", "b1", "c1"]));
   });
 
-  it("every set of nodes that a claim covers lies within a set that a schedule can name, and no other", () => {
+  it("every set of nodes that a tolerance covers lies within a set that a schedule can name, and no other", () => {
     for (const nodes of [SIX, placed("a1 b1 c1"), placed("a1 a2 a3 b1 c1 c2")]) {
       const layout = layoutOf({ nodes }, "b1");
       for (const tolerance of ["node", "az", "az+1"] as const) {
@@ -52,7 +52,7 @@ describe("symbolic node names in a schedule resolve to the right nodes and AZs",
   });
 });
 
-describe("scenarios apply to a store by the sets of nodes that it claims to commit without", () => {
+describe("scenarios apply to a store by the sets of nodes that it tolerates being down", () => {
   const tolerating = (down: Tolerance) => ({ tolerates: { down, wiped: "node" } }) as const;
 
   it("to tolerate a node is to tolerate an AZ, if each AZ has one node", async () => {

@@ -74,8 +74,7 @@ const operationsAt: Sweep["actionsAt"] = (point, { operation }, store) => {
 function overlapsOf(subject: string, verb: Step["do"], mechanism: Mechanism, limit: number) {
   return sweep({
     name: `overlaps-of-${subject}`,
-    summary:
-      `Each operation runs inside the store's ${subject}: at its start, and while one of ` +
+    summary: `Each operation runs inside the store's ${subject}: at its start, and while one of ` +
       "its writes is paused.",
     mechanisms: [mechanism],
     groups: ["overlaps"],

@@ -86,7 +86,7 @@ describe("randomly generated schedules contain only steps that the store under t
   it("random-backtracks is skipped for a store that has marks but cannot backtrack", async () => {
     const { backtrack: _, ...store } = diskStore();
     const { verdict, reason } = await resultOf(store, "random-backtracks");
-    assertEquals([verdict, reason], ["skipped", "the adapter has no backtrack"]);
+    assertEquals([verdict, reason], ["skipped", "the store has no backtrack"]);
   });
 
   it("a correct store that stops committing after a disk fault passes random schedules", async () => {

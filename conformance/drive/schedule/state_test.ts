@@ -29,7 +29,7 @@ describe("a generator of schedules takes only the steps that a store can carry o
     assertEquals(after("wipe"), []);
   });
 
-  it("a schedule wipes no more disks at once than the store claims to survive", () => {
+  it("a schedule wipes no more disks at once than the store tolerates", () => {
     assertEquals(rejectedOf("wipe node1; wipe node2; heal all; wipe node3"), ["wipe node2"]);
   });
 

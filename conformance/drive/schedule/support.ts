@@ -33,7 +33,8 @@ const FAILED_CALLS_UNDECLARED = "the store does not declare that it survives a f
 const NO_WRITER = "the store has no `writer`, so no fault can target its writer";
 
 /** Why two operations cannot overlap. */
-export const TAKES_TURNS = "the store's calls cannot overlap, because it does not declare `connections`";
+export const TAKES_TURNS =
+  "the store's calls cannot overlap, because it does not declare `connections`";
 
 /** Why a store's system calls cannot be intercepted, although the machine allows that. */
 export const CANNOT_START_INTERCEPTED =
@@ -84,7 +85,9 @@ export function whyUnavailable(action: string, store: Store): string | undefined
     return store.unavailable[action] ??
       (isDeclared ? undefined : "the store does not declare `trimsLogAfter`");
   }
-  if (action === "use") return store.connections ? undefined : "the store does not declare `connections`";
+  if (action === "use") {
+    return store.connections ? undefined : "the store does not declare `connections`";
+  }
   // A removed node is wiped before it is added again.
   if (action !== "remove-member") return whyNoRequest(action, store);
   return whyNoRequest(action, store) ?? whyNoRequest("wipe", store);

@@ -366,7 +366,7 @@ export const LOSSES: readonly Loss[] = [
     system: "LanceDB",
     version: "0.40.0",
     title: "commits are lost in a power cut",
-    settings: "we found no claim about power cuts, and no setting",
+    settings: "we found no promise about power cuts, and no setting",
     breaks: "expectation",
     cause: "On a local disk, LanceDB makes no `fsync`.",
     known: "[by its users](https://github.com/tenequm/pond/issues/110)",

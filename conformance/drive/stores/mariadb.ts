@@ -38,13 +38,13 @@ const read = (node: Node, script: string) =>
   sh(node, script).catch(({ message }) => Promise.reject(new Rejected(message)));
 
 /** For each backup by mariadb-backup, the full and the incremental backups that it consists of. */
-const chains = new WeakMap<Node, Map<string, string[]>>();
-const chainsOf = (node: Node) => chains.get(node) ?? chains.set(node, new Map()).get(node)!;
+const backups = new WeakMap<Node, Map<string, string[]>>();
+const backupsOf = (node: Node) => backups.get(node) ?? backups.set(node, new Map()).get(node)!;
 
 async function backUp(node: Node, mark: string, earlier: string[] = []) {
   const base = earlier.length > 0 ? `--incremental-basedir=marks/${earlier.at(-1)}` : "";
   await sh(node, `rm -rf marks/${mark}; ${BACKUP} --backup --target-dir=marks/${mark} ${base}`);
-  chainsOf(node).set(mark, [...earlier, mark]);
+  backupsOf(node).set(mark, [...earlier, mark]);
 }
 
 /** Prepares a copy of a backup in /tmp/ready, because a prepared backup takes no older increment. */
@@ -58,7 +58,7 @@ async function prepare(node: Node, [full, ...increments]: string[], option = "")
 }
 
 async function copyBack(node: Node, mark: string, source: Node) {
-  await prepare(node, chainsOf(source).get(mark)!);
+  await prepare(node, backupsOf(source).get(mark)!);
   await node.stop();
   await sh(node, `rm -rf data; ${BACKUP} --copy-back --target-dir=/tmp/ready --datadir=$PWD/data`);
   await node.start();
@@ -74,7 +74,7 @@ const KINDS: Record<string, Kind> = {
   full: { save: backUp, restore: copyBack },
   // The base is the latest backup, as in a nightly job, even if there was a restore since.
   incremental: {
-    save: (node, mark) => backUp(node, mark, [...chainsOf(node).values()].at(-1)),
+    save: (node, mark) => backUp(node, mark, [...backupsOf(node).values()].at(-1)),
     restore: copyBack,
   },
   dump: {

@@ -13,10 +13,10 @@ const KNOWN: KnownFailure = {
 const WITH_KNOWN_STEPS =
   "commit 3; fail-sync all; crash all; heal all; commit 2; cut-power all; heal all";
 
-/** A store that declares the known loss, and loses its data after each of some chains. */
-const storeWith = (...chains: string[]) => losingStore(chains, { knownFailures: [KNOWN] });
+/** A store that declares the known loss, and loses its data after each of some sequences of steps. */
+const storeWith = (...sequences: string[]) => losingStore(sequences, { knownFailures: [KNOWN] });
 
-describe("a known failure excuses a run only if the run needs the whole chain of its cause", () => {
+describe("a known failure excuses a run only if the run needs all the steps of its cause", () => {
   it("a known loss is expected in scripted and random scenarios, and the search goes on past it", async () => {
     const scripted = await resultOf(
       storeWith(KNOWN_STEPS),
@@ -32,13 +32,13 @@ describe("a known failure excuses a run only if the run needs the whole chain of
     assertEquals([verdict, mechanisms], ["expected", ["ordered commit"]]);
   });
 
-  it("a loss is not excused if its schedule has the links of the known chain in another order", async () => {
+  it("a loss is not excused if its schedule has the steps of the known failure in another order", async () => {
     const steps = "commit 3; cut-power all; heal all; fail-sync all; crash all";
     const { verdict } = await resultOfSchedule(storeWith("cut-power fail-sync crash"), steps);
     assertEquals(verdict, "failed");
   });
 
-  it("a loss that needs only a part of the known chain fails, with a schedule that lacks the rest", async () => {
+  it("a loss that needs only some steps of the known failure fails, with a schedule that lacks the rest", async () => {
     const { verdict, failure } = await resultOfSchedule(
       storeWith("fail-sync cut-power"),
       WITH_KNOWN_STEPS,
@@ -56,7 +56,7 @@ describe("a known failure excuses a run only if the run needs the whole chain of
     assertEquals(await verdictWith("backtrack"), "failed");
   });
 
-  it("a stall is not excused by a known chain that the run has never reached", async () => {
+  it("a stall is not excused by a known failure whose steps the run never reached", async () => {
     const knownFailures = [{ kind: "stall", after: ["cut-power"], cause: "It hangs." }] as const;
     const store = diskStore({}, { knownFailures });
     let compactions = 0;
@@ -78,7 +78,7 @@ describe("a known failure excuses a run only if the run needs the whole chain of
     assertEquals((await resultOfSchedule(stuckOnce, steps)).verdict, "failed");
   });
 
-  it("a loss is not excused if the run without a link of its chain ends in a known stall", async () => {
+  it("a loss is not excused if the run without one of its known steps ends in a known stall", async () => {
     const knownFailures = [
       { kind: "loss", after: ["maintain", "cut-power"], cause: "It forgets." },
       { kind: "stall", after: ["maintain"], cause: "It hangs." },
@@ -104,13 +104,13 @@ describe("a known failure excuses a run only if the run needs the whole chain of
     assertMatch(reason!, /a known stall has prevented its last reads/);
   });
 
-  it("a later failed sync counts as the power cut of a known chain, because it may restart the machine", async () => {
+  it("a later failed sync counts as the power cut of a known failure, because it may restart the machine", async () => {
     const steps = "commit 3; fail-sync all; crash all; heal all; commit 2; fail-sync all";
     const { verdict } = await resultOfSchedule(storeWith("fail-sync crash fail-sync"), steps);
     assertEquals(verdict, "expected");
   });
 
-  it("a rare violation from before the first link of a known chain is not excused", async () => {
+  it("a rare violation from before the first step of a known failure is not excused", async () => {
     const store = storeWith();
     let hasInvented = false;
     const transact: Adapter["transact"] = async (request) => {
@@ -126,7 +126,7 @@ describe("a known failure excuses a run only if the run needs the whole chain of
     assertEquals(verdict, "failed");
   });
 
-  it("a loss is unknown, and not expected, if the run without a link of its chain proves nothing", async () => {
+  it("a loss is unknown, and not expected, if the run without one of its known steps proves nothing", async () => {
     const knownFailures = [{ ...KNOWN, after: ["mark", "cut-power"] }];
     const store = losingStore(["cut-power"], { knownFailures });
     let cuts = 0;
@@ -184,7 +184,7 @@ describe("a known failure excuses a run only if the run needs the whole chain of
     assertEquals([unexpected, rules.at(-1)], [rules, "store-makes-progress"]);
   });
 
-  it("a loss with the chain of one known failure is excused by another one that causes it", async () => {
+  it("a loss with the steps of one known failure is excused by another that causes it", async () => {
     const expected = [{ ...KNOWN, after: ["fill-disk"] }];
     const steps = `fill-disk all; heal all; ${WITH_KNOWN_STEPS}`;
     const result = await resultOfSchedule(storeWith(KNOWN_STEPS), steps, { expected });

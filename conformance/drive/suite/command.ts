@@ -79,7 +79,8 @@ const options = {
     type: "number",
     value: "N",
     to: 1_000_000,
-    summary: "The number of runs of each random scenario or of a replay (default: depends on the store)",
+    summary:
+      "The number of runs of each random scenario or of a replay (default: depends on the store)",
   },
   shrink: {
     type: "number",
@@ -174,8 +175,7 @@ const options = {
   },
   open: {
     type: "boolean",
-    summary:
-      "With --replay: only starts the store on the saved crash state",
+    summary: "With --replay: only starts the store on the saved crash state",
   },
   out: { type: "string", value: "DIR", summary: "Where runs are saved (default: counterexamples)" },
   keep: { type: "boolean", summary: "Also saves runs that pass, each with its history for Jepsen" },

@@ -33,7 +33,7 @@ function driveWithoutRoot(...options: string[]) {
   return runCli("drive", "--only", only, ...options, "--", ...store);
 }
 
-Deno.test("`drive` exits with 2 and fails a JUnit case if the machine cannot test a claim", () =>
+Deno.test("`drive` exits with 2 and fails a JUnit case if the machine cannot inject a fault", () =>
   inTempFolder(async (folder) => {
     const { code, out } = await driveWithoutRoot("--junit", `${folder}/junit.xml`);
     assertMatch(out, /^ {2}Untested +power cut: needs root; run: sudo /m);
@@ -41,7 +41,7 @@ Deno.test("`drive` exits with 2 and fails a JUnit case if the machine cannot tes
     assertMatch(Deno.readTextFileSync(`${folder}/junit.xml`), /tests="2" failures="1"/);
   }));
 
-Deno.test("`drive` exits with 0 for an untested claim with `--allow-unknown` or `--skip`", async () => {
+Deno.test("`drive` exits with 0 for an untested fault with `--allow-unknown` or `--skip`", async () => {
   const allowed = await driveWithoutRoot("--allow-unknown");
   const skipped = await driveWithoutRoot("--skip", "power-cuts");
   assertEquals([allowed.code, skipped.code], [0, 0]);
@@ -53,7 +53,7 @@ Deno.test("`drive --allow-unknown` does not exit with 0 if nothing at all was te
   assertEquals((await driveWithoutRoot("--allow-unknown", "--skip", "all-nodes-crash")).code, 2);
 });
 
-Deno.test("`drive --quick` runs the first tier, and its summary fits on one screen", async () => {
+Deno.test("`drive --quick` runs the quick scenarios, and its summary fits on one screen", async () => {
   const { code, out } = await runCli("drive", "--quick", "--", ...shellStore({}));
   const names = [...out.matchAll(/^ {2}passed +(\S+)/gm)].map(([, name]) => name!);
   assertEquals([code, names.filter((name) => !QUICK.includes(name))], [0, []]);
@@ -61,7 +61,7 @@ Deno.test("`drive --quick` runs the first tier, and its summary fits on one scre
   assert(out.slice(out.indexOf("\n\n")).split("\n").length < 24, out);
 });
 
-Deno.test("`drive --time` goes on with new seeds, and a scenario that it cuts off is no pass", async () => {
+Deno.test("`drive --time` goes on with new seeds, and a scenario that it stops is not a pass", async () => {
   const reportOn = async (hooks: { pause?: string }) => {
     const options = [
       "--json",

@@ -20,7 +20,7 @@ import { failureLines } from "./report/failure.ts";
 import { NOT_READ, TOO_LATE } from "../schedule/evidence.ts";
 import { SCENARIOS } from "../schedule/select.ts";
 
-const NO_OLDER_DISKS = "the store does not claim to survive a disk with older contents";
+const NO_OLDER_DISKS = "the store does not declare that it survives a disk with older contents";
 
 describe("scenarios check a store at the consistency level that it declares", () => {
   it("a store with snapshot isolation passes every scenario at its own level", async () => {
@@ -30,25 +30,25 @@ describe("scenarios check a store at the consistency level that it declares", ()
     const { results } = await runScenarios(store, once, options);
     const others = results.filter(({ verdict, reason }) =>
       verdict !== "passed" && reason !== "the store is not on the testbed" &&
-      reason !== "the store has no `trimsLogAfter`" && reason !== TOO_LATE
+      reason !== "the store does not declare `trimsLogAfter`" && reason !== TOO_LATE
     );
     assertEquals(
       others.map(({ name, reason, failure }) => [name, reason ?? failure?.rules]).sort(),
       [
         ["replica-reads", "the store has no replicas"],
         ["replica-misses-a-backtrack", "the store has no replicas"],
-        ["window-passes-after-a-backtrack", "the adapter has no expire"],
-        ["flushed-marks-across-a-backtrack", "the adapter has no shut-down"],
-        ["marks-across-a-bulk-delete", "the store has no `deletes`"],
-        ["marks-outlive-expiry", "the adapter has no expire"],
-        ["bulk-delete-then-crash", "the store has no `deletes`"],
-        ["close-after-recovery", "the adapter has no shut-down"],
-        ["close-then-power-cut", "the adapter has no shut-down"],
-        ["disk-full-then-close", "the adapter has no shut-down"],
-        ["disk-full-through-a-restart", "the adapter has no relaunch"],
-        ["sync-fails-through-a-restart", "the adapter has no relaunch"],
-        ["slow-disk-is-hidden", "the adapter has no slow-sync"],
-        ["slow-disk-of-the-writer", "the adapter has no slow-sync"],
+        ["window-passes-after-a-backtrack", "the store has no expire"],
+        ["flushed-marks-across-a-backtrack", "the store has no shut-down"],
+        ["marks-across-a-bulk-delete", "the store does not declare `deletes`"],
+        ["marks-outlive-expiry", "the store has no expire"],
+        ["bulk-delete-then-crash", "the store does not declare `deletes`"],
+        ["close-after-recovery", "the store has no shut-down"],
+        ["close-then-power-cut", "the store has no shut-down"],
+        ["disk-full-then-close", "the store has no shut-down"],
+        ["disk-full-through-a-restart", "the store has no relaunch"],
+        ["sync-fails-through-a-restart", "the store has no relaunch"],
+        ["slow-disk-is-hidden", "the store has no slow-sync"],
+        ["slow-disk-of-the-writer", "the store has no slow-sync"],
         ["member-returns-after-an-overtake", NOT_READ],
         ["member-returns-after-a-term-is-reused", NOT_READ],
         ["member-is-repaired-after-an-overtake", NOT_READ],

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { siteKeyOf } from "../crash_states/cause.ts";
 import { kindOf } from "../schedule/known_failures.ts";
 import { faultNamed } from "../faults/of_nodes.ts";
 import { siteOf } from "../schedule/step.ts";
@@ -23,7 +24,7 @@ function needsOf({ actions, crash }: Failure): Set<string> {
  * fault, which rule a loss violates depends on what reads the data first.
  */
 export function hasCauseOf(failure: Failure, earlier: Failure): boolean {
-  if (failure.crash && earlier.crash) return fixOf(failure) === fixOf(earlier);
+  if (failure.crash && earlier.crash) return siteKeyOf(failure.crash) === siteKeyOf(earlier.crash);
   const [site, earlierSite] = [failure, earlier].map(siteOfFailure);
   if (site !== undefined && earlierSite !== undefined) return site === earlierSite;
   const needs = needsOf(earlier);
@@ -34,10 +35,6 @@ export function hasCauseOf(failure: Failure, earlier: Failure): boolean {
 /** The site of a failure, if the failure comes from a trial. */
 export function siteOfFailure({ steps }: Failure): string | undefined {
   return siteOf(steps.map(parseStep));
-}
-
-function fixOf({ crash }: Failure): string {
-  return crash!.fix.replace(/\d+/g, "N");
 }
 
 /** The unexpected failures among some results, in one list for each cause. The first of a list explains it. */

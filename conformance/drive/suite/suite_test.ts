@@ -15,7 +15,7 @@ import { Suite } from "./suite.ts";
 
 const failing = () => ({ outcome: "failed" }) as const;
 
-/** A store that claims to commit with an availability zone down, but has two of its three nodes in one. */
+/** A store that declares it commits with an availability zone down, but has two of its three nodes in one. */
 const lopsided = () =>
   majorityStore({ nodes: ["a", "b", "c"].map((name) => ({ name, az: name === "a" ? "x" : "y" })) });
 
@@ -25,7 +25,7 @@ describe("a scenario passes only if the fault was injected and the store kept it
       assertEquals((await resultOf(majorityStore(), name)).verdict, "passed", name);
     }
     const { verdict, reason } = await resultOf(majorityStore(), "clone-diverges");
-    assertEquals([verdict, reason], ["skipped", "the adapter has no clone"]);
+    assertEquals([verdict, reason], ["skipped", "the store has no clone"]);
   });
 
   it("`--skip backtrack` leaves the backtrack out of random schedules too", async () => {
@@ -69,7 +69,7 @@ describe("a scenario passes only if the fault was injected and the store kept it
     assertStringIncludes(reason!, "the writer has never changed");
   });
 
-  it("a scenario fails if the store stalls under a fault it claims to tolerate", async () => {
+  it("a scenario fails if the store stalls under a fault that it declares it tolerates", async () => {
     assertEquals((await resultOf(lopsided(), "az-down")).failure?.rules, ["store-makes-progress"]);
   });
 

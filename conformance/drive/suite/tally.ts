@@ -170,7 +170,9 @@ export class Tally {
     if (untested !== undefined && verdict !== "unknown") {
       const lack = lackFor(untested, this.#store)!;
       if (!hasCrashStates(this.#store)) return { verdict: "untested", reason: lack };
-      if (this.runs === 0) return { verdict: "skipped", reason: `${lack}; crash states are tested instead` };
+      if (this.runs === 0) {
+        return { verdict: "skipped", reason: `${lack}; crash states are tested instead` };
+      }
     }
     return { verdict: verdict === "idle" ? "unknown" : verdict, reason };
   }

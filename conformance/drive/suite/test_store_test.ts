@@ -5,7 +5,7 @@ import { diskStore, majorityStore } from "../testing/stores.ts";
 import { NEEDS_ROOT } from "../api/adapter.ts";
 import { scenarioSteps } from "./test_store.ts";
 
-/** A store that claims to commit with an availability zone down, but has two of its three nodes in one. */
+/** A store that declares it commits with an availability zone down, but has two of its three nodes in one. */
 const lopsided = () =>
   majorityStore({ nodes: ["a", "b", "c"].map((name) => ({ name, az: name === "a" ? "x" : "y" })) });
 
@@ -33,7 +33,7 @@ describe("`scenarioSteps` turns scenarios into the steps of a test", () => {
     await assertRejects(
       steps,
       Error,
-      "No scenario applies to this adapter: the adapter has no ",
+      "No scenario applies to this store: the store has no ",
     );
   });
 

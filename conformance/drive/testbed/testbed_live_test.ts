@@ -206,24 +206,24 @@ async function driveAsUser(folder: string, ...args: string[]) {
   return await runToEnd("unshare", script, { env: { ...Deno.env.toObject(), ...places } });
 }
 
-Deno.test("without root, crash states test the claim about power cuts, and a correct embedded store passes", () =>
+Deno.test("without root, crash states test power cuts, and a correct embedded store passes", () =>
   inTempFolder(async (folder) => {
     const store = "clone/conformance/drive/host/testing/log_file.ts";
     const only = ["--only", "crash-states-of-commits,power-cut-under-load,disk-full"];
     const { success, stdout, stderr } = await driveAsUser(folder, store, ...only, "--states", "20");
     assert(success, stdout + stderr);
-    assertMatch(stdout, /2 scenarios +needs root; crash states stand in/);
+    assertMatch(stdout, /2 scenarios +needs root; crash states are tested instead/);
     assertMatch(stdout, /Method +crash states from recorded system calls/);
   }));
 
-Deno.test("without root, the first tier finds a copy that a power cut empties", () =>
+Deno.test("without root, `--quick` finds a copy that a power cut empties", () =>
   inTempFolder(async (folder) => {
     const store = ["sqlite", "--misconfig", "synchronous-full"];
     const { stdout, stderr } = await driveAsUser(folder, ...store, "--quick", "--only", "clones");
     assertMatch(stdout, /FAILED +crash-states-sample-of-clones/, stdout + stderr);
   }));
 
-Deno.test("without root, the first tier fails a store that takes an unreadable log for an empty one", () =>
+Deno.test("without root, `--quick` fails a store that takes an unreadable log for an empty one", () =>
   inTempFolder(async (folder) => {
     const store = "clone/conformance/drive/host/testing/log_file.ts#unreadable-log-is-empty";
     const options = ["--quick", "--fail-fast", "--shrink", "0"];

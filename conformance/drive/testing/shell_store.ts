@@ -23,7 +23,7 @@ export function shellStore(hello: Partial<Hello> = {}, hooks: ShellHooks = {}): 
   };
   const script = `${start}
     while read -r line; do
-      # The padding of a value is cut off, because a shell is slow to match a long line.
+      # The padding of a value is dropped, because a shell is slow to match a long line.
       [ \${#line} -lt 1000 ] || { line=$(printf %.200s "$line"); line=\${line%,\\"*}; }
       id=\${line#*:}; id=\${id%%,*}; reads=; outcome=ok
       operands=\${line##*[[]}; operands=\${operands%%]*}; operands=\${operands#*,}

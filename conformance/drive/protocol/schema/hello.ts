@@ -69,7 +69,10 @@ const Maintenance = z.string().regex(
   'must consist of lowercase letters, digits and hyphens, and be neither "all" nor "next"',
 );
 
-const Word = z.string().regex(/^[a-z0-9-]+$/, "must consist of lowercase letters, digits and hyphens");
+const Word = z.string().regex(
+  /^[a-z0-9-]+$/,
+  "must consist of lowercase letters, digits and hyphens",
+);
 const Words = z.array(Word).min(1);
 
 export const kindsSchema = only({

@@ -11,7 +11,7 @@ const HELLO = { id: 1, name: "a store", nodes, tolerates: none };
 /** For each mistake: the fields that make it, and a part of the error. */
 const WRONG_HELLOS: Record<string, [object, string]> = {
   "a misspelt field": [{ client: 2 }, 'unknown field "client"; did you mean clients?'],
-  "a misspelt claim": [{ tolerates: { down: "az", wipe: "az" } }, "did you mean wiped?"],
+  "a misspelt tolerance": [{ tolerates: { down: "az", wipe: "az" } }, "did you mean wiped?"],
   "a misspelt tolerance": [
     { tolerates: { ...none, down: "zone" } },
     `"tolerates.down" is 'zone', but must be one of none, node, az, az+1`,
@@ -32,11 +32,11 @@ const WRONG_HELLOS: Record<string, [object, string]> = {
   "a crash without a restart": [{ capabilities: ["crash"] }, '"crash" needs "restart"'],
   "a pause that cannot end": [{ capabilities: ["pause"] }, '"pause" needs "heal"'],
   "a fixed leader that is no node": [{ fixedLeader: "n1" }, "the nodes are a1, a2, b1"],
-  "a claim that leaves no node": [
+  "a tolerance that leaves no node": [
     { tolerates: { ...none, wiped: "az+1" } },
     '"tolerates.wiped" is az+1, which can be every node',
   ],
-  "a known failure without a chain": [
+  "a known failure without a step": [
     { knownFailures: [{ kind: "loss", after: [], cause: "" }] },
     '"knownFailures[0].after" is [], but must not be empty',
   ],

@@ -56,13 +56,13 @@ describe("the power-cut scenarios catch a missing fsync, which process crashes d
     });
   }
 
-  it("power cuts and failed syncs are skipped for a store that does not claim to survive power cuts", async () => {
+  it("power cuts and failed syncs are skipped for a store that does not declare that it survives power cuts", async () => {
     const store = diskStore({ unsynced: SYNCING }, { survivesPowerCuts: false });
     for (const name of [...POWER_CUTS, "random-power-cuts", "sync-fails"]) {
       const { verdict, reason } = await resultOf(store, name);
       assertEquals([verdict, reason], [
         "skipped",
-        "the store does not claim to survive power cuts",
+        "the store does not declare that it survives power cuts",
       ]);
     }
     assertEquals((await resultOf(store, "random-disk-faults")).verdict, "passed");
@@ -116,20 +116,20 @@ describe("a node with a corrupted file may refuse to work, but must not serve wr
   });
 });
 
-describe("to survive a disk that returns with older contents is a claim of its own", () => {
+describe("a disk that returns with older contents is a tolerance of its own", () => {
   const DECLARED = { tolerates: { down: "node", wiped: "node", reverted: "node" } } as const;
   const SCENARIO = "older-disk-meets-a-lagging-node";
 
-  it("a store whose quorums meet in one copy fails if it claims to survive an older disk", async () => {
+  it("a store whose quorums meet in one copy fails if it declares that it survives an older disk", async () => {
     const { failure } = await resultOf(replicatedStore("trusts-older-disk", DECLARED), SCENARIO);
     assertEquals(failure?.rules[0], "commit-is-never-lost");
   });
 
-  it("no disk of a store returns with older contents unless the store claims to survive that", async () => {
+  it("no disk of a store returns with older contents unless the store declares `tolerates.reverted`", async () => {
     const { verdict, reason } = await resultOf(replicatedStore(), SCENARIO);
     assertEquals([verdict, reason], [
       "skipped",
-      "the store does not claim to survive a disk with older contents",
+      "the store does not declare that it survives a disk with older contents",
     ]);
   });
 

@@ -100,7 +100,7 @@ for (
   });
 }
 
-describe("`drive` tests inherited marks and reused volume names if a store claims them", () => {
+describe("`drive` tests inherited marks and reused volume names if a store declares them", () => {
   const DECLARED = { inheritsMarks: true, reusesNames: true };
   const NAMES = ["backtrack-to-an-inherited-mark", "name-of-a-deleted-volume"];
 

@@ -1,5 +1,5 @@
 /**
- * What `drive cluster` and `drive model` share: the cluster's claims, its dialect, and its operator.
+ * What `drive cluster` and `drive model` share: the cluster's declarations, dialect and operator.
  *
  * @module
  */
@@ -12,7 +12,7 @@ import type { Requests } from "../../api/adapter.ts";
 import { Rejected, Unsupported } from "../../api/define_store.ts";
 import type { SqlDialect } from "../../api/sql/session.ts";
 
-/** The storage nodes, and what the cluster claims. */
+/** The storage nodes, and what the cluster declares. */
 export const CLUSTER_DECLARATIONS = {
   nodes: FIRST_NODES.map((name) => ({ name, az: azOf(name) })),
   tolerates: { down: "az", wiped: "az+1" },

@@ -18,7 +18,7 @@ export async function send(node: Node, path: string, init: RequestInit, expected
   if (code !== expected) throw new Error(`${response.status} ${code}`);
 }
 
-/** The claims and the transactions of a store with one object for each key. */
+/** The declarations and the transactions of a store with one object for each key. */
 export const OBJECTS = {
   transactionSize: 1,
   overwrites: true,

@@ -4,7 +4,7 @@
  * @module
  */
 import { countOf, formatCount, printable, type Row } from "../../../cli/terminal.ts";
-import type { CrashCause } from "../../crash_states/cause.ts";
+import { type CrashCause, siteKeyOf } from "../../crash_states/cause.ts";
 import { type CrashKind, isBinding } from "../../crash_states/persistence.ts";
 import type { CrashStates } from "../result.ts";
 import type { DriveReport } from "./report.ts";
@@ -66,7 +66,7 @@ export function crashStateRows({ scenarios, faults }: DriveReport): Row[] {
   if (cuts > 0) methods.push(`${countOf(cuts, "power cut")} of a real file system`);
   const notes = Map.groupBy(
     searches.flatMap(({ notes }) => notes),
-    ({ kind, fix }) => isBinding(kind) ? "creation" : fix.replace(/\d+/g, "N"),
+    (note) => isBinding(note.kind) ? "creation" : siteKeyOf(note),
   );
   return [["Method", methods], ["Notes", [...notes.values()].map(([note]) => noteText(note!))]];
 }

@@ -72,7 +72,9 @@ export function recurrenceText({ runs, failures }: Recurrence): string {
 
 function shrunkText({ steps }: Failure, { from, isMinimal, again }: ShrunkSchedule): string {
   const size = `from ${from} to ${countOf(steps.length, "step")}`;
-  return `${size}${isMinimal ? ", none of which can be left out" : "; fewer steps may be enough"}. ` +
+  return `${size}${
+    isMinimal ? ", none of which can be left out" : "; fewer steps may be enough"
+  }. ` +
     `Run again, it failed ${recurrenceText(again)}.`;
 }
 
@@ -218,7 +220,8 @@ export function causeText(failure: Failure, textOf: (step: Step) => string = ste
   if (isAfterRestart(failure)) shown.push(`${ending} that ends every run`);
   const text = shown.join(", then ") || "no fault and no operation: transactions are enough";
   const connections = steps.some(isUse) ? ", with two connections" : "";
-  return text + connections + (shrunk?.isMinimal || shown.length <= 1 ? "" : "; fewer steps may be enough");
+  return text + connections +
+    (shrunk?.isMinimal || shown.length <= 1 ? "" : "; fewer steps may be enough");
 }
 
 function causeRowsOf(failure: Failure): Row[] {

@@ -106,7 +106,7 @@ describe("a failure explains itself", () => {
       return failureLines(result, PLAIN_PAGE).join("\n");
     };
     const unprovoked = await textOf("maintain", "commit 3; maintain v1 all");
-    assertMatch(unprovoked, /Rule out +a mistake in the store's file.*\n +No fault came first/);
+    assertMatch(unprovoked, /Rule out +a mistake in the store's file.*\n +No fault came before/);
     assert(!(await textOf("cut-power", LOSS)).includes("Rule out"));
   });
 
@@ -114,7 +114,7 @@ describe("a failure explains itself", () => {
     const result = await resultOfSchedule({ ...losingStore(["crash"]), inspect }, "commit 3");
     const text = failureLines(result, PLAIN_PAGE).join("\n");
     assertMatch(text, /Lost +\d+ of .*\n +Cause +the restart that ends every run\n[^]*Given/);
-    assert(!text.includes("No fault came first"), text);
+    assert(!text.includes("No fault came before"), text);
   });
 
   it("the failures of one cause are one entry with a count, and another cause has its own", async () => {

@@ -42,18 +42,18 @@ describe("the report of `drive` says which faults were injected, and why the oth
     assertEquals(unwrapped(text.slice(text.indexOf("  Faults"))), [
       "  Faults    crash 3",
       "  Left out  maintenance, wiped disk, complete partition, partial partition, one-way partition, " +
-      "full disk, overlap, change of members, interrupted operation: in no scenario that ran",
-      "            clean close: the adapter has no shut-down",
-      "            pause: the adapter has no pause",
+      "full disk, overlap, change of members, interrupted operation: not in any scenario that ran",
+      "            clean close: the store has no shut-down",
+      "            pause: the store has no pause",
       "            isolation: needs nft",
-      "            power cut, failed sync: the store does not claim to survive power cuts",
-      "            restart on a faulty disk: the adapter has no relaunch",
+      "            power cut, failed sync: the store does not declare that it survives power cuts",
+      "            restart on a faulty disk: the store has no relaunch",
       "            damaged file: off unless --damage-files is given",
-      "            disk snapshot, older disk: the store does not claim to survive a disk with older contents",
-      "            slow disk: the adapter has no slow-sync",
+      "            disk snapshot, older disk: the store does not declare that it survives a disk with older contents",
+      "            slow disk: the store has no slow-sync",
       "            crash state, fault of a request, failed call: the store is not on the testbed",
-      "            stale connection: the adapter has no connections",
-      "            outgrown log: the store has no `trimsLogAfter`",
+      "            stale connection: the store does not declare `connections`",
+      "            outgrown log: the store does not declare `trimsLogAfter`",
     ]);
   });
 
@@ -79,7 +79,7 @@ describe("the report of `drive` says which faults were injected, and why the oth
     const lines = text.split("\n").filter((line) => line.startsWith("  skipped"));
     const reasons = lines.map((line) => line.split(/ {2,}/).at(-1));
     assertEquals(reasons, [...new Set(reasons)]);
-    assertMatch(lines[0]!, /^ {2}skipped +\d\d scenarios +the adapter has no clone$/);
+    assertMatch(lines[0]!, /^ {2}skipped +\d\d scenarios +the store has no clone$/);
     assertMatch(text, /^ {2}skipped +replica-reads +the store has no replicas$/m);
   });
 
@@ -102,7 +102,7 @@ describe("the summary of `drive` has one line for each mechanism", () => {
   it("a mechanism's line says what was tested, and why nothing was", async () => {
     const { text } = await reportOn(majorityStore(), "node-down", "backtrack-to-a-mark");
     assertMatch(text, /^ {2}quorum writes +passed +\d+ commits in 1 run; faults .*: crash$/m);
-    assertMatch(text, /^ {2}failover +not run +no run has used it$/m);
+    assertMatch(text, /^ {2}failover +not run +no run exercised it$/m);
     assertMatch(text, /^ {2}backtrack +skipped +the \w+ has no `?mark`?$/m);
   });
 
@@ -111,7 +111,7 @@ describe("the summary of `drive` has one line for each mechanism", () => {
     const options = { seed: 1, failFast: true, jobs: 1 };
     const findings = await runScenarios(diskStore({ drops: 1 }), scenarios, options);
     const text = driveReportText(driveReport(scenarios, findings, ""), PLAIN_PAGE);
-    assertMatch(text, /^ {2}backtrack +not run +the suite has ended before its scenarios$/m);
+    assertMatch(text, /^ {2}backtrack +not run +the suite ended before its scenarios began$/m);
   });
 });
 
@@ -154,7 +154,7 @@ describe("the report of `drive` distinguishes a store's known failures from new 
   ] as const;
   const store = () => diskStore({ unsynced: ["mark", "first-commit"] }, { knownFailures });
 
-  it("a known failure is reported as 'expected', with its chain, its scenarios and its cause", async () => {
+  it("a known failure is reported as 'expected', with its steps, its scenarios and its cause", async () => {
     const { report, text } = await reportOn(store(), "power-cut-after-mark", "node-down");
     assertEquals(report.verdict, "expected");
     assertMatch(
@@ -205,7 +205,7 @@ describe("the report of `drive` distinguishes a store's known failures from new 
     const { report, fault } = await reportOn(store(), "power-cut-after-mark");
     const { scenarios: [scenario] } = JSON.parse(JSON.stringify(report));
     assertEquals([fault("crash"), fault("power cut")], [
-      { name: "crash", count: 0, untested: "in no scenario that ran" },
+      { name: "crash", count: 0, untested: "not in any scenario that ran" },
       { name: "power cut", count: 1 },
     ]);
     assertEquals(scenario.faults, { mark: 1, "cut-power": 1 });

@@ -199,7 +199,7 @@ function knownLines(known: ReturnType<typeof knownFailuresIn>[number], page: Pag
   if (shownBy.length === 0) {
     return labelled(
       "Not seen",
-      `the known ${knownText}: it is fixed or rare, or its `after` is wrong`,
+      `the known ${knownText}: it is fixed or rare, or its steps are wrong`,
       page,
       "unsure",
     );
@@ -285,7 +285,11 @@ export function protocolText({ scenarios }: DriveReport): string[] {
 export function serverText({ serverFlaws }: DriveReport): string[] {
   if (serverFlaws === undefined) return [];
   if (serverFlaws.length === 0) return ["passed the check of its conditional writes"];
-  return [`unlike S3, it ${serverFlaws.join(" and ")}; a store that relies on S3's behaviour may fail wrongly`];
+  return [
+    `unlike S3, it ${
+      serverFlaws.join(" and ")
+    }; a store that relies on S3's behaviour may fail wrongly`,
+  ];
 }
 
 /** A space at which a line is not wrapped. */

@@ -123,6 +123,6 @@ Deno.test("an archive that no run writes to leaves the suite unknown", async () 
     "--only",
     "concurrent-commits",
   );
-  assertMatch(out, /Untested +the bucket: the store has written to it in no run/);
+  assertMatch(out, /Untested +the bucket: the store never wrote to it/);
   assertEquals(code, 2);
 });
