@@ -5,14 +5,14 @@
  * @module
  */
 
-/** What a store says about itself. */
+/** The declarations of a store: what it says about itself. */
 export interface Hello {
   /** The name of the store, for reports. */
   readonly name: string;
   /** The nodes that hold data. The list may be empty. */
   readonly nodes: readonly StorageNode[];
   /**
-   * Where writers hold no data: the instances that can be the writer, or their number if they
+   * If writers hold no data: the instances that can be the writer, or their number if they
    * have no fixed names. The store must commit while one of them has no fault. Default: `1`.
    */
   readonly instances?: number | readonly StorageNode[];
@@ -22,18 +22,18 @@ export interface Hello {
   readonly fixedLeader?: string;
   /** The optional requests that the adapter answers. Default: none; for an object, its methods. */
   readonly capabilities?: readonly string[];
-  /** The faults that the store claims to tolerate. */
+  /** The faults that the store tolerates. */
   readonly tolerates: Tolerances;
   /** The consistency level of transactions on the writer. Default: `strict-serializable`. */
   readonly consistency?: "strict-serializable" | "serializable" | "snapshot-isolation" | "read-committed";
   /**
-   * False if the store does not claim to keep its commits through a power cut or a failed
-   * sync. Default: `true`.
+   * False if the store may lose commits in a power cut or after a failed sync. Default:
+   * `true`.
    */
   readonly survivesPowerCuts?: boolean;
   /**
-   * False if the store does not claim to keep its commits when a system call on its files
-   * fails. Default: `true`.
+   * False if the store may lose commits when a system call on its files fails. Default:
+   * `true`.
    */
   readonly survivesFailedCalls?: boolean;
   /**
@@ -43,7 +43,7 @@ export interface Hello {
   readonly scratch?: readonly string[];
   /** The failures that the store is known to have. They do not fail the suite. */
   readonly knownFailures?: readonly KnownFailure[];
-  /** For requests that the adapter does not answer, the reason, which the report shows. */
+  /** For each request that the adapter does not support, the reason to show in the report. */
   readonly unavailable?: Readonly<Record<string, string>>;
   /** For `capabilities` that this machine cannot carry out, what the machine needs. */
   readonly untestable?: Readonly<Record<string, string>>;
@@ -60,9 +60,9 @@ export interface Hello {
   /** Only with the capability `start`: true if the store has an S3 bucket. Default: `false`. */
   readonly bucket?: boolean;
   /**
-   * Where a commit is when it is acknowledged. With `disks`, a bucket is an archive. With
-   * `bucket`, which is the default of an embedded store that has one, no disk gets a fault.
-   * Default: `disks`.
+   * Where a commit is stored when it is acknowledged. With `disks`, a bucket is an archive.
+   * With `bucket`, which is the default of an embedded store that has one, no disk gets a
+   * fault. Default: `disks`.
    */
   readonly commitsTo?: "disks" | "bucket";
   /**
@@ -78,16 +78,19 @@ export interface Hello {
   /** True if requests may name a client connection, which then stays open. Default: `false`. */
   readonly connections?: boolean;
   /**
-   * True if a clone can be restored to the marks that its source had set on the way to it.
-   * Default: `false`.
+   * True if a clone can be restored to the marks that its source had set before the fork
+   * point. Default: `false`.
    */
   readonly inheritsMarks?: boolean;
   /** True if a clone can take the name of a deleted volume. Default: `false`. */
   readonly reusesNames?: boolean;
-  /** The operations that `maintain` accepts, such as `compact`: small letters, digits, hyphens. */
+  /**
+   * The operations that `maintain` accepts, such as `compact`: lowercase letters, digits,
+   * hyphens.
+   */
   readonly maintenance?: readonly string[];
   /**
-   * False if maintenance must take turns with the other requests of its connection. Default:
+   * False if maintenance must not overlap the other requests of its connection. Default:
    * `true`.
    */
   readonly backgroundMaintenance?: boolean;
@@ -98,11 +101,11 @@ export interface Hello {
   readonly bystander?: boolean;
   /** The kinds of mark, backtrack and clone. */
   readonly kinds?: Kinds;
-  /** The settings, layouts or calls among which each run draws, each with its values. */
+  /** The settings to vary, each with its possible values. Each run uses one value of each. */
   readonly variants?: Readonly<Record<string, readonly string[]>>;
   /**
-   * True if `transact` stores padded values. Otherwise a run of its own finds out whether it
-   * does. Default: `false`.
+   * True if `transact` stores padded values. Otherwise a separate run finds that out. Default:
+   * `false`.
    */
   readonly padding?: boolean;
   /** True if `transact` accepts deletes. Default: `false`. */
@@ -145,11 +148,11 @@ export interface RoleDeclaration {
    * instance, and the instances then take all transactions. Default: true.
    */
   readonly holdsData?: boolean;
-  /** What the role tolerates. The store claims only what all of its roles tolerate. */
+  /** What the role tolerates. The store tolerates only what all of its roles tolerate. */
   readonly tolerates?: Tolerances;
 }
 
-/** The faults that a store claims to tolerate. */
+/** The faults that a store declares it tolerates. */
 export interface Tolerances {
   /** The store commits while these nodes are out of service. */
   readonly down: Tolerance;
@@ -224,13 +227,13 @@ export interface Reply {
   /** For `inspect`, if the store has a bucket. */
   readonly bucket?: BucketReport;
   /**
-   * For `intercept-call`: the call that is met. For `release`: the calls since that one, or
-   * all if no call was named.
+   * For `intercept-call`: the intercepted call. For `release`: the later calls, or all calls
+   * if no call was named.
    */
   readonly calls?: readonly FileCall[];
   /** For the `release` of an `intercept` without a number: the requests since that `intercept`. */
   readonly requests?: readonly BucketRequest[];
-  /** For `inspect`: whose rights the store has, such as `a user of its own on each node`. */
+  /** For `inspect`: the user that the store runs as, such as `a user of its own on each node`. */
   readonly runsAs?: string;
   /** For `inspect`: the names of the variants that the store has read in any run so far. */
   readonly variantsRead?: readonly string[];
@@ -260,7 +263,7 @@ export interface Way {
   readonly name?: string;
 }
 
-/** What has become of a node since `reset`. */
+/** What has happened to a node since `reset`. */
 export interface NodeReport {
   /** The name of the node. */
   readonly name: string;
@@ -280,7 +283,10 @@ export interface NodeReport {
   readonly cuts?: readonly (readonly ChangedFile[])[];
 }
 
-/** A file that a power cut has changed. A size is absent if the file was. Unit: bytes. */
+/**
+ * A file that a power cut has changed. A size is absent if the file did not exist. Unit:
+ * bytes.
+ */
 export interface ChangedFile {
   /** The path, relative to the node's data folder if it is inside that. */
   readonly path: string;
@@ -294,9 +300,9 @@ export interface ChangedFile {
 export interface BucketReport {
   /** True if the store has written to the bucket while it was serving. */
   readonly hasWritten: boolean;
-  /** The writes around the first fault of a request, or the last. */
+  /** The writes around the first fault of a request, or else the last writes. */
   readonly writes: readonly string[];
-  /** What the S3 server gets wrong. */
+  /** Where the S3 server differs from S3. */
   readonly flaws: readonly string[];
 }
 
@@ -306,7 +312,7 @@ export interface FileCall {
   readonly name: string;
   /** The path in the node's folder, with `*` for numbers and random names. */
   readonly path: string;
-  /** The number of the call among those with this name and path. */
+  /** Its index among the calls with this name and path, from 1. */
   readonly number: number;
   /** The system call, as `strace` names it. */
   readonly syscall: string;
@@ -360,7 +366,7 @@ export interface CallPoint {
   readonly name: string;
   /** The path in the node's folder, with `*` for numbers and random names. */
   readonly path: string;
-  /** The number of the call among those with this name and path. */
+  /** Its index among the calls with this name and path, from 1. */
   readonly number: number;
 }
 
@@ -376,7 +382,8 @@ export interface Requests {
     readonly logs: string;
     /**
      * Only with the capability `load`: a folder into which the system calls of the node's
-     * programs are recorded, with a copy of its data from before the first. The reply has `dir`.
+     * programs are recorded, with a copy of its data from before the first call. The reply has
+     * `dir`.
      */
     readonly record?: string;
     /** The variant of the run, if the hello has `variants`. */
@@ -388,7 +395,7 @@ export interface Requests {
     /**
      * Only if the hello has `batches`: the number of this run in its batch. Slot 0 begins a
      * batch, and any other adds a run with data of its own. Every request of the run has its
-     * `slot`, and those of several runs overlap. Their only fault of a node is `crash`, while no
+     * `slot`, and requests of several runs overlap. The only node fault is `crash`, while no
      * other request is open. It need not kill a process that has not served the run.
      */
     readonly slot?: number;
@@ -427,7 +434,7 @@ export interface Requests {
      */
     readonly to?: string;
   };
-  /** Names the current state of a volume. Transactions go on meanwhile. */
+  /** Saves the current state of a volume under a name. Transactions continue meanwhile. */
   readonly mark: {
     /**
      * The client connection, if the hello has `connections`. Open it when it is first named, and
@@ -436,7 +443,10 @@ export interface Requests {
     readonly connection?: string;
     /** The name of the volume. */
     readonly volume: string;
-    /** True if the request is meant to overlap another one on a volume. It may wait for that one. */
+    /**
+     * True if the request is meant to overlap another request on a volume, for which it may
+     * wait.
+     */
     readonly overlaps?: true;
     /** The name of the mark. */
     readonly mark: string;
@@ -452,14 +462,17 @@ export interface Requests {
     readonly connection?: string;
     /** The name of the volume. */
     readonly volume: string;
-    /** True if the request is meant to overlap another one on a volume. It may wait for that one. */
+    /**
+     * True if the request is meant to overlap another request on a volume, for which it may
+     * wait.
+     */
     readonly overlaps?: true;
     /** The name of the mark. */
     readonly mark: string;
   };
   /**
-   * Takes a volume back to one of its marks. A transaction runs on it meanwhile only on
-   * another named connection.
+   * Restores a volume to one of its marks. A transaction runs on it meanwhile only on another
+   * named connection.
    */
   readonly backtrack: {
     /**
@@ -469,7 +482,10 @@ export interface Requests {
     readonly connection?: string;
     /** The name of the volume. */
     readonly volume: string;
-    /** True if the request is meant to overlap another one on a volume. It may wait for that one. */
+    /**
+     * True if the request is meant to overlap another request on a volume, for which it may
+     * wait.
+     */
     readonly overlaps?: true;
     /** The name of the mark. */
     readonly mark: string;
@@ -485,7 +501,10 @@ export interface Requests {
     readonly connection?: string;
     /** The name of the volume. */
     readonly volume: string;
-    /** True if the request is meant to overlap another one on a volume. It may wait for that one. */
+    /**
+     * True if the request is meant to overlap another request on a volume, for which it may
+     * wait.
+     */
     readonly overlaps?: true;
     /** The name of the new volume. */
     readonly as: string;
@@ -503,10 +522,13 @@ export interface Requests {
     readonly connection?: string;
     /** The name of the volume. */
     readonly volume: string;
-    /** True if the request is meant to overlap another one on a volume. It may wait for that one. */
+    /**
+     * True if the request is meant to overlap another request on a volume, for which it may
+     * wait.
+     */
     readonly overlaps?: true;
   };
-  /** Runs an operation of maintenance. No read and no mark may change by it. */
+  /** Runs a maintenance operation, which must not change what reads and marks return. */
   readonly maintain: {
     /**
      * The client connection, if the hello has `connections`. Open it when it is first named, and
@@ -515,15 +537,18 @@ export interface Requests {
     readonly connection?: string;
     /** The name of the volume. */
     readonly volume: string;
-    /** True if the request is meant to overlap another one on a volume. It may wait for that one. */
+    /**
+     * True if the request is meant to overlap another request on a volume, for which it may
+     * wait.
+     */
     readonly overlaps?: true;
     /** One of the hello's `maintenance`. */
     readonly operation: string;
   };
   /**
-   * Takes a node out of the members, unless it is out already. The node may have a fault, or
-   * be the writer. Its server is not stopped. Until it is added again, it counts as both down
-   * and wiped.
+   * Removes a node from the members, unless it is already removed. The node may have a fault,
+   * or be the writer. Its server is not stopped. Until it is added again, it counts as both
+   * down and wiped.
    */
   readonly "remove-member": {
     /** The name of the node. */
@@ -547,8 +572,8 @@ export interface Requests {
     readonly node: string;
   };
   /**
-   * A fault of a node: clean close. The store is asked to close, and its processes are killed
-   * only when it has.
+   * A fault of a node: clean close. The store is asked to close. Its processes are killed once
+   * it has closed.
    */
   readonly "shut-down": {
     /** The name of the node. */
@@ -603,7 +628,7 @@ export interface Requests {
   };
   /**
    * A fault of a node: damaged file. It is killed, and one of its files has a bit flipped or
-   * its tail cut off.
+   * its tail truncated.
    */
   readonly damage: {
     /** The name of the node. */
@@ -656,7 +681,7 @@ export interface Requests {
      */
     readonly connection?: string;
     /**
-     * The number of the request, among those that the fault can meet. Without a number, the
+     * The number of the request, among those that the fault applies to. Without a number, the
      * requests are only watched.
      */
     readonly write?: number;
@@ -680,10 +705,10 @@ export interface Requests {
     /** Without a call, the calls are only watched. */
     readonly call?: CallPoint;
     /**
-     * `error-once`: The call fails with EIO. `short-count`: The read or the write moves only its
-     * first pages. `no-space`: Until the step ends, all that needs room fails with ENOSPC, and
-     * no block is free. `error-stays`: Until the step ends, that call on that file fails with
-     * EIO. `no-descriptor`: The open fails with EMFILE. `hold`: The call waits.
+     * `error-once`: The call fails with EIO. `short-count`: The read or the write transfers only
+     * its first pages. `no-space`: Until the step ends, every call that needs space fails with
+     * ENOSPC, and no block is free. `error-stays`: Until the step ends, that call on that file
+     * fails with EIO. `no-descriptor`: The open fails with EMFILE. `hold`: The call waits.
      */
     readonly fault?: string;
   };
@@ -702,13 +727,14 @@ export interface Requests {
     readonly logs: string;
     /**
      * Only with the capability `load`: a folder into which the system calls of the node's
-     * programs are recorded, with a copy of its data from before the first. The reply has `dir`.
+     * programs are recorded, with a copy of its data from before the first call. The reply has
+     * `dir`.
      */
     readonly record?: string;
     /** The variant of the run, if the hello has `variants`. */
     readonly variant?: Variant;
   };
-  /** Asks what has become of each node since `reset`. The reply has `nodes`. */
+  /** Asks what has happened to each node since `reset`. The reply has `nodes`. */
   readonly inspect: {
     /**
      * A folder into which the contents of each disk are copied, under the name of its node.

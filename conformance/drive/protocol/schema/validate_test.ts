@@ -11,7 +11,10 @@ const HELLO = { id: 1, name: "a store", nodes, tolerates: none };
 /** For each mistake: the fields that make it, and a part of the error. */
 const WRONG_HELLOS: Record<string, [object, string]> = {
   "a misspelt field": [{ client: 2 }, 'unknown field "client"; did you mean clients?'],
-  "a misspelt tolerance": [{ tolerates: { down: "az", wipe: "az" } }, "did you mean wiped?"],
+  "a misspelt field of `tolerates`": [
+    { tolerates: { down: "az", wipe: "az" } },
+    "did you mean wiped?",
+  ],
   "a misspelt tolerance": [
     { tolerates: { ...none, down: "zone" } },
     `"tolerates.down" is 'zone', but must be one of none, node, az, az+1`,
