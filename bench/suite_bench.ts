@@ -1,7 +1,7 @@
 /**
- * Measures `drive` beside the whole suite of the revision that is checked out in FOLDER: the processor
- * time of all processes for `--quick` and for the whole suite, and the time until the first verdict.
- * STORE defaults to `sqlite` and `etcd`. Needs Linux and root.
+ * Measures `drive` beside the revision that is checked out in FOLDER: the processor time of all processes
+ * for `--quick` and for the whole suite, and the time until the first verdict. STORE defaults to `sqlite`
+ * and `etcd`. Needs Linux and root.
  *
  *     deno run -A bench/suite_bench.ts FOLDER [STORE...]
  *
@@ -60,9 +60,9 @@ for (const store of chosen.length > 0 ? chosen : ["sqlite", "etcd"]) {
   // A first run fills Deno's caches.
   for (const folder of [HERE, other]) await drive(folder, store, "--only", "all-nodes-crash");
   console.log(store);
-  // Revision c7b942f6 often leaves a scenario or two on etcd unknown.
-  const base = await drive(other, store, "--allow-unknown");
-  print("other, whole", base, base);
-  print("here, --quick", await drive(HERE, store, "--quick"), base);
-  print("here, whole", await drive(HERE, store), base);
+  for (const [label, options] of [["--quick", ["--quick"]], ["whole", []]] as const) {
+    const base = await drive(other, store, ...options);
+    print(`other, ${label}`, base, base);
+    print(`here, ${label}`, await drive(HERE, store, ...options), base);
+  }
 }

@@ -9,6 +9,7 @@ export type {
   BucketReport,
   CallPoint,
   ChangedFile,
+  ChosenWay,
   FileCall,
   Handler,
   Hello,
@@ -25,7 +26,6 @@ export type {
   Tolerance,
   Tolerances,
   Variant,
-  Way,
 } from "../conformance/drive/api/adapter.ts";
 export {
   defineSqlStore,

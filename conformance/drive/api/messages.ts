@@ -216,7 +216,7 @@ export interface Reply {
   /** For `transact`: the list that each read returned, in order. An absent key reads as `[]`. */
   readonly reads?: readonly (readonly (number | string)[])[];
   /** For `transact`, if the store mixes ways to write: the way of each value. Reports name it. */
-  readonly ways?: readonly Way[];
+  readonly ways?: readonly ChosenWay[];
   /**
    * For `writer`: the node that is the writer. For `transact`, optionally: the node that
    * answered. A replica must then never go back to an earlier state while it has no fault.
@@ -252,7 +252,7 @@ export interface Reply {
 }
 
 /** Which of a store's ways to write was chosen for a value. */
-export interface Way {
+export interface ChosenWay {
   /** The value that is written. */
   readonly value: number;
   /** The number of the way, from 1. */

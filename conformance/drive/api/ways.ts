@@ -4,9 +4,9 @@
  *
  * @module
  */
-import type { ListOperation, Way } from "./adapter.ts";
+import type { ChosenWay, ListOperation } from "./adapter.ts";
 
-type Listener = (way: Way) => void;
+type Listener = (way: ChosenWay) => void;
 
 /** The listeners are global, because the store's file may import another copy of Redoubt. */
 const shared = globalThis as { [key: symbol]: Set<Listener> | undefined };
@@ -26,7 +26,7 @@ export function noteWay(value: number, ways: readonly unknown[], index: number):
 /** Runs a transaction, and adds the first way that is chosen for each of its values to `ways`. */
 export async function notingWays<Result>(
   operations: readonly ListOperation[],
-  ways: Way[],
+  ways: ChosenWay[],
   transact: () => Result,
 ): Promise<Awaited<Result>> {
   const awaited = new Set(operations.map(([, , value]) => value));
@@ -42,6 +42,6 @@ export async function notingWays<Result>(
 }
 
 /** Tells the open transactions of a way, which may have been chosen in another process. */
-export function announceWay(way: Way): void {
+export function announceWay(way: ChosenWay): void {
   for (const listener of listeners) listener(way);
 }

@@ -6,7 +6,7 @@
 import { dirname } from "node:path";
 import { patternOf } from "../testbed/path_patterns.ts";
 import { actText } from "./interpreter.ts";
-import type { Trial } from "./tester.ts";
+import type { CheckedState } from "./tester.ts";
 import type { CrashKind } from "./persistence.ts";
 import { type CrashState, operationText, type Recording } from "./recording.ts";
 import { expectedAfter } from "./expected_state.ts";
@@ -42,8 +42,8 @@ export function siteKeyOf({ site: { remedy, verb, path } }: CrashCause): string 
   return JSON.stringify([remedy, verb, path]);
 }
 
-/** Explains a trial that violates a rule. */
-export function crashCauseOf({ state, rules: [rule] }: Trial): CrashCause {
+/** Explains a checked state that violates a rule. */
+export function crashCauseOf({ state, rules: [rule] }: CheckedState): CrashCause {
   const { after } = state.point.recording;
   return {
     kind: state.damage.kind,

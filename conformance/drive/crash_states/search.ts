@@ -9,7 +9,7 @@
  */
 import { kindOf } from "../schedule/known_failures.ts";
 import { shapeOf } from "./interpreter.ts";
-import { type CrashTester, type Trial } from "./tester.ts";
+import { type CheckedState, type CrashTester } from "./tester.ts";
 import { isBinding } from "./persistence.ts";
 import type { CrashState, Recording } from "./recording.ts";
 
@@ -33,17 +33,17 @@ export interface SearchOptions extends Limits {
   readonly mostFailures: number;
   /** False to try only kills. */
   readonly survivesPowerCuts: boolean;
-  /** May a known failure excuse a trial? */
-  readonly isExpected: (trial: Trial) => boolean;
+  /** May a known failure excuse a checked state? */
+  readonly isExpected: (opened: CheckedState) => boolean;
   readonly onProgress: (text: string) => void;
 }
 
 /** The search through the crash states of one recording, and of recoveries from them. */
 export class Search {
-  /** One trial for each cause. */
-  readonly failures: Trial[] = [];
-  readonly expected: Trial[] = [];
-  readonly notes: Trial[] = [];
+  /** One checked state for each cause. */
+  readonly failures: CheckedState[] = [];
+  readonly expected: CheckedState[] = [];
+  readonly notes: CheckedState[] = [];
   /** Why a recovery could not be recorded, if one could not. */
   doubt: string | undefined;
   points = 0;
@@ -178,22 +178,22 @@ export class Search {
   async #try(state: CrashState): Promise<void> {
     const group = this.#groupOf(state);
     this.checked++;
-    let trial = await this.#tester.check(state);
-    if (trial.rules.length === 0) {
+    let opened = await this.#tester.check(state);
+    if (opened.rules.length === 0) {
       if (!this.#passed.has(group)) this.#passed.set(group, state);
       return;
     }
-    const root = await this.#rootOf(trial);
+    const root = await this.#rootOf(opened);
     if (!this.#causes.has(this.#causeOf(root))) {
-      trial = await this.#confirm(root) ?? await this.#confirm(trial) ?? trial;
-      if (trial.alone === undefined) return;
-      this.#add(trial);
+      opened = await this.#confirm(root) ?? await this.#confirm(opened) ?? opened;
+      if (opened.alone === undefined) return;
+      this.#add(opened);
     }
     this.#settled.add(group);
   }
 
   /** Opens a state alone, and returns the result if the state violates a rule again. */
-  async #confirm({ state, rules }: Trial): Promise<Trial | undefined> {
+  async #confirm({ state, rules }: CheckedState): Promise<CheckedState | undefined> {
     const alone = await this.#tester.checkAlone(state);
     if (alone.rules.length > 0) return alone;
     // The other folders of a batch can explain a stall. Wrong values show that the folders share data.
@@ -201,54 +201,57 @@ export class Search {
     return undefined;
   }
 
-  #add(trial: Trial): void {
-    if (this.#causes.has(this.#causeOf(trial))) return;
-    this.#causes.add(this.#causeOf(trial));
-    if (this.#isNote(trial)) this.notes.push(trial);
-    else if (this.#options.isExpected(trial)) this.expected.push(trial);
-    else this.failures.push(trial);
+  #add(opened: CheckedState): void {
+    if (this.#causes.has(this.#causeOf(opened))) return;
+    this.#causes.add(this.#causeOf(opened));
+    if (this.#isNote(opened)) this.notes.push(opened);
+    else if (this.#options.isExpected(opened)) this.expected.push(opened);
+    else this.failures.push(opened);
   }
 
   /** A store that has acknowledged nothing may reject a partly created folder. */
-  #isNote({ state, rules }: Trial): boolean {
+  #isNote({ state, rules }: CheckedState): boolean {
     const isEarlyStall = !this.#tester.expectedFor(state).hasCommitted &&
       rules.every((rule) => kindOf(rule) === "stall");
     return isEarlyStall || !isBinding(state.damage.kind);
   }
 
   /** A key that failures with one cause share. All errors after a crash in creation are one cause. */
-  #causeOf(trial: Trial): string {
-    const { point, damage: { kind, act } } = trial.state;
-    const isNote = this.#isNote(trial);
-    if (isNote && !this.#tester.expectedFor(trial.state).hasCommitted) return "creation";
+  #causeOf(opened: CheckedState): string {
+    const { point, damage: { kind, act } } = opened.state;
+    const isNote = this.#isNote(opened);
+    if (isNote && !this.#tester.expectedFor(opened.state).hasCommitted) return "creation";
     // A store may reject one kind of tear and misread another, for two different reasons.
-    const harm = kind === "torn" ? kindOf(trial.rules[0]!) : "";
+    const harm = kind === "torn" ? kindOf(opened.rules[0]!) : "";
     return `${isNote} ${kind} ${act === undefined ? point.shape : shapeOf(act)} ${harm}`;
   }
 
   /**
-   * Finds the mildest state that fails at a trial's point, and the first point at which that state
+   * Finds the mildest state that fails at a checked state's point, and the first point at which that state
    * fails. What has just happened at that point is what the store did too early.
    */
-  async #rootOf(trial: Trial): Promise<Trial> {
-    const mildest = await this.#follow(trial, milderThan);
+  async #rootOf(opened: CheckedState): Promise<CheckedState> {
+    const mildest = await this.#follow(opened, milderThan);
     const first = await this.#follow(mildest, earlierThan);
     return first === mildest ? first : await this.#rootOf(first);
   }
 
   /** Follows neighbouring crash states for as long as they fail, and returns the last failure. */
-  async #follow(trial: Trial, neighboursOf: (state: CrashState) => CrashState[]): Promise<Trial> {
-    for (const state of neighboursOf(trial.state)) {
+  async #follow(
+    opened: CheckedState,
+    neighboursOf: (state: CrashState) => CrashState[],
+  ): Promise<CheckedState> {
+    for (const state of neighboursOf(opened.state)) {
       const folders = this.#tester.folders.size;
       this.#options.onProgress(`looking for the cause of state ${this.checked}, folder ${folders}`);
       if (this.#tester.mayBatch && !this.#tester.isOpened(state)) {
         await this.#tester.openTogether(this.#unopened(reachableFrom(state, neighboursOf), AHEAD));
       }
       const other = await this.#tester.check(state);
-      const isWeaker = this.#isNote(other) && !this.#isNote(trial);
+      const isWeaker = this.#isNote(other) && !this.#isNote(opened);
       if (other.rules.length > 0 && !isWeaker) return await this.#follow(other, neighboursOf);
     }
-    return trial;
+    return opened;
   }
 }
 

@@ -38,7 +38,7 @@ interface Opening {
 }
 
 /** The history of a crash state and its recovery, and the verdicts on it. */
-export interface Trial extends Opening {
+export interface CheckedState extends Opening {
   readonly state: CrashState;
   /** The last line of the history before the recovery. */
   readonly line: number;
@@ -114,7 +114,7 @@ export class CrashTester {
   }
 
   /** Checks a state, and opens its folder alone if the folder has not been opened. */
-  async check(state: CrashState): Promise<Trial> {
+  async check(state: CrashState): Promise<CheckedState> {
     if (!this.isOpened(state)) return await this.checkAlone(state);
     const opening = this.#openings.get(this.keyOf(state))!;
     const before = this.#historyOf(state);
@@ -125,7 +125,7 @@ export class CrashTester {
   }
 
   /** Checks a state by a recovery that has had the store to itself, and its whole time to recover. */
-  async checkAlone(state: CrashState): Promise<Trial> {
+  async checkAlone(state: CrashState): Promise<CheckedState> {
     if (this.#openings.get(this.keyOf(state))?.alone === undefined) {
       const opening = await this.open(treeOf(state), this.expectedFor(state));
       this.#note(state, opening);

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Requests, Variant, Way } from "../api/adapter.ts";
+import type { ChosenWay, Requests, Variant } from "../api/adapter.ts";
 import type { Bucket, Node, Reads } from "../api/define_store.ts";
 import type { VolumeVerb } from "../api/kinds.ts";
 import type { StoreModule } from "../api/import_store.ts";
@@ -33,7 +33,7 @@ export interface CallRequest {
 export interface CallReply {
   readonly id: number;
   readonly reads?: Reads;
-  readonly ways?: readonly Way[];
+  readonly ways?: readonly ChosenWay[];
   /** The names of the variants that the store has read in this process. */
   readonly variantsRead?: readonly string[];
   readonly error?: { readonly name: string; readonly message: string };

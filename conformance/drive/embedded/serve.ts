@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Way } from "../api/adapter.ts";
+import type { ChosenWay } from "../api/adapter.ts";
 import { type EmbeddedStore, Rejected } from "../api/define_store.ts";
 import { messageWithCauses } from "../protocol/errors.ts";
 import { stringifyWithBigints } from "../protocol/json_lines.ts";
@@ -54,7 +54,7 @@ class Connections {
   /** Returns a {@link CallReply} as JSON. */
   async answer({ id, site, call }: CallRequest): Promise<string> {
     const { connection = FIRST_CONNECTION } = call === "close" ? {} : call[1];
-    const ways: Way[] = [];
+    const ways: ChosenWay[] = [];
     try {
       if (this.#isClosing) throw new Rejected("the store is closed");
       const reads = call === "close"
@@ -99,7 +99,7 @@ async function perform(
   store: EmbeddedStore<unknown>,
   database: unknown,
   [name, request]: StoreCall,
-  ways: Way[],
+  ways: ChosenWay[],
 ) {
   if (name === "transact") {
     const { operations, volume } = request;

@@ -14,12 +14,12 @@ import type { ObjectStorage } from "../testbed/s3/storage.ts";
 import {
   type Adapter,
   AdapterError,
+  type ChosenWay,
   type Hello,
   HELLO_DEFAULTS,
   type ListOperation,
   type Reply,
   type Requests,
-  type Way,
 } from "../api/adapter.ts";
 import { presentSlot } from "./batch.ts";
 import { type Beginning, TestbedCluster } from "./cluster.ts";
@@ -428,7 +428,7 @@ class Driver {
     node.batch.noteTransaction();
     let reads: Reply["reads"];
     const options = { volume, replica: replica ?? false, cluster, ...connection && { connection } };
-    const ways: Way[] = [];
+    const ways: ChosenWay[] = [];
     const send = (signal: AbortSignal) =>
       notingWays(
         operations,

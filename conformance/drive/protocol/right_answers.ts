@@ -12,7 +12,7 @@ import type { ListOperation, Reply } from "../api/adapter.ts";
 export const ORDINARY_SIZE = 4;
 
 /** Transactions have the same shape if they agree in all that an adapter may treat differently. */
-export function shapeOf(
+export function transactionShapeOf(
   operations: readonly ListOperation[],
   isBulk = operations.length > ORDINARY_SIZE,
 ): string {
@@ -32,12 +32,12 @@ export class RightAnswers {
   readonly #shapes = new Set<string>();
 
   add(operations: readonly ListOperation[], reads: Reply["reads"] = []): void {
-    this.#shapes.add(shapeOf(operations));
+    this.#shapes.add(transactionShapeOf(operations));
     for (const [first] of reads) if (first !== undefined) this.valueTypes.add(typeof first);
   }
 
   /** Has a transaction of the same shape as this one been answered? */
   hasShapeOf(operations: readonly ListOperation[]): boolean {
-    return this.#shapes.has(shapeOf(operations));
+    return this.#shapes.has(transactionShapeOf(operations));
   }
 }

@@ -6,7 +6,7 @@
  */
 import { isWrite } from "../../../spec/history/mod.ts";
 import type { ListOperation, Reply } from "../api/adapter.ts";
-import { ORDINARY_SIZE, shapeOf } from "../protocol/right_answers.ts";
+import { ORDINARY_SIZE, transactionShapeOf } from "../protocol/right_answers.ts";
 import type { MalformedAnswer } from "../protocol/schema/validate.ts";
 
 /** The last failure of a shape of transaction. */
@@ -43,8 +43,8 @@ export class Answers {
     for (const operation of operations) this.add(isWrite(operation) ? "write" : "read", reply);
     if (reply.outcome === "ok" && operations.length <= ORDINARY_SIZE) this.lastWorking = operations;
     // The final reads are bulk work. Their success also shows that smaller reads work.
-    if (reply.outcome === "ok") this.#shapes.set(shapeOf(operations, false), "works");
-    const shape = shapeOf(operations);
+    if (reply.outcome === "ok") this.#shapes.set(transactionShapeOf(operations, false), "works");
+    const shape = transactionShapeOf(operations);
     if (this.#shapes.get(shape) === "works") return;
     const { outcome, error = outcome } = reply;
     this.#shapes.set(shape, outcome === "ok" ? "works" : { operations, error });
@@ -57,7 +57,7 @@ export class Answers {
 
   /** Has a transaction of the same shape as this one been `ok`? */
   hasShapeWorked(operations: readonly ListOperation[]): boolean {
-    return this.#shapes.get(shapeOf(operations)) === "works";
+    return this.#shapes.get(transactionShapeOf(operations)) === "works";
   }
 
   /** The last error of a kind of request. */

@@ -5,7 +5,7 @@
  */
 import type { FileCall, Reply, Requests } from "../api/adapter.ts";
 import type { Miss } from "../schedule/miss.ts";
-import type { Operation } from "../schedule/step.ts";
+import type { OuterOperation } from "../schedule/step.ts";
 import { onFirstRequest } from "./durations.ts";
 import type { OperatorSession } from "./session.ts";
 
@@ -52,7 +52,7 @@ export class Alarm implements Breakpoint {
    * @param delay Unit: milliseconds.
    * @param operation Absent if the operation's request is sent at once.
    */
-  constructor(session: OperatorSession, delay: number, operation?: Operation) {
+  constructor(session: OperatorSession, delay: number, operation?: OuterOperation) {
     const begin = () => {
       session.alarm = session.connection.now + delay;
       this.#begun.resolve(true);
@@ -75,7 +75,7 @@ export class Alarm implements Breakpoint {
 }
 
 /** The request that makes the testbed wait for a system call, or for a request to object storage. */
-export type Trap =
+export type InterceptRequest =
   | readonly ["intercept-call", Requests["intercept-call"]]
   | readonly ["intercept", Requests["intercept"]];
 
@@ -88,7 +88,11 @@ export class Interception implements Breakpoint {
   #released: Promise<Reply> | undefined;
 
   /** @param onArrival Called before any later answer of the store is recorded. */
-  constructor(session: OperatorSession, [op, fields]: Trap, onArrival?: (call?: FileCall) => void) {
+  constructor(
+    session: OperatorSession,
+    [op, fields]: InterceptRequest,
+    onArrival?: (call?: FileCall) => void,
+  ) {
     this.#session = session;
     // An operation on object storage takes several round trips, for which a short hold is too short.
     this.patience = op === "intercept" ? Infinity : HOLD_MS;

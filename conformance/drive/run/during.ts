@@ -19,12 +19,18 @@ import {
   needsBucket,
   needsInterceptor,
   nodesAtPoint,
-  type Operation,
   operationsInside,
+  type OuterOperation,
   type StepOperation,
   type Watch,
 } from "../schedule/step.ts";
-import { Alarm, type Breakpoint, Interception, Running, type Trap } from "./breakpoints.ts";
+import {
+  Alarm,
+  type Breakpoint,
+  Interception,
+  type InterceptRequest,
+  Running,
+} from "./breakpoints.ts";
 import { awaitCatchUp } from "./catch_up.ts";
 import { type Durations, outlastsRequest } from "./durations.ts";
 import { reactionTo } from "./reactions.ts";
@@ -39,7 +45,7 @@ export interface Sightings {
 }
 
 /** What `during` and `watch` need of the operator. */
-export interface Stage extends Hands {
+export interface OperatorParts extends Hands {
   readonly durations: Durations;
   readonly sightings: Sightings;
   /** Receives an operation that the store did not carry out. */
@@ -58,7 +64,7 @@ interface Taken {
 
 const NOT_COME = "the operation did not reach that point";
 
-const isTransaction = (step: Operation) => step.do === "commit" || step.do === "read";
+const isTransaction = (step: OuterOperation) => step.do === "commit" || step.do === "read";
 
 /**
  * Are the clients paused during a step, and is each of its requests made only once? Calls and requests
@@ -72,7 +78,10 @@ function isQuiet(step: CompoundStep): boolean {
 }
 
 /** Takes a step `during` or `watch`. Returns why the step did not happen, if it did not. */
-export async function takeCompound(step: CompoundStep, stage: Stage): Promise<Miss | undefined> {
+export async function takeCompound(
+  step: CompoundStep,
+  stage: OperatorParts,
+): Promise<Miss | undefined> {
   const { session } = stage;
   using _ = isQuiet(step) ? session.clients.resting() : undefined;
   if (isQuiet(step)) await session.drain();
@@ -83,7 +92,7 @@ export async function takeCompound(step: CompoundStep, stage: Stage): Promise<Mi
 /** One compound step while it is taken. */
 class Scene {
   readonly #step: CompoundStep;
-  readonly #stage: Stage;
+  readonly #stage: OperatorParts;
   readonly #attempts: SingleAttempts;
   /** The connection of the outer operation. */
   readonly #outer: OnConnection;
@@ -91,9 +100,9 @@ class Scene {
   readonly #inner: OnConnection;
   /** True if the operation is still under way after its request has been answered. */
   readonly #lingers: boolean;
-  readonly #operations: readonly Operation[];
+  readonly #operations: readonly OuterOperation[];
 
-  constructor(step: CompoundStep, stage: Stage) {
+  constructor(step: CompoundStep, stage: OperatorParts) {
     this.#step = step;
     this.#stage = stage;
     this.#attempts = new SingleAttempts(stage, () => this.#drawWrite());
@@ -106,7 +115,7 @@ class Scene {
     const { session, nodes, sightings } = this.#stage;
     const set = nodesAtPoint(step);
     const [node] = set ? await nodes.select(set) : [];
-    const trap: Trap = needsBucket(step)
+    const trap: InterceptRequest = needsBucket(step)
       ? ["intercept", this.#intercepted]
       : ["intercept-call", { ...node && { node } }];
     const interception = new Interception(session, trap);
@@ -179,7 +188,7 @@ class Scene {
     }
     const fault = error?.name ?? HOLD;
     const { kind: _, ...call } = at;
-    const trap: Trap = "path" in call
+    const trap: InterceptRequest = "path" in call
       ? ["intercept-call", { ...node && { node }, call, fault }]
       : ["intercept", { ...this.#intercepted, write: at.number, fault }];
     // After a disk error, a store may stop serving until the operator restarts it.
@@ -263,7 +272,7 @@ class Scene {
   }
 
   /** Lets the operator repeat an operation that the store has rejected. Returns any other miss. */
-  #settle(operation: Operation, miss: Miss | undefined): Miss | undefined {
+  #settle(operation: OuterOperation, miss: Miss | undefined): Miss | undefined {
     if (!isRefusal(miss)) return miss;
     if (operation.do === "commit" || operation.do === "read") return undefined;
     // An operation may lose a conflict, but a volume is unusable until its backtrack has ended.

@@ -23,7 +23,7 @@ import { awaitCommits, NO_INSTANCE, outlast } from "./commits.ts";
 import type { CpuShare } from "./concurrent_runs.ts";
 import { assertEmpty, type BrokenShape, findBrokenShape } from "./sanity_checks.ts";
 import { Durations } from "./durations.ts";
-import { type Sightings, type Stage, takeCompound } from "./during.ts";
+import { type OperatorParts, type Sightings, takeCompound } from "./during.ts";
 import { discardedDuring, readAll } from "./final_reads.ts";
 import type { Journal } from "./journal.ts";
 import { Members } from "./members.ts";
@@ -55,7 +55,7 @@ export class Operator {
   readonly #volumes: Volumes;
   readonly #members: Members;
   readonly #durations: Durations;
-  readonly #stage: Stage;
+  readonly #stage: OperatorParts;
   /** The operations that a fault has interrupted. They are repeated once all faults have ended. */
   #interrupted: StepOperation[] = [];
   #hasBystander = false;

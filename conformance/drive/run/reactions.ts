@@ -6,7 +6,7 @@
 import type { FileCall, OnConnection } from "../api/adapter.ts";
 import { crash } from "../faults/of_nodes.ts";
 import type { CallHit } from "../schedule/sample.ts";
-import type { Operation } from "../schedule/step.ts";
+import type { OuterOperation } from "../schedule/step.ts";
 import type { SingleAttempts } from "./single_attempts.ts";
 
 /** An operation that has had a failed call. */
@@ -17,8 +17,8 @@ export interface Aftermath {
   readonly hasSucceeded: boolean;
 }
 
-const COMMIT: Operation = { do: "commit", count: 1 };
-const READ: Operation = { do: "read" };
+const COMMIT: OuterOperation = { do: "commit", count: 1 };
+const READ: OuterOperation = { do: "read" };
 
 /**
  * Commits and reads once more, because a log may be intact until the next commit overwrites it. No commit

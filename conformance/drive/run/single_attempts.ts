@@ -6,7 +6,7 @@
 import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
 import type { ListOperation, OnConnection } from "../api/adapter.ts";
 import { impossible, type Miss } from "../schedule/miss.ts";
-import type { Operation, StepOperation } from "../schedule/step.ts";
+import type { OuterOperation, StepOperation } from "../schedule/step.ts";
 import type { Nodes } from "./nodes.ts";
 import type { OperatorSession } from "./session.ts";
 import type { Sending, Volumes } from "./volumes.ts";
@@ -30,7 +30,10 @@ export class SingleAttempts {
   constructor(readonly hands: Hands, readonly drawWrite: () => ListOperation) {}
 
   /** Makes one attempt. A restart includes reads, because a store may recover only at its first request. */
-  async perform(operation: Operation, { overlaps, ...where }: Sending): Promise<Miss | undefined> {
+  async perform(
+    operation: OuterOperation,
+    { overlaps, ...where }: Sending,
+  ): Promise<Miss | undefined> {
     const { session, nodes, volumes } = this.hands;
     if (operation.do === "read") return await this.#readAll(where);
     if (operation.do === "commit") return await this.#transact([this.drawWrite()], where);
@@ -44,7 +47,10 @@ export class SingleAttempts {
   }
 
   /** Like {@link perform}, but waits for a store that has missed a client's timeout, and may only be slow. */
-  async performPatiently(operation: Operation, where: OnConnection): Promise<Miss | undefined> {
+  async performPatiently(
+    operation: OuterOperation,
+    where: OnConnection,
+  ): Promise<Miss | undefined> {
     const { session } = this.hands;
     const isSilent = () => session.clients.answers.last?.isTimeout === true;
     const miss = await this.perform(operation, where);

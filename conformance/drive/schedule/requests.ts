@@ -8,7 +8,7 @@ import type { Store } from "../api/adapter.ts";
 import { REQUEST_FAULTS } from "../faults/of_requests.ts";
 import { type Need, readAfterReturn } from "./evidence.ts";
 import type { Mechanism, Scenario } from "./scenario.ts";
-import type { During, Operation } from "./step.ts";
+import type { During, OuterOperation } from "./step.ts";
 import { parseSchedule } from "./step_grammar.ts";
 import { supportedSteps, whyUnavailable, whyUnsupported } from "./support.ts";
 import { sweep } from "./sweep.ts";
@@ -26,7 +26,11 @@ const BACKTRACK = "backtrack v1 m1";
 const watching = (operation: string) => `use c2; watch ${operation} on bucket; heal all; use c1`;
 
 /** The steps of a second connection while a request waits. Only a read shows when an action took effect. */
-function stepsBeside({ do: verb }: Operation, second: string, store: Store): During["meanwhile"] {
+function stepsBeside(
+  { do: verb }: OuterOperation,
+  second: string,
+  store: Store,
+): During["meanwhile"] {
   if (verb === "heal" || !store.connections) return [];
   const steps = `${verb === "backtrack" ? "read" : ""}; ${second}; read`;
   return parseSchedule(steps) as During["meanwhile"];

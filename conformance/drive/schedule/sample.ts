@@ -35,7 +35,7 @@ export interface CallHit {
 }
 
 /** How a trial has ended. */
-export interface Outcome {
+export interface TrialOutcome {
   /** False if the action did not come inside its operation. */
   readonly hasHappened: boolean;
   /** True if the trial has shown a failure that is not known. */
@@ -114,7 +114,7 @@ export class Sample {
   }
 
   /** Notes how the run of a drawn plan has ended. */
-  note(plan: Plan, { hasHappened, hasFailed, hit }: Outcome): void {
+  note(plan: Plan, { hasHappened, hasFailed, hit }: TrialOutcome): void {
     this.#counts.tried++;
     if (hasHappened) this.#counts.happened++;
     if (hasFailed) this.#failedSites.add(siteOf(plan.steps));

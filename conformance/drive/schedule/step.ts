@@ -50,10 +50,10 @@ export interface Injection {
 export type ConnectionStep = { readonly do: "commit"; readonly count: 1 } | VolumeOperation;
 
 /** An operation that can have points. A `heal` stands for a recovery, a repair or a catch-up. */
-export type Operation = StepOperation | ConnectionStep | { readonly do: "read" };
+export type OuterOperation = StepOperation | ConnectionStep | { readonly do: "read" };
 
 /** A place inside an operation. A system call or a request waits there until the step lets it go on. */
-export type Point =
+export type OperationPoint =
   /** A percentage of the time that the operation last took in the run. */
   | { readonly kind: "time"; readonly percent: number }
   /** A system call on the store's files. In a cluster, a call of the first node that gets a fault. */
@@ -74,8 +74,8 @@ export type InnerStep =
  */
 export interface During {
   readonly do: "during";
-  readonly operation: Operation;
-  readonly at: Point;
+  readonly operation: OuterOperation;
+  readonly at: OperationPoint;
   /** The answer that the system call or the request gets. */
   readonly error?: CallFault | RequestFault;
   /** The steps at the point, one after another. */
@@ -85,7 +85,7 @@ export interface During {
 /** An operation whose points are recorded, so that later runs can act at them. */
 export interface Watch {
   readonly do: "watch";
-  readonly operation: Operation;
+  readonly operation: OuterOperation;
   /** Whose system calls are recorded, or `bucket` for requests. Default: the calls of the only node. */
   readonly on?: NodeSet | "bucket";
 }
@@ -149,7 +149,7 @@ export function stepText(step: Step): string {
   }
 }
 
-function pointText(at: Point): string {
+function pointText(at: OperationPoint): string {
   if (at.kind === "time") return `${at.percent}%`;
   return `${at.kind === "call" ? callKindOf(at) : at.access} ${at.number}`;
 }
@@ -176,8 +176,10 @@ export function faultsInside(step: During): Injection[] {
 }
 
 /** The operations that run at the point of a `during`. */
-export function operationsInside({ meanwhile }: During): Operation[] {
-  return meanwhile.filter((inner) => inner.do !== "inject" && inner.do !== "wait") as Operation[];
+export function operationsInside({ meanwhile }: During): OuterOperation[] {
+  return meanwhile.filter((inner) =>
+    inner.do !== "inject" && inner.do !== "wait"
+  ) as OuterOperation[];
 }
 
 /** The nodes whose system calls a step needs, if the step names nodes. */
@@ -243,7 +245,7 @@ export function partsOf(step: Step): Step[] {
 /** Replaces a plain step, or each step inside a compound step, by a step with the same verb. */
 export function withOperations(step: Step, replace: (step: Step) => Step): Step {
   if (!isCompound(step)) return replace(step);
-  const operation = replace(step.operation) as Operation;
+  const operation = replace(step.operation) as OuterOperation;
   if (step.do === "watch") return { ...step, operation };
   return { ...step, operation, meanwhile: step.meanwhile.map(replace) as InnerStep[] };
 }

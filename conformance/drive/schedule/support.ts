@@ -19,8 +19,8 @@ import {
   needsBucket,
   needsInterceptor,
   nodesAtPoint,
-  type Operation,
   operationsInside,
+  type OuterOperation,
   partsOf,
   type Schedule,
   type Step,
@@ -134,8 +134,8 @@ function whyNoClientOn(set: NodeSet, store: Store): string | undefined {
  * transactions of a server beside all but a backtrack.
  */
 export function whyNoOverlap(
-  first: Operation,
-  second: Operation,
+  first: OuterOperation,
+  second: OuterOperation,
   store: Store,
 ): string | undefined {
   const verbs = [first.do, second.do].map((verb) => verb === "read" ? "commit" : verb);

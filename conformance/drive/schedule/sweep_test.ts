@@ -3,11 +3,11 @@ import { describe, it } from "@std/testing/bdd";
 import type { FileCall } from "../api/adapter.ts";
 import { declarationsOf, diskStore } from "../testing/stores.ts";
 import type { Plan } from "./plan.ts";
-import type { Outcome, Sample } from "./sample.ts";
+import type { Sample, TrialOutcome } from "./sample.ts";
 import { selectScenarios } from "./select.ts";
 import { lastDuringIn, stepText } from "./step.ts";
 
-const HAPPENED: Outcome = { hasHappened: true, hasFailed: false };
+const HAPPENED: TrialOutcome = { hasHappened: true, hasFailed: false };
 
 /** Some calls of one kind on one kind of file, in order. */
 function callsOf(name: string, path: string, count: number): FileCall[] {
@@ -32,7 +32,7 @@ async function sampleOf(name: string, calls: readonly FileCall[], states: number
 const pointOf = ({ steps }: Plan) => stepText(lastDuringIn(steps)!).match(/ at (\S+( \d+)?)/)![1]!;
 
 /** Draws a sample to its end. Returns the plans that are still wanted when their turn comes. */
-function tryAll(sample: Sample, outcomeOf: (plan: Plan) => Outcome = () => HAPPENED): Plan[] {
+function tryAll(sample: Sample, outcomeOf: (plan: Plan) => TrialOutcome = () => HAPPENED): Plan[] {
   const tried: Plan[] = [];
   for (let round = sample.draw(); round.length > 0; round = sample.draw()) {
     for (const plan of round) {

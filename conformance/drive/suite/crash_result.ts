@@ -14,7 +14,7 @@ import { type Cause, causeOf, type CheckedRun, type Experiment, suspectOf } from
 import { callsText, type CrashCause, crashCauseOf } from "../crash_states/cause.ts";
 import { PAGE } from "../crash_states/contents.ts";
 import type { Tree } from "../crash_states/disk.ts";
-import { CrashTester, reportOn, treeOf, type Trial } from "../crash_states/tester.ts";
+import { type CheckedState, CrashTester, reportOn, treeOf } from "../crash_states/tester.ts";
 import { readDisk, StagingFolder } from "../crash_states/real_folders.ts";
 import { type CrashState, readCalls, Recording } from "../crash_states/recording.ts";
 import type { RecoveryContext } from "../crash_states/recovery.ts";
@@ -75,8 +75,8 @@ export interface CrashOptions {
   readonly onFailure?: ((result: ScenarioResult) => void) | undefined;
 }
 
-/** A trial, with the plan of its recording. */
-type Found = Trial & { readonly plan: Plan };
+/** A checked state, with the plan of its recording. */
+type Found = CheckedState & { readonly plan: Plan };
 
 /** The keys of a history plus one, and values that neither the history nor a repeat of its run has. */
 function recoveryContextOf(
@@ -120,9 +120,9 @@ export async function withCrashStates(
   if (typeof search === "string") return { ...passed, verdict: "unknown", reason: search };
   const experiment = experimentOf(passed, run, options);
   const causes = [];
-  for (const trial of search.expected) {
+  for (const opened of search.expected) {
     causes.push(
-      await causeOf({ ...trial, plan: run.plan }, options.store.knownFailures, experiment),
+      await causeOf({ ...opened, plan: run.plan }, options.store.knownFailures, experiment),
     );
   }
   return await resultOf(passed, search, causes, run.plan, options);
@@ -148,8 +148,8 @@ async function searchIn(
     ...states && { folders: states },
     mostFailures: failFast ? 1 : MOST_FAILURES,
     survivesPowerCuts: store.survivesPowerCuts,
-    isExpected: (trial) =>
-      trial.rules.every((rule) => suspectOf(checked(trial), kindOf(rule), store.knownFailures)),
+    isExpected: (opened) =>
+      opened.rules.every((rule) => suspectOf(checked(opened), kindOf(rule), store.knownFailures)),
     onProgress,
   });
   await runner.withCpuShare(() => search.run(recording)).catch(async (error) => {
@@ -160,7 +160,7 @@ async function searchIn(
   return search;
 }
 
-function checked({ events, report, rules }: Trial): CheckedRun {
+function checked({ events, report, rules }: CheckedState): CheckedRun {
   const actions = events.map((event, i) => ({ ...event, line: i + 1 }))
     .filter(({ type, value }) => type === "invoke" && value === undefined);
   const stepNames = actions.map(({ f, operation, kind }) => [f!, `${f}:${operation ?? kind}`]);
@@ -199,7 +199,7 @@ function experimentOf(
   };
 }
 
-/** A trial up to the kill in its recovery. */
+/** A checked state up to the kill in its recovery. */
 function withoutRestart(found: Found): Found {
   const end = found.events.findIndex(({ f }, i) => i >= found.line && f === "crash");
   const events = found.events.slice(0, end);
@@ -229,7 +229,7 @@ async function doubtAboutCopies(
     "that it needs in `dir`: not in `state`, and not in a file that `scratch` names";
 }
 
-/** @param causes The causes of the trials that known failures may excuse. */
+/** @param causes The causes of the checked states that known failures may excuse. */
 async function resultOf(
   passed: ScenarioResult,
   search: Search,
@@ -237,9 +237,9 @@ async function resultOf(
   plan: Plan,
   { runner }: CrashOptions,
 ): Promise<ScenarioResult> {
-  const isStall = ({ rules }: Trial) => Number(kindOf(rules[0]!) === "stall");
+  const isStall = ({ rules }: CheckedState) => Number(kindOf(rules[0]!) === "stall");
   const failures = [
-    ...search.failures.map((trial) => ({ ...trial, plan })),
+    ...search.failures.map((opened) => ({ ...opened, plan })),
     ...causes.filter(({ unexpected }) => unexpected.length > 0).map(({ run }) => run),
   ].sort((a, b) => isStall(a) - isStall(b));
   const shown = failures.length > 0 ? failures : causes.slice(0, 1).map(({ run }) => run);
@@ -309,12 +309,12 @@ function failureOf(
   };
 }
 
-async function save(runner: Runner, scenario: string, label: string, trial: Found) {
-  const { events: history, state, line, alone, plan } = trial;
+async function save(runner: Runner, scenario: string, label: string, opened: Found) {
+  const { events: history, state, line, alone, plan } = opened;
   const folder = await runner.keep(scenario, { plan, history, logs: alone!.logs }, label);
   if (folder === undefined) return {};
   new StagingFolder(join(folder, DISKS, encodeURIComponent(alone!.node.name))).show(treeOf(state));
-  const crash: SavedCrash = { ...crashCauseOf(trial), line };
+  const crash: SavedCrash = { ...crashCauseOf(opened), line };
   writeFileSync(join(folder, CRASH_FILE), `${JSON.stringify(crash, null, 2)}\n`);
   writeFileSync(join(folder, CALLS_FILE), callsText(state));
   return { folder };

@@ -18,7 +18,7 @@ import {
   stepNamesIn,
 } from "../schedule/known_failures.ts";
 import type { Plan } from "../schedule/plan.ts";
-import type { Outcome, Sample } from "../schedule/sample.ts";
+import type { Sample, TrialOutcome } from "../schedule/sample.ts";
 import type { Budget, Scenario, Watched } from "../schedule/scenario.ts";
 import { untestableIn } from "../schedule/support.ts";
 import { varied } from "../schedule/variants.ts";
@@ -176,7 +176,7 @@ export class Examination {
   }
 
   /** Runs the first of some plans, and records its run. */
-  async #take(waiting: readonly Plan[], place: string): Promise<Outcome> {
+  async #take(waiting: readonly Plan[], place: string): Promise<TrialOutcome> {
     const { run, verdict } = await this.#attempts.settle(waiting, place);
     const { watched, hit } = run.sightings;
     this.#tally.add(run, verdict);

@@ -178,6 +178,6 @@ export const BY_SEVERITY: readonly ScenarioVerdict[] = [
 ];
 
 /** The worst verdict of some results, or `skipped` if there are none. */
-export function worstOf(scenarios: readonly ScenarioResult[]): ScenarioVerdict {
+export function worstVerdictOf(scenarios: readonly ScenarioResult[]): ScenarioVerdict {
   return BY_SEVERITY.find((one) => scenarios.some(({ verdict }) => verdict === one)) ?? "skipped";
 }

@@ -79,7 +79,10 @@ export const waySchema = z.object({
   number: z.int().min(1).describe("The number of the way, from 1."),
   of: z.int().min(1).describe("How many ways there are."),
   name: z.string().optional().describe("The name of the way, such as `upsert`."),
-}).meta({ id: "Way", description: "Which of a store's ways to write was chosen for a value." });
+}).meta({
+  id: "ChosenWay",
+  description: "Which of a store's ways to write was chosen for a value.",
+});
 
 const AS_APPENDED = "must be a whole number: return numbers, as they were appended";
 

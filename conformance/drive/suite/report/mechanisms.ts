@@ -13,7 +13,7 @@ import {
   type Scenario,
 } from "../../schedule/scenario.ts";
 import { whyUnavailable } from "../../schedule/support.ts";
-import { type ScenarioResult, type ScenarioVerdict, worstOf } from "../result.ts";
+import { type ScenarioResult, type ScenarioVerdict, worstVerdictOf } from "../result.ts";
 
 /** What a suite has shown of one mechanism. */
 export interface MechanismReport {
@@ -104,7 +104,7 @@ function reportOn(
 ): MechanismReport {
   const own = results.filter(({ mechanisms }) => mechanisms.includes(name));
   const counted = own.filter(({ verdict }) => verdict !== "skipped");
-  const verdict = worstOf(counted);
+  const verdict = worstVerdictOf(counted);
   if (verdict === "passed") return { name, verdict, summary: testedText(name, counted) };
   if (verdict === "expected") {
     return { name, verdict, summary: `only known failures; ${testedText(name, counted)}` };

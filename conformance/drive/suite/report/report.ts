@@ -6,7 +6,12 @@
 import { countOf } from "../../../cli/terminal.ts";
 import type { Level } from "../../../../spec/history/mod.ts";
 import { type KnownFailure, NEEDS_ROOT, type Store } from "../../api/adapter.ts";
-import { decisiveRules, type ScenarioResult, type ScenarioVerdict, worstOf } from "../result.ts";
+import {
+  decisiveRules,
+  type ScenarioResult,
+  type ScenarioVerdict,
+  worstVerdictOf,
+} from "../result.ts";
 import { byCause } from "../same_cause.ts";
 import { ACTIONS } from "../../schedule/actions.ts";
 import type { Scenario } from "../../schedule/scenario.ts";
@@ -111,7 +116,7 @@ export function driveReport(
   ]);
   const unrun = selected.filter((one) => !resultOf(one));
   const notRun = unrun.map(({ name }) => name);
-  const worst = worstOf(scenarios);
+  const worst = worstVerdictOf(scenarios);
   const isComplete = store !== undefined && hasRunEveryOperation(scenarios, store);
   const unreadVariants = isComplete ? unreadVariantsOf(scenarios, store) : [];
   const isBucketUnused = isComplete && store.bucket && scenarios.some(({ runs }) => runs > 0) &&
