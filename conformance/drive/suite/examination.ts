@@ -204,7 +204,8 @@ export class Examination {
     if (error) team.lastingErrors.add(gistOf(error));
     const result = await this.#result();
     onPartial?.(result);
-    options.onFailure?.(result);
+    // A replay goes on to count its failures.
+    if (!this.#scenario.replay) options.onFailure?.(result);
     return true;
   }
 

@@ -13,7 +13,7 @@ import {
   type During,
   faultsInside,
   innerStepsOf,
-  type Point,
+  type OperationPoint,
   type Step,
   stepText,
 } from "../../schedule/step.ts";
@@ -97,7 +97,7 @@ function stepInWords(step: Step, nameOfSet: NameOfSet): string {
   }
 }
 
-function pointInWords(at: Point): string {
+function pointInWords(at: OperationPoint): string {
   if (at.kind === "time") return `After ${at.percent}% of its usual time`;
   if (at.kind === "request") return `At its ${at.access} number ${at.number} to the bucket`;
   return `At its \`${at.name}\` number ${at.number} on \`${at.path}\``;

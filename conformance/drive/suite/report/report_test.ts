@@ -102,6 +102,7 @@ describe("the summary of `drive` has one line for each mechanism", () => {
   it("a mechanism's line says what was tested, and why nothing was", async () => {
     const { text } = await reportOn(majorityStore(), "node-down", "backtrack-to-a-mark");
     assertMatch(text, /^ {2}quorum writes +passed +\d+ commits in 1 run; faults .*: crash$/m);
+    assertMatch(text, /^ {2}ordered commit +passed +\d+ commits in 1 run/m);
     assertMatch(text, /^ {2}failover +not run +no run exercised it$/m);
     assertMatch(text, /^ {2}backtrack +skipped +the \w+ has no `?mark`?$/m);
   });
