@@ -33,7 +33,7 @@ Deno.test("every relative link in the documentation leads to a file, and to its 
 });
 
 Deno.test("the check of links finds a missing file and a missing heading", () => {
-  const text = "[a](drive.md#verdicts), [b](drive.md#verdict), [c](drives.md)";
+  const text = "[a](drive.md#known-failures), [b](drive.md#verdict), [c](drives.md)";
   assertEquals(brokenLinksIn({ path: "docs/new.md", text }), [
     "docs/new.md: ](drive.md#verdict)",
     "docs/new.md: ](drives.md)",

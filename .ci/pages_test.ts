@@ -113,7 +113,11 @@ describe("the documentation check accepts only the command output that a page sh
 
 Deno.test("the example store code in docs/test_your_store.md matches the example source files", () => {
   const { text } = pages.find(({ path }) => path === "docs/test_your_store.md")!;
-  const paths = ["conformance/drive/stores/valkey/minimal.ts", "docs/examples/log_file_store.ts"];
+  const paths = [
+    "conformance/drive/stores/valkey/minimal.ts",
+    "conformance/drive/stores/etcd_minimal.ts",
+    "docs/examples/log_file_store.ts",
+  ];
   for (const path of paths) {
     const file = new URL(`../${path}`, import.meta.url);
     assertStringIncludes(text, Deno.readTextFileSync(file));

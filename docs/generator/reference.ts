@@ -264,7 +264,7 @@ const REQUIREMENTS: Readonly<Record<Effect, string>> = {
 function faultsPage(): string {
   return page(
     "Faults",
-    "The faults that [`drive`](../drive.md#faults) injects. `--only` and `--skip` take their groups.",
+    "The faults that [`drive`](../how_drive_works.md#faults) injects. `--only` and `--skip` take their groups.",
     table(
       ["Step", "Group", "What happens to each node of the set", "Effect", "The store must"],
       FAULTS.map((

@@ -132,7 +132,7 @@ function stepsTable<Verb extends string>(
 export function stepsPage(): string {
   return page(
     "Steps",
-    "The steps of a [schedule of `drive`](../drive.md#schedules), and of a " +
+    "The steps of a [schedule of `drive`](../drive.md#replay-it), and of a " +
       "[simulation](../simulate.md#steps).",
     "## The steps of `drive`",
     stepsTable(OF_DRIVE, (example) => stepText(parseStep(example))),
