@@ -1,6 +1,6 @@
 /**
- * The steps of a schedule: what an operator does while clients run. `docs/drive.md` explains them,
- * and `step_grammar.ts` parses their text.
+ * The steps of a schedule: what an operator does while clients run. `docs/reference/steps.md` lists
+ * them, and `step_grammar.ts` parses their text.
  *
  * @module
  */
