@@ -74,8 +74,7 @@ function testedText(mechanism: Mechanism, results: readonly ScenarioResult[]): s
     countOf(sumOf(results, ({ commits }) => commits), "commit");
   const where = mechanism === "quorum writes" ? " on some nodes" : "";
   const runs = countOf(sumOf(results, ({ runs }) => runs), "run");
-  const faults = faultsText(results);
-  return `${subject} in ${runs}${faults ? `; faults${where}: ${faults}` : ", without faults"}`;
+  return `${subject} in ${runs}; faults${where}: ${faultsText(results)}`;
 }
 
 /** What has kept a mechanism from passing: `commit-is-never-lost in 2 of 9 scenarios`. */
