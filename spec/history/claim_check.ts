@@ -84,7 +84,7 @@ export class ClaimCheck {
       ],
       given: [
         `T${line} wrote, and ${down.join(", ")} were down from before it began until it ended`,
-        `the store claims to survive the loss of "${wiped}"`,
+        `the store declares that it survives the loss of "${wiped}"`,
       ],
       so: ["such a loss can destroy every copy of this commit, unless `crash` did not stop a node"],
     });
@@ -117,7 +117,7 @@ export class ClaimCheck {
     );
     return [
       `out of service: ${faults.join(", ")}`,
-      `the store claims to commit with "${this.claims.tolerates.down}" down`,
+      `the store declares that it commits with "${this.claims.tolerates.down}" down`,
     ];
   }
 

@@ -7,7 +7,7 @@ import { assertEquals, assertGreater } from "@std/assert";
 import { closeSync, mkdirSync, openSync, readFileSync, writeSync } from "node:fs";
 import { temporaryFolder } from "../../cli/file_system.ts";
 import { FILE_SYSTEMS, type FileSystem } from "../testbed/disk.ts";
-import { outputOf, STRACE } from "../testbed/strace.ts";
+import { outputOf, straceCommand } from "../testbed/strace.ts";
 import { runTool } from "../testbed/system.ts";
 import { PAGE } from "./contents.ts";
 import { DiskState, hashOfTree } from "./disk.ts";
@@ -133,7 +133,14 @@ async function damagesOn(fileSystem: FileSystem): Promise<(Damage | undefined)[]
     fileSystem,
     fileSystem === "ext4" ? "-b 4096 -E lazy_itable_init=0" : "",
   );
-  const length = await isolated(folder, RECORD, ...STRACE, "/usr/bin/python3", "-c", PROGRAM);
+  const length = await isolated(
+    folder,
+    RECORD,
+    ...straceCommand(false),
+    "/usr/bin/python3",
+    "-c",
+    PROGRAM,
+  );
   const recording = new Recording(DiskState.EMPTY, {
     dir: `${folder}/disk/data`,
     calls: readCalls(`${folder}/calls`),

@@ -21,6 +21,14 @@ import { objectTransport, programTransport, type Transport } from "./transport.t
 /** An adapter object, or a program with its arguments. */
 export type AdapterTarget = Adapter | readonly string[];
 
+/** The settings of a channel. */
+export interface ChannelOptions {
+  /** Receives what the adapter wants the user to see at once. */
+  readonly onNotice?: ((text: string) => void) | undefined;
+  /** What any instance of the adapter has answered correctly so far. */
+  readonly rightAnswers?: RightAnswers;
+}
+
 /** A valid reply. A transaction whose answer is malformed has an unknown outcome. */
 export type CheckedReply = Reply & { readonly malformed?: MalformedAnswer };
 
@@ -34,12 +42,16 @@ const STDERR_SHOWN = 12;
 export class Channel {
   /** The first fault of the adapter, in words that complete "The adapter ...". */
   fault: string | undefined;
-  readonly rightAnswers = new RightAnswers();
+  readonly rightAnswers: RightAnswers;
   readonly #transport: Transport;
   readonly #open = new Map<unknown, { request: Request; onReply: (reply: CheckedReply) => void }>();
   #ids = 0;
 
-  constructor(target: AdapterTarget, onNotice: (text: string) => void = () => {}) {
+  constructor(
+    target: AdapterTarget,
+    { onNotice = () => {}, rightAnswers = new RightAnswers() }: ChannelOptions = {},
+  ) {
+    this.rightAnswers = rightAnswers;
     const listener = {
       onReply: this.#onReply.bind(this),
       onFault: this.blame.bind(this),

@@ -8,7 +8,7 @@ import { setImmediate as yieldToEvents } from "node:timers/promises";
 import { Interrupted, sleep } from "../../cli/processes.ts";
 import { type AdapterError, HELLO_DEFAULTS, type Requests, type Store } from "../api/adapter.ts";
 import { type Request, storeOf } from "./schema/validate.ts";
-import { type AdapterTarget, Channel, type CheckedReply } from "./channel.ts";
+import { type AdapterTarget, Channel, type ChannelOptions, type CheckedReply } from "./channel.ts";
 import type { RightAnswers } from "./right_answers.ts";
 
 export type { AdapterTarget as Target, Store };
@@ -60,15 +60,14 @@ export class AdapterConnection implements AsyncDisposable {
   /**
    * Starts an adapter, and asks it what it can do.
    *
-   * @param onNotice Receives what the adapter wants the user to see at once.
    * @throws {AdapterError} If it does not start, or its hello is wrong.
    */
   static async open(
     target: AdapterTarget,
     signal?: AbortSignal,
-    onNotice?: (text: string) => void,
+    options?: ChannelOptions,
   ): Promise<AdapterConnection> {
-    const connection = new AdapterConnection(new Channel(target, onNotice), signal);
+    const connection = new AdapterConnection(new Channel(target, options), signal);
     try {
       connection.#startTimer();
       const hello = await connection.call("hello" as never, { version: 1 } as never);

@@ -13,7 +13,8 @@ export const TESTBED_NOTE = "== testbed: ";
 const PANIC = /\b(panic(ked)?|fatal error|assertion\b.*\bfailed|segmentation fault)\b/i;
 const FATAL = /\bfatal\b/i;
 const ERROR = /(error|exception)\b|\b(err|failed|cannot|corrupt\w*)\b/i;
-const NOTICE = /^.{0,60}\b(debug|info|note|notice|warn|warning)\b/i;
+const NOTICE =
+  /^.{0,60}\b(debug|info|note|notice|warn|warning)\b|\bis (starting up|shutting down)\b/i;
 
 /** How many of a server's last lines may hold the error that has ended it. */
 const LAST_WORDS = 6;

@@ -151,7 +151,12 @@ class Scene {
       (hasCome ? this.#whyOutside(step, operation, ofOperation, taken) : unsupported(NOT_COME));
     if (miss === undefined) session.count(actionOf(step));
     if (step.error === undefined || point.call === undefined) return miss;
-    const aftermath = { call: point.call, later, hasSucceeded: ofOperation === undefined };
+    const isLasting = "lasts" in step.error;
+    const aftermath = {
+      call: point.call,
+      later: isLasting ? [] : later,
+      hasSucceeded: ofOperation === undefined,
+    };
     const reaction = await reactionTo(aftermath, this.#attempts, this.#outer);
     this.#stage.sightings.hit = { call: point.call, fault: step.error.name, reaction };
     return miss;

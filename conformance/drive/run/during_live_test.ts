@@ -39,7 +39,7 @@ for (const bug of ["drops-commits", "drops-a-flush", "undoes-a-backtrack"]) {
 
 Deno.test("a sweep reports each different loss of a recovery, also after a known one", async () => {
   const store = storeIn(`${LOG_FILE}#unreadable-files-are-empty`);
-  const after = ["error-once:open(log)"];
+  const after = ["failed-call:open(log)"];
   const [result] = await resultsOf(store, ["failed-calls-sample"], {
     expected: [{ kind: "loss", after, cause: "" }],
   });
@@ -56,7 +56,7 @@ Deno.test("a sweep reports each different loss of a recovery, also after a known
 Deno.test("a power cut shows the loss of a store that ignores a failed sync", async () => {
   const store = storeIn(`${LOG_FILE}#ignores-failed-sync`);
   const [result] = await resultsOf(store, ["failed-calls-of-commits"], { failFast: true });
-  assertMatch(result!.failure!.steps.join("; "), /at sync\(log\) 1 error-\w+; cut-power all$/);
+  assertMatch(result!.failure!.steps.join("; "), /at sync\(log\) 1 error-stays; cut-power all$/);
 });
 
 Deno.test("a loss in a batch that does not recur alone is unknown, and its evidence is kept", () =>

@@ -3,7 +3,10 @@ import { it } from "@std/testing/bdd";
 import { HistoryCheck } from "../../check/check_history.ts";
 import { violatedIn } from "../../check/report/report.ts";
 import { type Adapter, AdapterError, type ListOperation, type Reply } from "../api/adapter.ts";
+import { AdapterConnection } from "../protocol/connection.ts";
+import { parseSchedule } from "../schedule/step_grammar.ts";
 import { majorityStore, rulesOf, runOf } from "../testing/stores.ts";
+import { Run } from "./run.ts";
 
 type Lists = NonNullable<Reply["reads"]>;
 type Spoiler = (reads: Lists, operations: readonly ListOperation[], count: number) => unknown;
@@ -52,4 +55,16 @@ it("an adapter that always returns one list for two reads of a key gets advice, 
     return reads.slice(0, keys.size);
   });
   await assertRejects(() => runOf(store, "commit 200"), AdapterError, "one list for each read");
+});
+
+it("the right answers of one instance of an adapter count for another instance", async () => {
+  const plan = { seed: 1, steps: parseSchedule("commit 20") };
+  await using first = await AdapterConnection.open(majorityStore());
+  await new Run(plan, "").execute(first);
+  const store = answering((reads) => reads.map((list) => list.map(() => null)));
+  const { rightAnswers } = first;
+  await using second = await AdapterConnection.open(store, undefined, { rightAnswers });
+  const run = new Run(plan, "");
+  await run.execute(second);
+  assertEquals(rulesOf(run)[0], "answer-fits-transaction");
 });

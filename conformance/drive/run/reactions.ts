@@ -12,7 +12,7 @@ import type { SingleAttempts } from "./single_attempts.ts";
 /** An operation that has had a failed call. */
 export interface Aftermath {
   readonly call: FileCall;
-  /** The calls of the operation after the failed call. */
+  /** The later calls of the operation, unless the error lasts and so meets each repetition of the call. */
   readonly later: readonly FileCall[];
   readonly hasSucceeded: boolean;
 }

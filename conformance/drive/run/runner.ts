@@ -19,6 +19,7 @@ import { beginsIntercepted } from "../schedule/step.ts";
 import { CANNOT_START_INTERCEPTED } from "../schedule/support.ts";
 import { MAX_VALUE_SIZE, type Plan } from "../schedule/plan.ts";
 import { AdapterConnection, type Target } from "../protocol/connection.ts";
+import type { RightAnswers } from "../protocol/right_answers.ts";
 
 /** How runs are carried out and saved. */
 export interface RunnerOptions {
@@ -38,6 +39,7 @@ export interface RunnerOptions {
 export interface Group {
   readonly concurrentRuns: ConcurrentRuns;
   readonly starts: Starts;
+  readonly rightAnswers: RightAnswers;
   /** The adapter, with the testbed around it if it needs one. */
   readonly target: Target;
   /** The gists of the errors with which the store has stalled unexpectedly. They end later waits early. */
@@ -53,6 +55,10 @@ type OnPlace = (place: string) => void;
 
 /** The store works, but not while its system calls are intercepted. */
 export class CannotStartIntercepted extends Error {}
+
+function connect({ target, rightAnswers }: Group, { signal, onNotice }: RunnerOptions) {
+  return AdapterConnection.open(target, signal, { onNotice, rightAnswers });
+}
 
 /** One instance of an adapter. `scenario` names the runs in errors and in saved folders. */
 export class Runner implements AsyncDisposable {
@@ -86,12 +92,7 @@ export class Runner implements AsyncDisposable {
   static async open(group: Group, options: RunnerOptions): Promise<Runner> {
     const scratch = await temporaryFolder();
     try {
-      return new Runner(
-        await AdapterConnection.open(group.target, options.signal, options.onNotice),
-        group,
-        options,
-        scratch,
-      );
+      return new Runner(await connect(group, options), group, options, scratch);
     } catch (error) {
       await scratch[Symbol.asyncDispose]();
       throw error;
@@ -235,14 +236,9 @@ export class Runner implements AsyncDisposable {
 
   /** An error may have ended the adapter. Only a program can be started again. */
   async #restartAdapter(): Promise<void> {
-    const { target } = this.#group;
-    if (!Array.isArray(target)) return;
+    if (!Array.isArray(this.#group.target)) return;
     await this.connection[Symbol.asyncDispose]();
-    this.connection = await AdapterConnection.open(
-      target,
-      this.#options.signal,
-      this.#options.onNotice,
-    );
+    this.connection = await connect(this.#group, this.#options);
   }
 
   async #attempt(run: Run, onPlace: OnPlace | undefined): Promise<void> {

@@ -10,7 +10,14 @@ import type { Plan } from "./plan.ts";
 import type { CallHit } from "./sample.ts";
 import type { Mechanism, Scenario } from "./scenario.ts";
 import { parseSchedule } from "./step_grammar.ts";
-import { supportedSteps, whyNoWatch, whyUnavailable, whyUnsupported } from "./support.ts";
+import {
+  hasCrashStates,
+  lackFor,
+  supportedSteps,
+  whyNoWatch,
+  whyUnavailable,
+  whyUnsupported,
+} from "./support.ts";
 import { type PointAction, type Sweep, sweep } from "./sweep.ts";
 import { inEachVariant } from "./variants.ts";
 
@@ -47,11 +54,15 @@ const errorsAt: Sweep["actionsAt"] = (point, { operation }) => {
  * Only a power cut shows what an ignored sync has lost. One trial cuts the power at once, because the
  * next sync may save the data after all. Another cuts it after a commit, whose sync may make the
  * removal of older data durable.
+ * A machine that cannot cut the power tries the crash states of that run.
  */
 function powerCutsAfter(plan: Plan, { reaction }: CallHit, store: Store): Plan[] {
   const upToError = plan.steps.slice(0, plan.steps.findIndex((step) => step.do === "during") + 1);
   const endings = ["cut-power all", "commit 1; cut-power all"].map(parseSchedule);
   if (reaction !== "ignored a sync" || whyUnsupported(endings.flat(), store)) return [];
+  if (lackFor("cut-power", store) !== undefined && hasCrashStates(store)) {
+    return [{ ...plan, steps: [...upToError, ...parseSchedule("commit 1")], isRecorded: true }];
+  }
   return endings.map((ending) => ({ ...plan, steps: [...upToError, ...ending] }));
 }
 

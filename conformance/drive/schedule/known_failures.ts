@@ -6,9 +6,9 @@
  */
 import { unknownName } from "../../cli/command.ts";
 import { crash, FAULTS } from "../faults/of_nodes.ts";
-import { CALL_FAULTS } from "../faults/of_calls.ts";
+import { CALL_FAULTS, type CallFault } from "../faults/of_calls.ts";
 import { REQUEST_FAULTS } from "../faults/of_requests.ts";
-import type { KnownFailure, Store } from "../api/adapter.ts";
+import type { CallPoint, KnownFailure, Store } from "../api/adapter.ts";
 import type { Plan } from "./plan.ts";
 import {
   actionOf,
@@ -43,8 +43,15 @@ function stepNamesFor({ maintenance, kinds }: Pick<Store, "maintenance" | "kinds
   ];
 }
 
-/** The name of an error at one kind of call, such as `error-once:read(db/*.log)`. */
-const AT_A_CALL = new RegExp(`^(${CALL_FAULTS.map(({ name }) => name).join("|")}):\\w+\\(.+\\)$`);
+const AT_A_CALL = /^(failed-call|short-count):\w+\(.+\)$/;
+
+/** The name in `after` of any error at one kind of call, or of a short count: `failed-call:read(db/*.log)`. */
+export function nameOfFailedCall(
+  { name, error }: CallFault,
+  call: Omit<CallPoint, "number">,
+): string {
+  return `${error === undefined ? name : "failed-call"}:${callKindOf(call)}`;
+}
 
 /** The names that match a step in `after`. */
 function namesOf(step: Step): string[] {
@@ -53,7 +60,7 @@ function namesOf(step: Step): string[] {
   if (step.do === "maintain") names.push(`maintain:${step.operation}`);
   if (hasKinds(step) && step.kind) names.push(`${step.do}:${step.kind}`);
   if (step.do === "during" && step.error && step.at.kind === "call") {
-    names.push(`${step.error.name}:${callKindOf(step.at)}`);
+    names.push(nameOfFailedCall(step.error as CallFault, step.at));
   }
   return names;
 }

@@ -41,6 +41,7 @@ export const QUICK: readonly string[] = [
   "backtrack-forward",
   "concurrent-commits",
   "disk-full-then-power-cut",
+  "node-down",
   "old-writer-returns",
   "lagging-node-at-failover",
   "lagging-node-returns-alone",

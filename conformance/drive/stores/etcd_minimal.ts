@@ -9,7 +9,7 @@ const peerUrl = ({ host, port }: Node) => `http://${host}:${port + 1}`;
 async function call(node: Node, path: string, body = {}, signal = AbortSignal.timeout(500)) {
   const request = { method: "POST", body: JSON.stringify(body), signal };
   const response = await fetch(`${clientUrl(node)}/v3/${path}`, request);
-  if (!response.ok) throw new Error(await response.text());
+  if (!response.ok) throw new Error(`${response.status} ${await response.text()}`);
   return await response.json();
 }
 

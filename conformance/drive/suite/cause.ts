@@ -45,6 +45,8 @@ export interface Cause<Run> {
   readonly unexpected: readonly string[];
   /** The known failures that have happened. */
   readonly known: readonly KnownFailure[];
+  /** Present if `run` is a control: the known failure without one of whose steps it was made. */
+  readonly rerunOf?: KnownFailure;
   /** Why it is uncertain whether a known failure is the cause, if it is uncertain. */
   readonly doubt?: string | undefined;
 }
@@ -94,7 +96,7 @@ export async function causeOf<Run>(
         }
         // A failure without one of the steps has another cause, which may also be known.
         const other = await findUnexpected(control);
-        if (other !== undefined) return other;
+        if (other !== undefined) return { rerunOf: suspect, ...other };
         if (checked(control).rules.every((rule) => kindOf(rule) !== kind)) continue;
         needsAllSteps = false;
         break;

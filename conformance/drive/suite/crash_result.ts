@@ -253,7 +253,7 @@ async function resultOf(
   const known = [...new Set(causes.flatMap(({ known }) => known))];
   const result = {
     ...passed,
-    faults: { ...passed.faults, load: search.checked },
+    faults: { ...passed.faults, load: (passed.faults["load"] ?? 0) + search.checked },
     crashStates: summaryOf(search, saved),
     ...known.length > 0 && { expected: known.map((one) => ({ ...one, happened: true })) },
   };

@@ -71,6 +71,8 @@ export class Examination {
   readonly #attempts: Attempts;
   readonly #failures: ScenarioFailures;
   readonly #watched: Watched[] = [];
+  /** The runs that have passed, and whose crash states are still to be tried. */
+  readonly #recorded: Run[] = [];
   #sample: Sample | undefined;
 
   constructor(scenario: Scenario, setting: Setting) {
@@ -133,12 +135,13 @@ export class Examination {
     }
     if (this.#watched.length > 0) await this.#sweep(plans[0]!.seed);
     await this.#shrink();
-    const result = await this.#result();
-    const { last } = this.#tally;
-    if (result.verdict !== "passed" || last?.recording === undefined) return result;
-    const searched = await withCrashStates(result, last, this.#crashOptions);
-    if (searched.verdict === "failed") this.#setting.team.causes.push(searched.failure!);
-    return searched;
+    let result = await this.#result();
+    for (const run of this.#recorded) {
+      if (result.verdict !== "passed") break;
+      result = await withCrashStates(result, run, this.#crashOptions);
+      if (result.verdict === "failed") this.#setting.team.causes.push(result.failure!);
+    }
+    return result;
   }
 
   get #isOver(): boolean {
@@ -183,10 +186,11 @@ export class Examination {
     if (watched !== undefined && run.violated.length === 0) {
       this.#watched.push({ plan: run.plan, ...watched });
     }
+    if (verdict.verdict === "passed" && run.recording !== undefined) this.#recorded.push(run);
     const isViolated = verdict.verdict === "violated";
     const isCounted = this.#scenario.replay && this.#failures.hasUnexpected;
     const hasFailed = isViolated && (isCounted || await this.#explain(run));
-    this.#setting.runner.forgetAllBut(this.#tally.inconclusive, run);
+    this.#setting.runner.forgetAllBut(this.#tally.inconclusive, run, ...this.#recorded);
     return { hasHappened: isViolated || verdict.verdict === "passed", hasFailed, hit };
   }
 
@@ -195,6 +199,7 @@ export class Examination {
     const { store, team, options, onPartial } = this.#setting;
     const cause = await causeOf(run, store.knownFailures, this.#experiment);
     for (const known of cause.known) this.#tally.seen.add(known);
+    if (cause.rerunOf !== undefined) this.#tally.undecided.add(cause.rerunOf);
     const [rule] = cause.unexpected;
     if (rule === undefined && cause.doubt !== undefined) this.#tally.addDoubt(run, cause.doubt);
     else await this.#failures.add(run.plan, cause);
@@ -301,6 +306,6 @@ function stopped(result: ScenarioResult): ScenarioResult {
   return {
     ...result,
     verdict: "stopped",
-    reason: `stopped after ${countOf(result.runs, "run")}`,
+    reason: `after ${countOf(result.runs, "run")}`,
   };
 }

@@ -91,15 +91,13 @@ export class ScenarioFailures {
   }
 
   /** Saves a plan's failure, unless its site has one. An unexpected failure replaces a known failure. */
-  async add(plan: Plan, { run, unexpected, known }: Cause<Run>): Promise<void> {
+  async add(plan: Plan, { run, unexpected, known, rerunOf }: Cause<Run>): Promise<void> {
     const site = this.#scenario.sample && siteOf(plan.steps);
     const earlier = this.#bySite.get(site);
     if (earlier !== undefined && (isUnexpected(earlier) || unexpected.length === 0)) return;
     const label = earlier?.label ?? this.newLabel(run.plan);
-    this.#bySite.set(
-      site,
-      await this.#saved(run, failureOfRun(run, unexpected, known), label, false),
-    );
+    const failure = { ...failureOfRun(run, unexpected, known), ...rerunOf && { rerunOf } };
+    this.#bySite.set(site, await this.#saved(run, failure, label, false));
   }
 
   async #saved(run: Run, failure: Failure, label: string, isShrunk: boolean): Promise<Finding> {

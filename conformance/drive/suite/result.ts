@@ -51,6 +51,8 @@ export interface Failure extends Omit<Plan, "steps"> {
   readonly unexpected: readonly string[];
   /** The known failures that excuse all of the `rules`, if any. */
   readonly known?: readonly KnownFailure[];
+  /** Present if the run was made to see whether this known failure goes away without one of its steps. */
+  readonly rerunOf?: KnownFailure;
   /** The `rules` that were violated before any fault, action or new writer. */
   readonly unprovoked: readonly string[];
   /** The number of commits that the run acknowledged. */

@@ -29,7 +29,10 @@ export function hasCauseOf(failure: Failure, earlier: Failure): boolean {
   if (site !== undefined && earlierSite !== undefined) return site === earlierSite;
   const needs = needsOf(earlier);
   const harmOf = ({ rules: [rule] }: Failure) => [...needs].some(faultNamed) ? kindOf(rule!) : rule;
-  return harmOf(failure) === harmOf(earlier) && needs.isSubsetOf(new Set(failure.actions));
+  // A server that no longer starts and one that runs without answering have different bugs.
+  const hasExit = ({ nodes }: Failure) => nodes.some(({ exit }) => exit !== undefined);
+  return harmOf(failure) === harmOf(earlier) && hasExit(failure) === hasExit(earlier) &&
+    needs.isSubsetOf(new Set(failure.actions));
 }
 
 /** The site of a failure, if the failure comes from a trial. */

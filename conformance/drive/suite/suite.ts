@@ -10,6 +10,7 @@ import type { StoreSource } from "../host/task.ts";
 import type { Target } from "../protocol/connection.ts";
 import { ConcurrentRuns } from "../run/concurrent_runs.ts";
 import { Runner, type RunnerOptions } from "../run/runner.ts";
+import { RightAnswers } from "../protocol/right_answers.ts";
 import { Starts } from "../run/starts.ts";
 import { withoutGroups } from "../schedule/actions.ts";
 import { mistakeInKnownFailures } from "../schedule/known_failures.ts";
@@ -77,6 +78,7 @@ export class Suite implements AsyncDisposable {
     const team = {
       concurrentRuns: new ConcurrentRuns(),
       starts: new Starts(),
+      rightAnswers: new RightAnswers(),
       target,
       lastingErrors,
       causes: [],

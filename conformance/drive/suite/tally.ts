@@ -38,6 +38,8 @@ export class Tally {
   inconclusive: Run | undefined;
   /** The known failures that a run has shown. */
   readonly seen = new Set<KnownFailure>();
+  /** The known failures that a run may have shown, if another failure had not hidden that. */
+  readonly undecided = new Set<KnownFailure>();
   readonly #scenario: Scenario;
   readonly #store: Store;
   readonly #faults: Record<string, number> = {};
@@ -129,7 +131,9 @@ export class Tally {
   /** The result, as far as it follows from the runs without a violation. */
   get result(): ScenarioResult {
     const { verdict, reason } = this.#conclusion;
-    const expected = [...this.#tried].map((one) => ({ ...one, happened: this.seen.has(one) }));
+    const expected = [...this.#tried].filter((one) =>
+      this.seen.has(one) || !this.undecided.has(one)
+    ).map((one) => ({ ...one, happened: this.seen.has(one) }));
     const untested = hasCrashStates(this.#store) ? [] : [...this.#untested];
     const { runsAs, plan, bucket, lacksLargeValues, variantsRead } = this.#last ?? {};
     return {

@@ -27,7 +27,7 @@ import { copyFiles, copyTree, filesOf, type IsSkipped, removeEntries } from "./f
 import type { Interceptor } from "./interceptor/interceptor.ts";
 import type { TestbedNetwork } from "./network.ts";
 import type { Processes } from "./processes.ts";
-import { BEFORE, openOutput, STRACE } from "./strace.ts";
+import { BEFORE, openOutput, straceCommand } from "./strace.ts";
 
 /** The saved copy of a disk as the store's `install` has left it. */
 export const TEMPLATE = "template";
@@ -119,7 +119,7 @@ export class Machine {
     const intercepted = interceptor?.around(program);
     const { command, ...confined } = this.#confinement.confine(
       intercepted?.command ?? program,
-      recording ? STRACE : [],
+      recording ? straceCommand(interceptor !== undefined) : [],
     );
     const env = { ...confined.env, ...this.variables, ...intercepted?.variables };
     const options = { ...confined, env };
@@ -136,6 +136,7 @@ export class Machine {
     const calls = openOutput(recording, this.user);
     const child = this.processes.spawn(command, { ...options, stdio: [calls, output, output] });
     closeSync(calls);
+    interceptor?.serve(child);
     return child;
   }
 

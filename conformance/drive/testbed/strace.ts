@@ -25,7 +25,7 @@ const CALLS = `open openat openat2 creat read readv lseek write writev pwrite64 
   .split(/\s+/).map((name) => `?${name}`);
 
 const OPTIONS = [
-  ...["-f", "-qq", "--seccomp-bpf", "-e", "signal=none", "-e", `trace=${CALLS.join()}`],
+  ...["-f", "-qq", "-e", "signal=none", "-e", `trace=${CALLS.join()}`],
   ...["-y", "-xx", "-s", `${2 ** 28}`, "-ttt", "-T", "-e", "raw=read,readv"],
   // No system call shows the I/O of a ring. Most stores can run without rings, as they must in a
   // container.
@@ -34,18 +34,28 @@ const OPTIONS = [
   ...["-e", "inject=fsync,fdatasync:delay_enter=10ms:when=1..50"],
 ];
 
-/** Runs the command that follows it under `strace`. Its standard input must be the output file. */
-export const STRACE: Command = [
-  ...["sh", "-c", 'exec "$@" 3>&0 </dev/null', "sh"],
-  ...["strace", ...OPTIONS, "-o", "/dev/fd/3", "--"],
-];
+/** Lets only the recorded calls stop the program. */
+const FAST = "--seccomp-bpf";
+
+/**
+ * Runs the command that follows it under `strace`. Its standard input must be the output file.
+ *
+ * @param isIntercepted True if the interceptor has the program too. The interceptor's filter would hide
+ * calls from that of `strace`, and the interceptor needs the program to keep its process id.
+ */
+export function straceCommand(isIntercepted: boolean): Command {
+  return [
+    ...["sh", "-c", 'exec "$@" 3>&0 </dev/null', "sh"],
+    ...["strace", isIntercepted ? "--daemonize" : FAST, ...OPTIONS, "-o", "/dev/fd/3", "--"],
+  ];
+}
 
 /** What this machine needs for a recording, if it lacks anything. */
 export async function whyNoStrace(): Promise<string | undefined> {
   if (process.platform !== "linux") return "needs Linux";
   const missing = missingTools(["strace"]);
   if (missing !== undefined) return missing;
-  const args = [...OPTIONS, "-o", "/dev/null", "true"];
+  const args = [FAST, ...OPTIONS, "-o", "/dev/null", "true"];
   const { success, stderr } = await runToEnd("strace", args, { env: SYSTEM_ENV });
   return success ? undefined : `needs a strace that works: ${stderr.trim().split("\n").at(-1)}`;
 }

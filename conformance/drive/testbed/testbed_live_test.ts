@@ -231,6 +231,14 @@ Deno.test("without root, `--quick` fails a store that takes an unreadable log fo
     assertMatch(stdout, /FAILED +failed-calls-sample[^]*Fix +only ENOENT/, stdout + stderr);
   }));
 
+Deno.test("without root, crash states show the loss of a store that ignores a failed sync", () =>
+  inTempFolder(async (folder) => {
+    const store = "clone/conformance/drive/host/testing/log_file.ts#ignores-failed-sync";
+    const options = ["--only", "failed-calls-of-commits", "--fail-fast", "--shrink", "0"];
+    const { stdout, stderr } = await driveAsUser(folder, store, ...options);
+    assertMatch(stdout, /FAILED +failed-calls-of-commits +commit-is-never-lost/, stdout + stderr);
+  }));
+
 Deno.test("without root, etcd passes the crash and partition scenarios, and power cuts are untested", () =>
   inTempFolder(async (folder) => {
     const only = "writer-crashes,partial-partition,power-cut-under-load";

@@ -35,7 +35,7 @@ const BUGS = {
   "hangs-on-torn-tail": "Recovery never gets past a torn record.",
   "unreadable-log-is-empty": "Recovery ignores the error of a read, unless `FIXED` is set.",
   "unreadable-files-are-empty": "Recovery ignores that error for the snapshot too.",
-  "ignores-failed-sync": "A commit is acknowledged although its sync has failed.",
+  "ignores-failed-sync": "A commit is acknowledged although two tries of its sync have failed.",
   "only-first-folder-commits":
     "Of the folders that one process opens, only the first gets its log.",
   "makes-room": "Recovery empties the log if the disk is full.",
@@ -91,6 +91,14 @@ function sync(path: string): void {
   const file = openSync(path, "r");
   fsyncSync(file);
   closeSync(file);
+}
+
+function syncIfPossible(path: string): void {
+  try {
+    sync(path);
+  } catch {
+    // The bug: nobody learns of the error.
+  }
 }
 
 /** The store in one folder. */
@@ -190,7 +198,7 @@ export class LogFile {
         openFile(this.#log).then((file) => file.sync().then(() => file.close()));
       } else if (this.quirk !== "unsynced-log") sync(this.#log);
     } catch (error) {
-      if (this.quirk === "ignores-failed-sync" && isWritten) return;
+      if (this.quirk === "ignores-failed-sync" && isWritten) return syncIfPossible(this.#log);
       this.#failure = error;
       throw error;
     }

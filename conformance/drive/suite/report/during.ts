@@ -86,9 +86,11 @@ export function failedCallRows(failure: Failure): Row[] {
 }
 
 function riskOfIgnoredSyncs(scenarios: readonly ScenarioResult[]): string {
-  const cuts = scenarios.filter(({ notedCalls }) => notedCalls)
-    .reduce((sum, { faults }) => sum + (faults[cutPower.name] ?? 0), 0);
-  if (cuts > 0) return `; ${countOf(cuts, "power cut")} followed`;
+  const sumOf = (action: string) =>
+    scenarios.filter(({ notedCalls }) => notedCalls)
+      .reduce((sum, { faults }) => sum + (faults[action] ?? 0), 0);
+  if (sumOf(cutPower.name) > 0) return `; ${countOf(sumOf(cutPower.name), "power cut")} followed`;
+  if (sumOf("load") > 0) return `; ${countOf(sumOf("load"), "crash state")} followed`;
   return "; only a power cut could show a resulting loss, and this suite has none";
 }
 

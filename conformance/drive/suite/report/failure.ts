@@ -28,13 +28,19 @@ import type { Failure, SavedFailure, ScenarioResult } from "../result.ts";
 import { hasCauseOf } from "../same_cause.ts";
 import { DISKS } from "../../run/folder.ts";
 import type { Recurrence, ShrunkSchedule } from "../../schedule/shrink.ts";
-import { actionSequenceOf, kindOf } from "../../schedule/known_failures.ts";
-import { actionOf, callKindOf, type Step, stepText } from "../../schedule/step.ts";
+import {
+  actionSequenceOf,
+  kindOf,
+  knownFailureText,
+  nameOfFailedCall,
+} from "../../schedule/known_failures.ts";
+import { actionOf, type Step, stepText } from "../../schedule/step.ts";
 import { parseStep } from "../../schedule/step_grammar.ts";
 import { variantText } from "../../schedule/variants.ts";
 import { namedSteps, namesInStep, withNames } from "./node_names.ts";
 import { causeRows } from "./crash_states.ts";
 import { failedCallRows, failedCallText, FIX_OF_RACES, overlapText } from "./during.ts";
+import { callFaultNamed } from "../../faults/of_calls.ts";
 import { faultNamed } from "../../faults/of_nodes.ts";
 
 /** The most steps that a failure shows. Its folder has the whole schedule. */
@@ -247,18 +253,29 @@ function othersText(all: readonly SavedFailure[]): string[] {
     .map(briefText);
 }
 
-/** The declaration that makes a failure known, if it is certain which steps the failure needs. */
+/** The declaration that makes a failure known, or how to find out which steps the failure needs. */
 function declarationText(
-  { rules: [rule], unexpected, actions, shrunk, failedCall }: Failure,
+  { rules: [rule], unexpected, actions, shrunk, failedCall, crash }: Failure,
 ): string[] {
   const after = failedCall
-    ? [`${failedCall.fault}:${callKindOf(failedCall.call)}`]
-    : shrunk?.isMinimal
-    ? actions
-    : [];
+    ? [nameOfFailedCall(callFaultNamed(failedCall.fault)!, failedCall.call)]
+    : actions;
   if (after.length === 0 || unexpected.length === 0) return [];
+  if (!failedCall && !shrunk?.isMinimal) {
+    return crash
+      ? []
+      : ["only the steps that the failure needs; to find them, replay it with --shrink 300"];
+  }
   const steps = after.map((action) => JSON.stringify(action)).join(", ");
   return [`knownFailures: [{ kind: "${kindOf(rule!)}", after: [${steps}], cause: "..." }]`];
+}
+
+function rerunText({ rerunOf }: Failure): string[] {
+  if (rerunOf === undefined) return [];
+  const known = knownFailureText(rerunOf);
+  return [
+    `the first run looked like the known ${known}. This run lacks one of those steps, and fails too.`,
+  ];
 }
 
 function seenText(all: readonly ScenarioResult[]): string[] {
@@ -311,6 +328,7 @@ export function explanationOf(
     argument: [...violation.argument, ...evidenceRows(failure!, isHarm)],
     steps: [
       ["Schedule", `${scheduleText(namedSteps(failure!))}${ending} (seed ${seed})`],
+      ["Rerun", rerunText(failure!)],
       ["Variant", variantLines(failure!)],
       ["Replayed", replays ? `it failed ${recurrenceText(replays)}` : []],
       ["Shrunk", shrunk ? shrunkText(failure!, shrunk) : []],
@@ -328,7 +346,8 @@ export function failureLines(
   sameCause?: readonly ScenarioResult[],
 ): string[] {
   const lines = violationLines(explanationOf(result, replayOf, sameCause), page);
-  const { folder, failure, crashStates, script } = result;
+  const { folder, failure, crashStates, script, otherFailures = [] } = result;
+  const failures = [failure!, ...otherFailures.map((one) => one.failure)];
   if (folder === undefined || replayOf === undefined) return lines;
   const open = replayOf(folder).replace("--replay", "--open --replay");
   const hasState = failure!.crash !== undefined && crashStates !== undefined;
@@ -337,7 +356,9 @@ export function failureLines(
     ...hasState ? [unwrappedRow("Open", open, page)] : [],
     checkRow(folder, page),
     ...script ? [unwrappedRow("Script", script, page)] : [],
-    ...declarationText(failure!).map((text) => unwrappedRow("Declare", text, page)),
+    ...[...new Set(failures.flatMap(declarationText))].map((text) =>
+      unwrappedRow("Declare", text, page)
+    ),
     unwrappedRow("Report", join(folder, REPORT_FILE), page),
   ];
 }
@@ -358,6 +379,9 @@ const WITHOUT_FAULTS: Readonly<Record<string, string>> = {
     "`mark` and `backtrack` must use their `volume` and `mark`, and must have ended when they return",
 };
 
+const OF_LEADERS = "A store that does not elect a new writer by itself needs `failover`, or must " +
+  "declare its `fixedLeader`.";
+
 const OF_TRANSACTIONS =
   "`transact` must run its operations in order as one transaction, wait for the commit, and " +
   "return each list in the order of its appends";
@@ -369,7 +393,11 @@ const OF_TRANSACTIONS =
 function storeFileHints(failure: Failure): string[] {
   const { rules: [rule], unprovoked, actions } = failure;
   const steps = failure.steps.slice(0, failure.stepsBefore);
-  if (harmOf(failure) === undefined || rule === "store-makes-progress" || failure.crash) return [];
+  if (harmOf(failure) === undefined || failure.crash) return [];
+  if (kindOf(rule!) === "stall") {
+    const hasMembers = failure.nodes.length > 1 && failure.nodes.every(({ exit }) => !exit);
+    return hasMembers && actions.some(faultNamed) ? [OF_LEADERS] : [];
+  }
   if (failure.failedCall) {
     return ["The failed call may come from your file, and not from the store itself."];
   }

@@ -56,7 +56,7 @@ function coverageText({ trials, reached }: ScenarioResult): string[] {
 /** What a scenario's line says after its verdict and its name. */
 export function detailOf(result: ScenarioResult): string {
   const { failure, reason, runs, commits, replays, crashStates } = result;
-  if (crashStates && !failure && !reason) return extentText(crashStates);
+  if (crashStates && !failure && !reason && !result.trials) return extentText(crashStates);
   const size = `${runs > 1 ? `${countOf(runs, "run")}, ` : ""}${countOf(commits, "commit")}`;
   const extent = [size, ...coverageText(result)].join(": ");
   const detail = printable(reason?.split("\n")[0] ?? failure?.rules[0] ?? extent);
@@ -131,6 +131,7 @@ export function driveReportText(
   const causes = byCause(scenarios);
   const skipped = summedUp(scenarios).filter(({ verdict }) => !isBrief || verdict !== "skipped");
   const kept = scenarios.filter(({ verdict }) => !isBrief || verdict === "unknown")
+    .flatMap((one) => [one, ...one.otherFailures ?? []])
     .flatMap(({ folder }) => folder ? `  ${folder}` : []);
   const paragraphs = [
     ...causes.map((same) =>
