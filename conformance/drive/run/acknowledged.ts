@@ -72,17 +72,37 @@ class Ledger {
   }
 }
 
-/** The writes to a volume by key, including inherited writes, except those that may have been deleted. */
-export function acknowledgedOn(volume: string, journal: Journal): Map<Scalar, Acknowledged[]> {
+/** The acknowledged writes to one key, including inherited writes. */
+export interface KeyWrites {
+  /** The writes that no later delete can have removed. */
+  readonly certain: Acknowledged[];
+  /** For each delete that may have taken effect, the values before it. They are kept or removed together. */
+  readonly deletable: Scalar[][];
+}
+
+/** The writes to a volume by key. */
+export function acknowledgedOn(volume: string, journal: Journal): Map<Scalar, KeyWrites> {
   const ledger = new Ledger();
   for (const [line, event] of journal.entries()) {
     if (event.value === undefined) ledger.addAction(event);
     else ledger.addTransaction(event, line);
   }
-  const certain = new Map<Scalar, Acknowledged[]>();
+  const keys = new Map<Scalar, KeyWrites>();
   for (const write of ledger.volumes.get(volume)!) {
-    if ("value" in write) certain.set(write.key, [...certain.get(write.key) ?? [], write]);
-    else if (!write.hasFailed) certain.delete(write.key);
+    const { certain, deletable } = keys.get(write.key) ?? { certain: [], deletable: [] };
+    if ("value" in write) keys.set(write.key, { certain: [...certain, write], deletable });
+    else if (!write.hasFailed) {
+      const values = certain.filter(({ isDeleted }) => !isDeleted).map(({ value }) => value);
+      const deletes = certain.filter(({ isDeleted }) => isDeleted);
+      keys.set(write.key, { certain: deletes, deletable: [...deletable, values] });
+    }
   }
-  return certain;
+  return keys;
+}
+
+/** Is a list that was read behind the acknowledged writes to its key, whatever became of its deletes? */
+export function isBehind(list: readonly Scalar[], { certain, deletable }: KeyWrites): boolean {
+  const has = (value: Scalar) => list.includes(value);
+  return certain.some(({ value, isDeleted }) => has(value) === isDeleted) ||
+    deletable.some((values) => values.some(has) && !values.every(has));
 }

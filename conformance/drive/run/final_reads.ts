@@ -5,7 +5,7 @@
  */
 import type { Scalar } from "../../../spec/history/mod.ts";
 import { isCompound, type Schedule, type Step } from "../schedule/step.ts";
-import { acknowledgedOn } from "./acknowledged.ts";
+import { acknowledgedOn, isBehind } from "./acknowledged.ts";
 import type { Completion } from "./clients.ts";
 import { NodeReads } from "./node_reads.ts";
 import { type OperatorSession, RETRY } from "./session.ts";
@@ -82,13 +82,12 @@ async function readOnWriter(
   let hasGivenUp = false;
   const awaited = session.mayReadStale ? acknowledgedOn(volume, clients.history) : undefined;
   const isSettled = (read: Completion, isLastTry: boolean) => {
-    const [missing] = read.steps.flatMap(([, key, list]) =>
-      awaited?.get(key)?.filter(({ value, isDeleted }) =>
-        (list as Scalar[]).includes(value) === isDeleted
-      ) ?? []
-    );
-    hasGivenUp ||= missing !== undefined && isLastTry;
-    return missing === undefined || isLastTry;
+    const isStale = read.steps.some(([, key, list]) => {
+      const writes = awaited?.get(key);
+      return writes !== undefined && isBehind(list as Scalar[], writes);
+    });
+    hasGivenUp ||= isStale && isLastTry;
+    return !isStale || isLastTry;
   };
   const offer = () => {
     while (waiting.length > 0 && open < clients.count && connection.now >= due) {

@@ -60,8 +60,8 @@ export class NodeReads {
    * Reads every key on each node, until the node has caught up. Returns the nodes that have not.
    *
    * @param patience How long a node may take. Unit: milliseconds.
-   * @param readWriter Calls {@link expect} anew. A stale read on the writer may have lacked a write of
-   * unknown outcome, so that a node which shows that write only seems to lag.
+   * @param readWriter Calls {@link expect} anew. A write of unknown outcome may take effect after the
+   * read on the writer, or be missing from a stale read. A node that shows that write only seems to lag.
    */
   async run(
     nodes: readonly string[],
@@ -74,7 +74,8 @@ export class NodeReads {
     for (const node of nodes) this.#behind.set(node, reads);
     // At a weaker level, a node may apply the commits of different keys in any order.
     await this.#awaitNodes(patience, () => this.#skipped.size > 0 && !session.mayReadStale);
-    if (this.#behind.size > 0 && session.mayReadStale && await readWriter?.()) {
+    if (this.#behind.size > 0 && await readWriter?.()) {
+      this.#skipped.clear();
       for (const node of this.#behind.keys()) await this.#readNode(node);
     }
     const behind = [...this.#behind.keys()];

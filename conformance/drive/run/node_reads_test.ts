@@ -126,8 +126,7 @@ describe("reads on every node tell a follower that has skipped a commit from one
   });
 
   it("a node does not lag if it shows a write of unknown outcome that the writer shows later", async () => {
-    const hello = { replicas: true, readsOnEveryNode: true, consistency: "serializable" } as const;
-    const store = diskStore({ staleness: 700 }, hello);
+    const store = diskStore({}, { replicas: true, readsOnEveryNode: true });
     let reads = 0;
     // The first bulk insert takes effect between the final reads on the writer and those on the nodes.
     const late: Requests["transact"][] = [];
