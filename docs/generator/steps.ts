@@ -14,6 +14,15 @@ const OF_DRIVE: Examples<Step["do"]> = {
   commit: ["commit 10", "waits for ten commits, and replaces a faulty writer"],
   outlast: ["outlast", "waits for a commit for `recoverySeconds`, even without a quorum"],
   wait: ["wait 50", "waits for 50% of `timeoutSeconds`"],
+  linger: ["linger 50", "waits for 50% of the time that the run's first `takeover` took"],
+  takeover: [
+    "takeover",
+    "waits a while for a commit, and replaces a faulty writer; it never stalls",
+  ],
+  roam: [
+    "roam",
+    "from now on, each node has a client, and no client waits for its last transaction",
+  ],
   clients: ["clients 0", "sets the number of clients"],
   idle: ["idle v2", "stops transactions on a volume"],
   "bulk-insert": ["bulk-insert 64", "writes 64 new keys"],
@@ -69,6 +78,10 @@ const INSIDE_OPERATIONS: Examples<string> = {
   member: [
     "during heal node2 at write(snap/*) 1 isolate node2, wait 100",
     "a call of the node that gets the fault is held, while that node catches up",
+  ],
+  message: [
+    "during takeover at message 3 hold-traffic caller, crash callee",
+    "the third message on a link that was silent waits; `caller` has sent the first, and these faults stay",
   ],
   request: [
     "during commit 1 at write 2 lose-answer while commit 1, read",
@@ -136,14 +149,14 @@ export function stepsPage(): string {
       "[simulation](../simulate.md#steps).",
     "## The steps of `drive`",
     stepsTable(OF_DRIVE, (example) => stepText(parseStep(example))),
-    "A set is `writer`, `all-but-writer`, `all`, `node2`, `az2`, `az2+3` (an availability zone and " +
+    "A set is `writer`, `caller`, `callee`, `all`, `node2`, `az2`, `az2+3` (an availability zone and " +
       "the third node after it), `losable2` or `revertible2` (the second of the largest sets that " +
-      "may be wiped, or reverted). The numbered sets take the prefix `all-but-`. Nodes and zones are " +
+      "may be wiped, or reverted). All sets but `all` take the prefix `all-but-`. Nodes and zones are " +
       "numbered starting at the first writer.",
     "### Inside an operation",
     "`during OPERATION at POINT` is followed by an error, by some steps with commas between them, or " +
-      "by both, as `ERROR while STEPS`. A point is a time, a system call or a request to object " +
-      "storage. A call or a request waits while the steps run. Those steps are faults, operations " +
+      "by both, as `ERROR while STEPS`. A point is a time, a system call, a message or a request to object " +
+      "storage. A call, a message or a request waits while the steps run. Those steps are faults, operations " +
       "on volumes, `commit 1`, `read` and `wait`. Afterwards, their faults are healed, and an " +
       "operation that has failed is repeated. The step counts only if it came inside its operation.",
     stepsTable(INSIDE_OPERATIONS, (example) => stepText(parseStep(example))),

@@ -21,6 +21,9 @@ import { isTombstone, type Operation } from "./operations.ts";
 import { isOrdered, orderedLists } from "./values.ts";
 import type { Versions } from "./versions.ts";
 
+/** What the name of a cycle adds if a read has missed a commit that ended before the read began. */
+export const STALE_READ = "stale read";
+
 /** The longest cycle that is told in full, and how many edges at each end of a longer one are. */
 const MAX_EDGES = 8;
 const EDGES_AT_EACH_END = 3;
@@ -138,7 +141,7 @@ function nameOfCycle(cycle: readonly Edge[], evidence: readonly Evidence[], leve
   }
   if (shape === "rw rw") return `${name} (write skew)`;
   const isStale = shape === "realtime rw" && cycle.every(({ from }) => !from.isFork);
-  return isStale ? `${name} (stale read)` : name;
+  return isStale ? `${name} (${STALE_READ})` : name;
 }
 
 /** A long cycle, turned so that an edge of its rarest kind comes first. */

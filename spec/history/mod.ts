@@ -29,3 +29,4 @@ export { toJepsen } from "./jepsen.ts";
 export { DEFAULT_LEVEL, type Level, LEVELS } from "./levels.ts";
 export { type Entry, placingsOf } from "./placings.ts";
 export { type Rule, RULE_OF_LEVEL, type RuleName, RULES } from "./rules.ts";
+export { STALE_READ } from "./cycles.ts";

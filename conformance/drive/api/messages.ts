@@ -233,6 +233,10 @@ export interface Reply {
   readonly calls?: readonly FileCall[];
   /** For the `release` of an `intercept` without a number: the requests since that `intercept`. */
   readonly requests?: readonly BucketRequest[];
+  /** For `intercept-message`: the node that has sent the first message of the exchange. */
+  readonly caller?: string;
+  /** For `intercept-message`: the node to which that message was sent. */
+  readonly callee?: string;
   /** For `inspect`: the user that the store runs as, such as `a user of its own on each node`. */
   readonly runsAs?: string;
   /** For `inspect`: the names of the variants that the store has read in any run so far. */
@@ -603,6 +607,26 @@ export interface Requests {
     /** The packets to drop: those from the peers (`in`), to them (`out`), or `both`. */
     readonly direction: "in" | "out" | "both";
   };
+  /**
+   * A fault of a node: late messages. Some messages between it and the other nodes are
+   * delayed, by up to three takeovers.
+   */
+  readonly "delay-traffic": {
+    /** The name of the node. */
+    readonly node: string;
+    /** Decides which messages are delayed, and for how long. */
+    readonly seed: number;
+    /** The longest delay. Unit: milliseconds. */
+    readonly ms: number;
+  };
+  /**
+   * A fault of a node: held messages. All messages between it and the other nodes wait, and
+   * arrive when the fault ends.
+   */
+  readonly "hold-traffic": {
+    /** The name of the node. */
+    readonly node: string;
+  };
   /** A fault of a node: power cut. It is killed, and all that it has not synced is lost. */
   readonly "cut-power": {
     /** The name of the node. */
@@ -712,7 +736,21 @@ export interface Requests {
      */
     readonly fault?: string;
   };
-  /** Ends an `intercept` or an `intercept-call`, or withdraws its fault. */
+  /**
+   * Waits for an exchange between two nodes whose link was silent. It is `ok` when one message
+   * of that exchange is about to arrive, and `failed` if `release` comes first. The reply has
+   * `caller` and `callee`, and the caller's traffic waits until `release`.
+   */
+  readonly "intercept-message": {
+    /** The number of the message, counting both directions. */
+    readonly number: number;
+    /** How long the link must have been silent. Unit: milliseconds. */
+    readonly silence: number;
+  };
+  /**
+   * Ends an `intercept`, an `intercept-call` or an `intercept-message`, or withdraws its
+   * fault.
+   */
   readonly release: Record<never, never>;
   /**
    * Like `reset`, for a store of one node, which starts on a given state of its disk. The

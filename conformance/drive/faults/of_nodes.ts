@@ -6,8 +6,8 @@
  */
 import type { Effect } from "../../../spec/history/effects.ts";
 
-/** What a fault may need of a machine: a network of its own, a kind of disk, or intercepted calls. */
-export type Feature = "network" | "loop" | "strict" | "interceptor";
+/** What a fault may need of a machine: a network of its own, a relay in it, a kind of disk, or intercepted calls. */
+export type Feature = "network" | "relay" | "loop" | "strict" | "interceptor";
 
 /** A kind of fault. */
 export interface Fault {
@@ -28,6 +28,8 @@ export interface Fault {
   readonly request?: string;
   /** The effects under which a node can also get this fault. Default: the node must be healthy. */
   readonly follows?: readonly Effect[];
+  /** True if the node keeps its role, such as that of the writer, and can get any other fault too. */
+  readonly isMild?: boolean;
   /** The fault that the same nodes must have had some commits earlier. */
   readonly precededBy?: Fault;
   /** A fault that may come with the end of this fault. A known failure counts this fault as both. */
@@ -170,6 +172,23 @@ export const FAULTS: readonly Fault[] = [
     spares: 1,
     drops: { direction: "out", bridges: 0 },
   },
+  {
+    name: "delay-traffic",
+    title: "late messages",
+    summary: "Some messages between it and the other nodes are delayed, by up to three takeovers.",
+    group: "late-messages",
+    effect: "network",
+    isMild: true,
+    needs: "relay",
+  },
+  {
+    name: "hold-traffic",
+    title: "held messages",
+    summary: "All messages between it and the other nodes wait, and arrive when the fault ends.",
+    group: "late-messages",
+    effect: "absence",
+    needs: "relay",
+  },
   cutPower,
   {
     name: "fill-disk",
@@ -229,8 +248,10 @@ export const FAULTS: readonly Fault[] = [
   slowSync,
 ];
 
-/** The faults of generated schedules. Intercepting system calls slows a store, and some machines refuse it. */
-export const DRAWN_FAULTS: readonly Fault[] = FAULTS.filter(({ needs }) => needs !== "interceptor");
+/** The faults of generated schedules. The interceptor and the relay slow a store, and some machines refuse them. */
+export const DRAWN_FAULTS: readonly Fault[] = FAULTS.filter(({ needs }) =>
+  needs !== "interceptor" && needs !== "relay"
+);
 
 /** The fault of this name, if there is one. */
 export function faultNamed(name: string): Fault | undefined {
@@ -247,12 +268,15 @@ export function requestOf({ name, request = name }: Fault): string {
  *
  * @param others The nodes that the step spares.
  * @param seed A number for random choices. A replay has the same number.
+ * @param longestDelay For late messages. Unit: milliseconds.
  */
 export function requestFieldsOf(
-  { drops, effect }: Fault,
+  { drops, effect, isMild }: Fault,
   others: readonly string[],
   seed: number,
+  longestDelay: number,
 ): object {
+  if (isMild) return { seed, ms: Math.round(longestDelay) };
   if (drops !== undefined) {
     return { peers: others.slice(drops.bridges), direction: drops.direction };
   }

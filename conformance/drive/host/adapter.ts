@@ -40,6 +40,7 @@ import { variantsRead } from "../api/variants_read.ts";
 import { notingWays } from "../api/ways.ts";
 import { copyTree } from "../testbed/files.ts";
 import { TEMPLATE } from "../testbed/machine.ts";
+import type { Relay } from "../testbed/relay/relay.ts";
 import { runsAs, Testbed, type TestbedOptions } from "../testbed/testbed.ts";
 
 const RETRY_MS = 25;
@@ -93,6 +94,7 @@ export function testbedAdapter(
     transact: (request) => driver.transact(request),
     intercept: (request) => driver.intercept(request),
     "intercept-call": (request) => driver.interceptCall(request),
+    "intercept-message": (request) => driver.interceptMessage(request),
     release: () => driver.release(),
     writer: () => driver.writer(),
     inspect: (request) => driver.inspect(request),
@@ -194,6 +196,8 @@ class Driver {
   #objects: ObjectStorage | undefined;
   /** The trap of the `intercept-call` that has not been released, and its interceptor. */
   #trapped: { readonly trap: Trap; readonly interceptor: Interceptor } | undefined;
+  /** The relay of the `intercept-message` that has not been released. */
+  #trappedRelay: Promise<Relay> | undefined;
   /** The node that was last seen as the writer. */
   #writer: TestbedNode | undefined;
   #isLooking = false;
@@ -352,7 +356,18 @@ class Driver {
     return trap.met;
   }
 
+  async interceptMessage(request: Requests["intercept-message"]): Promise<Reply> {
+    this.#trappedRelay = this.cluster.relay();
+    const ends = await (await this.#trappedRelay).change((traffic) => traffic.intercept(request));
+    if (ends === undefined) return { outcome: "failed" };
+    const nameOf = (address: string) =>
+      this.cluster.nodes.find(({ host }) => host === address)!.name;
+    return { outcome: "ok", caller: nameOf(ends.caller), callee: nameOf(ends.callee) };
+  }
+
   release(): Reply {
+    this.#trappedRelay?.then((relay) => relay.change((traffic) => traffic.release()));
+    this.#trappedRelay = undefined;
     const requests = this.#objects?.proxy.release();
     if (this.#trapped === undefined) return { outcome: "ok", ...requests && { requests } };
     const { trap, interceptor } = this.#trapped;

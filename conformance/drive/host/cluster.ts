@@ -12,9 +12,10 @@ import {
 } from "../api/adapter.ts";
 import { watched } from "../api/variants_read.ts";
 import { type Fault, FAULTS, requestOf } from "../faults/of_nodes.ts";
-import { type FaultTarget, injectorOf } from "../testbed/injectors.ts";
+import { type FaultTarget, injectorOf, relayOf } from "../testbed/injectors.ts";
 import { DISK_GIB, type DiskKind } from "../testbed/disk.ts";
 import type { Interceptor } from "../testbed/interceptor/interceptor.ts";
+import type { Relay } from "../testbed/relay/relay.ts";
 import { TEMPLATE } from "../testbed/machine.ts";
 import { presentSlot } from "./batch.ts";
 import { TestbedNode } from "./node.ts";
@@ -256,6 +257,11 @@ export class TestbedCluster implements Cluster {
     );
     const spares = fault.reachesSpares && isEverywhere ? [...this.#spares.values()] : [];
     await Promise.all([striking, ...spares.map(async (spare) => await strike(await spare))]);
+  }
+
+  /** The relay between the declared nodes. */
+  relay(): Promise<Relay> {
+    return relayOf(this.#asVictim(this.nodes[0]!));
   }
 
   /** Ends every fault of a node's processes, network and disk. Its server may still be down. */

@@ -6,6 +6,7 @@
 import { SEVERAL_NODES } from "../api/adapter.ts";
 import { type Fault, FAULTS, requestOf } from "../faults/of_nodes.ts";
 import { whyNoInterceptor } from "../testbed/interceptor/interceptor.ts";
+import { whyNoRelay } from "../testbed/relay/relay.ts";
 import { missingFeatures, type TestbedOptions } from "../testbed/testbed.ts";
 
 /** The parts of a hello that concern faults, each by the name of the request. */
@@ -18,6 +19,7 @@ export interface DeclaredFaults {
   readonly untestable: Readonly<Record<string, string>>;
 }
 
+const ONE_NODE = "the store has one node";
 const IN_BUCKET = "the store commits to its bucket";
 const WIPES_WITHOUT_REPAIR =
   "the store declares `tolerates.wiped`, and needs `repair` to test that";
@@ -34,7 +36,9 @@ export async function declareFaults(
   options: TestbedOptions,
 ): Promise<DeclaredFaults> {
   const interceptor = usesDisks ? await whyNoInterceptor(options.launcher) : undefined;
-  const missing = { ...missingFeatures(options), interceptor };
+  const features = missingFeatures(options);
+  const relay = features.network ?? (nodes > 1 ? await whyNoRelay() : undefined);
+  const missing = { ...features, interceptor, relay };
   const capabilities = new Set<string>();
   const unavailable: Record<string, string> = {};
   const untestable: Record<string, string> = {};
@@ -56,6 +60,9 @@ export async function declareFaults(
   if (usesDisks) capabilities.add("intercept-call").add("release");
   else unavailable["intercept-call"] = IN_BUCKET;
   if (interceptor !== undefined) untestable["intercept-call"] = interceptor;
+  if (nodes > 1) capabilities.add("intercept-message").add("release");
+  else unavailable["intercept-message"] = ONE_NODE;
+  if (nodes > 1 && relay !== undefined) untestable["intercept-message"] = relay;
   if (nodes > 1) unavailable["load"] = SEVERAL_NODES;
   else if (hasBucket) unavailable["load"] = "a crash state would lack the state of the bucket";
   else {
@@ -70,11 +77,7 @@ function needsRepair({ effect }: Fault): boolean {
 }
 
 function whyUnavailable(fault: Fault, nodes: number, survivesWipes: boolean) {
-  if (
-    nodes === 1 &&
-    (needsRepair(fault) || fault.needs === "network" || fault.needs === "interceptor")
-  ) {
-    return "the store has one node";
-  }
+  const needsPeers = ["network", "relay", "interceptor"].includes(fault.needs ?? "");
+  if (nodes === 1 && (needsRepair(fault) || needsPeers)) return ONE_NODE;
   return needsRepair(fault) && !survivesWipes ? "the store has no `repair`" : undefined;
 }

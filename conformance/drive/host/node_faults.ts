@@ -23,9 +23,9 @@ export class NodeFaults {
   /** Faults and their ends use the same disk and network, so they take turns. */
   readonly #turns = new SerialQueue();
 
-  /** True if the node has neither a fault nor an erased disk. */
+  /** True if the node has no erased disk, and at most a mild fault. */
   get isClear(): boolean {
-    return this.#present.length === 0 && !this.isWiped;
+    return this.#present.every(({ fault }) => fault.isMild) && !this.isWiped;
   }
 
   /** True from a fault that kills until its end. No program may start meanwhile. */

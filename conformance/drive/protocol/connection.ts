@@ -20,7 +20,7 @@ const TICKS_PER_TIMEOUT = 50;
 const STDERR_LAG_MS = 50;
 
 /** The requests that stay open until their point comes or a `release` ends them, however long that takes. */
-const STANDING_REQUESTS: readonly string[] = ["intercept", "intercept-call"];
+const STANDING_REQUESTS: readonly string[] = ["intercept", "intercept-call", "intercept-message"];
 
 /** A connection to an adapter that has answered `hello`. */
 export class AdapterConnection implements AsyncDisposable {

@@ -77,6 +77,7 @@ export class Alarm implements Breakpoint {
 /** The request that makes the testbed wait for a system call, or for a request to object storage. */
 export type InterceptRequest =
   | readonly ["intercept-call", Requests["intercept-call"]]
+  | readonly ["intercept-message", Requests["intercept-message"]]
   | readonly ["intercept", Requests["intercept"]];
 
 /** A system call or a request to object storage, which the testbed intercepts. */
@@ -91,15 +92,15 @@ export class Interception implements Breakpoint {
   constructor(
     session: OperatorSession,
     [op, fields]: InterceptRequest,
-    onArrival?: (call?: FileCall) => void,
+    onArrival?: (reply: Reply) => void,
   ) {
     this.#session = session;
     // An operation on object storage takes several round trips, for which a short hold is too short.
     this.patience = op === "intercept" ? Infinity : HOLD_MS;
-    session.connection.send(op, fields, ({ outcome, calls }) => {
-      this.hasCome = outcome === "ok";
-      this.call = calls?.[0];
-      if (this.hasCome) onArrival?.(this.call);
+    session.connection.send(op, fields, (reply) => {
+      this.hasCome = reply.outcome === "ok";
+      this.call = reply.calls?.[0];
+      if (this.hasCome) onArrival?.(reply);
     });
   }
 

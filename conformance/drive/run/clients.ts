@@ -31,6 +31,12 @@ const ALLOWANCE = 100;
 /** The fraction of the timeout that a client waits after a transaction that is not `ok`. */
 const REST = 0.1;
 
+/** The first pace of roaming clients, which is fast enough to time a takeover. Unit: timeouts. */
+const FIRST_PACE = 0.04;
+
+/** How many commits in a row a store must have time for, between two transactions of a roaming client. */
+const COMMITS_PER_PACE = 4;
+
 /** A client, which begins a transaction when its previous one has ended or timed out. */
 interface Client {
   readonly volume: string;
@@ -38,6 +44,8 @@ interface Client {
   readonly node?: string;
   /** When the client begins its next transaction. Unit: milliseconds. */
   due: number;
+  /** How many of the client's transactions have not ended. */
+  pending?: number;
   /** The client's latest transaction, which may have ended. */
   open?: Transaction | undefined;
 }
@@ -81,6 +89,8 @@ export class Clients {
   hasCrossReads = false;
   /** True if the client that stays with a node only reads. */
   isPinnedReadOnly = false;
+  /** The mean time between the transactions of a roaming client. Unit: milliseconds. */
+  pace: number;
   /** How the adapter has answered the clients and the operator. */
   readonly answers = new Answers();
   readonly connections: ClientConnections;
@@ -104,6 +114,11 @@ export class Clients {
   readonly #idle: number[] = [];
   #processes = 0;
   #pinned: Client | undefined;
+  /** One client for each node, once the clients roam. */
+  #roaming: readonly Client[] | undefined;
+  /** The shortest time that the commit of a roaming client has taken. Unit: milliseconds. */
+  #fastestCommit: number;
+  readonly #random: Random;
 
   /** @param onCommit Called for each commit, with the history line on which it began. */
   constructor(
@@ -120,6 +135,9 @@ export class Clients {
     this.load = new LoadWatch(connection.store.batches);
     this.count = workload.clients ?? connection.store.clients;
     this.active = this.count;
+    this.pace = FIRST_PACE * connection.store.timeoutSeconds * 1000;
+    this.#fastestCommit = connection.store.timeoutSeconds * 1000 / COMMITS_PER_PACE;
+    this.#random = new Random(seed + 2);
   }
 
   /** The volumes that clients use. */
@@ -221,6 +239,15 @@ export class Clients {
     this.#pinned = { volume: FIRST_VOLUME, node, due: -Infinity };
   }
 
+  /**
+   * Gives each of some nodes a client of its own. From now on, no client waits for its last transaction.
+   * Many outcomes are then unknown, which would leave the order of a deleted key's versions open.
+   */
+  roam(nodes: readonly string[]): void {
+    this.#roaming = nodes.map((node) => ({ volume: FIRST_VOLUME, node, due: -Infinity }));
+    this.workload.drawsDeletes = false;
+  }
+
   /** Is a transaction open on `volume`, or on any volume if none is given? */
   isBusy(volume?: string): boolean {
     return this.#open.values().some(({ request }) => (volume ?? request.volume) === request.volume);
@@ -237,31 +264,54 @@ export class Clients {
       for (let i = 0; i < this.active && i < clients.length; i++) this.#offer(clients[i]!, now);
     }
     const isUsed = this.active > 0 && this.#clients.get(FIRST_VOLUME)?.length;
-    if (isUsed && this.#pinned) this.#offer(this.#pinned, now);
+    if (!isUsed) return;
+    if (this.#pinned) this.#offer(this.#pinned, now);
+    for (const client of this.#roaming ?? []) this.#offer(client, now);
   }
 
   #offer(client: Client, now: number): void {
-    const { replicas, timeoutSeconds } = this.#connection.store;
-    if (client.due > now || this.#open.size >= MAX_OPEN * this.count) return;
+    if (client.due > now) return;
+    if (this.#roaming) return this.#beginPaced(client, now);
+    const timeout = this.#connection.store.timeoutSeconds * 1000;
+    const begun = this.#begun.get(client.volume) ?? 0;
+    const isSpent = begun >= ALLOWANCE && !this.isFullLoad;
+    if (isSpent || this.#open.size >= MAX_OPEN * this.count) return;
+    this.#begun.set(client.volume, begun + 1);
+    client.due = now + timeout;
+    const transaction = this.run(this.#requestOf(client), (completion) => {
+      if (client.open !== transaction) return;
+      client.due = completion ? -Infinity : this.#connection.now + REST * timeout;
+    });
+    client.open = transaction;
+  }
+
+  /** A client slows down while its node does not answer, and never asks more than the store can commit. */
+  #beginPaced(client: Client, now: number): void {
+    const pace = () => Math.max(this.pace, COMMITS_PER_PACE * this.#fastestCommit);
+    client.pending = (client.pending ?? 0) + 1;
+    client.due = now + client.pending * pace() * (0.5 + this.#random.fraction());
+    this.run(this.#requestOf(client), (completion) => {
+      const { now: end } = this.#connection;
+      if (completion?.steps.some(isWrite)) {
+        this.#fastestCommit = Math.min(this.#fastestCommit, end - now);
+      }
+      client.pending!--;
+      client.due = Math.min(client.due, end + pace());
+    });
+  }
+
+  #requestOf(client: Client): Requests["transact"] {
+    const { replicas } = this.#connection.store;
     const { volume, node } = client;
-    const begun = this.#begun.get(volume) ?? 0;
-    if (begun >= ALLOWANCE && !this.isFullLoad) return;
     const mayUseReplica = node === undefined ? replicas : this.#canReadReplicaOn(node);
     const isOnReplica = mayUseReplica && this.workload.drawsReplica(volume);
-    const operations = isOnReplica || node !== undefined && this.isPinnedReadOnly
+    const operations = isOnReplica || client === this.#pinned && this.isPinnedReadOnly
       ? this.workload.reads(volume)
       : this.hasCrossReads
       ? this.workload.crossReads(volume)
       : this.workload.mixed(volume);
     const target = { ...isOnReplica && { replica: true } as const, ...node && { node } };
-    this.#begun.set(volume, begun + 1);
-    client.due = now + timeoutSeconds * 1000;
-    const request = { volume, operations, ...target, ...this.connections.next() };
-    const transaction = this.run(request, (completion) => {
-      if (client.open !== transaction) return;
-      client.due = completion ? -Infinity : this.#connection.now + REST * timeoutSeconds * 1000;
-    });
-    client.open = transaction;
+    return { volume, operations, ...target, ...this.connections.next() };
   }
 
   #canReadReplicaOn(node: string): boolean {

@@ -16,7 +16,7 @@ const REQUESTS_OF_HEAL = ["restart", "heal", "add-member"];
 
 /** Does the work of an operation outlast its request? A new writer and a restarted node go on recovering. */
 export function outlastsRequest(operation: OuterOperation): boolean {
-  return operation.do === "failover" || operation.do === "heal";
+  return ["failover", "takeover", "heal"].includes(operation.do);
 }
 
 /** Calls `listener` once, as the first request of an operation is sent. */

@@ -14,6 +14,8 @@ import {
   actionOf,
   type CompoundStep,
   type During,
+  faultsInside,
+  healsItsFaults,
   type InnerStep,
   innerStepsOf,
   needsBucket,
@@ -61,6 +63,9 @@ interface Taken {
   /** The last history line at the end of the step. */
   readonly endedOn: number;
 }
+
+/** Heartbeats come more often than this, and elections less often. Unit: takeovers. */
+const SILENCE = 0.3;
 
 const NOT_COME = "the operation did not reach that point";
 
@@ -131,13 +136,18 @@ class Scene {
     const { session, nodes, durations } = this.#stage;
     const targets = new Map<InnerStep, readonly string[]>();
     const inner = innerStepsOf(step);
-    for (const one of inner) if (one.do === "inject") targets.set(one, await nodes.select(one.on));
+    const selectTargets = async () => {
+      for (const one of faultsInside(step)) targets.set(one, await nodes.select(one.on));
+    };
+    // The ends of an exchange are known only at its message.
+    if (step.at.kind !== "message") await selectTargets();
     const point = this.#setBreakpoint(step, targets.values().next().value?.[0]);
     durations.stopMeasuring();
     const operation = this.#begin();
     await point.reach(operation);
-    if (this.#lingers && step.at.kind !== "time") await awaitCatchUp(session, () => point.hasCome);
+    if (this.#lingers && this.#isIntercepted) await awaitCatchUp(session, () => point.hasCome);
     const { hasCome } = point;
+    if (step.at.kind === "message" && hasCome) await selectTargets();
     const taken: Taken[] = [];
     for (const one of hasCome ? inner : []) {
       taken.push(await this.#takeAt(point, operation, one, targets.get(one)));
@@ -145,7 +155,8 @@ class Scene {
     // The error of a system call may persist, and so affect later calls of the operation.
     if (step.error !== undefined && step.at.kind === "call") await operation.result;
     const { calls: later = [] } = await point.release();
-    const ofHealing = await this.#heal(hasCome ? [...targets.values()].flat() : [], operation);
+    const harmed = hasCome && healsItsFaults(step) ? [...targets.values()].flat() : [];
+    const ofHealing = await this.#heal(harmed, operation);
     const ofOperation = await operation.result;
     const miss = this.#conclude(step, ofOperation, taken) ?? ofHealing ??
       (hasCome ? this.#whyOutside(step, operation, ofOperation, taken) : unsupported(NOT_COME));
@@ -191,13 +202,21 @@ class Scene {
       if (isQuiet(step)) return new Alarm(session, Math.max(1, delay));
       return new Alarm(session, delay, operation);
     }
+    if (at.kind === "message") {
+      const fields = { number: at.number, silence: SILENCE * session.takeover };
+      return new Interception(
+        session,
+        ["intercept-message", fields],
+        (reply) => nodes.exchange = reply,
+      );
+    }
     const fault = error?.name ?? HOLD;
     const { kind: _, ...call } = at;
     const trap: InterceptRequest = "path" in call
       ? ["intercept-call", { ...node && { node }, call, fault }]
       : ["intercept", { ...this.#intercepted, write: at.number, fault }];
     // After a disk error, a store may stop serving until the operator restarts it.
-    return new Interception(session, trap, (met) => {
+    return new Interception(session, trap, ({ calls: [met] = [] }) => {
       const text = met && `${met.name}(${met.file})`;
       for (const one of error ? nodes.layout.all : []) session.noteFault(fault, one, "disk", text);
     });
@@ -248,8 +267,13 @@ class Scene {
   /** Is an operation under way? If it lingers, it ends with the next commit or its last system call. */
   #isOpen({ endedOn }: Running): boolean {
     if (endedOn === undefined) return true;
-    const isTimed = !needsInterceptor(this.#step) && !needsBucket(this.#step);
-    return this.#lingers && !(isTimed && this.#stage.session.clients.hasCommittedAfter(endedOn));
+    const { clients } = this.#stage.session;
+    return this.#lingers && (this.#isIntercepted || !clients.hasCommittedAfter(endedOn));
+  }
+
+  /** Is the point a system call or a request to object storage? */
+  get #isIntercepted(): boolean {
+    return needsInterceptor(this.#step) || needsBucket(this.#step);
   }
 
   async #heal(targets: readonly string[], operation: Running): Promise<Miss | undefined> {

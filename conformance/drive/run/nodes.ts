@@ -14,11 +14,14 @@ import {
 } from "../faults/of_nodes.ts";
 import type { Reply } from "../api/adapter.ts";
 import { NEW_WRITER } from "../schedule/actions.ts";
-import { NodeLayout, type NodeSet, nodeSetText } from "../schedule/node_sets.ts";
+import { isRole, NodeLayout, type NodeSet, nodeSetText } from "../schedule/node_sets.ts";
 import { admits } from "../schedule/state.ts";
 import { impossible, type Miss, missOf, missOfNodes, unsupported } from "../schedule/miss.ts";
 import { partsOf, type Step } from "../schedule/step.ts";
 import { type OperatorSession, TIMEOUTS_BEFORE_REVIVAL } from "./session.ts";
+
+/** A late message can outlast several elections. It may also outlast its fault, but not by much. */
+const LONGEST_DELAY = { takeovers: 3, ofRecovery: 0.2 };
 
 /** The nodes of one run. */
 export class Nodes {
@@ -26,8 +29,10 @@ export class Nodes {
   readonly writers = new Set<string>();
   /** The history line at which a fault first hit some storage nodes and spared others. */
   hitSomeAt = Infinity;
-  /** True once a fault has been requested. */
-  hasHadFault = false;
+  /** How many faults have been requested, with one for each node. */
+  faultCount = 0;
+  /** The ends of the last exchange of messages that was intercepted. */
+  exchange: Pick<Reply, "caller" | "callee"> = {};
   layout: NodeLayout;
   /** The last history line at which the first writer was seen, before any other writer. */
   #firstWriterSeenAt = 0;
@@ -122,7 +127,15 @@ export class Nodes {
     const { connection, clients } = this.#session;
     if (!connection.can("failover") || !clients.hasVolume(FIRST_VOLUME)) return;
     const writer = await this.writer();
-    if (!writer || this.#health.outOfService.has(writer)) await this.failOver();
+    if (!writer || this.isWriterAway) await this.failOver();
+  }
+
+  /** Is the node that was last seen as the writer out of service, and not only by a mild fault? */
+  get isWriterAway(): boolean {
+    const { faulty, removed } = this.#health;
+    const writer = this.#lastWriter ?? "";
+    const fault = faulty.get(writer);
+    return removed.has(writer) || fault !== undefined && !faultNamed(fault.name)?.isMild;
   }
 
   /** Records the effect that a fault has on the writer, if a faulty node may have become the writer. */
@@ -143,7 +156,13 @@ export class Nodes {
     if (set.kind === "all") {
       return [...new Set([...this.layout.all, ...this.#health.faulty.keys()])];
     }
-    if (set.kind !== "writer") return this.layout.select(set);
+    if (!isRole(set)) return this.layout.select(set);
+    if (set.kind !== "writer") {
+      const end = this.exchange[set.kind];
+      const nodes = this.layout.all.filter((node) => (node === end) !== Boolean(set.isInverted));
+      this.#meant.set(nodeSetText(set), nodes);
+      return nodes;
+    }
     if (!session.clients.hasVolume(FIRST_VOLUME)) return [];
     const writer = await session.retry(() => session.patience, () => this.writer());
     if (writer === undefined) return [];
@@ -164,7 +183,7 @@ export class Nodes {
     for (const set of sets) {
       if (typeof set !== "object" || set.kind === "all") continue;
       const text = nodeSetText(set);
-      const nodes = set.kind === "writer" ? this.#meant.get(text) : this.layout.select(set);
+      const nodes = isRole(set) ? this.#meant.get(text) : this.layout.select(set);
       if (nodes?.length) names[text] = nodes;
     }
     return names;
@@ -213,12 +232,14 @@ export class Nodes {
   async #inject(fault: Fault, nodes: readonly string[]): Promise<Miss | undefined> {
     const others = this.layout.all.filter((node) => !nodes.includes(node));
     const seed = this.#seed + this.#session.clients.history.length;
-    const details = requestFieldsOf(fault, others, seed);
+    const { takeover, recovery } = this.#session;
+    const delay = Math.min(LONGEST_DELAY.takeovers * takeover, LONGEST_DELAY.ofRecovery * recovery);
+    const details = requestFieldsOf(fault, others, seed, delay);
     const { effect, effectOnWriter } = fault;
     const writer = effectOnWriter && await this.writer();
     const effectOn = (node: string) =>
       writer && writer !== node ? effect : effectOnWriter ?? effect;
-    this.hasHadFault ||= nodes.length > 0;
+    this.faultCount += nodes.length;
     const replies = await this.#session.actAtOnce(nodes.map((node) => (
       { f: requestOf(fault), fields: { node, ...details }, effect: effectOn(node) }
     )));

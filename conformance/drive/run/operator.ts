@@ -37,6 +37,7 @@ import {
 } from "../schedule/miss.ts";
 import { Nodes } from "./nodes.ts";
 import { OperatorSession } from "./session.ts";
+import { awaitTakeover } from "./takeover.ts";
 import { Volumes } from "./volumes.ts";
 
 /** A removal is not repeated, because nothing is promised of its volume or mark once it has begun. */
@@ -148,6 +149,8 @@ export class Operator {
       case "commit":
       case "outlast":
       case "wait":
+      case "linger":
+      case "roam":
       case "clients":
       case "cross-reads":
       case "stay-reading":
@@ -182,7 +185,7 @@ export class Operator {
         const miss = await this.#durations.measure(step, () => this.#perform(step));
         // A volume is of no use until its backtrack has ended, whatever has interrupted that.
         const isInterrupted = miss?.kind === "unknown" &&
-          (this.nodes.hasHadFault || step.do === "backtrack") && "volume" in step &&
+          (this.nodes.faultCount > 0 || step.do === "backtrack") && "volume" in step &&
           !isRemoval(step);
         if (!isInterrupted) return miss;
         this.#interrupted.push(step);
@@ -209,6 +212,8 @@ export class Operator {
     }
     if (step.do === "outlast") await outlast(session, nodes);
     if (step.do === "wait") await session.work(step.count / 100 * session.timeout);
+    if (step.do === "linger") await session.pause(step.count / 100 * session.takeover);
+    if (step.do === "roam") clients.roam(nodes.layout.frontendsAmong(nodes.layout.all));
     if (step.do === "clients") clients.active = step.count;
     if (step.do === "cross-reads") clients.hasCrossReads = true;
     if (step.do === "stay-reading") clients.isPinnedReadOnly = true;
@@ -228,6 +233,9 @@ export class Operator {
         return await this.#members.remove(await nodes.select(operation.on));
       case "add-member":
         return await this.#members.add(await nodes.select(operation.on));
+      case "takeover":
+        await awaitTakeover(this.session, nodes);
+        return undefined;
       case "failover": {
         if (!this.#clients.hasVolume(FIRST_VOLUME)) {
           return impossible(`there is no ${FIRST_VOLUME}`);

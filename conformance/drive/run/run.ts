@@ -46,6 +46,9 @@ export const TRACE_FILE = "events.trace";
 const SHARE_OF_CHECKS = 0.05;
 const LEAST_MS_BETWEEN_CHECKS = 5000;
 
+/** A run that is limited by time goes on for this many takeovers, if the store is slow at them. */
+const LEAST_TAKEOVERS = 12;
+
 /** How a run is recorded. */
 export interface RunOptions {
   /** True if the monitor checks the protocol events that an adapter offers. */
@@ -262,24 +265,28 @@ export class Run {
   /** Takes the schedule, and returns the steps that were taken. */
   async *#takeSteps(): AsyncGenerator<void, Schedule> {
     const { session } = this.#operator;
-    const { seconds, ...plan } = this.plan;
+    const { seconds, isSoak, ...plan } = this.plan;
     const began = session.connection.now;
     const taken: Step[] = [];
     if (seconds !== undefined) this.plan = { ...plan, steps: taken };
     for (const [i, step] of plan.steps.entries()) {
       const passed = (session.connection.now - began) / 1000;
-      if (passed >= (seconds ?? Infinity) || session.hasStalled) break;
+      const limit = Math.max(
+        seconds ?? Infinity,
+        LEAST_TAKEOVERS * (session.measuredTakeover ?? 0) / 1000,
+      );
+      if (passed >= limit || session.hasStalled) break;
       if (beginsPart(plan.steps, i)) yield;
       this.#options.cpuShare?.release();
       const place = seconds === undefined
         ? `step ${i + 1}`
-        : `${Math.floor(passed)} of ${seconds} s`;
+        : `${Math.floor(passed)} of ${Math.ceil(limit)} s`;
       this.#options.onPlace?.(place);
       taken.push(step);
       const line = this.history.length + 1;
       await this.#operator.take(step, plan.steps.slice(i + 1));
       this.takenSteps.push({ line, nodes: this.#operator.nodes.namesIn(step) });
-      if (seconds !== undefined && await this.#hasFailedSoFar()) break;
+      if (isSoak && await this.#hasFailedSoFar()) break;
     }
     if (beginsPart(plan.steps, plan.steps.length)) yield;
     this.#options.onPlace?.("final reads");

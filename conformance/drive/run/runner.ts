@@ -269,7 +269,7 @@ export class Runner implements AsyncDisposable {
       return run;
     } catch (error) {
       // A run that is limited by time may have hours of history, which `check` can still read.
-      if (error instanceof Interrupted && plan.seconds !== undefined) {
+      if (error instanceof Interrupted && plan.isSoak) {
         const kept = await this.keep(scenario, run, `${scenario}-${plan.seed}-unfinished`);
         if (kept) throw new Interrupted(`${error.message}, with the unchecked history in ${kept}`);
       }

@@ -40,6 +40,8 @@ export class OperatorSession {
   readonly happened = new Map<string, number>();
   /** True once the store has missed a deadline that it declares. */
   hasStalled = false;
+  /** How long the first takeover of the run took, once there has been one. */
+  measuredTakeover: number | undefined;
   /** Called whenever a recorded request is sent. */
   onAction: ((action: RecordedRequest) => void) | undefined;
   /** A time at which the present wait must end, if it is in the future. */
@@ -80,6 +82,11 @@ export class OperatorSession {
   /** How long the store may take to recover. */
   get recovery(): number {
     return this.connection.store.recoverySeconds * 1000;
+  }
+
+  /** How long the store takes to replace its writer, as far as the run has shown that. */
+  get takeover(): number {
+    return this.measuredTakeover ?? this.timeout / 2;
   }
 
   /** How long to wait for progress now. A store may reject requests while it has no quorum. */

@@ -41,6 +41,7 @@ export const ACTIONS: readonly Action[] = [
   fault("load", "crash state", "crash-states"),
   ...REQUEST_FAULTS.map(({ name }) => fault(name, "fault of a request", "requests")),
   ...CALL_FAULTS.map(({ name }) => fault(name, "failed call", "failed-calls")),
+  fault("at-message", "fault at a message", "late-messages"),
   operation("overlap", "overlap", "overlaps"),
   operation("use", "stale connection", "stale-connections"),
   operation("remove-member", "change of members", "members"),
@@ -63,6 +64,7 @@ const OF_MECHANISM: Readonly<Record<string, readonly string[]>> = {
   backtrack: ["backtrack"],
   clones: ["clone", "delete"],
   requests: ["intercept"],
+  "late-messages": ["intercept-message"],
 };
 
 /** The actions that have no request of their own, and so are not capabilities. */

@@ -29,16 +29,25 @@ export function nthNode(number: number): NumberedSet {
 }
 
 /** The target of a step. */
-export type NodeSet = NumberedSet | { readonly kind: "all" } | {
-  readonly kind: "writer";
+export type NodeSet = NumberedSet | { readonly kind: "all" } | RoleSet;
+
+/** A node that is known only in the run: the writer, or one end of the last intercepted exchange. */
+export interface RoleSet {
+  readonly kind: "writer" | "caller" | "callee";
+  /** True for all storage nodes but that node. */
   readonly isInverted?: boolean;
-};
+}
+
+/** Are the members of a set known only in the run? */
+export function isRole(set: NodeSet): set is RoleSet {
+  return set.kind !== "all" && !("number" in set);
+}
 
 /** The text of a set, such as `all-but-az2+1`. */
 export function nodeSetText(set: NodeSet): string {
   if (set.kind === "all") return set.kind;
   const name = `${set.isInverted ? "all-but-" : ""}${set.kind}`;
-  return set.kind === "writer" ? name : `${name}${set.number}${set.plus ? `+${set.plus}` : ""}`;
+  return isRole(set) ? name : `${name}${set.number}${set.plus ? `+${set.plus}` : ""}`;
 }
 
 function nth<T>(items: readonly T[], number: number): T[] {
@@ -92,7 +101,7 @@ export class NodeLayout {
   }
 
   /** The nodes of a set. An AZ includes its instances, and a set to be wiped or reverted has none. */
-  select(set: Exclude<NodeSet, { kind: "writer" }>): readonly string[] {
+  select(set: Exclude<NodeSet, RoleSet>): readonly string[] {
     if (set.kind === "all") return this.all;
     const named = this.#named(set);
     const pool = set.kind === "az" ? this.all : this.storage;

@@ -21,6 +21,8 @@ export interface Plan {
   readonly isSample?: boolean;
   /** The time after which the remaining steps are left out, on the store's clock. */
   readonly seconds?: number;
+  /** True for a run so long that its history is checked on the way, and that it is never repeated. */
+  readonly isSoak?: boolean;
   /** For a plan of an enumeration, what is covered once it has run: `7 of 12 of length 1`. */
   readonly position?: string;
 }

@@ -15,6 +15,7 @@ import { REQUEST_SCENARIOS } from "./requests.ts";
 import { MECHANISMS, type Scenario } from "./scenario.ts";
 import { SHORT_SEQUENCES } from "./sequences.ts";
 import { SHORT_SOAK } from "./soak.ts";
+import { getsStorms, STORMS } from "./storms.ts";
 import { AGEING } from "./stories/ageing.ts";
 import { OF_BACKUPS } from "./stories/backups.ts";
 import { ON_DISKS } from "./stories/disks.ts";
@@ -29,6 +30,9 @@ import { OF_RACES } from "./stories/races.ts";
  * the most rows of `docs/reference/losses.md`, and every unsafe setting of the stores that ship.
  */
 export const QUICK: readonly string[] = [
+  "storm",
+  "storm-of-elections",
+  "slow-syncs-then-power-cuts",
   "power-cut-under-load",
   "power-cut-after-creation",
   "stale-commit-after-commits",
@@ -42,9 +46,6 @@ export const QUICK: readonly string[] = [
   "concurrent-commits",
   "disk-full-then-power-cut",
   "node-down",
-  "old-writer-returns",
-  "lagging-node-at-failover",
-  "lagging-node-returns-alone",
   "no-commit-without-quorum",
   "failed-calls-sample",
   "crash-states-sample",
@@ -55,8 +56,26 @@ export const QUICK: readonly string[] = [
   "short-soak",
 ];
 
+/** The scenarios of `--quick` whose time is better spent on storms, if a store gets those. */
+const INSTEAD_OF_STORMS = [
+  "power-cut-after-creation",
+  "disk-full-then-power-cut",
+  "short-soak",
+];
+
+/** Those of some scenarios that `--quick` runs. */
+export function quickAmong(scenarios: readonly Scenario[]): Scenario[] {
+  return scenarios.filter(({ name }) => QUICK.includes(name)).map((scenario) => {
+    if (!INSTEAD_OF_STORMS.includes(scenario.name)) return scenario;
+    const plans: Scenario["plans"] = (store, budget) =>
+      getsStorms(store) ? "--quick runs storms in its place" : scenario.plans(store, budget);
+    return { ...scenario, plans };
+  });
+}
+
 /** The families of scenarios, by bugs found per processor time. Random schedules find the fewest. */
 const FAMILIES: readonly Scenario[] = [
+  ...STORMS,
   ...FAILED_CALLS,
   ...ON_DISKS,
   ...OF_BACKUPS,
@@ -88,6 +107,7 @@ const hyphenated = (mechanism: string) => mechanism.replace(" ", "-");
 export const TOPICS: readonly string[] = [
   ...new Set(ACTIONS.map(({ group }) => group)),
   "overtakes",
+  "storms",
 ];
 
 const GROUPS = ["named", "random", ...MECHANISMS.map(hyphenated), ...TOPICS];

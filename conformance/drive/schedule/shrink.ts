@@ -30,6 +30,8 @@ export interface ShrinkLimits {
   readonly isVirtual: boolean;
   /** Real time, also for a store with virtual time. */
   readonly seconds: number;
+  /** How many steps had begun at the violation. Default: all. */
+  readonly stepsBefore?: number | undefined;
   /** The variants that may be changed, each with its values. */
   readonly variants?: readonly (readonly [name: string, values: readonly string[]])[];
 }
@@ -60,11 +62,14 @@ function withoutClients(steps: Schedule): Schedule {
 export async function shrunk(
   first: Plan,
   fails: (plan: Plan, isKept: boolean) => Promise<boolean>,
-  { isVirtual, seconds, variants = [] }: ShrinkLimits,
+  { isVirtual, seconds, stepsBefore = Infinity, variants = [] }: ShrinkLimits,
 ): Promise<ShrunkSchedule> {
   const began = performance.now();
   const hasTime = (share: number) => performance.now() < began + share * seconds * 1000;
   let best = first;
+  // The later steps of a storm would use up the time, and cannot be needed.
+  const prefix = { ...first, steps: first.steps.slice(0, stepsBefore) };
+  if (stepsBefore < first.steps.length && !isVirtual && await fails(prefix, true)) best = prefix;
   const repeat = async (share: number): Promise<Recurrence> => {
     const outcomes = [await fails(best, false)];
     while (!isVirtual && outcomes.length < REPEATS && hasTime(share)) {
@@ -84,7 +89,7 @@ export async function shrunk(
     }
     return false;
   };
-  const isQuiet = await adopt(withoutClients(first.steps));
+  const isQuiet = await adopt(withoutClients(best.steps));
   const fixed = best.steps.slice(0, isQuiet ? 1 : 0);
   const search = new DeltaDebugger(best.steps.slice(fixed.length));
   for (const steps of search.candidates()) {

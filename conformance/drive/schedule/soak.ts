@@ -139,7 +139,13 @@ export function soak(seconds: number): Scenario {
     lacks: needing(),
     plans: (store, { seed }) =>
       withDrawnKinds([
-        { seed, steps: soakSchedule(store, seed, seconds), workload: { keys: KEYS }, seconds },
+        {
+          seed,
+          steps: soakSchedule(store, seed, seconds),
+          workload: { keys: KEYS },
+          seconds,
+          isSoak: true,
+        },
       ], store),
   };
 }

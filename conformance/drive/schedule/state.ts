@@ -5,9 +5,9 @@
  * @module
  */
 import { FIRST_VOLUME, Health, losesData } from "../../../spec/history/mod.ts";
-import type { Fault } from "../faults/of_nodes.ts";
+import { type Fault, faultNamed } from "../faults/of_nodes.ts";
 import type { Store } from "../api/adapter.ts";
-import { NodeLayout, type NodeSet } from "./node_sets.ts";
+import { isRole, NodeLayout, type NodeSet } from "./node_sets.ts";
 import { type Injection, partsOf, type Step, type VolumeOperation } from "./step.ts";
 import { whyUnsupported } from "./support.ts";
 
@@ -17,7 +17,9 @@ const MAX_VOLUMES = 3;
 /** Can a node get a fault now? It has one fault at a time, unless the new fault `follows` the old. */
 export function admits({ faulty }: Health, node: string, { name, follows = [] }: Fault): boolean {
   const present = faulty.get(node);
-  return present === undefined || present.name !== name && follows.includes(present.effect);
+  if (present === undefined) return true;
+  const isMild = faultNamed(present.name)?.isMild ?? false;
+  return present.name !== name && (isMild || follows.includes(present.effect));
 }
 
 /** The volumes, marks and faults that the steps so far have made. */
@@ -108,7 +110,7 @@ export class ScheduleState {
 
   /** The writer is not known in advance, so the first node without a fault represents it. */
   #nodesOf(set: NodeSet): readonly string[] {
-    if (set.kind !== "writer") return this.layout.select(set);
+    if (!isRole(set)) return this.layout.select(set);
     const { storage, all } = this.layout;
     const hasInstances = all.length > storage.length;
     const candidates = hasInstances ? all.slice(storage.length) : storage;

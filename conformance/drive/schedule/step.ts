@@ -8,13 +8,16 @@ import { crash, type Fault } from "../faults/of_nodes.ts";
 import type { CallFault } from "../faults/of_calls.ts";
 import type { RequestFault } from "../faults/of_requests.ts";
 import type { CallPoint } from "../api/adapter.ts";
-import { type NodeSet, nodeSetText } from "./node_sets.ts";
+import { isRole, type NodeSet, nodeSetText } from "./node_sets.ts";
 
 /** A step that only the clients take. */
 export type LoadStep =
-  | { readonly do: "commit" | "wait" | "clients" | "bulk-insert"; readonly count: number }
+  | {
+    readonly do: "commit" | "wait" | "linger" | "clients" | "bulk-insert";
+    readonly count: number;
+  }
   | { readonly do: "outlast" | "cross-reads" | "stay-reading" | "full-load" | "bulk-delete" }
-  | { readonly do: "read" | "fill-bystander" | "outgrow-log" }
+  | { readonly do: "read" | "roam" | "fill-bystander" | "outgrow-log" }
   | { readonly do: "client-on"; readonly on: NodeSet }
   | { readonly do: "idle"; readonly volume: string };
 
@@ -37,6 +40,7 @@ export type VolumeOperation =
 export type StepOperation =
   | VolumeOperation
   | { readonly do: "failover"; readonly to?: NodeSet }
+  | { readonly do: "takeover" }
   | { readonly do: "heal" | "remove-member" | "add-member"; readonly on: NodeSet };
 
 /** The beginning of a fault, which lasts until a `heal`. */
@@ -58,6 +62,8 @@ export type OperationPoint =
   | { readonly kind: "time"; readonly percent: number }
   /** A system call on the store's files. In a cluster, a call of the first node that gets a fault. */
   | CallPoint & { readonly kind: "call" }
+  /** A message between two nodes, by its number since their link was silent. */
+  | { readonly kind: "message"; readonly number: number }
   /** A request to object storage, by its number among the requests that the error applies to. */
   | { readonly kind: "request"; readonly access: "read" | "write"; readonly number: number };
 
@@ -119,6 +125,7 @@ export function stepText(step: Step): string {
     }
     case "commit":
     case "wait":
+    case "linger":
     case "clients":
     case "bulk-insert":
       return `${step.do} ${step.count}`;
@@ -151,6 +158,7 @@ export function stepText(step: Step): string {
 
 function pointText(at: OperationPoint): string {
   if (at.kind === "time") return `${at.percent}%`;
+  if (at.kind === "message") return `${at.kind} ${at.number}`;
   return `${at.kind === "call" ? callKindOf(at) : at.access} ${at.number}`;
 }
 
@@ -214,7 +222,7 @@ export function beginsIntercepted(steps: Schedule): boolean {
 /** Is the point of a step a call of a node that is still dead from the last fault before the step? */
 function holdsRestart(step: Step, before: Schedule): boolean {
   const on = step.do === "during" && step.at.kind === "call" ? nodesAtPoint(step) : undefined;
-  if (on === undefined || on.kind === "writer") return false;
+  if (on === undefined || isRole(on)) return false;
   const last = before.flatMap(partsOf).findLast((one) => "on" in one);
   return last?.do === "inject" && last.fault === crash && nodeSetText(last.on) === nodeSetText(on);
 }
@@ -234,11 +242,19 @@ export function hasKinds(step: Step): step is KindedOperation {
   return step.do === "mark" || step.do === "backtrack" || step.do === "clone";
 }
 
+/** An operation that the operator has requested must be able to end. A takeover is left to the store. */
+export function healsItsFaults({ operation }: During): boolean {
+  return operation.do !== "takeover";
+}
+
 /** The steps that a step consists of, in order. A compound step among them stands for its point. */
 export function partsOf(step: Step): Step[] {
   if (!isCompound(step)) return [step];
   if (step.do === "watch") return [step.operation, step];
-  const remedies = faultsInside(step).map(({ on }): Step => ({ do: "heal", on }));
+  const remedies = (healsItsFaults(step) ? faultsInside(step) : []).map(({ on }): Step => ({
+    do: "heal",
+    on,
+  }));
   return [step.operation, step, ...innerStepsOf(step), ...remedies];
 }
 
@@ -254,6 +270,7 @@ export function withOperations(step: Step, replace: (step: Step) => Step): Step 
 export function actionOf(step: Step): string {
   if (step.do === "inject") return step.fault.name;
   if (step.do !== "during") return step.do;
+  if (step.at.kind === "message") return "at-message";
   return step.error?.name ?? (faultsInside(step).length > 0 ? "interrupt" : "overlap");
 }
 

@@ -17,9 +17,9 @@ function oneOf(faults: readonly { readonly name: string }[]): string {
 const GRAMMAR = `Schedule {
   Step      = "during" Outer "at" Action                    -- during
             | "watch" Outer ("on" (bucket | set))?          -- watch
-            | ("commit" | "wait" | "clients" | "bulk-insert") number -- count
+            | ("commit" | "wait" | "linger" | "clients" | "bulk-insert") number -- count
             | ("outlast" | "cross-reads" | "stay-reading" | "full-load" | "bulk-delete"
-                | "fill-bystander" | "outgrow-log") -- word
+                | "fill-bystander" | "outgrow-log" | "roam") -- word
             | Read
             | "client-on" set                               -- client
             | "idle" volume                                 -- idle
@@ -30,13 +30,16 @@ const GRAMMAR = `Schedule {
             | Write writeError While?                       -- writeError
             | Reading readError While?                      -- readError
             | (Time | Call | Write) Steps                   -- steps
+            | Message Faults                                -- faults
   While     = "while" Steps
   Steps     = NonemptyListOf<Inner, ",">
+  Faults    = NonemptyListOf<Injection, ",">
   Outer     = Commit | Read | Operation
   Inner     = Commit | Read | Wait | Injection | OnVolume
   Time      = number "%"
   Call      = name "(" path ")" ordinal
   Write     = "write" ordinal
+  Message   = "message" ordinal
   Reading   = "read" ordinal
   Injection = (${oneOf(FAULTS)}) set
   Commit    = "commit" "1"
@@ -50,14 +53,15 @@ const GRAMMAR = `Schedule {
   Kind      = "by" name
   Operation = OnVolume
             | "failover" set?                               -- failover
+            | "takeover"                                    -- takeover
             | ("heal" | "remove-member" | "add-member") set -- nodes
 
   set (a set of nodes, such as all, writer, node2 or az1)
-            = "all-but-" (numbered | writer)                -- inverted
+            = "all-but-" (numbered | role)                  -- inverted
             | numbered
-            | writer
+            | role
             | "all"                                         -- word
-  writer    = "writer"
+  role      = "writer" | "caller" | "callee"
   numbered  = "az" ordinal "+" ordinal                      -- plus
             | ("node" | "az" | "losable" | "revertible") ordinal -- plain
 
@@ -99,6 +103,10 @@ function createParser() {
     Action_writeError: errorAt,
     Action_readError: errorAt,
     Action_steps: (at, steps) => ({ at: value(at), meanwhile: value(steps) }),
+    Action_faults: (at, faults) => ({ at: value(at), meanwhile: value(faults) }),
+    Faults: (list) => list.asIteration().children.map(value),
+    Message: (_, number) => ({ kind: "message", number: value(number) }),
+    Operation_takeover: (verb) => ({ do: text(verb) }),
     While: (_, steps) => value(steps),
     Steps: (list) => list.asIteration().children.map(value),
     Time: (number, _) => ({ kind: "time", percent: value(number) }),
@@ -138,7 +146,7 @@ function createParser() {
     Operation_failover: (_, { children: [to] }) => ({ do: "failover", ...to && { to: value(to) } }),
     Operation_nodes: (verb, on) => ({ do: text(verb), on: value(on) }),
     set_inverted: (_, set) => ({ ...value(set), isInverted: true }),
-    writer: (_) => ({ kind: "writer" }),
+    role: (kind) => ({ kind: text(kind) }),
     set_word: (kind) => ({ kind: text(kind) }),
     numbered_plus: (_az, number, _plus, plus) => (
       { kind: "az", number: value(number), plus: value(plus) }

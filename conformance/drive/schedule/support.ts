@@ -8,10 +8,11 @@ import { type Fault, faultNamed, requestOf } from "../faults/of_nodes.ts";
 import { callFaultNamed } from "../faults/of_calls.ts";
 import { requestFaultNamed } from "../faults/of_requests.ts";
 import { SEVERAL_NODES, type Store } from "../api/adapter.ts";
-import { NodeLayout, type NodeSet } from "./node_sets.ts";
+import { isRole, NodeLayout, type NodeSet } from "./node_sets.ts";
 import type { Plan } from "./plan.ts";
 import {
   actionOf,
+  actionsIn,
   type CompoundStep,
   type During,
   faultsIn,
@@ -43,9 +44,12 @@ export const CANNOT_START_INTERCEPTED =
 /** The request that all steps at system calls need. */
 export const INTERCEPT_CALL = "intercept-call";
 
+/** The request that a step at a message needs. */
+export const INTERCEPT_MESSAGE = "intercept-message";
+
 function whyNoRequest(request: string, store: Store): string | undefined {
   if (store.capabilities.includes(request)) return undefined;
-  const isOfTestbed = ["load", "intercept", INTERCEPT_CALL].includes(request);
+  const isOfTestbed = ["load", "intercept", INTERCEPT_CALL, INTERCEPT_MESSAGE].includes(request);
   return store.unavailable[request] ??
     (isOfTestbed ? "the store is not on the testbed" : `the store has no ${request}`);
 }
@@ -80,6 +84,7 @@ export function whyUnavailable(action: string, store: Store): string | undefined
   }
   if (action === "overlap") return store.unavailable[action];
   if (action === "interrupt") return undefined;
+  if (action === "at-message") return whyNoRequest(INTERCEPT_MESSAGE, store);
   if (action === "outgrow-log") {
     const isDeclared = Object.keys(store.trimsLogAfter).length > 0;
     return store.unavailable[action] ??
@@ -95,7 +100,8 @@ export function whyUnavailable(action: string, store: Store): string | undefined
 
 /** @param fault The fault that the nodes get. A removal counts as a wipe. */
 function whyNoTarget(set: NodeSet, fault: Fault, store: Store): string | undefined {
-  if (set.kind === "writer") {
+  if (isRole(set) && set.kind !== "writer") return whyNoRequest(INTERCEPT_MESSAGE, store);
+  if (isRole(set)) {
     const isEmpty = set.isInverted && store.nodes.length === 1;
     if (!store.capabilities.includes("writer")) return NO_WRITER;
     return isEmpty ? TOO_FEW_NODES : undefined;
@@ -125,7 +131,7 @@ function whyNoKind({ do: verb, kind }: KindedOperation, { kinds }: Store): strin
 function whyNoClientOn(set: NodeSet, store: Store): string | undefined {
   if (store.fixedLeader !== undefined) return "the store has a fixed leader";
   const layout = new NodeLayout(store);
-  const hasFrontend = set.kind === "writer" || layout.frontendsAmong(layout.select(set)).length > 0;
+  const hasFrontend = isRole(set) || layout.frontendsAmong(layout.select(set)).length > 0;
   return hasFrontend ? undefined : "the store's storage nodes take no transactions";
 }
 
@@ -147,7 +153,9 @@ export function whyNoOverlap(
 
 function whyNoPoint(step: CompoundStep, store: Store): string | undefined {
   if (needsBucket(step)) return whyNoRequest("intercept", store);
-  if (step.do === "during" && step.at.kind === "time") return undefined;
+  if (step.do === "during" && (step.at.kind === "time" || step.at.kind === "message")) {
+    return undefined;
+  }
   const on = nodesAtPoint(step);
   return on === undefined ? whyNoInterceptorAlone(store) : whyNoCallsOn(on, store);
 }
@@ -178,6 +186,8 @@ function whyUnsupportedAlone(step: Step, store: Store): string | undefined {
     }
     case "bulk-delete":
       return store.deletes ? undefined : "the store does not declare `deletes`";
+    case "roam":
+      return whyNoClientOn({ kind: "all" }, store);
     case "client-on":
       return whyNoClientOn(step.on, store);
     case "mark":
@@ -211,6 +221,7 @@ export function supportedSteps(steps: Schedule, store: Store): Schedule {
 export function lackFor(action: string, { untestable }: Store): string | undefined {
   const fault = faultNamed(action);
   if (callFaultNamed(action) !== undefined) return untestable[INTERCEPT_CALL];
+  if (action === "at-message") return untestable[INTERCEPT_MESSAGE];
   return untestable[fault ? requestOf(fault) : action];
 }
 
@@ -224,6 +235,7 @@ export function whyNoWatch(store: Store): string | undefined {
 export function untestableIn({ steps, isRecorded }: Plan, store: Store): string[] {
   const actions = faultsIn(steps).map(({ name }) => name);
   if (isRecorded) actions.push("load");
+  if (actionsIn(steps).includes("at-message")) actions.push("at-message");
   if (steps.some(needsInterceptor)) actions.push(INTERCEPT_CALL);
   return actions.filter((action) => lackFor(action, store) !== undefined);
 }

@@ -79,7 +79,7 @@ export class Attempts {
       const run = await this.runAlone({ ...plan, seed }, place);
       const verdict = verdictOf(this.scenario, run);
       const isFinal = verdict.verdict !== "unknown" || mayHaveLost(run) ||
-        plan.seconds !== undefined;
+        plan.isSoak;
       if (isFinal || attempt === ATTEMPTS) return { run, verdict };
     }
   }

@@ -37,7 +37,7 @@ import { replayScenario } from "../schedule/replay.ts";
 import { readPlan } from "../run/folder.ts";
 import { WORKLOAD_LIMITS, type WorkloadSettings } from "../schedule/plan.ts";
 import type { Scenario } from "../schedule/scenario.ts";
-import { QUICK, SCENARIOS, selectScenarios, TOPICS } from "../schedule/select.ts";
+import { QUICK, quickAmong, SCENARIOS, selectScenarios, TOPICS } from "../schedule/select.ts";
 import { soak } from "../schedule/soak.ts";
 import { openPart } from "./shard.ts";
 import { SHRINK_SECONDS, type SuiteOptions } from "./suite.ts";
@@ -307,8 +307,7 @@ async function chosenScenarios(
   if (open) throw new UsageError("--open needs the folder of a crash state: --open --replay DIR");
   const later = quick && only?.find((word) => NOT_QUICK.includes(word.split(":")[0]!));
   if (later) throw new UsageError(`--quick does not have the scenario ${later}`);
-  const selected = selectScenarios(only, skip)
-    .filter(({ name }) => !quick || QUICK.includes(name));
+  const selected = quick ? quickAmong(selectScenarios(only, skip)) : selectScenarios(only, skip);
   if (selected.length === 0) {
     throw new UsageError(`${quick ? "--quick, " : ""}--only and --skip leave no scenario`);
   }

@@ -114,7 +114,8 @@ export class ScenarioFailures {
    */
   async shrink({ seconds, fixed, onProgress }: Shrinking): Promise<void> {
     const { name } = this.#scenario;
-    const [site, { run: first, failure: { unexpected: [rule] }, label }] = this.#bySite.entries()
+    const [site, { run: first, failure: { unexpected: [rule], stepsBefore }, label }] = this.#bySite
+      .entries()
       .find(([, one]) => isUnexpected(one))!;
     const shortest = () => this.#bySite.get(site)!;
     let tries = 0;
@@ -138,7 +139,7 @@ export class ScenarioFailures {
       return rules.length > 0;
     };
     const variants = Object.entries(this.#store.variants).filter(([one]) => !fixed.includes(one));
-    const limits = { isVirtual: hasVirtualTime(this.#store), seconds, variants };
+    const limits = { isVirtual: hasVirtualTime(this.#store), seconds, stepsBefore, variants };
     const outcome = await shrunk(first.plan, failsAgain, limits).catch((error) => {
       if (!(error instanceof AdapterError)) throw error;
       throw new AdapterError(`${error.message}\n  ${name} had violated ${rule} before that`);

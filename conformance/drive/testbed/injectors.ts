@@ -7,6 +7,7 @@ import type { Requests } from "../api/adapter.ts";
 import { type Fault, requestOf, SYNC_DELAY } from "../faults/of_nodes.ts";
 import { damageFile } from "./damage.ts";
 import { type Machine, TEMPLATE } from "./machine.ts";
+import type { Relay } from "./relay/relay.ts";
 
 /** A node of the testbed, as a fault sees it. */
 export interface FaultTarget {
@@ -49,6 +50,15 @@ async function takeSnapshot({ machine: { processes, disk } }: FaultTarget): Prom
 
 const healNetwork = ({ machine: { network, host } }: FaultTarget) => network!.heal(host);
 
+/** The relay between a node and its peers. */
+export function relayOf({ machine: { network, host }, peers }: FaultTarget): Promise<Relay> {
+  return network!.relay([host, ...peers.values()]);
+}
+
+async function healTraffic(target: FaultTarget): Promise<void> {
+  (await relayOf(target)).change((traffic) => traffic.heal(target.machine.host));
+}
+
 const INJECTORS: { readonly [Name in keyof Requests]?: Injector<Requests[Name]> } = {
   crash: {},
   "shut-down": {},
@@ -66,6 +76,16 @@ const INJECTORS: { readonly [Name in keyof Requests]?: Injector<Requests[Name]> 
     inject: ({ machine: { network, host }, peers: hosts }, { peers, direction }) =>
       network!.partition(host, peers.flatMap((name) => hosts.get(name) ?? []), direction),
     heal: healNetwork,
+  },
+  "delay-traffic": {
+    inject: async (target, request) =>
+      (await relayOf(target)).change((traffic) => traffic.delay(target.machine.host, request)),
+    heal: healTraffic,
+  },
+  "hold-traffic": {
+    inject: async (target) =>
+      (await relayOf(target)).change((traffic) => traffic.hold(target.machine.host)),
+    heal: healTraffic,
   },
   "cut-power": { inject: ({ machine }) => machine.cutPower() },
   "fill-disk": {

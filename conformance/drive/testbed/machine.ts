@@ -108,7 +108,7 @@ export class Machine {
 
   /** Does the machine have a feature in this run? */
   has(feature: Feature): boolean {
-    if (feature === "network") return this.network !== undefined;
+    if (feature === "network" || feature === "relay") return this.network !== undefined;
     if (feature === "interceptor") return this.interceptor !== undefined;
     return this.disk.kind === "strict" || this.disk.kind === feature;
   }

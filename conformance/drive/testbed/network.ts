@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { Relay } from "./relay/relay.ts";
 import { runTool, shell } from "./system.ts";
 
 const SUBNET = "10.0.0";
@@ -31,6 +32,9 @@ export class TestbedNetwork {
   readonly #home: string;
   /** For each address with a partition, the directions that are cut, as `FROM . TO`. */
   readonly #cuts = new Map<string, readonly string[]>();
+  /** The address behind each port of the bridge. */
+  readonly #hosts = new Map<string, string>();
+  #relay: Promise<Relay> | undefined;
   #updates: Promise<unknown> = Promise.resolve();
 
   private constructor(home: string) {
@@ -51,7 +55,21 @@ export class TestbedNetwork {
       printf '%s\\n' "address add $3/24 dev eth0" "link set eth0 up" "link set lo up" |
         nsenter --net="$2" ip -batch -`;
     await shell(script, `${number}`, link.namespace, link.host);
+    this.#hosts.set(`port${number}`, link.host);
     return link;
+  }
+
+  /** The relay between some addresses. It starts with its first use, and lasts until {@link endRelay}. */
+  relay(hosts: readonly string[]): Promise<Relay> {
+    const ports = [...this.#hosts].filter(([, host]) => hosts.includes(host)).map(([port]) => port);
+    this.#relay ??= import("./relay/relay.ts").then(({ Relay }) => Relay.start(ports, hosts));
+    return this.#relay;
+  }
+
+  async endRelay(): Promise<void> {
+    const relay = this.#relay;
+    this.#relay = undefined;
+    await (await relay)?.stop();
   }
 
   /** Drops the packets between an address and its peers, in one direction or in both. */

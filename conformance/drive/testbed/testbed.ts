@@ -222,6 +222,7 @@ export class Testbed {
       await processes.kill();
       await Promise.all([this.#network?.heal(host), disk.close()]);
     }));
+    await this.#network?.endRelay();
   }
 
   /** Removes the testbed. If this is never called, the kernel removes all but an empty folder. */

@@ -123,6 +123,12 @@ export const replySchema = z.object({
   requests: z.array(bucketRequestSchema).optional().describe(
     "For the `release` of an `intercept` without a number: the requests since that `intercept`.",
   ),
+  caller: nameSchema.optional().describe(
+    "For `intercept-message`: the node that has sent the first message of the exchange.",
+  ),
+  callee: nameSchema.optional().describe(
+    "For `intercept-message`: the node to which that message was sent.",
+  ),
   runsAs: z.string().optional().describe(
     "For `inspect`: the user that the store runs as, such as `a user of its own on each node`.",
   ),

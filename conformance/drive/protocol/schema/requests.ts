@@ -230,8 +230,20 @@ const INSIDE_OPERATIONS: RequestKinds = {
     },
     needs: ["release"],
   },
+  "intercept-message": {
+    summary: "Waits for an exchange between two nodes whose link was silent. It is `ok` when one " +
+      "message of that exchange is about to arrive, and `failed` if `release` comes first. The reply " +
+      "has `caller` and `callee`, and the caller's traffic waits until `release`.",
+    fields: {
+      number: z.int().min(1).describe("The number of the message, counting both directions."),
+      silence: z.number().describe("How long the link must have been silent. Unit: milliseconds."),
+    },
+    needs: ["release"],
+    answer: "caller",
+  },
   release: {
-    summary: "Ends an `intercept` or an `intercept-call`, or withdraws its fault.",
+    summary:
+      "Ends an `intercept`, an `intercept-call` or an `intercept-message`, or withdraws its fault.",
     fields: {},
   },
 };
@@ -280,11 +292,16 @@ const OF_PARTITIONS = {
   ),
 };
 
+const OF_DELAYS = {
+  seed: z.int().describe("Decides which messages are delayed, and for how long."),
+  ms: z.number().describe("The longest delay. Unit: milliseconds."),
+};
+
 const OF_DAMAGE = { seed: z.int().describe("Decides which file is damaged, and how.") };
 
 /** Describes the request that one or several faults share. */
 function faultRequest(faults: readonly Fault[]): RequestKind {
-  const { summary, effect, precededBy, drops } = faults[0]!;
+  const { summary, effect, precededBy, drops, isMild } = faults[0]!;
   const titles = [...new Set(faults.map(({ title }) => title))].join(", ");
   const needs: string[] = [];
   if (effect !== "none") needs.push(kills(effect) ? "restart" : "heal");
@@ -293,7 +310,12 @@ function faultRequest(faults: readonly Fault[]): RequestKind {
   if (precededBy !== undefined) needs.push(requestOf(precededBy));
   return {
     summary: `A fault of a node: ${titles}.${faults.length === 1 ? ` ${summary}` : ""}`,
-    fields: { node, ...drops && OF_PARTITIONS, ...effect === "damage" && OF_DAMAGE },
+    fields: {
+      node,
+      ...drops && OF_PARTITIONS,
+      ...effect === "damage" && OF_DAMAGE,
+      ...isMild && OF_DELAYS,
+    },
     needs,
   };
 }

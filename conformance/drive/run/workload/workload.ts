@@ -62,6 +62,8 @@ export class Workload {
   readonly values: Values;
   /** The number of keys so far, on all volumes. Keys count from 0. */
   keys: number;
+  /** False if ordinary transactions never delete. */
+  drawsDeletes: boolean;
   readonly #store: WorkloadDeclarations;
   readonly #hasOneWriter: boolean;
   readonly #volumes = new Map<string, Keys>();
@@ -73,6 +75,7 @@ export class Workload {
   constructor(seed: number, store: WorkloadDeclarations, settings: WorkloadSettings) {
     this.values = new Values(settings);
     this.keys = settings.keys ?? 4;
+    this.drawsDeletes = store.deletes;
     this.#store = store;
     this.#hasOneWriter = store.overwrites || store.deletes && store.transactionSize === 1;
     this.#volumes.set(FIRST_VOLUME, new Keys(this.keys, seed));
@@ -98,7 +101,7 @@ export class Workload {
     const isBlind = keys.isWaking && keys.random.fraction() < SHARES.blind;
     keys.isWaking = false;
     if (isBlind) return [this.writeTo(volume, keys.newest)];
-    if (this.#store.deletes && keys.random.fraction() < SHARES.delete * rarityOn(keys)) {
+    if (this.drawsDeletes && keys.random.fraction() < SHARES.delete * rarityOn(keys)) {
       const key = keys.pick(
         [...keys.hot, ...keys.warm].filter((one) => this.#canDelete(keys, one)),
       );

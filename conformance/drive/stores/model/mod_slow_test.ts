@@ -49,7 +49,13 @@ describe("`drive model` passes the correct cluster, and catches mutants", () => 
       ),
       selectScenarios([
         ...["disk-faults", "older-disks", "stale-connections", "crash-states", "requests"],
-        ...["failed-calls", "overlaps", "slow-disks", "backtrack-to-an-inherited-mark"],
+        ...[
+          "failed-calls",
+          "overlaps",
+          "slow-disks",
+          "late-messages",
+          "backtrack-to-an-inherited-mark",
+        ],
         ...["catch-up-at-calls-of-the-member", "catch-up-at-calls-of-the-source"],
         ...["node-is-used-right-after-crash", "node-is-used-right-after-isolation"],
         ...["flushed-marks-across-a-backtrack", "close-after-recovery", "close-then-power-cut"],

@@ -5,6 +5,7 @@
  * @module
  */
 import { join } from "node:path";
+import { STALE_READ } from "../../../../spec/history/mod.ts";
 import { type ReportedViolation, violatedIn } from "../../../check/report/report.ts";
 import { redoubt } from "../../../cli/installation.ts";
 import {
@@ -41,10 +42,10 @@ import { namedSteps, namesInStep, withNames } from "./node_names.ts";
 import { causeRows } from "./crash_states.ts";
 import { failedCallRows, failedCallText, FIX_OF_RACES, overlapText } from "./during.ts";
 import { callFaultNamed } from "../../faults/of_calls.ts";
-import { faultNamed } from "../../faults/of_nodes.ts";
+import { cutPower, faultNamed } from "../../faults/of_nodes.ts";
 
 /** The most steps that a failure shows. Its folder has the whole schedule. */
-const STEPS_SHOWN = 80;
+const STEPS_SHOWN = 40;
 /** The most log lines that a failure shows for an exited node and for a running node. */
 const LOG_LINES = { exited: 6, running: 4 };
 /** How many characters of a log line a failure shows. */
@@ -69,6 +70,14 @@ export function scheduleText(steps: readonly string[]): string {
   const omitted = steps.length - STEPS_SHOWN;
   const shown = omitted > 1 ? [`(${omitted} earlier steps)`, ...steps.slice(omitted)] : steps;
   return shown.join("; ") || "no step";
+}
+
+/** The steps that had begun at a failure's violation, and the number of the others. */
+function stepsUpToViolation(failure: Failure): string[] {
+  const steps = namedSteps(failure);
+  const { stepsBefore = steps.length } = failure;
+  const later = steps.length - stepsBefore;
+  return later > 0 ? [...steps.slice(0, stepsBefore), `(${countOf(later, "later step")})`] : steps;
 }
 
 /** Says how often a schedule has failed: `3 of 5 times`. */
@@ -143,11 +152,12 @@ function evidenceRows(failure: Failure, isHarm: boolean): Row[] {
     `${titleOf(one)}: ${printable(one.violation!.why)} (${protocol!.file}:${one.violation!.line})`
   );
   const hints = storeFileHints(failure);
+  const hasCut = failure.actions.some((action) => [cutPower.name, "fail-sync"].includes(action));
   return [
     ["Answered", answeredText(failure, harmOf(failure))],
     ["Protocol", broken],
     ["Clients", values.verdict === "violated" ? [] : "saw nothing wrong in this run"],
-    ["Power cut", cutLines(nodes)],
+    ["Power cut", failure.stepsBefore === undefined || hasCut ? cutLines(nodes) : []],
     ["Requests", bucket?.writes.map(printable) ?? []],
     ["Usual fix", REQUEST_FAULTS.find(({ name }) => failure.actions.includes(name))?.fix ?? []],
     ["Logs", nodes.flatMap(nodeLines)],
@@ -234,7 +244,27 @@ function causeRowsOf(failure: Failure): Row[] {
   if (failure.crash !== undefined) return causeRows(failure.crash);
   if (failure.failedCall !== undefined) return failedCallRows(failure);
   const isRace = failure.actions.includes("overlap") && failure.shrunk?.isMinimal;
-  return [["Cause", causeText(failure)], ["Usual fix", isRace ? FIX_OF_RACES : []]];
+  const fix = isRace ? FIX_OF_RACES : fixOfStaleWriter(failure);
+  return [["Cause", causeText(failure)], ["Usual fix", fix]];
+}
+
+/** The fix for a stale read by a node that has had a fault as the writer, and has not been healed since. */
+function fixOfStaleWriter(failure: Failure): string[] {
+  const { answeredBy = {}, takenSteps = [], steps, stepsBefore } = failure;
+  const harm = harmOf(failure);
+  const node = harm?.why.includes(STALE_READ) ? answeredBy[harm.line] : undefined;
+  const since = steps.slice(0, stepsBefore).lastIndexOf("heal all") + 1;
+  const wasWriter = takenSteps.slice(since, stepsBefore).some(({ nodes }) =>
+    nodes["writer"]?.[0] === node
+  );
+  if (node === undefined || !wasWriter) return [];
+  return [
+    `${
+      printable(node)
+    } was the writer when its fault began, and has answered a read after another ` +
+    "node had taken over. Before each read, a writer must confirm with a quorum that it still leads, " +
+    "or hold a lease that ends before any other node can be elected",
+  ];
 }
 
 /** A failure in one line: what is lost, its cause, and its folder. */
@@ -327,7 +357,7 @@ export function explanationOf(
     ],
     argument: [...violation.argument, ...evidenceRows(failure!, isHarm)],
     steps: [
-      ["Schedule", `${scheduleText(namedSteps(failure!))}${ending} (seed ${seed})`],
+      ["Schedule", `${scheduleText(stepsUpToViolation(failure!))}${ending} (seed ${seed})`],
       ["Rerun", rerunText(failure!)],
       ["Variant", variantLines(failure!)],
       ["Replayed", replays ? `it failed ${recurrenceText(replays)}` : []],

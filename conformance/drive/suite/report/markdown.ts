@@ -99,6 +99,7 @@ function stepInWords(step: Step, nameOfSet: NameOfSet): string {
 
 function pointInWords(at: OperationPoint): string {
   if (at.kind === "time") return `After ${at.percent}% of its usual time`;
+  if (at.kind === "message") return `At message number ${at.number} on a link that was silent`;
   if (at.kind === "request") return `At its ${at.access} number ${at.number} to the bucket`;
   return `At its \`${at.name}\` number ${at.number} on \`${at.path}\``;
 }

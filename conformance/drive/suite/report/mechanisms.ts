@@ -18,8 +18,11 @@ import { type ScenarioResult, type ScenarioVerdict, worstVerdictOf } from "../re
 /** What a suite has shown of one mechanism. */
 export interface MechanismReport {
   readonly name: Mechanism;
-  /** `not run` if the store has the mechanism, and no scenario that could test it has run. */
-  readonly verdict: ScenarioVerdict | "not run";
+  /**
+   * `not run` if the store has the mechanism, and no scenario that could test it has run.
+   * `too few` if failover has passed its scenarios, but the writer has seldom changed.
+   */
+  readonly verdict: ScenarioVerdict | "not run" | "too few";
   /** What was tested, or why nothing was. */
   readonly summary: string;
 }
@@ -38,6 +41,9 @@ const COUNTED: Readonly<
   ]],
   clones: [["clone", "clone", "clones"]],
 };
+
+/** One change of writer takes one path through an election, and most bugs are on the others. */
+const LEAST_NEW_WRITERS = 3;
 
 /** The most kinds of fault that a summary names. */
 const FAULTS_SHOWN = 3;
@@ -108,6 +114,11 @@ function reportOn(
   );
   const counted = own.filter(({ verdict }) => verdict !== "skipped");
   const verdict = worstVerdictOf(counted);
+  const writers = sumOf(counted, ({ faults }) => faults[NEW_WRITER]);
+  if (verdict === "passed" && name === "failover" && writers < LEAST_NEW_WRITERS) {
+    const summary = `${testedText(name, counted)}; a pass needs ${LEAST_NEW_WRITERS} changes`;
+    return { name, verdict: "too few", summary };
+  }
   if (verdict === "passed") return { name, verdict, summary: testedText(name, counted) };
   if (verdict === "expected") {
     return { name, verdict, summary: `only known failures; ${testedText(name, counted)}` };

@@ -37,6 +37,7 @@ const VERDICTS: Readonly<
   passed: ["passed", "good"],
   stopped: ["stopped", "unsure"],
   "not run": ["not run", "unsure"],
+  "too few": ["too few", "unsure"],
   skipped: ["skipped", "faint"],
 };
 
@@ -310,7 +311,7 @@ function briefFaultLines(report: DriveReport, page: Page): string[] {
   const absent = report.faults.filter(({ count }) => count === 0).length;
   const rest = `${countOf(absent, "kind")} of fault, and ${
     countOf(skipped, "scenario")
-  } that the store does not support`;
+  } that do not apply to the store`;
   return [
     ...happenedLines(report, page),
     ...labelled("Protocol", protocolText(report).slice(0, 1), page),

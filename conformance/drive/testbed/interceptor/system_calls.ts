@@ -10,8 +10,10 @@ const numbered = (x86_64: number, aarch64?: number): CallNumbers => (
   { x86_64, ...aarch64 !== undefined && { aarch64 } }
 );
 
-/** The calls that the interceptor and its filter make or reject. */
+/** The calls that the relay, the interceptor and its filter make or reject. */
 export const OWN = {
+  read: numbered(0, 63),
+  write: numbered(1, 64),
   close: numbered(3, 57),
   ioctl: numbered(16, 29),
   fcntl: numbered(72, 25),

@@ -102,6 +102,8 @@ const ABILITIES: readonly (readonly MemoryRequest[])[] = [
   ["remove-member", "add-member", "wipe", "restart"],
   ["damage", "wipe", "restart"],
   ["revert-disk", "snapshot-disk", "restart"],
+  ["delay-traffic", "heal"],
+  ["intercept-message", "release", "hold-traffic", "heal"],
   ["relaunch", "fill-disk", "heal", "restart"],
   ...(["crash", "shut-down", "cut-power", "wipe"] as const).map((one) => [one, "restart"] as const),
   ...(["pause", "isolate", "partition", "fill-disk", "fail-sync", "slow-sync"] as const)

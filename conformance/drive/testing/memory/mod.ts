@@ -139,6 +139,13 @@ function handlersOf(run: MemoryRun) {
     pause: harm("pause"),
     isolate: harm("isolate"),
     partition: harm("partition"),
+    "hold-traffic": harm("isolate"),
+    "delay-traffic": () => OK_REPLY,
+    "intercept-message"({ number }) {
+      const nameAt = (index: number) => cluster.nodes[index % cluster.nodes.length]!.name;
+      return { ...OK_REPLY, caller: nameAt(number), callee: nameAt(number + 1) };
+    },
+    release: () => OK_REPLY,
     "fill-disk": harm("fill-disk"),
     "fail-sync": harm("fail-sync"),
     relaunch: () => OK_REPLY,
