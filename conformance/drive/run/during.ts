@@ -14,7 +14,6 @@ import {
   actionOf,
   type CompoundStep,
   type During,
-  faultsInside,
   healsItsFaults,
   type InnerStep,
   innerStepsOf,
@@ -137,7 +136,9 @@ class Scene {
     const targets = new Map<InnerStep, readonly string[]>();
     const inner = innerStepsOf(step);
     const selectTargets = async () => {
-      for (const one of faultsInside(step)) targets.set(one, await nodes.select(one.on));
+      for (const one of inner) {
+        if (one.do === "inject") targets.set(one, await nodes.select(one.on));
+      }
     };
     // The ends of an exchange are known only at its message.
     if (step.at.kind !== "message") await selectTargets();

@@ -15,7 +15,7 @@ describe("`drive --only` selects scenarios by name, by mechanism or by kind of f
       namesOf("named", "random").filter((one) => pattern.test(one));
     assertEquals(
       namesOf("power-cuts"),
-      matching(/^(random-)?power-cut|^close-then|under-cut-power|^crash-states/),
+      matching(/^(random-)?power-cut|^close-then|^slow-syncs|under-cut-power|^crash-states/),
     );
     assertEquals(
       namesOf("disk-faults"),

@@ -66,7 +66,7 @@ const GRAMMAR = `Schedule {
             | ("node" | "az" | "losable" | "revertible") ordinal -- plain
 
   callError  = ${oneOf(CALL_FAULTS)}
-  writeError = ${oneOf(REQUEST_FAULTS.filter(({ meets }) => meets !== "read"))}
+  writeError = (${oneOf(REQUEST_FAULTS.filter(({ meets }) => meets !== "read"))}) ~"-"
   readError  = ${oneOf(REQUEST_FAULTS.filter(({ meets }) => meets === "read"))}
   bucket     = "bucket"
   path (a path)                 = (~")" any)+

@@ -47,6 +47,7 @@ describe("scenarios check a store at the consistency level that it declares", ()
         ["disk-full-then-close", "the store has no shut-down"],
         ["disk-full-through-a-restart", "the store has no relaunch"],
         ["sync-fails-through-a-restart", "the store has no relaunch"],
+        ["slow-syncs-then-power-cuts", "the store has no slow-sync"],
         ["slow-disk-is-hidden", "the store has no slow-sync"],
         ["slow-disk-of-the-writer", "the store has no slow-sync"],
         ["member-returns-after-an-overtake", NOT_READ],

@@ -57,7 +57,7 @@ it("a failure names the real nodes, and quotes their logs from the time of its v
   const result = await resultOfSchedule(storeWith("garbage"), SCHEDULE);
   const text = failureLines(result, PLAIN_PAGE).join("\n");
   assertMatch(text, /Logs +a: restart 1\n\n/);
-  assertMatch(text, /Schedule +commit 5; crash c; heal c; commit 20; crash b \(the writer\);/);
+  assertMatch(text, /Schedule +commit 5; crash c; heal c; commit 20; \(3 later steps\)/);
   assertEquals(result.failure!.steps[1], "crash node3");
 });
 
