@@ -100,7 +100,7 @@ export class AdapterConnection implements AsyncDisposable {
     };
     // Connections that run side by side tick at the same moments, so that the process wakes once.
     const next = Math.round(performance.now() / this.#tickMs + 1) * this.#tickMs;
-    this.#timer = setTimeout(tick, Math.round(next - performance.now()));
+    this.#timer = setTimeout(tick, Math.max(0, Math.round(next - performance.now())));
   }
 
   get #tickMs(): number {
