@@ -130,6 +130,7 @@ describe("the stories of members with a history", () => {
       [`crash node2; ${held("node3")}`]: true,
       [`isolate node2; ${held("node2")}`]: true,
       [`crash node2; heal all; ${held("node2")}`]: true,
+      "crash all; during heal all at read(log) 1 error-once": false,
       "crash node2; watch heal node2 on node2": true,
     };
     for (const [schedule, isIntercepted] of Object.entries(wanted)) {

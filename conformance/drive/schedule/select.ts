@@ -4,6 +4,7 @@
  * @module
  */
 import { unknownName, UsageError } from "../../cli/command.ts";
+import type { Store } from "../api/adapter.ts";
 import { ACTIONS } from "./actions.ts";
 import { CATCH_UP } from "./catch_up.ts";
 import { CRASH_STATES } from "./crash_states.ts";
@@ -16,6 +17,7 @@ import { MECHANISMS, type Scenario } from "./scenario.ts";
 import { SHORT_SEQUENCES } from "./sequences.ts";
 import { SHORT_SOAK } from "./soak.ts";
 import { getsStorms, STORMS } from "./storms.ts";
+import { lackFor } from "./support.ts";
 import { AGEING } from "./stories/ageing.ts";
 import { OF_BACKUPS } from "./stories/backups.ts";
 import { ON_DISKS } from "./stories/disks.ts";
@@ -46,7 +48,9 @@ export const QUICK: readonly string[] = [
   "concurrent-commits",
   "disk-full-then-power-cut",
   "node-down",
+  "lagging-node-at-failover",
   "no-commit-without-quorum",
+  "power-cut-after-clone",
   "failed-calls-sample",
   "crash-states-sample",
   "crash-states-sample-of-clones",
@@ -56,21 +60,25 @@ export const QUICK: readonly string[] = [
   "short-soak",
 ];
 
-/** The scenarios of `--quick` whose time is better spent on storms, if a store gets those. */
-const INSTEAD_OF_STORMS = [
-  "power-cut-after-creation",
-  "disk-full-then-power-cut",
-  "short-soak",
-];
+const hasPowerCuts = (store: Store) => lackFor("cut-power", store) === undefined;
+
+/** The scenarios that `--quick` leaves out for some stores, because others find more in their time. */
+const OUTDONE: Readonly<Record<string, (store: Store) => boolean>> = {
+  "power-cut-after-creation": getsStorms,
+  "disk-full-then-power-cut": getsStorms,
+  "short-soak": getsStorms,
+  "crash-states-sample-of-clones": hasPowerCuts,
+};
 
 /** Those of some scenarios that `--quick` runs. */
 export function quickAmong(scenarios: readonly Scenario[]): Scenario[] {
-  return scenarios.filter(({ name }) => QUICK.includes(name)).map((scenario) => {
-    if (!INSTEAD_OF_STORMS.includes(scenario.name)) return scenario;
-    const plans: Scenario["plans"] = (store, budget) =>
-      getsStorms(store) ? "--quick runs storms in its place" : scenario.plans(store, budget);
-    return { ...scenario, plans };
-  });
+  return scenarios.filter(({ name }) => QUICK.includes(name)).map((scenario) => ({
+    ...scenario,
+    plans: (store, budget) =>
+      OUTDONE[scenario.name]?.(store)
+        ? "--quick spends the time on other scenarios"
+        : scenario.plans(store, budget),
+  }));
 }
 
 /** The families of scenarios, by bugs found per processor time. Random schedules find the fewest. */

@@ -221,8 +221,9 @@ export function beginsIntercepted(steps: Schedule): boolean {
 
 /** Is the point of a step a call of a node that is still dead from the last fault before the step? */
 function holdsRestart(step: Step, before: Schedule): boolean {
-  const on = step.do === "during" && step.at.kind === "call" ? nodesAtPoint(step) : undefined;
-  if (on === undefined || isRole(on)) return false;
+  if (step.do !== "during" || step.at.kind !== "call") return false;
+  const on: NodeSet = nodesAtPoint(step) ?? { kind: "all" };
+  if (isRole(on)) return false;
   const last = before.flatMap(partsOf).findLast((one) => "on" in one);
   return last?.do === "inject" && last.fault === crash && nodeSetText(last.on) === nodeSetText(on);
 }

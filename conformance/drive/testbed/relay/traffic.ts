@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { Random } from "../../../../checker/search/random.ts";
+import { createHash } from "node:crypto";
 import type { Requests } from "../../api/adapter.ts";
 import { headersOf, type PacketHeaders } from "./packet.ts";
 
@@ -60,7 +60,7 @@ export class Traffic {
   readonly #links = new Map<string, Link>();
   readonly #waiting = new Set<Flow>();
   readonly #held = new Set<string>();
-  readonly #delayed = new Map<string, { random: Random; share: number; longest: number }>();
+  readonly #delayed = new Map<string, { draw: () => number; share: number; longest: number }>();
   #size = 0;
   #trap: MessageTrap | undefined;
   /** The caller whose packets wait until {@link release}. */
@@ -72,9 +72,9 @@ export class Traffic {
 
   /** Delays some messages from and to a node, until {@link heal}. */
   delay(host: string, { seed, ms }: Omit<Requests["delay-traffic"], "node">): void {
-    const random = new Random(seed);
-    const share = SHARES[Math.floor(random.fraction() * SHARES.length)]!;
-    this.#delayed.set(host, { random, share, longest: ms });
+    const draw = fractionsOf(seed);
+    const share = SHARES[Math.floor(draw() * SHARES.length)]!;
+    this.#delayed.set(host, { draw, share, longest: ms });
   }
 
   /** Keeps all packets from and to a node, until {@link heal}. */
@@ -163,8 +163,8 @@ export class Traffic {
   #drawsDelay(flow: Flow, now: number): boolean {
     const delays = this.#delayed.get(flow.from) ?? this.#delayed.get(flow.to);
     if (delays === undefined || now < flow.nextDraw) return false;
-    const { random, share, longest } = delays;
-    const delay = random.fraction() < share ? longest / DELAY_RANGE ** random.fraction() : 0;
+    const { draw, share, longest } = delays;
+    const delay = draw() < share ? longest / DELAY_RANGE ** draw() : 0;
     flow.stalledUntil = now + delay;
     flow.nextDraw = flow.stalledUntil + longest / DELAY_RANGE;
     return delay > 0;
@@ -179,6 +179,15 @@ export class Traffic {
     this.#trapped = exchange.ends.caller;
     return true;
   }
+}
+
+/** Numbers from 0 up to 1 that follow from a seed. The checker's generator would slow the host's start. */
+function fractionsOf(seed: number): () => number {
+  let count = 0;
+  return () => {
+    count++;
+    return createHash("sha256").update(`${seed} ${count}`).digest().readUInt32BE() / 2 ** 32;
+  };
 }
 
 /** Tells a message from the other packets of its flow, and notes how far the flow has come. */
