@@ -16,7 +16,8 @@ export function wayFor<Way>(value: number, ways: readonly Way[]): Way {
 
 /** Imports a store's file, and finds a store among its exports. */
 export async function storeIn(url: URL, name: string): Promise<unknown> {
-  const file = await import(url.href).catch((error) => {
+  // A literal prefix tells `deno publish` that this import needs no import map.
+  const file = await import(`file://${url.host}${url.pathname}`).catch((error) => {
     console.error("The store does not load. Are its packages installed?", error.message);
     process.exit(2);
   });
