@@ -85,11 +85,12 @@ export const RULES = {
     source: `Terry et al., "Session Guarantees", PDIS 1994, section 3.2 (monotonic reads)`,
   },
   "commit-needs-quorum": {
-    statement: "No commit is acknowledged while only nodes run that the store claims it can lose.",
+    statement:
+      "No commit is acknowledged while only nodes run that the store declares it can lose.",
     source: `${AURORA}, section 2.1`,
   },
   "store-makes-progress": {
-    statement: "A store commits under the faults that it claims to tolerate, and after all faults.",
+    statement: "A store commits under the faults that it tolerates, and after all faults.",
     source: `${AURORA}, section 2.1`,
   },
 } as const satisfies Readonly<Record<string, Rule>>;

@@ -53,14 +53,15 @@ function latenciesIn(history: Journal, from: number, to: number): CommitTimes {
   };
 }
 
-/** Measures the slow node of a history. Returns undefined unless exactly one node was slow. */
+/** Measures the first slow node of a history. Returns undefined if no node was slow, or that node was killed. */
 export function slowdownIn(history: Journal): Slowdown | undefined {
   const faults = history.actions.filter(({ type, f }) => type === "ok" && f === slowSync.name);
   const [start] = faults;
-  if (start === undefined || faults.some(({ node }) => node !== start.node)) return undefined;
+  if (start === undefined) return undefined;
   const end = history.actions.find(({ line, f, node }) =>
     line > start.line && node === start.node && REMEDIES.includes(f!)
   );
+  if (end?.f === "restart") return undefined;
   return {
     node: start.node!,
     mayBeWriter: faults.some(({ node, effect }) =>

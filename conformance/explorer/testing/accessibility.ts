@@ -30,7 +30,7 @@ const WRITTEN = {
   [`check ${POSTGRESQL} --html`]: [LIT, `✕ ${PROMOTION}`],
   [`explore ${POSTGRESQL} --out`]: [LIT, `✕ ${PROMOTION}`],
   "drive model --mutant ack-at-three --values-only --shrink 0 --only no-commit-without-quorum --html":
-    [".failure", /crash all-but-losable1.*commit-needs-quorum.*drive --replay/],
+    [".failure", /crash b2\+c1\+c2.*commit-needs-quorum.*drive --replay/],
   "drive model --only az-down,disk-faults --html": [
     ".verdicts",
     /skipped\d+ scenarios.*1 scenario passed/,

@@ -19,7 +19,7 @@ export const REPORTED: Tests = {
     const file = `${folder}/page.html`;
     await runCli(...STALLING.split(" "), "--out", folder, "--html", file);
     await using page = await open("", { viewport: SIZES.phone }, file);
-    await sees(page, ".verdicts", /failedfailover1 failed/);
+    await sees(page, ".verdicts", /failedfailoverstore-makes-progress in 1 of 1/);
     assert(await page.locator("html").evaluate((html) => html.scrollWidth <= html.clientWidth));
     await page.locator(".failure").getByRole("link", { name: "Timeline" }).click();
     await sees(page, ".bar.stall", "v1 acknowledged no commit in 20 s");
