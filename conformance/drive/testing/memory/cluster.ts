@@ -147,7 +147,8 @@ export class MemoryCluster {
   #gather(via: MemoryNode | undefined): MemoryQuorum | undefined {
     if (via === undefined) return undefined;
     if (!via.isInService && via.fault !== "isolate") return undefined;
-    if (this.nodes.some((node) => node.isStuck)) return undefined;
+    // A node that the others cannot reach cannot hold them up.
+    if (this.nodes.some((node) => node.isStuck && node.isInService)) return undefined;
     const members = this.#members;
     const reached = via.fault === "isolate"
       ? members.filter((node) => node === via)
