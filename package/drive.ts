@@ -7,6 +7,7 @@
 export type {
   Adapter,
   BucketReport,
+  BucketRequest,
   CallPoint,
   ChangedFile,
   ChosenWay,
