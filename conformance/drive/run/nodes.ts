@@ -352,9 +352,10 @@ export class Nodes {
     const { faulty, shaken, impaired } = this.#health;
     const inService = [...shaken.union(impaired)].filter((node) => !faulty.has(node));
     const suspects = [...inService, ...awaited.filter((node) => shaken.has(node))];
-    const toCrash = suspects.filter((node) => !impaired.has(node));
-    if (connection.can("crash")) await this.#inject(crash, toCrash);
     await this.#wipeIfTolerated(suspects.filter((node) => impaired.has(node)));
+    // A node with bad data that may not be wiped still gets its restart after a disk fault.
+    const toCrash = suspects.filter((node) => shaken.has(node));
+    if (connection.can("crash")) await this.#inject(crash, toCrash);
     return suspects.filter((node) => faulty.has(node) && !shaken.has(node));
   }
 }

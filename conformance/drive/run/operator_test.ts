@@ -108,6 +108,14 @@ describe("`drive` restarts a store that stops after a disk fault, before it repo
     assertEquals(requestsOf(await runOf(diskStore(), fault)), ["fail-sync a", "heal a"]);
   });
 
+  it("a node with an older disk that may not be wiped is restarted after a disk fault", async () => {
+    const tolerates = { down: "node", wiped: "none", reverted: "node" } as const;
+    const quirks = ["gives-up-after-disk-fault"] as const;
+    const store = diskStore({ quirks }, { tolerates }, ["snapshot-disk", "revert-disk"]);
+    const older = "snapshot-disk node1; commit 1; revert-disk node1; heal all";
+    assertEquals(rulesOf(await runOf(store, `${older}; ${fault}`)), []);
+  });
+
   it("a store stuck after a disk fault is reported as stalled if the test has no way to restart it", async () => {
     const { crash: _, ...store } = diskStore({ quirks: ["gives-up-after-disk-fault"] });
     assertEquals(rulesOf(await runOf(store, fault)), ["store-makes-progress"]);
