@@ -6,6 +6,7 @@ import { diskStore, majorityStore, snapshotStore } from "../../testing/stores.ts
 import { runScenarios } from "../jobs.ts";
 import { type Adapter, NEEDS_ROOT } from "../../api/adapter.ts";
 import { replayScenario } from "../../schedule/replay.ts";
+import { story, times } from "../../schedule/scenario.ts";
 import { selectScenarios } from "../../schedule/select.ts";
 import { parseSchedule } from "../../schedule/step_grammar.ts";
 import { openPart } from "../shard.ts";
@@ -107,6 +108,17 @@ describe("the summary of `drive` has one line for each mechanism", () => {
     assertMatch(text, /^ {2}ordered commit +passed +\d+ commits in 1 run/m);
     assertMatch(text, /^ {2}failover +not run +no run exercised it$/m);
     assertMatch(text, /^ {2}backtrack +skipped +the \w+ has no `?mark`?$/m);
+  });
+
+  it("failover passes only after three changes of writer", async () => {
+    const verdictAfter = async (steps: string) => {
+      const scenarios = [story("own", ["failover"], "", steps)];
+      const findings = await runScenarios(diskStore(), scenarios, { seed: 1 });
+      const { mechanisms } = driveReport(scenarios, findings, "");
+      return mechanisms.find(({ name }) => name === "failover")!.verdict;
+    };
+    assertEquals(await verdictAfter(times(2, "commit 1; failover")), "too few");
+    assertEquals(await verdictAfter(times(3, "commit 1; failover")), "passed");
   });
 
   it("a mechanism that the suite has not reached is not run, and not skipped", async () => {
