@@ -98,7 +98,7 @@ export class NodeReads {
     const session = this.#session;
     const began = session.connection.now;
     for (let round = 0;; round++) {
-      // The reads take time too, so only a round that begins too late shows that a node is too late.
+      // A round of reads takes time, so a node lags too long only if a round begun after the deadline shows it.
       const isLastRound = session.isOverdue(began, patience);
       for (const node of this.#behind.keys()) await this.#readNode(node);
       if (this.#behind.size === 0 || isDecided() || isLastRound) return;

@@ -76,7 +76,10 @@ function cutsOrRestart(dice: Dice): string {
   return `${steps.join("; ")}; heal all`;
 }
 
-/** The writer goes away. Each node that then speaks first is stopped after a few messages, and the others return. */
+/**
+ * The writer gets a fault. The node that begins the next election is held or killed after a few messages,
+ * and the other nodes are healed. That is repeated up to four times.
+ */
 function interruptedTakeovers(dice: Dice): string {
   const strike = () => {
     const ofCaller = dice.oneOf("hold-traffic caller", "hold-traffic caller", "crash caller");
@@ -89,10 +92,13 @@ function interruptedTakeovers(dice: Dice): string {
   return `${departure}; ${strikes.join("; ")}; takeover; heal all`;
 }
 
-/** Only a set that the store can do without syncs in time, and that set is the last to get its power back. */
+/**
+ * All nodes but one tolerated set get slow syncs, and then the power is cut. The slow nodes return first,
+ * so a commit that they acknowledged before its sync is missing.
+ */
 function slowSyncsAndPowerCut(dice: Dice, nth: number): string {
   const fast = nth % 2 === 1 && dice.oneOf("slow-sync all-but-writer") ? "writer" : undefined;
-  // In the first episode, the second node is known not to be the writer.
+  // The sets are numbered from the first writer, so in the first episode set 2 lacks the writer.
   const set = fast ?? (nth === 0 ? dice.toleratedSet.replace(/\d/, "2") : dice.toleratedSet);
   return `slow-sync all-but-${set}; linger 100; cut-power all; heal all-but-${set}; takeover; ` +
     "heal all; commit 1";
@@ -112,7 +118,7 @@ interface Storm extends Pick<Scenario, "name" | "summary" | "mechanisms" | "grou
 
 function stepsOf(storm: Storm, dice: Dice, lateShare: number): Schedule {
   const { store } = dice;
-  // A run in virtual time is cheap for its length, but not for its transactions.
+  // In virtual time, waiting is free and only the transactions cost time, so a storm is shorter.
   const length = Math.ceil(storm.size.episodes / (hasVirtualTime(store) ? 4 : 1));
   const episodes = Array.from({ length }, (_, nth) => [
     dice.chance(lateShare) ? "delay-traffic all" : "",
