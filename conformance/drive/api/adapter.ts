@@ -35,6 +35,3 @@ export class AdapterError extends Error {
   /** The name of this class. */
   override readonly name = "AdapterError";
 }
-
-/** Why a store does not get the scenarios for the files of one node. */
-export const SEVERAL_NODES = "the store has several nodes";

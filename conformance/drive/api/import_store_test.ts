@@ -17,7 +17,7 @@ it("a file with several stores needs the name of one, and the error lists them",
 
 it("a name after a store's file selects a store from an exported object of stores", async () => {
   assertEquals((await storeAt("../stores/sqlite/mod.ts#synchronous-normal")).knownFailures, []);
-  assertEquals((await storeAt("../stores/sqlite/mod.ts")).knownFailures?.length, 1);
+  assertEquals((await storeAt("../stores/sqlite/mod.ts")).knownFailures?.length, 2);
 });
 
 it("a file that exports no store is rejected with the line to write", async () => {

@@ -37,6 +37,13 @@ interface Opening {
   readonly alone?: { readonly logs: string; readonly node: NodeReport };
 }
 
+/** The report on a recovery after the history up to a point, and a kill or a power cut. */
+interface CheckedHistory {
+  readonly point: CrashState["point"];
+  readonly isKill: boolean;
+  readonly report: FileReport;
+}
+
 /** The history of a crash state and its recovery, and the verdicts on it. */
 export interface CheckedState extends Opening {
   readonly state: CrashState;
@@ -66,6 +73,7 @@ export class CrashTester {
   readonly #stage: StagingFolder;
   readonly #turns = new SerialQueue();
   readonly #openings = new Map<string, Opening>();
+  readonly #checked = new WeakMap<Opening, readonly CheckedHistory[]>();
   readonly #hashes = new Map<CrashState, string>();
   readonly #expectedStates = new Map<CrashState["point"], ExpectedState>();
 
@@ -119,9 +127,23 @@ export class CrashTester {
     const opening = this.#openings.get(this.keyOf(state))!;
     const before = this.#historyOf(state);
     const events = [...before, ...opening.events];
-    const report = reportOn(events);
+    const report = this.#reportOn(state, opening, events);
     const rules = violatedIn(report).map(({ id }) => id);
     return { ...opening, state, events, line: before.length, report, rules };
+  }
+
+  /** A request makes many system calls, so the states of one folder often have the same history. */
+  #reportOn({ point, damage }: CrashState, opening: Opening, events: readonly HistoryEvent[]) {
+    const checked = this.#checked.get(opening) ?? [];
+    const isKill = damage.kind === "kill";
+    const same = checked.find((one) =>
+      one.point.recording === point.recording && one.point.events === point.events &&
+      one.isKill === isKill
+    );
+    if (same !== undefined) return same.report;
+    const report = reportOn(events);
+    this.#checked.set(opening, [...checked, { point, isKill, report }]);
+    return report;
   }
 
   /** Checks a state by a recovery that has had the store to itself, and its whole time to recover. */

@@ -293,6 +293,7 @@ class Driver {
       if (slot === 0) await this.#replaceCluster(request);
       const { nodes } = this.cluster;
       if (slot > 0) nodes[0]!.batch.begin(slot, logs);
+      if (request.faults.includes("intercept-call")) this.cluster.interceptAll();
       this.cluster.setVariant(request.variant);
       await this.#addBucket(slot);
       if (image !== undefined) copyTree(image, nodes[0]!.dir, nodes[0]!.machine.user);
@@ -540,8 +541,10 @@ class Driver {
 
   /** Begins a fault at once, whatever else is under way. */
   async inject(fault: Fault, request: { readonly node: string }): Promise<Reply> {
-    const { batch } = this.cluster.named(request.node);
+    const { batch, machine } = this.cluster.named(request.node);
     if (fault === crash && batch.wasKilled) return { outcome: "ok" };
+    // The interceptor slows each call. After a kill, a batch needs it only for a new run or a held restart.
+    if (fault === crash && presentSlot.getStore() !== undefined) machine.interceptor = undefined;
     const injecting = replyTo(() => this.cluster.inject(fault, request));
     const reply = await injecting.finally(async () =>
       (await this.#testbed)!.assertMemorySuffices()

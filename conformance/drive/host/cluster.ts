@@ -128,11 +128,13 @@ export class TestbedCluster implements Cluster {
     const kind = diskKindFor(testbed, cluster.#faults, (slot ?? record ?? image) !== undefined);
     await cluster.#addNodes(image ? EMPTY : store.setUp ? SET_UP : TEMPLATE, kind);
     cluster.nodes[0]!.machine.recording = record;
-    for (const node of faults.includes("intercept-call") ? cluster.nodes : []) {
-      cluster.interceptorOf(node);
-    }
     cluster.#needsEvidence = image === undefined;
     return cluster;
+  }
+
+  /** Intercepts the calls of every declared node. */
+  interceptAll(): void {
+    for (const node of this.nodes) this.interceptorOf(node);
   }
 
   /**
@@ -144,8 +146,8 @@ export class TestbedCluster implements Cluster {
     if (machine.interceptor === undefined && isRunning) {
       throw new AdapterError("intercept-call on a running node must be announced by `reset`");
     }
-    // AIO hides reads and writes from the interceptor. Failed calls, on a single node, must see them all.
-    // A cluster only needs some calls at which to inject a fault, and Ceph does not start without AIO.
+    // AIO hides reads and writes from the interceptor. On a single node, failed calls must see them all.
+    // In a cluster some calls are enough, and Ceph does not start without AIO.
     machine.interceptor ??= this.#testbed.interceptor({ allowsAio: this.nodes.length > 1 });
     return machine.interceptor;
   }

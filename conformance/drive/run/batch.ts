@@ -39,12 +39,12 @@ export function fitsInBatch({ steps, isRecorded }: Plan): boolean {
   return !hasFault && !overlaps && !isRecorded;
 }
 
-/** The leading plans that fit in one batch: they have the same parts, and all or none are intercepted. */
+/** The plans that fit in a batch with the first: they have the same parts, and all or none are intercepted. */
 export function batchFrom(plans: readonly Plan[]): Plan[] {
+  if (!fitsInBatch(plans[0]!)) return [];
   const sortOf = ({ steps }: Plan) => `${steps.some(needsInterceptor)} ${partsAlone(steps)}`;
-  const some = plans.slice(0, LARGEST);
-  const end = some.findIndex((plan) => !fitsInBatch(plan) || sortOf(plan) !== sortOf(some[0]!));
-  return end < 0 ? some : some.slice(0, end);
+  const sort = sortOf(plans[0]!);
+  return plans.slice(0, LARGEST).filter((plan) => fitsInBatch(plan) && sortOf(plan) === sort);
 }
 
 /**
