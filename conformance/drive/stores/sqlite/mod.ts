@@ -15,6 +15,13 @@ const AFTER_FAILED_SYNC =
 
 const KNOWN_FAILURES = [
   { kind: "loss", after: ["fail-sync", "crash", "cut-power"], cause: AFTER_FAILED_SYNC },
+  {
+    kind: "loss",
+    after: ["fail-sync", "relaunch"],
+    cause:
+      "A process that starts while syncs fail recovers a failed commit from the kernel's cache, " +
+      "and shows it to readers. If the file system then stops, that commit is gone after its restart.",
+  },
 ] as const;
 
 /** How long a connection waits for a lock of the other process. */
