@@ -15,8 +15,9 @@ import { type FailureKind, kindOf } from "../schedule/known_failures.ts";
 import type { Plan } from "../schedule/plan.ts";
 import { hasVirtualTime, type Mechanism, type Scenario } from "../schedule/scenario.ts";
 import { shrunk } from "../schedule/shrink.ts";
-import { siteOf, stepText } from "../schedule/step.ts";
+import { type Schedule, siteOf, stepText } from "../schedule/step.ts";
 import type { Cause } from "./cause.ts";
+import { differenceIn } from "./differences.ts";
 import { momentOf } from "./moment.ts";
 import { decisiveRules, type Failure, type SavedFailure } from "./result.ts";
 import { blamed } from "./verdict.ts";
@@ -90,9 +91,13 @@ export class ScenarioFailures {
     return `${name}${replay ? "-replay" : ""}-${seed}${number}`;
   }
 
-  /** Saves a plan's failure, unless its site has one. An unexpected failure replaces a known failure. */
-  async add(plan: Plan, { run, unexpected, known, rerunOf }: Cause<Run>): Promise<void> {
-    const site = this.#scenario.sample && siteOf(plan.steps);
+  /**
+   * Saves a failure, unless its site has one. An unexpected failure replaces a known failure.
+   *
+   * @param steps The steps that have led to the failure.
+   */
+  async add(steps: Schedule, { run, unexpected, known, rerunOf }: Cause<Run>): Promise<void> {
+    const site = this.#scenario.sample && siteOf(steps);
     const earlier = this.#bySite.get(site);
     if (earlier !== undefined && (isUnexpected(earlier) || unexpected.length === 0)) return;
     const label = earlier?.label ?? this.newLabel(run.plan);
@@ -121,10 +126,10 @@ export class ScenarioFailures {
     let tries = 0;
     const failsAgain = async (plan: Plan, isKept: boolean) => {
       tries++;
-      const size = `${shortest().run.plan.steps.length} of ${
-        countOf(first.plan.steps.length, "step")
-      }`;
-      onProgress?.(`shrinking ${name}: ${size} left, run ${tries}`);
+      // The shrinker may add the step `clients 0`.
+      const { length } = first.plan.steps;
+      const left = Math.min(length, shortest().run.plan.steps.length);
+      onProgress?.(`shrinking ${name}: ${left} of ${countOf(length, "step")} left, run ${tries}`);
       const again = await this.#runner.run(name, plan).catch((error) => {
         if (!(error instanceof CannotStart)) throw error;
       });
@@ -190,6 +195,8 @@ export function failureOfRun(
   known: readonly KnownFailure[] = [],
 ): Failure {
   const rules = [...new Set([...unexpected, ...run.violated.map(({ id }) => id)])];
+  const lastStep = run.takenSteps.at(-1)?.line ?? 0;
+  const difference = differenceIn(run.history[Symbol.iterator]().drop(lastStep));
   return {
     ...run.plan,
     steps: run.plan.steps.map(stepText),
@@ -203,6 +210,7 @@ export function failureOfRun(
     values: run.values!,
     ...run.protocol && { protocol: run.protocol.report },
     answeredBy: nodesOfCited(run),
+    ...difference && { difference },
     ...run.bucket && { bucket: run.bucket },
   };
 }

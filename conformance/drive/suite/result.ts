@@ -12,6 +12,7 @@ import type { Plan } from "../schedule/plan.ts";
 import type { CallHit, TrialCounts } from "../schedule/sample.ts";
 import type { Mechanism } from "../schedule/scenario.ts";
 import type { Recurrence, ShrunkSchedule } from "../schedule/shrink.ts";
+import type { Difference } from "./differences.ts";
 
 /**
  * - `passed`: the scenario's faults have happened, and no rule is violated.
@@ -67,6 +68,8 @@ export interface Failure extends Omit<Plan, "steps"> {
   readonly nodes: readonly NodeReport[];
   /** For a store of several nodes: the node that has answered each cited transaction, by its line. */
   readonly answeredBy?: Readonly<Record<number, string>>;
+  /** Present if the members have shown different data at the end of the run. */
+  readonly difference?: Difference;
   /** What has happened in the run's bucket, if the store has one. */
   readonly bucket?: BucketReport;
   /** The system call that has failed, if one has. */

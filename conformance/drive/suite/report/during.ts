@@ -4,7 +4,6 @@
  * @module
  */
 import { countOf, printable, type Row } from "../../../cli/terminal.ts";
-import type { FileCall } from "../../api/adapter.ts";
 import { callFaultNamed } from "../../faults/of_calls.ts";
 import { cutPower } from "../../faults/of_nodes.ts";
 import type { CallHit } from "../../schedule/sample.ts";
@@ -25,21 +24,18 @@ const REACTIONS: Readonly<Record<CallHit["reaction"], string>> = {
 export const UNSEEN =
   "reads and writes of mapped memory are not seen, io_uring is refused with ENOSYS, and calls with several buffers are never short";
 
-function callText({ name, file }: FileCall): string {
-  return `${name}(${file})`;
-}
-
 /** A call and its answer: `read(db/000003.log) failed with EIO`. */
-export function hitText({ call, fault }: CallHit): string {
+export function hitText({ call: { name, file }, member, fault }: CallHit): string {
   const { error, lasts } = callFaultNamed(fault)!;
-  if (error === undefined) return `${callText(call)} transferred only part of its bytes`;
-  if (lasts === "growing") return `the disk was full from ${callText(call)} on (${error})`;
-  return `${callText(call)} ${lasts ? "kept failing" : "failed once"} with ${error}`;
+  const call = `${member === undefined ? "" : `${member}'s `}${name}(${file})`;
+  if (error === undefined) return `${call} transferred only part of its bytes`;
+  if (lasts === "growing") return `the disk was full from ${call} on (${error})`;
+  return `${call} ${lasts ? "kept failing" : "failed once"} with ${error}`;
 }
 
 /** The cause of a failure with a failed call. */
-export function failedCallText({ steps, failedCall }: Failure): string {
-  const { operation } = lastDuringIn(steps.map(parseStep))!;
+export function failedCallText({ steps, stepsBefore, failedCall }: Failure): string {
+  const { operation } = lastDuringIn(steps.slice(0, stepsBefore).map(parseStep))!;
   return printable(`during ${nounFor(operation)}, ${hitText(failedCall!)}`);
 }
 
@@ -78,8 +74,9 @@ function fixFor({ call: { name, file, changes }, fault }: CallHit): string {
 /** The cause of a failure with a failed call, whether that needs a bad disk, and how to fix it. */
 export function failedCallRows(failure: Failure): Row[] {
   const hit = failure.failedCall!;
+  const subject = printable(hit.member ?? "the store");
   return [
-    ["Cause", `${failedCallText(failure)}, and the store ${REACTIONS[hit.reaction]}`],
+    ["Cause", `${failedCallText(failure)}, and ${subject} ${REACTIONS[hit.reaction]}`],
     ["Needs", callFaultNamed(hit.fault)!.needs],
     ["Fix", printable(fixFor(hit))],
   ];

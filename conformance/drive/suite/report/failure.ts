@@ -5,7 +5,7 @@
  * @module
  */
 import { join } from "node:path";
-import { STALE_READ } from "../../../../spec/history/mod.ts";
+import { FIRST_VOLUME, STALE_READ } from "../../../../spec/history/mod.ts";
 import { type ReportedViolation, violatedIn } from "../../../check/report/report.ts";
 import { redoubt } from "../../../cli/installation.ts";
 import {
@@ -109,6 +109,17 @@ function answeredText({ answeredBy = {} }: Failure, harm: ReportedViolation | un
     : [named.map(({ line }) => `T${line} by ${printable(answeredBy[line]!)}`).join(", ")];
 }
 
+/** Says which members differ: `n2 differs from n1 and n3 at the end: ...`. */
+function differenceText({ difference }: Failure): string[] {
+  if (difference === undefined) return [];
+  const { groups: [first, ...others], example: { volume, key, index, values } } = difference;
+  const verb = first!.length === 1 ? "differs" : "differ";
+  const groups = others.map((group) => `from ${group.join("+")}`).join(" and ");
+  const place = `value ${index + 1} of key ${key}${volume === FIRST_VOLUME ? "" : ` in ${volume}`}`;
+  const seen = Object.entries(values).map(([node, value]) => `${value} on ${node}`).join(", and ");
+  return [printable(`${first!.join("+")} ${verb} ${groups} at the end: ${place} is ${seen}`)];
+}
+
 function nodeLines({ name, exit, log = [], reasonOfExit }: NodeReport): string[] {
   const last = [...new Set(log)].slice(-(exit ? LOG_LINES.exited : LOG_LINES.running));
   const lines =
@@ -155,6 +166,7 @@ function evidenceRows(failure: Failure, isHarm: boolean): Row[] {
   const hasCut = failure.actions.some((action) => [cutPower.name, "fail-sync"].includes(action));
   return [
     ["Answered", answeredText(failure, harmOf(failure))],
+    ["Members", differenceText(failure)],
     ["Protocol", broken],
     ["Clients", values.verdict === "violated" ? [] : "saw nothing wrong in this run"],
     ["Power cut", failure.stepsBefore === undefined || hasCut ? cutLines(nodes) : []],

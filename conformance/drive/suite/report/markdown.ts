@@ -12,6 +12,7 @@ import { nodeSetText } from "../../schedule/node_sets.ts";
 import {
   type During,
   faultsInside,
+  healsItsFaults,
   innerStepsOf,
   type OperationPoint,
   type Step,
@@ -72,10 +73,21 @@ function stepInWords(step: Step, nameOfSet: NameOfSet): string {
       return `Use ${
         step.connection === "any" ? "both connections" : `the connection ${step.connection}`
       }.`;
-    case "inject":
-      return `Fault: ${step.fault.title}, on ${
-        nameOfSet(nodeSetText(step.on))
-      }. ${step.fault.summary}`;
+    case "inject": {
+      const set = nodeSetText(step.on);
+      const client = set === "writer" ? " One client keeps sending to that node." : "";
+      return `Fault: ${step.fault.title}, on ${nameOfSet(set)}. ${step.fault.summary}${client}`;
+    }
+    case "takeover":
+      return "Wait until a new writer has committed.";
+    case "linger":
+      return `Let the clients work for ${step.count}% of the time that a change of writer takes.`;
+    case "wait":
+      return `Let the clients work for ${step.count}% of their timeout.`;
+    case "roam":
+      return "From now on, every node gets transactions.";
+    case "stay-reading":
+      return "From now on, a client that stays with a former writer only reads.";
     case "heal":
       return `End the faults of ${nameOfSet(nodeSetText(step.on))}, and start what is down.`;
     case "mark":
@@ -106,15 +118,17 @@ function pointInWords(at: OperationPoint): string {
 
 function duringInWords(step: During, nameOfSet: NameOfSet): string {
   const { operation, at, error } = step;
+  const member = at.kind === "call" && at.on && nameOfSet(nodeSetText(at.on));
+  const isHealed = faultsInside(step).length > 0 && healsItsFaults(step);
   return [
-    operation.do === "heal" && error
+    operation.do === "heal" && error && !member
       ? "Start the store, and read every key."
       : stepInWords(operation, nameOfSet),
-    `${pointInWords(at)}:`,
+    `${pointInWords(at)}${member ? `, on ${member}` : ""}:`,
     ...error ? [error.summary] : [],
     ...innerStepsOf(step).map((inner) => stepInWords(inner, nameOfSet)),
-    ...faultsInside(step).length > 0 ? ["Then end that fault, and repeat what has failed."] : [],
-    ...error && at.kind === "call" ? ["Then try one commit, and read."] : [],
+    ...isHealed ? ["Then end that fault, and repeat what has failed."] : [],
+    ...error && at.kind === "call" && !member ? ["Then try one commit, and read."] : [],
   ].join(" ");
 }
 
@@ -134,6 +148,7 @@ function stepLines(failure: Failure): string[] {
       FINAL_READS,
     ]
     : [
+      ...failure.nodes.length > 1 ? ["End all faults."] : [],
       FINAL_READS,
       ...lacksRestart ? [] : [FINAL_RESTART],
       ...actionSequenceOf(steps).includes("mark") ? [FINAL_RESTORES] : [],

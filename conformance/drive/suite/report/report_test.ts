@@ -32,9 +32,13 @@ const unwrapped = (text: string) => text.trimEnd().replaceAll(/\n {14}/g, " ").s
 
 describe("the report of `drive` says which faults were injected, and why the others were not", () => {
   it("the report of `drive` counts faults by kind, with one-way partitions in either direction as one", async () => {
-    const names = ["power-cut-under-load", "writer-cannot-send", "writer-cannot-receive"];
+    const names = [
+      "power-cut-under-load",
+      "operations-under-block-in",
+      "operations-under-block-out",
+    ];
     const { text } = await reportOn(diskStore(), ...names);
-    assertMatch(text, /^ {2}Faults +one-way partition 2, power cut 2$/m);
+    assertMatch(text, /^ {2}Faults .* one-way partition 2, power cut 2,/m);
   });
 
   it("the report of `drive` gives the reason for each kind of fault that was not tested", async () => {
