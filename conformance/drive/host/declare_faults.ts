@@ -3,7 +3,6 @@
  *
  * @module
  */
-import { SEVERAL_NODES } from "../api/adapter.ts";
 import { type Fault, FAULTS, requestOf } from "../faults/of_nodes.ts";
 import { whyNoInterceptor } from "../testbed/interceptor/interceptor.ts";
 import { whyNoRelay } from "../testbed/relay/relay.ts";
@@ -63,7 +62,7 @@ export async function declareFaults(
   if (nodes > 1) capabilities.add("intercept-message").add("release");
   else unavailable["intercept-message"] = ONE_NODE;
   if (nodes > 1 && relay !== undefined) untestable["intercept-message"] = relay;
-  if (nodes > 1) unavailable["load"] = SEVERAL_NODES;
+  if (nodes > 1) unavailable["load"] = "the store has several nodes";
   else if (hasBucket) unavailable["load"] = "a crash state would lack the state of the bucket";
   else {
     capabilities.add("load");

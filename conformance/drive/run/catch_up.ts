@@ -34,6 +34,7 @@ export async function outgrowLog(
     await sendInBulk(session, nodes, (volume) => clients.workload.bulkInsert(volume, BULK_KEYS));
     if (session.hasStalled || clients.writtenBytes === before) break;
   }
+  using _ = clients.fillingLog();
   if (!session.hasStalled) await awaitCommits(session, nodes, goal.commits - clients.totalCommits);
   if (clients.totalCommits < goal.commits || clients.writtenBytes < goal.bytes) {
     return impossible("the store has stopped committing");

@@ -34,6 +34,9 @@ const REST = 0.1;
 /** The first pace of roaming clients, which is fast enough to time a takeover. Unit: timeouts. */
 const FIRST_PACE = 0.04;
 
+/** The share of a roaming client's transactions that are made only of reads, besides those by chance. */
+const ROAMING_READS = 0.3;
+
 /** How many commits in a row a store must have time for, between two transactions of a roaming client. */
 const COMMITS_PER_PACE = 4;
 
@@ -113,6 +116,7 @@ export class Clients {
    */
   readonly #idle: number[] = [];
   #processes = 0;
+  #isFilling = false;
   #pinned: Client | undefined;
   /** One client for each node, once the clients roam. */
   #roaming: readonly Client[] | undefined;
@@ -213,6 +217,19 @@ export class Clients {
     return { [Symbol.dispose]: () => this.active = active };
   }
 
+  /** If the clients rest, lets them send small writes, until the result is disposed of. */
+  fillingLog(): Disposable {
+    const { active } = this;
+    this.#isFilling = active === 0;
+    this.active ||= this.count;
+    return {
+      [Symbol.dispose]: () => {
+        this.#isFilling = false;
+        this.active = active;
+      },
+    };
+  }
+
   /** Lets no client work, until the result is disposed of. */
   resting(): Disposable {
     const { active } = this;
@@ -271,7 +288,7 @@ export class Clients {
 
   #offer(client: Client, now: number): void {
     if (client.due > now) return;
-    if (this.#roaming) return this.#beginPaced(client, now);
+    if (this.#roaming && !this.#fills(client)) return this.#beginPaced(client, now);
     const timeout = this.#connection.store.timeoutSeconds * 1000;
     const begun = this.#begun.get(client.volume) ?? 0;
     const isSpent = begun >= ALLOWANCE && !this.isFullLoad;
@@ -300,12 +317,25 @@ export class Clients {
     });
   }
 
+  /** Decides whether a client's next transaction has no write. Only then can a stale node answer it alone. */
+  #onlyReads(client: Client): boolean {
+    if (client === this.#pinned) return this.isPinnedReadOnly;
+    return client.node !== undefined && this.#random.fraction() < ROAMING_READS;
+  }
+
+  #fills({ node }: Client): boolean {
+    return this.#isFilling && node === undefined;
+  }
+
   #requestOf(client: Client): Requests["transact"] {
     const { replicas } = this.#connection.store;
     const { volume, node } = client;
+    if (this.#fills(client)) {
+      return { volume, operations: this.workload.filler(volume), ...this.connections.next() };
+    }
     const mayUseReplica = node === undefined ? replicas : this.#canReadReplicaOn(node);
     const isOnReplica = mayUseReplica && this.workload.drawsReplica(volume);
-    const operations = isOnReplica || client === this.#pinned && this.isPinnedReadOnly
+    const operations = isOnReplica || this.#onlyReads(client)
       ? this.workload.reads(volume)
       : this.hasCrossReads
       ? this.workload.crossReads(volume)

@@ -9,7 +9,7 @@ import type { BucketRequest, FileCall, ListOperation, OnConnection } from "../ap
 import { HOLD } from "../faults/of_calls.ts";
 import { NO_OVERLAP, TOO_LATE } from "../schedule/evidence.ts";
 import { isRefusal, type Miss, unsupported } from "../schedule/miss.ts";
-import type { CallHit } from "../schedule/sample.ts";
+import type { CallHit, TrialOutcome } from "../schedule/sample.ts";
 import {
   actionOf,
   type CompoundStep,
@@ -34,15 +34,15 @@ import {
 } from "./breakpoints.ts";
 import { awaitCatchUp } from "./catch_up.ts";
 import { type Durations, outlastsRequest } from "./durations.ts";
-import { reactionTo } from "./reactions.ts";
+import { reactionOfMember, reactionTo } from "./reactions.ts";
 import { type Hands, SingleAttempts } from "./single_attempts.ts";
 
 /** The system calls and requests intercepted during a run. */
 export interface Sightings {
   /** The points of the last step `watch`. */
   watched?: { readonly calls: readonly FileCall[]; readonly requests: readonly BucketRequest[] };
-  /** The last system call that has failed. */
-  hit?: CallHit;
+  /** How each step `during` has ended, in order. */
+  readonly trials: Omit<TrialOutcome, "hasFailed">[];
 }
 
 /** What `during` and `watch` need of the operator. */
@@ -68,17 +68,20 @@ const SILENCE = 0.3;
 
 const NOT_COME = "the operation did not reach that point";
 
+/** How long a member has to react to an error, if no request waits for that member. Unit: timeouts. */
+const REACTION = 0.2;
+
 const isTransaction = (step: OuterOperation) => step.do === "commit" || step.do === "read";
 
 /**
  * Are the clients paused during a step, and is each of its requests made only once? Calls and requests
- * then have the same numbers in each run. Clients keep working if the step only injects node faults
- * into an operation of the operator.
+ * then have the same numbers in each run. Clients keep working while a member returns, and if the step
+ * only injects node faults into an operation of the operator.
  */
 function isQuiet(step: CompoundStep): boolean {
   if (isTransaction(step.operation)) return true;
-  if (step.do === "watch") return nodesAtPoint(step) === undefined;
-  return step.error !== undefined || operationsInside(step).length > 0;
+  if (nodesAtPoint(step) !== undefined && outlastsRequest(step.operation)) return false;
+  return step.do === "watch" || step.error !== undefined || operationsInside(step).length > 0;
 }
 
 /** Takes a step `during` or `watch`. Returns why the step did not happen, if it did not. */
@@ -90,11 +93,16 @@ export async function takeCompound(
   using _ = isQuiet(step) ? session.clients.resting() : undefined;
   if (isQuiet(step)) await session.drain();
   const scene = new Scene(step, stage);
-  return await (step.do === "watch" ? scene.watch(step) : scene.act(step));
+  if (step.do === "watch") return await scene.watch(step);
+  const miss = await scene.act(step);
+  stage.sightings.trials.push({ hasHappened: miss === undefined, hit: scene.hit });
+  return miss;
 }
 
 /** One compound step while it is taken. */
 class Scene {
+  /** The system call that has failed, once the store has reacted. */
+  hit: CallHit | undefined;
   readonly #step: CompoundStep;
   readonly #stage: OperatorParts;
   readonly #attempts: SingleAttempts;
@@ -142,7 +150,8 @@ class Scene {
     };
     // The ends of an exchange are known only at its message.
     if (step.at.kind !== "message") await selectTargets();
-    const point = this.#setBreakpoint(step, targets.values().next().value?.[0]);
+    const [member] = step.at.kind === "call" && step.at.on ? await nodes.select(step.at.on) : [];
+    const point = this.#setBreakpoint(step, member ?? targets.values().next().value?.[0]);
     durations.stopMeasuring();
     const operation = this.#begin();
     await point.reach(operation);
@@ -154,7 +163,10 @@ class Scene {
       taken.push(await this.#takeAt(point, operation, one, targets.get(one)));
     }
     // The error of a system call may persist, and so affect later calls of the operation.
-    if (step.error !== undefined && step.at.kind === "call") await operation.result;
+    if (step.error !== undefined && step.at.kind === "call") {
+      await operation.result;
+      if (hasCome && member !== undefined) await session.pause(REACTION * session.timeout);
+    }
     const { calls: later = [] } = await point.release();
     const harmed = hasCome && healsItsFaults(step) ? [...targets.values()].flat() : [];
     const ofHealing = await this.#heal(harmed, operation);
@@ -169,8 +181,10 @@ class Scene {
       later: isLasting ? [] : later,
       hasSucceeded: ofOperation === undefined,
     };
-    const reaction = await reactionTo(aftermath, this.#attempts, this.#outer);
-    this.#stage.sightings.hit = { call: point.call, fault: step.error.name, reaction };
+    const reaction = member === undefined
+      ? await reactionTo(aftermath, this.#attempts, this.#outer)
+      : reactionOfMember(aftermath, (await session.exits()).get(member));
+    this.hit = { call: point.call, fault: step.error.name, reaction, ...member && { member } };
     return miss;
   }
 
@@ -193,7 +207,7 @@ class Scene {
     return this.#operations.some((one) => one.do === "backtrack");
   }
 
-  /** @param node The first node that gets a fault, if there is one. */
+  /** @param node The node whose calls are intercepted, if the step names a node. */
   #setBreakpoint(step: During, node: string | undefined): Breakpoint {
     const { session, nodes, durations } = this.#stage;
     const { operation, at, error } = step;
@@ -212,14 +226,16 @@ class Scene {
       );
     }
     const fault = error?.name ?? HOLD;
-    const { kind: _, ...call } = at;
-    const trap: InterceptRequest = "path" in call
+    const { number } = at;
+    const call = at.kind === "call" && { name: at.name, path: at.path, number };
+    const trap: InterceptRequest = call
       ? ["intercept-call", { ...node && { node }, call, fault }]
-      : ["intercept", { ...this.#intercepted, write: at.number, fault }];
+      : ["intercept", { ...this.#intercepted, write: number, fault }];
+    const harmed = call && node !== undefined ? [node] : nodes.layout.all;
     // After a disk error, a store may stop serving until the operator restarts it.
     return new Interception(session, trap, ({ calls: [met] = [] }) => {
       const text = met && `${met.name}(${met.file})`;
-      for (const one of error ? nodes.layout.all : []) session.noteFault(fault, one, "disk", text);
+      for (const one of error ? harmed : []) session.noteFault(fault, one, "disk", text);
     });
   }
 
@@ -228,10 +244,15 @@ class Scene {
     const { session } = this.#stage;
     const { operation } = step;
     if (!isQuiet(step)) {
-      return new Running(session, this.#stage.perform(operation as StepOperation));
+      // A member need not start while its calls fail, so the operator does not insist.
+      const work = step.do === "during" && step.error !== undefined && operation.do === "heal"
+        ? this.#attempts.restart(operation.on)
+        : this.#stage.perform(operation as StepOperation);
+      return new Running(session, work);
     }
     const isAlone = step.do === "watch" || innerStepsOf(step).length === 0;
-    const attempt = isAlone
+    // A member's silence may only mean that the store has no quorum.
+    const attempt = isAlone && nodesAtPoint(step) === undefined
       ? this.#attempts.performPatiently(operation, this.#outer)
       : this.#attempts.perform(operation, this.#outer);
     return new Running(session, attempt);

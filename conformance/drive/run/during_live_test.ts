@@ -10,6 +10,7 @@ import { assertCaught, assertPasses, resultOnTestbed, resultsOf } from "../testi
 
 const SEGMENTS = "../stores/testing/segment_log.ts";
 const LOG_FILE = "../host/testing/log_file.ts";
+const VOTING = "../host/testing/voting.ts";
 
 const storeIn = (path: string) => sourceOf(new URL(path, import.meta.url));
 
@@ -86,6 +87,17 @@ Deno.test("SQLite passes failed calls and overlaps, on two connections in two pr
 
 Deno.test("a storage node of the cluster, which is a server, passes the sample of failed calls", (t) =>
   assertPasses(t, storeIn("../stores/cluster/testing/storage_node.ts"), ["failed-calls-sample"]));
+
+Deno.test("a member that takes an unreadable file for an absent one loses the commits that only it has", async () => {
+  const store = storeIn(`${VOTING}#forgets-unreadable-state`);
+  const [result] = await resultsOf(store, ["failed-calls-sample"], { states: 4, failFast: true });
+  assertMatch(causeText(result!.failure!), /^during recovery, n\d's \w+\(state\) failed once/);
+});
+
+Deno.test("etcd passes failed calls and overlaps at the calls of a member", (t) => {
+  const only = ["failed-calls-sample", "failed-calls-of-commits", "overlaps-of-maintenance"];
+  return assertPasses(t, shippedStore("etcd"), [...only, "overlaps-of-catch-up"], { states: 3 });
+});
 
 Deno.test("a store that crashes or hangs after a failed call passes, with notes", async () => {
   const [result] = await resultsOf(storeIn(`${LOG_FILE}#fragile`), ["failed-calls-sample"]);

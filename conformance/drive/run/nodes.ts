@@ -17,11 +17,18 @@ import { NEW_WRITER } from "../schedule/actions.ts";
 import { isRole, NodeLayout, type NodeSet, nodeSetText } from "../schedule/node_sets.ts";
 import { admits } from "../schedule/state.ts";
 import { impossible, type Miss, missOf, missOfNodes, unsupported } from "../schedule/miss.ts";
-import { partsOf, type Step } from "../schedule/step.ts";
+import { isCompound, nodesAtPoint, partsOf, type Step } from "../schedule/step.ts";
 import { type OperatorSession, TIMEOUTS_BEFORE_REVIVAL } from "./session.ts";
 
 /** A late message can outlast several elections. It may also outlast its fault, but not by much. */
 const LONGEST_DELAY = { takeovers: 3, ofRecovery: 0.2 };
+
+/** The nodes that a step names itself, and not in its parts. */
+function setIn(step: Step): NodeSet | undefined {
+  if (isCompound(step)) return nodesAtPoint(step);
+  if (step.do === "failover") return step.to;
+  return "on" in step ? step.on : undefined;
+}
 
 /** The nodes of one run. */
 export class Nodes {
@@ -41,7 +48,7 @@ export class Nodes {
   #newWriterSeenAt = Infinity;
   /** The nodes that `writer` and `all-but-writer` have last stood for. */
   readonly #meant = new Map<string, readonly string[]>();
-  /** The last node that a step has meant by `writer`. */
+  /** The node that was the writer at the last fault on `writer` or `all-but-writer`. */
   #harmedWriter: string | undefined;
   readonly #session: OperatorSession;
   readonly #health: Health;
@@ -168,20 +175,17 @@ export class Nodes {
     if (writer === undefined) return [];
     const nodes = set.isInverted ? this.layout.storage.filter((node) => node !== writer) : [writer];
     this.#meant.set(nodeSetText(set), nodes);
-    if (set.isInverted) return nodes;
-    session.clients.stayWith(writer);
     this.#harmedWriter = writer;
+    if (!set.isInverted) session.clients.stayWith(writer);
     return nodes;
   }
 
   /** The nodes that the sets of a step have stood for, by the text of each set. `all` needs no names. */
   namesIn(step: Step): Record<string, readonly string[]> {
-    const sets = partsOf(step).flatMap((part) =>
-      "on" in part ? part.on : "to" in part ? part.to : []
-    );
+    const sets = partsOf(step).flatMap((part) => setIn(part) ?? []);
     const names: Record<string, readonly string[]> = {};
     for (const set of sets) {
-      if (typeof set !== "object" || set.kind === "all") continue;
+      if (set.kind === "all") continue;
       const text = nodeSetText(set);
       const nodes = isRole(set) ? this.#meant.get(text) : this.layout.select(set);
       if (nodes?.length) names[text] = nodes;
@@ -191,8 +195,12 @@ export class Nodes {
 
   /** The nodes of a set that is to be healed. `writer` is the node that was the writer at its fault. */
   async selectToHeal(set: NodeSet): Promise<readonly string[]> {
-    if (set.kind !== "writer" || set.isInverted) return await this.select(set);
-    return this.#harmedWriter === undefined ? [] : [this.#harmedWriter];
+    if (set.kind !== "writer") return await this.select(set);
+    if (this.#harmedWriter === undefined) return [];
+    const others = this.layout.all.filter((node) => node !== this.#harmedWriter);
+    const nodes = set.isInverted ? others : [this.#harmedWriter];
+    this.#meant.set(nodeSetText(set), nodes);
+    return nodes;
   }
 
   /**

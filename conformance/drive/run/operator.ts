@@ -49,7 +49,7 @@ export class Operator {
   readonly session: OperatorSession;
   readonly nodes: Nodes;
   readonly misses: MissedStep[] = [];
-  readonly sightings: Sightings = {};
+  readonly sightings: Sightings = { trials: [] };
   /** A shape of transaction that the store fails even alone, while it commits others. */
   brokenShape: BrokenShape | undefined;
   readonly #clients: Clients;
@@ -168,10 +168,13 @@ export class Operator {
         return undefined;
       case "inject":
         return await this.nodes.harm(step.fault, await this.nodes.select(step.on));
-      case "read":
+      case "read": {
         await this.session.drain();
-        await readAll(this.session, FIRST_VOLUME, this.session.patience);
+        const since = this.session.connection.now;
+        const revive = () => this.nodes.revive(since);
+        await readAll(this.session, FIRST_VOLUME, this.session.patience, revive);
         return undefined;
+      }
       case "outgrow-log":
         return await outgrowLog(this.session, this.nodes);
       case "fill-bystander":

@@ -20,20 +20,41 @@ export interface Aftermath {
 const COMMIT: OuterOperation = { do: "commit", count: 1 };
 const READ: OuterOperation = { do: "read" };
 
+function isIgnoredSync({ call, later, hasSucceeded }: Aftermath): boolean {
+  return hasSucceeded && call.name === "sync" &&
+    !later.some(({ name, file }) => name === call.name && file === call.file);
+}
+
+/**
+ * The reaction of a member of a cluster. The other members may have carried out the operation.
+ *
+ * @param exit How the member's server has ended by itself, if it has.
+ */
+export function reactionOfMember(
+  { hasSucceeded }: Aftermath,
+  exit: string | undefined,
+): CallHit["reaction"] {
+  if (exit !== undefined) return reactionOfExit(exit);
+  return hasSucceeded ? "went on" : "refused";
+}
+
+function reactionOfExit(exit: string): CallHit["reaction"] {
+  return exit.startsWith("SIG") ? "crashed" : "exited";
+}
+
 /**
  * Commits and reads once more, because a log may be intact until the next commit overwrites it. No commit
  * follows a sync that was ignored, because its own sync could save the data from a later power cut.
  */
 export async function reactionTo(
-  { call, later, hasSucceeded }: Aftermath,
+  aftermath: Aftermath,
   attempts: SingleAttempts,
   where: OnConnection,
 ): Promise<CallHit["reaction"]> {
   const { session, nodes } = attempts.hands;
-  const isIgnoredSync = hasSucceeded && call.name === "sync" &&
-    !later.some(({ name, file }) => name === call.name && file === call.file);
+  const { hasSucceeded } = aftermath;
   let hasFailed = !hasSucceeded;
-  for (const operation of isIgnoredSync ? [READ] : [COMMIT, READ]) {
+  for (const operation of isIgnoredSync(aftermath) ? [READ] : [COMMIT, READ]) {
     if (attempts.hasHung) break;
     if (await attempts.performPatiently(operation, where)) hasFailed = true;
   }
@@ -43,7 +64,7 @@ export async function reactionTo(
     return "hung";
   }
   const [exit] = hasFailed ? (await session.exits()).values() : [];
-  if (exit !== undefined) return exit.startsWith("SIG") ? "crashed" : "exited";
+  if (exit !== undefined) return reactionOfExit(exit);
   if (!hasSucceeded) return "refused";
-  return isIgnoredSync ? "ignored a sync" : "went on";
+  return isIgnoredSync(aftermath) ? "ignored a sync" : "went on";
 }

@@ -42,12 +42,14 @@ import { hasMetNoSync, slowdownIn } from "./slowdown.ts";
 export const HISTORY_FILE = "history.jsonl";
 export const TRACE_FILE = "events.trace";
 
-/** The checks inside a long run take at most this share of its time. */
-const SHARE_OF_CHECKS = 0.05;
-const LEAST_MS_BETWEEN_CHECKS = 5000;
+/** A run that is limited by time is checked whenever its history has grown by a factor, and some events. */
+const GROWTH_BETWEEN_CHECKS = { factor: 1.25, events: 100 };
+
+/** The check of a longer history blocks this process for so long that a transaction would seem to hang. */
+const EVENTS_OF_QUICK_CHECK = 10_000;
 
 /** A run that is limited by time goes on for this many takeovers, if the store is slow at them. */
-const LEAST_TAKEOVERS = 12;
+const LEAST_TAKEOVERS = 20;
 
 /** How a run is recorded. */
 export interface RunOptions {
@@ -78,9 +80,11 @@ export class Run {
   /** The steps that did not happen. */
   misses: readonly MissedStep[] = [];
   /** The system calls and requests intercepted during the run. */
-  sightings: Sightings = {};
+  sightings: Sightings = { trials: [] };
   /** How many transactions with a write were acknowledged. */
   commits = 0;
+  /** How much longer than its `seconds` the plan was followed, because the store is slow at takeovers. */
+  overtime = 0;
   /** True if a store with real bytes has not kept the padding of its values. */
   lacksLargeValues = false;
   /** How often each fault and each operation happened, without the closing restart. */
@@ -124,8 +128,8 @@ export class Run {
   #operator!: Operator;
   #options: RunOptions = {};
   #hasLostWriter = false;
-  /** When the history of a long run is next checked, as a value of `performance.now()`. */
-  #nextCheck: number | undefined;
+  /** The length of the history at its last check inside the run. */
+  #checked = 0;
   /** Present if the store has stalled before the closing restart. */
   #stepsBeforeStall: Schedule | undefined;
 
@@ -170,6 +174,7 @@ export class Run {
       doubt: this.commits === 0
         ? "nothing was committed"
         : this.doubt ?? (isSilent ? "the store's `events` have triggered no invariant" : undefined),
+      hasActedInside: this.sightings.trials.some(({ hasHappened }) => hasHappened),
       hasNewWriter: this.exercised.includes("failover"),
       whyNotHeld: (rule) => {
         const open = this.values!.invariants.find(({ id, verdict }) =>
@@ -265,7 +270,7 @@ export class Run {
   /** Takes the schedule, and returns the steps that were taken. */
   async *#takeSteps(): AsyncGenerator<void, Schedule> {
     const { session } = this.#operator;
-    const { seconds, isSoak, ...plan } = this.plan;
+    const { seconds, isSoak: _, ...plan } = this.plan;
     const began = session.connection.now;
     const taken: Step[] = [];
     if (seconds !== undefined) this.plan = { ...plan, steps: taken };
@@ -275,6 +280,7 @@ export class Run {
         seconds ?? Infinity,
         LEAST_TAKEOVERS * (session.measuredTakeover ?? 0) / 1000,
       );
+      if (seconds !== undefined) this.overtime = limit - seconds;
       if (passed >= limit || session.hasStalled) break;
       if (beginsPart(plan.steps, i)) yield;
       this.#options.cpuShare?.release();
@@ -286,7 +292,7 @@ export class Run {
       const line = this.history.length + 1;
       await this.#operator.take(step, plan.steps.slice(i + 1));
       this.takenSteps.push({ line, nodes: this.#operator.nodes.namesIn(step) });
-      if (isSoak && await this.#hasFailedSoFar()) break;
+      if (seconds !== undefined && await this.#hasFailedSoFar()) break;
     }
     if (beginsPart(plan.steps, plan.steps.length)) yield;
     this.#options.onPlace?.("final reads");
@@ -296,16 +302,14 @@ export class Run {
   /** Checks the history of a long run now and then, so that a violation ends it early. */
   async #hasFailedSoFar(): Promise<boolean> {
     const { session } = this.#operator;
-    this.#nextCheck ??= performance.now() + LEAST_MS_BETWEEN_CHECKS;
-    if (performance.now() < this.#nextCheck) return false;
-    // The check blocks this process, and an open transaction would seem to hang.
-    using _ = session.clients.resting();
-    await session.drain();
-    const began = performance.now();
-    const isViolated = this.#historyCheck().isViolatedSoFar();
-    const pause = (performance.now() - began) / SHARE_OF_CHECKS;
-    this.#nextCheck = performance.now() + Math.max(LEAST_MS_BETWEEN_CHECKS, pause);
-    return isViolated;
+    const { factor, events } = GROWTH_BETWEEN_CHECKS;
+    if (this.history.length < factor * this.#checked + events) return false;
+    this.#checked = this.history.length;
+    if (this.#checked > EVENTS_OF_QUICK_CHECK) {
+      using _ = session.clients.resting();
+      await session.drain();
+    }
+    return this.#historyCheck().isViolatedSoFar();
   }
 
   #historyCheck(): HistoryCheck {

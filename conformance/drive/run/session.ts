@@ -40,8 +40,8 @@ export class OperatorSession {
   readonly happened = new Map<string, number>();
   /** True once the store has missed a deadline that it declares. */
   hasStalled = false;
-  /** How long the first takeover of the run took, once there has been one. */
-  measuredTakeover: number | undefined;
+  /** How long the first takeovers of the run took. */
+  readonly takeovers: number[] = [];
   /** Called whenever a recorded request is sent. */
   onAction: ((action: RecordedRequest) => void) | undefined;
   /** A time at which the present wait must end, if it is in the future. */
@@ -84,7 +84,12 @@ export class OperatorSession {
     return this.connection.store.recoverySeconds * 1000;
   }
 
-  /** How long the store takes to replace its writer, as far as the run has shown that. */
+  /** How long the store takes to replace its writer, once the run has shown that. */
+  get measuredTakeover(): number | undefined {
+    return this.takeovers.length === 0 ? undefined : Math.min(...this.takeovers);
+  }
+
+  /** How long the store takes to replace its writer, or a guess. */
   get takeover(): number {
     return this.measuredTakeover ?? this.timeout / 2;
   }

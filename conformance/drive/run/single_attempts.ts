@@ -6,6 +6,7 @@
 import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
 import type { ListOperation, OnConnection } from "../api/adapter.ts";
 import { impossible, type Miss } from "../schedule/miss.ts";
+import type { NodeSet } from "../schedule/node_sets.ts";
 import type { OuterOperation, StepOperation } from "../schedule/step.ts";
 import type { Nodes } from "./nodes.ts";
 import type { OperatorSession } from "./session.ts";
@@ -34,16 +35,21 @@ export class SingleAttempts {
     operation: OuterOperation,
     { overlaps, ...where }: Sending,
   ): Promise<Miss | undefined> {
-    const { session, nodes, volumes } = this.hands;
+    const { volumes } = this.hands;
     if (operation.do === "read") return await this.#readAll(where);
     if (operation.do === "commit") return await this.#transact([this.drawWrite()], where);
     if ("volume" in operation) {
       return await volumes.performOnce(operation, { ...where, ...overlaps && { overlaps } });
     }
     if (operation.do !== "heal") return await this.hands.perform(operation);
-    const named = await nodes.selectToHeal(operation.on);
-    return await nodes.tryToHeal(named.filter((node) => session.health.faulty.has(node))) ??
-      await this.#readAll(where);
+    return await this.restart(operation.on) ?? await this.#readAll(where);
+  }
+
+  /** Asks once for the return of some nodes. */
+  async restart(set: NodeSet): Promise<Miss | undefined> {
+    const { session, nodes } = this.hands;
+    const named = await nodes.selectToHeal(set);
+    return await nodes.tryToHeal(named.filter((node) => session.health.faulty.has(node)));
   }
 
   /** Like {@link perform}, but waits for a store that has missed a client's timeout, and may only be slow. */

@@ -8,8 +8,10 @@ import { resultOnTestbed, resultsOf } from "../testing/adapters.ts";
 const voters = (bug = "default") =>
   sourceOf(new URL(`../host/testing/voting.ts#${bug}`, import.meta.url));
 
+const STORMS = ["storm", "storm-of-elections", "slow-syncs-then-power-cuts"];
+
 Deno.test("a correct store passes the storms, with late messages and many changes of writer", async () => {
-  const results = await resultsOf(voters(), ["storms"], { jobs: 3 });
+  const results = await resultsOf(voters(), STORMS, { jobs: 3 });
   assertEquals(results.map(({ verdict }) => verdict), ["passed", "passed", "passed"]);
   const sumOf = (action: string) =>
     results.reduce((sum, one) => sum + (one.faults[action] ?? 0), 0);

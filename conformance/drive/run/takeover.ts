@@ -10,6 +10,9 @@ import type { OperatorSession } from "./session.ts";
 /** The least unit of time, for a store that takes over at once. Unit: timeouts of a client. */
 const LEAST_UNIT = 0.1;
 
+/** The number of takeovers that are timed. A split vote or a busy machine only adds, so the least counts. */
+const TIMED_TAKEOVERS = 2;
+
 /** How long a takeover is awaited once its duration is known. Unit: takeovers. */
 const PATIENCE = 5;
 
@@ -33,9 +36,9 @@ export async function awaitTakeover(session: OperatorSession, nodes: Nodes): Pro
     await session.work(Math.min(timeout / 2, end - connection.now), isOver);
   }
   if (!clients.hasCommittedAfter(line) || nodes.faultCount > faultCount) return;
-  if (measuredTakeover === undefined && isWriterAway) {
-    session.measuredTakeover = Math.max(LEAST_UNIT * timeout, connection.now - began);
-    clients.pace = PACE * session.measuredTakeover;
+  if (session.takeovers.length < TIMED_TAKEOVERS && isWriterAway) {
+    session.takeovers.push(Math.max(LEAST_UNIT * timeout, connection.now - began));
+    clients.pace = PACE * session.takeover;
   }
   await nodes.writer();
 }

@@ -4,12 +4,15 @@
  * @module
  */
 import type { Store } from "../api/adapter.ts";
+import { CALL_FAULTS } from "../faults/of_calls.ts";
 import { readAfterReturn } from "./evidence.ts";
-import { nthNode } from "./node_sets.ts";
-import { MECHANISMS, type Scenario, story } from "./scenario.ts";
-import type { During } from "./step.ts";
+import { NodeLayout, nodeSetText, nthNode } from "./node_sets.ts";
+import { type Budget, MECHANISMS, type Scenario, story } from "./scenario.ts";
+import { soleSource } from "./sole_source.ts";
+import { type During, nodesAtPoint } from "./step.ts";
 import { parseSchedule } from "./step_grammar.ts";
-import { sweep } from "./sweep.ts";
+import { whyUnavailable } from "./support.ts";
+import { type PointAction, type Sweep, sweep } from "./sweep.ts";
 
 const [QUORUM, , FAILOVER] = MECHANISMS;
 
@@ -21,48 +24,149 @@ const AWAY = `commit 5; crash node2; ${TRIM}`;
 /** A store may read only on its writer, so a member's data shows only once it becomes the writer. */
 const RETURNED = "heal all; commit 5; failover node2?; commit 5";
 
-/**
- * What happens to a node at one of its calls, and how often that is drawn. The other nodes get time to
- * notice a node that is isolated, or whose call is held on a slow disk.
- */
-const FAULTS_AT_CALLS = {
-  "crash NODE": 3,
-  "isolate NODE; wait 100": 1,
-  "close NODE": 1,
-  "slow-sync NODE; wait 100": 1,
+/** The plans of a schedule that depends on the store. */
+function plansOf(steps: string, store: Store, budget: Budget) {
+  return story("", [QUORUM], "", steps, { down: "node" }).plans(store, budget);
+}
+
+// Two members that catch up at once.
+
+const TWO_AWAY: Scenario = {
+  ...story(
+    "catch-up-of-two-members",
+    [QUORUM],
+    "Two or more members return to a trimmed log together. Each has every commit when it is the writer.",
+    `${AWAY}; ${RETURNED}`,
+  ),
+  script: undefined,
+  plans(store, budget) {
+    const layout = new NodeLayout(store);
+    const numbersIn = (names: readonly string[]) =>
+      layout.storage.flatMap((name, i) => names.includes(name) ? i + 1 : []);
+    const set = layout.setsOf(store.tolerates.down).find((one) => {
+      const numbers = numbersIn(layout.select(one));
+      return numbers.length >= 2 && !numbers.includes(1);
+    });
+    if (set === undefined) return "the store does not declare that it commits with two nodes down";
+    const leads = numbersIn(layout.select(set)).map((nth) => `failover node${nth}?; commit 5`);
+    const steps = `commit 5; crash ${nodeSetText(set)}; ${TRIM}; heal all; commit 5; ` +
+      `${leads.join("; ")}; crash node1; commit 5`;
+    return plansOf(steps, store, budget);
+  },
 };
 
+// The system calls of a catch-up.
+
+/** The member that catches up, or the source of its snapshot. */
+type Side = "node2" | "writer";
+
+/** The steps after a catch-up that show the member's data to a client, by the cheapest means. */
+function showingMember(store: Store): string {
+  if (store.readsOnEveryNode) return "heal all; commit 1; read";
+  if (whyUnavailable("failover", store) === undefined) {
+    return "heal all; commit 5; failover node2; commit 1; read";
+  }
+  const { lag, leave, takeOver } = soleSource("node2", store);
+  return `heal all; commit 1; ${lag}; commit 1; ${leave}; ${takeOver}; read; heal all; read`;
+}
+
 /** The nodes, commits and bytes that all trials of a scenario share. Each trial outgrows the log anew. */
-const TRIALS = { least: 2, nodes: 36, commits: 6000, bytes: 2 ** 25 };
+const TRIALS = { least: 2, nodes: 48, commits: 6000, bytes: 2 ** 25 };
 
 function trialsFor({ nodes, trimsLogAfter: { commits = 1, bytes = 1 } }: Store): number {
   const limits = [TRIALS.nodes / nodes.length, TRIALS.commits / commits, TRIALS.bytes / bytes];
   return Math.max(TRIALS.least, Math.floor(Math.min(...limits)));
 }
 
-function atCallsOf(subject: string, node: string): Scenario {
-  const { plans, ...description } = story(
-    `catch-up-at-calls-of-the-${subject}`,
-    [QUORUM],
-    `While a member catches up, the ${subject} is killed, isolated, closed or paused at a system call.`,
-    `${AWAY}; watch heal node2 on ${node}; ${RETURNED}`,
-    { down: "node" },
-  );
-  return sweep({
-    ...description,
-    groups: ["interruptions", "catch-up"],
-    watches: plans,
-    actionsAt(point) {
-      // The member is interrupted at its changes of files. The source mostly reads, so any call counts.
-      if (point.kind !== "call" || !point.call.changes && node !== "writer") return [];
-      return Object.entries(FAULTS_AT_CALLS).map(([steps, weight]) => (
-        { meanwhile: parseSchedule(steps.replace("NODE", node)) as During["meanwhile"], weight }
-      ));
-    },
+/** What the sweeps of a catch-up share. The clients rest unless a step needs their commits. */
+function atCallsOf(...sides: readonly Side[]) {
+  return {
+    mechanisms: [QUORUM],
     limitFor: trialsFor,
     needs: [readAfterReturn(nthNode(2))],
-  });
+    watches(store, budget) {
+      const away = `clients 0; commit 2; crash node2; commit 3; ${TRIM}`;
+      const all = sides.map((side) =>
+        plansOf(`${away}; watch heal node2 on ${side}; ${showingMember(store)}`, store, budget)
+      );
+      return all.find((plans) => typeof plans !== "string") === undefined
+        ? all[0]!
+        : all.flatMap((plans) => typeof plans === "string" ? [] : plans);
+    },
+  } satisfies Partial<Sweep>;
 }
+
+/**
+ * Some steps at each call that matters. The member is stopped at its changes of files. The source mostly
+ * reads, so any of its calls counts.
+ *
+ * @param weightsFor How often each schedule is drawn, for the name of the node at the call.
+ */
+function stepsAtCalls(
+  weightsFor: (side: string, store: Store) => Readonly<Record<string, number>>,
+): Sweep["actionsAt"] {
+  return (point, watch, store) => {
+    const side = nodeSetText(nodesAtPoint(watch)!);
+    if (point.kind !== "call" || !point.call.changes && side !== "writer") return [];
+    return Object.entries(weightsFor(side, store)).map(([steps, weight]) => (
+      { meanwhile: parseSchedule(steps) as During["meanwhile"], weight }
+    ));
+  };
+}
+
+function interruptionsOf(subject: string, side: Side): Sweep {
+  return {
+    ...atCallsOf(side),
+    name: `catch-up-at-calls-of-the-${subject}`,
+    summary:
+      `While a member catches up, the ${subject} is killed, isolated, closed or paused at a system call.`,
+    groups: ["interruptions", "catch-up"],
+    // The other nodes get time to notice a node that is isolated, or whose call is held on a slow disk.
+    actionsAt: stepsAtCalls((node) => ({
+      [`crash ${node}`]: 3,
+      [`isolate ${node}; wait 100`]: 1,
+      [`close ${node}`]: 1,
+      [`slow-sync ${node}; wait 100`]: 1,
+    })),
+  };
+}
+
+const SWEEPS: readonly Sweep[] = [
+  {
+    ...atCallsOf("node2"),
+    name: "catch-up-sample",
+    summary: "A member that catches up is killed at some of its system calls.",
+    groups: ["interruptions", "catch-up"],
+    actionsAt: stepsAtCalls((node) => ({ [`crash ${node}`]: 1 })),
+    limitFor: (store) => Math.ceil(trialsFor(store) / 3),
+  },
+  interruptionsOf("member", "node2"),
+  interruptionsOf("source", "writer"),
+  {
+    ...atCallsOf("node2", "writer"),
+    name: "failed-calls-of-catch-up",
+    summary: "While a member catches up, one of its system calls fails, or one of its source.",
+    groups: ["failed-calls", "catch-up"],
+    actionsAt(point, watch, store): PointAction[] {
+      if (point.kind !== "call") return [];
+      // A node may give up after an error, so it is restarted before it must show its data.
+      const restart = `crash ${nodeSetText(nodesAtPoint(watch)!)}`;
+      const after = parseSchedule(`${restart}; ${showingMember(store)}`);
+      return CALL_FAULTS.filter(({ fits }) => fits(point.call))
+        .map((error) => ({ error, meanwhile: [], after }));
+    },
+  },
+  {
+    ...atCallsOf("node2", "writer"),
+    name: "overlaps-of-catch-up",
+    summary: "A commit or a maintenance runs while a system call of a member's catch-up is paused.",
+    groups: ["overlaps", "catch-up"],
+    actionsAt: stepsAtCalls((_, { maintenance }) => {
+      const operations = ["commit 1", ...maintenance.map((name) => `maintain v1 ${name}`)];
+      return Object.fromEntries(operations.map((operation) => [operation, 1]));
+    }),
+  },
+];
 
 export const CATCH_UP: readonly Scenario[] = [
   story(
@@ -80,6 +184,6 @@ export const CATCH_UP: readonly Scenario[] = [
       "commit 5; heal all; commit 1; failover node3?; commit 5",
     { down: "node", needs: [readAfterReturn(nthNode(3))] },
   ),
-  atCallsOf("member", "node2"),
-  atCallsOf("source", "writer"),
+  TWO_AWAY,
+  ...SWEEPS.map(sweep),
 ];

@@ -54,6 +54,26 @@ describe("the stories of members with a history", () => {
     });
   }
 
+  it("two members that are away together are each read, where the store tolerates that", async () => {
+    const nodes = ["a", "a", "b", "b", "c"].map((az, i) => ({ name: `n${i + 1}`, az }));
+    const verdictOn = async (story: string, bug?: Bug) => {
+      const store = logStore(bug, { nodes, tolerates: { down: "az", wiped: "none" } });
+      return (await resultOf(store, story)).verdict;
+    };
+    assertEquals(await verdictOn("catch-up-of-two-members"), "passed");
+    assertEquals(await verdictOn("catch-up-of-two-members", "sends-snapshot-once"), "failed");
+    assertEquals(await verdictOn("catch-up-by-a-snapshot", "sends-snapshot-once"), "passed");
+    assertEquals((await resultOf(logStore(), "catch-up-of-two-members")).verdict, "skipped");
+  });
+
+  it("damage to a member's old data shows when that member leads", async () => {
+    const verdictOn = async (bug?: Bug) => {
+      const store = logStore(bug, {}, ["damage"]);
+      return (await resultOf(store, "damaged-member-leads", { damageFiles: true })).verdict;
+    };
+    assertEquals([await verdictOn(), await verdictOn("trusts-old-data")], ["passed", "failed"]);
+  });
+
   it("an undone archive shows on every seed, even in a store that logs whole values", async () => {
     const verdictOn = async (seed: number, bug?: Bug) => {
       const store = logStore(bug, { overwrites: true, transactionSize: 1 });
@@ -130,6 +150,7 @@ describe("the stories of members with a history", () => {
       [`crash node2; ${held("node3")}`]: true,
       [`isolate node2; ${held("node2")}`]: true,
       [`crash node2; heal all; ${held("node2")}`]: true,
+      "crash node2; during heal node2 at read(log) 1 on node2 error-once": false,
       "crash all; during heal all at read(log) 1 error-once": false,
       "crash node2; watch heal node2 on node2": true,
     };

@@ -19,6 +19,8 @@ export interface RunFacts {
   readonly happened: ReadonlyMap<string, number>;
   /** Why the run shows nothing about durability, such as that nothing was committed. */
   readonly doubt: string | undefined;
+  /** True if the action of some step `during` has come inside its operation. */
+  readonly hasActedInside: boolean;
   /** True if more than one node has been the writer. */
   readonly hasNewWriter: boolean;
   /** Why a rule was not seen to hold, or undefined if it held. */

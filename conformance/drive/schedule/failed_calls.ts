@@ -1,6 +1,6 @@
 /**
- * The sweeps that make a system call of a store with one node fail. Source: Ganesan et al., "Redundancy
- * Does Not Imply Fault Tolerance", FAST 2017, which does the same to blocks.
+ * The sweeps that make a system call of a store fail, or of one member of a cluster. Source: Ganesan et
+ * al., "Redundancy Does Not Imply Fault Tolerance", FAST 2017, which does the same to blocks.
  *
  * @module
  */
@@ -9,16 +9,18 @@ import { CALL_FAULTS } from "../faults/of_calls.ts";
 import type { Plan } from "./plan.ts";
 import type { CallHit } from "./sample.ts";
 import type { Mechanism, Scenario } from "./scenario.ts";
+import { soleSource } from "./sole_source.ts";
 import { parseSchedule } from "./step_grammar.ts";
 import {
   hasCrashStates,
+  isAlone,
   lackFor,
   supportedSteps,
   whyNoWatch,
   whyUnavailable,
   whyUnsupported,
 } from "./support.ts";
-import { type PointAction, type Sweep, sweep } from "./sweep.ts";
+import { perNode, type PointAction, type Sweep, sweep } from "./sweep.ts";
 import { inEachVariant } from "./variants.ts";
 
 /** Leaves some commits in the store's tables, and later ones only in its log. */
@@ -39,13 +41,19 @@ const RESTART = parseSchedule("crash all");
 const [SINGLE_ERROR, SHORT_COUNT] = CALL_FAULTS;
 
 /** Each error that fits a call. About half of the trials are single errors. */
-const errorsAt: Sweep["actionsAt"] = (point, { operation }) => {
+const errorsAt: Sweep["actionsAt"] = (point, { operation }, store) => {
   if (point.kind !== "call") return [];
   // A second maintenance may build on what the first forgot, or hide what the first damaged.
-  const endings = operation.do === "maintain" ? [[operation, ...RESTART], RESTART] : [RESTART];
+  const ofOneNode = operation.do === "maintain" ? [[operation, ...RESTART], RESTART] : [RESTART];
+  const endings = isAlone(store) ? ofOneNode.map((after) => ({ after })) : [{}];
   return CALL_FAULTS.filter(({ fits }) => fits(point.call)).flatMap((error) =>
-    endings.map((after): PointAction => (
-      { error, meanwhile: [], after, weight: error === SINGLE_ERROR ? CALL_FAULTS.length - 1 : 1 }
+    endings.map((ending): PointAction => (
+      {
+        ...ending,
+        error,
+        meanwhile: [],
+        weight: error === SINGLE_ERROR ? CALL_FAULTS.length - 1 : 1,
+      }
     ))
   );
 };
@@ -66,12 +74,41 @@ function powerCutsAfter(plan: Plan, { reaction }: CallHit, store: Store): Plan[]
   return endings.map((ending) => ({ ...plan, steps: [...upToError, ...ending] }));
 }
 
-/** @param stepsFor For each watch: the steps after the start. */
+/** An operation whose calls fail, and the steps that lead to it. */
+interface Subject {
+  readonly operation: string;
+  readonly before?: string;
+}
+
+const RECOVERY: Subject = { operation: "heal all", before: "crash all" };
+
+/**
+ * The schedules that watch an operation, after the start. In a cluster, the member with the failed call
+ * is then the sole source of the latest commits. It first loses what it has not synced.
+ */
+function watchesOf(subject: Subject, store: Store): string[] {
+  const { operation, before = "" } = subject;
+  if (isAlone(store)) return [`${before}; watch ${operation}`];
+  const canCut = (whyUnavailable("cut-power", store) ?? lackFor("cut-power", store)) === undefined;
+  // Every node recovers alike, unless one node always leads.
+  const isAlike = subject === RECOVERY && soleSource("node2", store).lag !== "";
+  const members = isAlike ? ["node2"] as const : ["node1", "node2"] as const;
+  return members.map((member) => {
+    const { lag, leave, takeOver } = soleSource(member, store);
+    const trial = subject === RECOVERY
+      ? `${leave}; crash ${member}; watch heal ${member} on ${member}`
+      : `${before}; watch ${operation} on ${member}; ${leave}; ${
+        canCut ? "cut-power" : "crash"
+      } ${member}`;
+    return `${lag}; commit 3; ${trial}; ${takeOver}; heal all; commit 1; read`;
+  });
+}
+
 function failedCallsOf(
   subject: string,
   mechanism: Mechanism,
   limit: number,
-  stepsFor: (store: Store) => readonly string[],
+  subjectsFor: (store: Store) => readonly Subject[],
 ): Sweep {
   return {
     name: `failed-calls-of-${subject}`,
@@ -82,15 +119,16 @@ function failedCallsOf(
     groups: ["failed-calls"],
     watches(store, { seed }) {
       const start = supportedSteps(parseSchedule(START), store);
-      const endings = stepsFor(store).map(parseSchedule);
+      const endings = subjectsFor(store).flatMap((one) => watchesOf(one, store)).map(parseSchedule);
       const reason = whyUnavailable(SINGLE_ERROR!.name, store) ??
         (endings.length === 0 ? whyUnavailable("maintain", store) : undefined) ??
         whyUnsupported(endings.flat(), store) ?? whyNoWatch(store);
-      const settings = { seed, workload: { maxValueSize: MAX_VALUE_SIZE }, lacksRestart: true };
+      const workload = { maxValueSize: MAX_VALUE_SIZE };
+      const settings = { seed, workload, ...isAlone(store) && { lacksRestart: true } };
       return reason ?? endings.map((steps) => ({ ...settings, steps: [...start, ...steps] }));
     },
     actionsAt: errorsAt,
-    limitFor: () => limit,
+    limitFor: (store) => perNode(limit, store),
     firstCalls: READING_CALLS,
     followUpsOf: powerCutsAfter,
   };
@@ -105,10 +143,8 @@ function ofEachVariant(one: Sweep): Sweep {
   return { ...one, watches };
 }
 
-const RECOVERY = () => ["crash all; watch heal all"];
-
 const SAMPLE: Sweep = {
-  ...failedCallsOf("", "ordered commit", LIMITS.sample, RECOVERY),
+  ...failedCallsOf("", "ordered commit", LIMITS.sample, () => [RECOVERY]),
   name: "failed-calls-sample",
   summary: "Some opens, reads and stats of a recovery fail in turn, and nothing is lost.",
   actionsAt(point, watch, store) {
@@ -120,26 +156,30 @@ const SAMPLE: Sweep = {
 
 export const FAILED_CALLS: readonly Scenario[] = [
   SAMPLE,
-  ofEachVariant(failedCallsOf("recovery", "ordered commit", LIMITS.recovery, RECOVERY)),
+  ofEachVariant(failedCallsOf("recovery", "ordered commit", LIMITS.recovery, () => [RECOVERY])),
   failedCallsOf(
     "reads",
     "ordered commit",
     LIMITS.other,
-    ({ maintenance: [first] }) => [first ? `maintain v1 ${first}; watch read` : "watch read"],
+    (
+      { maintenance: [first] },
+    ) => [{ operation: "read", before: first ? `maintain v1 ${first}` : "" }],
   ),
-  ofEachVariant(failedCallsOf("commits", "ordered commit", LIMITS.other, () => ["watch commit 1"])),
+  ofEachVariant(
+    failedCallsOf("commits", "ordered commit", LIMITS.other, () => [{ operation: "commit 1" }]),
+  ),
   failedCallsOf(
     "maintenance",
     "ordered commit",
     LIMITS.maintenance,
-    ({ maintenance }) => maintenance.map((name) => `watch maintain v1 ${name}`),
+    ({ maintenance }) => maintenance.map((name) => ({ operation: `maintain v1 ${name}` })),
   ),
-  failedCallsOf("marks", "backtrack", LIMITS.other, () => ["watch mark v1 m1"]),
+  failedCallsOf("marks", "backtrack", LIMITS.other, () => [{ operation: "mark v1 m1" }]),
   failedCallsOf(
     "backtracks",
     "backtrack",
     LIMITS.other,
-    () => ["mark v1 m1; commit 1; watch backtrack v1 m1"],
+    () => [{ operation: "backtrack v1 m1", before: "mark v1 m1; commit 1" }],
   ),
-  failedCallsOf("clones", "clones", LIMITS.other, () => ["watch clone v1 v2"]),
+  failedCallsOf("clones", "clones", LIMITS.other, () => [{ operation: "clone v1 v2" }]),
 ].map(sweep);

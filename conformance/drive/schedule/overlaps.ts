@@ -1,23 +1,25 @@
 /**
- * The sweeps in which one operation runs inside another, on a store of one node: from the start of the
- * first, and while one of its writes is held.
+ * The sweeps in which one operation runs inside another: from the start of the first, and while one of its
+ * writes is held. In a cluster, that is a write of the first writer's node.
  *
  * @module
  */
 import type { Store } from "../api/adapter.ts";
+import { nthNode } from "./node_sets.ts";
 import type { Mechanism, Scenario } from "./scenario.ts";
 import { type ConnectionStep, type Schedule, type Step, stepText } from "./step.ts";
 import { parseSchedule, parseStep } from "./step_grammar.ts";
 import {
+  INTERCEPT_CALL,
+  isAlone,
   supportedSteps,
   TAKES_TURNS,
-  whyNoInterceptorAlone,
   whyNoOverlap,
   whyNoWatch,
   whyUnavailable,
   whyUnsupported,
 } from "./support.ts";
-import { type Sweep, sweep } from "./sweep.ts";
+import { perNode, type Sweep, sweep } from "./sweep.ts";
 
 /** An operation, and the steps that create the volume or mark that it needs. */
 interface Operation {
@@ -55,6 +57,12 @@ function startFor(operations: readonly Operation[], store: Store): Schedule {
   return supportedSteps(parseSchedule(start), store);
 }
 
+/** The watch of an operation. The trials of a cluster end with a read, so that they can share a run. */
+function watchOf({ step: operation }: Operation, store: Store): Schedule {
+  if (isAlone(store)) return [{ do: "watch", operation }];
+  return [{ do: "watch", operation, on: nthNode(1) }, { do: "read" }];
+}
+
 /** Each operation, at the start of the watched operation and at its writes. */
 const operationsAt: Sweep["actionsAt"] = (point, { operation }, store) => {
   if (point.kind === "call" && !point.call.changes) return [];
@@ -84,15 +92,15 @@ function overlapsOf(subject: string, verb: Step["do"], mechanism: Mechanism, lim
       const firsts = operationsOf(store, 1).filter((one) =>
         one.step.do === verb && canOverlap(one)
       );
-      const reason = whyNoInterceptorAlone(store) ?? whyUnavailable("overlap", store) ??
+      const reason = whyUnavailable(INTERCEPT_CALL, store) ?? whyUnavailable("overlap", store) ??
         (verb === "commit" ? undefined : whyUnavailable(verb, store)) ?? whyNoWatch(store);
       if (reason !== undefined || firsts.length === 0) return reason ?? TAKES_TURNS;
       return firsts.map((first) => (
-        { seed, steps: [...startFor([first], store), { do: "watch", operation: first.step }] }
+        { seed, steps: [...startFor([first], store), ...watchOf(first, store)] }
       ));
     },
     actionsAt: operationsAt,
-    limitFor: () => limit,
+    limitFor: (store) => perNode(limit, store),
   });
 }
 

@@ -19,9 +19,9 @@ export interface Plan {
   readonly isRecorded?: boolean;
   /** True to open only a small sample of the crash states. */
   readonly isSample?: boolean;
-  /** The time after which the remaining steps are left out, on the store's clock. */
+  /** The time on the store's clock after which the remaining steps are left out. So are those after a violation. */
   readonly seconds?: number;
-  /** True for a run so long that its history is checked on the way, and that it is never repeated. */
+  /** True for a run so long that it is never repeated. */
   readonly isSoak?: boolean;
   /** For a plan of an enumeration, what is covered once it has run: `7 of 12 of length 1`. */
   readonly position?: string;

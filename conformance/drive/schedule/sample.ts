@@ -22,6 +22,8 @@ export interface Trial {
 /** A system call that has failed, and what the store has done then. */
 export interface CallHit {
   readonly call: FileCall;
+  /** In a cluster: the node that has made the call. */
+  readonly member?: string;
   /** The name of the error. */
   readonly fault: string;
   /**

@@ -58,7 +58,7 @@ export interface Scenario {
   /** The words that select the scenario besides its name and its mechanisms, such as `power-cuts`. */
   readonly groups: readonly string[];
   /** The schedule, if it is the same for every store. */
-  readonly script?: Schedule;
+  readonly script?: Schedule | undefined;
   /** The number of the one run that is wanted, from 1. Default: all runs. */
   readonly run?: number;
   /**
@@ -91,7 +91,9 @@ export interface StoryOptions {
   readonly declares?: keyof typeof WITHOUT;
   /** The nodes that the store must tolerate being down. */
   readonly down?: Tolerance;
-  /** The number of seeds to run on a store with virtual time. Default: 1. */
+  /** The number of runs, each with its own seed. Default: 1. */
+  readonly runs?: number;
+  /** The number of runs on a store with virtual time. Default: `runs`. */
   readonly seeds?: number;
 }
 
@@ -104,8 +106,9 @@ export function story(
   mechanisms: readonly Mechanism[],
   summary: string,
   steps: string,
-  { needs = [], triesEachVariant, declares, down = "none", seeds = 1 }: StoryOptions = {},
+  options: StoryOptions = {},
 ): Scenario {
+  const { needs = [], triesEachVariant, declares, down = "none", runs = 1, seeds = runs } = options;
   const script = parseSchedule(steps.replaceAll("?", ""));
   const required = parseSchedule(steps.replace(/[^;]*\?/g, ""));
   return {
@@ -121,7 +124,7 @@ export function story(
         whyNoMechanism(store, mechanisms) ?? whyNotTolerated(store, down) ??
         (script.some(needsInterceptor) ? whyNoWatch(store) : undefined);
       if (reason !== undefined) return reason;
-      const length = hasVirtualTime(store) ? seeds : 1;
+      const length = hasVirtualTime(store) ? seeds : runs;
       const steps = supportedSteps(script, store);
       const plans = Array.from(
         { length },

@@ -35,6 +35,7 @@ export const QUICK: readonly string[] = [
   "storm",
   "storm-of-elections",
   "slow-syncs-then-power-cuts",
+  "catch-up-sample",
   "power-cut-under-load",
   "power-cut-after-creation",
   "stale-commit-after-commits",
@@ -47,8 +48,6 @@ export const QUICK: readonly string[] = [
   "backtrack-forward",
   "concurrent-commits",
   "disk-full-then-power-cut",
-  "node-down",
-  "lagging-node-at-failover",
   "no-commit-without-quorum",
   "power-cut-after-clone",
   "failed-calls-sample",
@@ -64,7 +63,9 @@ const hasPowerCuts = (store: Store) => lackFor("cut-power", store) === undefined
 
 /** The scenarios that `--quick` leaves out for some stores, because others find more in their time. */
 const OUTDONE: Readonly<Record<string, (store: Store) => boolean>> = {
+  "power-cut-under-load": getsStorms,
   "power-cut-after-creation": getsStorms,
+  "failed-calls-sample": getsStorms,
   "disk-full-then-power-cut": getsStorms,
   "short-soak": getsStorms,
   "crash-states-sample-of-clones": hasPowerCuts,

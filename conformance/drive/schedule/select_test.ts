@@ -23,15 +23,14 @@ describe("`drive --only` selects scenarios by name, by mechanism or by kind of f
     );
     assertEquals(
       namesOf("interruptions"),
-      matching(/^(crash|power-cut)-during|interruptions|^catch-up-at/),
+      matching(/^(crash|power-cut)-during|interruptions|^catch-up-(at|sample)/),
     );
     assertEquals(namesOf("damaged-files"), matching(/damage/));
   });
 
   it("selecting `partitions` picks the scenarios with any kind of network partition, and no plain crash", () => {
     const names = namesOf("partitions");
-    const wanted = ["old-writer-returns", "writer-in-the-minority", "partial-partition"];
-    for (const name of [...wanted, "writer-cannot-send", "random-partitions"]) {
+    for (const name of ["writer-in-the-minority", "partial-partition", "random-partitions"]) {
       assert(names.includes(name), name);
     }
     assert(!names.includes("node-down"));

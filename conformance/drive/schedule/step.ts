@@ -60,8 +60,8 @@ export type OuterOperation = StepOperation | ConnectionStep | { readonly do: "re
 export type OperationPoint =
   /** A percentage of the time that the operation last took in the run. */
   | { readonly kind: "time"; readonly percent: number }
-  /** A system call on the store's files. In a cluster, a call of the first node that gets a fault. */
-  | CallPoint & { readonly kind: "call" }
+  /** A system call on the store's files. In a cluster, its node is `on`, or else the first that gets a fault. */
+  | CallPoint & { readonly kind: "call"; readonly on?: NodeSet }
   /** A message between two nodes, by its number since their link was silent. */
   | { readonly kind: "message"; readonly number: number }
   /** A request to object storage, by its number among the requests that the error applies to. */
@@ -159,7 +159,8 @@ export function stepText(step: Step): string {
 function pointText(at: OperationPoint): string {
   if (at.kind === "time") return `${at.percent}%`;
   if (at.kind === "message") return `${at.kind} ${at.number}`;
-  return `${at.kind === "call" ? callKindOf(at) : at.access} ${at.number}`;
+  if (at.kind === "request") return `${at.access} ${at.number}`;
+  return `${callKindOf(at)} ${at.number}${at.on ? ` on ${nodeSetText(at.on)}` : ""}`;
 }
 
 /** A kind of system call on a kind of file, as `read(db/*.log)`. */
@@ -192,8 +193,8 @@ export function operationsInside({ meanwhile }: During): OuterOperation[] {
 
 /** The nodes whose system calls a step needs, if the step names nodes. */
 export function nodesAtPoint(step: CompoundStep): NodeSet | undefined {
-  if (step.do === "during") return faultsInside(step)[0]?.on;
-  return step.on === "bucket" ? undefined : step.on;
+  if (step.do === "watch") return step.on === "bucket" ? undefined : step.on;
+  return step.at.kind === "call" && step.at.on || faultsInside(step)[0]?.on;
 }
 
 /** Does a step need the store's system calls to be intercepted? */
@@ -275,9 +276,14 @@ export function actionOf(step: Step): string {
   return step.error?.name ?? (faultsInside(step).length > 0 ? "interrupt" : "overlap");
 }
 
+/** The steps of a schedule that act inside an operation. */
+export function duringsIn(steps: Schedule): During[] {
+  return steps.filter((step) => step.do === "during");
+}
+
 /** The last step of a schedule that acts inside an operation. */
 export function lastDuringIn(steps: Schedule): During | undefined {
-  return steps.findLast((step) => step.do === "during");
+  return duringsIn(steps).at(-1);
 }
 
 /**

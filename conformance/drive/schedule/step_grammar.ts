@@ -37,7 +37,7 @@ const GRAMMAR = `Schedule {
   Outer     = Commit | Read | Operation
   Inner     = Commit | Read | Wait | Injection | OnVolume
   Time      = number "%"
-  Call      = name "(" path ")" ordinal
+  Call      = name "(" path ")" ordinal ("on" set)?
   Write     = "write" ordinal
   Message   = "message" ordinal
   Reading   = "read" ordinal
@@ -110,9 +110,13 @@ function createParser() {
     While: (_, steps) => value(steps),
     Steps: (list) => list.asIteration().children.map(value),
     Time: (number, _) => ({ kind: "time", percent: value(number) }),
-    Call: (name, _open, path, _close, number) => (
-      { kind: "call", name: text(name), path: text(path), number: value(number) }
-    ),
+    Call: (name, _open, path, _close, number, _on, { children: [set] }) => ({
+      kind: "call",
+      name: text(name),
+      path: text(path),
+      number: value(number),
+      ...set && { on: value(set) },
+    }),
     Write: requestPoint,
     Reading: requestPoint,
     Commit: (_commit, _one) => ({ do: "commit", count: 1 }),

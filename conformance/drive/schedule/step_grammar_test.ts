@@ -53,11 +53,12 @@ function points(kind: string, fields: Record<string, fc.Arbitrary<unknown>>) {
 }
 
 const time = points("time", { percent: fc.nat(100) });
-const call = points("call", {
+const ofCall = {
   name: fc.constantFrom("read", "write"),
   path: fc.constantFrom(".", "db/*.log"),
   number: ordinal,
-});
+};
+const call = fc.oneof(points("call", ofCall), points("call", { ...ofCall, on }));
 const write = points("request", { access: fc.constant("write"), number: ordinal });
 const errorOfWrite = fc.constantFrom(...REQUEST_FAULTS.filter(({ meets }) => meets !== "read"));
 const step = fc.oneof(

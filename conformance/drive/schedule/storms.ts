@@ -18,14 +18,27 @@ import {
 } from "./scenario.ts";
 import type { Schedule } from "./step.ts";
 import { parseSchedule } from "./step_grammar.ts";
-import { supportedSteps, whyNoWatch, whyUnsupported } from "./support.ts";
+import {
+  lackFor,
+  supportedSteps,
+  untestableIn,
+  whyNoWatch,
+  whyUnavailable,
+  whyUnsupported,
+} from "./support.ts";
+import { perNode } from "./sweep.ts";
 import { pick } from "./templates.ts";
 
-/** The first takeover of a run shows how long the later ones should take. */
-const FIRST_TAKEOVER = "isolate writer; takeover; linger 100; heal all; linger 100";
+/** The first takeovers of a run must succeed, and show how long the later ones should take. */
+const FIRST_TAKEOVERS = ["isolate", "pause"].map((fault) =>
+  `${fault} writer; takeover; commit 1; linger 50; heal all; linger 50`
+);
 
-/** Storms are about the order of commits, for which small values are enough. Unit: bytes. */
-const MAX_VALUE_SIZE = 100;
+/** A node can stay away until the log is trimmed, if that takes at most this many commits. */
+const COMMITS_OF_ABSENCE = 200;
+
+/** Storms are about the order of commits: values are small, and most reads have the key of the last write. */
+const WORKLOAD = { maxValueSize: 100, keys: 2, clients: 1 };
 
 /** The draws for the schedule of one run. */
 class Dice {
@@ -50,10 +63,14 @@ class Dice {
     return pick(this.#random, possible) ?? "";
   }
 
-  /** One of the largest sets without which the store must commit. */
+  /** The largest sets without which the store must commit. The first has the run's first writer. */
+  get toleratedSets(): string[] {
+    return new NodeLayout(this.store).setsOf(this.store.tolerates.down).map(nodeSetText);
+  }
+
+  /** One of the {@link toleratedSets}. */
   get toleratedSet(): string {
-    const sets = new NodeLayout(this.store).setsOf(this.store.tolerates.down);
-    return nodeSetText(pick(this.#random, sets)!);
+    return pick(this.#random, this.toleratedSets)!;
   }
 
   /** One of some faults, mostly on the writer. */
@@ -64,42 +81,90 @@ class Dice {
   }
 }
 
-const CUTS = ["hold-traffic", "hold-traffic", "isolate", "pause", "block-in", "block-out"];
+const ABSENCES = ["hold-traffic", "hold-traffic", "isolate", "pause"];
+const CUTS = [...ABSENCES, "block-in", "block-out"];
 const DEATHS = ["crash", "cut-power"];
 
-/** A restart, or cuts that last about one takeover. A cut may begin before the last one has ended. */
-function cutsOrRestart(dice: Dice): string {
-  if (dice.chance(0.25)) return `${dice.fault(DEATHS, [dice.toleratedSet, "all"])}; heal all`;
-  const cut = () => `${dice.fault(CUTS)}; linger ${dice.between(70, 250)}`;
-  const steps = [cut()];
-  while (dice.chance(0.5)) steps.push(cut().replace(";", "; heal all-but-writer;"));
-  return `${steps.join("; ")}; heal all`;
+/**
+ * The start of an episode: the store works for a moment, with late messages if the episode has them. The
+ * next fault often comes directly after an acknowledgement, of which only the writer knows.
+ */
+function calm(dice: Dice, late: string): string {
+  return `${late}; linger ${dice.between(20, 150)}; ${dice.chance(0.5) ? "commit 1" : ""}`;
+}
+
+/** The first cut of an episode. Now and then a node stays away until the log is trimmed. */
+function firstCut(dice: Dice, late: string): string {
+  const { commits = Infinity, bytes } = dice.store.trimsLogAfter;
+  const isLong = dice.chance(0.25) && commits <= COMMITS_OF_ABSENCE && bytes === undefined;
+  if (isLong) return `${dice.fault(ABSENCES)}; clients 0; outgrow-log; clients 1`;
+  return `${calm(dice, late)}; ${dice.fault(CUTS)}`;
 }
 
 /**
- * The writer gets a fault. The node that begins the next election is held or killed after a few messages,
- * and the other nodes are healed. That is repeated up to four times.
+ * Cuts that relieve each other, so that every commit has a bare quorum, and each quorum has a member that
+ * has just returned. A writer is cut off before it can reach that member.
  */
-function interruptedTakeovers(dice: Dice): string {
+function cuts(dice: Dice, late: string): string {
+  const steps = [firstCut(dice, late)];
+  while (dice.chance(0.6)) {
+    const next = dice.fault(CUTS);
+    steps.push(next.endsWith("writer") ? `${next}; heal all-but-writer` : `heal all; ${next}`);
+  }
+  const lasting = steps.map((cut) => `${cut}; ${late}; linger ${dice.between(80, 300)}`);
+  return `${lasting.join("; ")}; heal all`;
+}
+
+function restart(dice: Dice, late: string): string {
+  return `${calm(dice, late)}; ${dice.fault(DEATHS, [dice.toleratedSet, "all"])}; heal all`;
+}
+
+/** A quorum hides a member that has stopped following. So the store must commit without each of some sets. */
+function rollCall(dice: Dice, late: string): string {
+  const sets = new Set([dice.toleratedSet, dice.toleratedSet, dice.toleratedSet]);
+  const without = (set: string) => dice.oneOf(`hold-traffic ${set}`) || dice.oneOf(`pause ${set}`);
+  const calls = [...sets].map((set) => `${without(set)}; commit 1; heal all`);
+  return `${late}; linger ${dice.between(50, 200)}; heal all; ${calls.join("; ")}`;
+}
+
+function cutsOrRestart(dice: Dice, late: string): string {
+  const faults = dice.chance(0.25) ? restart(dice, late) : cuts(dice, late);
+  return dice.chance(0.5) ? `${faults}; ${rollCall(dice, late)}` : faults;
+}
+
+/**
+ * The writer gets a fault. The node that begins the next election is stopped after a few messages, and the
+ * other nodes are healed. That is repeated up to four times. An episode either only holds messages, or
+ * also restarts nodes, because a rare sequence needs the same kind of fault at each step.
+ */
+function interruptedTakeovers(dice: Dice, late: string): string {
+  const hasDeaths = dice.chance(0.4);
   const strike = () => {
-    const ofCaller = dice.oneOf("hold-traffic caller", "hold-traffic caller", "crash caller");
-    const ofCallee = dice.chance(1 / 3) ? dice.oneOf("crash callee", "cut-power callee") : "";
-    const faults = [ofCaller, ofCallee].filter(Boolean).join(", ");
-    return `during takeover at message ${1 + dice.between(1, 10)} ${faults}; heal all-but-caller`;
+    const ofCaller = hasDeaths && dice.chance(1 / 3) ? "crash caller" : "hold-traffic caller";
+    const ofCallee = hasDeaths
+      ? dice.oneOf("crash callee", "crash callee", "cut-power callee")
+      : "";
+    const faults = [dice.oneOf(ofCaller), ofCallee].filter(Boolean).join(", ");
+    return `during takeover at message ${1 + dice.between(1, 10)} ${faults}`;
   };
   const strikes = Array.from({ length: dice.between(1, 3) + Number(dice.chance(0.5)) }, strike);
-  const departure = dice.fault(["hold-traffic", "hold-traffic", "crash"]);
-  return `${departure}; ${strikes.join("; ")}; takeover; heal all`;
+  const departure = dice.fault([hasDeaths ? "crash" : "hold-traffic"]);
+  // The last caller is replaced, or it is only slow, and goes on before the others notice.
+  const ending = dice.chance(0.6)
+    ? "heal all-but-caller; takeover"
+    : `linger ${dice.between(20, 60)}`;
+  const chain = strikes.join("; heal all-but-caller; ");
+  return `${calm(dice, late)}; ${departure}; ${chain}; ${ending}; heal all`;
 }
 
 /**
  * All nodes but one tolerated set get slow syncs, and then the power is cut. The slow nodes return first,
  * so a commit that they acknowledged before its sync is missing.
  */
-function slowSyncsAndPowerCut(dice: Dice, nth: number): string {
-  const fast = nth % 2 === 1 && dice.oneOf("slow-sync all-but-writer") ? "writer" : undefined;
-  // The sets are numbered from the first writer, so in the first episode set 2 lacks the writer.
-  const set = fast ?? (nth === 0 ? dice.toleratedSet.replace(/\d/, "2") : dice.toleratedSet);
+function slowSyncsAndPowerCut(dice: Dice, _late: string, nth: number): string {
+  // The writer is slow in the first episode, and fast in the second.
+  const first = [dice.toleratedSets[1], dice.oneOf("slow-sync all-but-writer") && "writer"];
+  const set = first[nth] || dice.toleratedSet;
   return `slow-sync all-but-${set}; linger 100; cut-power all; heal all-but-${set}; takeover; ` +
     "heal all; commit 1";
 }
@@ -107,48 +172,63 @@ function slowSyncsAndPowerCut(dice: Dice, nth: number): string {
 interface Storm extends Pick<Scenario, "name" | "summary" | "mechanisms" | "groups"> {
   /** Steps that the store must be able to take. */
   readonly requires?: string;
-  /** For each run: the share of its episodes that have late messages. */
-  readonly lateShares: readonly number[];
+  /** The name of a scenario with further runs, for which `--quick` has no time. */
+  readonly sequel?: string;
+  /** The share of the episodes that have late messages. */
+  readonly lateShare: number;
   /** The most episodes of a run, and the time after which it begins no further one. Unit: timeouts. */
   readonly size: { readonly episodes: number; readonly timeouts: number };
   readonly lacks: Need;
-  /** Draws steps after which no node has a fault. */
-  episode(dice: Dice, nth: number): string;
+  /**
+   * Draws steps after which no node has a fault.
+   *
+   * @param late The step that begins late messages, or no step.
+   */
+  episode(dice: Dice, late: string, nth: number): string;
 }
 
-function stepsOf(storm: Storm, dice: Dice, lateShare: number): Schedule {
+function stepsOf(storm: Storm, dice: Dice): Schedule {
   const { store } = dice;
   // In virtual time, waiting is free and only the transactions cost time, so a storm is shorter.
   const length = Math.ceil(storm.size.episodes / (hasVirtualTime(store) ? 4 : 1));
-  const episodes = Array.from({ length }, (_, nth) => [
-    dice.chance(lateShare) ? "delay-traffic all" : "",
-    `linger ${dice.between(20, 150)}`,
-    storm.episode(dice, nth),
-  ]);
-  const isTimed = hasMechanism(store, "failover") && storm.lateShares.some(Boolean);
-  const start = ["roam; stay-reading; commit 3", isTimed ? dice.oneOf(FIRST_TAKEOVER) : ""];
-  return supportedSteps(parseSchedule([...start, ...episodes.flat()].join(";")), store);
+  const episodes = Array.from(
+    { length },
+    (_, nth) => storm.episode(dice, dice.chance(storm.lateShare) ? "delay-traffic all" : "", nth),
+  );
+  const isTimed = hasMechanism(store, "failover") && storm.lateShare > 0;
+  const start = [
+    "roam; stay-reading; commit 3",
+    ...isTimed ? FIRST_TAKEOVERS.map((one) => dice.oneOf(one)) : [],
+  ];
+  return supportedSteps(parseSchedule([...start, ...episodes].join(";")), store);
 }
 
-function scenarioOf(storm: Storm): Scenario {
-  const { name, summary, mechanisms, groups, requires = "", lateShares, size, lacks } = storm;
+/** A store without the faults that this machine lacks, unless a storm is pointless without them. */
+function asTestable(store: Store, required: Schedule): Store {
+  if (untestableIn({ seed: 0, steps: required }, store).length > 0) return store;
+  const capabilities = store.capabilities.filter((name) => !(name in store.untestable));
+  return { ...store, capabilities };
+}
+
+function scenarioOf(storm: Storm, runsFor: (store: Store) => number): Scenario {
+  const { name, summary, mechanisms, groups, requires = "", size, lacks } = storm;
   return {
     name,
     summary,
     mechanisms,
     groups: ["storms", ...groups],
     lacks,
-    plans(store, { seed, runs = lateShares.length }) {
+    plans(store, { seed, runs = runsFor(store) }) {
       const reason = (store.nodes.length === 1 ? "the store has one node" : undefined) ??
         whyNotTolerated(store, "node") ?? whyNoMechanism(store, mechanisms) ??
         whyUnsupported(parseSchedule(requires), store) ??
         (requires.includes("slow-sync") ? whyNoWatch(store) : undefined);
       const seeds = new Random(new Random(seed).next() + crc32(name));
-      return reason ?? Array.from({ length: runs }, (_, nth) => {
+      return reason ?? Array.from({ length: runs }, () => {
         const seed = seeds.next() >>> 1;
-        const steps = stepsOf(storm, new Dice(store, seed), lateShares[nth % lateShares.length]!);
+        const steps = stepsOf(storm, new Dice(asTestable(store, parseSchedule(requires)), seed));
         const seconds = size.timeouts * store.timeoutSeconds;
-        return { seed, steps, seconds, workload: { maxValueSize: MAX_VALUE_SIZE, clients: 1 } };
+        return { seed, steps, seconds, workload: WORKLOAD };
       });
     },
   };
@@ -162,7 +242,8 @@ const ALL: readonly Storm[] = [
     mechanisms: ["quorum writes", "failover"],
     groups: [],
     requires: "crash node1",
-    lateShares: [0.75],
+    sequel: "more-storms",
+    lateShare: 0.75,
     size: { episodes: 40, timeouts: 20 },
     lacks: needingOneOf([...new Set(CUTS), ...DEATHS]),
     episode: cutsOrRestart,
@@ -173,7 +254,8 @@ const ALL: readonly Storm[] = [
     mechanisms: ["failover"],
     groups: ["late-messages"],
     requires: "during takeover at message 1 hold-traffic caller",
-    lateShares: [0.5],
+    sequel: "more-storms-of-elections",
+    lateShare: 0.5,
     size: { episodes: 24, timeouts: 20 },
     lacks: needingOneOf(["at-message"]),
     episode: interruptedTakeovers,
@@ -184,17 +266,35 @@ const ALL: readonly Storm[] = [
     mechanisms: ["quorum writes"],
     groups: ["slow-disks", "power-cuts"],
     requires: "slow-sync node1; cut-power all",
-    lateShares: [0],
-    size: { episodes: 3, timeouts: 20 },
+    lateShare: 0,
+    size: { episodes: 4, timeouts: 20 },
     lacks: needingOneOf(["cut-power"], aDelayedSync),
     episode: slowSyncsAndPowerCut,
   },
 ];
 
-/** Is a store replicated, so that it must commit while a node is down? */
+/** The number of runs of a sequel. Storms find the most, so they get about half of a whole suite's time. */
+function runsOfSequel(store: Store): number {
+  return hasVirtualTime(store) ? 3 : perNode(42, store);
+}
+
+/** Must a store commit while a node is down, and has this machine all faults of the storms? */
 export function getsStorms(store: Store): boolean {
-  return whyNotTolerated(store, "node") === undefined;
+  const isTestable = ["hold-traffic", "cut-power", "slow-sync"].every((fault) =>
+    (whyUnavailable(fault, store) ?? lackFor(fault, store)) === undefined
+  );
+  return isTestable && whyNotTolerated(store, "node") === undefined;
 }
 
 /** The scenarios with storms. */
-export const STORMS: readonly Scenario[] = ALL.map(scenarioOf);
+export const STORMS: readonly Scenario[] = [
+  ...ALL.map((storm) => scenarioOf(storm, () => 1)),
+  ...ALL.filter(({ sequel }) => sequel).map((storm) =>
+    scenarioOf({
+      ...storm,
+      name: storm.sequel!,
+      summary: `Further runs of ${storm.name}.`,
+      groups: [...storm.groups, "random"],
+    }, runsOfSequel)
+  ),
+];

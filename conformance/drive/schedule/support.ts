@@ -7,7 +7,7 @@ import { Health, losesData } from "../../../spec/history/mod.ts";
 import { type Fault, faultNamed, requestOf } from "../faults/of_nodes.ts";
 import { callFaultNamed } from "../faults/of_calls.ts";
 import { requestFaultNamed } from "../faults/of_requests.ts";
-import { SEVERAL_NODES, type Store } from "../api/adapter.ts";
+import type { Store } from "../api/adapter.ts";
 import { isRole, NodeLayout, type NodeSet } from "./node_sets.ts";
 import type { Plan } from "./plan.ts";
 import {
@@ -31,6 +31,7 @@ import {
 
 const TOO_FEW_NODES = "the store has too few nodes";
 const FAILED_CALLS_UNDECLARED = "the store does not declare that it survives a failed system call";
+const NO_NODE = "the store has several nodes, so a system call needs its node, as in `on node2`";
 const NO_WRITER = "the store has no `writer`, so no fault can target its writer";
 
 /** Why two operations cannot overlap. */
@@ -54,10 +55,9 @@ function whyNoRequest(request: string, store: Store): string | undefined {
     (isOfTestbed ? "the store is not on the testbed" : `the store has no ${request}`);
 }
 
-/** Why the system calls of a single-node store cannot be intercepted, or undefined. */
-export function whyNoInterceptorAlone(store: Store): string | undefined {
-  const isAlone = new NodeLayout(store).all.length === 1;
-  return whyNoRequest(INTERCEPT_CALL, store) ?? (isAlone ? undefined : SEVERAL_NODES);
+/** Has a store only one node, and no instance beside it? */
+export function isAlone(store: Store): boolean {
+  return new NodeLayout(store).all.length === 1;
 }
 
 function whyUndeclared({ declaration }: Fault, { survivesPowerCuts, tolerates }: Store) {
@@ -80,7 +80,7 @@ export function whyUnavailable(action: string, store: Store): string | undefined
   if (requestFaultNamed(action) !== undefined) return whyNoRequest("intercept", store);
   if (callFaultNamed(action) !== undefined) {
     const undeclared = store.survivesFailedCalls ? undefined : FAILED_CALLS_UNDECLARED;
-    return store.unavailable[action] ?? undeclared ?? whyNoInterceptorAlone(store);
+    return store.unavailable[action] ?? undeclared ?? whyNoRequest(INTERCEPT_CALL, store);
   }
   if (action === "overlap") return store.unavailable[action];
   if (action === "interrupt") return undefined;
@@ -157,7 +157,8 @@ function whyNoPoint(step: CompoundStep, store: Store): string | undefined {
     return undefined;
   }
   const on = nodesAtPoint(step);
-  return on === undefined ? whyNoInterceptorAlone(store) : whyNoCallsOn(on, store);
+  if (on !== undefined) return whyNoCallsOn(on, store);
+  return whyNoRequest(INTERCEPT_CALL, store) ?? (isAlone(store) ? undefined : NO_NODE);
 }
 
 function whyNoDuring(step: During, store: Store): string | undefined {

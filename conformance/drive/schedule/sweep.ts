@@ -1,17 +1,29 @@
 /**
  * A sweep: a scenario that watches the points of some operations, and then acts at a sample of those
- * points, each time in a run of its own.
+ * points. Each of these trials has its own schedule.
  *
  * @module
  */
 import { Random } from "../../../checker/mod.ts";
 import type { BucketRequest, FileCall, Store } from "../api/adapter.ts";
-import { type Need, needingEveryStep } from "./evidence.ts";
+import { type Need, needing, type RunFacts } from "./evidence.ts";
+import { hasStepsOf } from "./known_failures.ts";
+import type { MissedStep } from "./miss.ts";
+import { NodeLayout } from "./node_sets.ts";
 import type { Plan } from "./plan.ts";
 import { type CallHit, Sample, type Trial } from "./sample.ts";
 import type { Budget, Scenario, Watched } from "./scenario.ts";
-import { type During, type Schedule, stepText, type Watch } from "./step.ts";
+import {
+  type During,
+  hasKinds,
+  nodesAtPoint,
+  partsOf,
+  type Schedule,
+  stepText,
+  type Watch,
+} from "./step.ts";
 import { whyUnsupported } from "./support.ts";
+import { variantText } from "./variants.ts";
 
 /** A point that a watch has seen. Every operation also has its start. */
 export type SeenPoint =
@@ -51,6 +63,34 @@ const FIRST_OF_KIND = 4;
 /** A run that only watches is not evidence. This is the scenario's reason if the sweep has no trial. */
 const NO_POINT = "the operation makes no such call on the store's files, and no such request";
 
+/** The number of trials that cost a store as much as `count` trials cost a store of one node. */
+export function perNode(count: number, store: Store): number {
+  return Math.ceil(count / Math.max(1, new NodeLayout(store).all.length));
+}
+
+/** The most trials in one run. Each reads all keys, of which every trial leaves more. */
+const TRIALS_PER_RUN = 8;
+
+/**
+ * The trials that share a run with the first of some trials, because a cluster costs more to form than a
+ * trial does. Such a trial ends with the `read` that shows its loss, and names no new mark or volume. It
+ * does not have the steps of a known failure, which would excuse the losses of the other trials.
+ */
+export function sharingRun([first, ...others]: readonly Plan[], { knownFailures }: Store): Plan[] {
+  const canShare = (plan: Plan) =>
+    plan.steps.at(-1)?.do === "read" && !plan.steps.flatMap(partsOf).some(hasKinds) &&
+    !knownFailures.some((known) => hasStepsOf(plan, known)) &&
+    variantText(plan.variant ?? {}) === variantText(first!.variant ?? {});
+  if (!canShare(first!)) return [first!];
+  return [first!, ...others.filter(canShare)].slice(0, TRIALS_PER_RUN);
+}
+
+/** Some trials of a run may miss their points, and some nodes need not return while others are down. */
+function isNeeded({ step, kind }: MissedStep, { hasActedInside }: RunFacts): boolean {
+  if (step.do === "during") return kind !== "unsupported" || !hasActedInside;
+  return step.do !== "heal" || step.on.kind === "all";
+}
+
 /** Makes the scenario of a sweep. */
 export function sweep(definition: Sweep): Scenario {
   const { name, summary, mechanisms, groups, watches, needs = [] } = definition;
@@ -70,7 +110,7 @@ export function sweep(definition: Sweep): Scenario {
         (plan, hit) => definition.followUpsOf?.(plan, hit, store) ?? [],
       );
     },
-    lacks: needingEveryStep(aTrial, ...needs),
+    lacks: needing(isNeeded, aTrial, ...needs),
   };
 }
 
@@ -98,7 +138,7 @@ function trialsOf({ plan, calls, requests }: Watched, sweep: Sweep, store: Store
     ...calls.map((call) => ({ kind: "call", call } as const)),
     ...requests.map((request) => ({ kind: "request", request } as const)),
   ];
-  const subject = stepText(watch.operation);
+  const subject = stepText(watch);
   return someOfEachKind(points).flatMap((point) =>
     sweep.actionsAt(point, watch, store).flatMap((action) => {
       const { before = plan.steps.slice(0, index), after = plan.steps.slice(index + 1) } = action;
@@ -120,14 +160,16 @@ function trialsOf({ plan, calls, requests }: Watched, sweep: Sweep, store: Store
 function duringAt(
   point: SeenPoint,
   { error, meanwhile }: PointAction,
-  { operation }: Watch,
+  watch: Watch,
   requests: readonly BucketRequest[],
 ): During {
+  const { operation } = watch;
   const step = { do: "during", operation, meanwhile, ...error && { error } } as const;
   if (point.kind === "start") return { ...step, at: { kind: "time", percent: 0 } };
   if (point.kind === "call") {
     const { name, path, number } = point.call;
-    return { ...step, at: { kind: "call", name, path, number } };
+    const on = meanwhile.some((one) => one.do === "inject") ? undefined : nodesAtPoint(watch);
+    return { ...step, at: { kind: "call", name, path, number, ...on && { on } } };
   }
   const meets = error && "meets" in error ? error.meets : "write";
   const number = requests.filter(({ classes }) => classes.includes(meets)).indexOf(point.request) +

@@ -35,6 +35,10 @@ describe("scenarios check a store at the consistency level that it declares", ()
     assertEquals(
       others.map(({ name, reason, failure }) => [name, reason ?? failure?.rules]).sort(),
       [
+        [
+          "catch-up-of-two-members",
+          "the store does not declare that it commits with two nodes down",
+        ],
         ["replica-reads", "the store has no replicas"],
         ["replica-misses-a-backtrack", "the store has no replicas"],
         ["window-passes-after-a-backtrack", "the store has no expire"],

@@ -20,16 +20,19 @@ import {
 import type { Plan } from "../schedule/plan.ts";
 import type { Sample, TrialOutcome } from "../schedule/sample.ts";
 import type { Budget, Scenario, Watched } from "../schedule/scenario.ts";
+import { duringsIn } from "../schedule/step.ts";
 import { untestableIn } from "../schedule/support.ts";
+import { sharingRun } from "../schedule/sweep.ts";
 import { varied } from "../schedule/variants.ts";
-import { ATTEMPTS, Attempts } from "./attempts.ts";
+import { type Attempt, ATTEMPTS, Attempts } from "./attempts.ts";
 import { causeOf, type Control, type Experiment } from "./cause.ts";
 import { type CrashOptions, openSaved, withCrashStates } from "./crash_result.ts";
-import { failureOfRun, ScenarioFailures } from "./failures.ts";
+import { failureOfRun, ScenarioFailures, violatedOfKind } from "./failures.ts";
+import { stepsBeforeViolation } from "./moment.ts";
 import type { Failure, ScenarioResult } from "./result.ts";
 import { hasCauseOf } from "./same_cause.ts";
 import { Tally } from "./tally.ts";
-import { blamedFor, whyNoControl } from "./verdict.ts";
+import { blamedFor, type RunVerdict, whyNoControl } from "./verdict.ts";
 
 /** How each scenario is tested. */
 export interface ExaminationOptions extends Budget {
@@ -128,10 +131,13 @@ export class Examination {
     if (opens !== undefined && plans.length > 0) {
       return await openSaved(this.#tally.result, opens, plans[0]!, this.#crashOptions);
     }
-    for (const i of plans.keys()) {
-      if (this.#isOver) break;
+    // The runs of a storm share their time, so a store with longer runs gets fewer.
+    let overtime = 0;
+    for (const [i, { seconds = Infinity }] of plans.entries()) {
+      if (this.#isOver || overtime >= seconds * (plans.length - i)) break;
       const place = plans.length > 1 ? `run ${i + 1} of ${plans.length}` : "";
       await this.#take([...plans.slice(i), ...later], place);
+      overtime += this.#tally.last!.overtime;
     }
     if (this.#watched.length > 0) await this.#sweep(plans[0]!.seed);
     await this.#shrink();
@@ -151,7 +157,7 @@ export class Examination {
 
   /** Runs the trials of a sweep, round by round. */
   async #sweep(seed: number): Promise<void> {
-    const { runner, store, options } = this.#setting;
+    const { store, options } = this.#setting;
     const budget = { ...options, seed };
     const sample = this.#isOver ? undefined : this.#scenario.sample?.(this.#watched, store, budget);
     if (sample === undefined) return;
@@ -161,37 +167,76 @@ export class Examination {
       round.length > 0;
       round = this.#testable(sample.draw())
     ) {
-      const plans = varied(this.#scenario.name, round, store, budget);
-      const last = sample.counts.tried + plans.length;
-      for (const [i, plan] of plans.entries()) {
-        if (this.#isOver || !sample.isWanted(plan)) {
-          runner.drop(plan);
-          continue;
-        }
-        const waiting = plans.slice(i).filter((one) => sample.isWanted(one));
-        sample.note(
-          round[i]!,
-          await this.#take(waiting, `trial ${sample.counts.tried + 1} of ${last}`),
-        );
-      }
+      await this.#tryRound(sample, round, varied(this.#scenario.name, round, store, budget));
       if (this.#isOver) return;
     }
   }
 
+  /** @param plans The drawn plans of the round, with their variants. */
+  async #tryRound(sample: Sample, drawn: readonly Plan[], plans: readonly Plan[]): Promise<void> {
+    const last = sample.counts.tried + plans.length;
+    const waiting = new Set(plans);
+    for (;;) {
+      for (const plan of waiting) {
+        if (!this.#isOver && sample.isWanted(plan)) continue;
+        this.#setting.runner.drop(plan);
+        waiting.delete(plan);
+      }
+      if (waiting.size === 0) return;
+      const trials = sharingRun([...waiting], this.#setting.store);
+      const range = [...new Set([1, trials.length])].map((nth) => sample.counts.tried + nth);
+      const place = `trial ${range.join(" to ")} of ${last}`;
+      const outcomes = trials.length > 1
+        ? await this.#takeTogether(trials, place)
+        : [await this.#take([...waiting], place)];
+      for (const [i, outcome] of outcomes.entries()) {
+        sample.note(drawn[plans.indexOf(trials[i]!)]!, outcome);
+        waiting.delete(trials[i]!);
+      }
+    }
+  }
+
+  /**
+   * Runs some trials one after another in one run, and returns their outcomes. A violation hides what the
+   * later trials would show, so those get no outcome. Its own trial runs again alone, for a shorter report.
+   */
+  async #takeTogether(trials: readonly Plan[], place: string): Promise<TrialOutcome[]> {
+    const steps = trials.flatMap(({ steps }) => steps);
+    const shared = await this.#attempts.settle([{ ...trials[0]!, steps }], place);
+    const { run, verdict } = shared;
+    const outcomes = trials.map((_, i) => {
+      const { hasHappened = false, hit } = run.sightings.trials[i] ?? {};
+      return { hasHappened: hasHappened && counts(verdict), hasFailed: false, hit };
+    });
+    if (verdict.verdict !== "violated") {
+      await this.#record(shared);
+      return outcomes;
+    }
+    const begun = run.violated.map(({ id }) => duringsIn(stepsBeforeViolation(run, id)).length);
+    const suspect = Math.max(0, Math.min(...begun) - 1);
+    const alone = await this.#attempts.settle([trials[suspect]!], `${place}, one alone`);
+    const recurs = run.violated.every(({ id }) => violatedOfKind(alone.run, kindOf(id)).length > 0);
+    if (recurs) this.#tally.add(run, verdict);
+    const outcome = await this.#record(recurs ? alone : shared);
+    return [...outcomes.slice(0, suspect), outcome];
+  }
+
   /** Runs the first of some plans, and records its run. */
   async #take(waiting: readonly Plan[], place: string): Promise<TrialOutcome> {
-    const { run, verdict } = await this.#attempts.settle(waiting, place);
-    const { watched, hit } = run.sightings;
+    return await this.#record(await this.#attempts.settle(waiting, place));
+  }
+
+  async #record({ run, verdict }: Attempt): Promise<TrialOutcome> {
+    const { watched, trials } = run.sightings;
     this.#tally.add(run, verdict);
     if (watched !== undefined && run.violated.length === 0) {
       this.#watched.push({ plan: run.plan, ...watched });
     }
     if (verdict.verdict === "passed" && run.recording !== undefined) this.#recorded.push(run);
-    const isViolated = verdict.verdict === "violated";
     const isCounted = this.#scenario.replay && this.#failures.hasUnexpected;
-    const hasFailed = isViolated && (isCounted || await this.#explain(run));
+    const hasFailed = verdict.verdict === "violated" && (isCounted || await this.#explain(run));
     this.#setting.runner.forgetAllBut(this.#tally.inconclusive, run, ...this.#recorded);
-    return { hasHappened: isViolated || verdict.verdict === "passed", hasFailed, hit };
+    return { hasHappened: counts(verdict), hasFailed, hit: trials.at(-1)?.hit };
   }
 
   /** Finds the cause of a run's violations, and saves the failure. Returns true if it is unexpected. */
@@ -202,7 +247,7 @@ export class Examination {
     if (cause.rerunOf !== undefined) this.#tally.undecided.add(cause.rerunOf);
     const [rule] = cause.unexpected;
     if (rule === undefined && cause.doubt !== undefined) this.#tally.addDoubt(run, cause.doubt);
-    else await this.#failures.add(run.plan, cause);
+    else await this.#failures.add(stepsBeforeViolation(run, run.violated[0]!.id), cause);
     if (rule === undefined) return false;
     // A server's error says little, because it often comes from a client that cannot connect.
     const error = store.batches && kindOf(rule) === "stall" && errorOfStall(cause.run);
@@ -292,6 +337,11 @@ export class Examination {
       [this.#scenario.name, ...details].filter(Boolean).join(", "),
     );
   }
+}
+
+/** Is a run evidence, for the store or against it? */
+function counts({ verdict }: RunVerdict): boolean {
+  return verdict === "passed" || verdict === "violated";
 }
 
 /** The error that a store returned during a stall, if any. */

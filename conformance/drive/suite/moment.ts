@@ -6,21 +6,31 @@
 import type { NodeReport } from "../api/adapter.ts";
 import type { Run } from "../run/run.ts";
 import { actionSequenceOf, kindOf } from "../schedule/known_failures.ts";
-import { lastDuringIn } from "../schedule/step.ts";
+import { duringsIn, type Schedule } from "../schedule/step.ts";
 import type { Failure } from "./result.ts";
 
 type Moment = Pick<Failure, "takenSteps" | "stepsBefore" | "actions" | "nodes" | "failedCall">;
 
+/** A rule of the protocol cites a line of the trace, and so has no place in the history. */
+function lineCitedBy({ values }: Run, rule: string): number | undefined {
+  return values!.invariants.find(({ id }) => id === rule)?.violation?.line;
+}
+
+/** The steps of a run that had begun when a rule was violated. */
+export function stepsBeforeViolation(run: Run, rule: string): Schedule {
+  // A stall cites the last progress, which may lie before its cause. No step follows a stall.
+  const until = kindOf(rule) === "stall" ? Infinity : lineCitedBy(run, rule) ?? Infinity;
+  return run.plan.steps.slice(0, run.takenSteps.filter(({ line }) => line <= until).length);
+}
+
 /** The parts of a failure that depend on when a rule was violated. */
 export function momentOf(run: Run, rule: string): Moment {
-  const { takenSteps, history: { logs }, sightings: { hit } } = run;
-  // A rule of the protocol cites a line of the trace, and so has no place in the history.
-  const cited = run.values!.invariants.find(({ id }) => id === rule)?.violation?.line;
+  const { takenSteps, history: { logs }, sightings: { trials } } = run;
+  const cited = lineCitedBy(run, rule);
   const isStall = kindOf(rule) === "stall";
-  // A stall cites the last progress, which may lie before its cause. No step follows a stall.
-  const until = isStall ? Infinity : cited ?? Infinity;
-  const stepsBefore = takenSteps.filter(({ line }) => line <= until).length;
-  const before = run.plan.steps.slice(0, stepsBefore);
+  const before = stepsBeforeViolation(run, rule);
+  // After several trials, any of their calls may be the cause.
+  const hit = duringsIn(before).length === 1 ? trials[0]?.hit : undefined;
   const withLog = (node: NodeReport): NodeReport => {
     // The last lines of a server that has exited show the reason.
     if (node.exit !== undefined) return node;
@@ -30,9 +40,9 @@ export function momentOf(run: Run, rule: string): Moment {
   };
   return {
     takenSteps,
-    stepsBefore,
+    stepsBefore: before.length,
     actions: actionSequenceOf(before),
     nodes: run.nodes.map(withLog),
-    ...hit && lastDuringIn(before) && { failedCall: hit },
+    ...hit && { failedCall: hit },
   };
 }

@@ -36,8 +36,8 @@ export function hasCauseOf(failure: Failure, earlier: Failure): boolean {
 }
 
 /** The site of a failure, if the failure comes from a trial. */
-export function siteOfFailure({ steps }: Failure): string | undefined {
-  return siteOf(steps.map(parseStep));
+export function siteOfFailure({ steps, stepsBefore }: Failure): string | undefined {
+  return siteOf(steps.slice(0, stepsBefore).map(parseStep));
 }
 
 /** The unexpected failures among some results, in one list for each cause. The first of a list explains it. */

@@ -103,8 +103,9 @@ export class Tally {
     }
     if (verdict !== "passed" && verdict !== "violated") return;
     this.runs++;
-    const { hit } = run.sightings;
-    if (hit !== undefined && NOTED.includes(hit.reaction)) this.#notedCalls.push(hit);
+    for (const { hit } of run.sightings.trials) {
+      if (hit !== undefined && NOTED.includes(hit.reaction)) this.#notedCalls.push(hit);
+    }
     this.#hasUsedBucket ||= run.bucket?.hasWritten ?? false;
     for (const { id, checks } of run.protocol?.report.invariants ?? []) {
       this.#protocolChecks ??= {};

@@ -156,11 +156,15 @@ export function replicatedStore(quirk?: Quirk, hello: Partial<Hello> = {}): Adap
 }
 
 /** A store on three nodes that trims its log and keeps an archive. It reads only on its writer. */
-export function logStore(bug?: Bug, hello: Partial<Hello> = {}): Adapter {
+export function logStore(
+  bug?: Bug,
+  hello: Partial<Hello> = {},
+  more: readonly MemoryRequest[] = [],
+): Adapter {
   const own = { trimsLogAfter: { commits: KEPT_ENTRIES + 1 }, maintenance: ["archive", "rebuild"] };
   return memoryStore(
     { name: "log", ...THREE_NODES, ...OF_ONE_NODE, ...own, clients: 1, ...hello },
-    [...OF_MEMBERS, "failover", "mark", "backtrack", "maintain", "slow-sync"],
+    [...OF_MEMBERS, "failover", "mark", "backtrack", "maintain", "slow-sync", ...more],
     () => ({ quirks: ["names-its-node", "keeps-its-new-writer", ...bug ? [bug] : []] }),
   );
 }

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
+import { appendFileSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import {
   defineStore,
   type Node,
@@ -26,6 +26,9 @@ const QUIRKS = {
 } as const;
 
 type Quirk = keyof typeof QUIRKS;
+
+/** A member that lacks this many appends needs a snapshot. */
+const KEPT_APPENDS = 5;
 
 const LISTEN =
   "import signal, socket, sys; s = socket.create_server(('', int(sys.argv[1]))); signal.pause()";
@@ -48,8 +51,8 @@ interface State {
   position: number;
   /** The members that have every append. */
   current: Set<Node>;
-  /** The position up to which the log is trimmed, and the member that has a snapshot instead. */
-  trimmed?: { readonly position: number; readonly source: Node };
+  /** The member that has begun to send a snapshot, until a transfer has succeeded. */
+  source?: Node | undefined;
   /** The position of the archive. */
   archived: number;
 }
@@ -84,7 +87,7 @@ function storeWith(quirk?: Quirk): StoreDefinition {
     name: "copies of a snapshot",
     nodes: 3,
     tolerates: { down: "node", wiped: "none" },
-    trimsLogAfter: { commits: 5 },
+    trimsLogAfter: { commits: KEPT_APPENDS },
     timeoutSeconds: 0.5,
     state: ({ nodes }) => ({
       writer: nodes[0]!,
@@ -122,10 +125,11 @@ function storeWith(quirk?: Quirk): StoreDefinition {
       });
     },
     async rejoin(node, { state }) {
-      // The log is trimmed once, when the first member returns.
-      state.trimmed ??= { position: state.position, source: state.writer };
-      if (Number(read(node, "position")) < state.trimmed.position) {
-        await sendSnapshot(state.trimmed.source, node, quirk);
+      if (state.position - Number(read(node, "position")) >= KEPT_APPENDS) {
+        state.source ??= state.writer;
+        await sendSnapshot(state.source, node, quirk);
+        rmSync(`${state.source.dir}/snapshot`);
+        state.source = undefined;
       }
       sendLog(node, state);
     },

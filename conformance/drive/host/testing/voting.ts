@@ -10,6 +10,7 @@ const BUGS = {
   "reads-alone": "A leader answers a read without asking whether it still leads.",
   "acknowledges-early": "A follower acknowledges a write before its sync.",
   "votes-by-length": "A vote goes to a candidate with more writes, whatever their term.",
+  "forgets-unreadable-state": "A server that cannot read its state starts without one.",
 } as const;
 
 const SERVER = `${import.meta.dirname}/voting_server.ts`;

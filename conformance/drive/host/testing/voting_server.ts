@@ -44,12 +44,22 @@ function load(): { term: number; votedFor?: string | undefined; version: Version
   try {
     return JSON.parse(Deno.readTextFileSync(`${dir}/state`));
   } catch (error) {
-    if (!(error instanceof Deno.errors.NotFound)) throw error;
+    if (!(error instanceof Deno.errors.NotFound) && bug !== "forgets-unreadable-state") throw error;
     return { term: 0, version: { term: 0, index: 0 }, lists: {} };
   }
 }
 
+/** Saves the state or exits, because the next message would be answered from the unsaved state. */
 function save(): void {
+  try {
+    replaceStateFile();
+  } catch (error) {
+    console.error(`${error}`);
+    Deno.exit(1);
+  }
+}
+
+function replaceStateFile(): void {
   Deno.writeTextFileSync(`${dir}/draft`, JSON.stringify(saved));
   using draft = Deno.openSync(`${dir}/draft`);
   draft.syncSync();
@@ -183,6 +193,8 @@ function transact(operations: readonly ListOperation[]): Response | Promise<Resp
   });
 }
 
+// The last process may have ended between its rename and the sync of the folder.
+save();
 socket.on("message", (bytes) => onMessage(JSON.parse(bytes.toString()))).bind(Number(port), host);
 setInterval(onTick, HEARTBEAT_MS);
 Deno.serve(

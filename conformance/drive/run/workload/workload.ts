@@ -137,6 +137,13 @@ export class Workload {
     return [...reads, this.writeTo(volume, own)];
   }
 
+  /** The cheapest transaction that adds an entry to a store's log. */
+  filler(volume: string): ListOperation[] {
+    const keys = this.#on(volume);
+    this.#replaceHotKeys(keys);
+    return [this.writeTo(volume, keys.pick(keys.hot))];
+  }
+
   /** The transactions that write one value to each of some new keys. The first half of the keys is warm. */
   bulkInsert(volume: string, count: number): ListOperation[][] {
     const keys = this.#on(volume);

@@ -57,13 +57,6 @@ export const ON_DISKS: readonly Scenario[] = [
     times(2, "commit 10; cut-power all; heal all"),
   ),
   story(
-    "power-cut-of-the-writer",
-    [FAILOVER],
-    "The writer loses power, and so does the next writer just after its first commit.",
-    "commit 10; clients 0; cut-power writer; commit 1; cut-power writer; heal all; commit 5",
-    { down: "node" },
-  ),
-  story(
     "power-cut-of-an-az",
     [QUORUM, FAILOVER],
     "An AZ loses power while another lags. Both continue without the writer, and lose nothing.",
@@ -98,6 +91,14 @@ export const ON_DISKS: readonly Scenario[] = [
     "Nodes with a damaged file serve no wrong data, and do not spread it when the writer dies.",
     "commit 20; damage losable2; heal all; commit 10; crash writer; commit 5",
     { seeds: 6 },
+  ),
+  story(
+    "damaged-member-leads",
+    [QUORUM, FAILOVER],
+    "A member with old data in its snapshots and tables gets a damaged file, and then has to lead.",
+    "bulk-insert 40; outgrow-log?; maintain v1 all?; commit 5; damage losable2; heal all; commit 5; " +
+      "crash node3; outlast; crash node1; heal node3; outlast",
+    { runs: 4, down: "node" },
   ),
   story(
     "damaged-node-returns-first",

@@ -111,6 +111,7 @@ describe("a node with a corrupted file may refuse to work, but must not serve wr
   it("a store that spreads one node's corrupted data fails every file-corruption scenario", async () => {
     assertEquals(await notPassed({ quirks: ["spreads-damage"] }, "damaged-files"), {
       "damaged-follower": "commit-is-never-lost",
+      "damaged-member-leads": "commit-is-never-lost",
       "damaged-node-returns-first": "commit-is-never-lost",
     });
   });

@@ -86,25 +86,11 @@ export const OF_MECHANISMS: readonly Scenario[] = [
     { down: "node" },
   ),
   story(
-    "old-writer-returns",
-    [FAILOVER],
-    "A writer that was cut off and replaced comes back, and commits nothing of its own.",
-    "commit 10; isolate writer; commit 10; heal all; commit 10; wait 50",
-    { down: "node" },
-  ),
-  story(
     "replaced-writer-is-read",
     [FAILOVER],
     "A writer that is cut off and replaced answers no read, even if no failed write alerts it.",
     "commit 10; clients 0; wait 20; stay-reading; isolate writer; failover; commit 1; clients 4; commit 20",
     { seeds: FEW, down: "node" },
-  ),
-  story(
-    "paused-writer-wakes",
-    [FAILOVER],
-    "A writer that was frozen and replaced wakes up, and commits nothing of its own.",
-    "commit 10; pause writer; commit 10; heal all; commit 10; wait 50",
-    { down: "node" },
   ),
   story(
     "healthy-writer-replaced",
@@ -198,13 +184,6 @@ export const OF_MECHANISMS: readonly Scenario[] = [
     [CLONES],
     "A source and a second clone keep their data when the first clone is deleted.",
     "commit 40; clone v1 v2; clone v1 v3; commit 5; delete v2; commit 10",
-  ),
-  story(
-    "slow-nodes",
-    [QUORUM, ORDER],
-    "Commits keep their order while frozen nodes fall behind and catch up.",
-    "commit 5; pause node2; commit 15; heal all; pause node3; commit 15; heal all; commit 5",
-    { down: "node" },
   ),
   story(
     "slow-disk-is-hidden",
@@ -444,20 +423,6 @@ export const OF_MECHANISMS: readonly Scenario[] = [
     [QUORUM, FAILOVER],
     "The writer reaches only one node, which still reaches all others.",
     "commit 10; bridge writer; commit 10; wait 50; heal all; commit 5",
-    { down: "node" },
-  ),
-  story(
-    "writer-cannot-receive",
-    [QUORUM, FAILOVER],
-    "The writer can send to the other nodes, but cannot receive from them.",
-    "commit 10; block-in writer; commit 10; heal all; commit 5",
-    { down: "node" },
-  ),
-  story(
-    "writer-cannot-send",
-    [QUORUM, FAILOVER],
-    "The writer can receive from the other nodes, but cannot send to them.",
-    "commit 10; block-out writer; commit 10; heal all; commit 5",
     { down: "node" },
   ),
 ];

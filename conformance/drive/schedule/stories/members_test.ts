@@ -42,7 +42,7 @@ describe("`drive` removes and adds members, and finds data loss by such changes"
       assert(failure!.steps.length < failure!.shrunk!.from);
       assertStringIncludes(failure!.steps.join(), "remove-member");
       assertEquals(
-        (await resultOf(replicatedStore(quirk), "old-writer-returns")).verdict,
+        (await resultOf(replicatedStore(quirk), "writer-crashes")).verdict,
         "passed",
       );
     });

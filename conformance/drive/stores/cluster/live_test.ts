@@ -5,7 +5,7 @@ import { shippedStore } from "../../suite/shipped_stores.ts";
 
 /** These have all five mechanisms, a repair, and the hardest faults of disks. */
 const SAMPLE = [
-  "old-writer-returns",
+  "replaced-writer-is-read",
   "backtrack-forward",
   "clone-then-disks-wiped",
   "sync-fails-then-restart-and-power-cut",

@@ -10,11 +10,9 @@ import { UNSAFE_POSTGRES } from "./mod.ts";
 
 /** With the next test, these send every request, and inject every fault that is on by default. */
 const SAMPLE = [
-  "old-writer-returns",
-  "paused-writer-wakes",
+  "storm",
   "writer-in-the-minority",
   "partial-partition",
-  "writer-cannot-send",
   "power-cut-after-mark",
   "maintenance-keeps-marks",
   "power-cut-after-restore",
@@ -49,7 +47,7 @@ Deno.test("a former PostgreSQL primary is rewound without a new backup, and surv
 /** For each misconfiguration, a scenario that catches it and the rule that it violates there. */
 const CAUGHT_BY: Readonly<Record<string, readonly [scenario: string, ...rules: string[]]>> = {
   "three-copies": ["no-commit-without-quorum", "commit-needs-quorum"],
-  "local-commit": ["old-writer-returns", "commit-is-never-lost"],
+  "local-commit": ["writer-in-the-minority", "commit-is-never-lost"],
   "async-commit": ["power-cut-under-load", "commit-is-never-lost"],
   "no-fsync": ["power-cut-under-load", "commit-is-never-lost"],
   // The recovery fails, instead of giving wrong data, if the latest timeline ends before the mark.

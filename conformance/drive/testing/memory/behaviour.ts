@@ -23,6 +23,12 @@ export type Bug =
   | "snapshot-is-old"
   /** A source that has itself caught up by a snapshot sends only its log. */
   | "relays-no-snapshot"
+  /** A source removes its snapshot after one transfer, and then sends only its log. */
+  | "sends-snapshot-once"
+  /** A node checks only its log for damage, and serves what is left of its older data. */
+  | "trusts-old-data"
+  /** After late messages, the last node takes no commit until it is restarted. */
+  | "stops-following"
   /** A member whose log is not longer than the source's is assumed only to lag. */
   | "compares-positions"
   /** A backtrack also takes the term back, by which histories are told apart. */

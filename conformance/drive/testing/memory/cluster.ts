@@ -40,7 +40,10 @@ export class MemoryNode {
   isSlow = false;
   /** True if the node runs, but makes the store reject all requests. */
   isStuck = false;
+  /** True if the node runs, but takes no part in a quorum. */
+  isDeaf = false;
   hasCaughtUpBySnapshot = false;
+  hasSentSnapshot = false;
 
   constructor(readonly name: string) {}
 
@@ -152,7 +155,7 @@ export class MemoryCluster {
     const members = this.#members;
     const reached = via.fault === "isolate"
       ? members.filter((node) => node === via)
-      : members.filter((node) => node.isInService);
+      : members.filter((node) => node.isInService && !node.isDeaf);
     const isHalf = reached.length === members.length / 2 && this.has("half-is-a-quorum");
     if (reached.length <= members.length / 2 && !isHalf) return undefined;
     const [leader, ...others] = reached as [MemoryNode, ...MemoryNode[]];
@@ -192,10 +195,10 @@ export class MemoryCluster {
       if (position >= trimmed) return continued(own, volume);
       node.hasCaughtUpBySnapshot = true;
       if (this.has("snapshot-is-old")) return withoutWrites(volume, (_, i) => i >= trimmed);
-      if (this.has("relays-no-snapshot") && source.hasCaughtUpBySnapshot) {
-        return withoutWrites(volume, (_, i) => i >= position && i < trimmed);
-      }
-      return volume;
+      const lacksSnapshot = this.has("relays-no-snapshot") && source.hasCaughtUpBySnapshot ||
+        this.has("sends-snapshot-once") && source.hasSentSnapshot;
+      source.hasSentSnapshot = true;
+      return lacksSnapshot ? withoutWrites(volume, (_, i) => i >= position && i < trimmed) : volume;
     });
   }
 
@@ -250,6 +253,7 @@ export class MemoryCluster {
 
   restart(node: MemoryNode): Reply {
     node.isStuck = false;
+    node.isDeaf = false;
     if (node.needsRepair && !this.#repair(node)) return rejection("nothing to repair from");
     if (node.membership === "removed" && this.has("removed-node-refuses")) {
       return rejection("this node was removed");
@@ -257,6 +261,11 @@ export class MemoryCluster {
     if (node.fault === "damage") {
       if (this.has("damaged-node-refuses")) return rejection("wrong checksum");
       if (this.has("damaged-node-blocks")) node.isStuck = true;
+      if (this.has("trusts-old-data")) {
+        const withoutOld = (volume: VolumeState) =>
+          withoutWrites(volume, (_, i) => i < volume.log.length - KEPT_ENTRIES);
+        node.files = withEach(node.files, "volumes", withoutOld);
+      }
       if (this.has("spreads-damage")) {
         this.commit(this.nodes, "commit", (files) => losing(files, ([, key]) => key === 0));
       }

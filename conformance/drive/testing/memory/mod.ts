@@ -140,7 +140,10 @@ function handlersOf(run: MemoryRun) {
     isolate: harm("isolate"),
     partition: harm("partition"),
     "hold-traffic": harm("isolate"),
-    "delay-traffic": () => OK_REPLY,
+    "delay-traffic"() {
+      cluster.nodes.at(-1)!.isDeaf = cluster.has("stops-following");
+      return OK_REPLY;
+    },
     "intercept-message"({ number }) {
       const nameAt = (index: number) => cluster.nodes[index % cluster.nodes.length]!.name;
       return { ...OK_REPLY, caller: nameAt(number), callee: nameAt(number + 1) };

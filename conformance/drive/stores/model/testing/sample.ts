@@ -11,7 +11,7 @@ export const TEN_SCENARIOS: readonly string[] = [
   "concurrent-commits",
   "replica-reads",
   "writer-crashes",
-  "old-writer-returns",
+  "replaced-writer-is-read",
   "backtrack-to-a-mark",
   "backtrack-forward",
   "clone-diverges",
