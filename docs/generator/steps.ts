@@ -27,7 +27,10 @@ const OF_DRIVE: Examples<Step["do"]> = {
   idle: ["idle v2", "stops transactions on a volume"],
   "bulk-insert": ["bulk-insert 64", "writes 64 new keys"],
   "bulk-delete": ["bulk-delete", "deletes many keys"],
-  "outgrow-log": ["outgrow-log", "commits as much as the store's `trimsLogAfter` says"],
+  "outgrow-log": [
+    "outgrow-log",
+    "commits as much as the store's `trimsLogAfter` says; after `clients 0`, with small writes",
+  ],
   read: ["read", "reads every key of `v1`"],
   "fill-bystander": [
     "fill-bystander",
@@ -78,6 +81,10 @@ const INSIDE_OPERATIONS: Examples<string> = {
   member: [
     "during heal node2 at write(snap/*) 1 isolate node2, wait 100",
     "a call of the node that gets the fault is held, while that node catches up",
+  ],
+  "call of a member": [
+    "during heal node2 at read(wal/*) 1 on node2 error-once",
+    "in a cluster, `on` names the node whose call gets the error, or is held for other operations",
   ],
   message: [
     "during takeover at message 3 hold-traffic caller, crash callee",
