@@ -165,7 +165,8 @@ function slowSyncsAndPowerCut(dice: Dice, _late: string, nth: number): string {
   // The writer is slow in the first episode, and fast in the second.
   const first = [dice.toleratedSets[1], dice.oneOf("slow-sync all-but-writer") && "writer"];
   const set = first[nth] || dice.toleratedSet;
-  return `slow-sync all-but-${set}; linger 100; cut-power all; heal all-but-${set}; takeover; ` +
+  // The wait outlasts a request from before the fault, and ends before the first slow sync does.
+  return `slow-sync all-but-${set}; linger 300; cut-power all; heal all-but-${set}; takeover; ` +
     "heal all; commit 1";
 }
 
