@@ -43,11 +43,20 @@ export async function outgrowLog(
   return undefined;
 }
 
-/** Lets one client work for the time in which a member catches up, or until `isDone`. */
+/** Waits for the time in which a member catches up, or until `isDone`. The commits are spread over it. */
 export async function awaitCatchUp(session: OperatorSession, isDone = () => false) {
-  const { clients } = session;
-  using _ = clients.atLeastOne();
-  const goal = clients.totalCommits + CATCH_UP.commits;
-  await session.work(CATCH_UP.timeouts * session.timeout, isDone);
-  await session.work(session.patience, () => isDone() || clients.totalCommits >= goal);
+  const { clients, connection } = session;
+  const began = connection.now;
+  const length = CATCH_UP.timeouts * session.timeout;
+  const end = began + length + session.patience;
+  const first = clients.totalCommits;
+  const commitUpTo = async (goal: number) => {
+    using _ = clients.atLeastOne();
+    await session.work(end - connection.now, () => isDone() || clients.totalCommits >= goal);
+  };
+  for (let nth = 1; nth <= CATCH_UP.commits && !isDone() && connection.now < end; nth++) {
+    await commitUpTo(first + nth);
+    const due = began + nth / CATCH_UP.commits * length;
+    if (connection.now < due) await session.work(due - connection.now, isDone);
+  }
 }

@@ -69,7 +69,7 @@ export function perNode(count: number, store: Store): number {
 }
 
 /** The most trials in one run. Each reads all keys, of which every trial leaves more. */
-const TRIALS_PER_RUN = 8;
+const TRIALS_PER_RUN = 16;
 
 /**
  * The trials that share a run with the first of some trials, because a cluster costs more to form than a
