@@ -5,7 +5,16 @@
  *
  * @module
  */
+import type { SqlFunctions } from "../sql/connection.ts";
 import { textLiteral } from "./dialect.ts";
+import { SERVER_VERSION } from "./settings.ts";
+
+/** The functions of the catalog that drivers call by themselves. */
+export const SERVER_FUNCTIONS: SqlFunctions = {
+  version: () => `PostgreSQL ${SERVER_VERSION}`,
+  // No session can take an advisory lock.
+  pg_advisory_unlock_all: () => "",
+};
 
 const KINDS = "case type when 'table' then 'r' when 'view' then 'v' else 'i' end";
 
@@ -56,6 +65,7 @@ const QUERIES: readonly (readonly [RegExp, (query: string) => string])[] = [
   [/^SELECT c\.relchecks, c\.relkind, /, properties],
   [/^SELECT a\.attname,\s+pg_catalog\.format_type[^]*(attgenerated|atttypmod\))\s+FROM /, columns],
   [/^SELECT c2\.relname, i\.indisprimary, /, indexes],
+  [/^\s*select pg_catalog\.version\(\)\s*$/i, () => "select version()"],
   // Policies, statistics, publications and partitions.
   [/^SELECT [^]*\bpg_catalog\.pg_(policy|statistic_ext|publication|inherits)\b/, nothing],
   // The domains and arrays that users have defined, for the npm package `postgres`.

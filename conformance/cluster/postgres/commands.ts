@@ -70,6 +70,8 @@ const COMMANDS: readonly (readonly [string, (to: CommandTarget, ...words: string
     [`show ${NAME}`, ({ settings }, name) => (
       { sql: `select ${textLiteral(settings.get(settingNamed(name)))} as ${settingNamed(name)}` }
     )],
+    // The pool of asyncpg sends these. A session has no named cursor and listens to no channel.
+    ["close all|unlisten \\*", () => ({})],
     ["deallocate(?: prepare)? all", ({ prepared }) => ({ effect: () => prepared.clear() })],
     ["deallocate(?: prepare)? (\\S+)", ({ prepared }, name) => ({
       effect() {
@@ -79,7 +81,7 @@ const COMMANDS: readonly (readonly [string, (to: CommandTarget, ...words: string
   ];
 
 const PATTERNS = COMMANDS.map(([pattern, make]) =>
-  [new RegExp(`^${pattern}$`, "s"), make] as const
+  [new RegExp(`^(?:${pattern})$`, "s"), make] as const
 );
 
 /** The error for the name of no prepared statement. */
@@ -92,7 +94,9 @@ export function sessionCommandOf(
   { text, command }: Statement,
   to: CommandTarget,
 ): Command | undefined {
-  if (!/^(BEGIN|COMMIT|ROLLBACK|SET|RESET|SHOW|DEALLOCATE)$/.test(command)) return undefined;
+  if (!/^(BEGIN|COMMIT|ROLLBACK|SET|RESET|SHOW|DEALLOCATE|CLOSE|UNLISTEN)$/.test(command)) {
+    return undefined;
+  }
   const words = text.match(TOKEN)!.filter((token) => !/^(--|\/\*)/.test(token))
     .map((token) => /^['"]/.test(token) ? token : token.toLowerCase()).join(" ");
   for (const [pattern, make] of PATTERNS) {

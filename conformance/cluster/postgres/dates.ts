@@ -11,15 +11,17 @@ export const DAY = 86_400_000_000n;
 /** The moment from which PostgreSQL's binary format counts. Unit: milliseconds since 1970. */
 const ORIGIN = Date.UTC(2000, 0);
 
-const DATE = /(?<date>\d{4}-\d\d-\d\d)/;
-const TIME = /[T ](?<time>\d\d:\d\d)(?<seconds>:\d\d)?(?:\.(?<fraction>\d+))?/;
-const ZONE = /Z|(?<sign>[+-])(?<offset>\d\d(?::?\d\d){0,2})/;
-const MOMENT = new RegExp(`^${DATE.source}(?:${TIME.source})? ?(?:${ZONE.source})?$`);
+const DATE = /(?<date>(?!0000)\d{4}-\d\d-\d\d)/;
+const TIME = /[T ](?<time>\d\d:\d\d)(?:(?<seconds>:\d\d)(?<fraction>\.\d+)?)?/;
+const ZONE = /Z|(?<sign>[+-])(?<offset>(?:0\d|1[0-5])(?:[0-5]\d|(?::[0-5]\d){0,2}))/;
+const MOMENT = new RegExp(`^${DATE.source}(?!-)(?:${TIME.source})? ?(?:${ZONE.source})?$`);
 
 /** A moment as a clock has shown it. Unit: microseconds. */
 interface WrittenMoment {
-  /** The time on that clock, since 2000. */
+  /** The time on that clock in whole seconds, since 2000. */
   readonly local: bigint;
+  /** The fraction of the second, which may be rounded up to a whole second. */
+  readonly fraction: bigint;
   /** How far that clock is ahead of UTC. */
   readonly offset: bigint;
 }
@@ -35,9 +37,15 @@ export function parseMoment(text: string): WrittenMoment | undefined {
   const [hours = 0, minutes = 0, rest = 0] = offset.match(/\d\d/g)?.map(Number) ?? [];
   const ahead = BigInt(3600 * hours + 60 * minutes + rest) * 1_000_000n;
   return {
-    local: BigInt(milliseconds - ORIGIN) * 1000n + BigInt(fraction.padEnd(6, "0").slice(0, 6)),
+    local: BigInt(milliseconds - ORIGIN) * 1000n,
+    fraction: BigInt(roundedToEven(Number(fraction) * 1e6)),
     offset: sign === "-" ? -ahead : ahead,
   };
+}
+
+/** Rounds as PostgreSQL rounds a float: a half goes to the even integer. */
+export function roundedToEven(value: number): number {
+  return Math.abs(value % 1) === 0.5 ? 2 * Math.round(value / 2) : Math.round(value);
 }
 
 /** Rounds a time down to a multiple of a unit. */
@@ -45,11 +53,11 @@ export function roundedDown(time: bigint, unit: bigint): bigint {
   return time - (time % unit + unit) % unit;
 }
 
-/** Writes a time in microseconds since 2000. Absent outside the years 0 to 9999. */
+/** Writes a time in microseconds since 2000. Absent outside the years 1 to 9999. */
 export function formatMoment(time: bigint): string | undefined {
   const whole = roundedDown(time, 1_000_000n);
   const text = new Date(Number(whole / 1000n) + ORIGIN).toJSON();
-  if (!/^\d{4}-/.test(text)) return undefined;
+  if (!/^(?!0000)\d{4}-/.test(text)) return undefined;
   const fraction = `.${String(time - whole).padStart(6, "0")}`.replace(/\.?0*$/, "");
   return text.slice(0, 19).replace("T", " ") + fraction;
 }

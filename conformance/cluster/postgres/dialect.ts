@@ -7,12 +7,21 @@
 import { Buffer } from "node:buffer";
 import { SqlError } from "../sql/errors.ts";
 import { type Statement, TOKEN } from "../sql/statements.ts";
+import { CAST_FUNCTION, CHECK_FUNCTION, converted } from "./casts.ts";
 import { CAST_MARK, literalName } from "./inference.ts";
-import { JSON_TEXT, type PgType, TEXT, TYPE_LIST, typeNamed, type Value } from "./types.ts";
+import {
+  JSON_TEXT,
+  type PgType,
+  TEXT,
+  TYPE_LIST,
+  typeNamed,
+  UNTYPED,
+  type Value,
+} from "./types.ts";
 
 /** A statement for SQLite. */
 export interface Translation extends Statement {
-  /** The same with its casts marked and its string literals named, for EXPLAIN. */
+  /** The same with its string literals named and their casts marked, for EXPLAIN. */
   readonly forTypes: string;
 }
 
@@ -32,11 +41,16 @@ interface Part {
 }
 
 const TYPE_SUFFIX = /\s+(?:precision|varying|with(?:out)?\s+time\s+zone)\b|\s*\([\d\s,]*\)|\[\]/;
-const PART = new RegExp(`::\\s*\\w+(?:${TYPE_SUFFIX.source})*|${TOKEN.source}`, "gi");
+const CAST = new RegExp(`::\\s*\\w+(?:${TYPE_SUFFIX.source})*`);
+const SIGNED_EXPONENT = /\d[\d.]*e[+-]\d+/;
+const PART = new RegExp(`${CAST.source}|${SIGNED_EXPONENT.source}|${TOKEN.source}`, "gi");
 
-/** The words that end the type of a column, or that begin a constraint in place of a column. */
-const CONSTRAINT =
-  /^(constraint|primary|not|null|unique|check|default|collate|references|generated|as|foreign)$/i;
+/** The words that end the type of a column. */
+const COLUMN_CONSTRAINT =
+  /^(constraint|primary|not|null|unique|check|default|collate|references|generated|as)$/i;
+
+/** The words that begin a constraint in place of a column. */
+const TABLE_CONSTRAINT = /^(constraint|primary|unique|check|foreign)$/i;
 
 /** What `now()` becomes. */
 const NOW = "(current_timestamp)";
@@ -82,8 +96,9 @@ function partsOf(sql: string, meetings: Meetings | undefined): Part[] {
     if (token === "(") levels.push([]);
     const parts = levels.at(-1)!;
     if (token === ")" && levels.length > 1) addGroup(levels.pop()!, space, levels.at(-1)!);
-    else if (token.startsWith("::")) parts.push(cast(takeOperand(parts), token.slice(2)));
-    else if (/^e?'[^]*'$/i.test(token) && !(space === "" && is(parts.at(-1), "x"))) {
+    else if (token.startsWith("::")) {
+      parts.push(cast(takeOperand(parts), typeOfCast(token.slice(2))));
+    } else if (/^e?'[^]*'$/i.test(token) && !(space === "" && is(parts.at(-1), "x"))) {
       const name = meetings && !isInTarget ? literalName(literals) : undefined;
       literals++;
       parts.push(literalPart(space, token, name, meetings?.get(name!)));
@@ -114,12 +129,12 @@ function addGroup([opening, ...inner]: readonly Part[], end: string, parts: Part
     return;
   }
   const { space } = parts.pop()!;
-  parts.push({ ...cast(inner.slice(0, as), joined(inner.slice(as + 1))), space });
+  parts.push({ ...cast(inner.slice(0, as), typeOfCast(joined(inner.slice(as + 1)))), space });
 }
 
 /** Takes the operand of `::` off some parts: all that touches it, such as `t.a` or `count(*)`. */
 function takeOperand(parts: Part[]): Part[] {
-  const isInOperand = ({ text, inner }: Part) => inner || /^[\w$.'"\x80-\uffff]/.test(text);
+  const isInOperand = ({ text }: Part) => /^[\w$.'"\x80-\uffff]|^\([^]/.test(text);
   let first = parts.length;
   while (first > 0 && isInOperand(parts[first - 1]!) && !parts[first]?.space) first--;
   return parts.splice(first);
@@ -134,20 +149,33 @@ function knownType(name: string): PgType {
   throw new SqlError("42704", `the type ${name.trim()} is not supported`, { hint });
 }
 
-/** A string is converted here. SQLite converts other values, but only to its own four types. */
-function cast(operand: readonly Part[], name: string): Part {
+/** A column ignores its length, but a cast would have to cut, pad or round. `char` is `char(1)`. */
+function typeOfCast(name: string): PgType {
   const type = knownType(name);
-  const source = joined(operand).trim();
-  const mark = `'${CAST_MARK.prefix}${type.name}'`;
-  const forTypes = `${CAST_MARK.function}(${joined(operand, "forTypes")}, ${mark})`;
-  const part = (text: string) => ({ space: operand[0]?.space || " ", text, forTypes });
-  const { literal } = operand.length === 1 ? operand[0]! : {};
-  if (literal) return part(textLiteral(converted(converted(literal.value, type), literal.meets)));
-  if (type.castAs) return part(`cast(${joined(operand).trimStart()} as ${type.castAs})`);
-  if (/^(\$\d+|null)$/i.test(source)) return part(source);
-  throw new SqlError("42846", `only a string or a parameter can be cast to ${type.name}`, {
-    hint: "Use a function of SQLite, such as date(x), datetime(x) or json(x).",
+  if (!/\(|^\s*(n?char|character)\s*$/i.test(name)) return type;
+  throw new SqlError("0A000", `a cast to ${name.trim()}, which has a length, is not supported`, {
+    hint: `Cast to ${type.name}.`,
   });
+}
+
+/** The name of a type, as an argument of the functions in `casts.ts`. */
+const nameLiteral = (type: PgType) => textLiteral(type === UNTYPED ? "" : type.name);
+
+/** A string is converted here, and any other value when the statement runs. */
+function cast(operand: readonly Part[], type: PgType): Part {
+  const space = operand[0]?.space || " ";
+  const source = (form: "text" | "forTypes") => joined(operand, form).trim();
+  const { literal } = operand.length === 1 ? operand[0]! : {};
+  if (literal) {
+    const text = textLiteral(converted(converted(literal.value, type), literal.meets));
+    const mark = `'${CAST_MARK.prefix}${type.name}'`;
+    return { space, text, forTypes: `${CAST_MARK.function}(${source("forTypes")}, ${mark})` };
+  }
+  // PostgreSQL keeps the digits of 1.50, and SQLite would make it a float first.
+  const isNumeral = /^-?(0|[1-9]\d*)(\.\d+)?$/.test(source("text"));
+  if (type === TEXT && isNumeral) return partOf(space, textLiteral(source("text")));
+  const call = (value: string) => `${CAST_FUNCTION}(${value}, ${nameLiteral(type)})`;
+  return { space, text: call(source("text")), forTypes: call(source("forTypes")) };
 }
 
 /** Writes a value as a literal of SQLite. */
@@ -156,18 +184,6 @@ export function textLiteral(value: Value): string {
   if (value instanceof Uint8Array) return `x'${Buffer.from(value).toString("hex")}'`;
   if (typeof value === "bigint") return `(${value})`;
   return `(${value.toExponential().replace("Infinity", "1e999")})`;
-}
-
-/**
- * A text in the form in which a type stores it. Any other value stays as it is.
- *
- * @throws {SqlError} If the text is no value of the type.
- */
-export function converted(value: Value, type: PgType = TEXT): Value {
-  const result = typeof value === "string" ? type.parse(value) : value;
-  if (result !== undefined) return result;
-  const shown = textLiteral(value).slice(0, 80);
-  throw new SqlError("22P02", `${shown} is no value of the type ${type.name}`);
 }
 
 const ESCAPES: Readonly<Record<string, string>> = {
@@ -193,8 +209,8 @@ export function columnNameOf(text: string): string {
   if (text === NOW) return "now";
   const [, name, inner] = /^(\w+)\(([^]*)\)$/.exec(text) ?? [];
   if (name === undefined || !isBalanced(inner!)) return text;
-  if (name.toLowerCase() !== "cast") return name.toLowerCase();
-  return columnNameOf(inner!.replace(/ as \w+$/, "")).replace(/^\w+\.(\w+)$/, "$1");
+  if (name.toLowerCase() !== CAST_FUNCTION) return name.toLowerCase();
+  return columnNameOf(inner!.replace(/, '[\w ]*'$/, "")).replace(/^\w+\.(\w+)$/, "$1");
 }
 
 function isBalanced(text: string): boolean {
@@ -213,9 +229,18 @@ function withColumnsTranslated(parts: readonly Part[]): Part[] {
     const add = parts.findIndex((part) => is(part, "add"));
     const name = add + (is(parts[add + 1], "column") ? 2 : 1);
     if (add < 0) return [...parts];
+    if (parts.some((part) => is(part, "as"))) {
+      throw new SqlError("0A000", "a generated column cannot be added to a table");
+    }
     return [...parts.slice(0, name), ...translatedColumns(parts.slice(name))];
   }
-  const list = parts.findIndex((part) => part.inner || is(part, "as") || is(part, "virtual"));
+  if (is(parts[1], "virtual")) return [...parts];
+  const list = parts.findIndex((part) => part.inner || is(part, "as"));
+  if (is(parts[list], "as")) {
+    throw new SqlError("0A000", "CREATE TABLE AS is refused: SQLite would lose the column types", {
+      hint: "Create the table with its columns, and fill it with INSERT ... SELECT.",
+    });
+  }
   const { space, inner } = parts[list] ?? {};
   return inner ? parts.with(list, groupOf(space!, translatedColumns(inner))) : [...parts];
 }
@@ -223,27 +248,39 @@ function withColumnsTranslated(parts: readonly Part[]): Part[] {
 function translatedColumns(list: readonly Part[]): Part[] {
   const parts = [...list];
   for (const [name, part] of list.entries()) {
-    if (name > 0 && !is(list[name - 1], ",") || CONSTRAINT.test(part.text)) continue;
+    if (name > 0 && !is(list[name - 1], ",") || TABLE_CONSTRAINT.test(part.text)) continue;
     let end = name + 1;
-    while (end < list.length && !is(list[end], ",") && !CONSTRAINT.test(list[end]!.text)) end++;
-    const type = joined(list.slice(name + 1, end)).trim();
-    if (/^(small|big)?serial[248]?$/i.test(type)) makeCounter(parts, name);
-    // Without "text" in its type, SQLite would store a document such as 1.10 as a number.
-    else if (knownType(type) === JSON_TEXT && end === name + 2) {
-      parts[name + 1] = partOf(" ", `${type} text`);
+    while (end < list.length && !is(list[end], ",") && !COLUMN_CONSTRAINT.test(list[end]!.text)) {
+      end++;
     }
-    convertDefault(parts, end, typeNamed(type));
+    const declared = joined(list.slice(name + 1, end)).trim();
+    const isSerial = /^(small|big)?serial[248]?$/i.test(declared);
+    const type = knownType(isSerial ? "integer" : declared);
+    if (isSerial) makeCounter(parts, name);
+    // Without "text" in its type, SQLite would store a document such as 1.10 as a number.
+    if (type === JSON_TEXT && end === name + 2) parts[name + 1] = partOf(" ", `${declared} text`);
+    const { space, text } = parts[end - 1]!;
+    parts[end - 1] = partOf(space, `${text} ${checkOf(part, type)}`);
+    for (let nth = end; nth < list.length && !is(list[nth], ","); nth++) {
+      if (is(list[nth - 1], "default")) parts[nth] = defaultOf(list[nth]!, type);
+      if (is(list[nth - 1], "as")) parts[nth] = groupOf(" ", [cast([list[nth]!], type)]);
+    }
   }
   return parts;
 }
 
-/** Converts the literal that is the default of a column, whose constraints begin at `first`. */
-function convertDefault(parts: Part[], first: number, type: PgType | undefined): void {
-  for (let nth = first; nth < parts.length && !is(parts[nth], ","); nth++) {
-    const { literal } = parts[nth]!;
-    if (!literal || !is(parts[nth - 1], "default") || type?.oid === TEXT.oid) continue;
-    parts[nth] = partOf(" ", textLiteral(converted(literal.value, type)));
-  }
+/** The constraint that every value of a column passes, whichever statement or trigger stores it. */
+function checkOf({ text, literal }: Part, type: PgType): string {
+  const name = literal?.value ?? text.replace(/^["`[]([^]*).$/, "$1");
+  return `check (${CHECK_FUNCTION}("${name.replaceAll('"', '""')}", ${nameLiteral(type)}))`;
+}
+
+/** A default in the type of its column. A constant stays one, because ADD COLUMN takes nothing else. */
+function defaultOf(value: Part, type: PgType): Part {
+  if (type.oid === TEXT.oid) return value;
+  if (value.literal) return cast([value], type);
+  const isComputed = value.inner || /^\(?current_/i.test(value.text);
+  return isComputed ? groupOf(" ", [cast([value], type)]) : value;
 }
 
 /** Turns a `serial` column into the one kind that SQLite counts in: an `integer primary key`. */

@@ -10,6 +10,7 @@
  * @module
  */
 import { SqlError } from "../sql/errors.ts";
+import { CAST_FUNCTION, hasCast } from "./casts.ts";
 import {
   AMONG_DATES,
   BOOLEAN,
@@ -48,6 +49,8 @@ export interface Bytecode {
   readonly declared: ReadonlyMap<number, PgType>;
   /** The types of the stored columns of a table or an index. */
   columnsOf(open: Instruction): readonly PgType[];
+  /** In the program of a trigger: the types of the rowid and the columns of OLD and NEW. */
+  readonly row?: readonly PgType[];
 }
 
 /** The name of a literal or of a parameter with a declared type, or a pair of such sets. */
@@ -82,8 +85,8 @@ interface Cursor {
 }
 
 /**
- * A program shows only the storage class of a cast. For EXPLAIN, a cast is therefore written as a call
- * of this function, whose second argument is this prefix and the name of the type.
+ * The translation casts a literal itself, which leaves no type in the program. For EXPLAIN, it writes
+ * a call of this function, whose second argument is this prefix and the name of the type.
  */
 export const CAST_MARK = { function: "instr", prefix: "cast as " } as const;
 
@@ -99,9 +102,16 @@ function table<Value>(...rows: (readonly [Value, string])[]): Map<string, Value>
   return new Map(rows.flatMap(([value, names]) => names.split(" ").map((one) => [one, value])));
 }
 
+/** An integer that PostgreSQL may know as a boolean: SQLite compiles `true` and `a is null` to 1 or 0. */
+const CONDITION: PgType = { ...INT4 };
+
+/** A time that one of SQLite's functions has written, which is also a text in SQLite's dialect. */
+const SQLITE_TIME: PgType = { ...TIMESTAMPTZ };
+
 /** The instructions that write a value of one type to the register P2. */
 const RESULTS = table(
-  [INT4, "Integer Rowid IdxRowid NewRowid Not IsTrue ZeroOrNull ReadCookie"],
+  [INT4, "Rowid IdxRowid NewRowid ReadCookie"],
+  [CONDITION, "Not IsTrue ZeroOrNull"],
   [INT8, "Int64 Count Sequence Pagecount MaxPgcnt"],
   [FLOAT8, "Real"],
   [BYTEA, "Blob"],
@@ -110,7 +120,8 @@ const RESULTS = table(
 
 /** The functions whose results have one type. Any that is not listed here or below has none. */
 const FUNCTIONS = table(
-  [INT4, "length octet_length instr unicode sign like glob json_valid json_array_length charindex"],
+  [INT4, "length octet_length instr unicode sign json_valid json_array_length charindex"],
+  [CONDITION, "like glob"],
   [INT8, "count changes total_changes last_insert_rowid random unixepoch"],
   [INT8, "row_number rank dense_rank ntile floor ceil"],
   [FLOAT8, "avg total round julianday percent_rank cume_dist pi power square sqrt exp log10"],
@@ -119,18 +130,15 @@ const FUNCTIONS = table(
     TEXT,
     "lower upper trim ltrim rtrim replace hex quote typeof printf format char concat concat_ws",
   ],
-  [TEXT, "group_concat string_agg time strftime current_time"],
+  [TEXT, "group_concat string_agg time strftime current_time version"],
   [BYTEA, "randomblob zeroblob unhex"],
   [JSON_FIELD, "->> json_extract"],
   [DATE, "current_date date"],
-  [TIMESTAMPTZ, "current_timestamp datetime"],
+  [SQLITE_TIME, "current_timestamp datetime"],
 );
 
 /** The functions that return one of their arguments, each with the number of those that count. */
 const CHOICES = table([1, "abs nullif first_value last_value nth_value lag lead"], [2, "min max"]);
-
-/** The types of SQLite's affinities. */
-const AFFINITIES: Readonly<Record<string, PgType>> = { A: BYTEA, B: TEXT, D: INT8, E: FLOAT8 };
 
 /** The numeric types, each of which holds those before it. */
 const WIDTHS = [BOOLEAN, INT2, INT4, INT8, FLOAT8];
@@ -138,7 +146,7 @@ const WIDTHS = [BOOLEAN, INT2, INT4, INT8, FLOAT8];
 const widthOf = (type: PgType) => WIDTHS.findIndex(({ oid }) => oid === type.oid);
 
 /** The types of dates and times, each of which holds those before it. */
-const MOMENTS: readonly (PgType | undefined)[] = [DATE, TIMESTAMP, TIMESTAMPTZ];
+const MOMENTS: readonly (PgType | undefined)[] = [DATE, TIMESTAMP, SQLITE_TIME, TIMESTAMPTZ];
 
 const isMoment = (type: PgType | undefined) => MOMENTS.includes(type);
 
@@ -147,6 +155,7 @@ function commonType(a: PgType | undefined, b: PgType | undefined): PgType | unde
   if (a === undefined || b === undefined || a === b) return a ?? b;
   if (isMoment(a) && isMoment(b)) return MOMENTS.findLast((one) => one === a || one === b);
   if (widthOf(a) < 0 || widthOf(b) < 0) return a === TEXT || b === TEXT ? TEXT : UNTYPED;
+  if ([a, b].every((one) => one === BOOLEAN || one === CONDITION)) return CONDITION;
   return WIDTHS[Math.max(widthOf(a), widthOf(b))];
 }
 
@@ -159,6 +168,43 @@ function arithmeticType(a: PgType | undefined, b: PgType | undefined): PgType {
   }
   const type = commonType(a, b);
   return type === undefined || widthOf(type) < 0 ? FLOAT8 : commonType(type, INT4)!;
+}
+
+const TEXT_HINT = "Write iif(x, 'true', 'false') for a boolean, x::timestamp::text for a time, " +
+  "x::text for a float, x::integer::text for 0 or 1, and x -> 'key' for a JSON field.";
+
+/** A cast sees only a stored form, which for these types does not say what PostgreSQL's text is. */
+const NO_CAST_TO_TEXT = [BOOLEAN, CONDITION, TIMESTAMPTZ, SQLITE_TIME, JSON_FIELD];
+
+function assertCastable(from: PgType | undefined, to: PgType): void {
+  if (from === undefined) return;
+  if (!hasCast(from, to)) throw new SqlError("42846", `cannot cast ${from.name} to ${to.name}`);
+  if (to === TEXT && NO_CAST_TO_TEXT.includes(from)) {
+    const message = "SQLite cannot give this value the text that it has in PostgreSQL";
+    throw new SqlError("42846", message, { hint: TEXT_HINT });
+  }
+}
+
+/** SQLite makes a value a text before a column's check sees it, and not as PostgreSQL does. */
+function assertStorable(from: PgType | undefined, to: PgType | undefined): void {
+  if (to !== TEXT || from === undefined || from === SQLITE_TIME) return;
+  if (![BOOLEAN, FLOAT8, TIMESTAMPTZ].some(({ oid }) => oid === from.oid)) return;
+  const message = `a value of type ${from.name} cannot be stored in a column of type text`;
+  throw new SqlError("42804", message, { hint: TEXT_HINT });
+}
+
+/**
+ * As a text, a date is less than its own midnight. That does no harm to `time >= date` and
+ * `time < date`, nor to a constant beside a column, because the constant is converted.
+ */
+function assertComparable(left: Content, opcode: string, right: Content): void {
+  if (!isMoment(left.type) || !isMoment(right.type)) return;
+  if ((left.constants === undefined) !== (right.constants === undefined)) return;
+  if ((left.type === DATE) === (right.type === DATE)) return;
+  if ((left.type === DATE ? /(le|gt)$/i : /(ge|lt)$/i).test(opcode)) return;
+  throw new SqlError("42883", "SQLite cannot compare a date with a time in this way", {
+    hint: "Cast one of them, as in day::timestamp or now()::date.",
+  });
 }
 
 /**
@@ -231,6 +277,11 @@ class Inference {
     for (const one of parameters) if (!this.parameters.has(one)) this.parameters.set(one, type);
   }
 
+  #compare(left: Content, opcode: string, right: Content): void {
+    assertComparable(left, opcode, right);
+    this.#relate(right, left);
+  }
+
   #relate(a: Content = {}, b: Content = {}): void {
     this.#expect(a, this.typeOf(b));
     this.#expect(b, this.typeOf(a));
@@ -249,7 +300,9 @@ class Inference {
   }
 
   /** What is stored has the type of its column, whatever else it has met. */
-  #store({ parameters = [], origins = [], constants }: Content = {}, { type }: Content): void {
+  #store(content: Content = {}, { type }: Content): void {
+    const { parameters = [], origins = [], constants } = content;
+    assertStorable(content.type, type);
     for (const register of origins) this.#set(register, { type, parameters });
     for (const name of namesIn(constants)) this.meetings.set(name, type!);
     if (type === UNTYPED) return;
@@ -342,7 +395,7 @@ class Inference {
   }
 
   #followComparison({ opcode, p1, p2, p3, p4 }: Instruction): void {
-    if (/^(Eq|Ne|Lt|Le|Gt|Ge)$/.test(opcode)) this.#relate(this.#get(p1), this.#get(p3));
+    if (/^(Eq|Ne|Lt|Le|Gt|Ge)$/.test(opcode)) this.#compare(this.#get(p3), opcode, this.#get(p1));
     if (/^(If|IfNot|Not|IsTrue|And|Or)$/.test(opcode)) this.#expect(this.#get(p1), BOOLEAN);
     if (/^(And|Or)$/.test(opcode)) this.#expect(this.#get(p2), BOOLEAN);
     if (opcode === "MustBeInt") this.#expect(this.#get(p1), INT8);
@@ -351,13 +404,17 @@ class Inference {
     }
     // P4 is the length of a key in an index. A table's key is its rowid.
     const key = p4 === "" ? [{ type: INT4 }] : this.#fieldsOf(p1).slice(0, Number(p4));
-    for (const [nth, field] of key.entries()) this.#relate(field, this.#get(p3 + nth));
+    for (const [nth, field] of key.entries()) this.#compare(field, opcode, this.#get(p3 + nth));
   }
 
   #followValue(instruction: Instruction): void {
     const { opcode, p1, p2, p3, p4 } = instruction;
     if (RESULTS.has(opcode)) return this.#set(p2, { type: RESULTS.get(opcode) });
     switch (opcode) {
+      case "Integer":
+        return this.#set(p2, { type: p1 === 0 || p1 === 1 ? CONDITION : INT4 });
+      case "Param":
+        return this.#set(p2, { type: this.#program.row?.[p1 % this.#program.row.length] });
       case "String8":
         return this.#set(p2, { type: TEXT, text: p4, constants: LITERAL.exec(p4)?.[0] });
       case "Null":
@@ -373,13 +430,11 @@ class Inference {
       case "SCopy":
       case "IntCopy":
         return this.#set(p2, this.#copyOf(p1));
-      case "Cast":
-        return this.#set(p1, { type: AFFINITIES[String.fromCharCode(p2)] ?? FLOAT8 });
       case "Concat":
         return this.#set(p3, { type: TEXT });
       case "And":
       case "Or":
-        return this.#set(p3, { type: INT4 });
+        return this.#set(p3, { type: CONDITION });
       case "BitNot":
         return this.#set(p2, { type: INT8 });
       case "Function":
@@ -413,11 +468,13 @@ class Inference {
     const [first = {}, second = {}] = this.#range(p2, opcode === "AggStep" ? p5 : 2);
     if (name === CAST_MARK.function && second.text?.startsWith(CAST_MARK.prefix)) {
       const type = typeNamed(second.text.slice(CAST_MARK.prefix.length));
+      // The literal may then meet a time of another type.
+      return { type, constants: isMoment(type) ? first.constants : undefined };
+    }
+    if (name === CAST_FUNCTION) {
+      const type = typeNamed(second.text ?? "") ?? UNTYPED;
       this.#expect(first, type);
-      if (type!.castAs) return { type };
-      // The translation casts a literal, which may then meet a time of another type.
-      if (first.text !== undefined) return { type, constants: first.constants };
-      for (const name of namesIn(first.constants)) this.meetings.set(name, type!);
+      assertCastable(this.typeOf(first), type);
       return { type };
     }
     if (name === "log") {

@@ -5,10 +5,10 @@
  */
 
 import { Buffer } from "node:buffer";
-import type { SqliteValue } from "../sql/connection.ts";
 import { SqlError } from "../sql/errors.ts";
 import type { SqliteSession } from "../sql/session.ts";
 import { splitStatements, type Statement } from "../sql/statements.ts";
+import type { SqliteValue } from "../sql/values.ts";
 import { noSuchStatement } from "./commands.ts";
 import { ImplicitTransaction } from "./implicit_transaction.ts";
 import {

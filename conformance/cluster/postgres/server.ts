@@ -16,6 +16,7 @@ import type { SqliteSession } from "../sql/session.ts";
 import { Settings } from "./settings.ts";
 import { readStartup, withLoginTimeout } from "./startup.ts";
 import { Output, Reader } from "./streams.ts";
+import { SESSION_FUNCTIONS } from "./typed_session.ts";
 
 /** What a server needs to know. */
 export interface PostgresOptions {
@@ -55,7 +56,7 @@ async function converse(socket: Socket, output: Output, options: PostgresOptions
     output.add(message("R", [int32(0)]));
     const { parameters } = startup;
     const engine = openEngine(options, parameters["database"] || parameters["user"] || "");
-    await serveSession(await engine.connect(), parameters, { reader, output });
+    await serveSession(await engine.connect(SESSION_FUNCTIONS), parameters, { reader, output });
   } finally {
     reader.release();
   }

@@ -11,6 +11,7 @@ import { InstancePool } from "../sql/instance.ts";
 import { int32, message } from "./messages.ts";
 import { servePostgres } from "./server.ts";
 import { readStartup, startupMessage } from "./startup.ts";
+import { debianProgram } from "./testing/postgresql.ts";
 import { MemoryStorage } from "../sql/testing/memory_storage.ts";
 
 const PASSWORD = "secret";
@@ -45,8 +46,7 @@ async function failure(answer: Promise<unknown>): Promise<string> {
 
 /** Runs one of Debian's PostgreSQL programs, and returns all that it printed. */
 async function program(name: string, args: string[], input = ""): Promise<string> {
-  const version = [...Deno.readDirSync("/usr/lib/postgresql")][0]!.name;
-  const child = new Deno.Command(`/usr/lib/postgresql/${version}/bin/${name}`, {
+  const child = new Deno.Command(debianProgram(name), {
     args,
     env: { PGHOST: HOST, PGPORT: String(port), PGPASSWORD: PASSWORD, PGDATABASE: "main" },
     stdin: "piped",

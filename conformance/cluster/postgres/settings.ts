@@ -14,9 +14,12 @@ const REPORTED = [
   ...["in_hot_standby", "default_transaction_read_only"],
 ];
 
+/** The version that clients are told. */
+export const SERVER_VERSION = "15.0 (Redoubt, with the SQL of SQLite)";
+
 /** The settings that have one value, each with the requests that it satisfies. */
 const FIXED: Readonly<Record<string, readonly [value: string, satisfies?: RegExp]>> = {
-  server_version: ["15.0 (Redoubt, with the SQL of SQLite)"],
+  server_version: [SERVER_VERSION],
   server_version_num: ["150000"],
   server_encoding: ["UTF8"],
   client_encoding: ["UTF8", /^(utf-?8|unicode)$/i],

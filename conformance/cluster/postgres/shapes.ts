@@ -4,6 +4,7 @@
  * @module
  */
 import type { SqliteConnection } from "../sql/connection.ts";
+import type { SqliteValue } from "../sql/values.ts";
 import { columnNameOf, type Meetings, type Translation } from "./dialect.ts";
 import { inferTypes, type Instruction, OPENS_TREE, parameterName } from "./inference.ts";
 import { INT4, type PgType, TEXT, typeNamed, typeOfOid, UNTYPED } from "./types.ts";
@@ -39,8 +40,16 @@ const storedColumnsIn = (schema: string) =>
   union all select type, cid from columns where hidden != 2 and not exists (select 1 from keys)
   order by 2`;
 
+/** The columns of the table of a trigger, in the order of its registers: virtual columns come last. */
+const COLUMNS_OF_TRIGGER = `select info.type
+  from (select * from sqlite_temp_schema union all select * from sqlite_schema) as one,
+    pragma_table_xinfo(one.tbl_name) as info
+  where one.type = 'trigger' and '-- TRIGGER ' || one.name = $1 order by hidden = 2, cid`;
+
 /** The columns of `sqlite_schema`, which has the root page 1 and does not list itself. */
 const SCHEMA_TABLE = [TEXT, TEXT, TEXT, INT4, TEXT];
+
+const declaredTypeIn = ([name]: readonly SqliteValue[]) => typeNamed(`${name ?? ""}`) ?? UNTYPED;
 
 /** The shapes of one connection's statements. They are remembered while the schema stays the same. */
 export class Shapes {
@@ -78,16 +87,20 @@ export class Shapes {
       if (parameters[number - 1]) declared.set(nth + 1, parameters[number - 1]!);
     }
     const explained = statement.command === "EXPLAIN" ? "select 1 where 0" : statement.forTypes;
-    const instructions = await programOf(connection, explained, length);
-    const inferred = inferTypes({
-      instructions,
-      declared,
-      columnsOf: await this.#treesOf(connection, instructions),
-    });
+    const programs = await programsOf(connection, explained, length);
+    const columnsOf = await this.#treesOf(connection, programs.flat());
+    const inferred = inferTypes({ instructions: programs[0]!, declared, columnsOf });
+    // A trigger has no results. Its types are inferred for what the inference rejects.
+    for (const instructions of programs.filter(([init]) => init!.p4.startsWith("-- TRIGGER"))) {
+      const { rows } = await connection.execute(COLUMNS_OF_TRIGGER, [instructions[0]!.p4]);
+      inferTypes({ instructions, declared, columnsOf, row: [INT4, ...rows.map(declaredTypeIn)] });
+    }
     for (const [index, type] of inferred.parameters) {
       parameters[parameterNumbers[index - 1]! - 1] = type;
     }
-    const meetings = new Map([...inferred.meetings].filter(([, { oid }]) => oid !== TEXT.oid));
+    const meetings = new Map(
+      [...inferred.meetings].filter(([, type]) => type !== TEXT && type !== UNTYPED),
+    );
     for (const [nth, number] of parameterNumbers.entries()) {
       const type = meetings.get(parameterName(nth + 1));
       if (type !== undefined) meetings.set(`$${number}`, type);
@@ -108,8 +121,7 @@ export class Shapes {
       if (this.#trees.has(nameOf(open))) continue;
       const sql = storedColumnsIn(open.p3 === 1 ? "temp" : "main");
       const { rows } = await connection.execute(sql, [BigInt(open.p2)]);
-      const types = rows.map(([name]) => typeNamed(`${name ?? ""}`) ?? UNTYPED);
-      this.#trees.set(nameOf(open), open.p2 === 1 ? SCHEMA_TABLE : types);
+      this.#trees.set(nameOf(open), open.p2 === 1 ? SCHEMA_TABLE : rows.map(declaredTypeIn));
     }
     return (open: Instruction) => this.#trees.get(nameOf(open))!;
   }
@@ -121,11 +133,14 @@ function keyOf({ command, text, forTypes }: Translation): string {
   return isPlainWrite ? forTypes.replace(/(?<=[(,=] ?)\d{1,9}\b(?!\.)/g, "0") : text + forTypes;
 }
 
-/** The program of a statement, without the programs of its triggers, whose addresses begin again. */
-async function programOf(connection: SqliteConnection, sql: string, parameters: number) {
+/** The program of a statement, and then those of its triggers, whose addresses begin again. */
+async function programsOf(connection: SqliteConnection, sql: string, parameters: number) {
   const { rows } = await connection.execute(`explain ${sql}`, Array(parameters).fill(null));
-  return rows.filter(([address], nth) => Number(address) === nth).map((row): Instruction => {
+  const programs: Instruction[][] = [];
+  for (const row of rows) {
+    if (row[0] === 0n) programs.push([]);
     const [p1, p2, p3, , p5] = row.slice(2).map(Number) as [number, number, number, number, number];
-    return { opcode: `${row[1]}`, p1, p2, p3, p4: `${row[5] ?? ""}`, p5 };
-  });
+    programs.at(-1)!.push({ opcode: `${row[1]}`, p1, p2, p3, p4: `${row[5] ?? ""}`, p5 });
+  }
+  return programs;
 }

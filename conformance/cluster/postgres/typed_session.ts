@@ -5,15 +5,20 @@
  * @module
  */
 import type { Buffer } from "node:buffer";
-import type { Result, SqliteConnection, SqliteValue } from "../sql/connection.ts";
+import type { Result, SqlFunctions, SqliteConnection } from "../sql/connection.ts";
 import { SqlError } from "../sql/errors.ts";
 import { NO_RESULT, type SqliteSession, type StatementResult } from "../sql/session.ts";
 import type { Statement } from "../sql/statements.ts";
-import { catalogQueryFor } from "./catalog.ts";
+import type { SqliteValue } from "../sql/values.ts";
+import { converted, misfit, TYPE_FUNCTIONS } from "./casts.ts";
+import { catalogQueryFor, SERVER_FUNCTIONS } from "./catalog.ts";
 import { type CommandTarget, sessionCommandOf } from "./commands.ts";
-import { converted, translate, type Translation } from "./dialect.ts";
+import { translate, type Translation } from "./dialect.ts";
 import { NO_SHAPE, type Shape, Shapes } from "./shapes.ts";
-import { INT8, type PgType, typeOfOid, utf8In, type Value } from "./types.ts";
+import { typeOfOid, utf8In } from "./types.ts";
+
+/** The functions with which the SQLite session of a `TypedSession` must be opened. */
+export const SESSION_FUNCTIONS: SqlFunctions = { ...TYPE_FUNCTIONS, ...SERVER_FUNCTIONS };
 
 /** A parameter as a client has sent it. */
 export type BoundParameter = { readonly bytes: Buffer; readonly isBinary: boolean } | null;
@@ -115,11 +120,10 @@ async function begin(connection: SqliteConnection, text: string): Promise<Result
   }
 }
 
-/** Has a statement results, parameters or string literals, which need types? */
-function hasShape({ command, text, forTypes }: Translation, declared: readonly number[]): boolean {
-  return /^(SELECT|PRAGMA|EXPLAIN|SHOW)$/.test(command) || declared.length > 0 ||
-    /^(INSERT|UPDATE|DELETE)$/.test(command) && forTypes.includes("'") ||
-    /\$\d|\breturning\b/i.test(text);
+/** Has a statement results, parameters or values, which need types? */
+function hasShape({ command, text }: Translation, declared: readonly number[]): boolean {
+  return /^(SELECT|INSERT|UPDATE|DELETE|PRAGMA|EXPLAIN|SHOW)$/.test(command) ||
+    declared.length > 0 || /\$\d/.test(text);
 }
 
 function assertSameShape(shape: Shape, promised: Shape): void {
@@ -159,33 +163,23 @@ function valuesOf(query: Query, { parameters, meetings }: Shape): SqliteValue[] 
     const value = isBinary ? type.decode(bytes) : text === undefined ? text : type.parse(text);
     if (value !== undefined) return converted(value, meetings.get(`$${nth + 1}`));
     throw misfit(
-      `the parameter $${nth + 1}`,
       text ?? bytes,
       type,
+      `the parameter $${nth + 1}`,
       type.hint ??
         "A parameter has the type of the column that it is stored in or compared with, unless a cast or the client gives it one.",
     );
   });
 }
 
+/** Stored values fit their types, but SQLite computes with 64 bits and mixes storage classes. */
 function assertFits({ rows }: Result, { columns }: Shape): void {
   for (const [nth, { name, type }] of columns.entries()) {
     const row = rows.find((one) => one[nth] !== null && !type.holds(one[nth]!));
     if (row === undefined) continue;
     const value = row[nth]!;
-    const wider = { bigint: "bigint", number: "real", string: "text" }[typeof value as string];
-    const hint = `SQLite stores any value in any column. To read it: cast(${name} as ${
-      wider ?? "blob"
-    })`;
-    throw misfit(`the column ${name}`, value, type, hint);
+    const wider = { bigint: "bigint", number: "float", string: "text" }[typeof value as string];
+    const hint = `To read it: cast(${name} as ${wider ?? "blob"})`;
+    throw misfit(value, type, `the column ${name}`, hint);
   }
-}
-
-function misfit(place: string, value: Value, type: PgType, hint: string): SqlError {
-  const shown = value instanceof Uint8Array
-    ? `a blob of ${value.length} bytes`
-    : `${value}`.slice(0, 80);
-  const isOutOfRange = type.castAs === INT8.castAs && /^-?\d+$/.test(shown);
-  const message = `${shown} does not fit ${place}, whose type is ${type.name}`;
-  return new SqlError(isOutOfRange ? "22003" : "22P02", message, { hint });
 }

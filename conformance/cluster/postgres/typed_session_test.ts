@@ -8,7 +8,7 @@ import { InstancePool } from "../sql/instance.ts";
 import { splitStatements } from "../sql/statements.ts";
 import { MemoryStorage } from "../sql/testing/memory_storage.ts";
 import { Settings } from "./settings.ts";
-import { TypedSession } from "./typed_session.ts";
+import { SESSION_FUNCTIONS, TypedSession } from "./typed_session.ts";
 import { typeNamed, typeOfOid, UNTYPED } from "./types.ts";
 
 const SCHEMA = `
@@ -23,7 +23,13 @@ const pool = new InstancePool(REAL_CLOCK);
 
 async function start() {
   const engine = new SqlEngine(new MemoryStorage(), pool);
-  const session = await engine.connect();
+  const client = await connect(engine);
+  await client.run(SCHEMA);
+  return client;
+}
+
+async function connect(engine: SqlEngine) {
+  const session = await engine.connect(SESSION_FUNCTIONS);
   const typed = new TypedSession(session, {
     settings: new Settings(session, {}),
     prepared: new Map(),
@@ -46,13 +52,12 @@ async function start() {
   };
   const failure = (sql: string, ...texts: string[]) =>
     assertRejects(() => run(sql, ...texts), SqlError);
-  await run(SCHEMA);
   return { engine, session, typed, run, failure };
 }
 
 /** Each statement with the types of its columns, and after a bar those of its parameters. */
 const SHAPES: Readonly<Record<string, string>> = {
-  "select * from t": "integer integer integer bigint double text bytea date untyped json",
+  "select * from t": "integer integer untyped bigint double text bytea date untyped json",
   "select k, flag from w where k > $1 and flag = $2": "bigint boolean | bigint boolean",
   "select day, big, id from t where day = $2 order by big limit $1":
     "date bigint integer | bigint date",
@@ -87,7 +92,7 @@ const SHAPES: Readonly<Record<string, string>> = {
   "update w set flag = true returning flag": "boolean",
   "delete from w where k = $1 returning *": "boolean bigint | bigint",
   "select name, rootpage from sqlite_schema": "text integer",
-  "select doc ->> 'a', value from t, json_each(doc)": "that untyped",
+  "select doc ->> 'a', value from t, json_each(doc)": "JSON untyped",
   "select case when $1 then 1 end where not $2 or $3": "integer | boolean boolean boolean",
   "select datetime(at), date(at) from own where coalesce(at, '2030-01-31') > $1":
     "timestamptz date | timestamptz",
@@ -114,22 +119,167 @@ describe("the types of a statement follow from the schema, without any row", () 
   });
 });
 
-describe("a value that does not fit its type is an error", () => {
-  it("a stored value that does not fit its column is refused with a cast that reads it", async () => {
+describe("a value is converted or refused when it is stored", () => {
+  const REFUSED: Readonly<Record<string, string>> = {
+    "update t set n = n + 2147483647": "22003",
+    "update or ignore t set n = 4294967296": "22003",
+    "update t set rowid = 4294967296": "22003",
+    "update t set big = -9223372036854775807 - 2": "22003",
+    "update t set n = 2.7": "42804",
+    "update t set big = lower('a')": "22P02",
+    "update t set b = 1": "42804",
+    "update t set day = lower('2030-02-30')": "22007",
+    "update t set day = now()": "42804",
+    "update t set s = x'00'": "42804",
+    "update t set s = x": "42804",
+    "update t set s = char(0)": "22P02",
+    "update t set free = x'ff' || ''": "22021",
+    "update t set doc = lower('{')": "22P02",
+    "insert into w values (2, 1)": "42804",
+    "insert into own select day from t": "42804",
+    "alter table t add column more smallint default 32768": "22003",
+    "alter table t add column more text as (n > 1)": "0A000",
+    "create table u as select big from t": "0A000",
+    "create table u ('a' text); insert into u values (x'00')": "42804",
+    "create table virtual (generated date); insert into virtual values (1)": "22007",
+    "create table u (a int, b int as (2 * a)); insert into u values (2147483647)": "22003",
+    "pragma ignore_check_constraints = on": "0A000",
+    "create trigger r after delete on t begin insert into w values (2, 1); end; delete from t":
+      "42804",
+    "create trigger r after delete on t begin insert into t (s) values (old.x); end; delete from t":
+      "42804",
+    [
+      `create table u (k smallint references t on update cascade); insert into u values (1);
+      update t set id = 32768`
+    ]: "22003",
+  };
+  for (const [sql, code] of Object.entries(REFUSED)) {
+    it(`"${sql.replace(/\s+/g, " ")}" fails with ${code}, and changes no row`, async () => {
+      const { run, failure } = await start();
+      const rows = await run(
+        "insert into t (n, x, day) values (1, 1, '2030-01-31'); select * from t",
+      );
+      assertEquals((await failure(sql)).code, code);
+      assertEquals(await run("select * from t"), rows);
+    });
+  }
+
+  it("a computed default and a generated column are cast to the type of their column", async () => {
+    const { run } = await start();
+    await run(`create table u (day date default now(), at timestamp as (day), n int default (2.7),
+      s text default current_timestamp); insert into u default values`);
+    const sql = "select day = date(day), at = datetime(day), n, s = datetime(s) from u";
+    assertEquals(await run(sql), [["1", "1", "3", "1"]]);
+  });
+
+  it("a column without a type can be read whatever it holds", async () => {
+    const { run } = await start();
+    await run("insert into t (n, free) values (2147483647, x'01')");
+    assertEquals(await run("select twice, free from t"), [["4294967294", "\\x01"]]);
+  });
+
+  it("a column keeps its check when it is renamed, and can be dropped", async () => {
     const { run, failure } = await start();
-    const misfits = { n: "4294967296", big: "lower('a')", b: "1", day: "lower('2030-02-30')" };
-    for (const [column, value] of Object.entries(misfits)) {
-      await run(`delete from t; insert into t (${column}) values (${value})`);
-      const { hint } = await failure(`select ${column} from t`);
-      assertEquals(await run(`select ${hint!.split(": ")[1]} from t`), [[
-        value.replace(/lower\('(.*)'\)/, "$1"),
-      ]]);
-    }
+    await run("alter table w rename column flag to other");
+    assertEquals((await failure("insert into w values (2, 1)")).code, "42804");
+    assertEquals(
+      await run("alter table w drop column other; insert into w values (1) returning *"),
+      [["1"]],
+    );
+  });
+});
+
+describe("a cast gives the result of PostgreSQL, or an error", () => {
+  /** Each expression with its text, or with its SQLSTATE. */
+  const CASTS: Readonly<Record<string, string>> = {
+    "2.7::integer": "3",
+    "3.5::integer": "4",
+    "2.5::integer": "0A000",
+    "s::integer": "22P02",
+    "big::integer": "22003",
+    "1e+15::float::text": "1e+15",
+    "1e23::float::text": "9.999999999999999e+22",
+    "1.50::text": "1.50",
+    "x::text": "1",
+    "'5'::int::text": "5",
+    "n::boolean": "t",
+    "big::boolean": "42846",
+    "b::text": "\\x01",
+    "day::timestamp": "2030-01-31 00:00:00",
+    "now()::date = date(now()::date)": "1",
+    "'2030-01-31'::date = '2030-01-31'::timestamp": "42883",
+    "true::text": "42846",
+    "(n is null)::text": "42846",
+    "now()::text": "42846",
+    "(doc ->> 'done')::text": "42846",
+    "(doc ->> 'done')::boolean": "t",
+    "s::varchar(2)": "0A000",
+    "s::char": "0A000",
+  };
+  for (const [expression, expected] of Object.entries(CASTS)) {
+    it(`${expression} gives ${expected}`, async () => {
+      const { run } = await start();
+      await run(`insert into t (n, big, x, s, b, day, doc)
+        values (2, 4294967296, 1, 'abc', x'01', '2030-01-31', '{"done": true}')`);
+      const rows = await run(`select ${expression} from t`).catch(({ code }) => [[code]]);
+      assertEquals(rows, [[expected]]);
+    });
+  }
+});
+
+it("a date is compared with a time only where its midnight gives the right answer", async () => {
+  const { run, failure } = await start();
+  await run("insert into t (day) values ('2030-01-31'); insert into own values ('2030-01-31')");
+  const count = (condition: string) => `select count(*) from own, t where ${condition}`;
+  for (const condition of ["at >= day", "day <= at", "at = day::timestamp"]) {
+    assertEquals(await run(count(condition)), [["1"]]);
+  }
+  for (const condition of ["at = day", "at > day", "day >= at", "day in (select at from own)"]) {
+    assertEquals((await failure(count(condition))).code, "42883", condition);
+  }
+});
+
+describe("a transaction repeats a read that has failed, when another has committed", () => {
+  async function afterFailedRead(change: string) {
+    const { engine, run, failure } = await start();
+    await run("insert into t (s) values ('abc'); begin; savepoint s");
+    await failure("select s::integer from t");
+    await run("rollback to s");
+    await (await connect(engine)).run(change);
+    return await run("insert into w values (1, 1); commit").then(
+      () => "committed",
+      ({ code }) => code,
+    );
+  }
+
+  it("a transaction fails with 40001 if its failed read would now succeed", async () => {
+    assertEquals(await afterFailedRead("update t set s = '1'"), "40001");
+  });
+
+  it("a transaction commits if its failed read fails in the same way", async () => {
+    assertEquals(await afterFailedRead("update t set n = 1"), "committed");
+  });
+});
+
+it("version() and the statements with which asyncpg resets a connection are answered", async () => {
+  const { run } = await start();
+  await run("SELECT pg_advisory_unlock_all();\nCLOSE ALL;\nUNLISTEN *;\nRESET ALL;");
+  for (const sql of ["select version()", "select pg_catalog.version()"]) {
+    assertStringIncludes((await run(sql))[0]![0]!, "PostgreSQL 15.0 (Redoubt");
+  }
+});
+
+describe("a value that does not fit its type is an error", () => {
+  it("a result that does not fit its type is refused with a cast that reads it", async () => {
+    const { run, failure } = await start();
+    const from = "from (select 2147483647 + 1 as n)";
+    const { hint } = await failure(`select n ${from}`);
+    assertEquals(await run(`select ${hint!.split(": ")[1]} ${from}`), [["2147483648"]]);
   });
 
   it("a statement whose result does not fit has no effect", async () => {
     const { run, failure } = await start();
-    assertEquals((await failure("insert into t (n) values (1 << 40) returning n")).code, "22003");
+    assertEquals((await failure("insert into t (n) values (1) returning n << 40")).code, "22003");
     assertEquals(await run("select count(*) from t"), [["0"]]);
   });
 
@@ -183,7 +333,7 @@ describe("a string literal has the type that it is stored in or compared with", 
     const { run, failure } = await start();
     await run("insert into t (n, s) values (1, 'abc')");
     assertEquals((await failure("insert into t (s, n) values (1, 'abc')")).code, "22P02");
-    assertEquals((await failure("select 1 from t where day > 'Jan 31 2030'")).code, "22P02");
+    assertEquals((await failure("select 1 from t where day > 'Jan 31 2030'")).code, "22007");
   });
 
   it("the literals in the target of an upsert still match its partial index", async () => {
@@ -195,11 +345,14 @@ describe("a string literal has the type that it is stored in or compared with", 
   });
 });
 
-it("a parameter that is compared with a JSON field is refused if it may be a text or a number", async () => {
+it("a text that is compared with a JSON field is refused if it may be a text or a number", async () => {
   const { run, failure } = await start();
   const sql = `select 1 where '{"zip": "12345"}' ->> 'zip' = $1`;
   assertStringIncludes((await failure(sql, "12345")).hint!, "$1::text");
   assertEquals(await run(`${sql}::text`, "12345"), [["1"]]);
+  const done = `select 1 where '{"done": true}' ->> 'done' = 'true'`;
+  assertEquals((await failure(done)).code, "22P02");
+  assertEquals(await run(`${done}::boolean`), [["1"]]);
 });
 
 it("a parameter is not stored both as a date and as a time", async () => {
@@ -223,7 +376,7 @@ it("a parameter with a declared type is converted to the type of its column or i
 
 it("BEGIN IMMEDIATE takes the write lock inside a transaction that a driver has begun", async () => {
   const { engine, session, run } = await start();
-  const other = await engine.connect();
+  const other = await engine.connect(SESSION_FUNCTIONS);
   other.timeouts.lock = 1;
   await run("begin; begin immediate");
   const insert = () => other.run({ text: "insert into w values (1, 1)", command: "INSERT" });
@@ -269,7 +422,6 @@ describe("what SQLite would take for something else is translated or refused", (
       "alter table t add column a any",
       "select day + 1 from t",
       "select log(100)",
-      "select s::date from t",
       "select cast(s as numeric) from t",
     ];
     for (const sql of [...columns.map((one) => `create table u (${one})`), ...others]) {
@@ -293,7 +445,7 @@ it("a value is the same after the text format and after the binary format", () =
   const texts = {
     smallint: "-32768",
     bigint: "-9223372036854775808",
-    real: "1e-7",
+    real: "1e-07",
     boolean: "f",
     date: "1969-12-31",
     timestamp: "1969-12-31 23:59:59.000001",

@@ -5,7 +5,7 @@
  * @module
  */
 import { Buffer, isUtf8 } from "node:buffer";
-import type { SqliteValue } from "../sql/connection.ts";
+import type { SqliteValue } from "../sql/values.ts";
 import { DAY, formatMoment, parseMoment, roundedDown } from "./dates.ts";
 
 /** A value other than NULL. */
@@ -16,9 +16,7 @@ export interface PgType {
   readonly name: string;
   /** PostgreSQL's number for the type. */
   readonly oid: number;
-  /** The name under which SQLite converts a value to this type, if it can. */
-  readonly castAs?: string;
-  /** What to do about a parameter that does not fit, if the usual advice is of no use. */
+  /** What to do about a text that does not fit, if the usual advice is of no use. */
   readonly hint?: string;
   holds(value: Value): boolean;
   parse(text: string): Value | undefined;
@@ -51,7 +49,6 @@ function integerType(name: string, oid: number, length: number): PgType {
   return {
     name,
     oid,
-    castAs: "integer",
     holds: (value) =>
       (typeof value === "bigint" || Number.isSafeInteger(value)) && fits(BigInt(value as bigint)),
     parse: (text) => /^\s*[+-]?\d+\s*$/.test(text) && fits(BigInt(text)) ? BigInt(text) : undefined,
@@ -81,18 +78,39 @@ export const BOOLEAN: PgType = {
 /** SQLite would store NaN as NULL. */
 const unlessNaN = (value: number) => Number.isNaN(value) ? undefined : value;
 
+/** Above 2^53, JavaScript's shortest text may lie halfway between two floats. PostgreSQL's never does. */
+function exponentialText(value: number, places?: number): string {
+  const text = value.toExponential(places);
+  const size = Math.abs(value);
+  if (size < 2 ** 53 || size === Infinity) return text;
+  const [digits = "", exponent] = text.replace(/[-.]/g, "").split("e");
+  const whole = BigInt(digits) * 10n ** BigInt(Number(exponent) + 1 - digits.length);
+  const isInside = [`${whole - 1n}.9`, `${whole}.1`].every((near) => Number(near) === size);
+  return isInside ? text : exponentialText(value, digits.length);
+}
+
+/** PostgreSQL writes an exponent sooner than JavaScript does, and with at least two digits. */
+function floatText(value: number): string {
+  if (Object.is(value, -0)) return "-0";
+  const size = Math.abs(value);
+  if (size === 0 || size >= 1e-4 && size < 1e15) return String(value);
+  return exponentialText(value).replace(/(?<=e[+-])\d$/, "0$&");
+}
+
 export const FLOAT8: PgType = {
   name: "double precision",
   oid: 701,
-  castAs: "real",
   holds: (value) =>
     typeof value === "number" || typeof value === "bigint" && BigInt(Number(value)) === value,
   parse(text) {
-    const isNumber = /^\s*[+-]?([\d.]+(e[+-]?\d+)?|inf(inity)?)\s*$/i.test(text);
-    return isNumber ? unlessNaN(Number(text.replace(/inf\w*/i, "Infinity"))) : undefined;
+    if (/^\s*[+-]?inf(inity)?\s*$/i.test(text)) return text.includes("-") ? -Infinity : Infinity;
+    const [, digits] = /^\s*[+-]?([\d.]+)(?:e[+-]?\d+)?\s*$/i.exec(text) ?? [];
+    const value = Number(text);
+    const isInRange = Number.isFinite(value) && (value !== 0 || Number(digits) === 0);
+    return digits !== undefined && isInRange ? value : undefined;
   },
   decode: (bytes) => bytes.length === 8 ? unlessNaN(bytes.readDoubleBE()) : undefined,
-  format: String,
+  format: (value) => floatText(Number(value)),
   encode(value) {
     const bytes = Buffer.allocUnsafe(8);
     bytes.writeDoubleBE(Number(value));
@@ -103,9 +121,8 @@ export const FLOAT8: PgType = {
 export const TEXT: PgType = {
   name: "text",
   oid: 25,
-  castAs: "text",
   holds: (value) => !(value instanceof Uint8Array),
-  parse: (text) => text,
+  parse: (text) => text.includes("\0") ? undefined : text,
   decode: utf8In,
   format: String,
   encode: (value) => Buffer.from(String(value)),
@@ -118,6 +135,7 @@ export const TEXT: PgType = {
  */
 export const UNTYPED: PgType = {
   ...TEXT,
+  holds: () => true,
   parse(text) {
     if (/^(0|-?[1-9]\d*)$/.test(text)) return INT8.parse(text) ?? text;
     const isDecimal = text.length <= 15 && /^-?(0(?!\.0000)|[1-9]\d*)\.\d*[1-9]$/.test(text);
@@ -125,24 +143,26 @@ export const UNTYPED: PgType = {
   },
   // `pg` sends a Buffer in the binary format, without a type.
   decode: (bytes) => bytes,
+  format: (value) => value instanceof Uint8Array ? BYTEA.format(value) : String(value),
+  encode: (value) => Buffer.from(UNTYPED.format(value)),
 };
 
-/** The type of a field of a JSON document. A parameter's text does not say whether it means 5 or "5". */
+/** The type of a field of a JSON document. A text beside it does not say whether it means 5 or "5". */
 export const JSON_FIELD: PgType = {
   ...TEXT,
-  name: "that of a JSON field",
-  hint: "The field may be a text, a number or a boolean. Say which, as in $1::text or $1::integer.",
+  name: "JSON field",
+  hint:
+    "The field may be a text, a number or a boolean. Say which, as in $1::text, '5'::integer or 'true'::boolean.",
   parse: (text) => /^(-?\d+(\.\d+)?(e[+-]?\d+)?|true|false)$/.test(text) ? undefined : text,
 };
 
 export const BYTEA: PgType = {
   name: "bytea",
   oid: 17,
-  castAs: "blob",
   holds: (value) => value instanceof Uint8Array,
   parse(text) {
     if (!text.includes("\\")) return Buffer.from(text);
-    const isHex = text.length % 2 === 0 && /^\\x[\da-f]*$/i.test(text);
+    const isHex = text.length % 2 === 0 && /^\\x[\da-fA-F]*$/.test(text);
     return isHex ? Buffer.from(text.slice(2), "hex") : undefined;
   },
   decode: (bytes) => bytes,
@@ -189,7 +209,9 @@ function momentType(name: "date" | "timestamp" | "timestamptz", oid: number): Pg
   const hasZone = name === "timestamptz";
   const countOf = (value: Value) => {
     const moment = typeof value === "string" ? parseMoment(value) : undefined;
-    return moment && roundedDown(moment.local - (hasZone ? moment.offset : 0n), unit) / unit;
+    if (moment === undefined) return undefined;
+    if (name === "date") return roundedDown(moment.local, DAY) / DAY;
+    return moment.local + moment.fraction - (hasZone ? moment.offset : 0n);
   };
   const textOf = (count: bigint | undefined) => {
     const text = count === undefined ? undefined : formatMoment(count * unit);
@@ -242,7 +264,8 @@ const BY_NAME = new Map(
 
 /** The type of a name in SQL, if that is one of ours. */
 export function typeNamed(name: string): PgType | undefined {
-  return BY_NAME.get(name.toLowerCase().replace(/\(.*?\)/g, " ").replace(/\s+/g, " ").trim());
+  return BY_NAME.get(name) ??
+    BY_NAME.get(name.toLowerCase().replace(/\(.*?\)/g, " ").replace(/\s+/g, " ").trim());
 }
 
 /** A `numeric` as an integer, or as a float if that keeps all its digits. */

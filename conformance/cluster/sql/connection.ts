@@ -6,10 +6,11 @@
 
 import { Buffer } from "node:buffer";
 import { fromSqlite, SqlError } from "./errors.ts";
-import { DONE, OK, ROW, type Wasm } from "./wasm.ts";
+import { bytesOfValueAt, copyIn, giveValue, type SqliteValue, valueAt } from "./values.ts";
+import { DONE, ERROR, OK, ROW, type Wasm } from "./wasm.ts";
 
-/** A value of SQLite. An integer is always a bigint, and a real is always a number. */
-export type SqliteValue = null | bigint | number | string | Uint8Array;
+/** Pure functions that statements can call, by name. A `SqlError` that one throws fails the statement. */
+export type SqlFunctions = Readonly<Record<string, (...values: SqliteValue[]) => SqliteValue>>;
 
 /** What a statement gave. */
 export interface Result {
@@ -27,7 +28,8 @@ export interface Description {
 }
 
 const OPEN_READWRITE = 2;
-const TYPE = { integer: 1, real: 2, text: 3, null: 5 };
+/** SQLITE_UTF8, SQLITE_DETERMINISTIC and SQLITE_INNOCUOUS, with which a schema can use a function. */
+const PURE_FUNCTION = 0x1 | 0x800 | 0x200000;
 
 /** A result is held in memory, so an endless one must fail before the process does. Unit: bytes. */
 const MAX_RESULT_SIZE = 128 * 2 ** 20;
@@ -44,18 +46,21 @@ export class SqliteConnection {
   handle = 0;
   /** True from BEGIN until SQLite commits or rolls back. */
   isInTransaction = false;
+  /** What a function has thrown in the running statement. SQLite would pass on only a message. */
+  #functionError: SqlError | undefined;
 
   constructor(wasm: Wasm) {
     this.#wasm = wasm;
   }
 
-  async open(): Promise<void> {
+  async open(functions: SqlFunctions): Promise<void> {
     const { code, address } = await this.#create("/volume", (name, result) => {
       return this.#call("sqlite3_open_v2", name, result, OPEN_READWRITE, 0);
     });
     this.handle = address;
     if (code !== OK) throw this.#error("");
     this.#wasm._RegisterExtensionFunctions(this.handle);
+    for (const [name, compute] of Object.entries(functions)) this.#define(name, compute);
     await this.execute("pragma journal_mode = memory");
     await this.execute("pragma temp_store = memory");
     await this.execute("pragma foreign_keys = on");
@@ -72,7 +77,10 @@ export class SqliteConnection {
       this.#parameterNumbers(statement).forEach((number, index) => {
         const value = parameters[number - 1];
         if (value === undefined) throw new SqlError("42P02", `there is no parameter $${number}`);
-        if (this.#bind(statement, index + 1, value) !== OK) throw this.#error(sql);
+        if (value === null) return;
+        if (giveValue(this.#wasm, "bind", [statement, index + 1], value) !== OK) {
+          throw this.#error(sql);
+        }
       });
       const rows = await this.#rows(statement, sql);
       const changes = this.#wasm._sqlite3_changes(this.handle);
@@ -93,6 +101,31 @@ export class SqliteConnection {
     this.#wasm._sqlite3_db_release_memory(this.handle);
   }
 
+  #define(name: string, compute: SqlFunctions[string]): void {
+    const wasm = this.#wasm;
+    const call = (context: number, length: number, values: number) => {
+      try {
+        const result = compute(...Array.from({ length }, (_, nth) => this.#argument(values, nth)));
+        if (result !== null) giveValue(wasm, "result", [context], result);
+      } catch (error) {
+        if (!(error instanceof SqlError)) throw error;
+        this.#functionError = error;
+        wasm._sqlite3_result_error_code(context, ERROR);
+      }
+    };
+    const code = wasm.create_function(this.handle, name, compute.length, PURE_FUNCTION, 0, call);
+    if (code !== OK) throw this.#error("");
+  }
+
+  /** SQLite takes any bytes for a text, and a string would hide those that are not UTF-8. */
+  #argument(values: number, nth: number): SqliteValue {
+    const address = this.#wasm.getValue(values + 4 * nth, "i32");
+    const value = valueAt(this.#wasm, address);
+    if (typeof value !== "string") return value;
+    if (bytesOfValueAt(this.#wasm, address).equals(Buffer.from(value))) return value;
+    throw new SqlError("22021", 'invalid byte sequence for encoding "UTF8"');
+  }
+
   async #withStatement<T>(sql: string, use: (statement: number) => T | Promise<T>): Promise<T> {
     const statement = await this.#prepare(sql).catch(async (error) => {
       // Some errors, such as a wrong number of values, do not make SQLite check its cached schema.
@@ -103,6 +136,7 @@ export class SqliteConnection {
     try {
       return await use(statement);
     } finally {
+      this.#functionError = undefined;
       await this.#call("sqlite3_finalize", statement);
       this.isInTransaction = this.#wasm._sqlite3_get_autocommit(this.handle) === 0;
     }
@@ -122,11 +156,11 @@ export class SqliteConnection {
     while (size <= MAX_RESULT_SIZE) {
       const code = await this.#call("sqlite3_step", statement);
       if (code === DONE) return rows;
-      if (code !== ROW) throw this.#error(sql);
+      if (code !== ROW) throw this.#functionError ?? this.#error(sql);
       const row: SqliteValue[] = [];
       const count = this.#wasm._sqlite3_column_count(statement);
       for (let column = 0; column < count; column++) {
-        const value = this.#value(statement, column);
+        const value = valueAt(this.#wasm, this.#wasm._sqlite3_column_value(statement, column));
         const hasLength = typeof value === "string" || value instanceof Uint8Array;
         size += VALUE_OVERHEAD + (hasLength ? value.length : 0);
         row.push(value);
@@ -134,21 +168,6 @@ export class SqliteConnection {
       rows.push(row);
     }
     throw new SqlError("54000", "the result is too large", { hint: "Read it in parts." });
-  }
-
-  #value(statement: number, column: number): SqliteValue {
-    const wasm = this.#wasm;
-    const type = wasm._sqlite3_column_type(statement, column);
-    if (type === TYPE.null) return null;
-    if (type === TYPE.real) return wasm._sqlite3_column_double(statement, column);
-    if (type === TYPE.integer) {
-      const low = wasm._sqlite3_column_int64(statement, column);
-      return BigInt(wasm.getTempRet0()) << 32n | BigInt(low >>> 0);
-    }
-    const address = wasm._sqlite3_column_blob(statement, column);
-    const length = wasm._sqlite3_column_bytes(statement, column);
-    if (type === TYPE.text) return Buffer.from(wasm.HEAPU8.buffer, address, length).toString();
-    return wasm.HEAPU8.slice(address, address + length);
   }
 
   #columns(statement: number): string[] {
@@ -168,37 +187,15 @@ export class SqliteConnection {
     });
   }
 
-  #bind(statement: number, index: number, value: SqliteValue): number {
-    const wasm = this.#wasm;
-    if (value === null) return OK;
-    if (typeof value === "number") return wasm._sqlite3_bind_double(statement, index, value);
-    if (typeof value === "bigint") {
-      const low = Number(BigInt.asIntN(32, value));
-      return wasm._sqlite3_bind_int64(statement, index, low, Number(value >> 32n));
-    }
-    const bytes = typeof value === "string" ? Buffer.from(value) : value;
-    const bind = typeof value === "string" ? wasm._sqlite3_bind_text : wasm._sqlite3_bind_blob;
-    return bind(statement, index, this.#copyIn(bytes), bytes.length, wasm._getSqliteFree());
-  }
-
   /** Calls a C function that takes a string, and stores the address of what it creates. */
   async #create(text: string, call: (text: number, result: number) => number | Promise<number>) {
-    const argument = this.#copyIn(Buffer.from(text));
-    const result = this.#copyIn(new Uint8Array(4));
+    const argument = copyIn(this.#wasm, Buffer.from(text));
+    const result = copyIn(this.#wasm, new Uint8Array(4));
     const code = await call(argument, result);
     const address = this.#wasm.getValue(result, "i32");
     this.#wasm._sqlite3_free(argument);
     this.#wasm._sqlite3_free(result);
     return { code, address };
-  }
-
-  /** Copies bytes and a final zero into newly allocated memory of the instance. */
-  #copyIn(bytes: Uint8Array): number {
-    const address = this.#wasm._sqlite3_malloc(bytes.length + 1);
-    if (address === 0) throw new SqlError("53200", "out of memory");
-    this.#wasm.HEAPU8.set(bytes, address);
-    this.#wasm.HEAPU8[address + bytes.length] = 0;
-    return address;
   }
 
   /** Calls a C function that may have to wait for a page. */

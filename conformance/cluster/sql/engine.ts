@@ -4,6 +4,7 @@
  * @module
  */
 
+import type { SqlFunctions } from "./connection.ts";
 import { fatal, messageOf, type SqlError } from "./errors.ts";
 import type { InstancePool } from "./instance.ts";
 import { SqliteSession } from "./session.ts";
@@ -32,7 +33,7 @@ export class SqlEngine {
   }
 
   /** Begins a session, which the caller must close. */
-  async connect(): Promise<SqliteSession> {
+  async connect(functions: SqlFunctions = {}): Promise<SqliteSession> {
     const instance = await this.#pool.take();
     if (this.#storage.closed.aborted) throw this.#shutdownError();
     const shared = { storage: this.#storage, lock: this.#lock, pool: this.#pool };
@@ -40,7 +41,7 @@ export class SqlEngine {
     this.#sessions.add(session);
     session.ended.addEventListener("abort", () => this.#sessions.delete(session));
     try {
-      await session.open();
+      await session.open(functions);
       return session;
     } catch (error) {
       await session.close();

@@ -2,12 +2,12 @@ import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/
 import { describe, it } from "@std/testing/bdd";
 import { setTimeout as sleep } from "node:timers/promises";
 import { REAL_CLOCK } from "../platform/real.ts";
-import type { SqliteValue } from "./connection.ts";
 import { SqlEngine, warmUp } from "./engine.ts";
 import { SqlError } from "./errors.ts";
 import { InstancePool } from "./instance.ts";
 import type { SqliteSession, StatementResult } from "./session.ts";
 import { splitStatements } from "./statements.ts";
+import type { SqliteValue } from "./values.ts";
 import { MemoryStorage } from "./testing/memory_storage.ts";
 
 const pool = new InstancePool(REAL_CLOCK);

@@ -25,7 +25,7 @@ const ACTION_ATTACH = 24;
 const DENY = 1;
 /** Pragmas that can be read but not set, since they would damage the volume or other sessions. */
 const FIXED_PRAGMAS =
-  /^(encoding|journal_mode|locking_mode|page_size|temp_store|writable_schema|schema_version|hard_heap_limit)$/i;
+  /^(encoding|journal_mode|locking_mode|page_size|temp_store|writable_schema|schema_version|hard_heap_limit|ignore_check_constraints)$/i;
 
 /** The instances of one process. They are used again, because a new one takes some milliseconds. */
 export class InstancePool {

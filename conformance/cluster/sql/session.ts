@@ -8,12 +8,13 @@
  */
 
 import type { CancelTimer } from "../platform/platform.ts";
-import { type Result, SqliteConnection, type SqliteValue } from "./connection.ts";
-import { EarlierReads, type Work } from "./earlier_reads.ts";
+import { type Result, type SqlFunctions, SqliteConnection } from "./connection.ts";
+import { EarlierReads, outcomeOf, type Work } from "./earlier_reads.ts";
 import { fatal, messageOf, SqlError } from "./errors.ts";
 import type { InstancePool, SqliteInstance } from "./instance.ts";
 import type { Statement } from "./statements.ts";
 import type { Storage } from "./storage.ts";
+import type { SqliteValue } from "./values.ts";
 import type { Caller } from "./vfs.ts";
 import { VolumeFile } from "./volume_file.ts";
 import { BUSY, OK, READONLY } from "./wasm.ts";
@@ -53,6 +54,10 @@ interface Shared {
 
 function endsTransaction(command: string): boolean {
   return command === "COMMIT" || command === "ROLLBACK";
+}
+
+function isBusy(error: unknown): boolean {
+  return error instanceof SqlError && error.code === "55P03";
 }
 
 function outcomeUnknown(cause: unknown): SqlError {
@@ -132,9 +137,9 @@ export class SqliteSession {
   }
 
   /** Opens the connection. Only the engine calls this. */
-  async open(): Promise<void> {
+  async open(functions: SqlFunctions): Promise<void> {
     await this.#perform("OPEN", async () => {
-      await this.#connection.open();
+      await this.#connection.open(functions);
       this.#instance.supervise(this.#connection.handle);
     });
   }
@@ -151,12 +156,24 @@ export class SqliteSession {
     const result = await this.#perform(command, async (connection) => {
       if (command === "ATTACH") throw new SqlError("0A000", "ATTACH is refused");
       if (endsTransaction(command) && !connection.isInTransaction) return NO_RESULT;
-      const result = await (isDoomed ? connection.execute("rollback") : work(connection));
-      const mayLockLater = !this.isOnReplica && !this.#lock.isHeldBy(this);
-      if (connection.isInTransaction && mayLockLater) this.#earlierReads.add(work, result);
-      return result;
+      if (isDoomed) return await connection.execute("rollback");
+      const outcome = await outcomeOf(work, connection);
+      if (this.#mustRepeat(outcome)) this.#earlierReads.add(work, outcome);
+      if (outcome instanceof SqlError) throw outcome;
+      return outcome;
     });
     return { ...result, command };
+  }
+
+  /**
+   * Has a statement read something on which a later write may rest? An error such as an overflow also
+   * tells the client of the data, and after ROLLBACK TO the transaction goes on.
+   */
+  #mustRepeat(outcome: Result | SqlError): boolean {
+    const mayLockLater = !this.isOnReplica && !this.#lock.isHeldBy(this);
+    if (!this.#connection.isInTransaction || !mayLockLater) return false;
+    if (!(outcome instanceof SqlError)) return true;
+    return !isBusy(outcome) && !this.#interruption && !this.#readError;
   }
 
   /** Runs work that only reads the schema. */
@@ -248,8 +265,7 @@ export class SqliteSession {
     try {
       return await attempt(work);
     } catch (error) {
-      const wasBusy = error instanceof SqlError && error.code === "55P03";
-      if (!wasBusy || this.#interruption) throw error;
+      if (!isBusy(error) || this.#interruption) throw error;
       if (!this.#connection.isInTransaction) this.#file.takeView()?.abandon();
       await this.#lock.acquire(this, this.timeouts.lock);
       return await attempt(async (connection) => {

@@ -20,8 +20,11 @@ type CFunction =
   | "libprogress_progress_handler"
   | `sqlite3_${"malloc" | "free" | "errmsg" | "extended_errcode"}`
   | `sqlite3_${"changes" | "get_autocommit" | "db_release_memory"}`
-  | `sqlite3_bind_${"parameter_count" | "parameter_name" | "int64" | "double" | "text" | "blob"}`
-  | `sqlite3_column_${"count" | "name" | "type" | "bytes" | "int64" | "double" | "blob"}`;
+  | `sqlite3_bind_${"parameter_count" | "parameter_name"}`
+  | `sqlite3_${"bind" | "result"}_${"int64" | "double" | "text" | "blob"}`
+  | "sqlite3_result_error_code"
+  | `sqlite3_column_${"count" | "name" | "value"}`
+  | `sqlite3_value_${"type" | "bytes" | "int64" | "double" | "blob"}`;
 
 /** An instance, as Emscripten presents it. */
 export type Wasm = Record<`_${CFunction}`, (...args: number[]) => number> & {
@@ -37,11 +40,20 @@ export type Wasm = Record<`_${CFunction}`, (...args: number[]) => number> & {
   /** Suspends the running C call. When the call resumes, this returns the promised number. */
   handleAsync(start: () => Promise<number>): number;
   setCallback(key: number, callback: (...args: number[]) => number): void;
+  create_function(
+    db: number,
+    name: string,
+    arity: number,
+    flags: number,
+    data: 0,
+    call: (context: number, count: number, values: number) => void,
+  ): number;
   vfs_register(vfs: object, makeDefault: boolean): number;
 };
 
 /** SQLite's result codes. */
 export const OK = 0;
+export const ERROR = 1;
 export const BUSY = 5;
 export const READONLY = 8;
 export const IOERR = 10;
