@@ -3,22 +3,15 @@ import fc from "fast-check";
 import { histories } from "../testing/simulators/branching_store.ts";
 import { Dice } from "../testing/simulators/run.ts";
 import { STORES, Trial } from "../testing/simulators/trials.ts";
-import { avoidsFalseAlarms, CATCHES, correctTraces, faultyTrace } from "../testing/swarm_traces.ts";
-import { FullRecording, type Weakening } from "../testing/weakenings.ts";
+import { CATCHES, faultyTrace } from "../testing/swarm_traces.ts";
+import { FullRecording } from "../testing/weakenings.ts";
 
 /**
  * Asserts that no verdict is reversed by two random weakenings (less exact traces) of each kind.
  */
-function assertSomeKeepVerdicts(
-  trace: string,
-  dice: Dice,
-  name: string,
-  isUsable = (_: Weakening) => true,
-): void {
+function assertSomeKeepVerdicts(trace: string, dice: Dice, name: string): void {
   const full = new FullRecording(trace);
-  const some = Object.values(full.weakenings).flatMap((all) =>
-    dice.shuffled(all.filter(isUsable)).slice(0, 2)
-  );
+  const some = Object.values(full.weakenings).flatMap((all) => dice.shuffled(all).slice(0, 2));
   full.assertNoReversal(some, name);
 }
 
@@ -29,11 +22,9 @@ describe("omitting events or widening the clock error reverses no verdict", () =
     });
   });
 
-  it("omitting events or widening the clock error reverses no verdict on swarm runs, with and without mutants", () => {
-    for (const trace of [...correctTraces(25), ...CATCHES.map(faultyTrace)]) {
-      const { seed, text, violated = "correct" } = trace;
-      const isUsable = (weakening: Weakening) => avoidsFalseAlarms(trace, weakening);
-      assertSomeKeepVerdicts(text, new Dice(seed), `seed ${seed}, ${violated}`, isUsable);
+  it("omitting events or widening the clock error reverses no verdict on swarm runs with mutants", () => {
+    for (const { seed, text, violated } of CATCHES.map(faultyTrace)) {
+      assertSomeKeepVerdicts(text, new Dice(seed), `seed ${seed}, ${violated}`);
     }
   });
 

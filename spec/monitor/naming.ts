@@ -70,6 +70,10 @@ const NEW_WRITER = new Unknown<never>(
   "a new writer may have taken over: record `recovery`, or `vepoch` on `write`",
 );
 
+const LATE_WRITER = new Unknown<never>(
+  "a backtrack may have replaced this writer: record `recovery` and `backtrack` by one clock",
+);
+
 /** The branches of one volume, and the names of its records. */
 export class Naming {
   /** The newest branch, over time. */
@@ -105,6 +109,8 @@ export class Naming {
   #firstWritten: Lsn | undefined;
   /** The line of the first record that was left out of the tree because of its LSN. */
   #firstConflict: number | undefined;
+  /** The moment of the last `backtrack` line. */
+  #rewoundAt: Moment | undefined;
 
   /** Creates a volume that the trace starts with, or a volume made from a position of `source`. */
   constructor(
@@ -336,9 +342,20 @@ export class Naming {
     return branch;
   }
 
-  /** Starts the branch of a backtrack. The next write gives it a term. */
+  /**
+   * Starts the branch of a backtrack. The next write gives it a term.
+   *
+   * @throws {Ambiguity} If the records of the newest branch may be those that follow the backtrack.
+   */
   rewind(to: Position): Branch {
-    const { writer } = this.#latest;
+    const { clock } = this.#context;
+    const { writer, fork } = this.#latest;
+    const next = fork?.lsn === to.lsn ? this.#latest.find(to.lsn, NO_LIMIT, () => true) : undefined;
+    if (next !== undefined && !clock.isBefore(next.at, clock.now)) {
+      const hint = `the clocks cannot tell whether the backtrack undoes line ${next.at.line}`;
+      throw new Ambiguity("actual", "this line on the writer's node (`by=`)", hint);
+    }
+    this.#rewoundAt = clock.now;
     const branch = this.#open(to, undefined, false);
     this.#setWriter(branch, writer);
     return branch;
@@ -369,9 +386,10 @@ export class Naming {
     const isTermless = term === undefined ||
       this.#latest.term === undefined && !this.#latest.isEmpty;
     const mayBeNewWriter = isTermless && !recording.isComplete("recovery");
-    const own = this.#branchOfWrite(event, term);
-    const isUnplaced = own?.checkpoint === NO_LIMIT;
     const link = event.vprev ?? (this.groups.size === 1 ? event.prev : undefined);
+    const undone = this.#undoneLogOf(term, link);
+    const own = undone ?? this.#branchOfWrite(event, term);
+    const isUnplaced = own?.checkpoint === NO_LIMIT;
     if (isUnplaced) {
       const unlisted = link! < lsn ? link! : lsn - 1n;
       const startsEmpty = unlisted === 0n && this.#firstWritten === undefined;
@@ -409,7 +427,26 @@ export class Naming {
       return { record, parent, previous, conflict };
     }
     this.#add(record);
-    return { record, parent, previous, earlierCommit };
+    return { record, parent, previous: undone ? LATE_WRITER : previous, earlierCommit };
+  }
+
+  /**
+   * The log that the last backtrack has undone, if a record continues that log and its writer may
+   * have been replaced: by an unrecorded recovery, or by one whose line is still to be processed.
+   *
+   * @throws {Ambiguity} If the record may continue either log.
+   */
+  #undoneLogOf(term: number | undefined, link: Lsn | undefined): Branch | undefined {
+    const { recording, clock } = this.#context;
+    const latest = this.#latest;
+    if (term === undefined || latest.term !== undefined || !this.#rewoundAt) return undefined;
+    const mayBeReplaced = !recording.isComplete("recovery") ||
+      this.#rewoundAt.node !== clock.now.node;
+    const log = this.#byTerm.get(term);
+    if (!mayBeReplaced || log === undefined || log.end.lsn === latest.end.lsn) return undefined;
+    if (link !== undefined) return link === log.end.lsn ? log : undefined;
+    const hint = "the writer may or may not know of the backtrack";
+    throw new Ambiguity("prev", "`vprev=` on this line", hint);
   }
 
   #checkNamed(event: EventOf<"write">, term: number | undefined): void {
@@ -525,10 +562,13 @@ export class Naming {
     addToList(this.#byLsn, lsn, record);
   }
 
-  /** Removes a pruned record from the name indexes. */
+  /**
+   * Removes a pruned record from the name indexes. Without terms, the late records of a replaced
+   * writer stay, because nothing else tells which branch their LSNs belong to.
+   */
   prune(record: LogRecord): void {
     const { lsn, write: { txn } } = record;
     if (txn !== undefined && this.commits.get(txn) === record) this.commits.delete(txn);
-    if (this.#byLsn?.get(lsn)?.length === 1) this.#byLsn.delete(lsn);
+    if (record.branch.hasTerms && this.#byLsn?.get(lsn)?.length === 1) this.#byLsn.delete(lsn);
   }
 }

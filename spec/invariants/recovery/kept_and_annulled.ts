@@ -188,7 +188,7 @@ function checkKeptIsDurable(facts: Facts, _: Annulment, instance: string): Findi
     (end) => end && checkDurable(facts, end, instance),
   );
   // Until a backtrack ends, the trace does not say which records it keeps.
-  return unless(() => facts.promises.hasStartedRewinding, finding);
+  return unless(() => facts.promises.isRewinding(), finding);
 }
 
 function checkDurable(facts: Facts, end: Position, instance: string): Finding {

@@ -71,7 +71,7 @@ export const collectedLogIsStagedAndApplied = defineInvariant({
   collect: (facts, { seg, upto }) =>
     given(lastRecord(facts, seg), (last) =>
       last && and(
-        must(facts.blocks(seg).hasStaged(last), () =>
+        must(facts.blocks(seg).hasStagedOrSkipped(last), () =>
           violation("upto")`
             ${seg} collects up to LSN ${upto}, but has not staged ${last}
             given: ${seg} has not sent its log up to ${last} to the backup store

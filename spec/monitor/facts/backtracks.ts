@@ -12,6 +12,7 @@ import type { Line } from "../volumes.ts";
 import { Log } from "./log.ts";
 import { Past } from "./past.ts";
 import { type Promised, Promises, type Watermark } from "./promises.ts";
+import { Recoveries } from "./recoveries.ts";
 
 /** The last backtrack, and the furthest position that a forward backtrack could return to. */
 type Backtrack = Readonly<{ line?: Line; furthest: Position }>;
@@ -72,7 +73,9 @@ export class Backtracks extends Part {
     const earlier = this.#unfinished.latest;
     const acked = earlier ? earlier.kept : this.part(Promises).acked.preceding;
     const floor = keeps ?? this.part(Past).earliestRewindable();
-    const kept = acked && floor && !(floor instanceof Unknown)
+    // An earlier backtrack without a `start` line may still undo what this one keeps.
+    const isAlone = this.part(Recoveries).unannouncedBacktrack === undefined;
+    const kept = isAlone && acked && floor && !(floor instanceof Unknown)
       ? this.#upTo(acked, floor)
       : undefined;
     const undecided = keeps ? [] : [...acked ? [acked] : [], ...earlier?.undecided ?? []];

@@ -22,6 +22,10 @@ interface Collection {
   readonly at: Moment;
 }
 
+const MAY_HAVE_BASELINE = new Unknown(
+  "a segment may have fetched a baseline in place of the log: record `store` or `baseline`",
+);
+
 /** The incoming queue, the blocks and the GC point of one segment. */
 export class Blocks extends Part {
   static readonly kinds = [
@@ -132,9 +136,21 @@ export class Blocks extends Part {
     return upto.lsn === 0n || this.#isIn(this.#staged, upto, this.#gapBefore("stage", upto));
   }
 
-  /** Has the segment applied a record to its block? */
+  /** Has the segment staged its log up to a position, or skipped that log with a baseline? */
+  hasStagedOrSkipped(upto: Position): Truth {
+    return this.hasStaged(upto) || this.#hasUnrecordedBaseline;
+  }
+
+  /** Has the segment applied a record to its block, or fetched the block in a baseline? */
   hasApplied(record: Position): Truth {
-    return this.#isIn(this.#coalesced, record, this.#gapBefore("coalesce", record));
+    const isRecorded = this.#isIn(this.#coalesced, record, this.#gapBefore("coalesce", record));
+    return isRecorded || this.#hasUnrecordedBaseline;
+  }
+
+  /** A baseline is a form of `store`, so a trace that declares either kind shows every baseline. */
+  get #hasUnrecordedBaseline(): Truth {
+    const { recording } = this.context;
+    return !recording.isComplete("store") && !recording.isComplete("baseline") && MAY_HAVE_BASELINE;
   }
 
   /**

@@ -10,7 +10,18 @@ import { GroupConfig } from "../group_config.ts";
 import { Part } from "../part.ts";
 import { undeclared } from "../recording.ts";
 import type { Moment } from "../time.ts";
-import { and, each, type Finding, given, type Known, not, or, type Truth } from "../truth.ts";
+import {
+  and,
+  each,
+  type Finding,
+  given,
+  isFalse,
+  type Known,
+  not,
+  or,
+  type Truth,
+  unless,
+} from "../truth.ts";
 import { Layout } from "./layout.ts";
 
 const NO_GROUP = undeclared("a `group` line with the members and quorums");
@@ -68,14 +79,25 @@ export class Groups extends Part {
 
   /**
    * Checks every group, in the configuration that the line's instance knows, or else the current
-   * one.
+   * one. A violation is unknown if the instance may know only earlier members.
    */
   each(check: (group: GroupConfig) => Finding): Finding {
     const { event } = this.line;
     const instance = "instance" in event ? event.instance : event.by;
-    const known = (pg: PgId) => this.part(Layout).groupKnownTo(pg, instance) ?? this.get(pg);
     const names = this.names();
-    return names.length === 0 ? NO_GROUP : each(names, (pg) => given(known(pg), check));
+    if (names.length === 0) return NO_GROUP;
+    return each(names, (pg) => {
+      const known = this.part(Layout).groupKnownTo(pg, instance);
+      if (known !== undefined) return check(known);
+      return unless(() => this.#mayPassEarlier(pg, check), given(this.get(pg), check));
+    });
+  }
+
+  /** May an instance that has stated no known epoch act on earlier members, which pass a check? */
+  #mayPassEarlier(pg: PgId, check: (group: GroupConfig) => Finding): Truth {
+    const gap = this.gap("membership-epoch");
+    if (gap === undefined) return this.unknownStart ?? false;
+    return and(gap, this.someSince(pg, undefined, (group) => !isFalse(check(group))));
   }
 
   /** Whether any group has had a tail segment. */

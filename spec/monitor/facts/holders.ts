@@ -12,7 +12,7 @@ import { Part, segmentOf } from "../part.ts";
 import { type RecordSet, runWith } from "../record_set.ts";
 import type { Moment } from "../time.ts";
 import { contains, isRecord, type Position } from "../tree.ts";
-import { derive, given, type Known, type Truth, Unknown } from "../truth.ts";
+import { derive, given, type Known, or, type Truth, Unknown } from "../truth.ts";
 import type { Line } from "../volumes.ts";
 import { Disk } from "./disk.ts";
 import { Faults } from "./faults.ts";
@@ -39,6 +39,8 @@ interface Loss {
 
 const CONCURRENT_LOSS = "the clocks cannot tell whether one segment stored a record before " +
   "another lost it: record a smaller `error`";
+
+const MAY_BE_DOWN = "a segment may have lost its disk while it was down: record `crash`";
 
 /** The holders of the records of a volume. Source: S17 §2.1, §2.2. */
 export class Holders extends Part {
@@ -88,13 +90,14 @@ export class Holders extends Part {
   /** The records that a segment counts for. */
   #counted(segment: SegmentId): Known<RecordSet> {
     const contents = this.part(Disk, segment).contents;
-    const mayBeDown = this.context.recording.declares("crash") &&
-      this.part(Faults).isCrashed(segment) !== false;
-    if (!mayBeDown) return contents;
+    if (this.part(Faults).isCrashed(segment) === false) return contents;
     const sets = [this.#wiped.recorded(segment), contents]
       .map((one) => one instanceof Unknown ? one.candidates! : [one]);
-    const counted = sets[0]!.flatMap((wiped) => wiped ?? sets[1]!);
-    return derive(new Unknown(CONCURRENT_LOSS, counted), (set) => set);
+    const whileDown = sets[0]!.flatMap((wiped) => wiped ?? sets[1]!);
+    const counted = this.context.recording.declares("crash")
+      ? new Unknown(CONCURRENT_LOSS, whileDown)
+      : new Unknown(MAY_BE_DOWN, [...whileDown, ...sets[1]!]);
+    return derive(counted, (set) => set);
   }
 
   /** The losses of a record. A backtrack may drop the records that it undoes at any time. */
@@ -107,12 +110,13 @@ export class Holders extends Part {
     return losses.length > 0 && this.part(Promises).isTakenBack(record) === false ? losses : [];
   }
 
-  /** Who has a record, if only these losses count. */
+  /** Who has a record, if only these losses count. During a backtrack, no loss counts. */
   #despite(losses: readonly Loss[], record: Position): Has {
     return (segment) => {
       const disk = this.part(Disk, segment);
       if (!losses.some((loss) => loss.segment === segment)) return disk.held(record);
-      return given(this.#counted(segment), (set) => disk.holdsIn(set, record));
+      const holds = given(this.#counted(segment), (set) => disk.holdsIn(set, record));
+      return or(holds, this.part(Promises).isRewinding());
     };
   }
 

@@ -231,7 +231,17 @@ export class Promises extends Part {
       not(contains(backtrack.fork!, position));
     const { recording } = this.context;
     const mayBeUnread = recording.declares("backtrack") && (recording.unread ?? false);
-    return or(this.hasStartedRewinding, given(this.#lastBacktrack.get(), isUndone), mayBeUnread);
+    const wasUndone = given(this.#lastBacktrack.get(), isUndone);
+    return or(this.hasStartedRewinding, wasUndone, mayBeUnread, this.#mayBeUndone(position));
+  }
+
+  /** May a branch that leaves out a position belong to a backtrack whose `start` is unrecorded? */
+  #mayBeUndone(position: Position): Truth {
+    const doubt = this.part(Recoveries).unannouncedBacktrack;
+    if (doubt === undefined) return false;
+    const since = Math.max(position.branch.rank, this.#lastBacktrack.least?.rank ?? 0);
+    const leavesOut = ({ rank, end }: Branch) => rank > since && contains(end, position) !== true;
+    return this.context.volume.branches.some(leavesOut) && doubt;
   }
 
   /** Is the volume a clone whose segments are still inheriting, so that it has not opened yet? */
@@ -246,7 +256,6 @@ export class Promises extends Part {
 
   /** Is a backtrack under way? If so, segments and instances may already be rewound. */
   isRewinding(): Truth {
-    const mayBeUnrecorded = this.context.recording.declares("backtrack") && this.gap("start");
-    return or(this.hasStartedRewinding, mayBeUnrecorded ?? false);
+    return or(this.hasStartedRewinding, this.part(Recoveries).unannouncedBacktrack ?? false);
   }
 }

@@ -10,7 +10,7 @@ import { Part } from "../part.ts";
 import { countWhile } from "../collections.ts";
 import type { Moment } from "../time.ts";
 import { type Branch, contains, isRecord, type Position } from "../tree.ts";
-import { derive, type Known, type Unknown } from "../truth.ts";
+import { derive, type Known, Unknown } from "../truth.ts";
 import type { Line } from "../volumes.ts";
 
 /**
@@ -42,6 +42,8 @@ interface Target {
 /** A line that uses a volume epoch. */
 export type EpochUse = EventOf<"recovery" | "open">;
 
+const UNANNOUNCED = new Unknown<never>("a backtrack may be under way: record `start`");
+
 /** The recoveries of a volume. */
 export class Recoveries extends Part {
   static readonly kinds = ["lal", "recovery", "open", "promote", "start", "backtrack"] as const;
@@ -50,6 +52,7 @@ export class Recoveries extends Part {
   readonly #last = this.timeline<Annulment | undefined>(undefined);
   readonly #unopened = this.timeline<Annulment | undefined>(undefined);
   readonly #kept = this.timeline<Position | undefined>(undefined);
+  readonly #hasBacktracked = this.timeline(false);
   readonly #epoch = this.timeline(0);
   readonly #firstUses = new Map<string, Line>();
   #lal: Lsn | undefined;
@@ -70,12 +73,19 @@ export class Recoveries extends Part {
     if (position !== undefined) this.#targets.push({ position, overrules: Infinity });
   }
 
-  /** The last recovery is that of the backtrack which ends. It replaces the interrupted ones. */
-  #endBacktracks({ position }: Line): void {
-    this.#kept.set(position);
-    for (const target of this.#targets) {
-      target.overrules = Math.min(target.overrules, this.#annulments.length - 1);
-    }
+  /**
+   * The recovery of the backtrack which ends replaces the interrupted ones. If the last recovery
+   * annuls the point reached, the line of the backtrack's own recovery is still to come.
+   */
+  #endBacktracks(line: Line): void {
+    this.#noteTarget(line);
+    this.#kept.set(line.position);
+    this.#hasBacktracked.set(true);
+    const { lsn } = line.position!;
+    const last = this.#annulments.at(-1);
+    const isLastOwn = last !== undefined && (lsn <= last.from || lsn > last.to);
+    const earlier = this.#annulments.length - (isLastOwn ? 1 : 0);
+    for (const target of this.#targets) target.overrules = Math.min(target.overrules, earlier);
   }
 
   #use({ kind, vepoch }: EpochUse, line: Line): void {
@@ -114,6 +124,16 @@ export class Recoveries extends Part {
   /** Unknown unless `store` is recorded, since a recovery copies records without `ack` lines. */
   get unrecordedWriteBack(): Unknown<never> | undefined {
     return this.gap("store");
+  }
+
+  /**
+   * Unknown if a backtrack may be under way whose `start` line the trace lacks: because the kind is
+   * not recorded, or because the backtrack began before the trace.
+   */
+  get unannouncedBacktrack(): Unknown<never> | undefined {
+    if (!this.context.recording.declares("backtrack")) return undefined;
+    if (this.gap("start")) return UNANNOUNCED;
+    return this.#hasBacktracked.least ? undefined : this.unknownStart;
   }
 
   /** The highest epoch of a recovery or of a writer that opened the volume; 0 if there is none. */
@@ -178,7 +198,8 @@ export class Recoveries extends Part {
     for (let i = first; i < all.length; i++) {
       const { from, to, at } = all[i]!;
       if (lsn <= from || lsn > to || clock.isFuture(at)) continue;
-      return clock.isPast(at) ? all[i] : clock.unordered(at, clock.now, [all[i], undefined]);
+      const doubt = clock.isPast(at) ? this.unannouncedBacktrack : clock.unordered(at, clock.now);
+      return doubt ? new Unknown(doubt.unknown, [all[i], undefined]) : all[i];
     }
     return undefined;
   }
