@@ -10,7 +10,9 @@
  */
 import type { LocalState } from "../../checker/mod.ts";
 import {
+  type Epoch,
   FIRST_EPOCH,
+  type Lsn,
   type PgId,
   type ProtocolStep,
   type SegmentId,
@@ -139,22 +141,33 @@ function inventedMessage({ added }: Change, actor: string): BrokenRule | undefin
   return undefined;
 }
 
+/** Does a volume hear that its latest writer has stopped? A requested backtrack then begins. */
+function isLatestSealed({ event, before }: ProtocolStep): boolean {
+  return event.type === "sealed" && event.epoch === before.context.epoch;
+}
+
 /**
  * Detects a volume whose last backtrack is not the one that the operator has asked for. Its
  * recoveries would undo commits that no backtrack may undo.
  */
-function strayBacktrack({ machine, event, before, after }: ProtocolStep): BrokenRule | undefined {
+function strayBacktrack(step: ProtocolStep): BrokenRule | undefined {
+  const { machine, event, before, after } = step;
   if (machine !== "volume") return undefined;
-  const textOf = (rewind: VolumeContext["rewind"]) =>
-    rewind ? `a backtrack to LSN ${rewind.target} in epoch ${rewind.epoch}` : "no backtrack";
-  const isNew = event.type === "backtrack" &&
-    event.seenEpoch >= (before.context.rewind?.epoch ?? 0);
-  const asked = isNew
-    ? textOf({ epoch: before.context.epoch + 1, target: event.target })
-    : textOf(before.context.rewind);
-  const noted = textOf(after.context.rewind);
-  const why = `it notes ${noted}, but the operator has asked for ${asked}`;
-  return noted === asked ? undefined : { property: PRESUPPOSITIONS.backtrack.name, why };
+  const { epoch, rewind, requested }: VolumeContext = before.context;
+  const stray = (why: string) => ({ property: PRESUPPOSITIONS.backtrack.name, why });
+  if (event.type === "backtrack" && event.seenEpoch < (rewind?.epoch ?? 0)) {
+    return stray(`it accepts a request from before its backtrack in epoch ${rewind!.epoch}`);
+  }
+  const textOf = (begun?: { epoch: Epoch; target: Lsn }, accepted?: Lsn) =>
+    `${begun ? `a backtrack to LSN ${begun.target} in epoch ${begun.epoch}` : "no backtrack"} ` +
+    `(last request: ${accepted === undefined ? "none" : `LSN ${accepted}`})`;
+  const asked = textOf(
+    isLatestSealed(step) ? { epoch: epoch + 1, target: requested! } : rewind,
+    event.type === "backtrack" ? event.target : requested,
+  );
+  const noted = textOf(after.context.rewind, after.context.requested);
+  if (noted === asked) return undefined;
+  return stray(`it notes ${noted}, but the operator has asked for ${asked}`);
 }
 
 /** Detects a segment that goes online on another disk than the one that its group counts on. */
@@ -173,9 +186,8 @@ function returnedDisk({ machine, event, before, after }: ProtocolStep): BrokenRu
 /** Caches the quorum axiom, which depends only on the shape of the memberships. */
 const quorumResults = new WeakMap<QuorumTable, StepResult>();
 
-/** Checks the quorum axiom for the latest membership epoch of a group. */
-function checkQuorums(history: VolumeHistory, g: PgId): StepResult {
-  const c = history.latestMembership(g);
+/** Checks the quorum axiom for one membership epoch of a group. */
+function checkQuorums(history: VolumeHistory, g: PgId, c: Epoch): StepResult {
   const sets = history.quorumsOf(g, c)!;
   return getOrAdd(quorumResults, sets.table, () => {
     const quorums = quorumsIn([sets], "writes", "oldWrites", "reads");
@@ -185,13 +197,16 @@ function checkQuorums(history: VolumeHistory, g: PgId): StepResult {
   });
 }
 
-/** The groups whose members a step chooses. */
-function groupsPlacedBy(
-  { actor, machine, event }: ProtocolStep,
-  history: VolumeHistory,
-): readonly PgId[] {
-  if (machine === "volume") return event.type === "create" ? history.groups : [];
-  return event.type === "propose" ? [history.groupOfActor(actor)] : [];
+/** Checks the quorums that a step brings in: the first of a new volume or a clone, or a proposal. */
+function checkNewQuorums(step: ProtocolStep, history: VolumeHistory): StepResult[] {
+  const { actor, machine, event, before } = step;
+  if (machine === "volume") {
+    const groups = before.matches("absent") ? history.groups : [];
+    return groups.map((g) => checkQuorums(history, g, FIRST_EPOCH));
+  }
+  if (event.type !== "propose") return [];
+  const g = history.groupOfActor(actor);
+  return [checkQuorums(history, g, history.latestMembership(g))];
 }
 
 /** The facts that a step sends or creates, apart from those in the actor's next state. */
@@ -249,9 +264,9 @@ function checkRules(step: ProtocolStep, history: VolumeHistory, change: Change):
 /** Adds what an actor decides in a step to the history, and returns the facts of the decisions. */
 function noteDecisions(history: VolumeHistory, step: ProtocolStep): FactSet {
   const { actor, machine, event, before, after } = step;
-  // What a backtrack may undo is taken from the operator's event, not from the machine under test.
-  if (machine === "volume" && event.type === "backtrack") {
-    history.noteBacktrack(before.context.epoch + 1, event.target);
+  // `backtrack-only-on-request` has checked that this target is the operator's.
+  if (isLatestSealed(step)) {
+    history.noteBacktrack(before.context.epoch + 1, before.context.requested);
   }
   if (event.type === "compute") history.forgetUnsent(before.context.epoch);
   if (event.type === "propose" && after.context.proposal !== before.context.proposal) {
@@ -267,10 +282,7 @@ function noteDecisions(history: VolumeHistory, step: ProtocolStep): FactSet {
 function checkChange(step: ProtocolStep, history: VolumeHistory): StepResult {
   const decided = noteDecisions(history, step);
   const change = changeOf(step, history, decided);
-  const results = [
-    ...groupsPlacedBy(step, history).map((g) => checkQuorums(history, g)),
-    ...checkRules(step, history, change),
-  ];
+  const results = [...checkNewQuorums(step, history), ...checkRules(step, history, change)];
   history.facts.addAll(decided);
   const triggered = [...ON_EVERY_STEP];
   for (const result of results) {

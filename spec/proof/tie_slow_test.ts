@@ -4,7 +4,7 @@ import { assign, emit, transition } from "xstate";
 import { replay } from "../../checker/mod.ts";
 import { omit, protocolStepsOf, segment, storageScopes, writerConfig } from "../../model/mod.ts";
 import type { CloneContext } from "../../model/protocol/clone.ts";
-import { NEW_VOLUME } from "../../model/protocol/writer_state.ts";
+import { type ForkPoint, NEW_VOLUME } from "../../model/protocol/writer_state.ts";
 import { FULL } from "../../model/simulation/mod.ts";
 import type { Mutant } from "../mutants/mutant.ts";
 import { mutantNamed } from "../mutants/catalogue.ts";
@@ -164,6 +164,18 @@ describe("checking simulated clones against the proof's rules passes only correc
       ({ context }: { context: CloneContext }) => Object.keys(context.forked).length > 0,
     );
     assertEquals(brokenBy(hasty), "start");
+  });
+
+  it("a clone whose first read quorums miss a write quorum breaks the proof's rule quorums-meet", () => {
+    const readsOneCopy = planted(
+      "clone.notePoint",
+      assign(({ event: { point } }) => {
+        const groups = Object.entries((point as ForkPoint).groups)
+          .map(([pg, group]) => [pg, { ...group, read: { count: 1, of: "all" } }]);
+        return { point: { ...point, groups: Object.fromEntries(groups) } };
+      }),
+    );
+    assertEquals(run(1, readsOneCopy).failure?.property, "quorums-meet");
   });
 
   it("a running segment of a clone that inherits again breaks a rule of the proof", () => {
