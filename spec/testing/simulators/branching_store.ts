@@ -91,7 +91,7 @@ export class BranchingStore {
     this.lines = [
       `trace version=2 clock=order${options.hasTerms ? " terms" : ""}`,
       "declares kinds=write,vdl,commit-acked,read,open,recovery,backtrack,clone,snapshot,restore," +
-      "delete-volume",
+      "start,delete-volume",
       "initial lsn=0 volume=v0",
     ];
     this.#add(new Volume("v0", EMPTY, 1));
@@ -155,6 +155,7 @@ export class BranchingStore {
     volume.tip = from;
     volume.waiting = [];
     volume.term++;
+    this.#record(volume, "start op=recovery");
     this.#record(volume, `recovery vepoch=${volume.term} from=${from.lsn}`, from);
     this.#openWriter(volume);
   }
@@ -168,6 +169,7 @@ export class BranchingStore {
     volume.waiting = [];
     volume.replica = { shows: state, atLeast: EMPTY };
     if (this.#options.hasTerms) volume.term++;
+    this.#record(volume, "start op=backtrack");
     this.#record(volume, `backtrack target=${state.lsn} actual=${state.lsn}`, state);
   }
 

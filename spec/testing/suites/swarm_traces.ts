@@ -12,10 +12,10 @@ import { nameOf } from "../case_table.ts";
 import { once } from "../runs.ts";
 import { type Clock, Dice } from "../simulators/run.ts";
 import {
-  avoidsFalseAlarms,
   CATCHES,
   correctTraces,
   faultyTrace,
+  firstCorrectTrace,
   type SwarmTrace,
 } from "../swarm_traces.ts";
 import { verdictsOn } from "../verdicts.ts";
@@ -49,7 +49,7 @@ function checkPartial(
     const weakenings = [
       ...omissions.filter(() => dice.chance(share)),
       ...clock === "wall" ? [skewedBy(dice)] : [],
-    ].filter((weakening) => avoidsFalseAlarms(trace, weakening));
+    ];
     const name = [`seed ${trace.seed}`, ...weakenings.map(({ name }) => name)].join(", ");
     const partial = weakenings.reduce((weaker, { apply }) => apply(weaker), lines)
       .map(({ event }) => `${print(event)}\n`).join("");
@@ -80,12 +80,18 @@ function assertShare<T>(all: readonly T[], least: number, test: (one: T) => bool
   assert(count > 0 && count >= least * all.length, `only ${count} of ${all.length}`);
 }
 
-/** Defines the tests for `runs` correct runs, and for the first `mutants` mutants. */
+/** Defines the tests for `runs` correct runs, one with reads, one with kills, and the first `mutants` mutants. */
 export function testSwarmTraces(
   { runs, mutants = Infinity }: { runs: number; mutants?: number },
 ): void {
   describe("the monitor reports no violation in correct runs of the swarm", () => {
-    const traces = once(() => correctTraces(runs));
+    const traces = once(
+      () => [
+        ...correctTraces(runs),
+        firstCorrectTrace(({ reads }) => reads),
+        firstCorrectTrace(({ rates }) => Boolean(rates.kill)),
+      ],
+    );
     const full = once(() =>
       traces().map(({ seed, text }) => ({ name: `seed ${seed}`, verdicts: verdictsOn(text) }))
     );
