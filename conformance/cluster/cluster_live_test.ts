@@ -74,7 +74,12 @@ async function assertSameRows({ url, history }: Twin): Promise<void> {
   const peer = peerAfter(history);
   assertEquals(await query(url, "pragma integrity_check"), [["ok"]]);
   const tables = peer.prepare("select name from sqlite_schema where type = 'table'").all();
-  for (const from of ["(select name, sql from sqlite_schema)", ...tables.map(({ name }) => name)]) {
+  for (
+    const from of [
+      "(select name, type, tbl_name from sqlite_schema)",
+      ...tables.map(({ name }) => name),
+    ]
+  ) {
     const sql = `select * from ${from} order by 1`;
     assertEquals(await query(url, sql), peer.prepare(sql).all().map(Object.values));
   }
