@@ -49,10 +49,10 @@ const sweepOn = (adapter: Adapter) =>
   resultOf(adapter, "catch-up-sample", { states: FILES.length });
 
 describe("the trials of a sweep on a cluster share runs", () => {
-  it("twelve trials take two runs after the watch, and each is counted", async () => {
+  it("twelve trials take one run after the watch, and each is counted", async () => {
     const { adapter, counts } = clusterWithCalls();
     const { verdict, trials, faults } = await sweepOn(adapter);
-    assertEquals([verdict, counts.runs, faults["interrupt"]], ["passed", 3, 12]);
+    assertEquals([verdict, counts.runs, faults["interrupt"]], ["passed", 2, 12]);
     assertEquals(trials, { possible: 12, tried: 12, happened: 12 });
   });
 
