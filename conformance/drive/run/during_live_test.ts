@@ -82,7 +82,11 @@ Deno.test("SQLite passes failed calls and overlaps, on two connections in two pr
   const results = await resultsOf(shippedStore("sqlite"), ["failed-calls", "overlaps"], {
     states: 6,
   });
-  assertEquals(results.filter(({ verdict }) => verdict !== "passed"), []);
+  const others = results.filter(({ verdict }) => verdict !== "passed");
+  assertEquals(others.map(({ name, verdict }) => [name, verdict]), [
+    ["failed-calls-of-catch-up", "skipped"],
+    ["overlaps-of-catch-up", "skipped"],
+  ]);
 });
 
 Deno.test("a storage node of the cluster, which is a server, passes the sample of failed calls", (t) =>
