@@ -59,6 +59,14 @@ const PORTS = 10;
 /** The number of the machine for the S3 server, which outlasts the runs. Nodes have lower numbers. */
 const SERVICE = 200;
 
+/**
+ * The first port of a testbed. Its ports lie above 10080, the highest that `fetch` refuses, and below
+ * those that Linux gives to clients.
+ */
+export function drawFirstPort(): number {
+  return 11_000 + PORTS * randomInt(1900);
+}
+
 /** For each feature that needs privileges, what this system needs for it, if it lacks anything. */
 export function missingFeatures(
   options: TestbedOptions,
@@ -109,7 +117,7 @@ export class Testbed {
   readonly #machines: Promise<Machine>[] = [];
   #service: Machine | undefined;
   /** Testbeds without namespaces share their ports, and those without root share `/tmp`. */
-  readonly #firstPort = 10_000 + PORTS * randomInt(2000);
+  readonly #firstPort = drawFirstPort();
 
   private constructor(options: TestbedOptions, memoryMib: number) {
     this.options = options;

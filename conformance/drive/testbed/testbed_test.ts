@@ -3,7 +3,7 @@ import { describe, it } from "@std/testing/bdd";
 import { NEEDS_ROOT } from "../api/adapter.ts";
 import { type MountFacts, type OwnMount, whyUnsafe } from "./shutdown.ts";
 import { missingTools } from "./system.ts";
-import { missingFeatures } from "./testbed.ts";
+import { drawFirstPort, missingFeatures } from "./testbed.ts";
 
 // These tests only describe mounts. No test calls a shutdown on anything but a disk of a testbed.
 describe("the safety check before a simulated power cut accepts only a disk that the run itself created", () => {
@@ -67,4 +67,9 @@ describe("`drive` says which faults it cannot inject on this machine, and why", 
       "needs nbdfuse, xfs_io, mkfs.xfs (on Debian: apt-get install libnbd-bin xfsprogs)",
     );
   });
+});
+
+Deno.test("no node gets the port 10080, to which `fetch` refuses to connect", () => {
+  const ports = Array.from({ length: 20_000 }, drawFirstPort);
+  assertEquals(ports.filter((port) => port <= 10_080), []);
 });
