@@ -56,7 +56,11 @@ describe("`drive model` passes the correct cluster, and catches mutants", () => 
           "late-messages",
           "backtrack-to-an-inherited-mark",
         ],
-        ...["catch-up-at-calls-of-the-member", "catch-up-at-calls-of-the-source"],
+        ...[
+          "catch-up-sample",
+          "catch-up-at-calls-of-the-member",
+          "catch-up-at-calls-of-the-source",
+        ],
         ...["node-is-used-right-after-crash", "node-is-used-right-after-isolation"],
         ...["flushed-marks-across-a-backtrack", "close-after-recovery", "close-then-power-cut"],
       ]).map(({ name }) => name),
