@@ -38,7 +38,6 @@ export {
   type Timer,
   TIMERS,
   writerAddress,
-  writerBeside,
 } from "./protocol/messages.ts";
 export * from "./protocol/layers_state.ts";
 export { completeUpto, pgclByRecord, vclOf, vdlOf } from "./protocol/log_points.ts";

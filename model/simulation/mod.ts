@@ -11,7 +11,6 @@ export {
   groupOfPage,
   priorityOf,
   SimulatedCluster,
-  STORAGE,
 } from "./cluster.ts";
 export { blockIn, blockServed, type PageRows } from "./disks.ts";
 export {
