@@ -144,7 +144,9 @@ function interruptedTakeovers(dice: Dice, late: string): string {
     const ofCallee = hasDeaths
       ? dice.oneOf("crash callee", "crash callee", "cut-power callee")
       : "";
-    const faults = [dice.oneOf(ofCaller), ofCallee].filter(Boolean).join(", ");
+    const faults = [dice.oneOf(ofCaller) || "hold-traffic caller", ofCallee].filter(Boolean).join(
+      ", ",
+    );
     return `during takeover at message ${1 + dice.between(1, 10)} ${faults}`;
   };
   const strikes = Array.from({ length: dice.between(1, 3) + Number(dice.chance(0.5)) }, strike);
