@@ -38,6 +38,7 @@ export {
   type Timer,
   TIMERS,
   writerAddress,
+  writerBeside,
 } from "./protocol/messages.ts";
 export * from "./protocol/layers_state.ts";
 export { completeUpto, pgclByRecord, vclOf, vdlOf } from "./protocol/log_points.ts";

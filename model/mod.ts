@@ -56,4 +56,5 @@ export {
   storageSystem,
   writerConfig,
 } from "./search/system.ts";
+export { watchdog, type WatchdogContext } from "./protocol/watchdog.ts";
 export { writer } from "./protocol/writer.ts";

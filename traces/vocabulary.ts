@@ -511,6 +511,7 @@ export const EVENTS = {
     {
       target: ["lsn?", "The requested LSN."],
       actual: ["lsn", "The LSN that was reached."],
+      furthest: ["lsn?", "The highest LSN that a later backtrack can go forward to."],
       time: [
         "micros?",
         "The requested time, in microseconds by the clock of the commit records.",

@@ -79,8 +79,13 @@ function sharingText({ files }: Report): string {
   return `The run has triggered ${triggered.length} of the ${all.length} invariants of copy-on-write.\n`;
 }
 
-/** The arrows of a false alarm, and of a second failure during a failover. */
-const EXTRAORDINARY = ["it lives", "it is silent too; pick again"];
+/** The arrows of a false alarm, of a partition, and of a second failure during a failover. */
+const EXTRAORDINARY = [
+  "it lives",
+  "it lives, but reaches no write quorum",
+  "it is silent too; pick again",
+  "it reaches no write quorum; pick again",
+];
 
 /** Says how many of the arrows of an ordinary failover the processes have taken. */
 function arrowsText(traces: readonly string[]): string {

@@ -21,7 +21,6 @@ import {
   type ProtocolStep,
   segment,
   type SegmentContext,
-  type Span,
   type VolumeId,
 } from "../../model/protocol/mod.ts";
 import { layersLines, type PagesIn, type RecordedVolume } from "../../spec/refinement/steps/mod.ts";
@@ -33,12 +32,9 @@ import type { HostOptions } from "./host/host.ts";
 import type { Envelope, PackedMessage } from "./host/packet.ts";
 import { type Lines, Trace } from "./host/trace.ts";
 import { Worker } from "./host/worker.ts";
-import { ALL_PAGES, pagesOfGroupIn, requestNamed } from "./page_request.ts";
+import { extentNamed, pagesOfGroupIn } from "./page_request.ts";
 import { RecordFetcher, type RecordQuery } from "./record_fetcher.ts";
 import type { Piece } from "./redo.ts";
-
-/** For how many steps' worth of changes a disk lists the pages, instead of naming all. */
-const LISTED_STEPS = 64;
 
 /**
  * Commits go first: a disk rests between two steps of its own work, for a multiple of a step's time.
@@ -215,7 +211,9 @@ class StorageNode extends Worker {
       for (const line of layersLines(step, this.#pagesIn)) this.trace.add({ ...line, by: actor });
     } else if (event.type === "hydrate") {
       this.#pages.addBaseline(name, event.upto, pieces!);
-      if (after.context.collected === event.upto) this.#pages.endBaseline(name, event.upto);
+      if (after.context.collected !== event.upto) return;
+      const emptyOthers = () => this.#pages.endBaseline(name, event.upto);
+      this.options.contract.endBaseline({ emptyOthers });
     } else if (pieces !== undefined) {
       // A late repetition of a collected record must not return to a page that is freed.
       this.#pages.addRedo(name, pieces.filter(({ lsn }) => lsn > after.context.collected));
@@ -265,9 +263,11 @@ class StorageNode extends Worker {
       }
       case "hydrate":
         return this.#packChunk(name, event);
-      default:
+      default: {
         if (!isBlockReply(event)) return { event };
-        return { event, pieces: this.#answerTo(from, event.page, event.spans!) };
+        const numbers = pagesOfGroupIn(extentNamed(event.page));
+        return { event, pieces: numbers.map((page) => this.#pages.page(name, page, event.spans!)) };
+      }
     }
   }
 
@@ -278,20 +278,6 @@ class StorageNode extends Worker {
     const chunk = { first, ...numbers.length === stepPages && { end: numbers.at(-1)! + 1 } };
     const pieces = numbers.map((page) => this.#pages.page(name, page, event.spans!));
     return { event: { ...event, chunk }, pieces };
-  }
-
-  #answerTo(id: ActorId, name: string, spans: readonly Span[]): Piece[] {
-    const request = requestNamed(name);
-    if (!("changedAfter" in request)) {
-      return pagesOfGroupIn(request).map((page) => this.#pages.page(nameOf(id), page, spans));
-    }
-    const lsn = request.changedAfter;
-    const most = LISTED_STEPS * this.options.limits.stepPages;
-    const isInLog = lsn >= this.#contextOf(id).collected;
-    const changed = isInLog
-      ? this.#pages.changedAfter(nameOf(id), lsn, { spans, most })
-      : undefined;
-    return (changed ?? [ALL_PAGES]).map((page) => ({ lsn, page, bytes: new Uint8Array() }));
   }
 
   /** A record changes all pages of a transaction in its group, so a trace counts a group as one page. */

@@ -349,8 +349,8 @@ export const stories: readonly Story[] = [
     steps: [
       [`${commit("w1")}; ${ask("w1")}; ${mark("w1")}`, "T1 is committed. The disks keep their recent log, so the volume can go back in time."],
       [`${commit("w1")}; ${ask("w1")}; ${mark("w1")}`, "T2 commits, and is a mistake: say a DELETE without WHERE."],
-      [`kill v1 w1 & backtrack v1 1; volume>w2; ${ask("w2")}; ${ask("w2")}`,
-        "The operator asks for the volume as of T1. That is a recovery: it fences the disks and reads them."],
+      [`backtrack v1 1; volume>w1; w1>volume & kill v1 w1; volume>w2; ${ask("w2")}; ${ask("w2")}`,
+        "The operator asks for the volume as of T1. The writer stops, and a recovery fences the disks and reads them."],
       [`${ask("w2")}; ${ask("w2")}; w2>*`, "But it cuts the log at the target. T2 is undone: the disks keep it hidden, and no backup was restored."],
       [`${commit("w2")}; ${ask("w2")}`, "T3 commits, and follows T1. The log has become a tree."],
     ],

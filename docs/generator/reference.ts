@@ -241,7 +241,8 @@ function mutantsPage(): string {
       ]),
     ),
     "## Mutants that need timers or clients",
-    "No scope has these. `deno task simulate --swarm --mutant NAME` catches each.",
+    "No scope has these. `deno task simulate --swarm --mutant NAME` looks for one, and " +
+      "[written schedules](../../spec/simulation/host_rules_test.ts) catch the rare ones.",
     table(
       ["Mutant", "The mistake", "Rule replaced", "Caught by"],
       simulatedMutants.map(({ name, summary, rule, caughtBy }) => [name, summary, rule, caughtBy]),

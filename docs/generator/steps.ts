@@ -115,7 +115,10 @@ const OF_THE_SIMULATOR: Examples<simulation.ClusterStep["do"]> = {
   restart: ["restart A", "a node or an AZ comes back"],
   destroy: ["destroy b2,c1,c2", "disks are lost permanently"],
   wipe: ["wipe b2", "disks are lost, and their nodes return with empty ones"],
-  cut: ["cut w1>a1", "messages on a link wait"],
+  cut: [
+    "cut w1>a1",
+    "messages wait on a link, on the links to `storage`, or around a side such as `w1+a1`",
+  ],
   heal: ["heal w1>a1", "a link carries messages again"],
   kill: ["kill v1 w1", "an instance dies"],
   "fail-over": ["fail-over v1", "the operator asks for a new instance"],

@@ -15,9 +15,10 @@ import {
   planChange,
 } from "./changes.ts";
 import { emit, emitAll, guardsSay, ignoring } from "./chart.ts";
-import { allMembers, isSameSet, segmentSet } from "./configuration.ts";
+import { allMembers, groupOfMembership, isSameSet, segmentSet } from "./configuration.ts";
 import { firstStatus, type MembershipConfig } from "./membership.ts";
-import { type ControlPlaneEvent, type Emitted, HOST } from "./messages.ts";
+import { type ControlPlaneEvent, type Emitted, FAILOVER_MONITOR, HOST } from "./messages.ts";
+import { isMetBy } from "./quorum.ts";
 import { type DiskId, type SegmentId, type SegmentSet, withNames, withoutNames } from "./terms.ts";
 
 /** What a control plane does whether or not it suspects a segment. */
@@ -53,6 +54,7 @@ export const controlPlane = (config: MembershipConfig) =>
     context: { status: firstStatus(config), silent: {}, lost: {}, disks: {}, drained: [] },
     on: {
       ...ignoring("raised heartbeat exit diskLost status change spares resend probe timeout"),
+      cutOff: { guard: "hasWriteQuorum", actions: "reportCutOff" },
       placed: { actions: "noteDisks" },
       drain: { guard: "isOtherDrain", actions: "noteDrained" },
     },
@@ -76,6 +78,8 @@ export const controlPlane = (config: MembershipConfig) =>
         on: {
           ...LISTENING,
           change: CHANGE,
+          // Only in this state has a silent segment had the time to answer.
+          cutOff: { guard: not("hearsWriteQuorum") },
           probe: { actions: ["probeSilent", "requestStatus"] },
           timeout: { target: "deciding", actions: "declareLost" },
         },
@@ -108,6 +112,10 @@ export const controlPlane = (config: MembershipConfig) =>
     },
     meta: guardsSay({
       hasSilent: "A segment that has missed a probe is suspected (derived from S18 §4.1).",
+      hearsWriteQuorum:
+        "An instance may report an outage before its segments count as lost (a choice of the model).",
+      hasWriteQuorum:
+        "A failover cannot help while the group itself has no write quorum, and its fence would end the reads of replicas (a choice of the model).",
       needsReplacement:
         "Lost members are replaced while a read quorum is left, unless a change under way replaces them (S17 §2.1, S18 §4.1).",
       hasHopelessChange:
@@ -168,6 +176,11 @@ function rules({ pg, placement, hasColdLog }: MembershipConfig) {
       kept.length < context.status.configuration.memberships.length;
     return isFewer && !planned!.isRepair ? kept : undefined;
   };
+  const hasWriteQuorumWithout = ({ status }: ControlPlaneContext, absent: SegmentSet) =>
+    status.configuration.memberships.every((membership) => {
+      const { write, members } = groupOfMembership(membership, placement);
+      return isMetBy(write, members, (segment) => !absent[segment]);
+    });
   const sparesFor = ({ status, lost }: ControlPlaneContext, change: Change): Emitted => {
     const request = { status, lost, change };
     const planned = plan(request)!;
@@ -182,6 +195,9 @@ function rules({ pg, placement, hasColdLog }: MembershipConfig) {
     },
     guards: {
       hasSilent: ({ context }) => Object.keys(context.silent).length > 0,
+      hasWriteQuorum: ({ context }) => hasWriteQuorumWithout(context, context.lost),
+      hearsWriteQuorum: ({ context }) =>
+        hasWriteQuorumWithout(context, { ...context.lost, ...context.silent }),
       needsReplacement: ({ context }) =>
         needsReplacement({ ...context, placement }) &&
         plan({ ...context, change: REPLACE_LOST }) !== undefined,
@@ -206,6 +222,11 @@ function rules({ pg, placement, hasColdLog }: MembershipConfig) {
       endRound: assign({ silent: {} }),
       probeSilent: emitAll(({ context }) =>
         probes(context, context.status, Object.keys(context.silent))
+      ),
+      reportCutOff: emitAll(({ event }) =>
+        event.type === "cutOff"
+          ? [{ type: "cutOff", epoch: event.epoch, address: [FAILOVER_MONITOR] }]
+          : []
       ),
       requestStatus: emit({ type: "tellStatus", address: [pg] }),
       noteAlive: assign(({ context: { silent, lost }, event }) =>

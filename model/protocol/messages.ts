@@ -105,6 +105,16 @@ export const writerAddress = (epoch: Epoch): Address => `w${epoch}`;
 /** The recovery that opens a volume epoch. It runs on the instance of that epoch's writer. */
 export const recoveryAddress = (epoch: Epoch): Address => `recovery${epoch}`;
 
+/** The watchdog of a volume epoch. It runs on the instance of that epoch's writer. */
+export const watchdogAddress = (epoch: Epoch): Address => `watchdog${epoch}`;
+
+/** The actors of the instance that recovers and writes in a volume epoch. */
+export const instanceActors = (epoch: Epoch): Address[] =>
+  [writerAddress, recoveryAddress, watchdogAddress].map((addressOf) => addressOf(epoch));
+
+/** The writer on whose instance an actor runs, or else the actor itself. */
+export const writerBeside = (actor: Address): Address => actor.replace(/^(recovery|watchdog)/, "w");
+
 /** The control plane of a group. The group's membership machine has the name of the group. */
 export const controlPlaneAddress = (pg: PgId): Address => `${pg}-control`;
 
@@ -129,6 +139,7 @@ interface Receivers {
   readonly layers: LayersEvent;
   readonly writer: WriterEvent;
   readonly recovery: RecoveryEvent;
+  readonly watchdog: WatchdogEvent;
   readonly replica: ReplicaEvent;
   readonly volume: VolumeEvent;
   readonly failover: FailoverEvent;
@@ -243,6 +254,11 @@ type ClientMessage =
   }
   /** A replica has given a read view its read point. */
   | { readonly type: "viewOpened"; readonly view: string; readonly at: Lsn }
+  /**
+   * A replica's read point has passed some records, so the pages that they change are stale in any
+   * cache of its client. Without `records`, the replica has missed records, and every page is stale.
+   */
+  | { readonly type: "invalidate"; readonly records?: readonly RedoRecord[] }
   /** The targets of a backtrack and of a forward backtrack, oldest first, and the volume epoch. */
   | {
     readonly type: "marks";
@@ -250,8 +266,17 @@ type ClientMessage =
     readonly undoneMarks: readonly Lsn[];
     readonly epoch: Epoch;
   }
-  /** The mark has every commit that was acknowledged before the request with this label. */
-  | { readonly type: "marked"; readonly point: Lsn; readonly epoch: Epoch; readonly label?: string }
+  /**
+   * The mark has every commit that was acknowledged before the request with this label. `isLast`: it
+   * has every commit before a backtrack, which has set it.
+   */
+  | {
+    readonly type: "marked";
+    readonly point: Lsn;
+    readonly epoch: Epoch;
+    readonly label?: string;
+    readonly isLast?: true;
+  }
   /** How many versions a node stores for a segment and its clones together. */
   | { readonly type: "usage"; readonly versions: number }
   | StatusReport;
@@ -262,14 +287,22 @@ type HostMessage =
   | { readonly type: "exit" | "deprovision" }
   /** A clone needs segments on the nodes of its source. */
   | { readonly type: "provision"; readonly source: VolumeId; readonly point: ForkPoint }
-  /** The recovery and the writer of a new epoch are to start: beside `replica`, if that still runs. */
-  | { readonly type: "launch"; readonly epoch: Epoch; readonly replica?: InstanceId }
+  /**
+   * The recovery, the writer and the watchdog of a new epoch are to start: beside `replica`, if that
+   * still runs. `isBacktrack`: the last writer has not failed, so its machine will do.
+   */
+  | {
+    readonly type: "launch";
+    readonly epoch: Epoch;
+    readonly replica?: InstanceId;
+    readonly isBacktrack?: true;
+  }
   /** A replica has become the writer. `pages` is the part of its cache that the writer may use. */
   | { readonly type: "promoted"; readonly at: Lsn; readonly pages: Readonly<Record<PageId, Block>> }
   /** A backtrack has begun, and the volume takes no new connections. */
   | { readonly type: "suspendClients" }
   /** The backtrack to `target` is done. */
-  | { readonly type: "resumeClients"; readonly target: Lsn }
+  | { readonly type: "resumeClients" } & Pick<Rewind, "target" | "furthest">
   /** A change of members needs new segments, on other nodes than those of `kept`. */
   | {
     readonly type: "requestSpares";
@@ -318,6 +351,8 @@ export type SegmentEvent =
   | { readonly type: "mount"; readonly disk: DiskId }
   /** The control plane asks for a sign of life. An empty segment on the named disk goes online. */
   | ({ readonly type: "probe"; readonly home: Home; readonly disk: DiskId } & Partial<Roster>)
+  /** The watchdog of an instance asks for a sign of life. */
+  | { readonly type: "ping" }
   /** A writer asks whether its epoch is still the segment's. */
   | ({ readonly type: "checkEpoch" } & EpochCheck)
   /** The timer that asks a peer for what the segment lacks. Default: each peer in turn. */
@@ -428,6 +463,8 @@ export interface SegmentReportReply {
 export type WriterEvent =
   | { readonly type: "open"; readonly start?: WriterStart }
   | { readonly type: "allocate" | "undo" | "depose" | "trim" }
+  /** A backtrack needs the writer to acknowledge no more commits, and later dismisses the writer. */
+  | { readonly type: "seal" | "close" }
   /** A client has a mini-transaction that is not in the workload of the writer. */
   | { readonly type: "submit"; readonly mtr: readonly WorkloadRecord[] }
   /** The metadata service has moved the start of the backtrack window. */
@@ -529,6 +566,20 @@ export interface RecoveryOrder
   readonly replica?: InstanceId;
 }
 
+/** The events of a watchdog. */
+export type WatchdogEvent =
+  /** The host names the volume epoch of the instance. */
+  | { readonly type: "start"; readonly epoch: Epoch }
+  | { readonly type: "pong"; readonly from: SegmentId }
+  | MembersReply
+  | TimerEvent<"probe" | "timeout">;
+
+/** The instance of an epoch reaches no write quorum of a group. */
+interface CutOffReport {
+  readonly type: "cutOff";
+  readonly epoch: Epoch;
+}
+
 /** The events of a replica. */
 export type ReplicaEvent =
   /** A writer admits the replica, and sends its VDL and the durable records that the cache lacks. */
@@ -604,9 +655,12 @@ export type VolumeEvent =
   | { readonly type: "tellMarks" }
   /** The operator needs no other marks than these, which may be undone marks too. */
   | { readonly type: "retain"; readonly marks: readonly Lsn[] }
-  /** The writer of an epoch names a durable point: a new mark, or the start of the window. */
+  /**
+   * The writer of an epoch names a durable point: a new mark, the start of the window, or the VDL at
+   * which the writer has stopped for a backtrack.
+   */
   | {
-    readonly type: "mark" | "narrowWindow";
+    readonly type: "mark" | "narrowWindow" | "sealed";
     readonly point: Lsn;
     readonly epoch: Epoch;
     readonly groupEnds?: GroupEnds;
@@ -629,6 +683,8 @@ export interface Rewind {
   readonly epoch: Epoch;
   /** The last record that the backtrack keeps. */
   readonly target: Lsn;
+  /** The last mark that a later backtrack can go forward to, or else the target. */
+  readonly furthest: Lsn;
   /** With cold logs, where the groups end at the target. */
   readonly groupEnds?: GroupEnds;
 }
@@ -642,6 +698,8 @@ export type FailoverEvent =
   | { readonly type: "raised"; readonly epoch: Epoch }
   /** The instance of an epoch is alive. It still recovers the volume, or it is an open writer. */
   | { readonly type: "heartbeat"; readonly epoch: Epoch; readonly isOpen: boolean }
+  /** Passed on by the control plane of a group that has a write quorum. */
+  | CutOffReport
   | {
     readonly type: "lose" | "attach" | "choose" | "recreate";
     readonly instance: InstanceId;
@@ -721,6 +779,7 @@ export type ControlPlaneEvent =
   /** The operator wants these segments moved off their nodes, and no others. */
   | { readonly type: "drain"; readonly segments: readonly SegmentId[] }
   | StatusReport
+  | CutOffReport
   /** The operator asks for a change. */
   | { readonly type: "change"; readonly change: Change }
   /** The host has started segments for the spares that were asked for, and returns the request. */

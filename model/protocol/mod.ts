@@ -22,5 +22,6 @@ export { segment } from "./segment.ts";
 export { holds, NEW_SEGMENT, pageOfRecord, type SegmentContext } from "./segment_state.ts";
 export * from "./terms.ts";
 export { volume } from "./volume.ts";
+export { watchdog } from "./watchdog.ts";
 export { writer } from "./writer.ts";
 export type { ForkPoint, WorkloadRecord, WriterConfig, WriterContext } from "./writer_state.ts";

@@ -238,6 +238,7 @@ export const segment = rules().createMachine({
     "pgmrpl coalesce stage collect serve damage scrub repair gossipRun build checkEpoch mount",
     "writeBack report fence truncate enter describe discard crash destroy",
     "tellTruncation hide fork inherit expire probe poll compact digest restart truncated rejected",
+    "ping",
   ),
   states: {
     empty: {
@@ -285,6 +286,7 @@ export const segment = rules().createMachine({
         },
         inherit: { actions: "repeatForked" },
         probe: { actions: ["learnRoster", "sendHeartbeat", "startDiskWork"] },
+        ping: { actions: "sendPong" },
         // A segment that has learned the epoch from another request answers too.
         enter: { actions: ["enterMembership", "sendAcks", "offerToPeers", "sendEntered"] },
         describe: { actions: ["learnRoster", "sendReport", "startPoll"] },
@@ -602,6 +604,7 @@ function rules() {
         return members && since >= roster.since ? { roster: { since, members } } : {};
       }),
       sendHeartbeat: emit(({ event }) => replyTo(event, { type: "heartbeat" })),
+      sendPong: emit(({ event }) => replyTo(event, { type: "pong" })),
       startPoll: emitAll(({ context }) => context.source ? [] : [toSelf({ type: "poll" })]),
       choosePeer: assign(({ context, event }) => {
         const peers = peersOf(context);

@@ -42,7 +42,7 @@ export const volume = rules().createMachine({
   },
   on: ignoring(
     "create forked raiseEpoch opened locate backtrack mark tellMarks retain narrowWindow",
-    "pin held unpin delete exit resend probe lease",
+    "sealed pin held unpin delete exit resend probe lease",
   ),
   states: {
     absent: {
@@ -123,9 +123,13 @@ function rules() {
         return { epoch: context.epoch + 1, ...promoted !== context.promoted && { promoted } };
       }),
       // A second instance of an epoch would give out the same LSNs again, so only `start` is repeated.
-      launch: send(({ context: { epoch, promoted } }) => [
-        { type: "launch", epoch, ...promoted && { replica: promoted }, address: [HOST] },
-      ]),
+      launch: send(({ context: { epoch, promoted, rewind } }) => [{
+        type: "launch",
+        epoch,
+        ...promoted && { replica: promoted },
+        ...rewind?.epoch === epoch && { isBacktrack: true },
+        address: [HOST],
+      }]),
       sendEpoch: send(({ context }) => epochMessages(context)),
       repeatEpoch: send(({ context }) => epochMessages(context)),
       announceEpoch: send(({ context: { epoch, groups } }) => {

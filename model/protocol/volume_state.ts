@@ -22,7 +22,9 @@ export interface VolumeContext {
   readonly source?: VolumeId;
   /** The earliest allowed backtrack target. Absent if the volume has no backtrack window. */
   readonly keepFrom?: Lsn;
-  /** The last backtrack, stored so that a later recovery can finish the backtrack after a crash. */
+  /** The target of the last backtrack that was accepted. That may still wait for the writer to stop. */
+  readonly requested?: Lsn;
+  /** The last backtrack that has begun, stored so that a later recovery can finish the backtrack after a crash. */
   readonly rewind?: Rewind;
   /** The targets of a backtrack: durable points of the current branch, oldest first. */
   readonly marks: readonly Lsn[];

@@ -24,6 +24,7 @@ import { segment } from "../protocol/segment.ts";
 import { runningSegment } from "./network.ts";
 import { deadParts, eventsOf, machineLaws, play } from "./testing/machines.ts";
 import { configOf, EIGHT_SEGMENTS } from "./testing/small_volumes.ts";
+import { watchdog } from "../protocol/watchdog.ts";
 import { writer } from "../protocol/writer.ts";
 
 const records = [
@@ -49,7 +50,7 @@ describe("the state machines that model a storage volume are deterministic and h
   machineLaws(
     "writer",
     writer({ ...configOf(workload), placement: EIGHT_SEGMENTS }),
-    eventsOf("open allocate undo depose trim resend compact probe timeout"),
+    eventsOf("open allocate undo depose seal close trim resend compact probe timeout"),
     eventsOf("hold release tellMark", { clone: ["v2"], at: [0n, 1n] }),
     eventsOf("rejected", { pg: ["1"], epoch: [1, 2], membership: [1, 2] }),
     eventsOf("poll", { from: ["r1"], received: [0n], visible: [0n] }),
@@ -88,6 +89,15 @@ describe("the state machines that model a storage volume are deterministic and h
   );
 
   machineLaws(
+    "watchdog",
+    watchdog({ ...configOf(workload), placement: EIGHT_SEGMENTS }),
+    eventsOf("probe timeout"),
+    eventsOf("start", { epoch: [2] }),
+    eventsOf("learn", members),
+    eventsOf("pong", { from: ["a1", "a2", "b1", "b2", "a3", "a4", "b3", "b4"] }),
+  );
+
+  machineLaws(
     "volume",
     volume,
     eventsOf("create", {
@@ -96,7 +106,7 @@ describe("the state machines that model a storage volume are deterministic and h
     }),
     eventsOf("raiseEpoch backtrack", { target: lsns, seenEpoch: [1] }),
     eventsOf("retain tellMarks", { marks: [lsns] }),
-    eventsOf("mark narrowWindow opened", { point: lsns, epoch: [1, 2] }),
+    eventsOf("mark narrowWindow sealed opened", { point: lsns, epoch: [1, 2] }),
     eventsOf("forked pin held unpin", { source: ["v0"], clone: ["v2"], point: [point] }),
     eventsOf("locate exit delete resend probe lease", { from: ["r1"], term: [0] }),
   );
@@ -154,7 +164,7 @@ describe("the state machines that model a storage volume are deterministic and h
       disk: ["d1"],
       members: [{ a1: true, b1: true }],
     }),
-    eventsOf("mount checkEpoch", { disk: ["d1"], epoch: [1], round: [1] }),
+    eventsOf("mount checkEpoch ping", { disk: ["d1"], epoch: [1], round: [1] }),
     eventsOf("digest", { from: ["b1"], report: [report] }),
     eventsOf("truncate fork", {
       clone: ["v2"],
@@ -186,6 +196,7 @@ describe("the state machines that model a storage volume are deterministic and h
     "controlPlane",
     controlPlane(group),
     eventsOf("raised resend probe timeout"),
+    eventsOf("cutOff", { epoch: [1] }),
     eventsOf("placed drain", { disks: [{ c1: "d1" }], segments: [["c1"]] }),
     eventsOf("heartbeat exit diskLost", { from: group.members }),
     eventsOf("status change", { status: [status], change: [change] }),
@@ -290,7 +301,7 @@ describe("the state machines of instances and clusters are deterministic and cov
     }),
     eventsOf("lose attach choose recreate", { instance: ["w", "r1", "r2"] }),
     eventsOf("retier", { instance: ["w", "r1", "r2"], tier: [0, 1] }),
-    eventsOf("promote raised heartbeat", { epoch: [1, 2], isOpen: [true, false] }),
+    eventsOf("promote raised heartbeat cutOff", { epoch: [1, 2], isOpen: [true, false] }),
     eventsOf("create abandon pointWriter pointReader failOver resend timeout"),
     eventsOf("ready exit", { from: ["r1", "r3"], priority: [{ tier: 0, size: 1 }] }),
     eventsOf("pointCustom", { endpoint: ["one", "rest"] }),

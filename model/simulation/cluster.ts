@@ -18,13 +18,13 @@ import {
   DISK,
   type Exact,
   HOST,
+  instanceActors,
   inVolume,
   type Message,
   type MessageOf,
   type MessageTo,
   NODE,
   type ProtocolStep,
-  recoveryAddress,
   SELF,
   type Timer,
   VOLUME,
@@ -87,6 +87,20 @@ export function priorityOf(replica: string): Priority {
   return { tier: number % 3 === 0 ? 0 : 1, size: 1 + (number + 1) % 2 };
 }
 
+/** Stands for every storage node, as the receiver of a link that is cut. */
+export const STORAGE = "storage";
+
+/** Does a cut stop the messages from one node, instance or service to another? */
+function separates(cut: string, sender: string, receiver: string): boolean {
+  if (cut.includes(">")) {
+    return cut === `${sender}>${receiver}` ||
+      receiver in placement && cut === `${sender}>${STORAGE}`;
+  }
+  if (!cut.includes("+")) return cut === sender || cut === receiver;
+  const side = cut.split("+");
+  return side.includes(sender) !== side.includes(receiver);
+}
+
 /** The number of the first spare node in each AZ. Lower numbers are for the first volume. */
 const FIRST_SPARE = 5;
 
@@ -98,7 +112,7 @@ export class SimulatedCluster {
   readonly down = new Set<SegmentId | AzId>();
   /** The nodes whose disks are permanently lost. */
   readonly destroyed = new Set<SegmentId>();
-  /** Partitioned names and `SENDER>RECEIVER` links. Their messages wait until they are healed. */
+  /** The cut sides, such as `a1` or `a1+w1`, and `SENDER>RECEIVER` links. Their messages wait. */
   readonly cuts = new Set<string>();
   readonly disks: Disks;
   /** How many records writers have allocated. */
@@ -220,7 +234,8 @@ export class SimulatedCluster {
     if (this.cuts.size === 0) return true;
     const one = instanceOf(from);
     const other = instanceOf(to);
-    return ![one, other, `${one}>${other}`].some((name) => this.cuts.has(name));
+    for (const cut of this.cuts) if (separates(cut, one, other)) return false;
+    return true;
   }
 
   /**
@@ -426,8 +441,9 @@ export class SimulatedCluster {
 
   #stop(type: "kill" | "close", volume: SimulatedVolume, instance: string): void {
     const epoch = volume.instances.find((one) => writerAddress(one) === instance);
-    volume.stop(instance);
-    if (epoch !== undefined) volume.stop(recoveryAddress(epoch));
+    for (const actor of epoch === undefined ? [instance] : instanceActors(epoch)) {
+      volume.stop(actor);
+    }
     volume.instances = volume.instances.filter((one) => one !== epoch);
     volume.replicas = volume.replicas.filter((name) => name !== instance);
     this.#observer.onEvent({ type, volume, instance });

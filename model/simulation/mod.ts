@@ -11,6 +11,7 @@ export {
   groupOfPage,
   priorityOf,
   SimulatedCluster,
+  STORAGE,
 } from "./cluster.ts";
 export { blockIn, blockServed, type PageRows } from "./disks.ts";
 export {

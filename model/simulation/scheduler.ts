@@ -14,7 +14,7 @@ import {
 } from "../protocol/messages.ts";
 import type { Lsn, PgId, SegmentId, VolumeId } from "../protocol/terms.ts";
 import { stepsOfFate } from "./ambush.ts";
-import { groupOfPage, type SimulatedCluster } from "./cluster.ts";
+import { groupOfPage, type SimulatedCluster, STORAGE } from "./cluster.ts";
 import { AZS, placement } from "../hosting/nodes.ts";
 import { Pace } from "./pace.ts";
 import { type Ambush, DEFAULT_STEPS, type Fault, FAULTS, pagesOf, type Plan } from "./plan.ts";
@@ -251,7 +251,10 @@ export class Scheduler {
     const ends = [from, to].map(instanceOf);
     const node = ends.find((one) => volume.segments.has(one));
     const instance = ends.find((one) => /^[wr]\d/.test(one));
-    if (fault === "partition") return { do: "cut", link: this.#pick([ends[1]!, ends.join(">")])! };
+    if (fault === "partition") {
+      const minority = this.#minority(volume, ends[1]!);
+      return { do: "cut", link: this.#pick([ends[1]!, ends.join(">"), minority, minority])! };
+    }
     if (fault === "crash" && node) return { do: "crash", place: node };
     if (fault === "disk" && node) return this.#lossOf([node]);
     if (fault === "kill" && instance) return { do: "kill", volume: volume.name, instance };
@@ -477,17 +480,22 @@ export class Scheduler {
     }
   }
 
-  #partition(
-    { clients }: SimulatedVolume,
-    pg: PgId,
-    instance: string,
-    segment: SegmentId,
-  ): Proposal {
+  /** One side of a partition: a segment with a writer or a replica, or another actor with a segment. */
+  #minority({ segments, instances, replicas }: SimulatedVolume, actor: string): string {
+    // The newest instance may be about to take over from the one before.
+    const servers = [...instances.slice(-2).map(writerAddress), ...replicas];
+    const other = this.#pick(segments.has(actor) ? servers : [...segments.keys()]);
+    return other === undefined ? actor : `${actor}+${other}`;
+  }
+
+  #partition(volume: SimulatedVolume, pg: PgId, instance: string, segment: SegmentId): Proposal {
+    const { clients } = volume;
+    if (this.#chance(0.3)) return { do: "cut", link: this.#minority(volume, segment) };
     const service = this.#pick([pg, pg, controlPlaneAddress(pg), VOLUME, FAILOVER_MONITOR]);
     const one = this.#pick([instance, instance, service, this.#pick(clients.membersOf(pg))]);
     const toSegment = `${one}>${segment}`;
-    const link = this.#pick([toSegment, toSegment, `${segment}>${one}`, segment, one])!;
-    return { do: "cut", link };
+    const links = [toSegment, toSegment, `${segment}>${one}`, segment, one, `${one}>${STORAGE}`];
+    return { do: "cut", link: this.#pick(links)! };
   }
 
   /** The operator goes back or forward. */

@@ -6,7 +6,7 @@
  */
 import { TIMERS } from "../protocol/messages.ts";
 import type { PgId } from "../protocol/terms.ts";
-import { groupOfPage } from "./cluster.ts";
+import { groupOfPage, STORAGE } from "./cluster.ts";
 import { placement } from "../hosting/nodes.ts";
 import { clusterOptionsOf, type Plan } from "./plan.ts";
 import type { ClusterStep } from "./steps.ts";
@@ -72,8 +72,8 @@ export function formatStep(step: ClusterStep): string {
 }
 
 const HOST = /([abcpwr]\d+|p\d+-control|volume|failover|clone)/.source;
-const ACTOR = new RegExp(`^(${HOST}|recovery\\d+)$`);
-const LINK = new RegExp(`^(${HOST}>)?${HOST}$`);
+const ACTOR = new RegExp(`^(${HOST}|(recovery|watchdog)\\d+)$`);
+const LINK = new RegExp(`^${HOST}((\\+${HOST})*|>${HOST}|>${STORAGE})$`);
 
 const isAz = (word: string) => /^[ABC]$/.test(word);
 const isNode = (word: string) => Object.hasOwn(placement, word);

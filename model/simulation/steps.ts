@@ -29,7 +29,10 @@ export type ClusterStep =
   | { readonly do: "crash" | "restart"; readonly place: SegmentId | AzId }
   /** After `wipe`, the nodes return with empty disks. */
   | { readonly do: "destroy" | "wipe"; readonly nodes: readonly SegmentId[] }
-  /** `link` is one name, or `SENDER>RECEIVER`. */
+  /**
+   * `link` is one name, the names of one side of a partition joined by `+`, or `SENDER>RECEIVER`. The
+   * receiver `storage` is every storage node.
+   */
   | { readonly do: "cut" | "heal"; readonly link: string }
   | VolumeStep;
 

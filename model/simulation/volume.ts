@@ -3,8 +3,8 @@
  *
  * The actors are `volume` (the metadata service), `failover`, `clone` (in a clone), for each group
  * a membership (`p1`) and a control plane (`p1-control`), the segments (`a1`), the replicas (`r1`),
- * and for each volume epoch an instance: its writer (`w2`) and the recovery that opens it
- * (`recovery2`).
+ * and for each volume epoch an instance: its writer (`w2`), the recovery that opens it
+ * (`recovery2`), and its watchdog (`watchdog2`).
  *
  * @module
  */
@@ -22,13 +22,16 @@ import {
   type ProtocolStep,
   recoveryAddress,
   VOLUME,
+  watchdogAddress,
   writerAddress,
+  writerBeside,
 } from "../protocol/messages.ts";
 import type { Group } from "../protocol/quorum.ts";
 import { recovery } from "../protocol/recovery.ts";
 import { segment } from "../protocol/segment.ts";
 import type { Epoch, Lsn, PgId, SegmentId, VolumeId } from "../protocol/terms.ts";
 import { volume } from "../protocol/volume.ts";
+import { watchdog } from "../protocol/watchdog.ts";
 import { writer } from "../protocol/writer.ts";
 import type { ForkPoint } from "../protocol/writer_state.ts";
 import { type Actors, newActors } from "./actors.ts";
@@ -67,9 +70,9 @@ export interface Origin {
   readonly point: ForkPoint;
 }
 
-/** The node or instance that an actor runs on. A recovery runs on the instance of its writer. */
+/** The node or instance that an actor runs on. */
 export function instanceOf(actor: string): string {
-  return actor.slice(actor.indexOf("/") + 1).replace("recovery", "w");
+  return writerBeside(actor.slice(actor.indexOf("/") + 1));
 }
 
 /** The actors of one volume, and the messages in flight to them. */
@@ -100,7 +103,7 @@ export class SimulatedVolume {
   readonly segments = new Map<SegmentId, PgId>();
   /** For each segment that was added as a newcomer, the segment that it is to replace. */
   readonly suspects = new Map<SegmentId, SegmentId>();
-  readonly #machines = new Map<"segment" | "writer" | "recovery", Machine>();
+  readonly #machines = new Map<"segment" | "writer" | "recovery" | "watchdog", Machine>();
 
   constructor(
     name: VolumeId,
@@ -125,6 +128,7 @@ export class SimulatedVolume {
     this.#machines.set("segment", mutate(segment));
     this.#machines.set("writer", mutate(writer(config)));
     this.#machines.set("recovery", mutate(recovery(config)));
+    this.#machines.set("watchdog", mutate(watchdog(config)));
     this.start(VOLUME, mutate(volume));
     this.start(FAILOVER_MONITOR, mutate(failover()));
     for (const [pg, group] of Object.entries(groups)) {
@@ -164,6 +168,8 @@ export class SimulatedVolume {
     this.instances = [...this.instances, epoch].sort((a, b) => a - b);
     this.start(writerAddress(epoch), this.#machines.get("writer")!);
     this.start(recoveryAddress(epoch), this.#machines.get("recovery")!);
+    this.start(watchdogAddress(epoch), this.#machines.get("watchdog")!);
+    this.actors.give(watchdogAddress(epoch), { type: "start", epoch });
   }
 
   /**
@@ -223,6 +229,8 @@ function detailOf(message: Message): Lsn | Epoch | string | undefined {
     case "note":
     case "mark":
     case "narrowWindow":
+    case "sealed":
+    case "cutOff":
     case "collect":
       return message.epoch;
     case "report":

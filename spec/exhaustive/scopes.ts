@@ -48,7 +48,7 @@ describe("an exhaustive search of the storage model finds no violation, and cove
     assertEquals(silent, Object.keys(SILENT_GUARDS).sort());
     const machines = "archive clock clone controlPlane database " +
       "engine failover faults geometry instance layers lifecycle membership node reader recovery " +
-      "replica segment store volume writer " +
+      "replica segment store volume watchdog writer " +
       "acceptor adjudicator applier coordinator disk executor heap journal key link locker manager " +
       "observer primary processor publisher region resource scaler server session shard storage " +
       "subscriber";
@@ -75,8 +75,8 @@ const MAX_SEEDS = 1500;
  * them, and the other seeds then follow.
  */
 const COVERING_SEEDS = [
-  ...[2, 8, 10, 11, 27, 29, 35, 41, 53, 58, 63, 150, 254, 298],
-  ...[420, 518, 548, 638, 840, 938, 1080, 1147, 1230, 1310],
+  ...[80, 104, 243, 260, 288, 312, 392, 452, 514, 561, 572, 662],
+  ...[672, 697, 726, 872, 1120, 1216, 1276, 1312, 1336, 1416],
 ];
 
 /**

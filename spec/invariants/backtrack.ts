@@ -8,6 +8,7 @@ import {
   and,
   contains,
   defineInvariant,
+  describePromise,
   type Facts,
   type Finding,
   given,
@@ -128,6 +129,31 @@ function checkStartsNoEarlier({ past, line: { position } }: Facts): Finding {
         so: it promises changes that are no longer kept`),
     );
 }
+
+/** A writer that goes on while a backtrack begins acknowledges commits above the last mark. */
+export const undoneCommitsStayInReach = defineInvariant({
+  id: "undone-commits-stay-in-reach",
+  code: "B5",
+  statement:
+    "A backtrack that says how far the volume can go forward again leaves every acknowledged " +
+    "commit that it undoes within that reach.",
+  source: "User Guide (Backtracking an Aurora DB cluster); derived",
+}, {
+  backtrack({ branchCommits, line }, { furthest }) {
+    if (furthest === undefined) return undefined;
+    return given(
+      branchCommits.last(),
+      (commit) =>
+        commit &&
+        when(contains(commit.position, line.position!), () =>
+          commit.position.lsn <= furthest || violation("furthest")`
+          The volume is rewound to ${line
+            .position!}, and can go forward only to LSN ${`${furthest}`}
+          given: ${describePromise(commit)}
+          so: no backtrack can bring that commit back`),
+    );
+  },
+});
 
 /** A transaction that stayed open across a backtrack would commit based on undone data. */
 export const backtrackEndsOpenTransactions = defineInvariant({

@@ -1,5 +1,6 @@
 /**
- * Mutants of the rules that need timers or clients, which no scope has. The swarm catches them.
+ * Mutants of the rules that need timers or clients, which no scope has. A simulation catches them: the
+ * swarm, or a schedule in `../simulation/host_rules_test.ts`.
  *
  * @module
  */
@@ -47,6 +48,14 @@ export const simulatedMutants: readonly StorageMutant[] = [
     caughtBy: "whole-pages",
     rule: "replica.reachesRecoveredLog",
     replacement: () => true,
+  },
+  {
+    name: "client-cache-outlives-a-gap",
+    summary: "A replica that has missed records empties its own cache, but not that of its engine.",
+    scope: SWARM,
+    caughtBy: "changes-invalidate",
+    rule: "replica.invalidateAll",
+    replacement: () => {},
   },
   {
     name: "lease-never-ends",

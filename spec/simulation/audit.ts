@@ -14,6 +14,7 @@ import {
   type Plan,
   type SimulatedCluster,
   type SimulatedVolume,
+  STORAGE,
   type VolumeState,
 } from "../../model/simulation/mod.ts";
 import type { PageCheck } from "./page_check.ts";
@@ -22,12 +23,16 @@ import type { PageCheck } from "./page_check.ts";
 export interface AuditedRun {
   /** Takes a step. Returns false if the step is not enabled. */
   take(step: ClusterStep): boolean;
-  /** Runs without faults until `isOver`. False if the run fails, or stalls as `goal` says. */
-  runUntil(goal: string, isOver: () => boolean): boolean;
+  /**
+   * Runs without faults until `isOver`. False if the run fails, or stalls as `goal` says.
+   *
+   * @param cut A link that stays cut meanwhile.
+   */
+  runUntil(goal: string, isOver: () => boolean, cut?: string): boolean;
 }
 
 const isBacktracking = (state: VolumeState) =>
-  ["closing", "rewinding"].some((available) => state.is("volume", { available }));
+  ["sealing", "closing", "rewinding"].some((available) => state.is("volume", { available }));
 
 /** Checks that a volume is open, has no change under way, and has no member without a disk. */
 export function isHealthy({ destroyed }: SimulatedCluster, volume: SimulatedVolume): boolean {
@@ -69,6 +74,23 @@ export class Audit {
       if (!this.#run.runUntil(`${volume.name} does not heal`, isOver)) return false;
     }
     return [...volumes.values()].every((volume) => this.#commit(volume) && this.#readAll(volume));
+  }
+
+  /** If the plan has partitions, cuts the oldest volume's writer off from storage until another commits. */
+  checkCutOff(): boolean {
+    if (!this.#plan.rates.partition) return true;
+    const volume = [...this.#cluster.volumes.values()][0]!;
+    const state = inspect(volume);
+    const writer = state.latestWriter;
+    const link = `${writer}>${STORAGE}`;
+    const isReplaced = () => state.latestWriter !== writer && isHealthy(this.#cluster, volume);
+    return this.#run.take({ do: "cut", link }) &&
+      this.#run.runUntil(
+        `${volume.name} keeps a writer that reaches no segment`,
+        isReplaced,
+        link,
+      ) &&
+      this.#run.take({ do: "heal", link }) && this.#commit(volume) && this.#readAll(volume);
   }
 
   /** After {@link checkService}, clones the oldest volume if the plan has clones, and uses the clone. */

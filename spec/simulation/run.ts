@@ -199,13 +199,14 @@ export class CheckedRun {
 
   /**
    * Like {@link settle}, and then uses each feature of the plan once more, and reads every page after
-   * each: makes a clone, goes back to every mark and forward again, and collects the whole log.
+   * each: replaces a writer that is cut off, makes a clone, goes back to every mark and forward again, and collects the whole log.
    * A run with clones then ends its trace, by which every unused page must be freed.
    */
   audit(): void {
     const audit = this.#audit();
     const checks = [
       () => audit.checkService(),
+      () => audit.checkCutOff(),
       () => audit.checkClone(),
       () => audit.checkMarks(),
       () => audit.checkCollection(),
@@ -217,12 +218,15 @@ export class CheckedRun {
   /** An audit depends only on the path so far, so that a replay ends as its run did. */
   #audit(): Audit {
     const idle = { ...this.#plan, load: 0, reads: false, watched: false, rates: {} };
-    const scheduler = new Scheduler(this.cluster, idle, 0);
+    let keptCut: string | undefined;
+    const allows = (step: ClusterStep) => step.do !== "heal" || step.link !== keptCut;
+    const scheduler = new Scheduler(this.cluster, idle, 0, allows);
     scheduler.isSettling = true;
     for (const { timers } of this.cluster.volumes.values()) timers.restart();
     return new Audit(this.cluster, this.#plan, this.#pages, {
       take: (step) => this.failure === undefined && this.take(step),
-      runUntil: (goal, isOver) => {
+      runUntil: (goal, isOver, cut) => {
+        keptCut = cut;
         const limit = this.path.length + SETTLING_STEPS;
         let isReached = false;
         this.#walkWith(scheduler, () => {

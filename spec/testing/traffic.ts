@@ -28,6 +28,7 @@ const ENVIRONMENT: Readonly<Record<string, string>> = {
   segment:
     "persist sort compact coalesce stage damage scrub crash restart destroy mount probe gossip",
   recovery: "compute open crash",
+  watchdog: "timeout probe",
   membership: "propose adopt discard",
   faults: "crash restart loseAz regainAz",
   reader: "open reopen close apply openView closeView ask look evict announce",

@@ -42,6 +42,7 @@ import type { PeerConnection } from "../net/connection.ts";
 import type { Service } from "../net/network.ts";
 import { Registry } from "./registry.ts";
 import { Supervisor } from "./supervisor.ts";
+import { Timeline } from "./timeline.ts";
 
 /** The marks of a volume, as its metadata service has told them. */
 export interface Marks {
@@ -57,6 +58,7 @@ export class ControlPlane extends Host {
   readonly database: Database;
   readonly registry: Registry;
   readonly supervisor: Supervisor;
+  readonly timeline: Timeline;
   /** What each group has said last about its members, by `VOLUME/GROUP`. */
   readonly statuses = new Map<string, GroupStatus>();
   /** The requests for marks that the operator waits for, by label, each with its answer so far. */
@@ -69,6 +71,7 @@ export class ControlPlane extends Host {
     this.database = database;
     this.registry = new Registry(this.clock, database.load("inventory"));
     this.supervisor = new Supervisor(this);
+    this.timeline = new Timeline(database);
     this.directory = this.registry.directory;
     for (const name of database.names.filter((name) => name.includes("/"))) {
       const [volume, actor] = name.split("/") as [string, string];
@@ -239,30 +242,31 @@ export class ControlPlane extends Host {
       case "deprovision":
         return this.#deprovision(volume);
       case "launch":
-        return this.supervisor.launchWriter(volume, message.epoch, message.replica);
+        return this.supervisor.launchWriter(volume, message);
       case "suspendClients":
         return this.#setBacktracking(volume, true);
       case "resumeClients":
-        // No recovery can know whether it is the first to open after a backtrack, so the line is written here.
-        this.trace.add({
-          kind: "backtrack",
-          target: message.target,
-          actual: message.target,
-          volume,
-        });
-        return this.#setBacktracking(volume, false);
+        return this.#endBacktrack(volume, message);
       case "marks":
         this.#marks.set(volume, message);
         return;
       case "marked":
-        return this.#noteMarked(message);
+        return this.#noteMarked(volume, message);
     }
   }
 
-  #noteMarked(answer: MessageOf<"marked">): void {
-    const { label = "" } = answer;
-    if (!this.markAnswers.has(label)) return;
-    this.markAnswers.set(label, { ...answer, time: this.clock.wallTime() });
+  #noteMarked(volume: VolumeId, answer: MessageOf<"marked">): void {
+    const { label = "", point: lsn, isLast } = answer;
+    const time = this.clock.wallTime();
+    if (isLast) this.timeline.add(volume, { lsn, time });
+    if (this.markAnswers.has(label)) this.markAnswers.set(label, { ...answer, time });
+  }
+
+  /** No recovery can know whether it is the first to open after a backtrack, so the line is written here. */
+  #endBacktrack(volume: VolumeId, { target, furthest }: MessageOf<"resumeClients">): void {
+    this.trace.add({ kind: "backtrack", target, actual: target, furthest, volume });
+    this.timeline.add(volume, { lsn: target, time: this.clock.wallTime() });
+    this.#setBacktracking(volume, false);
   }
 
   #provideSpares(from: ActorId, { pg, spares, kept, request }: MessageOf<"requestSpares">): void {

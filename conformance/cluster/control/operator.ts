@@ -5,7 +5,6 @@
  * @module
  */
 import {
-  type Epoch,
   FAILOVER_MONITOR,
   MAX_CLONES,
   VOLUME,
@@ -20,7 +19,7 @@ import type { Clock } from "../platform/platform.ts";
 import { ControlPlane } from "./control_plane.ts";
 import { type BacktrackTarget, OPERATION_MS, type OperatorRequests } from "./requests.ts";
 import { type ClusterStatus, statusOf } from "./status.ts";
-import { type Moment, Timeline } from "./timeline.ts";
+import type { Moment, Timeline } from "./timeline.ts";
 
 const POLL_MS = 4;
 const RECONCILE_MS = 100;
@@ -30,9 +29,6 @@ const MARK_MS = 1000;
 
 /** The name of a mark, and when it is not needed. */
 type MarkOptions = Pick<MarkRequest, "unlessAsAt"> & { readonly name?: string | undefined };
-
-/** A new mark, and the volume epoch in which it was set. */
-type NewMark = Moment & { readonly epoch: Epoch };
 
 /** The settings of the control plane. */
 export interface ControlSettings {
@@ -79,7 +75,7 @@ export class ClusterOperator {
     this.#control = control;
     this.#clock = control.clock;
     this.#settings = settings;
-    this.#timeline = new Timeline(control.database);
+    this.#timeline = control.timeline;
   }
 
   /** Creates the first volume once its nodes are there, and looks after all volumes. */
@@ -147,7 +143,7 @@ export class ClusterOperator {
   }
 
   /** Sets a mark, as soon as the volume has a writer. */
-  #markNow(volumeName: string, name?: string): Promise<NewMark> {
+  #markNow(volumeName: string, name?: string): Promise<Moment> {
     const volume = this.#idOf(volumeName);
     return this.#until(
       () => this.#trySetMark(volume, { name }),
@@ -155,14 +151,14 @@ export class ClusterOperator {
     );
   }
 
-  #trySetMark(volume: VolumeId, options: MarkOptions): Promise<NewMark | undefined> {
+  #trySetMark(volume: VolumeId, options: MarkOptions): Promise<Moment | undefined> {
     return this.#setMark(volume, options).catch(() => undefined);
   }
 
   async #setMark(
     volume: VolumeId,
     { unlessAsAt, name }: MarkOptions,
-  ): Promise<NewMark | undefined> {
+  ): Promise<Moment | undefined> {
     const { network, directory, markAnswers } = this.#control;
     const writer = this.#writerOf(volume);
     if (writer === undefined) return undefined;
@@ -172,7 +168,7 @@ export class ClusterOperator {
     using _ = { [Symbol.dispose]: () => markAnswers.delete(label) };
     const { endpoint } = directory.members[writer.process]!;
     if (!await network.call<boolean>(endpoint, "mark", request)) return undefined;
-    const { point: lsn, time, epoch } = await this.#until(
+    const { point: lsn, time } = await this.#until(
       () => markAnswers.get(label),
       () => new Error("the mark is lost, or void"),
       MARK_MS,
@@ -180,7 +176,7 @@ export class ClusterOperator {
     const moment = { lsn, time, ...name !== undefined && { name } };
     this.#timeline.add(volume, moment);
     this.#control.flush();
-    return { ...moment, epoch };
+    return moment;
   }
 
   /** Takes a volume back or forward. Returns the moment that it has reached. */
@@ -192,21 +188,20 @@ export class ClusterOperator {
       () => this.#tryToBacktrack(name, to),
       () => new Refusal(`a clone or another backtrack of ${name} is still under way`),
     );
-    this.#timeline.add(volume, { lsn: moment.lsn, time: this.#clock.wallTime() });
     await this.#untilWriter(volume, before, "the backtrack");
-    await this.#trySetMark(volume, {});
     return moment;
   }
 
   /** Returns the moment that a backtrack has begun to go to, unless the volume declines for now. */
   async #tryToBacktrack(name: string, to: BacktrackTarget): Promise<Moment | undefined> {
-    // This mark is where a later backtrack can go forward to.
-    const { epoch: seenEpoch } = await this.#markNow(name);
+    const volume = this.#idOf(name);
+    const { epoch } = await this.#until(
+      () => this.#writerOf(volume),
+      () => new Refusal(`${name} has no writer`),
+    );
     const moment = this.#momentAt(name, to);
-    const request = { type: "backtrack", target: moment.lsn, seenEpoch } as const;
-    if (this.#control.actors.give({ volume: this.#idOf(name), actor: VOLUME }, request)) {
-      return moment;
-    }
+    const request = { type: "backtrack", target: moment.lsn, seenEpoch: epoch! } as const;
+    if (this.#control.actors.give({ volume, actor: VOLUME }, request)) return moment;
     await this.#clock.sleep(RECONCILE_MS);
     return undefined;
   }

@@ -16,6 +16,7 @@ import {
   type ProtocolStep,
   type VolumeId,
   writerAddress,
+  writerBeside,
 } from "../../../model/protocol/mod.ts";
 import { linesOf, type RecordedVolume } from "../../../spec/refinement/steps/mod.ts";
 import { HOST_CONTRACT, type HostContract } from "../contract.ts";
@@ -53,9 +54,6 @@ export interface HostOptions extends DatabaseOptions, HostRules, TraceOptions {
 /** How long the confirmation of a full packet may take. Unit: milliseconds. */
 const CONFIRMATION_MS = 10_000;
 
-/** The writer on whose instance an actor runs, or else the actor itself. */
-export const instanceOf = (actor: string): string => actor.replace(/^recovery/, "w");
-
 /** The host of some actors. Each kind of process extends it. */
 export abstract class Host {
   readonly name: string;
@@ -79,7 +77,7 @@ export abstract class Host {
       clock: this.clock,
       onStep: (volume, step) => this.#onStep(volume, step),
       onArrow: ({ volume, actor }, label) =>
-        trace.add({ ...lineOfArrow(label), volume, by: instanceOf(actor) }),
+        trace.add({ ...lineOfArrow(label), volume, by: writerBeside(actor) }),
       send: (from, address, message) => this.#send(from, address, message),
     }, options.mutate);
   }
@@ -109,7 +107,7 @@ export abstract class Host {
     return {
       placement: PLACEMENT,
       groupOf: (actor) => this.directory.volumes[volume]?.segments[actor]?.pg ?? actor,
-      instanceOf,
+      instanceOf: writerBeside,
       instanceIn: writerAddress,
       lastRecovery: () => undefined,
       latestBacktrack: () => undefined,
@@ -135,7 +133,7 @@ export abstract class Host {
 
   #onStep(volume: VolumeId, step: ProtocolStep): void {
     this.follow(volume, step);
-    const by = instanceOf(step.actor);
+    const by = writerBeside(step.actor);
     for (const line of linesOf(step, this.recorded(volume))) {
       this.trace.add({ ...line, volume, by });
     }
@@ -229,6 +227,6 @@ export abstract class Host {
   /** The process of an actor. The control plane drops the messages to actors that run nowhere. */
   #processOf({ volume, actor }: ActorId): string {
     const entry = this.directory.volumes[volume];
-    return (entry?.segments[actor] ?? entry?.instances[instanceOf(actor)])?.process ?? CONTROL;
+    return (entry?.segments[actor] ?? entry?.instances[writerBeside(actor)])?.process ?? CONTROL;
   }
 }

@@ -49,9 +49,10 @@ export class PageBatch {
     return [...records.slice(0, -1), { ...records.at(-1)!, commits: this.txn }];
   }
 
-  /** Takes the LSNs of the records of the last `cut`. */
-  allocate(records: readonly RedoRecord[]): void {
+  /** Takes the LSNs of the records of the last `cut`. Returns the pages of each record, by its LSN. */
+  allocate(records: readonly RedoRecord[]): ReadonlyMap<Lsn, readonly number[]> {
     for (const [nth, { lsn }] of records.entries()) this.#pagesByLsn.set(lsn, this.#parts[nth]!);
+    return this.#pagesByLsn;
   }
 
   /** The redo of one of the batch's records. It is made when it is first sent. */

@@ -3,7 +3,14 @@
  *
  * @module
  */
-import type { Lsn, Message, MessageTo, ProtocolStep, TxnId } from "../../../model/protocol/mod.ts";
+import type {
+  Lsn,
+  Message,
+  MessageTo,
+  ProtocolStep,
+  RedoRecord,
+  TxnId,
+} from "../../../model/protocol/mod.ts";
 import type { ClusterLimits } from "../directory.ts";
 import type { Extent } from "../page_request.ts";
 import type { Clock } from "../platform/platform.ts";
@@ -39,6 +46,8 @@ export class WriterStorage implements Storage {
   #open: PageBatch | undefined;
   /** The batches that have LSNs and are not durable, in the order of the log. */
   #inFlight: PageBatch[] = [];
+  /** The pages that the latest records change, oldest record first. */
+  readonly #pagesByLsn = new Map<Lsn, readonly number[]>();
   #batches = 0;
   #isSubmissionDue = false;
   /** The batch that takes the next transaction that has only read. */
@@ -213,9 +222,22 @@ export class WriterStorage implements Storage {
     for (const message of sent) if (message.type === "mark") this.currentMark = message.point;
     const allocated = sent.find((message) => message.type === "allocated");
     if (allocated === undefined) return this.#submitSoon();
-    this.#open!.allocate(allocated.records);
+    for (const [lsn, pages] of this.#open!.allocate(allocated.records)) {
+      this.#pagesByLsn.set(lsn, pages);
+      // The writer streams from its log and its backlog, and each is about as long as LAL at most.
+      this.#pagesByLsn.delete(lsn - 2n * this.#limits.lal);
+    }
     this.#inFlight.push(this.#open!);
     this.#open = undefined;
+  }
+
+  /** The pages that some records change, without their bytes. None if they would fill a cache. */
+  pagesOf(records: readonly RedoRecord[]): Piece[] {
+    const bytes = new Uint8Array();
+    const pieces = records.flatMap(({ lsn }) =>
+      this.#pagesByLsn.get(lsn)?.map((page) => ({ lsn, page, bytes })) ?? []
+    );
+    return pieces.length < this.#limits.cachePages ? pieces : [];
   }
 
   /** The redo of a record that is not durable yet. */

@@ -17,6 +17,7 @@ import {
   replica,
   segment,
   volume,
+  watchdog,
   writer,
 } from "../../../model/mod.ts";
 import {
@@ -75,6 +76,7 @@ export const modelMachines: Readonly<Record<string, AnyStateMachine>> = {
   writer: writer({ groups: {}, workload: [], lal: 0n }),
   reader,
   recovery: recovery({ groups: {}, lal: 0n }),
+  watchdog: watchdog({ groups: {} }),
   failover: failover({ instances: {}, writer: "" }),
   clone,
   replica,

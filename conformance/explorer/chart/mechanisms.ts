@@ -41,7 +41,8 @@ export function mechanismCharts(): Readonly<Record<Mechanism, Chart>> {
       machines: [aWriter],
     }),
     failover: chartFrom("failover", {
-      summary: "A silent writer is replaced by an instance with a higher epoch. Its recovery " +
+      summary: "A writer that is silent, or cut off from its disks, is replaced by an instance " +
+        "with a higher epoch. Its recovery " +
         "fences the segments against the old writer, reads their logs, and keeps what is durable.",
       machines: [failover({ instances: {}, writer: "" }), recovery({ groups: {}, lal: 0n })],
     }),

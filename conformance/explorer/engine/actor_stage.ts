@@ -16,6 +16,7 @@ import {
   type ProtocolStep,
   type SegmentContext,
   type VolumeContext,
+  writerBeside,
   type WriterContext,
 } from "../../../model/mod.ts";
 import {
@@ -51,7 +52,7 @@ export interface Cast {
 
 /** The name of an actor in the picture, where a recovery has the name of the writer that it opens. */
 function boxNameOf(actor: string): string {
-  return actor.replace(/^recovery$/, "newWriter").replace("recovery", "w");
+  return writerBeside(actor.replace(/^(recovery|watchdog)$/, "newWriter"));
 }
 
 /** The node on which an actor runs. A node has a segment of each volume. */
@@ -94,6 +95,9 @@ const LABELS: Readonly<Partial<Record<ProtocolMessage["type"], string>>> = {
   tellMembers: "members?",
   digest: "missing?",
   promote: "opened",
+  cutOff: "no quorum",
+  seal: "stop",
+  sealed: "✓ stop",
   hold: "pin",
   held: "✓ pin",
   forked: "✓",
@@ -127,7 +131,7 @@ function lsnOf(message: ProtocolMessage): Lsn | undefined {
 // deno-fmt-ignore
 const ROUTINE: readonly ProtocolMessage["type"][] = [
   "collect", "hear", "mark", "narrowWindow", "keep", "probe", "heartbeat", "digest", "poll",
-  "tellMembers", "learn", "locate", "located",
+  "tellMembers", "learn", "locate", "located", "ping", "pong",
 ];
 
 /** The number of segments up to which a disk has room for its epoch. */
@@ -156,7 +160,9 @@ function instancesOf(cast: Cast, hasNames: boolean): StageInstance[] {
     const [, doing] = Object.entries(RECOVERY_NOTES).find(([one]) => recovering?.matches(one)) ??
       [];
     if (doing) return shown(writer, "recovery", `epoch ${recovering!.context.epoch}`, doing);
-    if (!writing || writing.matches("deposed")) return shown(writer, "stopped");
+    if (!writing || writing.matches("deposed") || writing.matches("sealed")) {
+      return shown(writer, "stopped");
+    }
     if (!writing.matches("open")) return [];
     const { epoch } = writing.context.start;
     return shown(writer, "writer", latest > 1 && `epoch ${epoch}`, epoch < latest && "replaced");

@@ -148,9 +148,13 @@ export class ClusterRun implements ClusterObserver {
     return true;
   }
 
-  /** Delivers or drops a message. The picture also notes a message that no actor takes. */
-  #carry(carrier: SimulatedVolume, envelope: Envelope, isLost: boolean): void {
+  /**
+   * Delivers a message, or drops it if asked to or if its link is cut. The picture also notes a message
+   * that no actor takes.
+   */
+  #carry(carrier: SimulatedVolume, envelope: Envelope, isDropped: boolean): void {
     const { volume, from, to, name, event } = envelope;
+    const isLost = isDropped || !this.checked.cluster.isOpen(envelope);
     const steps = this.steps.at(-1)!;
     const { length } = steps;
     const message = this.#picture.messageOf(volume.name, from, to, event);

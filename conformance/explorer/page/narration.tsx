@@ -74,10 +74,12 @@ export function Choosers({ walker, catalogue }: Omit<NarrationProps, "frame">) {
 
 /** Returns a caption if a group has too few running members for a write quorum. */
 function stallIn({ disks, commits }: Stage): string | undefined {
-  const [, needed = 0] = commits.findLast(({ acks }) => acks)?.acks ?? [];
+  const [, awaited] = commits.findLast(({ acks }) => acks)?.acks ?? [];
   const members = disks.filter(({ note }) => !/new|replaced/.test(note));
   for (const [group, own] of Map.groupBy(members, ({ group }) => group)) {
     const { length } = own.filter(({ state }) => state === "up");
+    // No commit waits during a recovery. Every write quorum is at least a majority.
+    const needed = awaited ?? Math.floor(own.length / 2) + 1;
     if (length >= needed) continue;
     return `Writes have stopped: group ${group} has ${length} of its ${own.length} disks, and needs ${needed}. No commit is lost.`;
   }

@@ -122,6 +122,7 @@ function usualTab(walker: Walker, frame: Frame | undefined): Tab {
 const MECHANISM_OF_MOVE: Readonly<Record<string, ChartChoice>> = {
   "fail-over": "failover",
   kill: "failover",
+  cut: "failover",
   backtrack: "backtrack",
   clone: "clone",
 } satisfies Partial<Record<ClusterStep["do"], ChartChoice>>;

@@ -100,10 +100,23 @@ export const CHARTED: Tests = {
   async "the chart beside the explorer's live cluster follows a backtrack"(page) {
     await visit(page, "live/30");
     await click(page, "Backtrack");
-    await sees(page, ".sheet .active[data-state$=closing]", "closing");
-    await visit(page, `${await addressIn(page)},16`);
+    await sees(page, ".sheet .active[data-state$=sealing]", "sealing");
+    await visit(page, `${await addressIn(page)},20`);
     await page.locator(".sheet [role=button]", { hasText: "forward" }).click();
     await sees(page, ".sheet .taken", "forward");
+  },
+  async "a writer that is cut off from its disks is replaced, and the chart in the explorer says why"(
+    page,
+  ) {
+    await visit(page, "live/20");
+    await page.getByRole("button", { name: "w1", exact: true }).click();
+    await page.locator(".menu button", { hasText: "is cut off from its disks" }).click();
+    await settled(page);
+    await visit(page, `${await addressIn(page)},29`);
+    await sees(page, ".sheet .taken", "cutOff: it lives");
+    await sees(page, ".sheet .active[data-state$=promoting]", "promoting");
+    await visit(page, `${await addressIn(page)},20`);
+    await sees(page, ".instance.writer", "w2");
   },
   async "the explorer lists the five charts with their summaries, and each is stepped by clicking"(
     page,

@@ -108,9 +108,9 @@ export const STAGED: Tests = {
     await visit(page, "live/30");
     for (const [operation, writer] of [["Backtrack", "w2"], ["Go forward", "w3"]] as const) {
       await click(page, operation);
-      await visit(page, `${await addressIn(page)},6`);
+      await visit(page, `${await addressIn(page)},8`);
       await sees(page, ".instance.recovery", writer);
-      await visit(page, `${await addressIn(page)},12`);
+      await visit(page, `${await addressIn(page)},10`);
       await sees(page, ".instance.writer", writer);
     }
     assertEquals(await page.locator(".commit.lost, .question .warning").count(), 0);

@@ -257,9 +257,14 @@ export class VirtualStore implements Arena {
     return this.#cut(node, "both", (other) => other !== OUTSIDE);
   }
 
-  /** A request names no spare node. The control plane is mostly with the peers, and else bridges the sides. */
+  /**
+   * A request names no spare node. The control plane is mostly with the peers if an instance is, and else
+   * bridges the sides.
+   */
   partition({ node, peers, direction }: Requests["partition"]): Promise<Reply> {
-    const cutOff = oneOf(this.#random, [false, true, true, true]) ? [...peers, CONTROL] : peers;
+    const hasControl = oneOf(this.#random, [false, true, true, true]) &&
+      peers.some((peer) => INSTANCES.includes(peer));
+    const cutOff = hasControl ? [...peers, CONTROL] : peers;
     return this.#cut(node, direction, (other) => cutOff.includes(other));
   }
 
