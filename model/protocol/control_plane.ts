@@ -17,9 +17,9 @@ import {
 import { emit, emitAll, guardsSay, ignoring } from "./chart.ts";
 import { allMembers, groupOfMembership, isSameSet, segmentSet } from "./configuration.ts";
 import { firstStatus, type MembershipConfig } from "./membership.ts";
-import { type ControlPlaneEvent, type Emitted, FAILOVER_MONITOR, HOST } from "./messages.ts";
+import { type ControlPlaneEvent, type Emitted, FAILOVER_MONITOR, HOST, senderOf } from "./messages.ts";
 import { isMetBy } from "./quorum.ts";
-import { type DiskId, type SegmentId, type SegmentSet, withNames, withoutNames } from "./terms.ts";
+import { type DiskId, type Epoch, type SegmentId, type SegmentSet, withNames, withoutNames } from "./terms.ts";
 
 /** What a control plane does whether or not it suspects a segment. */
 const LISTENING = {
@@ -51,10 +51,15 @@ export const controlPlane = (config: MembershipConfig) =>
   rules(config).createMachine({
     id: "controlPlane",
     initial: "waiting",
-    context: { status: firstStatus(config), silent: {}, lost: {}, disks: {}, drained: [] },
+    context: { status: firstStatus(config), silent: {}, lost: {}, disks: {}, drained: [], cutOff: null },
     on: {
       ...ignoring("raised heartbeat exit diskLost status change spares resend probe timeout"),
-      cutOff: { guard: "hasWriteQuorum", actions: "reportCutOff" },
+      // The last probes may be older than the outage, so the members are asked anew.
+      cutOff: { actions: ["noteCutOff", "pingMembers"] },
+      pong: [
+        { guard: "confirmsCutOff", actions: ["reportCutOff", "forgetCutOff"] },
+        { actions: "notePong" },
+      ],
       placed: { actions: "noteDisks" },
       drain: { guard: "isOtherDrain", actions: "noteDrained" },
     },
@@ -78,8 +83,6 @@ export const controlPlane = (config: MembershipConfig) =>
         on: {
           ...LISTENING,
           change: CHANGE,
-          // Only in this state has a silent segment had the time to answer.
-          cutOff: { guard: not("hearsWriteQuorum") },
           probe: { actions: ["probeSilent", "requestStatus"] },
           timeout: { target: "deciding", actions: "declareLost" },
         },
@@ -112,9 +115,7 @@ export const controlPlane = (config: MembershipConfig) =>
     },
     meta: guardsSay({
       hasSilent: "A segment that has missed a probe is suspected (derived from S18 §4.1).",
-      hearsWriteQuorum:
-        "An instance may report an outage before its segments count as lost (a choice of the model).",
-      hasWriteQuorum:
+      confirmsCutOff:
         "A failover cannot help while the group itself has no write quorum, and its fence would end the reads of replicas (a choice of the model).",
       needsReplacement:
         "Lost members are replaced while a read quorum is left, unless a change under way replaces them (S17 §2.1, S18 §4.1).",
@@ -144,6 +145,8 @@ export interface ControlPlaneContext {
   readonly disks: Readonly<Record<SegmentId, DiskId | null>>;
   /** The segments that are to leave their nodes, in the order in which spares are asked for. */
   readonly drained: readonly SegmentId[];
+  /** The epoch of an instance that reaches no write quorum, and the members that have answered since. */
+  readonly cutOff: { readonly epoch: Epoch; readonly answered: SegmentSet } | null;
 }
 
 /** The change that replaces the lost members. */
@@ -176,10 +179,10 @@ function rules({ pg, placement, hasColdLog }: MembershipConfig) {
       kept.length < context.status.configuration.memberships.length;
     return isFewer && !planned!.isRepair ? kept : undefined;
   };
-  const hasWriteQuorumWithout = ({ status }: ControlPlaneContext, absent: SegmentSet) =>
-    status.configuration.memberships.every((membership) => {
+  const isWriteQuorum = ({ configuration }: GroupStatus, segments: SegmentSet) =>
+    configuration.memberships.every((membership) => {
       const { write, members } = groupOfMembership(membership, placement);
-      return isMetBy(write, members, (segment) => !absent[segment]);
+      return isMetBy(write, members, (segment) => segment in segments);
     });
   const sparesFor = ({ status, lost }: ControlPlaneContext, change: Change): Emitted => {
     const request = { status, lost, change };
@@ -195,9 +198,9 @@ function rules({ pg, placement, hasColdLog }: MembershipConfig) {
     },
     guards: {
       hasSilent: ({ context }) => Object.keys(context.silent).length > 0,
-      hasWriteQuorum: ({ context }) => hasWriteQuorumWithout(context, context.lost),
-      hearsWriteQuorum: ({ context }) =>
-        hasWriteQuorumWithout(context, { ...context.lost, ...context.silent }),
+      confirmsCutOff: ({ context: { status, cutOff }, event }) =>
+        cutOff !== null &&
+        isWriteQuorum(status, withNames(cutOff.answered, ...senderOf(event))),
       needsReplacement: ({ context }) =>
         needsReplacement({ ...context, placement }) &&
         plan({ ...context, change: REPLACE_LOST }) !== undefined,
@@ -223,11 +226,19 @@ function rules({ pg, placement, hasColdLog }: MembershipConfig) {
       probeSilent: emitAll(({ context }) =>
         probes(context, context.status, Object.keys(context.silent))
       ),
-      reportCutOff: emitAll(({ event }) =>
-        event.type === "cutOff"
-          ? [{ type: "cutOff", epoch: event.epoch, address: [FAILOVER_MONITOR] }]
-          : []
+      noteCutOff: assign(({ event }) =>
+        event.type === "cutOff" ? { cutOff: { epoch: event.epoch, answered: {} } } : {}
       ),
+      pingMembers: emit(({ context }) => (
+        { type: "ping", address: Object.keys(allMembers(context.status.configuration)) }
+      )),
+      notePong: assign(({ context: { cutOff }, event }) => ({
+        cutOff: cutOff && { ...cutOff, answered: withNames(cutOff.answered, ...senderOf(event)) },
+      })),
+      reportCutOff: emit(({ context }) => (
+        { type: "cutOff", epoch: context.cutOff!.epoch, address: [FAILOVER_MONITOR] }
+      )),
+      forgetCutOff: assign({ cutOff: null }),
       requestStatus: emit({ type: "tellStatus", address: [pg] }),
       noteAlive: assign(({ context: { silent, lost }, event }) =>
         event.type === "heartbeat"

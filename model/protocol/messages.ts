@@ -774,8 +774,8 @@ export type ControlPlaneEvent =
   | { readonly type: "raised"; readonly epoch: Epoch }
   /** The host names the disk that it has chosen for each of some new segments. */
   | { readonly type: "placed"; readonly disks: Readonly<Record<SegmentId, DiskId>> }
-  /** A segment is alive, has been discarded, or has returned on an empty disk. */
-  | { readonly type: "heartbeat" | "exit" | "diskLost"; readonly from: SegmentId }
+  /** A segment answers a probe or a ping, has been discarded, or has returned on an empty disk. */
+  | { readonly type: "heartbeat" | "pong" | "exit" | "diskLost"; readonly from: SegmentId }
   /** The operator wants these segments moved off their nodes, and no others. */
   | { readonly type: "drain"; readonly segments: readonly SegmentId[] }
   | StatusReport

@@ -198,7 +198,7 @@ describe("the state machines that model a storage volume are deterministic and h
     eventsOf("raised resend probe timeout"),
     eventsOf("cutOff", { epoch: [1] }),
     eventsOf("placed drain", { disks: [{ c1: "d1" }], segments: [["c1"]] }),
-    eventsOf("heartbeat exit diskLost", { from: group.members }),
+    eventsOf("heartbeat pong exit diskLost", { from: group.members }),
     eventsOf("status change", { status: [status], change: [change] }),
     eventsOf("spares", { newcomers: [["c2"]], request: [{ status, change, lost: {} }] }),
   );
