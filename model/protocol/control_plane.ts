@@ -17,9 +17,9 @@ import {
 import { emit, emitAll, guardsSay, ignoring } from "./chart.ts";
 import { allMembers, groupOfMembership, isSameSet, segmentSet } from "./configuration.ts";
 import { firstStatus, type MembershipConfig } from "./membership.ts";
-import { type ControlPlaneEvent, type Emitted, FAILOVER_MONITOR, HOST, senderOf } from "./messages.ts";
+import { type ControlPlaneEvent, type Emitted, HOST, senderOf } from "./messages.ts";
 import { isMetBy } from "./quorum.ts";
-import { type DiskId, type Epoch, type SegmentId, type SegmentSet, withNames, withoutNames } from "./terms.ts";
+import { type DiskId, type SegmentId, type SegmentSet, withNames, withoutNames } from "./terms.ts";
 
 /** What a control plane does whether or not it suspects a segment. */
 const LISTENING = {
@@ -51,13 +51,20 @@ export const controlPlane = (config: MembershipConfig) =>
   rules(config).createMachine({
     id: "controlPlane",
     initial: "waiting",
-    context: { status: firstStatus(config), silent: {}, lost: {}, disks: {}, drained: [], cutOff: null },
+    context: {
+      status: firstStatus(config),
+      silent: {},
+      lost: {},
+      disks: {},
+      drained: [],
+      check: null,
+    },
     on: {
       ...ignoring("raised heartbeat exit diskLost status change spares resend probe timeout"),
       // The last probes may be older than the outage, so the members are asked anew.
-      cutOff: { actions: ["noteCutOff", "pingMembers"] },
+      checkGroup: { actions: ["beginCheck", "pingMembers"] },
       pong: [
-        { guard: "confirmsCutOff", actions: ["reportCutOff", "forgetCutOff"] },
+        { guard: "completesCheck", actions: ["sendGroupIsUp", "endCheck"] },
         { actions: "notePong" },
       ],
       placed: { actions: "noteDisks" },
@@ -115,8 +122,8 @@ export const controlPlane = (config: MembershipConfig) =>
     },
     meta: guardsSay({
       hasSilent: "A segment that has missed a probe is suspected (derived from S18 §4.1).",
-      confirmsCutOff:
-        "A failover cannot help while the group itself has no write quorum, and its fence would end the reads of replicas (a choice of the model).",
+      completesCheck:
+        "A group is up if a write quorum has answered since the watchdog asked (a choice of the model).",
       needsReplacement:
         "Lost members are replaced while a read quorum is left, unless a change under way replaces them (S17 §2.1, S18 §4.1).",
       hasHopelessChange:
@@ -145,8 +152,8 @@ export interface ControlPlaneContext {
   readonly disks: Readonly<Record<SegmentId, DiskId | null>>;
   /** The segments that are to leave their nodes, in the order in which spares are asked for. */
   readonly drained: readonly SegmentId[];
-  /** The epoch of an instance that reaches no write quorum, and the members that have answered since. */
-  readonly cutOff: { readonly epoch: Epoch; readonly answered: SegmentSet } | null;
+  /** The watchdog that has asked whether the group is up, and the members that have answered since. */
+  readonly check: { readonly askedBy: readonly string[]; readonly answered: SegmentSet } | null;
 }
 
 /** The change that replaces the lost members. */
@@ -198,9 +205,9 @@ function rules({ pg, placement, hasColdLog }: MembershipConfig) {
     },
     guards: {
       hasSilent: ({ context }) => Object.keys(context.silent).length > 0,
-      confirmsCutOff: ({ context: { status, cutOff }, event }) =>
-        cutOff !== null &&
-        isWriteQuorum(status, withNames(cutOff.answered, ...senderOf(event))),
+      completesCheck: ({ context: { status, check }, event }) =>
+        check !== null &&
+        isWriteQuorum(status, withNames(check.answered, ...senderOf(event))),
       needsReplacement: ({ context }) =>
         needsReplacement({ ...context, placement }) &&
         plan({ ...context, change: REPLACE_LOST }) !== undefined,
@@ -226,19 +233,19 @@ function rules({ pg, placement, hasColdLog }: MembershipConfig) {
       probeSilent: emitAll(({ context }) =>
         probes(context, context.status, Object.keys(context.silent))
       ),
-      noteCutOff: assign(({ event }) =>
-        event.type === "cutOff" ? { cutOff: { epoch: event.epoch, answered: {} } } : {}
-      ),
+      beginCheck: assign(({ event }) => ({ check: { askedBy: senderOf(event), answered: {} } })),
       pingMembers: emit(({ context }) => (
         { type: "ping", address: Object.keys(allMembers(context.status.configuration)) }
       )),
-      notePong: assign(({ context: { cutOff }, event }) => ({
-        cutOff: cutOff && { ...cutOff, answered: withNames(cutOff.answered, ...senderOf(event)) },
+      notePong: assign(({ context: { check }, event }) => ({
+        check: check && { ...check, answered: withNames(check.answered, ...senderOf(event)) },
       })),
-      reportCutOff: emit(({ context }) => (
-        { type: "cutOff", epoch: context.cutOff!.epoch, address: [FAILOVER_MONITOR] }
-      )),
-      forgetCutOff: assign({ cutOff: null }),
+      sendGroupIsUp: emit(({ context }) => ({
+        type: "groupIsUp",
+        pg,
+        address: context.check!.askedBy,
+      })),
+      endCheck: assign({ check: null }),
       requestStatus: emit({ type: "tellStatus", address: [pg] }),
       noteAlive: assign(({ context: { silent, lost }, event }) =>
         event.type === "heartbeat"

@@ -157,22 +157,22 @@ describe("the control plane chooses the members to replace", () => {
   });
 });
 
-describe("the control plane relays the report of an instance that is cut off, unless the group is down", () => {
-  const cutOff = { type: "cutOff", epoch: 2 };
+describe("the control plane tells a watchdog whether the group has a write quorum", () => {
+  const checkGroup = { type: "checkGroup", from: "watchdog2" };
   const pong = (from: string) => ({ type: "pong", from });
-  const threeAnswer = [...missedBy(), cutOff, ...["a1", "a2", "b1"].map(pong)];
+  const threeAnswer = [...missedBy(), checkGroup, ...["a1", "a2", "b1"].map(pong)];
 
   it("the control plane pings every member, though all have answered its last probes", () => {
-    assertEquals(mail(machine, missedBy(), cutOff), [`ping to ${members.join(" ")}`]);
+    assertEquals(mail(machine, missedBy(), checkGroup), [`ping to ${members.join(" ")}`]);
   });
 
-  it("the control plane relays a report once, when a write quorum has answered", () => {
-    assertEquals(answers(machine, threeAnswer.slice(0, -1), pong("b1")), []);
-    assertEquals(answers(machine, threeAnswer, pong("b2")), [cutOff]);
-    assertEquals(answers(machine, [...threeAnswer, pong("b2")], pong("c1")), []);
+  it("the control plane says once that the group is up, when a write quorum has answered", () => {
+    assertEquals(mail(machine, threeAnswer.slice(0, -1), pong("b1")), []);
+    assertEquals(mail(machine, threeAnswer, pong("b2")), ["groupIsUp to watchdog2"]);
+    assertEquals(mail(machine, [...threeAnswer, pong("b2")], pong("c1")), []);
   });
 
-  it("the control plane counts no answer from before the last report", () => {
-    assertEquals(answers(machine, [...threeAnswer, cutOff], pong("b2")), []);
+  it("the control plane counts no answer from before the last question", () => {
+    assertEquals(mail(machine, [...threeAnswer, checkGroup], pong("b2")), []);
   });
 });

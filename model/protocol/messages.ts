@@ -571,14 +571,10 @@ export type WatchdogEvent =
   /** The host names the volume epoch of the instance. */
   | { readonly type: "start"; readonly epoch: Epoch }
   | { readonly type: "pong"; readonly from: SegmentId }
+  /** A group's control plane reaches a write quorum. */
+  | { readonly type: "groupIsUp"; readonly pg: PgId }
   | MembersReply
   | TimerEvent<"probe" | "timeout">;
-
-/** The instance of an epoch reaches no write quorum of a group. */
-interface CutOffReport {
-  readonly type: "cutOff";
-  readonly epoch: Epoch;
-}
 
 /** The events of a replica. */
 export type ReplicaEvent =
@@ -699,7 +695,8 @@ export type FailoverEvent =
   /** The instance of an epoch is alive. It still recovers the volume, or it is an open writer. */
   | { readonly type: "heartbeat"; readonly epoch: Epoch; readonly isOpen: boolean }
   /** Passed on by the control plane of a group that has a write quorum. */
-  | CutOffReport
+  /** The instance of an epoch reaches no write quorum of a group that is up. */
+  | { readonly type: "cutOff"; readonly epoch: Epoch }
   | {
     readonly type: "lose" | "attach" | "choose" | "recreate";
     readonly instance: InstanceId;
@@ -779,7 +776,8 @@ export type ControlPlaneEvent =
   /** The operator wants these segments moved off their nodes, and no others. */
   | { readonly type: "drain"; readonly segments: readonly SegmentId[] }
   | StatusReport
-  | CutOffReport
+  /** A watchdog reaches no write quorum, and asks whether the control plane does. */
+  | { readonly type: "checkGroup" }
   /** The operator asks for a change. */
   | { readonly type: "change"; readonly change: Change }
   /** The host has started segments for the spares that were asked for, and returns the request. */

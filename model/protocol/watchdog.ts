@@ -1,7 +1,8 @@
 /**
  * The watchdog of an instance that recovers or writes a volume. Heartbeats show only that the instance
  * reaches the control plane, so the watchdog checks that it also reaches a write quorum of each group.
- * No safety depends on it. Source: User Guide (High availability). The mechanism is a choice of the model.
+ * A failover cannot help while a group itself is down, so the watchdog reports only a group that
+ * answers its own control plane. No safety depends on it. Source: User Guide (High availability). The mechanism is a choice of the model.
  *
  * @module
  */
@@ -11,6 +12,7 @@ import { knownEpoch, knownGroup, type KnownMembers } from "./configuration.ts";
 import {
   controlPlaneAddress,
   type Emitted,
+  FAILOVER_MONITOR,
   type MembersReply,
   membersRequests,
   senderOf,
@@ -25,16 +27,16 @@ export const watchdog = (config: WatchdogConfig) =>
   rules(config).createMachine({
     id: "watchdog",
     initial: "connected",
-    context: { epoch: FIRST_EPOCH, members: {}, answered: {} },
-    tags: "timeout",
+    context: { epoch: FIRST_EPOCH, members: {}, answered: {}, groupUp: "" },
     on: {
-      ...ignoring("pong probe"),
+      ...ignoring("pong probe groupIsUp timeout"),
       start: { target: ".connected", actions: "enterEpoch" },
       learn: { guard: "isNewMembership", actions: "learnMembership" },
     },
     states: {
       connected: {
         description: "A write quorum of each group has answered.",
+        tags: "timeout",
         on: { timeout: { target: "asking", actions: ["forgetAnswers", "sendPings"] } },
       },
       asking: {
@@ -42,19 +44,31 @@ export const watchdog = (config: WatchdogConfig) =>
         tags: "probe",
         on: {
           pong: { actions: "noteAnswer" },
-          probe: { actions: ["sendPings", "requestMembers"] },
+          probe: { actions: ["sendPings", "requestMembers", "askControlPlanes"] },
         },
         always: { guard: "reachesWriteQuorums", target: "connected" },
         states: {
-          // A process that was busy gets its timeout before it has read the answers.
-          waiting: { on: { timeout: "overdue" } },
-          overdue: { on: { timeout: { actions: "sendCutOff" } } },
+          waiting: { on: { groupIsUp: { target: "alone", actions: "noteGroupUp" } } },
+          // A group that has just returned may answer its control plane first. And a process that was
+          // busy gets a timeout before it has read the answers. So the watchdog waits for two.
+          alone: { tags: "timeout", on: { timeout: "overdue" } },
+          overdue: {
+            tags: "timeout",
+            on: {
+              timeout: [
+                { guard: "missesGroupUp", target: "waiting", actions: "sendCutOff" },
+                { target: "waiting" },
+              ],
+            },
+          },
         },
       },
     },
     meta: guardsSay({
       reachesWriteQuorums:
         "An instance can commit only if it reaches a write quorum of every group (derived from S17 §2.1).",
+      missesGroupUp:
+        "A failover cannot help while the group itself has no write quorum, and its fence would end the reads of replicas (a choice of the model).",
       isNewMembership: "Only a newer membership replaces the known one (a choice of the model).",
     }),
   });
@@ -70,6 +84,8 @@ export interface WatchdogContext {
   readonly members: KnownMembers;
   /** The segments that have answered in this round. */
   readonly answered: SegmentSet;
+  /** The last group whose control plane has said that it reaches a write quorum. */
+  readonly groupUp: PgId;
 }
 
 function rules(config: WatchdogConfig) {
@@ -82,6 +98,7 @@ function rules(config: WatchdogConfig) {
     types: { context: {} as WatchdogContext, events: {} as WatchdogEvent, emitted: {} as Emitted },
     guards: {
       reachesWriteQuorums: ({ context }) => groupsOutOfReach(context).length === 0,
+      missesGroupUp: ({ context }) => groupsOutOfReach(context).includes(context.groupUp),
       isNewMembership: ({ context, event }) =>
         event.type === "learn" && event.membership > knownEpoch(context.members, event.pg),
     },
@@ -103,12 +120,13 @@ function rules(config: WatchdogConfig) {
         }))
       ),
       requestMembers: emitAll(() => membersRequests(config.groups)),
-      // A group's control plane knows whether the group itself is down, which no failover would help.
-      sendCutOff: emitAll(({ context }) => [{
-        type: "cutOff",
-        epoch: context.epoch,
-        address: groupsOutOfReach(context).map(controlPlaneAddress),
-      }]),
+      askControlPlanes: emitAll(({ context }) => [
+        { type: "checkGroup", address: groupsOutOfReach(context).map(controlPlaneAddress) },
+      ]),
+      noteGroupUp: assign(({ event }) => event.type === "groupIsUp" ? { groupUp: event.pg } : {}),
+      sendCutOff: emitAll(({ context: { epoch } }) => [
+        { type: "cutOff", epoch, address: [FAILOVER_MONITOR] },
+      ]),
     },
   });
 }

@@ -1,12 +1,12 @@
 /**
  * The moves of a cluster whose instances live, but are cut off from most segments. Only their
- * watchdogs can have them replaced. A scope has no control plane, so a watchdog reports to the failover
- * machine, as it does through a control plane that hears a write quorum.
+ * watchdogs can have them replaced. A scope has no control plane, so a move tells a watchdog that the
+ * group is up.
  *
  * @module
  */
 import type { GlobalState } from "../../checker/mod.ts";
-import { FIRST_EPOCH, type SegmentId } from "../protocol/terms.ts";
+import { FIRST_EPOCH, type PgId, type SegmentId } from "../protocol/terms.ts";
 import { move } from "./bounded_system.ts";
 import type { Bounds } from "./bounds.ts";
 import { give, type Routes } from "./deliveries.ts";
@@ -16,6 +16,7 @@ import type { StorageMove } from "./labels.ts";
 export function withCutOff(
   moves: readonly StorageMove[],
   { cluster, recovery }: Bounds,
+  groups: readonly PgId[],
   reachable: readonly SegmentId[],
 ): StorageMove[] {
   const isCutOff = (state: GlobalState) =>
@@ -32,6 +33,13 @@ export function withCutOff(
       "watchdog.times.out",
       { action: "watch" },
       (state) => isCutOff(state) && !isOverdue(state) ? [timeout({})] : undefined,
+    ),
+    ...groups.map((pg) =>
+      move(
+        `watchdog.hears.that.${pg}.is.up`,
+        { action: "watch" },
+        () => [give("watchdog", { type: "groupIsUp", pg })],
+      )
     ),
     ...reachable.map((segment) =>
       move(`${segment}.answers.the.watchdog`, { action: "watch" }, () => [

@@ -94,6 +94,7 @@ describe("the state machines that model a storage volume are deterministic and h
     eventsOf("probe timeout"),
     eventsOf("start", { epoch: [2] }),
     eventsOf("learn", members),
+    eventsOf("groupIsUp", { pg: ["1"] }),
     eventsOf("pong", { from: ["a1", "a2", "b1", "b2", "a3", "a4", "b3", "b4"] }),
   );
 
@@ -196,7 +197,7 @@ describe("the state machines that model a storage volume are deterministic and h
     "controlPlane",
     controlPlane(group),
     eventsOf("raised resend probe timeout"),
-    eventsOf("cutOff", { epoch: [1] }),
+    eventsOf("checkGroup", { from: ["watchdog1"] }),
     eventsOf("placed drain", { disks: [{ c1: "d1" }], segments: [["c1"]] }),
     eventsOf("heartbeat pong exit diskLost", { from: group.members }),
     eventsOf("status change", { status: [status], change: [change] }),

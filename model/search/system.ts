@@ -186,7 +186,8 @@ function storageMoves(locations: readonly SegmentLocation[], bounds: Bounds): St
   const all = reads ? moves.map((move) => withReader(move, bounds, reads)) : moves;
   if (cluster === undefined) return all;
   const clustered = withCluster(all, bounds, cluster);
-  return cluster.cutOffBut ? withCutOff(clustered, bounds, cluster.cutOffBut) : clustered;
+  if (cluster.cutOffBut === undefined) return clustered;
+  return withCutOff(clustered, bounds, Object.keys(writerConfig(bounds).groups), cluster.cutOffBut);
 }
 
 // Combinations of features that are modelled separately, but not together.

@@ -79,17 +79,20 @@ describe("an instance that reaches the control plane, but no write quorum, is re
       assertLess(await secondsUntilCommit(cluster), 2);
     }));
 
-  it("the writer stays, and the replica reads, while the storage itself has no write quorum", () =>
-    withTable(async (cluster, writer) => {
-      const { epoch } = await statusOfVolume(cluster);
-      const down = FIRST_NODES.slice(0, 3);
-      for (const node of down) cluster.kill(node);
-      await cluster.outside.sleep(10_000);
-      assertEquals((await statusOfVolume(cluster)).epoch, epoch);
-      assertEquals(await runOn(cluster, otherThan(writer), "select v from t"), 1n);
-      for (const node of down) cluster.start(node);
-      assertLess(await secondsUntilCommit(cluster), 2);
-    }));
+  for (const fault of ["kill", "pause", "cutPower"] as const) {
+    it(`the writer stays during and after an outage of the storage itself, by ${fault}`, () =>
+      withTable(async (cluster, writer) => {
+        const { epoch } = await statusOfVolume(cluster);
+        const down = FIRST_NODES.slice(0, 3);
+        for (const node of down) cluster[fault](node);
+        await cluster.outside.sleep(10_000);
+        assertEquals(await runOn(cluster, otherThan(writer), "select v from t"), 1n);
+        for (const node of down) cluster.start(node);
+        assertLess(await secondsUntilCommit(cluster), 2);
+        await cluster.outside.sleep(4000);
+        assertEquals((await statusOfVolume(cluster)).epoch, epoch);
+      }));
+  }
 });
 
 it("going forward brings back every commit that was acknowledged while a backtrack waited", () =>

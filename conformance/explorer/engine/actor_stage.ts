@@ -132,6 +132,7 @@ function lsnOf(message: ProtocolMessage): Lsn | undefined {
 const ROUTINE: readonly ProtocolMessage["type"][] = [
   "collect", "hear", "mark", "narrowWindow", "keep", "probe", "heartbeat", "digest", "poll",
   "tellMembers", "learn", "locate", "located", "ping", "pong",
+  "checkGroup", "groupIsUp",
 ];
 
 /** The number of segments up to which a disk has room for its epoch. */
