@@ -18,7 +18,7 @@ import {
 import { redoubt } from "../cli/installation.ts";
 import { type Io, pageFor, shellQuoted, type Style, textOf } from "../cli/terminal.ts";
 import { type BacktrackTarget, OPERATION_MS, type OperatorRequest } from "./control/requests.ts";
-import type { Moment } from "./control/timeline.ts";
+import type { Backtracked, Moment } from "./control/timeline.ts";
 import { ClusterFolder } from "./local/folder.ts";
 import {
   FIRST_VOLUME,
@@ -29,7 +29,14 @@ import {
 } from "./local/local_cluster.ts";
 import { PeerNetwork, Refusal } from "./net/network.ts";
 import { REAL_PLATFORM } from "./platform/real.ts";
-import { endpointLines, markLines, momentText, mutantLines, statusLines } from "./report.ts";
+import {
+  backtrackLines,
+  endpointLines,
+  markLines,
+  momentText,
+  mutantLines,
+  statusLines,
+} from "./report.ts";
 import { untilInterrupted } from "../cli/interrupts.ts";
 
 const options = {
@@ -156,8 +163,8 @@ const VERBS: Readonly<Record<string, Verb>> = {
     options: ["volume"],
     summary: "Goes back, or forward again. TIME is an age (90s, 5m, 1h), 14:30:05, or ISO 8601",
     async run({ ask, volume, words: [to] }) {
-      const moment = await ask<Moment>({ verb: "backtrack", volume, to: targetOf(to!) });
-      return [moment, `${volume} is as it was at ${momentText(moment)}`];
+      const reached = await ask<Backtracked>({ verb: "backtrack", volume, to: targetOf(to!) });
+      return [reached, ...backtrackLines(volume, reached)];
     },
   },
   clone: {

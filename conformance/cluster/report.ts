@@ -6,7 +6,7 @@
 import type { Lsn } from "../../model/protocol/mod.ts";
 import type { Style } from "../cli/terminal.ts";
 import type { GroupState, SegmentStatus } from "./control/status.ts";
-import type { Moment } from "./control/timeline.ts";
+import type { Backtracked, Moment, ReachableMoment } from "./control/timeline.ts";
 import { azOf, FIRST_NODES } from "./directory.ts";
 import type { LocalStatus, ProcessStatus } from "./local/local_cluster.ts";
 import { PAGE_SIZE } from "./sql/storage.ts";
@@ -136,9 +136,19 @@ export function momentText({ lsn, time }: Moment): string {
   return `${new Date(time).toISOString()} (LSN ${lsn})`;
 }
 
+/** Where a backtrack has taken a volume, and how to undo that. */
+export function backtrackLines(volume: string, reached: Backtracked): string[] {
+  return [
+    `${volume} is as it was at ${momentText(reached)}`,
+    reached.undoAt === undefined
+      ? "The commits since the previous backtrack are given up. No backtrack leads to them."
+      : `To undo this, backtrack to ${new Date(reached.undoAt).toISOString()}`,
+  ];
+}
+
 /** The named marks of a volume, and the times between which it can go. */
 export function markLines(
-  moments: readonly (Moment & { readonly isUndone: boolean })[],
+  moments: readonly ReachableMoment[],
   style: Style,
 ): string[] {
   if (moments.length === 0) return ["The volume has no mark yet."];

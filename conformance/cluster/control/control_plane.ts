@@ -258,7 +258,7 @@ export class ControlPlane extends Host {
   #noteMarked(volume: VolumeId, answer: MessageOf<"marked">): void {
     const { label = "", point: lsn, isLast } = answer;
     const time = this.clock.wallTime();
-    if (isLast) this.timeline.add(volume, { lsn, time });
+    if (isLast) this.timeline.add(volume, { lsn, time, isLeft: true });
     if (this.markAnswers.has(label)) this.markAnswers.set(label, { ...answer, time });
   }
 

@@ -19,7 +19,7 @@ import type { Clock } from "../platform/platform.ts";
 import { ControlPlane } from "./control_plane.ts";
 import { type BacktrackTarget, OPERATION_MS, type OperatorRequests } from "./requests.ts";
 import { type ClusterStatus, statusOf } from "./status.ts";
-import type { Moment, Timeline } from "./timeline.ts";
+import type { Backtracked, Moment, ReachableMoment, Timeline } from "./timeline.ts";
 
 const POLL_MS = 4;
 const RECONCILE_MS = 100;
@@ -96,8 +96,8 @@ export class ClusterOperator {
     for (const volume of Object.keys(this.#control.directory.volumes)) {
       if (!this.#writerOf(volume)) continue;
       const { marks, undoneMarks } = this.#control.marksOf(volume);
-      this.#timeline.keepOnly(volume, [...marks, ...undoneMarks]);
-      const moments = this.#timeline.of(volume);
+      this.#timeline.keepFromFirstOf(volume, [...marks, ...undoneMarks]);
+      const moments = this.#inReach(volume);
       const first = moments.findLastIndex(({ time }) => time < start);
       if (first >= 0) this.#retain(volume, moments.slice(first));
       this.#trySetMark(volume, { unlessAsAt: moments.at(-1)?.lsn });
@@ -115,8 +115,11 @@ export class ClusterOperator {
   }
 
   /** The moments that a backtrack can go to, oldest first. */
-  marks({ volume: name }: OperatorRequests["marks"]): (Moment & { readonly isUndone: boolean })[] {
-    const volume = this.#idOf(name);
+  marks({ volume: name }: OperatorRequests["marks"]): ReachableMoment[] {
+    return this.#inReach(this.#idOf(name));
+  }
+
+  #inReach(volume: VolumeId): ReachableMoment[] {
     const { marks, undoneMarks } = this.#control.marksOf(volume);
     const [current, undone] = [new Set(marks), new Set(undoneMarks)];
     return this.#timeline.of(volume).filter(({ lsn }) => current.has(lsn) || undone.has(lsn))
@@ -179,8 +182,8 @@ export class ClusterOperator {
     return moment;
   }
 
-  /** Takes a volume back or forward. Returns the moment that it has reached. */
-  async backtrack({ volume: name, to }: OperatorRequests["backtrack"]): Promise<Moment> {
+  /** Takes a volume back or forward. */
+  async backtrack({ volume: name, to }: OperatorRequests["backtrack"]): Promise<Backtracked> {
     const volume = this.#idOf(name);
     this.#momentAt(name, to);
     const before = this.#control.registry.inventory.started[volume]!;
@@ -189,7 +192,9 @@ export class ClusterOperator {
       () => new Refusal(`a clone or another backtrack of ${name} is still under way`),
     );
     await this.#untilWriter(volume, before, "the backtrack");
-    return moment;
+    const left = this.#timeline.of(volume).findLast(({ isLeft }) => isLeft);
+    const isInReach = this.#inReach(volume).some(({ lsn }) => lsn === left?.lsn);
+    return { ...moment, ...isInReach && { undoAt: left!.time } };
   }
 
   /** Returns the moment that a backtrack has begun to go to, unless the volume declines for now. */
@@ -206,13 +211,17 @@ export class ClusterOperator {
     return undefined;
   }
 
-  #momentAt(volume: string, target: BacktrackTarget): Moment & { readonly isUndone: boolean } {
+  #momentAt(volume: string, target: BacktrackTarget): ReachableMoment {
     const moments = this.marks({ volume });
-    const moment = moments.findLast(({ name, time }) =>
+    const wanted = this.#timeline.of(this.#idOf(volume)).findLast(({ name, time }) =>
       "mark" in target ? name === target.mark : time <= target.time
     );
-    if (moment !== undefined) return moment;
+    const reachable = moments.find(({ lsn }) => lsn === wanted?.lsn);
+    if (reachable !== undefined) return { ...wanted!, isUndone: reachable.isUndone };
     if ("mark" in target) throw new Refusal(`${volume} has no mark ${target.mark} within reach`);
+    if (target.time >= (moments[0]?.time ?? Infinity)) {
+      throw new Refusal(`a later backtrack of ${volume} has given up the state of that time`);
+    }
     throw new Refusal(
       `${volume} cannot go back before ${
         new Date(moments[0]?.time ?? this.#clock.wallTime()).toISOString()
@@ -252,7 +261,7 @@ export class ClusterOperator {
     const ask = () =>
       !volumes[volume] || this.#control.actors.give({ volume, actor: VOLUME }, { type: "delete" });
     await this.#until(ask, () => new Refusal(`a clone of ${name} is still being made`));
-    this.#timeline.keepOnly(volume, []);
+    this.#timeline.keepFromFirstOf(volume, []);
     this.#control.flush();
     const { registry, directory: { version } } = this.#control;
     const hasFreed = (node: string) => registry.lastReportOf(node)!.report.version >= version;

@@ -1,5 +1,6 @@
-import { assert, assertEquals, assertGreater, assertLess } from "@std/assert";
+import { assert, assertEquals, assertGreater, assertLess, assertRejects } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
+import type { Backtracked, Moment } from "../control/timeline.ts";
 import { FIRST_NODES } from "../directory.ts";
 import { VIRTUAL_CONTROL, type VirtualCluster } from "./cluster.ts";
 import { runOn, statusOfVolume, withCluster, writerOf } from "./testing/operator.ts";
@@ -108,12 +109,24 @@ it("going forward brings back every commit that was acknowledged while a backtra
     const client = insertUntilError().catch(() => {});
     await cluster.outside.sleep(100);
     cluster.pause(otherThan(writer));
-    await ask(cluster, "backtrack", { to: { mark: "one row" } });
+    const { undoAt } = await ask<Backtracked>(cluster, "backtrack", { to: { mark: "one row" } });
     await client;
-    const marks = await ask<{ time: number; isUndone: boolean }[]>(cluster, "marks");
-    await ask(cluster, "backtrack", { to: { time: marks.findLast((one) => one.isUndone)!.time } });
+    await ask(cluster, "backtrack", { to: { time: undoAt } });
     assertGreater(rows, 5n);
     assertEquals(await runOn(cluster, writer, "select count(*) from t"), rows);
+  }));
+
+it("a backtrack to a time is refused if going forward has given up the state of that time", () =>
+  withTable(async (cluster, writer) => {
+    await ask(cluster, "mark", { mark: "one row" });
+    await runOn(cluster, writer, "insert into t values (2)");
+    const { undoAt } = await ask<Backtracked>(cluster, "backtrack", { to: { mark: "one row" } });
+    await runOn(cluster, writer, "insert into t values (3)");
+    const { time } = await ask<Moment>(cluster, "mark", { mark: "new branch" });
+    const forward = await ask<Backtracked>(cluster, "backtrack", { to: { time: undoAt } });
+    assertEquals(forward.undoAt, undefined);
+    await cluster.outside.sleep(2000);
+    await assertRejects(() => ask(cluster, "backtrack", { to: { time } }), Error, "has given up");
   }));
 
 it("a replica that was idle for longer than the window reads a change from that time", () =>
