@@ -58,6 +58,8 @@ export interface StageInstance {
   readonly role: "writer" | "recovery" | "replica" | "stopped";
   /** Additional text about the instance, such as its epoch. */
   readonly note: string;
+  /** True if the instance runs, but reaches no disk. */
+  readonly isCutOff?: boolean;
 }
 
 /** A storage node, with its segment of each volume. */

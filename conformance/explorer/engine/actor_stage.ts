@@ -48,6 +48,8 @@ export interface Cast {
   /** The database instances. Each runs a recovery and then a writer. */
   readonly instances: readonly { writer: string; recovery?: string }[];
   readonly replicas: readonly string[];
+  /** The writers whose instances are cut off from their disks. */
+  readonly cutOff?: readonly string[];
 }
 
 /** The name of an actor in the picture, where a recovery has the name of the writer that it opens. */
@@ -154,6 +156,7 @@ function instancesOf(cast: Cast, hasNames: boolean): StageInstance[] {
     name: hasNames ? `${name} of ${cast.volume}` : name,
     role,
     note: notes.filter(Boolean).join(", "),
+    ...role !== "stopped" && cast.cutOff?.includes(name) && { isCutOff: true },
   });
   const servers = cast.instances.flatMap(({ writer, recovery = "" }) => {
     const writing = cast.local(writer);

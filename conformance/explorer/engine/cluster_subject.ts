@@ -8,7 +8,7 @@
  *
  * @module
  */
-import type { ProtocolStep } from "../../../model/mod.ts";
+import { type ProtocolStep, writerAddress } from "../../../model/mod.ts";
 import {
   type ClusterObserver,
   type ClusterStep,
@@ -19,6 +19,7 @@ import {
   instanceOf,
   type Plan,
   type SimulatedVolume,
+  STORAGE,
 } from "../../../model/simulation/mod.ts";
 import type { Mutant } from "../../../spec/mod.ts";
 import { CheckedRun } from "../../../spec/simulation/mod.ts";
@@ -198,10 +199,12 @@ export class ClusterRun implements ClusterObserver {
     const { name, instances, replicas, segments } = volume;
     const stopped = this.#stoppedIn(volume);
     const deposed = this.#deposed.get(name);
+    const { cuts } = this.checked.cluster;
     return {
       volume: name,
       actors: [...stopped, ...actorsOf(volume)],
       replicas,
+      cutOff: instances.map(writerAddress).filter((one) => cuts.has(`${one}>${STORAGE}`)),
       local: (actor) => actor === deposed?.actor ? deposed.after : inspect(volume).local(actor),
       segments: [...segments].map(([name, group]) => ({ name, group, membership: group })),
       instances: [

@@ -85,6 +85,16 @@ function stallIn({ disks, commits }: Stage): string | undefined {
   }
 }
 
+/** Returns a caption while an instance is cut off from its disks. */
+function cutOffIn({ instances }: Stage): string | undefined {
+  const servers = instances.filter(({ role }) => role === "writer" || role === "recovery");
+  const [cutOff, latest] = [servers.findLast(({ isCutOff }) => isCutOff), servers.at(-1)];
+  if (cutOff === undefined) return undefined;
+  return cutOff === latest
+    ? `${cutOff.name} is cut off from its disks, and cannot commit. Its watchdog reports that.`
+    : `${latest!.name} takes over, because ${cutOff.name} reaches no write quorum.`;
+}
+
 /** Returns the current caption. `lost` names a commit that is acknowledged now and lost later. */
 function sentenceOf(
   { walker: { trail, steps, told }, frame, catalogue }: NarrationProps,
@@ -117,7 +127,7 @@ function sentenceOf(
   if (trail.variant) {
     return "One rule is weakened. Click disks, AZs and instances, and try to lose a commit.";
   }
-  return stage && stallIn(stage) ||
+  return stage && (stallIn(stage) ?? cutOffIn(stage)) ||
     "Aurora, running on two groups of six disks. Click a disk, an AZ or an instance to break it.";
 }
 

@@ -182,14 +182,14 @@ function CommitChip(
 const ROLES = { writer: "Writer", recovery: "Recovery", replica: "Replica", stopped: "Stopped" };
 
 function InstanceBox(
-  { id, name, role, note, children }: StageInstance & { children: ComponentChildren },
+  { id, name, role, note, isCutOff, children }: StageInstance & { children: ComponentChildren },
 ) {
   return (
-    <div class={`instance ${role}`} data-node={id} data-role={role}>
+    <div class={`instance ${role} ${isCutOff ? "cut-off" : ""}`} data-node={id} data-role={role}>
       <Icon name="instance" />
       <p>
         <b>{ROLES[role]}</b> {!/writer/i.test(name) && name}
-        <small>{note}</small>
+        <small>{[note, isCutOff && "cut off"].filter(Boolean).join(", ")}</small>
       </p>
       {children}
     </div>

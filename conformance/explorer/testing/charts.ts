@@ -112,11 +112,14 @@ export const CHARTED: Tests = {
     await page.getByRole("button", { name: "w1", exact: true }).click();
     await page.locator(".menu button", { hasText: "is cut off from its disks" }).click();
     await settled(page);
-    await visit(page, `${await addressIn(page)},29`);
+    await sees(page, ".instance.cut-off", "cut off");
+    await sees(page, "main", "w1 is cut off from its disks, and cannot commit");
+    await visit(page, `${await addressIn(page)},39`);
     await sees(page, ".sheet .taken", "cutOff: it lives");
     await sees(page, ".sheet .active[data-state$=promoting]", "promoting");
     await visit(page, `${await addressIn(page)},20`);
     await sees(page, ".instance.writer", "w2");
+    await sees(page, "main", "w2 takes over, because w1 reaches no write quorum");
   },
   async "the explorer lists the five charts with their summaries, and each is stepped by clicking"(
     page,
