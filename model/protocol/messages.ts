@@ -694,7 +694,6 @@ export type FailoverEvent =
   | { readonly type: "raised"; readonly epoch: Epoch }
   /** The instance of an epoch is alive. It still recovers the volume, or it is an open writer. */
   | { readonly type: "heartbeat"; readonly epoch: Epoch; readonly isOpen: boolean }
-  /** Passed on by the control plane of a group that has a write quorum. */
   /** The instance of an epoch reaches no write quorum of a group that is up. */
   | { readonly type: "cutOff"; readonly epoch: Epoch }
   | {
