@@ -36,14 +36,14 @@ export const backtrack = {
   on: {
     mark: {
       guard: and(["hasWindow", "isMarkOfCurrentWriter"]),
-      actions: ["noteMark", "noteMarkEnds", "sendMarks", "sendMarked"],
+      actions: ["noteMark", "noteMarkEnds", "stampMark", "sendMarks", "sendMarked"],
     },
     // A sealed writer repeats itself, and so learns that its successor has been launched.
     sealed: { actions: "dismissWriter" },
     tellMarks: { actions: "sendMarks" },
     retain: { actions: "requestWindow" },
     narrowWindow: {
-      guard: and(["isCurrentWriter", "isLater"]),
+      guard: and(["isCurrentWriter", "isLater", "isArchived"]),
       actions: ["moveWindow", "sendWindow", "sendMarks"],
     },
   },
@@ -67,10 +67,12 @@ export const backtrack = {
           actions: [
             "noteLastMark",
             "noteMarkEnds",
+            "stampMark",
             "sendMarked",
             "raiseEpoch",
             "switchBranch",
             "noteRewind",
+            "stampTarget",
             "closeSessions",
             "sendMarks",
           ],
@@ -220,14 +222,16 @@ export const backtrackActions = {
     const { target, furthest } = context.rewind!;
     return [{ type: "resumeClients", target, furthest, address: [HOST] }];
   }),
-  sendMarked: send(({ event }) => {
+  sendMarked: send(({ context: { backlog }, event }) => {
     const { type, point, epoch, label } = event as MarkReport;
     const cause = type === "sealed" ? { isLast: true } as const : label && { label };
-    return [{ type: "marked", point, epoch, ...cause, address: [CLIENT] }];
+    const stamped = backlog?.at(-1);
+    const stamp = stamped?.lsn === point && { time: stamped.time };
+    return [{ type: "marked", point, epoch, ...cause, ...stamp, address: [CLIENT] }];
   }),
   // The window must begin on the current branch, and below the undone marks that are retained.
-  requestWindow: send(({ context: { marks, epoch }, event }) => {
-    const { marks: retained } = event as MessageOf<"retain">;
+  requestWindow: send(({ context: { marks, epoch, backlog = [] }, event }) => {
+    const retained = [...(event as MessageOf<"retain">).marks, ...backlog.map(({ lsn }) => lsn)];
     const vdl = marks.findLast((mark) => retained.every((other) => mark <= other));
     return vdl === undefined ? [] : [{ type: "tellWindow", vdl, address: [writerAddress(epoch)] }];
   }),

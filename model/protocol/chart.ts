@@ -70,6 +70,9 @@ export const guardsSay = (guards: Readonly<Record<string, string>>) => ({ guards
 /** The five mechanisms. Each has a chart, which shows the transitions that are tagged with it. */
 export type Mechanism = "quorum-write" | "ordered-commit" | "failover" | "backtrack" | "clone";
 
+/** The `meta` of a transition of a backup or a restore. */
+export const BACKUP = { mechanism: "backup" } as const;
+
 /** The `meta` of a transition of the quorum write. */
 export const QUORUM_WRITE = { mechanism: "quorum-write" } as const;
 

@@ -20,6 +20,8 @@ import type {
   SegmentReport,
   SharedContents,
 } from "./segment_state.ts";
+import type { Manifest, ObjectKey, Part, Period, Restorable, Time, TimedMark } from "./archive.ts";
+import type { Group } from "./quorum.ts";
 import type { Priority } from "./failover_candidates.ts";
 import type { Run, Span } from "./runs.ts";
 import type { Arrangement } from "./layers_state.ts";
@@ -96,8 +98,17 @@ export const VOLUME: Address = "volume";
 /** The machine that watches the writer, and replaces it. */
 export const FAILOVER_MONITOR: Address = "failover";
 
-/** The machine that makes the volume from its source, if the volume is a clone. */
+/** The machine that makes the volume from its source, if the volume is a clone or is restored. */
 export const CLONER: Address = "clone";
+
+/** The machine that backs the volume up. */
+export const ARCHIVER: Address = "archiver";
+
+/**
+ * The objects that an archiver writes, or that a restore reads. A request may fail without an answer, or
+ * take effect much later. A part gets the bytes of the message that has caused it.
+ */
+export const BUCKET: Address = "bucket";
 
 /** The writer of a volume epoch. */
 export const writerAddress = (epoch: Epoch): Address => `w${epoch}`;
@@ -144,6 +155,9 @@ interface Receivers {
   readonly volume: VolumeEvent;
   readonly failover: FailoverEvent;
   readonly clone: CloneEvent;
+  readonly archiver: ArchiverEvent;
+  readonly restore: RestoreEvent;
+  readonly bucket: BucketRequest;
   readonly membership: MembershipEvent;
   readonly controlPlane: ControlPlaneEvent;
 }
@@ -276,6 +290,25 @@ type ClientMessage =
     readonly epoch: Epoch;
     readonly label?: string;
     readonly isLast?: true;
+    /** In a volume with backups, the time of the mark. Absent if the mark has come too late for one. */
+    readonly time?: Time;
+  }
+  /** What the bucket is known to have. */
+  | { readonly type: "restorable" } & Restorable
+  /** A new segment of a restore has `done` of its parts. */
+  | {
+    readonly type: "filling";
+    readonly segment: SegmentId;
+    readonly done: number;
+    readonly of: number;
+  }
+  | { readonly type: "restored"; readonly mark: TimedMark }
+  /** A restore has made no volume. `restorable` is absent if it has read no manifest. */
+  | {
+    readonly type: "refused";
+    readonly reason: RestoreRefusal;
+    readonly restorable?: Restorable;
+    readonly object?: UnreadableObject;
   }
   /** How many versions a node stores for a segment and its clones together. */
   | { readonly type: "usage"; readonly versions: number }
@@ -285,7 +318,7 @@ type ClientMessage =
 type HostMessage =
   /** The sender has stopped for good, or its volume is deleted. */
   | { readonly type: "exit" | "deprovision" }
-  /** A clone needs segments on the nodes of its source. */
+  /** A clone needs segments on the nodes of its source. A restore needs empty ones, and `placed`. */
   | { readonly type: "provision"; readonly source: VolumeId; readonly point: ForkPoint }
   /**
    * The recovery, the writer and the watchdog of a new epoch are to start: beside `replica`, if that
@@ -377,6 +410,7 @@ export type SegmentEvent =
   /** A peer sends a record that a backtrack has undone, and the segment keeps it hidden. */
   | { readonly type: "hide"; readonly record: RedoRecord }
   | ForkRequest
+  | PartRequest
   /** The first event of a segment of a clone. */
   | { readonly type: "inherit"; readonly contents: SharedContents }
   /** The network loses the messages that are about garbage-collected records or older epochs. */
@@ -409,6 +443,14 @@ export type SegmentEvent =
   /** The disk of a segment with a cold log has built the blocks up to an LSN. */
   | { readonly type: "build"; readonly upto: Lsn; readonly spans: readonly Span[] }
   | { readonly type: "crash" | "restart" | "destroy" };
+
+/** An archiver asks for a group's records above `after`, or for its pages from `first` on, as of `upto`. */
+export type PartRequest =
+  & { readonly pg: PgId; readonly upto: Lsn }
+  & (
+    | { readonly type: "tellRun"; readonly after: Lsn }
+    | { readonly type: "tellChunk"; readonly first: number }
+  );
 
 /** The events of a layers machine. `from` is a segment, as `VOLUME/SEGMENT`. */
 export type LayersEvent =
@@ -661,7 +703,11 @@ export type VolumeEvent =
     readonly epoch: Epoch;
     readonly groupEnds?: GroupEnds;
     readonly label?: string;
+    /** The host of a volume with backups adds what its clock shows when the message arrives. */
+    readonly time?: Time;
   }
+  /** The archiver needs no marks before a time, and asks for the others. */
+  | { readonly type: "tellBacklog"; readonly since: Time }
   /** A clone asks for a fork point: `at`, or else the writer's VDL. */
   | { readonly type: "pin"; readonly clone: VolumeId; readonly at?: Lsn }
   /** The writer holds back garbage collection for a clone. */
@@ -729,6 +775,77 @@ export interface CloneOrder {
   /** The most clones that the family may have. Default: `MAX_CLONES`. */
   readonly limit?: number;
 }
+
+/** An object and its key. */
+type KeyedObject =
+  & { readonly key: ObjectKey }
+  & ({ readonly part: Part } | { readonly manifest: Manifest });
+
+/** An object that a bucket lacks, or whose checksum is wrong. */
+export interface UnreadableObject {
+  readonly key: ObjectKey;
+  readonly flaw: "missing" | "damaged";
+}
+
+/** The requests to a bucket. */
+export type BucketRequest =
+  | { readonly type: "put" } & KeyedObject
+  /** `segment`: for whom a part is read. */
+  | { readonly type: "get"; readonly key: ObjectKey; readonly segment?: SegmentId }
+  /** Asks for the manifest with the latest time, up to `time`, and of those for the last attempt. */
+  | { readonly type: "find"; readonly time?: Time }
+  /** Deletes the objects whose keys have a time in a period. */
+  | { readonly type: "remove"; readonly period: Period };
+
+/** The events of an archiver. */
+export type ArchiverEvent =
+  /** The host has started, and gives a name that it has never given before. */
+  | { readonly type: "mount"; readonly disk: string }
+  /** The marks for which the volume holds its log, oldest first. */
+  | { readonly type: "backlog"; readonly marks: readonly TimedMark[] }
+  /** A segment answers. Its disk may end a run at an earlier record, and sets the `end` of a chunk. */
+  | { readonly type: "part"; readonly part: Part }
+  | { readonly type: "stored" } & KeyedObject
+  | { readonly type: "removed"; readonly period: Period }
+  /** The operator names the latest restorable state, or no longer needs a snapshot. */
+  | { readonly type: "snapshot" | "deleteSnapshot"; readonly name: string }
+  | MembersReply
+  | TimerEvent<"poll" | "probe" | "timeout">;
+
+/** The events of a restore. */
+export type RestoreEvent =
+  | { readonly type: "restore"; readonly order: RestoreOrder }
+  /** The answer to `find`. Without `manifest`, there is none. One that is damaged gives `got`. */
+  | { readonly type: "found"; readonly time?: Time; readonly manifest?: Manifest }
+  | { readonly type: "got"; readonly key: ObjectKey; readonly manifest: Manifest }
+  | {
+    readonly type: "got";
+    readonly key: ObjectKey;
+    readonly part: Part;
+    readonly segment: SegmentId;
+  }
+  | { readonly type: "got" } & UnreadableObject
+  | { readonly type: "placed"; readonly disks: Readonly<Record<SegmentId, DiskId>> }
+  | Extract<SegmentEvent, { readonly type: "digest" }> & { readonly from: SegmentId }
+  | { readonly type: "heartbeat" | "diskLost"; readonly from: SegmentId }
+  | { readonly type: "opened" }
+  | TimerEvent<"resend" | "timeout">;
+
+/** What the operator asks of a restore. */
+export interface RestoreOrder {
+  /** The volume whose backups are read. */
+  readonly source: VolumeId;
+  /** A snapshot, or else a time. Default: the latest restorable time. */
+  readonly to: { readonly snapshot?: string; readonly time?: Time };
+  /** The groups of the new volume. They have the names of the source's groups. */
+  readonly groups: Readonly<Record<PgId, Group>>;
+}
+
+/**
+ * Why a restore is refused. `target`: the time or the snapshot is not offered. `gap`: the manifest of
+ * that time is missing. `object`: another object is missing or damaged. `silence`: nothing answers.
+ */
+export type RestoreRefusal = "target" | "gap" | "object" | "silence";
 
 /** The events of the membership of a group. */
 export type MembershipEvent =

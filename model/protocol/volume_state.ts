@@ -4,6 +4,7 @@
  * @module
  */
 import { assign } from "xstate";
+import type { TimedMark } from "./archive.ts";
 import type { GroupLayout } from "./layout.ts";
 import { emitAll } from "./chart.ts";
 import type { Emitted, Exact, Rewind, VolumeEvent } from "./messages.ts";
@@ -32,6 +33,8 @@ export interface VolumeContext {
   readonly undoneMarks: readonly Lsn[];
   /** With cold logs, where the groups end at each mark, by its LSN. No other machine knows that. */
   readonly markEnds?: Readonly<Record<string, GroupEnds>>;
+  /** With backups: the last mark that is archived, and all later ones, whose log the volume holds. */
+  readonly backlog?: readonly TimedMark[];
   /** The fork point of each clone that is being made. */
   readonly pins: Readonly<Record<VolumeId, ForkPoint>>;
   /** The replicas that have asked for the writer, and are not known to have stopped. */

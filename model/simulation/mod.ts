@@ -4,6 +4,7 @@
  * @module
  */
 export { inspect, type VolumeState } from "./actors.ts";
+export type { Bucket } from "./bucket.ts";
 export {
   type ClusterEvent,
   type ClusterObserver,
@@ -17,6 +18,7 @@ export { blockIn, blockServed, type PageRows } from "./disks.ts";
 export {
   type Ambush,
   assertIsPlan,
+  backupOf,
   clusterOptionsOf,
   DEFAULT_STEPS,
   describePlan,

@@ -5,8 +5,10 @@
  */
 import type { Change } from "../protocol/changes.ts";
 import {
+  ARCHIVER,
   controlPlaneAddress,
   FAILOVER_MONITOR,
+  type RestoreOrder,
   type Timer,
   VOLUME,
   writerAddress,
@@ -34,6 +36,8 @@ export type ClusterStep =
    * receiver `storage` is every storage node.
    */
   | { readonly do: "cut" | "heal"; readonly link: string }
+  /** `volume` may be deleted. `to` is a time, the name of a snapshot, or `latest`. */
+  | { readonly do: "restore"; readonly volume: VolumeId; readonly to: string }
   | VolumeStep;
 
 /** A step in one volume. */
@@ -61,6 +65,9 @@ type VolumeStep =
     /** `epoch` is the volume epoch that the operator has seen. Default: that of the last mark. */
     | { readonly do: "backtrack"; readonly lsn: Lsn; readonly epoch?: Epoch | undefined }
     | { readonly do: "clone-at"; readonly lsn: Lsn }
+    | { readonly do: "snapshot" | "delete-snapshot"; readonly snapshot: string }
+    /** The bucket loses the object of one attempt to write. */
+    | { readonly do: "lose-object"; readonly attempt: number }
     | { readonly do: "retain"; readonly marks: readonly Lsn[] }
     | { readonly do: "drain"; readonly group: PgId; readonly nodes: readonly SegmentId[] }
     | { readonly do: "narrow-window"; readonly instance: InstanceId; readonly lsn: Lsn }
@@ -93,6 +100,8 @@ export function takeStep(cluster: SimulatedCluster, step: ClusterStep): boolean 
       return true;
     case "heal":
       return cluster.cuts.delete(step.link);
+    case "restore":
+      return cluster.restore(step.volume, targetOf(step.to));
     default: {
       const volume = cluster.volumes.get(step.volume);
       return volume !== undefined && takeInVolume(cluster, volume, step);
@@ -164,6 +173,12 @@ function takeInVolume(
     case "clone-at":
       cluster.clone(volume, step.lsn);
       return true;
+    case "snapshot":
+      return cluster.give(volume, ARCHIVER, { type: "snapshot", name: step.snapshot });
+    case "delete-snapshot":
+      return cluster.give(volume, ARCHIVER, { type: "deleteSnapshot", name: step.snapshot });
+    case "lose-object":
+      return volume.bucket.lose(step.attempt);
     case "delete":
       return cluster.give(volume, VOLUME, { type: "delete" });
     default: {
@@ -180,6 +195,11 @@ function takeOut(messages: Envelope[], name: string, use: (message: Envelope) =>
   const [message] = messages.splice(index, 1);
   use(message!);
   return true;
+}
+
+function targetOf(word: string): RestoreOrder["to"] {
+  if (word === "latest") return {};
+  return /^\d/.test(word) ? { time: Number(word) } : { snapshot: word };
 }
 
 function changeOf(step: ChangeStep): Change {

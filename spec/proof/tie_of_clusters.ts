@@ -29,9 +29,11 @@ const settingOf = ({ options: { lal }, firstGroups: groups, placement }: Simulat
 /** The machines that hold none of the proof's facts: they only ask the others for something. */
 const WITHOUT_FACTS: ReadonlySet<string> = new Set([
   "clone",
+  "archiver",
   "controlPlane",
   "failover",
   "layers",
+  "restore",
   "watchdog",
 ]);
 
@@ -50,7 +52,7 @@ interface Fork {
 
 /**
  * Checks the steps of a simulated cluster against the rules, separately for each volume. The proof
- * does not cover a forward backtrack, so the checks of a volume and its later clones end there.
+ * covers no forward backtrack and no restore, so the checks of a volume and its later clones end there.
  */
 export class ClusterTie implements ClusterObserver {
   /** For each rule, the number of steps of actors that have triggered it. */
@@ -87,7 +89,7 @@ export class ClusterTie implements ClusterObserver {
   #start(volume: SimulatedVolume): void {
     if (volume.origin === undefined) return this.#checkStart(volume);
     const { source, point: { at, epoch, ranges } } = volume.origin;
-    if (this.#uncovered.has(source)) {
+    if (volume.restoredFrom || this.#uncovered.has(source)) {
       this.#uncovered.add(volume);
       return;
     }

@@ -39,7 +39,9 @@ export function isHealthy({ destroyed }: SimulatedCluster, volume: SimulatedVolu
   const state = inspect(volume);
   if (!state.is("volume", "available") || !state.writer(state.latestWriter)) return false;
   if (volume.delayed.length > 0 || isBacktracking(state)) return false;
-  if (volume.origin && !state.is("clone", "sharing")) return false;
+  if (volume.origin && !state.is("clone", volume.restoredFrom ? "restored" : "sharing")) {
+    return false;
+  }
   return Object.keys(state.context<VolumeContext>("volume").pins).length === 0 &&
     volume.groups.every((pg) =>
       state.is(pg, { stable: "settled" }) && !state.membersOf(pg).some((one) => destroyed.has(one))
@@ -107,6 +109,7 @@ export class Audit {
 
   /** Takes each volume back to every mark and forward to the newest, and reads each page there. */
   checkMarks(): boolean {
+    if (!this.#plan.rates.backtrack) return true;
     return [...this.#cluster.volumes.values()].every((volume) => {
       const marks = this.#reachableMarks(volume);
       const route = marks.length > 1 ? [...marks, marks[0]!] : marks;
@@ -121,8 +124,45 @@ export class Audit {
   checkCollection(): boolean {
     if (!this.#plan.gc || this.#plan.replicas > 0) return true;
     return [...this.#cluster.volumes.values()].every((volume) =>
-      this.#commit(volume) && this.#collect(volume) && this.#readAll(volume)
+      this.#commit(volume) && (volume.options.backup === undefined || this.#archive(volume)) &&
+      this.#collect(volume) && this.#readAll(volume)
     );
+  }
+
+  /**
+   * Waits until the oldest volume's last commit can be restored, restores one of its times or snapshots,
+   * and uses the new volume.
+   *
+   * @param choice Any number, which selects the target.
+   */
+  checkRestore(choice: number): boolean {
+    const { volumes } = this.#cluster;
+    const source = [...volumes.values()][0]!;
+    if (source.options.backup === undefined) return true;
+    if (!this.#archive(source)) return false;
+    if (source.bucket.hasLostObject || !this.#cluster.hasSpares) return true;
+    const { periods, snapshots } = source.clients.restorable;
+    const times = periods.flatMap(({ from, to }) => [from, Math.floor((from + to) / 2), to]);
+    const targets = [...times, ...Object.keys(snapshots)];
+    const to = `${targets[choice % targets.length]}`;
+    if (!this.#run.take({ do: "restore", volume: source.name, to })) return false;
+    const restored = [...volumes.values()].at(-1)!;
+    const isOpen = () => isHealthy(this.#cluster, restored);
+    return this.#run.runUntil(`${source.name} cannot be restored to ${to}`, isOpen) &&
+      this.#commit(restored) && this.#readAll(restored);
+  }
+
+  /** Sets a mark at the tip, and waits until the archiver has stored all marks. */
+  #archive(volume: SimulatedVolume): boolean {
+    const state = inspect(volume);
+    const last = () => state.context<VolumeContext>("volume").backlog?.at(-1);
+    const isArchived = ({ vdl }: WriterContext) =>
+      last()?.lsn === vdl && state.is("archiver", "idle") &&
+      volume.clients.restorable.periods.at(-1)?.to === last()!.time;
+    return this.#insist(volume, "does not archive its log", isArchived, ({ vdl }) => {
+      if (last()?.lsn === vdl) return;
+      this.#run.take({ do: "mark", volume: volume.name, instance: state.latestWriter });
+    });
   }
 
   /** Waits until no message is in flight. */

@@ -9,6 +9,7 @@
 import fc from "fast-check";
 import {
   type Ambush,
+  backupOf,
   DEFAULT_STEPS,
   type Fault,
   FAULTS,
@@ -26,6 +27,13 @@ const oneOf = fc.constantFrom;
 
 const PLAIN = { noNullPrototype: true };
 
+const backups = fc.record({
+  retention: oneOf(30, 100, 1000),
+  grace: oneOf(0, 20),
+  mostMarks: oneOf(6, 20, 100),
+  mostManifests: oneOf(2, 4, 50),
+}, PLAIN);
+
 /** The features of a system. Every run draws them alike, and each apart from the others. */
 const features = fc.record({
   groups: oneOf(1, 1, 2),
@@ -33,6 +41,7 @@ const features = fc.record({
   tails: oneOf(false, true, true, true),
   queues: oneOf(false, false, false, true),
   coldLog: fc.boolean(),
+  backup: fc.oneof(fc.constant(undefined), backups, backups),
   pages: oneOf(1, 2, 4),
   lal: oneOf(1, 2, 5, 5, 12),
   gc: oneOf(false, true, true, true, true),
@@ -53,6 +62,8 @@ function ratesAmong(low: number, high: number): fc.Arbitrary<Plan["rates"]> {
     if (fault === "resize") return [0, 0, 0, 0, 0, 0, 100];
     // Going forward needs a backtrack before it, and a family needs several clones.
     if (fault === "backtrack" || fault === "clone") return [0, 0, 0, 0, high, 3 * high];
+    if (fault === "restore") return [0, high, 3 * high];
+    if (fault === "bucket") return [0, 0, low, high];
     const isCentral = fault === "failover" || fault === "replacement";
     return isCentral ? [0, 0, low, high] : [0, 0, 0, 0, 0, 0, low, high];
   };
@@ -99,9 +110,16 @@ const shortRun = fc.record({
 /** The plans with any features, and with the length and the faults of a kind of run. */
 function plansOf(kind: fc.Arbitrary<Required<Pick<Plan, "rates" | "steps">>>): fc.Arbitrary<Plan> {
   return fc.tuple(features, kind).map(([features, run]): Plan => {
-    const plan = { ...features, ...run };
+    const plan = withPossibleFaults({ ...features, ...run });
     return stretched(plan.rates.resize ? { ...plan, copies: 6, tails: false } : plan);
   });
+}
+
+/** Only a volume with backups has restores, and a bucket. */
+function withPossibleFaults<Drawn extends Plan>(plan: Drawn): Drawn {
+  if (backupOf(plan)) return plan;
+  const { restore: _restore, bucket: _bucket, ...rates } = plan.rates;
+  return { ...plan, backup: undefined, rates };
 }
 
 /** An operation of a larger system takes more steps, so its run is longer, with as many faults. */

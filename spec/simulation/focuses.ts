@@ -78,8 +78,15 @@ const MEMBERS: Focus = {
   usual: [["store", "last"], ["enter", "first", "failover"]],
 };
 
+/** The bucket gets requests late, and its answers are lost, while the volume goes on. */
+const BACKUPS: Focus = {
+  isIn: ({ backup }) => backup !== undefined,
+  messages: ["mark", "backlog", "tellRun", "tellChunk", "part", "put", "stored", "remove", "got"],
+  usual: [["store", "last"], ["put", "late"], ["stored", "late"]],
+};
+
 /** All focuses. */
 export const FOCUSES: readonly Focus[] = [
   ...[RECOVERIES, WRITES, QUEUES, READS],
-  ...[REPLICAS, BACKTRACKS, FORKS, MEMBERS],
+  ...[REPLICAS, BACKTRACKS, FORKS, MEMBERS, BACKUPS],
 ];
