@@ -25,6 +25,7 @@ export { faultsIn } from "./search/fault_moves.ts";
 export {
   type Address,
   CLIENT,
+  CLONER,
   DISK,
   type Emitted,
   hasField,

@@ -15,12 +15,13 @@ import {
   type Lsn,
   maxLsn,
   type Message,
-  type MessageOf,
   NODE,
   pageOfRecord,
   type ProtocolStep,
+  type Run,
   segment,
   type SegmentContext,
+  type Span,
   type VolumeId,
 } from "../../model/protocol/mod.ts";
 import { layersLines, type PagesIn, type RecordedVolume } from "../../spec/refinement/steps/mod.ts";
@@ -249,7 +250,6 @@ class StorageNode extends Worker {
 
   protected override pack(from: ActorId, event: Message): PackedMessage | undefined {
     const name = nameOf(from);
-    const { limits: { stepPages }, contract } = this.options;
     switch (event.type) {
       case "gossip":
       case "hide": {
@@ -257,12 +257,20 @@ class StorageNode extends Worker {
         return this.#hasRecord(from, lsn) ? { event, pieces: this.#redoOf(from, lsn) } : undefined;
       }
       case "gossipRun": {
-        const pieces = this.#pages.redoIn(name, this.#pages.startOf(name, event.run, stepPages));
-        const last = contract.endOfRun({ wanted: event.run.last, packed: pieces.at(-1)!.lsn });
-        return { event: { ...event, run: { ...event.run, last } }, pieces };
+        const { pieces, run } = this.#packRun(name, event.run);
+        return { event: { ...event, run }, pieces };
       }
-      case "hydrate":
-        return this.#packChunk(name, event);
+      case "hydrate": {
+        const { pieces, chunk } = this.#packChunk(name, event.chunk!.first, event.spans!);
+        return { event: { ...event, chunk }, pieces };
+      }
+      case "part": {
+        const { part } = event;
+        const { pieces, ...packed } = "run" in part
+          ? this.#packRun(name, part.run)
+          : this.#packChunk(name, part.chunk.first, part.spans);
+        return { event: { ...event, part: { ...part, ...packed } }, pieces };
+      }
       default: {
         if (!isBlockReply(event)) return { event };
         const numbers = pagesOfGroupIn(extentNamed(event.page));
@@ -271,13 +279,20 @@ class StorageNode extends Worker {
     }
   }
 
-  #packChunk(name: string, event: MessageOf<"hydrate">): PackedMessage {
-    const { first } = event.chunk!;
+  /** The start of a run that fits one message. */
+  #packRun(name: string, run: Run) {
+    const { limits: { stepPages }, contract } = this.options;
+    const pieces = this.#pages.redoIn(name, this.#pages.startOf(name, run, stepPages));
+    const last = contract.endOfRun({ wanted: run.last, packed: pieces.at(-1)!.lsn });
+    return { run: { ...run, last }, pieces };
+  }
+
+  /** The pages from a first one on that fit one message. */
+  #packChunk(name: string, first: number, spans: readonly Span[]) {
     const { stepPages } = this.options.limits;
     const numbers = this.#pages.pagesFrom(name, first, stepPages);
     const chunk = { first, ...numbers.length === stepPages && { end: numbers.at(-1)! + 1 } };
-    const pieces = numbers.map((page) => this.#pages.page(name, page, event.spans!));
-    return { event: { ...event, chunk }, pieces };
+    return { chunk, pieces: numbers.map((page) => this.#pages.page(name, page, spans)) };
   }
 
   /** A record changes all pages of a transaction in its group, so a trace counts a group as one page. */

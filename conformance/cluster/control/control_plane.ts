@@ -1,11 +1,13 @@
 /**
- * The control plane: the host of each volume's metadata service, failover monitor and cloner, and of
- * each group's membership and failure detector. Its disk may lose power, but must not be lost.
+ * The control plane: the host of each volume's metadata service, failover monitor, cloner and
+ * archiver, and of each group's membership and failure detector. Its disk may lose power, but must not be lost.
  *
  * @module
  */
 import type { Machine } from "../../../checker/mod.ts";
 import {
+  ARCHIVER,
+  archiver,
   clone,
   CLONER,
   controlPlane,
@@ -26,20 +28,25 @@ import {
   NO_LSN,
   type PgId,
   type ProtocolStep,
+  restore,
+  type RestoreOrder,
   VOLUME,
   volume as volumeMachine,
   type VolumeId,
 } from "../../../model/protocol/mod.ts";
 import { placedGroups } from "../../../model/hosting/mod.ts";
-import { GROUPS, type Heartbeat, LAYOUT, PLACEMENT } from "../directory.ts";
+import { backupName } from "../backup/bucket.ts";
+import { type BackupPlace, GROUPS, type Heartbeat, LAYOUT, PLACEMENT } from "../directory.ts";
 import type { Database } from "../disk/database.ts";
 import type { ActorId } from "../host/actors.ts";
 import { Host, type HostOptions } from "../host/host.ts";
-import type { Envelope } from "../host/packet.ts";
+import type { Envelope, PackedMessage } from "../host/packet.ts";
 import { type Lines, Trace } from "../host/trace.ts";
 import type { DirectoryUpdate } from "../host/worker.ts";
 import type { PeerConnection } from "../net/connection.ts";
 import type { Service } from "../net/network.ts";
+import type { Piece } from "../redo.ts";
+import { backupLimits, Backups } from "./backups.ts";
 import { Registry } from "./registry.ts";
 import { Supervisor } from "./supervisor.ts";
 import { Timeline } from "./timeline.ts";
@@ -53,22 +60,41 @@ export interface Marks {
 /** The metadata service's answer to a request for a mark, and its wall time in milliseconds. */
 type MarkAnswer = MessageOf<"marked"> & { readonly time: number };
 
+/** The settings of the control plane. */
+export interface ControlSettings {
+  /** The name of the volume that a new cluster has. Without it, the cluster waits for a restore. */
+  readonly firstVolume?: string | undefined;
+  /** How far back a volume can go. Unit: seconds. */
+  readonly window: number;
+  /** The bucket for backups: `s3://BUCKET/PREFIX`, or a folder. With another bucket, they begin anew. */
+  readonly bucket: string;
+  /** True if that bucket is in the cluster's folder, and so stays the same when the folder is moved. */
+  readonly isOwnBucket?: boolean;
+  /** How far back a restore can go. Unit: seconds. */
+  readonly retention: number;
+}
+
 /** The control plane's process. */
 export class ControlPlane extends Host {
   readonly database: Database;
   readonly registry: Registry;
   readonly supervisor: Supervisor;
   readonly timeline: Timeline;
+  readonly backups = new Backups(this.options.platform, (answer) => this.deliver(answer));
+  readonly settings: ControlSettings;
   /** What each group has said last about its members, by `VOLUME/GROUP`. */
   readonly statuses = new Map<string, GroupStatus>();
   /** The requests for marks that the operator waits for, by label, each with its answer so far. */
   readonly markAnswers = new Map<string, MarkAnswer | undefined>();
   readonly #marks = new Map<VolumeId, Marks>();
   readonly #changed = new Map<string, ActorId>();
+  /** The bytes of the message that is being delivered. */
+  #arriving: readonly Piece[] | undefined;
 
-  constructor(options: HostOptions, database: Database) {
+  constructor(options: HostOptions, database: Database, settings: ControlSettings) {
     super(options, new Trace(options, database.load("lines")));
     this.database = database;
+    this.settings = settings;
     this.registry = new Registry(this.clock, database.load("inventory"));
     this.supervisor = new Supervisor(this);
     this.timeline = new Timeline(database);
@@ -81,8 +107,13 @@ export class ControlPlane extends Host {
 
   /** Begins to listen. `service` has the operator's requests. */
   async start(service: Service): Promise<void> {
-    for (const volume of Object.keys(this.directory.volumes)) {
+    const bucket = this.settings.isOwnBucket ? "" : this.settings.bucket;
+    const hasMoved = this.database.load<string>("bucket") !== bucket;
+    this.database.save("bucket", bucket);
+    for (const [volume, { groups }] of Object.entries(this.directory.volumes)) {
       this.actors.give({ volume, actor: VOLUME }, { type: "tellMarks" });
+      if (hasMoved && Object.keys(groups).length > 0) this.#beginBackups(volume);
+      else this.#mountArchiver(volume);
     }
     await this.listen({
       ...service,
@@ -92,12 +123,15 @@ export class ControlPlane extends Host {
 
   #machineOf({ volume, actor }: ActorId): Machine {
     if (actor === VOLUME) return volumeMachine;
-    if (actor === CLONER) return clone;
+    const entry = this.directory.volumes[volume];
+    if (actor === CLONER) return entry?.restoredFrom ? restore : clone;
+    if (actor === ARCHIVER) {
+      const limits = backupLimits(this.settings.retention);
+      return archiver({ groups: entry!.groups, placement: PLACEMENT, ...limits });
+    }
     if (actor === FAILOVER_MONITOR) return failover();
     const pg = GROUPS.find((one) => actor === one || actor === controlPlaneAddress(one))!;
-    const members = this.directory.volumes[volume]!.groups[pg]!.members.map(({ segment }) =>
-      segment
-    );
+    const members = entry!.groups[pg]!.members.map(({ segment }) => segment);
     const config = { pg, members, placement: PLACEMENT, hasColdLog: true };
     return actor === pg ? membership(config) : controlPlane(config);
   }
@@ -151,9 +185,50 @@ export class ControlPlane extends Host {
     return volume;
   }
 
-  #addVolume(name: string): VolumeId {
+  /** Begins to make a volume from some backups. */
+  beginRestore(from: BackupPlace, name: string, to: RestoreOrder["to"]): VolumeId {
+    const volume = this.#addVolume(name, from);
+    const groups = placedGroups(LAYOUT, this.options.mutate);
+    this.backups.restores.set(volume, { shares: {} });
+    this.#startActor({ volume, actor: CLONER });
+    const order = { source: from.name, to, groups };
+    this.actors.give({ volume, actor: CLONER }, { type: "restore", order });
+    return volume;
+  }
+
+  /** Where the backups of a volume are. */
+  backupOf(volume: VolumeId): BackupPlace {
+    return { bucket: this.settings.bucket, name: this.directory.volumes[volume]!.backup! };
+  }
+
+  /** Starts an archiver that knows no object, and so begins with a base, under a name of its own. */
+  #beginBackups(volume: VolumeId): void {
+    const entry = this.directory.volumes[volume]!;
+    entry.backup = backupName(entry.name, this.#randomHex(4));
+    this.registry.touch();
+    this.actors.stop({ volume, actor: ARCHIVER });
+    this.#startActor({ volume, actor: ARCHIVER });
+    this.#mountArchiver(volume);
+  }
+
+  #mountArchiver(volume: VolumeId): void {
+    this.actors.give({ volume, actor: ARCHIVER }, { type: "mount", disk: this.#randomHex(4) });
+    this.actors.give({ volume, actor: ARCHIVER }, { type: "poll" });
+  }
+
+  #randomHex(bytes: number): string {
+    return this.options.platform.randomBytes(bytes).toString("hex");
+  }
+
+  #addVolume(name: string, restoredFrom?: BackupPlace): VolumeId {
     const volume = this.registry.nextName("v");
-    this.directory.volumes[volume] = { name, groups: {}, segments: {}, instances: {} };
+    this.directory.volumes[volume] = {
+      name,
+      groups: {},
+      segments: {},
+      instances: {},
+      ...restoredFrom && { restoredFrom },
+    };
     return volume;
   }
 
@@ -169,6 +244,20 @@ export class ControlPlane extends Host {
       this.#startActor({ volume, actor });
     }
     for (const pg of GROUPS) this.#announceDisks(volume, pg);
+    this.#beginBackups(volume);
+  }
+
+  /** The trace of a restored volume begins at its mark, because the source's is another cluster's. */
+  #provisionEmpty(volume: VolumeId, { at, groups }: ForkPoint): void {
+    this.registry.placeGroups(volume, groups);
+    this.trace.add({ kind: "initial", lsn: at, volume });
+    this.#provision(volume, groups);
+    const disks = Object.entries(this.directory.volumes[volume]!.segments)
+      .map(([segment, { life }]) => [segment, life]);
+    this.actors.give({ volume, actor: CLONER }, {
+      type: "placed",
+      disks: Object.fromEntries(disks),
+    });
   }
 
   /** Tells a group's control plane on which disks its segments were placed. */
@@ -192,13 +281,12 @@ export class ControlPlane extends Host {
     this.#provision(volume, groups);
   }
 
-  /** The cloner stays, because it may still have to release its pin. */
+  /** The cloner of a clone stays, because it may still have to release its pin. The backups stay too. */
   #deprovision(volume: VolumeId): void {
-    const hasGroups = Object.keys(this.directory.volumes[volume]!.groups).length > 0;
-    if (hasGroups) this.trace.add({ kind: "delete-volume", name: volume });
-    for (
-      const id of this.actors.all.filter((one) => one.volume === volume && one.actor !== CLONER)
-    ) {
+    const { groups, restoredFrom } = this.directory.volumes[volume]!;
+    if (Object.keys(groups).length > 0) this.trace.add({ kind: "delete-volume", name: volume });
+    const stays = ({ actor }: ActorId) => actor === CLONER && restoredFrom === undefined;
+    for (const id of this.actors.all.filter((one) => one.volume === volume && !stays(one))) {
       this.actors.stop(id);
       this.#changed.delete(inVolume(volume, id.actor));
       this.database.remove(inVolume(volume, id.actor));
@@ -215,10 +303,26 @@ export class ControlPlane extends Host {
 
   /** A name for a request for a mark, which no earlier start of this process has used. */
   newLabel(): string {
-    return this.options.platform.randomBytes(8).toString("hex");
+    return this.#randomHex(8);
   }
 
   // What the machines ask of their host.
+
+  protected override deliver(envelope: Envelope): void {
+    const { event, pieces } = envelope;
+    const isMark = event.type === "mark" || event.type === "sealed";
+    const time = Math.ceil(this.clock.wallTime());
+    this.#arriving = pieces;
+    super.deliver(isMark ? { ...envelope, event: { ...event, time } } : envelope);
+    this.#arriving = undefined;
+  }
+
+  /** Only a restore sends pages or records from here: those of the part that it has just got. */
+  protected override pack(_from: ActorId, event: Message): PackedMessage {
+    if (event.type === "hydrate") return { event, pieces: this.#arriving! };
+    if (event.type !== "gossipRun") return { event };
+    return { event, pieces: this.#arriving!.filter(({ lsn }) => lsn <= event.run.last) };
+  }
 
   protected follow(volume: VolumeId, { actor, before, after }: ProtocolStep): void {
     if (after !== before) this.#changed.set(inVolume(volume, actor), { volume, actor });
@@ -238,7 +342,15 @@ export class ControlPlane extends Host {
       case "requestSpares":
         return this.#provideSpares(from, message);
       case "provision":
-        return this.#provisionClone(volume, message.source, message.point);
+        return this.directory.volumes[volume]!.restoredFrom
+          ? this.#provisionEmpty(volume, message.point)
+          : this.#provisionClone(volume, message.source, message.point);
+      case "put":
+      case "remove":
+        return this.backups.request(from, this.backupOf(volume), message, this.#arriving);
+      case "get":
+      case "find":
+        return this.backups.request(from, this.directory.volumes[volume]!.restoredFrom!, message);
       case "deprovision":
         return this.#deprovision(volume);
       case "launch":
@@ -252,12 +364,13 @@ export class ControlPlane extends Host {
         return;
       case "marked":
         return this.#noteMarked(volume, message);
+      default:
+        return this.backups.onMessage(from, message);
     }
   }
 
   #noteMarked(volume: VolumeId, answer: MessageOf<"marked">): void {
-    const { label = "", point: lsn, isLast } = answer;
-    const time = this.clock.wallTime();
+    const { label = "", point: lsn, isLast, time = this.clock.wallTime() } = answer;
     if (isLast) this.timeline.add(volume, { lsn, time, isLeft: true });
     if (this.markAnswers.has(label)) this.markAnswers.set(label, { ...answer, time });
   }
@@ -306,6 +419,7 @@ export class ControlPlane extends Host {
     if (this.database.hasChanges) this.database.save("lines", lines);
     this.database.commit();
     this.trace.flush();
+    this.backups.send();
     if (!isNew) return;
     const update: DirectoryUpdate = { time: this.trace.time, directory: this.directory };
     for (const [name, { endpoint }] of Object.entries(this.directory.members)) {

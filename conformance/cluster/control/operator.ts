@@ -5,8 +5,12 @@
  * @module
  */
 import {
+  ARCHIVER,
+  CLONER,
   FAILOVER_MONITOR,
   MAX_CLONES,
+  type Restorable,
+  type Time,
   VOLUME,
   type VolumeId,
 } from "../../../model/protocol/mod.ts";
@@ -16,7 +20,8 @@ import type { HostOptions } from "../host/host.ts";
 import type { MarkRequest } from "../instance/instance.ts";
 import { Refusal } from "../net/network.ts";
 import type { Clock } from "../platform/platform.ts";
-import { ControlPlane } from "./control_plane.ts";
+import type { RestoreProgress } from "./backups.ts";
+import { ControlPlane, type ControlSettings } from "./control_plane.ts";
 import { type BacktrackTarget, OPERATION_MS, type OperatorRequests } from "./requests.ts";
 import { type ClusterStatus, statusOf } from "./status.ts";
 import type { Backtracked, Moment, ReachableMoment, Timeline } from "./timeline.ts";
@@ -27,24 +32,19 @@ const RECONCILE_MS = 100;
 /** How often a volume that changes gets a mark: the precision of a backtrack to a time. Unit: ms. */
 const MARK_MS = 1000;
 
+/** The longest time between two marks of a volume that does not change. Unit: milliseconds. */
+const IDLE_MARK_MS = 300_000;
+
 /** The name of a mark, and when it is not needed. */
 type MarkOptions = Pick<MarkRequest, "unlessAsAt"> & { readonly name?: string | undefined };
-
-/** The settings of the control plane. */
-export interface ControlSettings {
-  /** The name of the volume that a new cluster has. */
-  readonly firstVolume: string;
-  /** How far back a volume can go. Unit: seconds. */
-  readonly window: number;
-}
 
 /** Starts the control plane. */
 export async function startControlPlane(
   options: HostOptions,
   settings: ControlSettings,
 ): Promise<void> {
-  const control = new ControlPlane(options, new Database(options));
-  const operator = new ClusterOperator(control, settings);
+  const control = new ControlPlane(options, new Database(options), settings);
+  const operator = new ClusterOperator(control);
   const requests = [
     "status",
     "marks",
@@ -56,6 +56,10 @@ export async function startControlPlane(
     "delete",
     "collect",
     "drain",
+    "snapshot",
+    "deleteSnapshot",
+    "restore",
+    "restoreStatus",
   ] as const;
   await control.start(
     Object.fromEntries(requests.map((name) => [name, operator[name].bind(operator)])),
@@ -71,20 +75,21 @@ export class ClusterOperator {
   readonly #settings: ControlSettings;
   readonly #timeline: Timeline;
 
-  constructor(control: ControlPlane, settings: ControlSettings) {
+  constructor(control: ControlPlane) {
     this.#control = control;
     this.#clock = control.clock;
-    this.#settings = settings;
+    this.#settings = control.settings;
     this.#timeline = control.timeline;
   }
 
   /** Creates the first volume once its nodes are there, and looks after all volumes. */
   reconcile(): void {
     const { registry, supervisor } = this.#control;
+    const { firstVolume } = this.#settings;
     const isComplete = FIRST_NODES.every((node) => registry.isUp(node)) &&
       registry.upAmong("instances").length > 0;
-    if (isComplete && registry.inventory.counts["v"] === undefined) {
-      this.#control.create(this.#settings.firstVolume);
+    if (isComplete && firstVolume !== undefined && registry.inventory.counts["v"] === undefined) {
+      this.#control.create(firstVolume);
     }
     supervisor.reconcile();
     this.#control.flush();
@@ -100,8 +105,18 @@ export class ClusterOperator {
       const moments = this.#inReach(volume);
       const first = moments.findLastIndex(({ time }) => time < start);
       if (first >= 0) this.#retain(volume, moments.slice(first));
-      this.#trySetMark(volume, { unlessAsAt: moments.at(-1)?.lsn });
+      const unlessAsAt = this.#isIdleMarkDue(moments) ? undefined : moments.at(-1)?.lsn;
+      this.#trySetMark(volume, { unlessAsAt });
     }
+  }
+
+  /** Only a later mark makes a time restorable, so an idle volume gets marks too, ever more rarely. */
+  #isIdleMarkDue(moments: readonly Moment[]): boolean {
+    const last = moments.at(-1);
+    if (last === undefined) return true;
+    const idleSince = moments[moments.findLastIndex(({ lsn }) => lsn !== last.lsn) + 1]!.time;
+    const pause = Math.min(last.time - idleSince, IDLE_MARK_MS, 1000 * this.#settings.retention);
+    return this.#clock.wallTime() - last.time > Math.max(pause, 2 * MARK_MS);
   }
 
   /** Lets the window of a volume shrink as far as it can without losing some moments. */
@@ -233,9 +248,7 @@ export class ClusterOperator {
   async clone({ volume: name, as, at }: OperatorRequests["clone"]): Promise<void> {
     const source = this.#idOf(name);
     const { volumes } = this.#control.directory;
-    if (Object.values(volumes).some((one) => one.name === as)) {
-      throw new Refusal(`there is already a volume ${as}`);
-    }
+    this.#assertIsFree(as);
     const moment = at && this.#momentAt(name, at);
     if (moment?.isUndone) {
       throw new Refusal("a backtrack has undone that state, so it is out of reach for a clone");
@@ -273,7 +286,7 @@ export class ClusterOperator {
 
   /** Lets the window of a volume begin at its oldest named mark, or else now. */
   async collect({ volume: name }: OperatorRequests["collect"]): Promise<void> {
-    await this.#markNow(name);
+    await this.#archiveNow(name);
     const named = this.marks({ volume: name }).filter((one) => one.name !== undefined);
     this.#retain(this.#idOf(name), named);
   }
@@ -285,6 +298,68 @@ export class ClusterOperator {
     registry.inventory.drained = isDrained ? [...others, node] : others;
     registry.touch();
     this.#control.flush();
+  }
+
+  /** Names the present state of a volume in its bucket. Returns the time of that state. */
+  async snapshot({ volume: name, snapshot }: OperatorRequests["snapshot"]): Promise<Time> {
+    await this.#archiveNow(name);
+    const archiver = { volume: this.#idOf(name), actor: ARCHIVER };
+    if (!this.#control.actors.give(archiver, { type: "snapshot", name: snapshot })) {
+      throw new Refusal(`${name} already has a snapshot ${snapshot}`);
+    }
+    return (await this.#publishSnapshots(name)).snapshots[snapshot]!;
+  }
+
+  async deleteSnapshot({ volume: name, snapshot }: OperatorRequests["deleteSnapshot"]) {
+    const { snapshots } = await this.#archiveNow(name);
+    if (!Object.hasOwn(snapshots, snapshot)) {
+      throw new Refusal(`${name} has no snapshot ${snapshot}`);
+    }
+    const archiver = { volume: this.#idOf(name), actor: ARCHIVER };
+    this.#control.actors.give(archiver, { type: "deleteSnapshot", name: snapshot });
+    await this.#publishSnapshots(name);
+  }
+
+  /** The archiver has taken the change, so a failure here is no {@link Refusal}. */
+  #publishSnapshots(name: string): Promise<Restorable> {
+    return this.#archiveNow(name).catch(({ message }: Error) => {
+      throw new Error(`the change reaches the bucket with the next backup, but ${message}`);
+    });
+  }
+
+  /** Sets a mark, and waits until the bucket has it. */
+  async #archiveNow(name: string): Promise<Restorable> {
+    const { time } = await this.#markNow(name);
+    const volume = this.#idOf(name);
+    const { actors, backups } = this.#control;
+    const archived = async () => {
+      const restorable = backups.restorable.get(volume);
+      if (restorable && restorable.periods.at(-1)!.to >= time) return restorable;
+      actors.give({ volume, actor: ARCHIVER }, { type: "poll" });
+      await this.#clock.sleep(RECONCILE_MS / 2);
+    };
+    const why = () => backups.errorOf(volume) ?? "it is still being written";
+    return await this.#until(archived, () => new Refusal(`the backup of ${name} lags: ${why()}`));
+  }
+
+  /** Begins to make the volume `as` from backups. Returns its id, for {@link restoreStatus}. */
+  restore({ from, as, to }: OperatorRequests["restore"]): VolumeId {
+    this.#assertIsFree(as);
+    const place = typeof from === "string" ? this.#control.backupOf(this.#idOf(from)) : from;
+    return this.#control.beginRestore(place, as, to);
+  }
+
+  restoreStatus({ id }: OperatorRequests["restoreStatus"]): RestoreProgress {
+    const progress = this.#control.backups.restores.get(id);
+    if (progress === undefined) throw new Error("the control plane has restarted");
+    const error = this.#control.backups.errorOf(id, CLONER);
+    return { ...progress, ...error !== undefined && { error } };
+  }
+
+  #assertIsFree(name: string): void {
+    if (Object.values(this.#control.directory.volumes).some((one) => one.name === name)) {
+      throw new Refusal(`there is already a volume ${name}`);
+    }
   }
 
   #idOf(name: string): VolumeId {

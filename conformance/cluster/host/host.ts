@@ -7,6 +7,7 @@
 import type { AnyMachineSnapshot } from "xstate";
 import type { Machine } from "../../../checker/mod.ts";
 import {
+  BUCKET,
   CLIENT,
   DISK,
   hasField,
@@ -85,7 +86,7 @@ export abstract class Host {
   /** Follows a step, before its lines are recorded and its messages are sent. */
   protected abstract follow(volume: VolumeId, step: ProtocolStep): void;
 
-  /** Takes a message to the host, to a client or to the disk. */
+  /** Takes a message to the host, to a client, to the disk or to a bucket. */
   protected abstract serve(from: ActorId, message: Message): void;
 
   /** Adds the bytes that a message to other actors names. Gives nothing if they are gone. */
@@ -143,7 +144,7 @@ export abstract class Host {
   #send(from: ActorId, address: readonly string[], message: Message): void {
     let packed: PackedMessage | undefined;
     for (const to of address) {
-      if (to === HOST || to === CLIENT || to === DISK) {
+      if (to === HOST || to === CLIENT || to === DISK || to === BUCKET) {
         this.serve(from, message);
         continue;
       }

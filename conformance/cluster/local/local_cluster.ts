@@ -27,6 +27,9 @@ export const TRACE_SIZE = 32;
 /** The default backtrack window. Unit: seconds. */
 export const WINDOW = 3600;
 
+/** The default time that a restore can go back. Source: User Guide. Unit: seconds. */
+export const RETENTION = 86_400;
+
 /** A writer and 15 replicas. Source: S17 §4.2.4. */
 const MOST_INSTANCES = 16;
 /** The copies that a repair needs. */
@@ -44,6 +47,12 @@ export interface LocalOptions {
   readonly window?: number | undefined;
   /** The bound on each process's trace. Default: as last time, or else {@link TRACE_SIZE}. Unit: megabytes. */
   readonly traceSize?: number | undefined;
+  /** `s3://BUCKET/PREFIX`, or an absolute path. Default: as last time, or else the folder's own bucket. */
+  readonly bucket?: string | undefined;
+  /** How far back a restore can go. Default: as last time, or else {@link RETENTION}. Unit: seconds. */
+  readonly retention?: number | undefined;
+  /** True for the cluster of a restore, which creates no volume by itself. */
+  readonly isEmpty?: boolean;
   readonly mutant?: string | undefined;
   /** Called with each line that a process prints. */
   readonly say?: (line: string) => void;
@@ -72,6 +81,14 @@ export interface LocalStatus {
 const LOOPBACK = "127.0.0.1";
 const ANY_PORT: Endpoint = { host: LOOPBACK, port: 0 };
 
+/** The names in a bucket. Throws a {@link Refusal} if the bucket cannot be read. */
+export async function listBucket(location: string): Promise<string[]> {
+  const store = REAL_PLATFORM.openBucket(location);
+  return await Array.fromAsync(store.list("")).catch(({ message }: Error) => {
+    throw new Refusal(`${location} cannot be read: ${message}`);
+  });
+}
+
 /** A running cluster. */
 export class LocalCluster {
   /** Resolves when the cluster has stopped. */
@@ -96,6 +113,8 @@ export class LocalCluster {
     this.#settings = folder.load() ?? { instances: ["i1", "i2"], window: WINDOW, ports: {} };
     this.#settings.window = options.window ?? this.#settings.window;
     this.#settings.traceSize = options.traceSize ?? this.#settings.traceSize;
+    this.#settings.bucket = options.bucket ?? this.#settings.bucket;
+    this.#settings.retention = options.retention ?? this.#settings.retention;
     folder.makeSecret();
     this.#secret = folder.secret;
     this.#network = new PeerNetwork(this.#secret, REAL_PLATFORM);
@@ -106,10 +125,18 @@ export class LocalCluster {
    * Starts the cluster in a folder, which is new or has been a cluster's. Resolves when the processes are
    * started; {@link ready} waits until they serve.
    *
-   * @throws {Refusal} If the folder is in use, or has other files.
+   * @throws {Refusal} If the folder is in use or has other files, if a restore into it has not ended, or
+   * if a bucket lacks its keys. A new bucket must answer; the bucket of the last start may be down.
    */
   static async start(dir: string, options: LocalOptions = {}): Promise<LocalCluster> {
     const folder = new ClusterFolder(dir);
+    if (folder.isRestoring && !options.isEmpty) {
+      throw new Refusal(`a restore into ${dir} has not ended; if it was killed, run it again`);
+    }
+    const known = folder.load()?.bucket;
+    const { bucket = known } = options;
+    if (bucket !== known) await listBucket(bucket!);
+    else if (known !== undefined) REAL_PLATFORM.openBucket(known);
     folder.prepare();
     const unlock = tryLock(folder.path);
     if (unlock === undefined) throw new Refusal(`a cluster already runs in ${dir}`);
@@ -144,8 +171,11 @@ export class LocalCluster {
     this.#folder.save(this.#settings);
     this.#add(CONTROL, {
       role: "control",
-      firstVolume: FIRST_VOLUME,
+      firstVolume: this.#options.isEmpty ? undefined : FIRST_VOLUME,
       window: this.#settings.window,
+      bucket: this.#settings.bucket ?? this.#folder.bucket,
+      isOwnBucket: this.#settings.bucket === undefined,
+      retention: this.#settings.retention ?? RETENTION,
     });
     for (const name of FIRST_NODES) this.#add(name, { role: "storage" });
     for (const name of this.#settings.instances) {
@@ -171,6 +201,16 @@ export class LocalCluster {
     );
     this.#children.set(name, child);
     child.start();
+  }
+
+  /** Waits until every process has reported. */
+  async started(): Promise<void> {
+    const names = [...FIRST_NODES, ...this.#settings.instances];
+    await this.#until(
+      "the processes have not started",
+      ({ processes }) => names.every((name) => processes[name]),
+      2 * OPERATION_MS,
+    );
   }
 
   /** Waits until every volume has a writer and its replicas. Throws if that takes longer than `ms`. */

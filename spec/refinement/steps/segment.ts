@@ -6,6 +6,7 @@
  */
 import {
   type Annulment,
+  CLONER,
   type FinishedRecovery,
   FIRST_EPOCH,
   holds,
@@ -31,6 +32,8 @@ type SegmentStep = Step<SegmentContext>;
 export function segmentLines(step: SegmentStep, volume: RecordedVolume): TraceEvent[] {
   const { actor: seg, event, old, now } = step;
   if (event.type === "destroy" || event.type === "mount") return [];
+  // What a restore brings is older than the trace, which begins with `initial`.
+  if (event.from === CLONER) return [];
   if (event.type === "discard") return [{ kind: "discard", seg }];
   const lines: TraceEvent[] = [];
   if (now.membership !== old.membership) {

@@ -1,0 +1,95 @@
+/**
+ * Makes the folder of a new cluster from a bucket: starts its processes, has them restore one volume, and
+ * stops them.
+ *
+ * @module
+ */
+import { setTimeout as sleep } from "node:timers/promises";
+import type { RestoreOrder, TimedMark, VolumeId } from "../../../model/protocol/mod.ts";
+import { Interrupted } from "../../cli/processes.ts";
+import { volumeOfBackup } from "../backup/bucket.ts";
+import { refusalText } from "../backup/refusal.ts";
+import type { RestoreProgress } from "../control/backups.ts";
+import type { BackupPlace } from "../directory.ts";
+import { Refusal } from "../net/network.ts";
+import { ClusterFolder } from "./folder.ts";
+import { FIRST_VOLUME, listBucket, LocalCluster, type LocalOptions } from "./local_cluster.ts";
+
+/** What to restore. */
+export interface RestoreOptions extends Pick<LocalOptions, "say"> {
+  /** `s3://BUCKET/PREFIX`, or the absolute path of a folder. */
+  readonly bucket: string;
+  /** The name of a volume, or that of its backups. Default: the first volume. */
+  readonly volume?: string | undefined;
+  readonly to: RestoreOrder["to"];
+  /** Called with the share of the work that is done, from 0 to 1. */
+  readonly onProgress?: (share: number) => void;
+  readonly signal?: AbortSignal;
+}
+
+const POLL_MS = 100;
+
+/** The segments of a volume that must be filled: a write quorum of each of two groups. */
+const NEEDED_SEGMENTS = 8;
+
+/**
+ * Restores a volume as the first volume of a new cluster, which is left stopped. Returns the mark that it
+ * has reached. Only reads the bucket.
+ *
+ * @param dir A folder that is empty or absent, or in which an earlier restore was killed.
+ * @throws {Refusal} If the restore cannot be exact. The folder is then as it was, or empty.
+ */
+export async function restoreCluster(dir: string, options: RestoreOptions): Promise<TimedMark> {
+  const folder = new ClusterFolder(dir);
+  folder.assertTakesRestore();
+  const from = await backupsIn(options.bucket, options.volume ?? FIRST_VOLUME);
+  const undo = folder.beginRestore();
+  let mark: TimedMark;
+  try {
+    await using cluster = await LocalCluster.start(dir, {
+      ...options,
+      bucket: undefined,
+      isEmpty: true,
+    });
+    mark = await restoreInto(cluster, from, options);
+  } catch (error) {
+    undo();
+    throw error;
+  }
+  folder.endRestore();
+  return mark;
+}
+
+/** The backups of one volume in a bucket. Two volumes have one name if one was deleted or restored. */
+async function backupsIn(bucket: string, volume: string): Promise<BackupPlace> {
+  const all = (await listBucket(bucket)).filter(volumeOfBackup);
+  const found = all.includes(volume)
+    ? [volume]
+    : all.filter((one) => volumeOfBackup(one) === volume);
+  if (found.length === 1) return { bucket, name: found[0]! };
+  if (all.length === 0) throw new Refusal(`${bucket} has no backups`);
+  const problem = found.length === 0 ? `no volume ${volume}` : `several volumes named ${volume}`;
+  const choices = (found.length === 0 ? all : found).join(", ");
+  throw new Refusal(`${bucket} has ${problem}; give --volume with one of ${choices}`);
+}
+
+async function restoreInto(
+  cluster: LocalCluster,
+  from: BackupPlace,
+  { to, onProgress, signal }: RestoreOptions,
+): Promise<TimedMark> {
+  await cluster.started();
+  const id = await cluster.ask<VolumeId>({ verb: "restore", from, as: FIRST_VOLUME, to });
+  while (!signal?.aborted) {
+    const { shares, end, error } = await cluster.ask<RestoreProgress>({
+      verb: "restoreStatus",
+      id,
+    });
+    if (end?.type === "restored") return end.mark;
+    if (end?.type === "refused") throw new Refusal(refusalText(end, { from, to, error }));
+    const fullest = Object.values(shares).sort((a, b) => b - a).slice(0, NEEDED_SEGMENTS);
+    onProgress?.(fullest.reduce((sum, share) => sum + share, 0) / NEEDED_SEGMENTS);
+    await sleep(POLL_MS);
+  }
+  throw new Interrupted("interrupted");
+}
