@@ -69,7 +69,7 @@ function backupLines(backup: BackupStatus, style: Style): string[] {
   return [
     `  backups     ${bucket}/${name}`,
     `  restorable  ${times}`,
-    ...Object.entries(snapshots).map(([name, time]) =>
+    ...Object.entries(snapshots).map(([name, { time }]) =>
       `  snapshot    ${name} at ${timeText(time)}`
     ),
     ...error === undefined ? [] : [`  ${style.bad(`The backup lags: ${error}. Commits go on.`)}`],

@@ -64,8 +64,8 @@ export type StoredPart = Part & { readonly key: ObjectKey };
 export interface Restorable {
   /** The restorable times, oldest first. Between two periods, the bucket has been down for too long. */
   readonly periods: readonly Period[];
-  /** The time of each snapshot, by its name. */
-  readonly snapshots: Readonly<Record<string, Time>>;
+  /** The mark of each snapshot, by its name. */
+  readonly snapshots: Readonly<Record<string, TimedMark>>;
 }
 
 /** The object that completes a batch. */

@@ -183,7 +183,7 @@ export interface ArchiverContext {
   readonly batch: readonly TimedMark[];
   readonly parts: readonly StoredPart[];
   /** The last manifest that the bucket has confirmed. */
-  readonly published?: Restorable & { readonly key: ObjectKey; readonly latest: Time };
+  readonly published?: Restorable & { readonly key: ObjectKey; readonly latest: TimedMark };
   /** The generation of that manifest: the times of its keys begin at `from`. */
   readonly generation?: {
     readonly from: Time;
@@ -236,7 +236,7 @@ function rules(config: VolumeGroups & BackupLimits) {
   /** The mark at which a new generation must begin, if one must. */
   const markOfBase = (step: Step) => {
     const [first, next] = heldMarks(step);
-    if (first === undefined || first.time !== step.context.published?.latest) return first;
+    if (first === undefined || first.time !== step.context.published?.latest.time) return first;
     if (next?.isTarget) return next;
     return isFull(step.context, first) ? first : undefined;
   };
@@ -309,8 +309,12 @@ function rules(config: VolumeGroups & BackupLimits) {
       notePublished: assign(({ event }) => {
         if (!("manifest" in event)) return {};
         const { key, manifest: { marks, periods, snapshots } } = event;
-        const latest = periodOf(marks).to;
-        return { published: { key, latest, periods, snapshots }, heldSince: latest, parts: [] };
+        const latest = marks.at(-1)!;
+        return {
+          published: { key, latest, periods, snapshots },
+          heldSince: latest.time,
+          parts: [],
+        };
       }),
       sendRestorable: emitAll(({ context: { published } }) => {
         if (published === undefined) return [];
@@ -321,7 +325,7 @@ function rules(config: VolumeGroups & BackupLimits) {
       removeExpired: emitAll(({ context: { closed, published, snapshots } }) => {
         const kept = [...Object.values(snapshots), ...Object.values(published!.snapshots)];
         return closed.filter(({ to }) => to < published!.periods[0]!.from - config.grace)
-          .filter((period) => !kept.some((time) => isIn(period, time)))
+          .filter((period) => !kept.some(({ time }) => isIn(period, time)))
           .map((period) => ({ type: "remove", period, address: [BUCKET] }));
       }),
       forgetGeneration: assign(({ context: { closed }, event }) =>

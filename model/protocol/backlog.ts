@@ -30,6 +30,7 @@ export const backlogActions = {
     const { point: lsn, groupEnds, time } = event as MessageOf<"mark">;
     const last = backlog.at(-1);
     if (time === undefined || lsn < keepFrom || lsn < (last?.lsn ?? NO_LSN)) return {};
+    if (lsn === last?.lsn && time <= last.time) return {};
     const mark = { time: Math.max(time, (last?.time ?? 0) + 1), lsn, groupEnds: groupEnds! };
     return { backlog: [...backlog, mark] };
   }),

@@ -703,7 +703,7 @@ export type VolumeEvent =
     readonly epoch: Epoch;
     readonly groupEnds?: GroupEnds;
     readonly label?: string;
-    /** The host of a volume with backups adds what its clock shows when the message arrives. */
+    /** In a volume with backups, a host adds a time that is not before any commit up to `point`. */
     readonly time?: Time;
   }
   /** The archiver needs no marks before a time, and asks for the others. */
@@ -833,6 +833,9 @@ export type RestoreEvent =
 
 /** What the operator asks of a restore. */
 export interface RestoreOrder {
+  /** The name of the new volume, and the names that are in use. */
+  readonly name: VolumeId;
+  readonly existing: readonly VolumeId[];
   /** The volume whose backups are read. */
   readonly source: VolumeId;
   /** A snapshot, or else a time. Default: the latest restorable time. */
@@ -842,10 +845,10 @@ export interface RestoreOrder {
 }
 
 /**
- * Why a restore is refused. `target`: the time or the snapshot is not offered. `gap`: the manifest of
+ * Why a restore is refused. `name`: that is in use. `target`: the time or the snapshot is not offered. `gap`: the manifest of
  * that time is missing. `object`: another object is missing or damaged. `silence`: nothing answers.
  */
-export type RestoreRefusal = "target" | "gap" | "object" | "silence";
+export type RestoreRefusal = "name" | "target" | "gap" | "object" | "silence";
 
 /** The events of the membership of a group. */
 export type MembershipEvent =

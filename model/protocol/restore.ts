@@ -59,7 +59,7 @@ export const restore = rules().createMachine({
   id: "restore",
   initial: "absent",
   context: {
-    order: { source: "", to: {}, groups: {} },
+    order: { name: "", existing: [], source: "", to: {}, groups: {} },
     parts: [],
     disks: {},
     filled: {},
@@ -69,12 +69,16 @@ export const restore = rules().createMachine({
   states: {
     absent: {
       on: {
-        restore: {
-          description: "read the last manifest",
-          target: "working",
-          actions: ["noteOrder", "requestManifest"],
-          meta,
-        },
+        restore: [
+          {
+            description: "read the last manifest",
+            guard: "isNewName",
+            target: "working",
+            actions: ["noteOrder", "requestManifest"],
+            meta,
+          },
+          refusing("name"),
+        ],
       },
     },
     working: {
@@ -180,6 +184,8 @@ export const restore = rules().createMachine({
     refused: { description: "No volume is made." },
   },
   meta: guardsSay({
+    isNewName:
+      "A restore makes a new volume, and replaces none (User Guide: Restoring to a specified time).",
     isUnreadable:
       "A restore never goes on without an object that it needs (a choice of the model).",
     hasProgressed:
@@ -223,7 +229,7 @@ const manifestIn = (event: RestoreEvent): Manifest | undefined =>
 /** The time that an order asks for. Undefined for a snapshot that a manifest does not list. */
 export function timeOf({ to }: RestoreOrder, { periods, snapshots }: Restorable): Time | undefined {
   if (to.snapshot === undefined) return to.time ?? periods.at(-1)!.to;
-  return Object.hasOwn(snapshots, to.snapshot) ? snapshots[to.snapshot] : undefined;
+  return Object.hasOwn(snapshots, to.snapshot) ? snapshots[to.snapshot]!.time : undefined;
 }
 
 const groupOf = ({ order }: RestoreContext, segment: SegmentId): PgId =>
@@ -253,6 +259,8 @@ function rules() {
   return setup({
     types: { context: {} as RestoreContext, events: {} as RestoreEvent, emitted: {} as Emitted },
     guards: {
+      isNewName: ({ event }) =>
+        event.type === "restore" && !event.order.existing.includes(event.order.name),
       isUnreadable: ({ event }) => "flaw" in event,
       hasProgressed: ({ context }) => context.hasProgressed,
       isRestorable: ({ context: { order }, event }) => {

@@ -1,9 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { assign, setup } from "xstate";
-import { archive } from "../service/backup/archive.ts";
-import { database } from "../service/backup/database.ts";
-import { node } from "../service/backup/node.ts";
 import { clock } from "../service/clock.ts";
 import { layers } from "../protocol/layers.ts";
 import { clone } from "../protocol/clone.ts";
@@ -336,35 +333,6 @@ describe("the state machines of instances and clusters are deterministic and cov
     eventsOf("delete", { final: ["s1"] }),
     eventsOf("delete"),
   );
-});
-
-describe("the state machines of backups are deterministic and cover all of their events", () => {
-  const log = [{ ...records[0]!, time: 0 }];
-  const image = { at: 0n, blocks: {} };
-  const contents = [{ base: image, log, snapshots: { s1: image } }];
-  const mark = { at: 1n, last: { "1": 1n } };
-
-  machineLaws(
-    "archive",
-    archive({ retention: 1 }),
-    eventsOf("staged", { pg: ["1"], upto: [1n], records: [log] }),
-    eventsOf("refresh", { now: [1, 2], over: [[mark]] }),
-    eventsOf("expire", { now: [3] }),
-    eventsOf("takeSnapshot", { name: ["s1"], mark: [mark] }),
-    eventsOf("restoreTo restoreSnapshot", { time: [0], snapshot: ["s1"], since: [1n] }),
-  );
-
-  machineLaws(
-    "database",
-    database,
-    eventsOf("create stop start tellRecords tellMarks snapshot", { now: [1], name: ["s1"] }),
-    eventsOf("write", { batch: [[{ pg: "1" }]], now: [0] }),
-    eventsOf("restore", { wanted: [{ time: 0 }, { snapshot: "s1" }], contents, since: [1n] }),
-  );
-
-  machineLaws("node", node, eventsOf("store stage collect", { records: lists }));
-
-  machineLaws("clock", clock(2), eventsOf("tick mark"));
 });
 
 describe("the state machines of growth are deterministic and cover all of their events", () => {

@@ -49,6 +49,7 @@ import {
   type VolumeId,
 } from "../protocol/terms.ts";
 import { NEW_VOLUME, type WorkloadRecord } from "../protocol/writer_state.ts";
+import { answerOf, objectsAfter } from "../hosting/bucket.ts";
 import { Disks } from "./disks.ts";
 import { NODES_PER_AZ, placement } from "../hosting/nodes.ts";
 import { placedGroups } from "../hosting/placed_groups.ts";
@@ -257,7 +258,8 @@ export class SimulatedCluster {
   /** A restore reads the bucket of its source, and an archiver writes that of its own volume. */
   #askBucket(volume: SimulatedVolume, actor: string, request: BucketRequest): void {
     const owner = actor === CLONER ? volume.restoredFrom! : volume;
-    const answer = owner.bucket.serve(request);
+    const answer = answerOf(owner.bucket, request);
+    owner.bucket = objectsAfter(owner.bucket, request);
     if (owner === volume) this.#observer.onEvent({ type: "bucket", volume });
     if (answer.type === "got" && "part" in answer) {
       this.disks.restore(owner.name, volume.name, answer.part, volume.origin!.point.at);
@@ -485,10 +487,11 @@ export class SimulatedCluster {
       )),
     });
     const groups = Object.entries(this.#firstGroups).map(([pg, group]) => [pg, onNewNodes(group)]);
+    const existing = [...this.volumes.keys()];
     const volume = this.#addVolume();
     volume.restoredFrom = owner;
     volume.start(CLONER, this.#options.mutate(restore));
-    const order = { source, to, groups: Object.fromEntries(groups) };
+    const order = { name: volume.name, existing, source, to, groups: Object.fromEntries(groups) };
     return this.give(volume, CLONER, { type: "restore", order });
   }
 

@@ -4,7 +4,6 @@
  * @module
  */
 export { inspect, type VolumeState } from "./actors.ts";
-export type { Bucket } from "./bucket.ts";
 export {
   type ClusterEvent,
   type ClusterObserver,

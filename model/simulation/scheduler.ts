@@ -527,7 +527,7 @@ export class Scheduler {
 
   /** The bucket is cut off, or only its answers are, or it loses an object. */
   #bucketFault({ name: volume, bucket }: SimulatedVolume): Proposal {
-    const attempt = this.#chance(0.2) && this.#pick([...bucket.objects.keys()]);
+    const attempt = this.#chance(0.2) && this.#pick(Object.values(bucket))?.key.attempt;
     if (attempt) return { do: "lose-object", volume, attempt };
     return { do: "cut", link: this.#pick([BUCKET, `${BUCKET}>${ARCHIVER}`])! };
   }

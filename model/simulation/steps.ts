@@ -13,15 +13,16 @@ import {
   VOLUME,
   writerAddress,
 } from "../protocol/messages.ts";
-import type {
-  AzId,
-  Epoch,
-  InstanceId,
-  Lsn,
-  PageId,
-  PgId,
-  SegmentId,
-  VolumeId,
+import {
+  type AzId,
+  type Epoch,
+  type InstanceId,
+  type Lsn,
+  omit,
+  type PageId,
+  type PgId,
+  type SegmentId,
+  type VolumeId,
 } from "../protocol/terms.ts";
 import { groupOfPage, type SimulatedCluster } from "./cluster.ts";
 import type { Envelope, SimulatedVolume } from "./volume.ts";
@@ -178,7 +179,10 @@ function takeInVolume(
     case "delete-snapshot":
       return cluster.give(volume, ARCHIVER, { type: "deleteSnapshot", name: step.snapshot });
     case "lose-object":
-      return volume.bucket.lose(step.attempt);
+      if (!(step.attempt in volume.bucket)) return false;
+      volume.bucket = omit(volume.bucket, `${step.attempt}`);
+      volume.hasLostObject = true;
+      return true;
     case "delete":
       return cluster.give(volume, VOLUME, { type: "delete" });
     default: {

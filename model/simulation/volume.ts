@@ -37,7 +37,7 @@ import { watchdog } from "../protocol/watchdog.ts";
 import { writer } from "../protocol/writer.ts";
 import type { ForkPoint } from "../protocol/writer_state.ts";
 import { type Actors, newActors } from "./actors.ts";
-import { Bucket } from "./bucket.ts";
+import type { BucketObjects } from "../hosting/bucket.ts";
 import { Clients } from "./clients.ts";
 import type { Disks } from "./disks.ts";
 import { placement, placementFor } from "../hosting/nodes.ts";
@@ -101,8 +101,10 @@ export class SimulatedVolume {
   groups: readonly PgId[] = [];
   placement: Placement = placement;
   origin: Origin | undefined;
-  /** The volume's own backups. */
-  readonly bucket = new Bucket();
+  /** The volume's own backups. Requests are messages, so the network loses, delays and repeats them. */
+  bucket: BucketObjects = {};
+  /** True once a fault has taken an object from that bucket. */
+  hasLostObject = false;
   /** The volume from whose bucket this volume is made, if it is restored. */
   restoredFrom: SimulatedVolume | undefined;
   /** The volume epochs of the instances that run, oldest first. */

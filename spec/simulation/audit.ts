@@ -140,7 +140,7 @@ export class Audit {
     const source = [...volumes.values()][0]!;
     if (source.options.backup === undefined) return true;
     if (!this.#archive(source)) return false;
-    if (source.bucket.hasLostObject || !this.#cluster.hasSpares) return true;
+    if (source.hasLostObject || !this.#cluster.hasSpares) return true;
     const { periods, snapshots } = source.clients.restorable;
     const times = periods.flatMap(({ from, to }) => [from, Math.floor((from + to) / 2), to]);
     const targets = [...times, ...Object.keys(snapshots)];

@@ -4,9 +4,11 @@
  *
  * @module
  */
+import { type BucketObjects, findManifest } from "../../model/hosting/mod.ts";
 import {
   ARCHIVER,
   type ArchiverContext,
+  endOf,
   isIn,
   type Manifest,
   type MessageOf,
@@ -14,12 +16,12 @@ import {
   periodOf,
   type ProtocolStep,
   type RestoreContext,
+  type SegmentContext,
   type Time,
   type TimedMark,
   type VolumeContext,
 } from "../../model/protocol/mod.ts";
 import {
-  type Bucket,
   type ClusterEvent,
   type ClusterObserver,
   inspect,
@@ -76,7 +78,9 @@ export class BackupCheck implements ClusterObserver {
   }
 
   onEvent(event: ClusterEvent): void {
-    if (event.type === "bucket") this.#checkAnnounced(event.volume, event.volume.bucket.find());
+    if (event.type === "bucket") {
+      this.#checkAnnounced(event.volume, findManifest(event.volume.bucket));
+    }
   }
 
   onStep(volume: SimulatedVolume, step: ProtocolStep): void {
@@ -114,7 +118,7 @@ export class BackupCheck implements ClusterObserver {
     const { attempts, snapshots } = this.#of(volume);
     const now: ArchiverContext = after.context;
     if (event.type === "snapshot" && event.name in now.snapshots) {
-      getOrAdd(snapshots, event.name, () => now.snapshots[event.name]!);
+      getOrAdd(snapshots, event.name, () => now.snapshots[event.name]!.time);
     }
     if (event.type === "backlog" && !before.matches("idle")) {
       const { length } = event.marks.filter(({ time }) => time >= now.heldSince);
@@ -131,7 +135,7 @@ export class BackupCheck implements ClusterObserver {
   }
 
   #checkAnnounced(volume: SimulatedVolume, newest: Manifest | undefined): void {
-    if (newest === undefined || volume.bucket.hasLostObject) return;
+    if (newest === undefined || volume.hasLostObject) return;
     const { marks, snapshots } = this.#of(volume);
     const isOffered = (time: Time) => newest.periods.some((period) => isIn(period, time));
     const times = [
@@ -153,6 +157,7 @@ export class BackupCheck implements ClusterObserver {
     const { order: { to }, restorable, time }: RestoreContext = after.context;
     for (const message of sent) {
       if (message.type === "refused") this.#checkRefusal(source, message, time);
+      if (message.type === "forked") this.#checkFilled(volume, after.context);
       if (message.type !== "provision") continue;
       const { marks, snapshots } = this.#of(source);
       const { periods } = restorable!;
@@ -172,24 +177,35 @@ export class BackupCheck implements ClusterObserver {
     }
   }
 
+  /** A segment that is lost meanwhile has nothing. */
+  #checkFilled(volume: SimulatedVolume, { filled, mark }: RestoreContext): void {
+    const state = inspect(volume);
+    const short = Object.keys(filled).filter((one) => state.is(one, "online")).find((one) =>
+      state.context<SegmentContext>(one).scl < endOf(mark!, volume.segments.get(one)!)
+    );
+    if (short) this.#fail(volume, EXACT_RESTORE, `${short} counts as filled, and lacks a record`);
+  }
+
   /** A restore may outlast the grace of its time, or lose its snapshot to the operator. */
   #checkRefusal(source: SimulatedVolume, { reason }: MessageOf<"refused">, time?: Time): void {
-    if (reason === "target" || reason === "silence" || source.bucket.hasLostObject) return;
-    const { periods: [{ from }] } = source.bucket.find() as Manifest & { periods: [Period] };
+    if (reason !== "gap" && reason !== "object" || source.hasLostObject) return;
+    const { periods: [{ from }] } = findManifest(source.bucket) as Manifest & { periods: [Period] };
     if (time! < from - source.options.backup!.grace) return;
     this.#fail(source, EXPIRY_SPARES_RESTORES, `the restore to time ${time} lacks an object`);
   }
 }
 
-/** Does a bucket have the manifest of a time, the manifests before it, and all their parts? */
-function isWhole(bucket: Bucket, time: Time): boolean {
-  let manifest = bucket.find(time);
-  if (manifest === undefined || !isIn(periodOf(manifest.marks), time)) return false;
-  while (manifest.parts.every(({ key }) => bucket.objects.has(key.attempt))) {
-    if (manifest.previous === undefined) return true;
-    const previous = bucket.objects.get(manifest.previous.attempt);
-    if (previous === undefined || !("manifest" in previous)) return false;
-    manifest = previous.manifest;
-  }
-  return false;
+/** Does a bucket have the manifest of a time, and all that it needs? */
+function isWhole(bucket: BucketObjects, time: Time): boolean {
+  const manifest = findManifest(bucket, time);
+  return manifest !== undefined && isIn(periodOf(manifest.marks), time) &&
+    hasAllOf(bucket, manifest);
+}
+
+/** Does a bucket have the parts of a manifest, and the manifests that it continues, with theirs? */
+function hasAllOf(bucket: BucketObjects, { parts, previous }: Manifest): boolean {
+  if (!parts.every(({ key }) => key.attempt in bucket)) return false;
+  if (previous === undefined) return true;
+  const earlier = bucket[previous.attempt];
+  return earlier !== undefined && "manifest" in earlier && hasAllOf(bucket, earlier.manifest);
 }

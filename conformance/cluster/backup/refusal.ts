@@ -25,6 +25,7 @@ interface Asked {
 /** The reason for a refusal, in one sentence. */
 export function refusalText(refusal: MessageOf<"refused">, { from, to, error }: Asked): string {
   const { reason, restorable, object } = refusal;
+  if (reason === "name") return "there is already a volume of that name";
   if (reason === "silence") return error ?? "no write quorum of the new storage nodes answers";
   if (object !== undefined) {
     return `${from.bucket}/${nameOfObject(from.name, object.key)} is ${object.flaw}`;

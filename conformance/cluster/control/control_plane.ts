@@ -35,6 +35,7 @@ import {
   type VolumeId,
 } from "../../../model/protocol/mod.ts";
 import { placedGroups } from "../../../model/hosting/mod.ts";
+import { restoreLine } from "../../../spec/refinement/steps/mod.ts";
 import { backupName } from "../backup/bucket.ts";
 import { type BackupPlace, GROUPS, type Heartbeat, LAYOUT, PLACEMENT } from "../directory.ts";
 import type { Database } from "../disk/database.ts";
@@ -187,11 +188,12 @@ export class ControlPlane extends Host {
 
   /** Begins to make a volume from some backups. */
   beginRestore(from: BackupPlace, name: string, to: RestoreOrder["to"]): VolumeId {
+    const existing = Object.values(this.directory.volumes).map((one) => one.name);
     const volume = this.#addVolume(name, from);
     const groups = placedGroups(LAYOUT, this.options.mutate);
     this.backups.restores.set(volume, { shares: {} });
     this.#startActor({ volume, actor: CLONER });
-    const order = { source: from.name, to, groups };
+    const order = { name, existing, source: from.name, to, groups };
     this.actors.give({ volume, actor: CLONER }, { type: "restore", order });
     return volume;
   }
@@ -247,10 +249,17 @@ export class ControlPlane extends Host {
     this.#beginBackups(volume);
   }
 
-  /** The trace of a restored volume begins at its mark, because the source's is another cluster's. */
+  /** If the source is no volume of this cluster, the trace of a restored volume begins at its mark. */
   #provisionEmpty(volume: VolumeId, { at, groups }: ForkPoint): void {
+    const { volumes } = this.directory;
+    const of = Object.keys(volumes).find((one) =>
+      volumes[one]!.backup === volumes[volume]!.restoredFrom!.name
+    );
+    const { context } = this.actors.stateOf({ volume, actor: CLONER })!;
+    this.trace.add(
+      of ? restoreLine(context, { of, as: volume }) : { kind: "initial", lsn: at, volume },
+    );
     this.registry.placeGroups(volume, groups);
-    this.trace.add({ kind: "initial", lsn: at, volume });
     this.#provision(volume, groups);
     const disks = Object.entries(this.directory.volumes[volume]!.segments)
       .map(([segment, { life }]) => [segment, life]);
@@ -309,11 +318,8 @@ export class ControlPlane extends Host {
   // What the machines ask of their host.
 
   protected override deliver(envelope: Envelope): void {
-    const { event, pieces } = envelope;
-    const isMark = event.type === "mark" || event.type === "sealed";
-    const time = Math.ceil(this.clock.wallTime());
-    this.#arriving = pieces;
-    super.deliver(isMark ? { ...envelope, event: { ...event, time } } : envelope);
+    this.#arriving = envelope.pieces;
+    super.deliver(envelope);
     this.#arriving = undefined;
   }
 

@@ -248,7 +248,9 @@ export class ClusterOperator {
   async clone({ volume: name, as, at }: OperatorRequests["clone"]): Promise<void> {
     const source = this.#idOf(name);
     const { volumes } = this.#control.directory;
-    this.#assertIsFree(as);
+    if (Object.values(volumes).some((one) => one.name === as)) {
+      throw new Refusal(`there is already a volume ${as}`);
+    }
     const moment = at && this.#momentAt(name, at);
     if (moment?.isUndone) {
       throw new Refusal("a backtrack has undone that state, so it is out of reach for a clone");
@@ -307,7 +309,8 @@ export class ClusterOperator {
     if (!this.#control.actors.give(archiver, { type: "snapshot", name: snapshot })) {
       throw new Refusal(`${name} already has a snapshot ${snapshot}`);
     }
-    return (await this.#publishSnapshots(name)).snapshots[snapshot]!;
+    const { snapshots } = await this.#publish(name, (listed) => Object.hasOwn(listed, snapshot));
+    return snapshots[snapshot]!.time;
   }
 
   async deleteSnapshot({ volume: name, snapshot }: OperatorRequests["deleteSnapshot"]) {
@@ -317,14 +320,19 @@ export class ClusterOperator {
     }
     const archiver = { volume: this.#idOf(name), actor: ARCHIVER };
     this.#control.actors.give(archiver, { type: "deleteSnapshot", name: snapshot });
-    await this.#publishSnapshots(name);
+    await this.#publish(name, (listed) => !Object.hasOwn(listed, snapshot));
   }
 
-  /** The archiver has taken the change, so a failure here is no {@link Refusal}. */
-  #publishSnapshots(name: string): Promise<Restorable> {
-    return this.#archiveNow(name).catch(({ message }: Error) => {
-      throw new Error(`the change reaches the bucket with the next backup, but ${message}`);
-    });
+  /** Waits until the snapshots in the bucket pass a test. The archiver goes on if that takes too long. */
+  #publish(name: string, isDone: (snapshots: Restorable["snapshots"]) => boolean) {
+    const published = async () => {
+      const restorable = await this.#archiveNow(name).catch(() => undefined);
+      return restorable && isDone(restorable.snapshots) ? restorable : undefined;
+    };
+    return this.#until(
+      published,
+      () => new Error("the change reaches the bucket with the next backup"),
+    );
   }
 
   /** Sets a mark, and waits until the bucket has it. */
@@ -343,8 +351,8 @@ export class ClusterOperator {
   }
 
   /** Begins to make the volume `as` from backups. Returns its id, for {@link restoreStatus}. */
-  restore({ from, as, to }: OperatorRequests["restore"]): VolumeId {
-    this.#assertIsFree(as);
+  async restore({ from, as, to }: OperatorRequests["restore"]): Promise<VolumeId> {
+    if (typeof from === "string") await this.#archiveNow(from);
     const place = typeof from === "string" ? this.#control.backupOf(this.#idOf(from)) : from;
     return this.#control.beginRestore(place, as, to);
   }
@@ -354,12 +362,6 @@ export class ClusterOperator {
     if (progress === undefined) throw new Error("the control plane has restarted");
     const error = this.#control.backups.errorOf(id, CLONER);
     return { ...progress, ...error !== undefined && { error } };
-  }
-
-  #assertIsFree(name: string): void {
-    if (Object.values(this.#control.directory.volumes).some((one) => one.name === name)) {
-      throw new Refusal(`there is already a volume ${name}`);
-    }
   }
 
   #idOf(name: string): VolumeId {

@@ -145,11 +145,12 @@ export class Registry {
 
   // Segments.
 
-  /** Places the segments of the first volume: each on the next of the first nodes in its AZ. */
+  /** Places the segments of a new volume: each on the next node of its AZ, those that are in use first. */
   placeGroups(volume: VolumeId, groups: Readonly<Record<PgId, Group>>): void {
+    const inUse = this.upAmong("nodes").filter((node) => !this.inventory.drained.includes(node));
     for (const [pg, { members }] of Object.entries(groups)) {
       for (const [az, inAz] of Map.groupBy(members, ({ az }) => az)) {
-        const nodes = FIRST_NODES.filter((node) => azOf(node) === az);
+        const nodes = [...new Set([...inUse, ...FIRST_NODES])].filter((node) => azOf(node) === az);
         for (const [nth, { segment }] of inAz.entries()) {
           const place = this.#placeOn(nodes[nth % nodes.length]!);
           this.directory.volumes[volume]!.segments[segment] = { ...place, pg };

@@ -15,12 +15,14 @@ import {
   recovery,
   recoveryAddress,
   replica,
+  type Time,
   type VolumeId,
   watchdog,
   watchdogAddress,
   writer,
   writerBeside,
 } from "../../../model/protocol/mod.ts";
+import { microsOf, type RecordedVolume } from "../../../spec/refinement/steps/mod.ts";
 import { type ActorReport, configOf, GROUPS } from "../directory.ts";
 import type { ActorId } from "../host/actors.ts";
 import type { HostOptions } from "../host/host.ts";
@@ -230,9 +232,23 @@ class Instance extends Worker {
   protected override pack(from: ActorId, event: Message): PackedMessage | undefined {
     const storage = this.#tenantOf(from)?.service?.storage as WriterStorage | undefined;
     if (event.type === "stream") return { event, pieces: storage?.pagesOf(event.records) ?? [] };
+    if (event.type === "mark" || event.type === "sealed") {
+      return { event: { ...event, time: storage!.timeAt(event.point) } };
+    }
     if (event.type !== "store" && event.type !== "receive") return { event };
     const pieces = storage?.redoOf(event.record.lsn);
     return pieces && { event, pieces };
+  }
+
+  protected override recorded(volume: VolumeId): RecordedVolume {
+    const timeOf = (txn: string) =>
+      this.#tenants.values().map(({ service }) => service?.storage)
+        .map((storage) => storage instanceof WriterStorage && storage.timeOf(txn)).find(Boolean);
+    return {
+      ...super.recorded(volume),
+      needsVprev: true,
+      timeOf: (txn) => microsOf(timeOf(txn) as Time),
+    };
   }
 
   /** Has a writer send a mark. Returns false if no mark is needed. */

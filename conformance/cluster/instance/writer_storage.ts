@@ -9,6 +9,7 @@ import type {
   MessageTo,
   ProtocolStep,
   RedoRecord,
+  Time,
   TxnId,
 } from "../../../model/protocol/mod.ts";
 import type { ClusterLimits } from "../directory.ts";
@@ -56,6 +57,8 @@ export class WriterStorage implements Storage {
   readonly #unconfirmed = new Set<PageBatch>();
   /** When VCL has last advanced, by `clock.now()`. */
   #lastProgress = 0;
+  /** The last time that a commit or a mark has got. The next commit gets a later one. */
+  #lastTime: Time = 0;
 
   /** @param name Distinguishes this writer's batches from those of all other writers. */
   constructor(
@@ -227,8 +230,23 @@ export class WriterStorage implements Storage {
       // The writer streams from its log and its backlog, and each is about as long as LAL at most.
       this.#pagesByLsn.delete(lsn - 2n * this.#limits.lal);
     }
+    this.#lastTime = Math.max(this.#lastTime + 1, Math.ceil(this.#clock.wallTime()));
+    this.#open!.stamp = { time: this.#lastTime, lsn: allocated.records.at(-1)!.lsn };
     this.#inFlight.push(this.#open!);
     this.#open = undefined;
+  }
+
+  /** The time of a commit that is not durable yet. */
+  timeOf(txn: TxnId): Time | undefined {
+    return this.#inFlight.find((one) => one.txn === txn)?.stamp!.time;
+  }
+
+  /** The latest time at which the log has ended at VDL: just before the next commit, or else now. */
+  timeAt(vdl: Lsn): Time {
+    const next = this.#inFlight.find(({ stamp }) => stamp!.lsn > vdl);
+    if (next !== undefined) return next.stamp!.time - 1;
+    this.#lastTime = Math.max(this.#lastTime, Math.floor(this.#clock.wallTime()));
+    return this.#lastTime;
   }
 
   /** The pages that some records change, without their bytes. None if they would fill a cache. */

@@ -77,7 +77,9 @@ export class VirtualStore implements Arena {
     this.#stormMs = oneOf(random, STORMS_MS);
     this.#ambushMs = oneOf(random, AMBUSHES_MS);
     const control = () => Promise.resolve(VIRTUAL_CONTROL);
-    this.operator = new ControlClient({ clock: cluster.outside, network: cluster.peers, control });
+    const restoresNext = () => oneOf(random, [false, false, true]);
+    const { outside: clock, peers: network } = cluster;
+    this.operator = new ControlClient({ clock, network, control, restoresNext });
   }
 
   /** Starts the processes, creates the table, and then lets the adversary in. */
