@@ -417,10 +417,11 @@ export class Scheduler {
       { do: "fire", volume: name, actor: replicas[0]!, timer: "poll" };
   }
 
-  /** The archiver polls early, or gets a mark to archive. A short run has no time for either. */
+  /** A timer of the archiver fires early, or it gets a mark to archive. A short run has no time for either. */
   #hurryBackup(volume: SimulatedVolume): Proposal {
     if (this.#chance(0.5)) return this.#keepMarks(volume);
-    return { do: "fire", volume: volume.name, actor: ARCHIVER, timer: "poll" };
+    const timer = this.#pick(["poll", "poll", "probe", "timeout"] as const)!;
+    return { do: "fire", volume: volume.name, actor: ARCHIVER, timer };
   }
 
   /**

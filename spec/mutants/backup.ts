@@ -19,8 +19,7 @@ import {
   timeOf,
   withPeriod,
 } from "../../model/protocol/mod.ts";
-import type { MutantOf, Replacement } from "./mutant.ts";
-import { SWARM } from "./simulated.ts";
+import { type Mutant, type MutantOf, type Replacement, SWARM } from "./mutant.ts";
 
 type BackupMutant = MutantOf<BackupMachines, BackupBounds>;
 
@@ -76,8 +75,8 @@ const ofTheBacklog: readonly BackupMutant[] = [
     summary: "The log is held for a bucket that is down, however long that takes.",
     scope: SWARM,
     caughtBy: "backlog-is-bounded",
-    rule: "archiver.isTooLong",
-    replacement: () => false,
+    rule: "archiver.giveUpMarks",
+    replacement: () => {},
   },
   {
     name: "branches-spliced",
@@ -166,6 +165,17 @@ const ofTheArchiver: readonly BackupMutant[] = [
     caughtBy: "announced-is-whole",
     rule: "archiver.removeExpired",
     replacement: removing(() => true),
+  },
+  {
+    name: "expiry-without-grace",
+    summary:
+      "A generation is deleted as soon as its times have expired, though a restore reads it.",
+    scope: SWARM,
+    caughtBy: "expiry-spares-restores",
+    rule: "archiver.removeExpired",
+    replacement: removing((last, context) =>
+      last < earliestOf(context) && Object.keys(context.snapshots).length === 0
+    ),
   },
   {
     name: "snapshot-before-it-is-staged",
@@ -258,20 +268,24 @@ const ofTheRestore: readonly BackupMutant[] = [
   },
   {
     name: "restore-stops-at-a-gap",
-    summary: "If a part is missing, its segment counts as filled with what it has.",
+    summary: "A missing part is passed over, and a segment counts as filled once it has the base.",
     scope: SWARM,
     caughtBy: "exact-restore",
     rule: "restore.isUnreadable",
     replacement: () => false,
     also: {
       rule: "restore.isComplete",
-      replacement: ({ context }: { context: RestoreContext }) => !context.hasProgressed,
+      replacement: ({ context, event }: { context: RestoreContext; event: MessageOf<"digest"> }) =>
+        context.parts.every((part) => "run" in part || event.report.scl >= part.upto),
     },
   },
 ];
 
-export const backupMutants: readonly BackupMutant[] = [
-  ...ofTheBacklog,
-  ...ofTheArchiver,
-  ...ofTheRestore,
-];
+const all: readonly Mutant[] = [...ofTheBacklog, ...ofTheArchiver, ...ofTheRestore];
+
+/** The mutants that a scope catches. */
+export const backupMutants: readonly Mutant[] = all.filter(({ scope }) => scope !== SWARM);
+
+/** The mutants that only a simulation catches. */
+export const simulatedBackupMutants: readonly Mutant[] = all
+  .filter(({ scope }) => scope === SWARM);

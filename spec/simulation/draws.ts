@@ -62,7 +62,7 @@ function ratesAmong(low: number, high: number): fc.Arbitrary<Plan["rates"]> {
     if (fault === "resize") return [0, 0, 0, 0, 0, 0, 100];
     // Going forward needs a backtrack before it, and a family needs several clones.
     if (fault === "backtrack" || fault === "clone") return [0, 0, 0, 0, high, 3 * high];
-    if (fault === "restore") return [0, high, 3 * high];
+    if (fault === "restore") return [0, high, high, high, 3 * high];
     if (fault === "bucket") return [0, 0, low, high];
     const isCentral = fault === "failover" || fault === "replacement";
     return isCentral ? [0, 0, low, high] : [0, 0, 0, 0, 0, 0, low, high];

@@ -11,6 +11,7 @@ const FEATURES: Readonly<Record<string, (plan: Plan) => unknown>> = {
   tails: ({ tails, copies, coldLog }) => tails && copies === 6 && !coldLog,
   queues: ({ queues }) => queues,
   "cold logs": ({ coldLog }) => coldLog,
+  backups: ({ backup }) => backup,
   gc: ({ gc }) => gc,
   idleness: ({ records }) => records,
   reads: ({ reads }) => reads,
@@ -18,8 +19,9 @@ const FEATURES: Readonly<Record<string, (plan: Plan) => unknown>> = {
   ...Object.fromEntries(FAULTS.map((fault) => [fault, ({ rates }: Plan) => rates[fault]])),
 };
 
-/** A cold log has no tail segments, and only six full segments can give up an AZ. */
-const EXCLUSIVE = ["tails and cold logs", "tails and resize"];
+/** Backups need cold logs, which have no tail segments. Only six full segments can give up an AZ. */
+const EXCLUSIVE = ["cold logs", "backups", "resize", "restore", "bucket"]
+  .map((other) => `tails and ${other}`);
 
 it("every pair of features and faults that can meet does so in the first 100 seeds of the swarm", () => {
   const features = Object.entries(FEATURES);

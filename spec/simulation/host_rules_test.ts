@@ -1,39 +1,14 @@
-import { assert, assertEquals } from "@std/assert";
+import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { LEASE_TERMS } from "../../model/basics.ts";
 import { FULL, type Plan } from "../../model/simulation/mod.ts";
 import { mutantNamed } from "../mutants/catalogue.ts";
-import { CheckedRun } from "./run.ts";
-
-/** A step, and the messages that are lost after it. All other messages arrive. */
-type ScriptedStep = string | readonly [step: string, lost: RegExp];
+import { outcomeOfSchedule, type ScriptedStep } from "../testing/scripted_runs.ts";
 
 const PLAN: Plan = { ...FULL, groups: 1, replicas: 0, coldLog: true, rates: { backtrack: 1 } };
 
-/** The property that fails in a schedule, if any, and the pages that clients have got. */
-function outcomeOf(steps: readonly ScriptedStep[], mutant?: string) {
-  const pages: string[] = [];
-  const run = new CheckedRun(PLAN, {
-    mutant: mutant === undefined ? undefined : mutantNamed(mutant),
-    observer: {
-      onEvent() {},
-      onStep(_, { actor, sent }) {
-        for (const one of sent) if (one.type === "page") pages.push(`${actor} [${one.block}]`);
-      },
-    },
-  });
-  const { inFlight } = run.cluster.volumes.get("v1")!;
-  for (const scripted of steps) {
-    const [text, lost] = typeof scripted === "string" ? [scripted, /^$/] : scripted;
-    run.take(run.parse(text));
-    while (inFlight.length > 0 && run.failure === undefined) {
-      const { name: message } = inFlight[0]!;
-      assert(run.take({ do: lost.test(message) ? "drop" : "deliver", volume: "v1", message }));
-    }
-    if (run.failure) break;
-  }
-  return { failed: run.failure?.property, pages };
-}
+const outcomeOf = (steps: readonly ScriptedStep[], mutant?: string) =>
+  outcomeOfSchedule(PLAN, steps, mutant);
 
 /** Asserts that a schedule ends well with the given pages, and fails with a mutant as recorded. */
 function assertNeedsRule(mutant: string, steps: readonly ScriptedStep[], pages: string[]): void {

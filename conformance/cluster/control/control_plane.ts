@@ -190,7 +190,7 @@ export class ControlPlane extends Host {
   beginRestore(from: BackupPlace, name: string, to: RestoreOrder["to"]): VolumeId {
     const existing = Object.values(this.directory.volumes).map((one) => one.name);
     const volume = this.#addVolume(name, from);
-    const groups = placedGroups(LAYOUT, this.options.mutate);
+    const groups = this.registry.withNewNames(placedGroups(LAYOUT, this.options.mutate));
     this.backups.restores.set(volume, { shares: {} });
     this.#startActor({ volume, actor: CLONER });
     const order = { name, existing, source: from.name, to, groups };

@@ -83,6 +83,6 @@ it("`check` reads the trace of a replaced writer that wakes after a backtrack, a
     await late;
     files = cluster.traceFiles();
   });
-  const { code, out, err } = await check(files);
+  const { code, out, err } = await check(files, "--allow-unknown");
   assertEquals(code, 0, out + err);
 });

@@ -41,8 +41,8 @@ export function writerLines(
     lines.push(...beginLines(record, now.log.slice(0, old.log.length + nth)));
     if (record.commits) lines.push({ kind: "commit-requested", txn: record.commits });
     const stamp = record.commits && volume.timeOf && { time: volume.timeOf(record.commits) };
-    const link = volume.needsVprev && nth === 0 &&
-      { vprev: maxLsn(old.log.at(-1)?.lsn ?? NO_LSN, old.start.vdl) };
+    const before = now.log[old.log.length + nth - 1]?.lsn ?? NO_LSN;
+    const link = volume.needsVprev && { vprev: maxLsn(before, old.start.vdl) };
     lines.push({ ...writeLine(record, `m${mtr[0]!.lsn}`), ...link, ...stamp, vepoch, by });
   }
   for (const [pg, lsn] of Object.entries(now.pgcl)) {
