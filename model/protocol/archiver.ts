@@ -111,17 +111,16 @@ export const archiver = (config: VolumeGroups & BackupLimits) =>
         on: {
           stored: { guard: "isNextPart", target: ".choosing", actions: "notePart" },
         },
+        always: {
+          description: "all parts are stored",
+          guard: "hasAllParts",
+          target: "publishing",
+          actions: ["countAttempt", "putManifest"],
+          meta,
+        },
         states: {
           choosing: {
-            always: [
-              { guard: not("hasAllParts"), target: "fetching", actions: "requestPart" },
-              {
-                description: "all parts are stored",
-                target: "#archiver.publishing",
-                actions: ["countAttempt", "putManifest"],
-                meta,
-              },
-            ],
+            always: { guard: not("hasAllParts"), target: "fetching", actions: "requestPart" },
           },
           fetching: {
             tags: "probe",

@@ -70,13 +70,7 @@ export const restore = rules().createMachine({
     absent: {
       on: {
         restore: [
-          {
-            description: "read the last manifest",
-            guard: "isNewName",
-            target: "working",
-            actions: ["noteOrder", "requestManifest"],
-            meta,
-          },
+          { guard: "isNewName", target: "working", actions: ["noteOrder", "requestManifest"] },
           refusing("name"),
         ],
       },
@@ -173,11 +167,11 @@ export const restore = rules().createMachine({
       },
     },
     opening: {
-      description: "An ordinary recovery.",
+      description: "An ordinary recovery opens it.",
       tags: "resend",
       on: {
         resend: { actions: "startVolume" },
-        opened: { description: "take writes", target: "restored", actions: "sendRestored", meta },
+        opened: { target: "restored", actions: "sendRestored" },
       },
     },
     restored: { description: "A volume of its own." },

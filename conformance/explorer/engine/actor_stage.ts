@@ -20,6 +20,7 @@ import {
   type WriterContext,
 } from "../../../model/mod.ts";
 import {
+  BUCKET,
   cellsOf,
   CLIENTS,
   type Commit,
@@ -50,6 +51,8 @@ export interface Cast {
   readonly replicas: readonly string[];
   /** The writers whose instances are cut off from their disks. */
   readonly cutOff?: readonly string[];
+  /** If the volume has backups: the LSN of the last mark in its bucket. */
+  readonly restorable?: Lsn;
 }
 
 /** The name of an actor in the picture, where a recovery has the name of the writer that it opens. */
@@ -61,7 +64,7 @@ function boxNameOf(actor: string): string {
 export function nodeOf(volume: string, actor: string): string {
   // An actor of another volume has an address such as `v2/a1`.
   if (actor.includes("/")) return nodeOf(...actor.split("/") as [string, string]);
-  if (/^[a-e]\d+$/.test(actor)) return actor;
+  if (actor === BUCKET || /^[a-e]\d+$/.test(actor)) return actor;
   const instance = boxNameOf(actor);
   return /^([wr]\d+|writer|newWriter)$/.test(instance) ? `${volume}:${instance}` : METADATA;
 }
@@ -103,10 +106,18 @@ const LABELS: Readonly<Partial<Record<ProtocolMessage["type"], string>>> = {
   hold: "pin",
   held: "✓ pin",
   forked: "✓",
+  tellRun: "log?",
+  tellChunk: "pages?",
+  gossipRun: "log",
+  find: "manifest?",
+  get: "object?",
 };
 
 function labelOfMessage(message: ProtocolMessage): string {
   if (message.type === "fence" || message.type === "start") return `epoch ${message.epoch}`;
+  if (message.type === "stored") return "✓";
+  if ("manifest" in message) return "manifest";
+  if ("part" in message) return "run" in message.part ? "log" : "pages";
   if (isBlockReply(message) || message.type === "repair") return "page";
   return LABELS[message.type] ?? message.type;
 }
@@ -303,6 +314,11 @@ export class ActorStage {
       read,
       log: this.#log(casts, lost),
       disks: this.#disks(casts),
+      ...first.restorable !== undefined && {
+        bucket: ancestorsOf(this.tree.find(first.volume, first.restorable)).slice(0, SHOWN.cells)
+          .toReversed()
+          .map(({ label, hue }) => ({ label, hue })),
+      },
       commits: latestOf(commits),
       instances: casts.flatMap((cast) => instancesOf(cast, hasNames)),
     };

@@ -1,5 +1,5 @@
 /**
- * The view of the five mechanisms: each chart with its summary, to be stepped through by clicking.
+ * The view of the mechanisms: each chart with its summary, to be stepped through by clicking.
  *
  * @module
  */
@@ -19,6 +19,7 @@ export const MECHANISM_TITLES: Readonly<Record<Mechanism, string>> = {
   failover: "Failover",
   backtrack: "Backtrack",
   clone: "Clone",
+  backup: "Backup",
 };
 
 /** The chart without its summary, which the page shows as text or leaves out. */

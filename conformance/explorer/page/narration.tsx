@@ -4,7 +4,7 @@
  * @module
  */
 import { useMemo, useRef } from "preact/hooks";
-import { addressOf, CLUSTER, LIVE, storyPlace } from "../address.ts";
+import { addressOf, hasStories, isSimulated, LIVE, storyPlace } from "../address.ts";
 import type { CatalogueEntry } from "../engine/engine.ts";
 import type { Frame } from "../frame.ts";
 import type { Stage } from "../stage.ts";
@@ -39,7 +39,7 @@ export function Choosers({ walker, catalogue }: Omit<NarrationProps, "frame">) {
           {stories.map(({ id, title }, i) => <option key={id} value={id}>{i + 1}. {title}</option>)}
         </select>
       )}
-      {system !== LIVE && system !== CLUSTER && (
+      {!isSimulated(system) && (
         <select
           aria-label="System"
           value={system}
@@ -49,7 +49,7 @@ export function Choosers({ walker, catalogue }: Omit<NarrationProps, "frame">) {
           {catalogue.map(({ name }) => <option key={name}>{name}</option>)}
         </select>
       )}
-      {system !== CLUSTER && mutants.size > 0 && (
+      {!hasStories(system) && mutants.size > 0 && (
         <select
           aria-label="Weaken a rule"
           class={variant && "weakened"}
@@ -118,7 +118,7 @@ function sentenceOf(
       holders.map(({ id }) => id).join(", ")
     }.`;
   }
-  if (trail.system === CLUSTER) return "You have left the story. Choose what happens next.";
+  if (hasStories(trail.system)) return "You have left the story. Choose what happens next.";
   if (trail.system !== LIVE) {
     return frame?.steps.at(-1)?.concat(".") ?? catalogue.find(({ name }) =>
       name === trail.system
@@ -151,7 +151,7 @@ export function Narration(props: NarrationProps & { explain: () => void }) {
   const violated = violatedOf(frame?.lamps ?? []);
   const guide = storyOf(variant);
   // Feature only the story's own violation. A mutant often violates bookkeeping invariants first.
-  const isGuided = guide && [CLUSTER, LIVE].includes(system) && !frame?.loss;
+  const isGuided = guide && isSimulated(system) && !frame?.loss;
   const featured = violated.find(({ code }) => code === guide?.weakening?.violates) ??
     (isGuided ? undefined : violated[0]);
   const lost = useDoomedCommit(props);

@@ -1,5 +1,5 @@
 /**
- * The tests of the five charts, beside the picture and in their own view. `browser.ts` runs them.
+ * The tests of the charts of the mechanisms, beside the picture and in their own view. `browser.ts` runs them.
  *
  * @module
  */
@@ -32,7 +32,7 @@ function isWithin(inner: Area, outer: Area): boolean {
 }
 
 export const CHARTED: Tests = {
-  async "on a phone, each of the five charts opens whole within the window, and can be zoomed"(
+  async "on a phone, the chart of each mechanism opens whole within the window, and can be zoomed"(
     page,
   ) {
     for (const size of [SIZES.phone, { width: 390, height: 844 }]) {
@@ -121,7 +121,7 @@ export const CHARTED: Tests = {
     await sees(page, ".instance.writer", "w2");
     await sees(page, "main", "w2 takes over, because w1 reaches no write quorum");
   },
-  async "the explorer lists the five charts with their summaries, and each is stepped by clicking"(
+  async "the explorer lists the mechanisms with their summaries, and each is stepped by clicking"(
     page,
   ) {
     for (const { name, root } of Object.values(mechanismCharts())) {
