@@ -141,7 +141,7 @@ export const commands: readonly CliCommand[] = [
   {
     name: "demo",
     group: "Other commands",
-    summary: "Starts a cluster, breaks it, and checks the traces of the run.",
+    summary: "Starts a cluster, breaks it, checks its traces, and restores it.",
     usage: "",
     example: "demo",
     load: async () => (await import("./cluster/demo.ts")).demoCommand,

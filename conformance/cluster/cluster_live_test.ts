@@ -12,48 +12,17 @@ import { seededRandom } from "../cli/random.ts";
 import { runCli } from "../cli/testing/commands.ts";
 import { LEASE_MS } from "./directory.ts";
 import { ClusterFolder } from "./local/folder.ts";
-import {
-  FIRST_VOLUME as volume,
-  LocalCluster,
-  type LocalOptions,
-  type LocalStatus,
-} from "./local/local_cluster.ts";
+import { FIRST_VOLUME as volume, LocalCluster, type LocalStatus } from "./local/local_cluster.ts";
 import { query } from "./local/query.ts";
 import { PeerNetwork, Refusal } from "./net/network.ts";
 import { REAL_PLATFORM } from "./platform/real.ts";
+import { isRepaired, LIVE, segmentsOf, started, until } from "./testing/live.ts";
 import { randomStatement } from "./testing/random_sql.ts";
-
-async function started(dir: string, options?: LocalOptions) {
-  const cluster = await LocalCluster.start(dir, options);
-  const { writer, reader } = (await cluster.ready()).volumes[0]!.urls;
-  return Object.assign(cluster, { writer, reader });
-}
-
-async function until(
-  cluster: LocalCluster,
-  what: string,
-  holds: (status: LocalStatus) => boolean,
-): Promise<void> {
-  for (let tries = 0; !holds(await cluster.status()); tries++) {
-    assert(tries < 600, `waited in vain for ${what}`);
-    await sleep(50);
-  }
-}
-
-const segmentsOf = ({ volumes }: LocalStatus) =>
-  volumes.flatMap(({ groups }) => groups.flatMap(({ segments }) => segments));
-
-const isRepaired = (status: LocalStatus) =>
-  status.volumes.every(({ groups }) =>
-    groups.length > 0 && groups.every(({ isStable }) => isStable)
-  ) && segmentsOf(status).every(({ state }) => state === "up");
 
 async function assertTracesPass(dir: string): Promise<void> {
   const { code, out, err } = await runCli("check", dir);
   assertEquals(code, 0, out + err);
 }
-
-const LIVE = { sanitizeOps: false, sanitizeResources: false };
 
 /** One volume, and the statements that have made its state. */
 interface Twin {

@@ -179,7 +179,9 @@ export class Audit {
     const isCollected = () =>
       this.#fullMembers(volume, volume.groups[0]!)
         .every((one) => state.context<SegmentContext>(one).collected >= tip);
-    return this.#insist(volume, "does not collect its log", isCollected, ({ start }) => {
+    return this.#insist(volume, "does not collect its log", isCollected, ({ start, acks }) => {
+      // After a change of members, only a write shows again that no tail segment is needed.
+      if (this.#plan.tails && Object.keys(acks).length === 0) this.#submit(volume);
       if ((start.keepFrom ?? tip) >= tip) return;
       this.#run.take({
         do: "narrow-window",
@@ -221,21 +223,18 @@ export class Audit {
   }
 
   #commit(volume: SimulatedVolume): boolean {
-    const { name, groups } = volume;
     let lsn: Lsn | undefined;
     const isDone = ({ log, vdl, commitQueue }: WriterContext) =>
       commitQueue.length === 0 && vdl === lsn && log.at(-1)?.lsn === lsn;
     return this.#insist(volume, "acknowledges no commit", isDone, ({ commitQueue }) => {
-      if (commitQueue.length > 0) return;
-      const instance = inspect(volume).latestWriter;
-      const isTaken = this.#run.take({
-        do: "commit",
-        volume: name,
-        instance,
-        pages: [`${groups[0]}.0`],
-      });
-      if (isTaken) lsn = volume.clients.allocated[0]!.lsn;
+      if (commitQueue.length === 0 && this.#submit(volume)) lsn = volume.clients.allocated[0]!.lsn;
     });
+  }
+
+  #submit(volume: SimulatedVolume): boolean {
+    const instance = inspect(volume).latestWriter;
+    const pages = [`${volume.groups[0]}.0`];
+    return this.#run.take({ do: "commit", volume: volume.name, instance, pages });
   }
 
   /** Reads every page as of the writer's VDL from every full segment and from every replica. */

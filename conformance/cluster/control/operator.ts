@@ -342,9 +342,10 @@ export class ClusterOperator {
     const { actors, backups } = this.#control;
     const archived = async () => {
       const restorable = backups.restorable.get(volume);
-      if (restorable && restorable.periods.at(-1)!.to >= time) return restorable;
+      // The last poll tells the volume that it need not hold the log any longer.
       actors.give({ volume, actor: ARCHIVER }, { type: "poll" });
       await this.#clock.sleep(RECONCILE_MS / 2);
+      return restorable && restorable.periods.at(-1)!.to >= time ? restorable : undefined;
     };
     const why = () => backups.errorOf(volume) ?? "it is still being written";
     return await this.#until(archived, () => new Refusal(`the backup of ${name} lags: ${why()}`));

@@ -81,11 +81,10 @@ export class ClusterFolder {
 
   /** Makes the folder, for its owner alone. Throws a {@link Refusal} if the folder has other files. */
   prepare(): void {
-    const others = this.#names().filter((name) =>
-      !/^(lock|secret|restoring|cluster\.json\.new)$/.test(name)
-    );
+    const others = this.#names().filter((name) => !/^(lock|secret|cluster\.json\.new)$/.test(name));
     mkdirSync(this.path, { recursive: true });
-    if (!this.hasCluster && others.length > 0) {
+    // The processes of a killed restore may outlive it for a moment, and make their folders again.
+    if (!this.hasCluster && !this.isRestoring && others.length > 0) {
       throw new Refusal(`${this.path} is neither empty nor the folder of a cluster`);
     }
     chmodSync(this.path, 0o700);
@@ -119,7 +118,7 @@ export class ClusterFolder {
     unlock();
     const removeOthers = () => {
       for (const name of this.#names().filter((name) => name !== "restoring")) {
-        rmSync(join(this.path, name), { recursive: true });
+        rmSync(join(this.path, name), { recursive: true, force: true, maxRetries: 5 });
       }
     };
     removeOthers();

@@ -10,6 +10,7 @@ import { Interrupted } from "../../cli/processes.ts";
 import { volumeOfBackup } from "../backup/bucket.ts";
 import { refusalText } from "../backup/refusal.ts";
 import type { RestoreProgress } from "../control/backups.ts";
+import type { OperatorRequests } from "../control/requests.ts";
 import type { BackupPlace } from "../directory.ts";
 import { Refusal } from "../net/network.ts";
 import { ClusterFolder } from "./folder.ts";
@@ -51,7 +52,8 @@ export async function restoreCluster(dir: string, options: RestoreOptions): Prom
       bucket: undefined,
       isEmpty: true,
     });
-    mark = await restoreInto(cluster, from, options);
+    await cluster.started();
+    mark = await restoreVolume(cluster, { from, as: FIRST_VOLUME, to: options.to }, options);
   } catch (error) {
     undo();
     throw error;
@@ -73,13 +75,17 @@ async function backupsIn(bucket: string, volume: string): Promise<BackupPlace> {
   throw new Refusal(`${bucket} has ${problem}; give --volume with one of ${choices}`);
 }
 
-async function restoreInto(
+/**
+ * Restores backups as the volume `as` of a running cluster, and returns the mark that it has reached.
+ *
+ * @throws {Refusal} If the restore cannot be exact.
+ */
+export async function restoreVolume(
   cluster: LocalCluster,
-  from: BackupPlace,
-  { to, onProgress, signal }: RestoreOptions,
+  { from, as, to }: OperatorRequests["restore"] & { readonly from: BackupPlace },
+  { onProgress, signal }: Pick<RestoreOptions, "onProgress" | "signal"> = {},
 ): Promise<TimedMark> {
-  await cluster.started();
-  const id = await cluster.ask<VolumeId>({ verb: "restore", from, as: FIRST_VOLUME, to });
+  const id = await cluster.ask<VolumeId>({ verb: "restore", from, as, to });
   while (!signal?.aborted) {
     const { shares, end, error } = await cluster.ask<RestoreProgress>({
       verb: "restoreStatus",
