@@ -9,7 +9,7 @@
  *
  * @module
  */
-import { globSync, readFileSync, rmSync } from "node:fs";
+import { rmSync } from "node:fs";
 import { temporaryFolder } from "../conformance/cli/file_system.ts";
 import { FIRST_VOLUME as volume } from "../conformance/cluster/local/local_cluster.ts";
 import { query } from "../conformance/cluster/local/query.ts";
@@ -70,8 +70,7 @@ async function commits(): Promise<void> {
 
 /** Notes the peak memory of each child process, by its name. Unit: MiB. */
 function noteMemory(peaks: Map<string, number>): void {
-  const lists = globSync("/proc/self/task/*/children").map((path) => readFileSync(path, "utf8"));
-  for (const pid of lists.join(" ").split(" ").filter(Boolean)) {
+  for (const pid of procFile(`self/task/${Deno.pid}/children`).split(" ").filter(Boolean)) {
     try {
       const [, name] = /"name":"(\w+)"/.exec(procFile(`${pid}/cmdline`))!;
       peaks.set(name!, fieldOf(`${pid}/status`, "VmHWM") / 1024);

@@ -5,6 +5,7 @@
  */
 import { once } from "node:events";
 import { resolve } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import {
   type CommandModule,
   EXIT,
@@ -19,7 +20,7 @@ import {
 import { redoubt } from "../cli/installation.ts";
 import { type Io, pageFor, shellQuoted, statusLine, type Style, textOf } from "../cli/terminal.ts";
 import { isS3 } from "./backup/object_store.ts";
-import { timeText } from "./backup/refusal.ts";
+import { offerLines, timeText } from "./backup/refusal.ts";
 import { type BacktrackTarget, OPERATION_MS, type OperatorRequest } from "./control/requests.ts";
 import type { Backtracked, Moment } from "./control/timeline.ts";
 import { ClusterFolder } from "./local/folder.ts";
@@ -30,7 +31,7 @@ import {
   TRACE_SIZE,
   WINDOW,
 } from "./local/local_cluster.ts";
-import { restoreCluster } from "./local/restore.ts";
+import { offersIn, restoreCluster } from "./local/restore.ts";
 import { PeerNetwork, Refusal } from "./net/network.ts";
 import { REAL_PLATFORM } from "./platform/real.ts";
 import {
@@ -95,6 +96,9 @@ type Values = OptionValues<typeof options>;
 
 /** The word for the latest restorable time. */
 const LATEST = "latest";
+
+/** How long `stop` waits for the backups. Unit: milliseconds. */
+const LAST_BACKUP_MS = 5000;
 
 /** What a verb can use. */
 interface Call {
@@ -265,8 +269,19 @@ const VERBS: Readonly<Record<string, Verb>> = {
   stop: {
     takes: "",
     options: [],
-    summary: "Stops the cluster, as Ctrl-C does",
-    run: ({ tell }) => tell("stop").then(() => [{}, "the cluster has stopped"]),
+    summary: "Brings the backups up to date, and stops the cluster",
+    async run({ ask, tell }) {
+      const lagging = new Set((await tell<LocalStatus>("status")).volumes.map(({ name }) => name));
+      const backups = [...lagging].map((volume) =>
+        ask({ verb: "archive", volume }).then(() => lagging.delete(volume))
+      );
+      await Promise.race([Promise.allSettled(backups), sleep(LAST_BACKUP_MS, {}, { ref: false })]);
+      await tell("stop");
+      const warnings = [...lagging].map((volume) =>
+        `the last commits of ${volume} may be missing from its backup; the disks have them`
+      );
+      return [{ lagging: [...lagging] }, "the cluster has stopped", ...warnings];
+    },
   },
 };
 
@@ -412,9 +427,15 @@ async function start(dir: string, values: Values, io: Io): Promise<number> {
 
 async function restore(dir: string, values: Values, io: Io): Promise<number> {
   const { from, to: word, volume = FIRST_VOLUME } = values;
-  if (from === undefined || word === undefined) {
+  if (from === undefined) {
     const form = "cluster restore DIR --from BUCKET --to TIME|SNAPSHOT|latest";
     throw new UsageError(`expected: ${redoubt(form)}`);
+  }
+  if (word === undefined) {
+    const offers = offerLines(await offersIn(bucketOf(from)));
+    throw new UsageError(
+      ["give --to TIME|SNAPSHOT|latest; the bucket has:", ...offers].join("\n  "),
+    );
   }
   const target = word === LATEST ? {} : targetOf(word);
   const to = "mark" in target ? { snapshot: target.mark } : target;
@@ -452,6 +473,7 @@ function greeting({ volumes, mutant }: LocalStatus, dir: string, style: Style): 
   return [
     ...volumes.flatMap((volume) => [...endpointLines(volume, style), ""]),
     ...mutantLines(mutant, style),
+    ...volumes.slice(0, 1).map(({ backup }) => `The backups go to ${backup?.bucket}`),
     "Connect with psql or any client of PostgreSQL. The dialect of SQL is SQLite's.",
     "This is a reference implementation, and not a database for production.",
     `Ctrl-C stops it. In another terminal: ${redoubt(`cluster status ${shellQuoted(dir)}`)}`,

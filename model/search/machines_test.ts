@@ -1,6 +1,8 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { assign, setup } from "xstate";
+import { archiver } from "../protocol/archiver.ts";
+import { restore } from "../protocol/restore.ts";
 import { clock } from "../service/clock.ts";
 import { layers } from "../protocol/layers.ts";
 import { clone } from "../protocol/clone.ts";
@@ -103,7 +105,7 @@ describe("the state machines that model a storage volume are deterministic and h
       keepFrom: [0n],
     }),
     eventsOf("raiseEpoch backtrack", { target: lsns, seenEpoch: [1] }),
-    eventsOf("retain tellMarks", { marks: [lsns] }),
+    eventsOf("retain tellMarks tellBacklog", { marks: [lsns], since: [0] }),
     eventsOf("mark narrowWindow sealed opened", { point: lsns, epoch: [1, 2] }),
     eventsOf("forked pin held unpin", { source: ["v0"], clone: ["v2"], point: [point] }),
     eventsOf("locate exit delete resend probe lease", { from: ["r1"], term: [0] }),
@@ -179,12 +181,43 @@ describe("the state machines that model a storage volume are deterministic and h
       truncationEpoch: [1],
     }),
     eventsOf("build", { upto: [1n] }),
+    eventsOf("tellRun tellChunk", { pg: ["1"], after: [0n], upto: [1n], first: [0] }),
     eventsOf("hide", { record: records.slice(1) }),
     eventsOf("persist sort coalesce stage crash restart describe poll compact"),
     eventsOf("destroy expire tellTruncation inherit", { contents: [{ epoch: 2, disk: "d1" }] }),
     eventsOf("collect pgmrpl fetchBaseline askForBaseline", { pgmrpl: [1n], upto: lsns }),
     eventsOf("serve fetchBlock", { page: ["x"], at: [1n], needs: [1n], epoch: [1] }),
     eventsOf("damage scrub repair askForBlock", { page: ["x"], block: [[1n]], isGood: [true] }),
+  );
+
+  const marks = [1n, 2n].map((lsn) => ({ time: 10 * Number(lsn), lsn, groupEnds: { "1": lsn } }));
+  const key = { kind: "manifest", time: 10, attempt: 1, life: "" };
+  const part = { pg: "1", upto: 1n, chunk: { first: 0 }, spans: [] };
+  const manifest = { marks, parts: [], periods: [{ from: 10, to: 20 }], snapshots: {} };
+  const limits = { retention: 5, grace: 0, mostMarks: 1, mostManifests: 2 };
+  machineLaws(
+    "archiver",
+    archiver({ groups, placement: EIGHT_SEGMENTS, ...limits }),
+    eventsOf("poll probe timeout"),
+    eventsOf("mount", { disk: ["d1"] }),
+    eventsOf("learn", members),
+    eventsOf("backlog", { marks: [marks.slice(0, 1), marks] }),
+    eventsOf("part stored", { key: [key], part: [part] }),
+    eventsOf("stored", { key: [key], manifest: [manifest] }),
+    eventsOf("removed", { period: manifest.periods }),
+    eventsOf("snapshot deleteSnapshot", { name: ["s1"] }),
+  );
+
+  const order = { name: "v2", existing: ["v1"], source: "v1", to: {}, groups };
+  machineLaws(
+    "restore",
+    restore,
+    eventsOf("restore", { order: [order, { ...order, name: "v1" }] }),
+    eventsOf("found", { time: [undefined, 20], manifest: [manifest] }),
+    eventsOf("got", { key: [key], flaw: ["missing"] }),
+    eventsOf("placed", { disks: [{ a1: "d1" }] }),
+    eventsOf("digest", { from: ["a1"], report: [report] }),
+    eventsOf("opened resend timeout"),
   );
 
   const group = { pg: "1", members: ["a1", "b1", "c1"], placement: EIGHT_SEGMENTS };

@@ -87,7 +87,8 @@ const DEFAULT_SEEDS = 600;
 
 /**
  * For the mutants that no scope has, a seed that is known to find each. The others need more
- * coincidences than the default seeds have, and `host_rules_test.ts` has a schedule for each of them.
+ * coincidences than the default seeds have, and `host_rules_test.ts` or `backup_check_test.ts` has a
+ * schedule for each of them.
  */
 const SEEDS_OF_SIMULATED: Readonly<Record<string, number>> = {
   "late-page-taken": 18,
@@ -96,6 +97,17 @@ const SEEDS_OF_SIMULATED: Readonly<Record<string, number>> = {
   "client-cache-outlives-a-gap": 2,
   "cold-log-up-to-vcl": 11,
   "baseline-of-its-first-chunk": 5,
+  "log-gone-before-it-is-staged": 16,
+  "mark-time-goes-back": 11,
+  "backlog-without-a-bound": 28,
+  "branches-spliced": 28,
+  "log-continues-after-a-gap": 28,
+  "key-written-again": 11,
+  "earliest-restorable-time-stays-behind": 11,
+  "generation-deleted-while-announced": 11,
+  "snapshot-dropped-with-the-retention": 96,
+  "window-is-not-looked-at": 71,
+  "restore-stops-at-a-gap": 48,
 };
 
 for (const mutant of simulatedMutants.filter(({ name }) => name in SEEDS_OF_SIMULATED)) {

@@ -5,6 +5,7 @@
  *
  * @module
  */
+import { Random } from "../../checker/mod.ts";
 import type { Lsn, WriterContext } from "../../model/basics.ts";
 import type { ReplicaContext, SegmentContext, VolumeContext } from "../../model/mod.ts";
 import {
@@ -131,25 +132,34 @@ export class Audit {
 
   /**
    * Waits until the oldest volume's last commit can be restored, restores one of its times or snapshots,
-   * and uses the new volume.
+   * and uses the new volume. It may also lose an object first, or ask for a time that is too early, and
+   * the restore may then be refused.
    *
-   * @param choice Any number, which selects the target.
+   * @param seed Any number, which selects the target and the object.
    */
-  checkRestore(choice: number): boolean {
+  checkRestore(seed: number): boolean {
     const { volumes } = this.#cluster;
     const source = [...volumes.values()][0]!;
     if (source.options.backup === undefined) return true;
     if (!this.#archive(source)) return false;
-    if (source.hasLostObject || !this.#cluster.hasSpares) return true;
+    if (!this.#cluster.hasSpares) return true;
+    const random = new Random(seed);
+    const pick = <Item>(items: readonly Item[]) => items[random.next() % items.length]!;
+    if (this.#plan.rates.bucket && random.fraction() < 0.5) {
+      const { attempt } = pick(Object.values(source.bucket)).key;
+      this.#run.take({ do: "lose-object", volume: source.name, attempt });
+    }
     const { periods, snapshots } = source.clients.restorable;
     const times = periods.flatMap(({ from, to }) => [from, Math.floor((from + to) / 2), to]);
-    const targets = [...times, ...Object.keys(snapshots)];
-    const to = `${targets[choice % targets.length]}`;
-    if (!this.#run.take({ do: "restore", volume: source.name, to })) return false;
+    const tooEarly = periods[0]!.from - 1;
+    const to = pick([...times, ...Object.keys(snapshots), tooEarly]);
+    if (!this.#run.take({ do: "restore", volume: source.name, to: `${to}` })) return false;
     const restored = [...volumes.values()].at(-1)!;
-    const isOpen = () => isHealthy(this.#cluster, restored);
-    return this.#run.runUntil(`${source.name} cannot be restored to ${to}`, isOpen) &&
-      this.#commit(restored) && this.#readAll(restored);
+    const mayBeRefused = source.hasLostObject || to === tooEarly;
+    const isRefused = () => mayBeRefused && !volumes.has(restored.name);
+    const isOver = () => isRefused() || isHealthy(this.#cluster, restored);
+    return this.#run.runUntil(`${source.name} cannot be restored to ${to}`, isOver) &&
+      (isRefused() || this.#commit(restored) && this.#readAll(restored));
   }
 
   /** Sets a mark at the tip, and waits until the archiver has stored all marks. */

@@ -21,7 +21,7 @@ import type { Moment } from "../control/timeline.ts";
 import type { BackupPlace } from "../directory.ts";
 import { FIRST_VOLUME as volume, type LocalCluster } from "../local/local_cluster.ts";
 import { query } from "../local/query.ts";
-import { restoreVolume } from "../local/restore.ts";
+import { offersIn, restoreVolume } from "../local/restore.ts";
 import { Refusal } from "../net/network.ts";
 import { REAL_PLATFORM } from "../platform/real.ts";
 import { isRepaired, LIVE, started, until } from "../testing/live.ts";
@@ -218,4 +218,23 @@ Deno.test("a cluster that has committed through faults is restored from MinIO", 
     }
     for (const text of refusals) assertMatch(text, /is missing|is damaged|lacks the manifest/);
   });
+
+  await t.step(
+    "`stop` backs up the last commit, and a time selects among volumes of one name",
+    async () => {
+      await cluster.stop();
+      await using again = await started(fresh, { bucket: from.bucket });
+      await query(again.writer, "delete from t");
+      const deleted = Date.now();
+      assertEquals((await runCli("cluster", "stop", fresh)).out, "the cluster has stopped\n");
+      const offers = await offersIn(from.bucket);
+      assert(offers.some(({ restorable }) => restorable!.periods.at(-1)!.to >= deleted));
+      rmSync(other, { recursive: true });
+      assertMatch(
+        (await restoreTo("latest", other, from.bucket)).err,
+        /several.*snapshot last at/s,
+      );
+      assertEquals((await restoreTo("last", other, from.bucket)).code, 0);
+    },
+  );
 });

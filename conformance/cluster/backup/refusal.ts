@@ -3,7 +3,13 @@
  *
  * @module
  */
-import type { MessageOf, Period, RestoreOrder, Time } from "../../../model/protocol/mod.ts";
+import type {
+  MessageOf,
+  Period,
+  Restorable,
+  RestoreOrder,
+  Time,
+} from "../../../model/protocol/mod.ts";
 import type { BackupPlace } from "../directory.ts";
 import { nameOfObject } from "./bucket.ts";
 
@@ -13,6 +19,21 @@ export const timeText = (time: Time): string => new Date(time).toISOString();
 /** The restorable times. */
 export function periodsText(periods: readonly Period[]): string {
   return periods.map(({ from, to }) => `from ${timeText(from)} to ${timeText(to)}`).join(", and ");
+}
+
+/** The backups of one volume. They offer nothing if their last manifest is absent or damaged. */
+export interface Offer {
+  readonly name: string;
+  readonly restorable: Restorable | undefined;
+}
+
+/** The restorable times and the snapshots of some volumes. */
+export function offerLines(offers: readonly Offer[]): string[] {
+  return offers.flatMap(({ name, restorable }) => [
+    `${name}  ${restorable ? periodsText(restorable.periods) : "has no readable backup"}`,
+    ...Object.entries(restorable?.snapshots ?? {})
+      .map(([snapshot, { time }]) => `  snapshot ${snapshot} at ${timeText(time)}`),
+  ]);
 }
 
 /** The request that was refused. `error` says why the bucket has failed last. */

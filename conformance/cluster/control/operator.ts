@@ -56,6 +56,7 @@ export async function startControlPlane(
     "delete",
     "collect",
     "drain",
+    "archive",
     "snapshot",
     "deleteSnapshot",
     "restore",
@@ -300,6 +301,11 @@ export class ClusterOperator {
     registry.inventory.drained = isDrained ? [...others, node] : others;
     registry.touch();
     this.#control.flush();
+  }
+
+  /** Waits until the present state of a volume is in its bucket. */
+  async archive({ volume: name }: OperatorRequests["archive"]): Promise<void> {
+    await this.#archiveNow(name);
   }
 
   /** Names the present state of a volume in its bucket. Returns the time of that state. */

@@ -28,6 +28,7 @@ export interface OperatorRequests {
   readonly clone: OnVolume & { readonly as: string; readonly at?: BacktrackTarget };
   readonly delete: OnVolume;
   readonly collect: OnVolume;
+  readonly archive: OnVolume;
   readonly snapshot: OnVolume & { readonly snapshot: string };
   readonly deleteSnapshot: OnVolume & { readonly snapshot: string };
   /** `from` is a volume of this cluster, or any backups. */

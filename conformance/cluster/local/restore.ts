@@ -5,14 +5,20 @@
  * @module
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import type { RestoreOrder, TimedMark, VolumeId } from "../../../model/protocol/mod.ts";
+import {
+  isIn,
+  type RestoreOrder,
+  type TimedMark,
+  type VolumeId,
+} from "../../../model/protocol/mod.ts";
 import { Interrupted } from "../../cli/processes.ts";
-import { volumeOfBackup } from "../backup/bucket.ts";
-import { refusalText } from "../backup/refusal.ts";
+import { Bucket, volumeOfBackup } from "../backup/bucket.ts";
+import { type Offer, offerLines, refusalText } from "../backup/refusal.ts";
 import type { RestoreProgress } from "../control/backups.ts";
 import type { OperatorRequests } from "../control/requests.ts";
 import type { BackupPlace } from "../directory.ts";
 import { Refusal } from "../net/network.ts";
+import { REAL_PLATFORM } from "../platform/real.ts";
 import { ClusterFolder } from "./folder.ts";
 import { FIRST_VOLUME, listBucket, LocalCluster, type LocalOptions } from "./local_cluster.ts";
 
@@ -43,7 +49,7 @@ const NEEDED_SEGMENTS = 8;
 export async function restoreCluster(dir: string, options: RestoreOptions): Promise<TimedMark> {
   const folder = new ClusterFolder(dir);
   folder.assertTakesRestore();
-  const from = await backupsIn(options.bucket, options.volume ?? FIRST_VOLUME);
+  const from = await backupsIn(options);
   const undo = folder.beginRestore();
   let mark: TimedMark;
   try {
@@ -62,17 +68,42 @@ export async function restoreCluster(dir: string, options: RestoreOptions): Prom
   return mark;
 }
 
-/** The backups of one volume in a bucket. Two volumes have one name if one was deleted or restored. */
-async function backupsIn(bucket: string, volume: string): Promise<BackupPlace> {
-  const all = (await listBucket(bucket)).filter(volumeOfBackup);
-  const found = all.includes(volume)
-    ? [volume]
-    : all.filter((one) => volumeOfBackup(one) === volume);
-  if (found.length === 1) return { bucket, name: found[0]! };
-  if (all.length === 0) throw new Refusal(`${bucket} has no backups`);
-  const problem = found.length === 0 ? `no volume ${volume}` : `several volumes named ${volume}`;
-  const choices = (found.length === 0 ? all : found).join(", ");
-  throw new Refusal(`${bucket} has ${problem}; give --volume with one of ${choices}`);
+/**
+ * The backups of a volume in a bucket. Two volumes have one name if one was deleted or restored, and the
+ * target must then be in only one.
+ */
+async function backupsIn({ bucket, volume = FIRST_VOLUME, to }: RestoreOptions) {
+  const all = await offersIn(bucket);
+  const named = all.filter(({ name }) => name === volume || volumeOfBackup(name) === volume);
+  const fitting = named.length === 1 ? named : named.filter((offer) => hasTarget(offer, to));
+  if (fitting.length === 1) return { bucket, name: fitting[0]!.name };
+  const problem = named.length === 0 ? `no volume ${volume}` : `several volumes named ${volume}`;
+  throw new Refusal(
+    [`${bucket} has ${problem}; give --volume with one of these:`, ...offerLines(all)].join("\n  "),
+  );
+}
+
+function hasTarget({ restorable }: Offer, { snapshot, time }: RestoreOrder["to"]): boolean {
+  if (restorable === undefined) return true;
+  if (snapshot !== undefined) return Object.hasOwn(restorable.snapshots, snapshot);
+  return time === undefined || restorable.periods.some((period) => isIn(period, time));
+}
+
+/** What the last manifest of each volume in a bucket offers. Throws a {@link Refusal} if there is none. */
+export async function offersIn(bucket: string): Promise<Offer[]> {
+  const names = await listBucket(bucket);
+  if (!names.some(volumeOfBackup)) {
+    const others = names.length > 0 ? `, but it has ${names.slice(0, 10).join(", ")}` : "";
+    throw new Refusal(`${bucket} has no backups${others}`);
+  }
+  const store = REAL_PLATFORM.openBucket(bucket);
+  return await Promise.all(
+    names.filter(volumeOfBackup).map(async (name) => {
+      const { event } = await new Bucket(store, name).serve({ type: "find" })
+        .catch(({ message }: Error) => Promise.reject(new Refusal(message)));
+      return { name, restorable: "manifest" in event ? event.manifest : undefined };
+    }),
+  );
 }
 
 /**

@@ -12,10 +12,10 @@
  * baseline in one piece.
  */
 export const ONLY_SIMULATED: Readonly<Record<string, string>> = {
-  volume: "raiseEpoch forked locate exit isPinned rewound retain sealed resend lease",
+  volume: "raiseEpoch forked locate exit isPinned rewound sealed resend lease",
   writer: "trim poll rejected learningMembers confirm checkingEpoch awaitingDurability " +
     "close resend compact probe timeout",
-  segment: "destroy digest hide gossipRun expire receive checkEpoch isOutdated poll compact " +
+  segment: "destroy digest hide expire receive checkEpoch isOutdated poll compact " +
     "isGcHeld hydrate",
   layers: "occupy",
   recovery: "rejected start resend probe timeout",
@@ -24,6 +24,8 @@ export const ONLY_SIMULATED: Readonly<Record<string, string>> = {
   replica: "configure located rejected close skip tellRead isForView promote " +
     "resend poll probe timeout lease",
   membership: "tellStatus resend timeout",
+  archiver: "learn isTooLong deleteSnapshot probe storing",
+  restore: "restored refused timeout placed resend",
 };
 
 /** The words of {@link ONLY_SIMULATED} that occur in the name of a state or a transition. */
@@ -66,6 +68,10 @@ export const unexercised: readonly Unexercised[] = [
     "replacing --timeout [hasHopelessChange]--> watching",
     "draining --timeout--> watching",
     "draining --exit--> draining",
+    "replacing --heartbeat--> replacing",
+    "draining --heartbeat--> draining",
+    "draining --diskLost [hadDisk]--> gathering",
+    "draining --status [isNoOlderStatus]--> draining",
     "gathering --exit--> gathering",
   ].map((part) => ({
     machine: "controlPlane",
@@ -109,9 +115,20 @@ export const unexercised: readonly Unexercised[] = [
     part: "inaccessible-encryption-credentials --start [mayBeDecrypted]--> starting",
     why: "nothing is decrypted without its key: only a mutant passes the guard",
   },
-  ...["available", "stopped"].map((state) => ({
-    machine: "database",
-    part: `${state} --restore [mayBeOverwritten]--> ${state}`,
-    why: "a restore makes a new volume: only a mutant passes the guard",
-  })),
+  {
+    machine: "archiver",
+    part: "archiver --mount--> archiver",
+    why: "only the real cluster's control plane restarts",
+  },
+  {
+    machine: "restore",
+    part: "absent --restore--> refused",
+    why: "a scope leaves out a restore that is refused, and the simulator uses no name twice",
+  },
+  {
+    machine: "watchdog",
+    part: "asking.overdue --timeout--> asking.waiting",
+    why:
+      "it needs one group to come within reach and another to stay out, which is too rare for a swarm",
+  },
 ];
