@@ -377,7 +377,7 @@ function bucketOf(text: string): string {
 export function targetOf(text: string, now = new Date()): BacktrackTarget {
   if (!/^\d/.test(text)) return { mark: text };
   const age = secondsIn(text);
-  if (age !== undefined) return { time: Math.floor(now.getTime() - 1000 * age) };
+  if (age !== undefined) return { time: Math.max(0, Math.floor(now.getTime() - 1000 * age)) };
   const isTimeOfDay = /^\d\d?:\d\d(:\d\d)?$/.test(text);
   const isDate = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d/.test(text);
   const time = isTimeOfDay

@@ -246,7 +246,8 @@ function rules(config: VolumeGroups & BackupLimits) {
         event.type === "learn" && event.membership > knownEpoch(context.members, event.pg),
       isTooLong: (step) => heldMarks(step).length > config.mostMarks,
       canName: ({ context: { published, snapshots }, event }) =>
-        event.type === "snapshot" && published !== undefined && !(event.name in snapshots),
+        event.type === "snapshot" && published !== undefined &&
+        !Object.hasOwn(snapshots, event.name),
       needsBase: (step) => markOfBase(step) !== undefined,
       hasNewMarks: (step) => heldMarks(step).length > 1,
       // A part of an abandoned batch has the key of another generation, which may be deleted earlier.

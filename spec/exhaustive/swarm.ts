@@ -52,18 +52,18 @@ function bugNamed(name: string): Mutant {
  * outdate a seed. The test then tries all other seeds.
  */
 const KNOWN_SEEDS = {
-  "handover-to-dead-members": 1,
-  "clone-without-its-data": 31,
-  "fork-taken-twice": 6,
+  "handover-to-dead-members": 4,
+  "clone-without-its-data": 2,
+  "fork-taken-twice": 4,
   "collected-before-full-segments-have-it": 8,
   "forward-to-any-branch": 3,
   "acks-outlive-membership": 2,
-  "recovery-ignores-membership": 1,
+  "recovery-ignores-membership": 2,
   "only-last-range-kept": 3,
-  "new-members-fenced-on-read-quorum": 2,
-  "only-last-record-required": 30,
-  "only-first-held-record-applied": 118,
-  "empty-disk-counts": 1,
+  "new-members-fenced-on-read-quorum": 5,
+  "only-last-record-required": 3,
+  "only-first-held-record-applied": 95,
+  "empty-disk-counts": 4,
 };
 
 /** A seed up to `seeds` whose run fails with a mutant. The search starts at `first`. */
@@ -91,12 +91,12 @@ const DEFAULT_SEEDS = 600;
  * schedule for each of them.
  */
 const SEEDS_OF_SIMULATED: Readonly<Record<string, number>> = {
-  "late-page-taken": 18,
-  "backtrack-request-repeated": 3,
+  "late-page-taken": 26,
+  "backtrack-request-repeated": 11,
   "promoted-with-a-stale-cache": 69,
-  "client-cache-outlives-a-gap": 2,
-  "cold-log-up-to-vcl": 11,
-  "baseline-of-its-first-chunk": 5,
+  "client-cache-outlives-a-gap": 5,
+  "cold-log-up-to-vcl": 16,
+  "baseline-of-its-first-chunk": 2,
   "log-gone-before-it-is-staged": 16,
   "mark-time-goes-back": 11,
   "backlog-without-a-bound": 28,

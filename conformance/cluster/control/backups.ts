@@ -12,6 +12,7 @@ import {
   inVolume,
   type Message,
   type MessageOf,
+  type ObjectKey,
   type Restorable,
   type SegmentId,
   type VolumeId,
@@ -72,8 +73,7 @@ export class Backups {
   request(from: ActorId, place: BackupPlace, request: BucketRequest, pieces?: readonly Piece[]) {
     const { volume, actor } = from;
     const sender = inVolume(volume, actor);
-    const bucket = this.#buckets.get(sender) ??
-      new Bucket(this.#platform.openBucket(place.bucket), place.name);
+    const bucket = this.#buckets.get(sender) ?? this.#open(place);
     this.#buckets.set(sender, bucket);
     this.#waiting.push(async () => {
       const answer = await bucket.serve(request, pieces).catch((error: Error) => error);
@@ -81,9 +81,26 @@ export class Backups {
         this.#errors.set(sender, answer.message);
         return;
       }
+      if (this.#buckets.get(sender) !== bucket) return;
       this.#errors.delete(sender);
       this.#deliver({ volume, actor, from: BUCKET, ...answer });
     });
+  }
+
+  /** Is an object known to be missing or damaged? False if the bucket does not answer. */
+  async lacks(place: BackupPlace, key: ObjectKey): Promise<boolean> {
+    const answer = await this.#open(place).serve({ type: "get", key }).catch(() => undefined);
+    return answer !== undefined && "flaw" in answer.event;
+  }
+
+  /** Forgets the backups of a volume, which goes on under another name. */
+  forget(volume: VolumeId): void {
+    this.restorable.delete(volume);
+    this.#buckets.delete(inVolume(volume, ARCHIVER));
+  }
+
+  #open({ bucket, name }: BackupPlace): Bucket {
+    return new Bucket(this.#platform.openBucket(bucket), name);
   }
 
   /** Sends the requests of a turn. */

@@ -8,6 +8,7 @@ import type { Machine } from "../../../checker/mod.ts";
 import {
   ARCHIVER,
   archiver,
+  type ArchiverContext,
   clone,
   CLONER,
   controlPlane,
@@ -66,10 +67,13 @@ export interface ControlSettings {
   readonly firstVolume?: string | undefined;
   /** How far back a volume can go. Unit: seconds. */
   readonly window: number;
-  /** The bucket for backups: `s3://BUCKET/PREFIX`, or a folder. With another bucket, they begin anew. */
+  /** The bucket for backups: `s3://BUCKET/PREFIX`, or a folder. */
   readonly bucket: string;
-  /** True if that bucket is in the cluster's folder, and so stays the same when the folder is moved. */
-  readonly isOwnBucket?: boolean;
+  /**
+   * Stands for the bucket and for the cluster that writes to it. When that changes, the backups begin
+   * anew under other names, so that a copy of a cluster never touches those of its original.
+   */
+  readonly backupOwner: string;
   /** How far back a restore can go. Unit: seconds. */
   readonly retention: number;
 }
@@ -107,13 +111,12 @@ export class ControlPlane extends Host {
 
   /** Begins to listen. `service` has the operator's requests. */
   async start(service: Service): Promise<void> {
-    const bucket = this.settings.isOwnBucket ? "" : this.settings.bucket;
-    const hasMoved = this.database.load<string>("bucket") !== bucket;
-    this.database.save("bucket", bucket);
+    const hasMoved = this.database.load<string>("backupOwner") !== this.settings.backupOwner;
+    this.database.save("backupOwner", this.settings.backupOwner);
     for (const [volume, { groups }] of Object.entries(this.directory.volumes)) {
       this.actors.give({ volume, actor: VOLUME }, { type: "tellMarks" });
       if (hasMoved && Object.keys(groups).length > 0) this.#beginBackups(volume);
-      else this.#mountArchiver(volume);
+      else this.#resumeBackups(volume);
     }
     await this.listen({
       ...service,
@@ -210,6 +213,21 @@ export class ControlPlane extends Host {
     this.actors.stop({ volume, actor: ARCHIVER });
     this.#startActor({ volume, actor: ARCHIVER });
     this.#mountArchiver(volume);
+  }
+
+  /** If the bucket was emptied meanwhile, nothing that continued the last manifest could be restored. */
+  #resumeBackups(volume: VolumeId): void {
+    this.#mountArchiver(volume);
+    const state = this.actors.stateOf({ volume, actor: ARCHIVER });
+    const key = (state?.context as ArchiverContext | undefined)?.published?.key;
+    if (key === undefined) return;
+    const check = async () => {
+      const isLost = await this.backups.lacks(this.backupOf(volume), key);
+      if (!isLost || this.directory.volumes[volume] === undefined) return;
+      this.backups.forget(volume);
+      this.#beginBackups(volume);
+    };
+    this.options.platform.detach(check());
   }
 
   #mountArchiver(volume: VolumeId): void {

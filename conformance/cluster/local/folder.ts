@@ -17,7 +17,7 @@ import {
   statSync,
   writeFileSync,
 } from "node:fs";
-import { join, resolve } from "node:path";
+import { dirname, join, resolve, sep } from "node:path";
 import { z } from "zod";
 import { type Endpoint, Refusal } from "../net/network.ts";
 import { tryLock } from "../platform/lock.ts";
@@ -44,6 +44,9 @@ const SETTINGS = z.object({
 
 /** What outlasts a stop of the cluster, besides the disks. */
 export type ClusterSettings = z.infer<typeof SETTINGS>;
+
+/** The names of all that a restore makes in its folder. */
+const MADE_BY_RESTORE = /^(restoring|lock|secret|cluster\.json(\.new)?|bucket|control|[abci][12])$/;
 
 /** One cluster's folder. */
 export class ClusterFolder {
@@ -96,6 +99,12 @@ export class ClusterFolder {
     return stats ? readdirSync(this.path) : [];
   }
 
+  /** Does a file or a folder exist within this one? */
+  contains(path: string): boolean {
+    return existsSync(path) && existsSync(this.path) &&
+      `${realpathSync(path)}${sep}`.startsWith(`${this.realPath}${sep}`);
+  }
+
   /** True if a restore has begun here, and has not ended. */
   get isRestoring(): boolean {
     return existsSync(this.#restoringFile);
@@ -103,7 +112,7 @@ export class ClusterFolder {
 
   /** Throws a {@link Refusal} unless the folder is empty, or has only what a killed restore has left. */
   assertTakesRestore(): void {
-    if (this.#names().length > 0 && !this.isRestoring) {
+    if (!this.#names().every((name) => this.isRestoring && MADE_BY_RESTORE.test(name))) {
       throw new Refusal(`${this.path} is not empty, and a restore makes a new cluster`);
     }
   }
@@ -125,7 +134,9 @@ export class ClusterFolder {
     return () => {
       removeOthers();
       this.endRestore();
-      if (firstMade !== undefined) rmdirSync(this.path);
+      for (let made = this.path; firstMade && made.startsWith(firstMade); made = dirname(made)) {
+        rmdirSync(made);
+      }
     };
   }
 

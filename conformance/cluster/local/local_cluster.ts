@@ -113,7 +113,8 @@ export class LocalCluster {
     this.#settings = folder.load() ?? { instances: ["i1", "i2"], window: WINDOW, ports: {} };
     this.#settings.window = options.window ?? this.#settings.window;
     this.#settings.traceSize = options.traceSize ?? this.#settings.traceSize;
-    this.#settings.bucket = options.bucket ?? this.#settings.bucket;
+    const { bucket = this.#settings.bucket } = options;
+    this.#settings.bucket = bucket === folder.bucket ? undefined : bucket;
     this.#settings.retention = options.retention ?? this.#settings.retention;
     folder.makeSecret();
     this.#secret = folder.secret;
@@ -169,12 +170,14 @@ export class LocalCluster {
     });
     this.#settings.supervisor = { ...endpoint, folder: this.#folder.realPath };
     this.#folder.save(this.#settings);
+    const { bucket = this.#folder.bucket } = this.#settings;
     this.#add(CONTROL, {
       role: "control",
       firstVolume: this.#options.isEmpty ? undefined : FIRST_VOLUME,
       window: this.#settings.window,
-      bucket: this.#settings.bucket ?? this.#folder.bucket,
-      isOwnBucket: this.#settings.bucket === undefined,
+      bucket,
+      // A bucket in the folder is copied and moved with it.
+      backupOwner: bucket === this.#folder.bucket ? "" : `${bucket} ${this.#folder.realPath}`,
       retention: this.#settings.retention ?? RETENTION,
     });
     for (const name of FIRST_NODES) this.#add(name, { role: "storage" });

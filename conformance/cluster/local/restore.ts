@@ -49,6 +49,9 @@ const NEEDED_SEGMENTS = 8;
 export async function restoreCluster(dir: string, options: RestoreOptions): Promise<TimedMark> {
   const folder = new ClusterFolder(dir);
   folder.assertTakesRestore();
+  if (folder.contains(options.bucket)) {
+    throw new Refusal(`${options.bucket} is inside ${dir}, which the restore would empty`);
+  }
   const from = await backupsIn(options);
   const undo = folder.beginRestore();
   let mark: TimedMark;

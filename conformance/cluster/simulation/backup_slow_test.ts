@@ -1,4 +1,4 @@
-import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertNotEquals, assertRejects } from "@std/assert";
 import { it } from "@std/testing/bdd";
 import type { RestoreOrder } from "../../../model/protocol/mod.ts";
 import type { RestoreProgress } from "../control/backups.ts";
@@ -118,6 +118,27 @@ it("a clone has backups of its own, which need no object of its source", () =>
     const { volumes } = await ask<ClusterStatus>(cluster, { verb: "status" });
     assertEquals(await restored(cluster, volumes[1]!.backup!, {}), 3n);
   }));
+
+it("after a restart with an emptied bucket, or as another cluster, the backups begin anew", async () => {
+  const changes = [
+    ({ bucket }: VirtualCluster) => bucket.objects.clear(),
+    ({ settings }: VirtualCluster) => Object.assign(settings, { backupOwner: "a copy" }),
+  ];
+  for (const change of changes) {
+    await withCluster(async (cluster, writer) => {
+      await insertRows(cluster, writer, 3);
+      const { name } = await backupOf(cluster);
+      cluster.kill("control");
+      change(cluster);
+      cluster.start("control");
+      await cluster.outside.sleep(2000);
+      await ask(cluster, { verb: "snapshot", volume, snapshot: "constructor" });
+      const from = await backupOf(cluster);
+      assertNotEquals(from.name, name);
+      assertEquals(await restored(cluster, from, { snapshot: "constructor" }), 3n);
+    });
+  }
+});
 
 it("a volume that does not change adds ever fewer objects", () =>
   withCluster(async (cluster, writer) => {

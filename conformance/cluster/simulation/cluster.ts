@@ -74,7 +74,7 @@ export class VirtualCluster implements Disposable {
     this.#options = options;
     this.#random = new Random(options.seed);
     const { firstVolume, window, retention } = options;
-    this.settings = { firstVolume, window, retention, bucket: "bucket" };
+    this.settings = { firstVolume, window, retention, bucket: "bucket", backupOwner: "" };
     this.bucket = new VirtualObjects(this.time, this.#random);
     this.bucket.failures = options.bucketFailures;
     this.network = new VirtualNetwork(this.time, options.prices, this.#random);
