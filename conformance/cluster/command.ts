@@ -19,7 +19,7 @@ import {
 } from "../cli/command.ts";
 import { redoubt } from "../cli/installation.ts";
 import { type Io, pageFor, shellQuoted, statusLine, type Style, textOf } from "../cli/terminal.ts";
-import { isS3 } from "./backup/object_store.ts";
+import { isS3 } from "./platform/object_store.ts";
 import { offerLines, timeText } from "./backup/refusal.ts";
 import { type BacktrackTarget, OPERATION_MS, type OperatorRequest } from "./control/requests.ts";
 import type { Backtracked, Moment } from "./control/timeline.ts";

@@ -19,8 +19,6 @@ export interface HostContract {
   endOfRun(ends: { readonly wanted: Lsn; readonly packed: Lsn }): Lsn;
   /** Ends a baseline, which has no empty pages. So the segment's other pages are outdated. */
   endBaseline(pages: { emptyOthers(): void }): void;
-  /** The name of a volume's backups. No other volume may have it, because a clone reuses LSNs. */
-  backupName(volume: string, random: string): string;
 }
 
 /** The correct rules. */
@@ -47,5 +45,4 @@ export const HOST_CONTRACT: HostContract = {
   checksumOf: (label, bytes) => bytes.length === 0 ? crc32(label) : crc32(bytes, crc32(label)),
   endOfRun: ({ packed }) => packed,
   endBaseline: ({ emptyOthers }) => emptyOthers(),
-  backupName: (volume, random) => `${volume}-${random}`,
 };

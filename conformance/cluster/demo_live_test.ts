@@ -7,7 +7,7 @@ import { capturedIo } from "../cli/terminal.ts";
 import { Tour, tracesIn } from "./demo.ts";
 import { configOf } from "./directory.ts";
 import { failoverArrowsOf } from "./host/arrows.ts";
-import { LIVE } from "./testing/live.ts";
+import { WITH_PROCESSES } from "./testing/live.ts";
 
 /** The arrows of a false alarm, of a partition, and of a second failure during a failover. */
 const EXTRAORDINARY = [
@@ -17,7 +17,7 @@ const EXTRAORDINARY = [
   "it reaches no write quorum; pick again",
 ];
 
-Deno.test("the traces of the demo", LIVE, async (t) => {
+Deno.test("the traces of the demo", WITH_PROCESSES, async (t) => {
   await using folder = await temporaryFolder();
   const tour = new Tour(folder.path, capturedIo().io, new AbortController().signal);
   await tour.breakCluster();

@@ -50,11 +50,6 @@ export const HOST_MUTANTS: readonly HostMutant[] = [
     summary: "A storage node keeps its old version of a page that is empty in a baseline.",
     breach: { endBaseline() {} },
   },
-  {
-    name: "clone-shares-its-backups",
-    summary: "The backups of a clone are written to the place of its source's.",
-    breach: { backupName: () => "main-00000000" },
-  },
 ];
 
 const MACHINE_MUTANTS = hostedMutants.filter(isHosted);

@@ -21,7 +21,7 @@ import {
 import { decode, encodeBriefly } from "../encoding.ts";
 import type { PackedMessage } from "../host/packet.ts";
 import type { Piece } from "../redo.ts";
-import type { ObjectStore } from "./object_store.ts";
+import type { ObjectStore } from "../platform/object_store.ts";
 
 type Body = { readonly manifest: Manifest } | { readonly part: Part; readonly pieces: Piece[] };
 
@@ -45,7 +45,10 @@ export function nameOfObject(backup: string, { kind, time, attempt, life }: Obje
   return `${backup}/${kind}s/${countedDown(time)}-${countedDown(attempt)}-${life}`;
 }
 
-/** The volume of a name of backups, which ends in 8 hexadecimal digits. Undefined for any other name. */
+/** A name for the backups of a volume. `random` has 8 hexadecimal digits. */
+export const backupName = (volume: string, random: string): string => `${volume}-${random}`;
+
+/** The volume of a name of backups. Undefined for any other name. */
 export const volumeOfBackup = (name: string): string | undefined =>
   /^(.+)-[0-9a-f]{8}$/.exec(name)?.[1];
 
@@ -53,7 +56,7 @@ const sumOf = (name: string, body: Uint8Array) =>
   createHash("sha256").update(name).update(body).digest();
 
 /** The backups of one volume. */
-export class Bucket {
+export class BackupObjects {
   readonly #store: ObjectStore;
   readonly #backup: string;
   readonly #cache = new Map<string, Promise<Body | UnreadableObject>>();

@@ -24,7 +24,7 @@ import { query } from "../local/query.ts";
 import { offersIn, restoreVolume } from "../local/restore.ts";
 import { Refusal } from "../net/network.ts";
 import { REAL_PLATFORM } from "../platform/real.ts";
-import { isRepaired, LIVE, started, until } from "../testing/live.ts";
+import { isRepaired, started, untilStatus, WITH_PROCESSES } from "../testing/live.ts";
 import { timeText } from "./refusal.ts";
 import { Minio } from "./testing/minio.ts";
 
@@ -79,14 +79,16 @@ async function commitThroughFaults(dir: string, minio: Minio, said: string[]): P
   const clients = insertingInto(commits, cluster.writer);
   const after = (work: () => Promise<unknown>) => sleep(2000).then(() => spanOf(work));
   await after(() => cluster.ask({ verb: "failOver", volume }));
-  await after(() => cluster.destroy(["A"]).then(() => until(cluster, "the repair", isRepaired)));
+  await after(() =>
+    cluster.destroy(["A"]).then(() => untilStatus(cluster, "the repair", isRepaired))
+  );
   const target = await after(() => cluster.ask({ verb: "mark", volume, mark: "good" }));
   const backtrack = await after(() =>
     cluster.ask({ verb: "backtrack", volume, to: { mark: "good" } })
   );
   const outage = await after(async () => {
     await minio.kill();
-    await until(cluster, "a lag", ({ volumes }) => volumes[0]!.backup!.lag! > 4000);
+    await untilStatus(cluster, "a lag", ({ volumes }) => volumes[0]!.backup!.lag! > 4000);
     const { out } = await runCli("cluster", "status", dir);
     assertMatch(out, /The backup lags: .* does not answer/);
     say(out);
@@ -94,7 +96,7 @@ async function commitThroughFaults(dir: string, minio: Minio, said: string[]): P
   assert(commits.some(({ began, acked }) => began > outage.began && acked < outage.acked));
   await minio.start();
   await after(async () => await clients[Symbol.asyncDispose]());
-  await until(cluster, "the backup", ({ volumes }) => volumes[0]!.backup!.lag! < 3000);
+  await untilStatus(cluster, "the backup", ({ volumes }) => volumes[0]!.backup!.lag! < 3000);
   await cluster.ask({ verb: "snapshot", volume, snapshot: "last" });
   const marks = (await cluster.ask<Moment[]>({ verb: "marks", volume })).map(({ time }) => time);
   const { bucket, name, periods } = (await cluster.status()).volumes[0]!.backup!;
@@ -141,100 +143,117 @@ async function objectsOf({ bucket, name }: BackupPlace): Promise<string[]> {
 const restoreTo = (to: string, dir: string, bucket: string) =>
   runCli("cluster", "restore", dir, "--from", bucket, "--to", to);
 
-Deno.test("a cluster that has committed through faults is restored from MinIO", LIVE, async (t) => {
-  const below = seededRandom(Number(process.env["SEED"] ?? 1));
-  await using folder = await temporaryFolder();
-  const [old, fresh, other] = [`${folder.path}/old`, `${folder.path}/new`, `${folder.path}/other`];
-  await using minio = await Minio.create(`${folder.path}/minio`);
-  const said: string[] = [];
-  const history = await commitThroughFaults(old, minio, said);
-  const { from, commits, marks, backtrack } = history;
-  const first = marks.find((mark) => mark > commits[0]!.began + 1000)!;
-  const objects = await objectsOf(from);
+Deno.test(
+  "a cluster that has committed through faults is restored from MinIO",
+  WITH_PROCESSES,
+  async (t) => {
+    const below = seededRandom(Number(process.env["SEED"] ?? 1));
+    await using folder = await temporaryFolder();
+    const [old, fresh, other] = [
+      `${folder.path}/old`,
+      `${folder.path}/new`,
+      `${folder.path}/other`,
+    ];
+    await using minio = await Minio.create(`${folder.path}/minio`);
+    const said: string[] = [];
+    const history = await commitThroughFaults(old, minio, said);
+    const { from, commits, marks, backtrack } = history;
+    const first = marks.find((mark) => mark > commits[0]!.began + 1000)!;
+    const objects = await objectsOf(from);
 
-  await t.step("no key of the bucket is in a file of the cluster, or in what it prints", () => {
-    const files = globSync(`${old}/**`).filter((path) => statSync(path).isFile());
-    const texts = [...said, ...files.map((path) => readFileSync(path, "latin1"))];
-    assert(files.some((path) => path.endsWith("control.trace")));
-    for (const key of Object.values(minio.keys)) assert(!texts.some((one) => one.includes(key)));
-  });
+    await t.step("no key of the bucket is in a file of the cluster, or in what it prints", () => {
+      const files = globSync(`${old}/**`).filter((path) => statSync(path).isFile());
+      const texts = [...said, ...files.map((path) => readFileSync(path, "latin1"))];
+      assert(files.some((path) => path.endsWith("control.trace")));
+      for (const key of Object.values(minio.keys)) assert(!texts.some((one) => one.includes(key)));
+    });
 
-  await t.step("the traces of the cluster pass", async () => {
-    const { code, out } = await runCli("check", old);
-    assertEquals(code, 0, out);
-  });
-  rmSync(old, { recursive: true });
+    await t.step("the traces of the cluster pass", async () => {
+      const { code, out } = await runCli("check", old);
+      assertEquals(code, 0, out);
+    });
+    rmSync(old, { recursive: true });
 
-  await t.step("a restore refuses a time outside the window, and a folder with files", async () => {
-    const early = await restoreTo(timeText(marks[0]! - 5000), other, from.bucket);
-    assertMatch(early.err, /is not restorable: .* is backed up from/);
-    assertEquals([early.code, existsSync(other)], [3, false]);
-    mkdirSync(other);
-    writeFileSync(`${other}/notes.txt`, "");
-    assertMatch((await restoreTo("latest", other, from.bucket)).err, /is not empty/);
-    assertEquals(readdirSync(other), ["notes.txt"]);
-  });
+    await t.step(
+      "a restore refuses a time outside the window, and a folder with files",
+      async () => {
+        const early = await restoreTo(timeText(marks[0]! - 5000), other, from.bucket);
+        assertMatch(early.err, /is not restorable: .* is backed up from/);
+        assertEquals([early.code, existsSync(other)], [3, false]);
+        mkdirSync(other);
+        writeFileSync(`${other}/notes.txt`, "");
+        assertMatch((await restoreTo("latest", other, from.bucket)).err, /is not empty/);
+        assertEquals(readdirSync(other), ["notes.txt"]);
+      },
+    );
 
-  const beforeBacktrack = backtrack.began - 1;
-  await t.step("a restore that was killed is run again, and says what it has reached", async () => {
-    const args = ["run", "-A", "conformance/task.ts", "cluster", "restore", fresh];
-    const killed = spawn(process.execPath, [...args, "--from", from.bucket, "--to", "latest"]);
-    while (killed.exitCode === null && !existsSync(`${fresh}/a1/disk`)) await sleep(10);
-    assert(killed.kill("SIGKILL"));
-    await once(killed, "close");
-    assertMatch((await runCli("cluster", "start", fresh)).err, /has not ended/);
-    const { out, err } = await restoreTo(timeText(beforeBacktrack), fresh, from.bucket);
-    assertMatch(out + err, /has main as it was at 2/);
-  });
-  await using cluster = await started(fresh);
+    const beforeBacktrack = backtrack.began - 1;
+    await t.step(
+      "a restore that was killed is run again, and says what it has reached",
+      async () => {
+        const args = ["run", "-A", "conformance/task.ts", "cluster", "restore", fresh];
+        const killed = spawn(process.execPath, [...args, "--from", from.bucket, "--to", "latest"]);
+        while (killed.exitCode === null && !existsSync(`${fresh}/a1/disk`)) await sleep(10);
+        assert(killed.kill("SIGKILL"));
+        await once(killed, "close");
+        assertMatch((await runCli("cluster", "start", fresh)).err, /has not ended/);
+        const { out, err } = await restoreTo(timeText(beforeBacktrack), fresh, from.bucket);
+        assertMatch(out + err, /has main as it was at 2/);
+      },
+    );
+    await using cluster = await started(fresh);
 
-  await t.step("a time before a backtrack has the commits that were undone", async () => {
-    const rows = await rowsIn(cluster.writer);
-    assertRowsAt(beforeBacktrack, rows, history);
-    assert(rows.some((row) => commits[row]!.began > history.target.acked));
-  });
+    await t.step("a time before a backtrack has the commits that were undone", async () => {
+      const rows = await rowsIn(cluster.writer);
+      assertRowsAt(beforeBacktrack, rows, history);
+      assert(rows.some((row) => commits[row]!.began > history.target.acked));
+    });
 
-  await t.step("each of 20 drawn times has the commits before it, and none after it", async () => {
-    for (let count = 0; count < 20; count++) {
-      const time = first + below(marks.at(-1)! - first);
-      assertRowsAt(time, await rowsAt(time, cluster, from), history);
-    }
-    assertEquals(await objectsOf(from), objects);
-  });
+    await t.step(
+      "each of 20 drawn times has the commits before it, and none after it",
+      async () => {
+        for (let count = 0; count < 20; count++) {
+          const time = first + below(marks.at(-1)! - first);
+          assertRowsAt(time, await rowsAt(time, cluster, from), history);
+        }
+        assertEquals(await objectsOf(from), objects);
+      },
+    );
 
-  await t.step("with one object removed or changed, a restore is exact or refused", async () => {
-    const store = REAL_PLATFORM.openBucket(from.bucket);
-    const exact = await rowsAt(beforeBacktrack, cluster, from);
-    const refusals: string[] = [];
-    for (let count = 0; count < 8 || refusals.length === 0; count++) {
-      const name = objects[below(objects.length)]!;
-      const bytes = (await store.get(name))!;
-      const at = below(bytes.length);
-      await (count % 2 ? store.delete(name) : store.put(name, bytes.with(at, bytes[at]! ^ 1)));
-      const outcome = await rowsAt(beforeBacktrack, cluster, from).catch((error) => error);
-      if (outcome instanceof Refusal) refusals.push(outcome.message);
-      else assertEquals(outcome, exact, name);
-      await store.put(name, bytes);
-    }
-    for (const text of refusals) assertMatch(text, /is missing|is damaged|lacks the manifest/);
-  });
+    await t.step("with one object removed or changed, a restore is exact or refused", async () => {
+      const store = REAL_PLATFORM.openBucket(from.bucket);
+      const exact = await rowsAt(beforeBacktrack, cluster, from);
+      const refusals: string[] = [];
+      for (let count = 0; count < 8 || refusals.length === 0; count++) {
+        const name = objects[below(objects.length)]!;
+        const bytes = (await store.get(name))!;
+        const at = below(bytes.length);
+        await (count % 2 ? store.delete(name) : store.put(name, bytes.with(at, bytes[at]! ^ 1)));
+        const outcome = await rowsAt(beforeBacktrack, cluster, from).catch((error) => error);
+        if (outcome instanceof Refusal) refusals.push(outcome.message);
+        else assertEquals(outcome, exact, name);
+        await store.put(name, bytes);
+      }
+      for (const text of refusals) assertMatch(text, /is missing|is damaged|lacks the manifest/);
+    });
 
-  await t.step(
-    "`stop` backs up the last commit, and a time selects among volumes of one name",
-    async () => {
-      await cluster.stop();
-      await using again = await started(fresh, { bucket: from.bucket });
-      await query(again.writer, "delete from t");
-      const deleted = Date.now();
-      assertEquals((await runCli("cluster", "stop", fresh)).out, "the cluster has stopped\n");
-      const offers = await offersIn(from.bucket);
-      assert(offers.some(({ restorable }) => restorable!.periods.at(-1)!.to >= deleted));
-      rmSync(other, { recursive: true });
-      assertMatch(
-        (await restoreTo("latest", other, from.bucket)).err,
-        /several.*snapshot last at/s,
-      );
-      assertEquals((await restoreTo("last", other, from.bucket)).code, 0);
-    },
-  );
-});
+    await t.step(
+      "`stop` backs up the last commit, and a time selects among volumes of one name",
+      async () => {
+        await cluster.stop();
+        await using again = await started(fresh, { bucket: from.bucket });
+        await query(again.writer, "delete from t");
+        const deleted = Date.now();
+        assertEquals((await runCli("cluster", "stop", fresh)).out, "the cluster has stopped\n");
+        const offers = await offersIn(from.bucket);
+        assert(offers.some(({ restorable }) => restorable!.periods.at(-1)!.to >= deleted));
+        rmSync(other, { recursive: true });
+        assertMatch(
+          (await restoreTo("latest", other, from.bucket)).err,
+          /several.*snapshot last at/s,
+        );
+        assertEquals((await restoreTo("last", other, from.bucket)).code, 0);
+      },
+    );
+  },
+);

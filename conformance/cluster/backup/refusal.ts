@@ -22,13 +22,13 @@ export function periodsText(periods: readonly Period[]): string {
 }
 
 /** The backups of one volume. They offer nothing if their last manifest is absent or damaged. */
-export interface Offer {
+export interface BackupOffer {
   readonly name: string;
   readonly restorable: Restorable | undefined;
 }
 
 /** The restorable times and the snapshots of some volumes. */
-export function offerLines(offers: readonly Offer[]): string[] {
+export function offerLines(offers: readonly BackupOffer[]): string[] {
   return offers.flatMap(({ name, restorable }) => [
     `${name}  ${restorable ? periodsText(restorable.periods) : "has no readable backup"}`,
     ...Object.entries(restorable?.snapshots ?? {})

@@ -17,7 +17,7 @@ import {
   type SegmentId,
   type VolumeId,
 } from "../../../model/protocol/mod.ts";
-import { Bucket } from "../backup/bucket.ts";
+import { BackupObjects } from "../backup/bucket.ts";
 import type { BackupPlace } from "../directory.ts";
 import type { ActorId } from "../host/actors.ts";
 import type { Envelope } from "../host/packet.ts";
@@ -48,14 +48,14 @@ export interface RestoreProgress {
 }
 
 /** The buckets of all volumes. Nothing here is saved, because the machines repeat themselves. */
-export class Backups {
+export class BackupCarrier {
   /** What each archiver has said last. */
   readonly restorable = new Map<VolumeId, Restorable>();
   /** The restores that this process has seen, also those that were refused. */
   readonly restores = new Map<VolumeId, RestoreProgress>();
   /** Why the last request of an archiver or a restore has failed, by `VOLUME/ACTOR`. */
   readonly #errors = new Map<string, string>();
-  readonly #buckets = new Map<string, Bucket>();
+  readonly #buckets = new Map<string, BackupObjects>();
   readonly #platform: Platform;
   readonly #deliver: (envelope: Envelope) => void;
   #waiting: (() => Promise<void>)[] = [];
@@ -99,8 +99,8 @@ export class Backups {
     this.#buckets.delete(inVolume(volume, ARCHIVER));
   }
 
-  #open({ bucket, name }: BackupPlace): Bucket {
-    return new Bucket(this.#platform.openBucket(bucket), name);
+  #open({ bucket, name }: BackupPlace): BackupObjects {
+    return new BackupObjects(this.#platform.openBucket(bucket), name);
   }
 
   /** Sends the requests of a turn. */

@@ -37,6 +37,7 @@ import {
 } from "../../../model/protocol/mod.ts";
 import { placedGroups } from "../../../model/hosting/mod.ts";
 import { restoreLine } from "../../../spec/refinement/steps/mod.ts";
+import { backupName } from "../backup/bucket.ts";
 import { type BackupPlace, GROUPS, type Heartbeat, LAYOUT, PLACEMENT } from "../directory.ts";
 import type { Database } from "../disk/database.ts";
 import type { ActorId } from "../host/actors.ts";
@@ -47,7 +48,7 @@ import type { DirectoryUpdate } from "../host/worker.ts";
 import type { PeerConnection } from "../net/connection.ts";
 import type { Service } from "../net/network.ts";
 import type { Piece } from "../redo.ts";
-import { backupLimits, Backups } from "./backups.ts";
+import { BackupCarrier, backupLimits } from "./backups.ts";
 import { Registry } from "./registry.ts";
 import { Supervisor } from "./supervisor.ts";
 import { Timeline } from "./timeline.ts";
@@ -84,7 +85,7 @@ export class ControlPlane extends Host {
   readonly registry: Registry;
   readonly supervisor: Supervisor;
   readonly timeline: Timeline;
-  readonly backups = new Backups(this.options.platform, (answer) => this.deliver(answer));
+  readonly backups = new BackupCarrier(this.options.platform, (answer) => this.deliver(answer));
   readonly settings: ControlSettings;
   /** What each group has said last about its members, by `VOLUME/GROUP`. */
   readonly statuses = new Map<string, GroupStatus>();
@@ -208,7 +209,7 @@ export class ControlPlane extends Host {
   /** Starts an archiver that knows no object, and so begins with a base, under a name of its own. */
   #beginBackups(volume: VolumeId): void {
     const entry = this.directory.volumes[volume]!;
-    entry.backup = this.options.contract.backupName(entry.name, this.#randomHex(4));
+    entry.backup = backupName(entry.name, this.#randomHex(4));
     this.registry.touch();
     this.actors.stop({ volume, actor: ARCHIVER });
     this.#startActor({ volume, actor: ARCHIVER });

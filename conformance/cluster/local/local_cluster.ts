@@ -11,6 +11,7 @@ import type { ClusterStatus, VolumeStatus } from "../control/status.ts";
 import { azOf, CONTROL, FIRST_NODES, LEASE_MS } from "../directory.ts";
 import { type Endpoint, PeerNetwork, Refusal } from "../net/network.ts";
 import { tryLock } from "../platform/lock.ts";
+import type { ObjectStore } from "../platform/object_store.ts";
 import { listen, REAL_PLATFORM } from "../platform/real.ts";
 import type { ProcessRole } from "../process.ts";
 import { Child, fillCaches } from "./child.ts";
@@ -81,10 +82,18 @@ export interface LocalStatus {
 const LOOPBACK = "127.0.0.1";
 const ANY_PORT: Endpoint = { host: LOOPBACK, port: 0 };
 
+/** Throws a {@link Refusal} if the location is malformed, or its keys are not set. */
+function openBucket(location: string): ObjectStore {
+  try {
+    return REAL_PLATFORM.openBucket(location);
+  } catch (error) {
+    throw new Refusal((error as RangeError).message);
+  }
+}
+
 /** The names in a bucket. Throws a {@link Refusal} if the bucket cannot be read. */
 export async function listBucket(location: string): Promise<string[]> {
-  const store = REAL_PLATFORM.openBucket(location);
-  return await Array.fromAsync(store.list("")).catch(({ message }: Error) => {
+  return await Array.fromAsync(openBucket(location).list("")).catch(({ message }: Error) => {
     throw new Refusal(`${location} cannot be read: ${message}`);
   });
 }
@@ -137,7 +146,7 @@ export class LocalCluster {
     const known = folder.load()?.bucket;
     const { bucket = known } = options;
     if (bucket !== known) await listBucket(bucket!);
-    else if (known !== undefined) REAL_PLATFORM.openBucket(known);
+    else if (known !== undefined) openBucket(known);
     folder.prepare();
     const unlock = tryLock(folder.path);
     if (unlock === undefined) throw new Refusal(`a cluster already runs in ${dir}`);

@@ -12,8 +12,8 @@ import {
   type VolumeId,
 } from "../../../model/protocol/mod.ts";
 import { Interrupted } from "../../cli/processes.ts";
-import { Bucket, volumeOfBackup } from "../backup/bucket.ts";
-import { type Offer, offerLines, refusalText } from "../backup/refusal.ts";
+import { BackupObjects, volumeOfBackup } from "../backup/bucket.ts";
+import { type BackupOffer, offerLines, refusalText } from "../backup/refusal.ts";
 import type { RestoreProgress } from "../control/backups.ts";
 import type { OperatorRequests } from "../control/requests.ts";
 import type { BackupPlace } from "../directory.ts";
@@ -86,14 +86,14 @@ async function backupsIn({ bucket, volume = FIRST_VOLUME, to }: RestoreOptions) 
   );
 }
 
-function hasTarget({ restorable }: Offer, { snapshot, time }: RestoreOrder["to"]): boolean {
+function hasTarget({ restorable }: BackupOffer, { snapshot, time }: RestoreOrder["to"]): boolean {
   if (restorable === undefined) return true;
   if (snapshot !== undefined) return Object.hasOwn(restorable.snapshots, snapshot);
   return time === undefined || restorable.periods.some((period) => isIn(period, time));
 }
 
 /** What the last manifest of each volume in a bucket offers. Throws a {@link Refusal} if there is none. */
-export async function offersIn(bucket: string): Promise<Offer[]> {
+export async function offersIn(bucket: string): Promise<BackupOffer[]> {
   const names = await listBucket(bucket);
   if (!names.some(volumeOfBackup)) {
     const others = names.length > 0 ? `, but it has ${names.slice(0, 10).join(", ")}` : "";
@@ -102,7 +102,7 @@ export async function offersIn(bucket: string): Promise<Offer[]> {
   const store = REAL_PLATFORM.openBucket(bucket);
   return await Promise.all(
     names.filter(volumeOfBackup).map(async (name) => {
-      const { event } = await new Bucket(store, name).serve({ type: "find" })
+      const { event } = await new BackupObjects(store, name).serve({ type: "find" })
         .catch(({ message }: Error) => Promise.reject(new Refusal(message)));
       return { name, restorable: "manifest" in event ? event.manifest : undefined };
     }),

@@ -6,7 +6,7 @@
  */
 import type { Buffer } from "node:buffer";
 import type { StatementSync } from "node:sqlite";
-import type { ObjectStore } from "../backup/object_store.ts";
+import type { ObjectStore } from "./object_store.ts";
 
 /** Stops a timer. */
 export type CancelTimer = () => void;

@@ -11,9 +11,9 @@ import { type AddressInfo, connect, createServer, type Server } from "node:net";
 import process from "node:process";
 import { setImmediate } from "node:timers";
 import { setTimeout as sleep } from "node:timers/promises";
-import { folderStore } from "../backup/folder_store.ts";
-import { isS3 } from "../backup/object_store.ts";
-import { s3Store } from "../backup/s3_store.ts";
+import { folderStore } from "./folder_store.ts";
+import { isS3 } from "./object_store.ts";
+import { s3Store } from "./s3_store.ts";
 import { FileDisk } from "./file_disk.ts";
 import type { AppendFile, Clock, Endpoint, Platform } from "./platform.ts";
 

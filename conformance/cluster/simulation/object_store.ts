@@ -4,7 +4,7 @@
  * @module
  */
 import type { Random } from "../../../checker/mod.ts";
-import type { ObjectStore } from "../backup/object_store.ts";
+import type { ObjectStore } from "../platform/object_store.ts";
 import { around, oneOf } from "./parameters.ts";
 import type { VirtualProcess } from "./process.ts";
 import type { VirtualTime } from "./virtual_time.ts";

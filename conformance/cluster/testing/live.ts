@@ -8,7 +8,7 @@ import { sleep } from "../../cli/processes.ts";
 import { LocalCluster, type LocalOptions, type LocalStatus } from "../local/local_cluster.ts";
 
 /** The options of a test whose cluster has processes and sockets. */
-export const LIVE = { sanitizeOps: false, sanitizeResources: false };
+export const WITH_PROCESSES = { sanitizeOps: false, sanitizeResources: false };
 
 /** Starts a cluster, and adds the URLs of its first volume. */
 export async function started(dir: string, options?: LocalOptions) {
@@ -18,7 +18,7 @@ export async function started(dir: string, options?: LocalOptions) {
 }
 
 /** Waits until the status of a cluster meets a condition. Fails after half a minute. */
-export async function until(
+export async function untilStatus(
   cluster: LocalCluster,
   what: string,
   holds: (status: LocalStatus) => boolean,

@@ -5,7 +5,6 @@
  * @module
  */
 import { AwsClient } from "aws4fetch";
-import { Refusal } from "../net/network.ts";
 import type { ObjectStore } from "./object_store.ts";
 
 /** How long a request may take. Unit: milliseconds. */
@@ -22,7 +21,7 @@ function urlOf(bucket: string, region: string, variables: Variables): string {
   const endpoint = variables["AWS_ENDPOINT_URL_S3"] || variables["AWS_ENDPOINT_URL"];
   if (!endpoint) return `https://${bucket}.s3.${region}.amazonaws.com`;
   if (!/^https?:\/\//.test(endpoint) || !URL.canParse(endpoint)) {
-    throw new Refusal("AWS_ENDPOINT_URL must be a URL, such as http://127.0.0.1:9000");
+    throw new RangeError("AWS_ENDPOINT_URL must be a URL, such as http://127.0.0.1:9000");
   }
   const { origin, pathname } = new URL(endpoint);
   return `${origin}${pathname.replace(/\/$/, "")}/${bucket}`;
@@ -31,16 +30,18 @@ function urlOf(bucket: string, region: string, variables: Variables): string {
 /**
  * The store at `s3://BUCKET` or `s3://BUCKET/PREFIX`.
  *
- * @throws {Refusal} If the location is malformed, or a key is not set.
+ * @throws {RangeError} If the location is malformed, or a key is not set.
  */
 export function s3Store(location: string, variables: Variables): ObjectStore {
   const [, bucket, path] = /^s3:\/\/([a-z0-9.-]+)((?:\/[\w-][\w.-]*)*)\/?$/.exec(location) ?? [];
   if (bucket === undefined) {
-    throw new Refusal(`${location} is no s3://BUCKET/PREFIX of letters, digits, ".", "-" and "_"`);
+    throw new RangeError(
+      `${location} is no s3://BUCKET/PREFIX of letters, digits, ".", "-" and "_"`,
+    );
   }
   const { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey } = variables;
   if (!accessKeyId || !secretAccessKey) {
-    throw new Refusal(`${location} needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY`);
+    throw new RangeError(`${location} needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY`);
   }
   const region = variables["AWS_REGION"] || variables["AWS_DEFAULT_REGION"] || "us-east-1";
   const sessionToken = variables["AWS_SESSION_TOKEN"];
