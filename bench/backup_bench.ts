@@ -51,7 +51,7 @@ async function rateOf(revision: string) {
   let lag = 0;
   using _ = sampling(async () => {
     const status = await cluster.status().catch(() => undefined);
-    lag = Math.max(lag, (status?.volumes[0]!.backup?.lag ?? 0) / 1000);
+    lag = Math.max(lag, (status?.volumes[0]?.backup?.lag ?? 0) / 1000);
   });
   const { rate } = await insertFor(cluster.url, SECONDS);
   return { rate, lag };

@@ -140,6 +140,10 @@ const OF_THE_SIMULATOR: Examples<simulation.ClusterStep["do"]> = {
   clone: ["clone v1", "a volume is cloned as it is"],
   "clone-at": ["clone-at v1 5", "a volume is cloned as of LSN 5"],
   delete: ["delete v1", "a volume is deleted"],
+  snapshot: ["snapshot v1 s1", "the latest restorable state of a volume gets a name"],
+  "delete-snapshot": ["delete-snapshot v1 s1", "a snapshot is deleted"],
+  restore: ["restore v1 25", "a new volume is made from a bucket: a time, a snapshot, or latest"],
+  "lose-object": ["lose-object v1 3", "a bucket loses the object of the third attempt to write"],
 };
 
 function stepsTable<Verb extends string>(

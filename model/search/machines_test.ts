@@ -357,6 +357,8 @@ describe("the state machines of instances and clusters are deterministic and cov
     eventsOf("modify reboot stop start delete"),
   );
 
+  machineLaws("clock", clock(2), eventsOf("tick mark"));
+
   machineLaws(
     "store",
     store,

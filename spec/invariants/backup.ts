@@ -15,7 +15,6 @@ import {
   given,
   type LogRecord,
   must,
-  type Position,
   text,
   Unknown,
   violation,

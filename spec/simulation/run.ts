@@ -75,7 +75,7 @@ export class CheckedRun {
   readonly #monitor: Monitor;
   readonly #recorder: Recorder;
   /** Every volume of the run, also the deleted ones. */
-  readonly #volumes: SimulatedVolume[] = [];
+  readonly #volumes = new Set<SimulatedVolume>();
   readonly #tie = new ClusterTie();
   readonly #pages = new PageCheck();
   readonly #operator = new OperatorCheck(this.#pages);
@@ -106,11 +106,11 @@ export class CheckedRun {
     if (rules) observers.push(this.#tie);
     if (observer) observers.push(observer);
     this.cluster = new SimulatedCluster({ ...options, mutate }, {
-      onStep: (volume, step) => observers.forEach((one) => one.onStep(volume, step)),
-      onEvent: (event) => {
-        if (event.type === "create") this.#volumes.push(event.volume);
-        observers.forEach((one) => one.onEvent(event));
+      onStep: (volume, step) => {
+        this.#volumes.add(volume);
+        observers.forEach((one) => one.onStep(volume, step));
       },
+      onEvent: (event) => observers.forEach((one) => one.onEvent(event)),
     });
   }
 

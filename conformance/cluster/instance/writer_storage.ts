@@ -238,7 +238,7 @@ export class WriterStorage implements Storage {
 
   /** The time of a commit that is not durable yet. */
   timeOf(txn: TxnId): Time | undefined {
-    return this.#inFlight.find((one) => one.txn === txn)?.stamp!.time;
+    return this.#inFlight.find((one) => one.txn === txn)?.stamp?.time;
   }
 
   /** The latest time at which the log has ended at VDL: just before the next commit, or else now. */

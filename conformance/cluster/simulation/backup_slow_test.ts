@@ -23,8 +23,8 @@ async function runOnNewest(cluster: VirtualCluster, sql: string): Promise<unknow
     const { name, writer } = (await ask<ClusterStatus>(cluster, { verb: "status" })).volumes.at(
       -1,
     )!;
-    const call = { volume: name, patience: 60_000, work: (one: never) => valueOn(one, sql) };
-    if (writer) return await cluster.sql(writer.instance, call);
+    const call = { volume: name, patience: 60_000 };
+    if (writer) return cluster.sql(writer.instance, { ...call, work: (one) => valueOn(one, sql) });
     await cluster.outside.sleep(20);
   }
 }

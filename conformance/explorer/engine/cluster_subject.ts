@@ -216,7 +216,7 @@ export class ClusterRun implements ClusterObserver {
       actors: [...stopped, ...actorsOf(volume)],
       replicas,
       ...volume.options.backup &&
-        { restorable: findManifest(volume.bucket)?.marks.at(-1)!.lsn ?? NO_LSN },
+        { restorable: findManifest(volume.bucket)?.marks.at(-1)?.lsn ?? NO_LSN },
       cutOff: instances.map(writerAddress).filter((one) => cuts.has(`${one}>${STORAGE}`)),
       local: (actor) => actor === deposed?.actor ? deposed.after : inspect(volume).local(actor),
       segments: [...segments].map(([name, group]) => ({ name, group, membership: group })),

@@ -116,6 +116,7 @@ class Operator extends ControlClient {
         firstVolume: FIRST_VOLUME,
         window: LONG_WINDOW,
         bucket: `${dir}/bucket`,
+        backupOwner: "",
         retention: LONG_WINDOW,
       }
       : node.roles.includes("instance")
