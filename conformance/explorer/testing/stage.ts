@@ -135,7 +135,7 @@ export const STAGED: Tests = {
   async "the explorer says when a group has no write quorum, and still shows stored commits"(
     page,
   ) {
-    await visit(page, "live/6,crash%20A,crash%20b1,60");
+    await visit(page, "live/6,crash%20A,crash%20b1,40");
     await sees(page, ".sentence", "Writes have stopped: group p1 has 3 of its 6 disks");
     await sees(page, "[data-node=b2] .stored", /^T\d+$/);
   },
