@@ -12,9 +12,11 @@ import {
   type Facts,
   type Finding,
   given,
+  isRecord,
   type LogRecord,
   must,
   not,
+  UNKNOWN_START,
   violation,
   when,
 } from "../monitor/mod.ts";
@@ -141,14 +143,16 @@ export const undoneCommitsStayInReach = defineInvariant({
 }, {
   backtrack({ branchCommits, line }, { furthest }) {
     if (furthest === undefined) return undefined;
+    const target = line.position!;
+    // A target from before the trace may be on another branch, and going there gives this one up.
+    const isPlaced = isRecord(target) || target.lsn === 0n || UNKNOWN_START;
     return given(
       branchCommits.last(),
       (commit) =>
         commit &&
-        when(contains(commit.position, line.position!), () =>
+        when(and(contains(commit.position, target), isPlaced), () =>
           commit.position.lsn <= furthest || violation("furthest")`
-          The volume is rewound to ${line
-            .position!}, and can go forward only to LSN ${`${furthest}`}
+          The volume is rewound to ${target}, and can go forward only to LSN ${`${furthest}`}
           given: ${describePromise(commit)}
           so: no backtrack can bring that commit back`),
     );
