@@ -117,6 +117,10 @@ for (const mutant of simulatedMutants.filter(({ name }) => name in SEEDS_OF_SIMU
   });
 }
 
+it("the audit accepts a volume with tail segments whose members change after its last commit", () => {
+  assertEquals(runSeed(1209).failure, undefined);
+});
+
 it("a failing run of the swarm is shrunk to under 40 steps that still show the same violation", () => {
   const options = { mutant: mutantNamed("recovery-from-one-copy"), rules: false };
   const seed = failingSeed(options, 20);

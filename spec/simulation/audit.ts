@@ -191,7 +191,8 @@ export class Audit {
         .every((one) => state.context<SegmentContext>(one).collected >= tip);
     return this.#insist(volume, "does not collect its log", isCollected, ({ start, acks }) => {
       // After a change of members, only a write shows again that no tail segment is needed.
-      if (this.#plan.tails && Object.keys(acks).length === 0) this.#submit(volume);
+      const hasAcks = state.membersOf(volume.groups[0]!).some((one) => one in acks);
+      if (this.#plan.tails && !hasAcks) this.#submit(volume);
       if ((start.keepFrom ?? tip) >= tip) return;
       this.#run.take({
         do: "narrow-window",
