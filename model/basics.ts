@@ -25,7 +25,6 @@ export { faultsIn } from "./search/fault_moves.ts";
 export {
   type Address,
   CLIENT,
-  CLONER,
   DISK,
   type Emitted,
   hasField,
@@ -39,7 +38,6 @@ export {
   type Timer,
   TIMERS,
   writerAddress,
-  writerBeside,
 } from "./protocol/messages.ts";
 export * from "./protocol/layers_state.ts";
 export { completeUpto, pgclByRecord, vclOf, vdlOf } from "./protocol/log_points.ts";

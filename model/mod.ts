@@ -7,10 +7,7 @@
  */
 
 export * from "./basics.ts";
-export { archiver } from "./protocol/archiver.ts";
-export * from "./search/backup_system.ts";
-export { restore } from "./protocol/restore.ts";
-export { emit, emitAll } from "./protocol/chart.ts";
+export { emit } from "./protocol/chart.ts";
 export type { Scopes } from "./search/bounded_system.ts";
 export * from "./search/clone_system.ts";
 export * from "./protocol/layers.ts";
@@ -59,5 +56,4 @@ export {
   storageSystem,
   writerConfig,
 } from "./search/system.ts";
-export { watchdog, type WatchdogContext } from "./protocol/watchdog.ts";
 export { writer } from "./protocol/writer.ts";

@@ -60,13 +60,7 @@ export const NEW_REPLICA: ReplicaContext = {
 };
 
 /** Durable records are applied in one step, so that no read sees half of a mini-transaction. */
-const APPLY_RECORDS = [
-  "holdForFetch",
-  "applyToCache",
-  "invalidateChanged",
-  "advanceGroupEnds",
-  "dropCovered",
-] as const;
+const APPLY_RECORDS = ["holdForFetch", "applyToCache", "advanceGroupEnds", "dropCovered"] as const;
 
 const DETACHED = {
   tags: "resend",
@@ -118,7 +112,7 @@ export const replica = rules().createMachine({
         attach: {
           guard: "isOfANewerWriter",
           target: ".serving",
-          actions: ["catchUpCache", "invalidateAll", "endReads", "startAtVdl"],
+          actions: ["catchUpCache", "endReads", "startAtVdl"],
         },
         stream: {
           guard: and(["isOfItsWriter", "isNext"]),
@@ -127,7 +121,7 @@ export const replica = rules().createMachine({
         skip: {
           guard: and(["isOfItsWriter", "isAhead"]),
           target: ".serving",
-          actions: ["skipToVdl", "invalidateAll"],
+          actions: "skipToVdl",
         },
         learn: [
           { guard: "isNewMembership", actions: "learnMembership" },
@@ -343,12 +337,6 @@ function rules() {
       applyToCache: assign(({ context }) =>
         withRecordsInCache(context, applicableRecords(context))
       ),
-      // An engine may keep the bytes of pages in a cache of its own.
-      invalidateChanged: emitAll(({ context }) => {
-        const records = applicableRecords(context);
-        return records.length > 0 ? [{ type: "invalidate", records, address: [CLIENT] }] : [];
-      }),
-      invalidateAll: emit({ type: "invalidate", address: [CLIENT] }),
       advanceGroupEnds: assign(({ context }) => ({
         groupEnds: { ...context.groupEnds, ...groupEndsOf(applicableRecords(context)) },
       })),

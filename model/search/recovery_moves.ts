@@ -96,14 +96,10 @@ function startMoves(
   { attempts, writer, backtrackTo, forwardTo }: RecoveryBounds,
 ): StorageMove[] {
   const label = { action: "recover", step: "start" } as const;
-  const start = (
-    state: GlobalState,
-    request: MessageOf<"raiseEpoch" | "backtrack">,
-    routes?: Routes,
-  ) =>
+  const start = (state: GlobalState, request: MessageOf<"raiseEpoch" | "backtrack">) =>
     state.part("volume", epochOf) < FIRST_EPOCH + attempts && hasLostDisks(state, bounds)
       ? [
-        give("volume", request, { ...routes, start: "recovery" }),
+        give("volume", request, { start: "recovery" }),
         ...bounds.membership ? [tellMembers("recovery")] : [],
         ...writer === "dead" ? deposeWriter(state) : [],
       ]
@@ -117,13 +113,10 @@ function startMoves(
     move(`volume.${nth === 0 ? "backtracks" : "goes.forward"}.to.${target}`, label, (state) => {
       const isDue = state.part("volume", backtracksOnly) === nth;
       const seenEpoch = FIRST_EPOCH + nth;
-      const replaced = nth === 0 ? "writer" : "newWriter";
-      const request = isDue &&
-        start(state, { type: "backtrack", target, seenEpoch }, {
-          seal: replaced,
-          sealed: "volume",
-        });
-      return request ? [...marks(state, replaced), ...request] : undefined;
+      const request = isDue && start(state, { type: "backtrack", target, seenEpoch });
+      return request
+        ? [...marks(state, nth === 0 ? "writer" : "newWriter"), ...request]
+        : undefined;
     })
   );
   return [

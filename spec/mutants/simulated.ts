@@ -1,16 +1,17 @@
 /**
- * Mutants of the rules that need timers or clients, which no scope has. A simulation catches them: the
- * swarm, or a schedule in the tests of `../simulation/`.
+ * Mutants of the rules that need timers or clients, which no scope has. The swarm catches them.
  *
  * @module
  */
 import { enqueueActions } from "xstate";
 import { CLIENT, HOST, type MessageOf } from "../../model/basics.ts";
 import type { VolumeContext } from "../../model/mod.ts";
-import { simulatedBackupMutants } from "./backup.ts";
-import { type Mutant, type StorageMutant, SWARM } from "./mutant.ts";
+import type { StorageMutant } from "./mutant.ts";
 
-const ofStorage: readonly StorageMutant[] = [
+/** The `scope` of a mutant that only a host of the protocol can run. */
+export const SWARM = "swarm";
+
+export const simulatedMutants: readonly StorageMutant[] = [
   {
     name: "replaced-writer-reads",
     summary: "A writer answers a read without asking a quorum whether it is still the writer.",
@@ -46,14 +47,6 @@ const ofStorage: readonly StorageMutant[] = [
     caughtBy: "whole-pages",
     rule: "replica.reachesRecoveredLog",
     replacement: () => true,
-  },
-  {
-    name: "client-cache-outlives-a-gap",
-    summary: "A replica that has missed records empties its own cache, but not that of its engine.",
-    scope: SWARM,
-    caughtBy: "changes-invalidate",
-    rule: "replica.invalidateAll",
-    replacement: () => {},
   },
   {
     name: "lease-never-ends",
@@ -115,5 +108,3 @@ const ofStorage: readonly StorageMutant[] = [
     }),
   },
 ];
-
-export const simulatedMutants: readonly Mutant[] = [...ofStorage, ...simulatedBackupMutants];

@@ -4,11 +4,10 @@
  * @module
  */
 import { NO_LSN } from "../../model/basics.ts";
-import { RESTORED } from "../../model/mod.ts";
 import { and, type Facts, given, not, some, type Truth } from "../monitor/mod.ts";
 import type { RefutedClaim, WitnessDefinition } from "./witness.ts";
 
-/** Whether the whole log is in the backup store. */
+/** Whether the whole log is staged. In this model, every record is durable and acknowledged. */
 function isAllStaged({ log, past }: Facts): Truth {
   return given(log.tip(), (tip) => past.isBackedUp(tip));
 }
@@ -35,7 +34,7 @@ export const backupWitnesses: readonly WitnessDefinition[] = [
     id: "group-waits-for-another-to-be-staged",
     summary: "One group is fully staged while a lower record of another is not.",
     scopes: ["backup"],
-    on: "archive",
+    on: "restorable",
     seen: ({ groups, log, past }) =>
       given(
         log.tip(),
@@ -50,7 +49,7 @@ export const backupWitnesses: readonly WitnessDefinition[] = [
     summary: "The source goes on after a volume was restored from it.",
     scopes: ["backup", "backup-retention"],
     on: "write",
-    seen: ({ catalog }) => given(catalog.volumeNamed(RESTORED), Boolean),
+    seen: ({ catalog }) => given(catalog.volumeNamed("r1"), Boolean),
   },
   {
     id: "snapshot-outlives-the-retention",
@@ -68,8 +67,7 @@ export const backupWitnesses: readonly WitnessDefinition[] = [
     scopes: ["backup"],
     on: "restore",
     seen: ({ past }, { time }) =>
-      time !== undefined &&
-      given(past.restorable(), (window) => window?.earliest === time && window.latest === time),
+      time === 0n && given(past.restorable(), (window) => window?.latest === time),
   },
   {
     id: "restored-to-the-end-of-a-longer-window",
@@ -103,11 +101,10 @@ export const refutedAboutBackups: readonly RefutedClaim[] = [
     id: "what-was-acknowledged-can-be-restored",
     summary: "Backups are continuous, so a restore has every commit that was acknowledged.",
     claimedBy: "a first reading of what is said of continuous backup",
-    instead:
-      "The log is staged in the background: the latest restorable time lags behind, by minutes " +
+    instead: "Copies stage in the background: the latest restorable time lags behind, by minutes " +
       "(S17 §3.3, User Guide, LatestRestorableTime).",
     scope: "backup",
-    path: ["source.creates", "writer.allocates", "p1.stores.1"],
-    holds: ({ past, promises: { lastVdl } }) => lastVdl === undefined || past.isBackedUp(lastVdl),
+    path: ["db.creates", "db.writes"],
+    holds: isAllStaged,
   },
 ];

@@ -598,10 +598,7 @@ export interface Requests {
     /** The name of the node. */
     readonly node: string;
   };
-  /**
-   * A fault of a node: complete partition, partial partition, one-way partition, partition
-   * from storage.
-   */
+  /** A fault of a node: complete partition, partial partition, one-way partition. */
   readonly partition: {
     /** The name of the node. */
     readonly node: string;
