@@ -18,6 +18,7 @@ import {
 } from "../conformance/cluster/local/local_cluster.ts";
 import { query } from "../conformance/cluster/local/query.ts";
 import {
+  bound,
   fieldOf,
   insertFor,
   LARGE_TABLE,
@@ -36,12 +37,6 @@ const ROUNDS = 11;
 const SLICE = 3;
 
 const say = (name: string, value: number) => console.log(`  ${name}: ${value.toFixed(2)}`);
-
-function bound(name: string, value: number, { least = 0, most = Infinity }): void {
-  const isMet = value >= least && value <= most;
-  console.log(`  ${name}: ${value.toFixed(2)}${isMet ? "" : ", which misses its bound"}`);
-  if (!isMet) Deno.exitCode = 1;
-}
 
 /** A cluster with a filled volume. */
 class Subject {

@@ -8,31 +8,25 @@
  *
  * @module
  */
-import { temporaryFolder } from "../conformance/cli/file_system.ts";
 import { sleep } from "../conformance/cli/processes.ts";
-import type { LocalStatus } from "../conformance/cluster/local/local_cluster.ts";
 import { query } from "../conformance/cluster/local/query.ts";
-import { cpuOf, insertFor, LARGE_TABLE, megabytes, sum, tableWith } from "./cluster_load.ts";
+import {
+  clusterOf,
+  cpuOf,
+  insertFor,
+  LARGE_TABLE,
+  megabytes,
+  sum,
+  tableWith,
+} from "./cluster_load.ts";
 import { HERE } from "./revisions.ts";
 
 const MEGABYTES = 50;
 const SECONDS = 10;
 
 async function measure(cwd: string): Promise<Record<string, number>> {
-  await using folder = await temporaryFolder();
-  const command = (verb: string, ...more: string[]) =>
-    new Deno.Command(Deno.execPath(), {
-      args: ["task", "-q", "cluster", verb, folder.path, "--json", ...more],
-      cwd,
-      stdout: "piped",
-    });
-  const running = command("start").spawn();
-  await using _ = {
-    [Symbol.asyncDispose]: () => command("stop").output().then(() => running.status).then(() => {}),
-  };
-  const { value } = await running.stdout.getReader().read();
-  const { processes, volumes }: LocalStatus = JSON.parse(new TextDecoder().decode(value));
-  const url = volumes[0]!.urls.writer;
+  await using cluster = await clusterOf(cwd);
+  const { url, processes, command } = cluster;
   const cpuSecondsOf = async (work: () => Promise<unknown>) => {
     const used = () => sum(processes.map(({ pid }) => cpuOf(pid!))) / 1000;
     const before = used();

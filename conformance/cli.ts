@@ -125,7 +125,7 @@ export const commands: readonly CliCommand[] = [
   {
     name: "chart",
     group: "For designers",
-    summary: "Draws one of the five mechanisms, or a whole machine, as a state chart.",
+    summary: "Draws one of the six mechanisms, or a whole machine, as a state chart.",
     usage: "NAME [options]",
     example: "chart quorum-write --out quorum-write.svg",
     load: async () => (await import("./explorer/chart/command.ts")).chartCommand,
@@ -141,7 +141,7 @@ export const commands: readonly CliCommand[] = [
   {
     name: "demo",
     group: "Other commands",
-    summary: "Starts a cluster, breaks it, and checks the traces of the run.",
+    summary: "Starts a cluster, breaks it, checks its traces, and restores it.",
     usage: "",
     example: "demo",
     load: async () => (await import("./cluster/demo.ts")).demoCommand,

@@ -25,6 +25,7 @@ export { faultsIn } from "./search/fault_moves.ts";
 export {
   type Address,
   CLIENT,
+  CLONER,
   DISK,
   type Emitted,
   hasField,
@@ -38,6 +39,7 @@ export {
   type Timer,
   TIMERS,
   writerAddress,
+  writerBeside,
 } from "./protocol/messages.ts";
 export * from "./protocol/layers_state.ts";
 export { completeUpto, pgclByRecord, vclOf, vdlOf } from "./protocol/log_points.ts";

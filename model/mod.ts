@@ -7,7 +7,10 @@
  */
 
 export * from "./basics.ts";
-export { emit } from "./protocol/chart.ts";
+export { archiver } from "./protocol/archiver.ts";
+export * from "./search/backup_system.ts";
+export { restore } from "./protocol/restore.ts";
+export { emit, emitAll } from "./protocol/chart.ts";
 export type { Scopes } from "./search/bounded_system.ts";
 export * from "./search/clone_system.ts";
 export * from "./protocol/layers.ts";
@@ -56,4 +59,5 @@ export {
   storageSystem,
   writerConfig,
 } from "./search/system.ts";
+export { watchdog, type WatchdogContext } from "./protocol/watchdog.ts";
 export { writer } from "./protocol/writer.ts";

@@ -88,7 +88,7 @@ async function bundle(outdir: string): Promise<void> {
     // Keep identifiers and short lines: Node.js prints the source line of an uncaught error.
     minifyWhitespace: true,
     minifySyntax: true,
-    lineLimit: 100,
+    lineLimit: 400,
     define: { "import.meta.main": "false" },
   });
   await stop();

@@ -511,6 +511,7 @@ export const EVENTS = {
     {
       target: ["lsn?", "The requested LSN."],
       actual: ["lsn", "The LSN that was reached."],
+      furthest: ["lsn?", "The highest LSN that a later backtrack can go forward to."],
       time: [
         "micros?",
         "The requested time, in microseconds by the clock of the commit records.",
@@ -564,6 +565,10 @@ export const EVENTS = {
     },
   ],
   "delete-volume": ["A volume or a snapshot was deleted.", { name: ["name", "Its name."] }],
+  archive: [
+    "The backup store has got the log of a group up to `upto`, or its pages as of there. A store that stages its log through one archiver records this in place of `stage`.",
+    { pg: ["name", "The protection group."], upto: UP_TO },
+  ],
   restorable: [
     "The times to which the volume can be restored from now on; to none if no field is given.",
     {

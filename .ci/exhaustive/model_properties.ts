@@ -6,7 +6,6 @@
 import { useFullSize } from "../../model/search/testing/samples.ts";
 
 useFullSize();
-await import("../../model/service/backup/backup_test.ts");
 await import("../../model/protocol/log_points_test.ts");
 await import("../../model/search/machines_test.ts");
 await import("../../model/search/quorum_overlap_test.ts");

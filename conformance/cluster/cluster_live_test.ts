@@ -12,48 +12,17 @@ import { seededRandom } from "../cli/random.ts";
 import { runCli } from "../cli/testing/commands.ts";
 import { LEASE_MS } from "./directory.ts";
 import { ClusterFolder } from "./local/folder.ts";
-import {
-  FIRST_VOLUME as volume,
-  LocalCluster,
-  type LocalOptions,
-  type LocalStatus,
-} from "./local/local_cluster.ts";
+import { FIRST_VOLUME as volume, LocalCluster, type LocalStatus } from "./local/local_cluster.ts";
 import { query } from "./local/query.ts";
 import { PeerNetwork, Refusal } from "./net/network.ts";
 import { REAL_PLATFORM } from "./platform/real.ts";
+import { isRepaired, segmentsOf, started, untilStatus, WITH_PROCESSES } from "./testing/live.ts";
 import { randomStatement } from "./testing/random_sql.ts";
-
-async function started(dir: string, options?: LocalOptions) {
-  const cluster = await LocalCluster.start(dir, options);
-  const { writer, reader } = (await cluster.ready()).volumes[0]!.urls;
-  return Object.assign(cluster, { writer, reader });
-}
-
-async function until(
-  cluster: LocalCluster,
-  what: string,
-  holds: (status: LocalStatus) => boolean,
-): Promise<void> {
-  for (let tries = 0; !holds(await cluster.status()); tries++) {
-    assert(tries < 600, `waited in vain for ${what}`);
-    await sleep(50);
-  }
-}
-
-const segmentsOf = ({ volumes }: LocalStatus) =>
-  volumes.flatMap(({ groups }) => groups.flatMap(({ segments }) => segments));
-
-const isRepaired = (status: LocalStatus) =>
-  status.volumes.every(({ groups }) =>
-    groups.length > 0 && groups.every(({ isStable }) => isStable)
-  ) && segmentsOf(status).every(({ state }) => state === "up");
 
 async function assertTracesPass(dir: string): Promise<void> {
   const { code, out, err } = await runCli("check", dir);
   assertEquals(code, 0, out + err);
 }
-
-const LIVE = { sanitizeOps: false, sanitizeResources: false };
 
 /** One volume, and the statements that have made its state. */
 interface Twin {
@@ -106,7 +75,7 @@ async function write(twin: Twin, below: (limit: number) => number): Promise<void
 
 Deno.test(
   "random SQL with faults, backtracks and clones gives the rows of node:sqlite, and conforming traces",
-  LIVE,
+  WITH_PROCESSES,
   async () => {
     const below = seededRandom(Number(process.env["SEED"] ?? 1));
     const pick = <T>(items: readonly T[]) => items[below(items.length)]!;
@@ -119,7 +88,7 @@ Deno.test(
         cluster.restart([pick(["A", "B", "C"]), pick(["i1", "i2"])]).then(() => cluster.ready()),
       destroy: () =>
         cluster.destroy(pick([["A", "b1"], ["C"], ["b2"]])).then(() =>
-          until(cluster, "the repair", isRepaired)
+          untilStatus(cluster, "the repair", isRepaired)
         ),
       collect: ({ name: volume }) => cluster.ask({ verb: "collect", volume }),
       async backtrack(twin) {
@@ -156,7 +125,7 @@ Deno.test(
   },
 );
 
-Deno.test("a cluster with a backtrack window of an hour", LIVE, async (t) => {
+Deno.test("a cluster with a backtrack window of an hour", WITH_PROCESSES, async (t) => {
   await using folder = await temporaryFolder();
   await using cluster = await started(folder.path);
   const count = async () => (await query(cluster.writer, "select count(*)::int from t"))[0]![0];
@@ -194,12 +163,12 @@ Deno.test("a cluster with a backtrack window of an hour", LIVE, async (t) => {
     "the traces pass if the cluster stops during a repair, and show the faults",
     async () => {
       await cluster.destroy(["A", "b1"]);
-      await until(cluster, "a newcomer", () => /seg=[ab]5/.test(traceOf("control")));
+      await untilStatus(cluster, "a newcomer", () => /seg=[ab]5/.test(traceOf("control")));
       // No repair begins without a read quorum, so c2 is killed only after the repair has begun.
       await cluster.kill(["c2"]);
       await sleep(500);
       // A member that has recorded nothing yet would leave the verdict unknown.
-      await until(cluster, "a line from each member", haveAllRecorded);
+      await untilStatus(cluster, "a line from each member", haveAllRecorded);
       const { groups } = (await cluster.status()).volumes[0]!;
       assert(groups.some(({ isStable }) => !isStable), "no repair is under way");
       await cluster.stop();
@@ -210,12 +179,12 @@ Deno.test("a cluster with a backtrack window of an hour", LIVE, async (t) => {
 
   await t.step("a repair that has lacked a read quorum goes on after a restart", async () => {
     await using again = await started(folder.path);
-    await until(again, "the repair", isRepaired);
+    await untilStatus(again, "the repair", isRepaired);
     assertEquals(await count(), 2);
   });
 });
 
-Deno.test("a cluster on one machine", LIVE, async (t) => {
+Deno.test("a cluster on one machine", WITH_PROCESSES, async (t) => {
   await using folder = await temporaryFolder();
   const dir = folder.path;
   const said: string[] = [];
@@ -273,7 +242,7 @@ Deno.test("a cluster on one machine", LIVE, async (t) => {
     const { processes, volumes } = await cluster.ready();
     const { pid } = processes.find(({ name }) => name === volumes[0]!.replicas[0]!.instance)!;
     process.kill(pid!, "SIGSTOP");
-    await until(cluster, "the replica's silence", ({ volumes }) => !volumes[0]!.replicas[0]);
+    await untilStatus(cluster, "the replica's silence", ({ volumes }) => !volumes[0]!.replicas[0]);
     await sleep(LEASE_MS);
     const rows = await count(cluster.reader).finally(() => process.kill(pid!, "SIGCONT"));
     assertEquals(rows, 2);
@@ -290,7 +259,7 @@ Deno.test("a cluster on one machine", LIVE, async (t) => {
   await t.step(
     "segments collect the log that the backtrack window has passed",
     () =>
-      until(
+      untilStatus(
         cluster,
         "garbage collection",
         (status) => segmentsOf(status).every(({ collected = 0n }) => collected > 0n),
@@ -302,7 +271,7 @@ Deno.test("a cluster on one machine", LIVE, async (t) => {
     await cluster.destroy(["b1"]);
     await query(cluster.writer, "insert into t values (3)");
     await cluster.restart(["A"]);
-    await until(cluster, "the repair", isRepaired);
+    await untilStatus(cluster, "the repair", isRepaired);
   });
 
   await t.step("a node with a damaged page says so, and is repaired from its peers", async () => {
@@ -311,7 +280,7 @@ Deno.test("a cluster on one machine", LIVE, async (t) => {
       writeFileSync(path, readFileSync(path, "latin1").replaceAll("needle", "noodle"), "latin1");
     }
     await cluster.restart(["c1"]);
-    await until(cluster, "the repair", isRepaired);
+    await untilStatus(cluster, "the repair", isRepaired);
     assertMatch(said.join("\n"), /c1: the disk is damaged/);
     await cluster.kill(["A"]);
     await cluster.ask({ verb: "failOver", volume });

@@ -4,6 +4,8 @@
  * @module
  */
 import { once } from "node:events";
+import { resolve } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import {
   type CommandModule,
   EXIT,
@@ -16,9 +18,11 @@ import {
   UsageError,
 } from "../cli/command.ts";
 import { redoubt } from "../cli/installation.ts";
-import { type Io, pageFor, shellQuoted, type Style, textOf } from "../cli/terminal.ts";
+import { type Io, pageFor, shellQuoted, statusLine, type Style, textOf } from "../cli/terminal.ts";
+import { isS3 } from "./platform/object_store.ts";
+import { offerLines, timeText } from "./backup/refusal.ts";
 import { type BacktrackTarget, OPERATION_MS, type OperatorRequest } from "./control/requests.ts";
-import type { Moment } from "./control/timeline.ts";
+import type { Backtracked, Moment } from "./control/timeline.ts";
 import { ClusterFolder } from "./local/folder.ts";
 import {
   FIRST_VOLUME,
@@ -27,9 +31,17 @@ import {
   TRACE_SIZE,
   WINDOW,
 } from "./local/local_cluster.ts";
+import { offersIn, restoreCluster } from "./local/restore.ts";
 import { PeerNetwork, Refusal } from "./net/network.ts";
 import { REAL_PLATFORM } from "./platform/real.ts";
-import { endpointLines, markLines, momentText, mutantLines, statusLines } from "./report.ts";
+import {
+  backtrackLines,
+  endpointLines,
+  markLines,
+  momentText,
+  mutantLines,
+  statusLines,
+} from "./report.ts";
 import { untilInterrupted } from "../cli/interrupts.ts";
 
 const options = {
@@ -44,6 +56,18 @@ const options = {
     value: "SECONDS",
     summary: `For start: how far back a backtrack can go (default: ${WINDOW})`,
   },
+  bucket: {
+    type: "string",
+    value: "BUCKET",
+    summary: "For start: a folder or s3://BUCKET/PREFIX for the backups (default: DIR/bucket)",
+  },
+  retention: {
+    type: "string",
+    value: "DURATION",
+    summary: "For start: how far back a restore can go, such as 90s, 2h or 7d (default: 1d)",
+  },
+  from: { type: "string", value: "BUCKET", summary: "For restore: the bucket with the backups" },
+  to: { type: "string", value: "TIME|SNAPSHOT|latest", summary: "For restore: the state to reach" },
   "trace-size": {
     type: "number",
     value: "MB",
@@ -69,6 +93,12 @@ const options = {
 } as const satisfies Options;
 
 type Values = OptionValues<typeof options>;
+
+/** The word for the latest restorable time. */
+const LATEST = "latest";
+
+/** How long `stop` waits for the backups. Unit: milliseconds. */
+const LAST_BACKUP_MS = 5000;
 
 /** What a verb can use. */
 interface Call {
@@ -102,8 +132,15 @@ function onNodes(method: string, summary: string, done: string): Verb {
 
 const START = {
   takes: "",
-  options: ["window", "trace-size", "port", "host", "mutant"],
+  options: ["window", "bucket", "retention", "trace-size", "port", "host", "mutant"],
   summary: "Starts a cluster in DIR, with the data that it had, until Ctrl-C",
+} as const;
+
+const RESTORE = {
+  takes: "",
+  options: ["from", "to", "volume"],
+  summary:
+    "Makes a new cluster in DIR from a bucket alone: --from BUCKET --to TIME|SNAPSHOT|latest",
 } as const;
 
 const VERBS: Readonly<Record<string, Verb>> = {
@@ -156,8 +193,8 @@ const VERBS: Readonly<Record<string, Verb>> = {
     options: ["volume"],
     summary: "Goes back, or forward again. TIME is an age (90s, 5m, 1h), 14:30:05, or ISO 8601",
     async run({ ask, volume, words: [to] }) {
-      const moment = await ask<Moment>({ verb: "backtrack", volume, to: targetOf(to!) });
-      return [moment, `${volume} is as it was at ${momentText(moment)}`];
+      const reached = await ask<Backtracked>({ verb: "backtrack", volume, to: targetOf(to!) });
+      return [reached, ...backtrackLines(volume, reached)];
     },
   },
   clone: {
@@ -182,6 +219,26 @@ const VERBS: Readonly<Record<string, Verb>> = {
     async run({ ask, words: [volume] }) {
       await ask({ verb: "delete", volume: volume! });
       return [{ volume }, `${volume} is deleted`];
+    },
+  },
+  snapshot: {
+    takes: "NAME",
+    options: ["volume"],
+    summary: "Names the present state in the bucket, where it outlives the retention",
+    async run({ ask, volume, words: [name] }) {
+      if (name === LATEST) throw new UsageError(`${LATEST} is no name for a snapshot`);
+      const snapshot = checkedName("snapshot", name!);
+      const time = await ask<number>({ verb: "snapshot", volume, snapshot });
+      return [{ snapshot, time }, `${snapshot} is ${volume} at ${timeText(time)}`];
+    },
+  },
+  "delete-snapshot": {
+    takes: "NAME",
+    options: ["volume"],
+    summary: "Lets the state of a snapshot expire like any other",
+    async run({ ask, volume, words: [snapshot] }) {
+      await ask({ verb: "deleteSnapshot", volume, snapshot: snapshot! });
+      return [{ snapshot }, `${snapshot} is deleted`];
     },
   },
   "add-replica": {
@@ -212,12 +269,27 @@ const VERBS: Readonly<Record<string, Verb>> = {
   stop: {
     takes: "",
     options: [],
-    summary: "Stops the cluster, as Ctrl-C does",
-    run: ({ tell }) => tell("stop").then(() => [{}, "the cluster has stopped"]),
+    summary: "Brings the backups up to date, and stops the cluster",
+    async run({ ask, tell }) {
+      const lagging = new Set((await tell<LocalStatus>("status")).volumes.map(({ name }) => name));
+      const backups = [...lagging].map((volume) =>
+        ask({ verb: "archive", volume }).then(() => lagging.delete(volume))
+      );
+      await Promise.race([Promise.allSettled(backups), sleep(LAST_BACKUP_MS, {}, { ref: false })]);
+      await tell("stop");
+      const warnings = [...lagging].map((volume) =>
+        `the last commits of ${volume} may be missing from its backup; the disks have them`
+      );
+      return [{ lagging: [...lagging] }, "the cluster has stopped", ...warnings];
+    },
   },
 };
 
-const ALL = { start: START, ...VERBS };
+const ALL: Readonly<Record<string, Omit<Verb, "run">>> = {
+  start: START,
+  restore: RESTORE,
+  ...VERBS,
+};
 
 const names: NamedArguments = {
   title: "Verbs",
@@ -240,9 +312,9 @@ async function run(args: string[], io: Io): Promise<number> {
   if (!Object.hasOwn(ALL, name)) throw unknownName("verb", name, Object.keys(ALL));
   assertFits(name, dir, words, values);
   try {
-    return name === "start"
-      ? await start(dir!, values, io)
-      : await operate(VERBS[name]!, dir!, words, values, io);
+    if (name === "start") return await start(dir!, values, io);
+    if (name === "restore") return await restore(dir!, values, io);
+    return await operate(VERBS[name]!, dir!, words, values, io);
   } catch (error) {
     throw error instanceof Refusal ? new UsageError(error.message) : error;
   }
@@ -254,7 +326,7 @@ function assertFits(
   words: readonly string[],
   values: Values,
 ): void {
-  const { takes, options: allowed } = name === "start" ? START : VERBS[name]!;
+  const { takes, options: allowed } = ALL[name]!;
   const least = /^[A-Z]/.test(takes) ? 1 : 0;
   const most = takes.endsWith("...") ? Infinity : takes === "" ? 0 : 1;
   if (!dir || words.length < least || words.length > most) {
@@ -275,13 +347,37 @@ function checkedName(what: string, name: string): string {
   );
 }
 
-const SECONDS_IN: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600 };
+const SECONDS_IN: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600, d: 86_400 };
+
+/** The longest retention. Source: User Guide (Overview of backing up). Unit: days. */
+const MOST_DAYS = 35;
+
+/** The seconds of a duration, such as `90s` or `7d`. Undefined for any other text. */
+function secondsIn(text: string): number | undefined {
+  const [, count, unit] = /^(\d+(?:\.\d+)?)([smhd])$/.exec(text) ?? [];
+  return unit === undefined ? undefined : Number(count) * SECONDS_IN[unit]!;
+}
+
+function retentionOf(text: string): number {
+  const seconds = Math.round(secondsIn(text) ?? 0);
+  if (seconds >= 1 && seconds <= MOST_DAYS * SECONDS_IN["d"]!) return seconds;
+  throw new UsageError(`--retention takes 1s to ${MOST_DAYS}d, such as 2h or 7d, and not ${text}`);
+}
+
+/** A bucket as all processes can use it, whatever their working folder. */
+function bucketOf(text: string): string {
+  if (isS3(text)) return text.replace(/\/$/, "");
+  if (text === "" || text.includes("://")) {
+    throw new UsageError("a bucket is a folder, or s3://BUCKET/PREFIX with AWS_ENDPOINT_URL");
+  }
+  return resolve(text);
+}
 
 /** Reads a mark or a time. A time of day is today's, in the local time zone. */
 export function targetOf(text: string, now = new Date()): BacktrackTarget {
   if (!/^\d/.test(text)) return { mark: text };
-  const ago = /^(?<count>\d+(\.\d+)?)(?<unit>[smh])$/.exec(text)?.groups;
-  if (ago) return { time: now.getTime() - 1000 * Number(ago["count"]) * SECONDS_IN[ago["unit"]!]! };
+  const age = secondsIn(text);
+  if (age !== undefined) return { time: Math.max(0, Math.floor(now.getTime() - 1000 * age)) };
   const isTimeOfDay = /^\d\d?:\d\d(:\d\d)?$/.test(text);
   const isDate = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d/.test(text);
   const time = isTimeOfDay
@@ -313,6 +409,8 @@ async function start(dir: string, values: Values, io: Io): Promise<number> {
   }
   await using cluster = await LocalCluster.start(dir, {
     ...values,
+    bucket: values.bucket === undefined ? undefined : bucketOf(values.bucket),
+    retention: values.retention === undefined ? undefined : retentionOf(values.retention),
     traceSize: values["trace-size"],
     say: (line) => io.err(`${line}\n`),
   });
@@ -323,6 +421,39 @@ async function start(dir: string, values: Values, io: Io): Promise<number> {
       print(io, values, [status, ...greeting(status, dir, pageFor(io).style)]);
     }
     await ended;
+    return EXIT.holds;
+  });
+}
+
+async function restore(dir: string, values: Values, io: Io): Promise<number> {
+  const { from, to: word, volume = FIRST_VOLUME } = values;
+  if (from === undefined) {
+    const form = "cluster restore DIR --from BUCKET --to TIME|SNAPSHOT|latest";
+    throw new UsageError(`expected: ${redoubt(form)}`);
+  }
+  if (word === undefined) {
+    const offers = offerLines(await offersIn(bucketOf(from)));
+    throw new UsageError(
+      ["give --to TIME|SNAPSHOT|latest; the bucket has:", ...offers].join("\n  "),
+    );
+  }
+  const target = word === LATEST ? {} : targetOf(word);
+  const to = "mark" in target ? { snapshot: target.mark } : target;
+  const line = statusLine(io);
+  return await untilInterrupted(io, `nothing is left in ${dir}`, async (signal) => {
+    const { time, lsn } = await restoreCluster(dir, {
+      bucket: bucketOf(from),
+      volume,
+      to,
+      signal,
+      say: (text) => io.err(`${text}\n`),
+      onProgress: (share) => line.show(() => `restoring ${volume}: ${Math.floor(100 * share)}%`),
+    }).finally(line.done);
+    print(io, values, [
+      { time, lsn },
+      `${dir} has ${volume} as it was at ${momentText({ time, lsn })}`,
+      `Next  ${redoubt(`cluster start ${shellQuoted(dir)}`)}`,
+    ]);
     return EXIT.holds;
   });
 }
@@ -342,6 +473,7 @@ function greeting({ volumes, mutant }: LocalStatus, dir: string, style: Style): 
   return [
     ...volumes.flatMap((volume) => [...endpointLines(volume, style), ""]),
     ...mutantLines(mutant, style),
+    ...volumes.slice(0, 1).map(({ backup }) => `The backups go to ${backup?.bucket}`),
     "Connect with psql or any client of PostgreSQL. The dialect of SQL is SQLite's.",
     "This is a reference implementation, and not a database for production.",
     `Ctrl-C stops it. In another terminal: ${redoubt(`cluster status ${shellQuoted(dir)}`)}`,

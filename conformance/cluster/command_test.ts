@@ -9,9 +9,22 @@ Deno.test("`cluster` reads the target of a backtrack as a mark, an age, a time o
   assertEquals(targetOf("1.5m", now), { time: now.getTime() - 90_000 });
   assertEquals(targetOf("14:59:30", now), { time: now.getTime() - 30_000 });
   assertEquals(targetOf("2025-12-01T10:00:00Z", now), { time: Date.UTC(2025, 11, 1, 10) });
+  assertEquals(targetOf("999999999d", now), { time: 0 });
   assertThrows(() => targetOf("12", now), UsageError, "12 is no time");
   assertThrows(() => targetOf("15:01", now), UsageError, "in the future");
 });
+
+Deno.test("`cluster restore` into the folder of a killed restore deletes nothing that it has not made", () =>
+  inTempFolder(async (folder) => {
+    const restore = async () =>
+      (await runCli("cluster", "restore", folder, "--from", `${folder}/bucket`, "--to", "latest"))
+        .err;
+    Deno.writeTextFileSync(`${folder}/restoring`, "");
+    Deno.mkdirSync(`${folder}/bucket/main-01234567`, { recursive: true });
+    assertStringIncludes(await restore(), "which the restore would empty");
+    Deno.writeTextFileSync(`${folder}/notes.txt`, "");
+    assertStringIncludes(await restore(), "is not empty");
+  }));
 
 Deno.test("`cluster` says what is wrong with its arguments or its folder, and exits with 3", () =>
   inTempFolder(async (folder) => {

@@ -17,6 +17,8 @@ export interface HostContract {
   checksumOf(label: string, bytes: Uint8Array): number;
   /** The last record that a run of gossip claims, if its message has bytes only up to `packed`. */
   endOfRun(ends: { readonly wanted: Lsn; readonly packed: Lsn }): Lsn;
+  /** Ends a baseline, which has no empty pages. So the segment's other pages are outdated. */
+  endBaseline(pages: { emptyOthers(): void }): void;
 }
 
 /** The correct rules. */
@@ -42,4 +44,5 @@ export const HOST_CONTRACT: HostContract = {
   // For some empty arrays, Node.js returns 0 in place of the sum so far.
   checksumOf: (label, bytes) => bytes.length === 0 ? crc32(label) : crc32(bytes, crc32(label)),
   endOfRun: ({ packed }) => packed,
+  endBaseline: ({ emptyOthers }) => emptyOthers(),
 };

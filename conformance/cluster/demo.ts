@@ -1,14 +1,13 @@
 /**
- * `demo`: runs the model as a real cluster, breaks it, and checks the traces that it has left.
+ * `demo`: runs the model as a real cluster, breaks it, checks the traces that it has left, and restores it.
  *
  * @module
  */
-import { appendFileSync, readdirSync, readFileSync } from "node:fs";
+import { appendFileSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
-import { failover, recovery } from "../../model/protocol/mod.ts";
 import {
   type CommandModule,
   EXIT,
@@ -19,10 +18,10 @@ import {
 import { redoubt } from "../cli/installation.ts";
 import { type Io, pageFor } from "../cli/terminal.ts";
 import type { VolumeStatus } from "./control/status.ts";
-import { configOf } from "./directory.ts";
-import { failoverArrowsOf } from "./host/arrows.ts";
+import type { Moment } from "./control/timeline.ts";
 import { FIRST_VOLUME, LocalCluster } from "./local/local_cluster.ts";
 import { query } from "./local/query.ts";
+import { restoreCluster } from "./local/restore.ts";
 import { temporaryFolder } from "../cli/file_system.ts";
 import { untilInterrupted } from "../cli/interrupts.ts";
 import { Interrupted } from "../cli/processes.ts";
@@ -50,91 +49,76 @@ async function run(args: string[], io: Io): Promise<number> {
   if (positionals.length > 0) throw new UsageError(`demo takes no ${positionals[0]}`);
   await using folder = await temporaryFolder();
   return await untilInterrupted(io, "the cluster is stopped and removed", async (signal) => {
-    const tour = new Tour(io, signal);
+    const tour = new Tour(folder.path, io, signal);
     try {
-      await tour.take(folder.path);
+      await tour.breakCluster();
+      const { verdict } = await tour.checkTraces();
+      await tour.restore();
+      const next = ["cluster start data", "explore", "drive sqlite"];
+      io.out(`\nNext  ${next.map(redoubt).join("\n      ")}\n`);
+      return EXIT[verdict];
     } catch (error) {
       if (!(error instanceof WrongAnswer)) throw error;
       io.out(`${error.message}\n`);
       return EXIT.violated;
     }
-    const traces = tracesIn(folder.path);
-    // The cluster has come to rest, so every unused page must be freed.
-    for (const file of traces) appendFileSync(file, "end\n");
-    tour.title("Check the traces of the nine processes against the invariants");
-    const report = await checkPath(folder.path, io);
-    io.out(sharingText(report) + arrowsText(traces));
-    const next = ["cluster start data", "explore", "drive sqlite"];
-    io.out(`\nNext  ${next.map(redoubt).join("\n      ")}\n`);
-    return EXIT[report.verdict];
   });
 }
 
-/** Says how many of the invariants on clones and their pages the run has triggered. */
-function sharingText({ files }: Report): string {
-  const all = files.flatMap(({ invariants }) => invariants).filter(({ code }) =>
-    code.startsWith("K")
-  );
-  const triggered = all.filter(({ checks }) => checks > 0);
-  return `The run has triggered ${triggered.length} of the ${all.length} invariants of copy-on-write.\n`;
-}
-
-/** The arrows of a false alarm, and of a second failure during a failover. */
-const EXTRAORDINARY = ["it lives", "it is silent too; pick again"];
-
-/** Says how many of the arrows of an ordinary failover the processes have taken. */
-function arrowsText(traces: readonly string[]): string {
-  const text = traces.map((file) => readFileSync(file, "utf8")).join("");
-  const all = [failover(), recovery(configOf({}, 1n))].flatMap(failoverArrowsOf)
-    .filter((label) => !EXTRAORDINARY.includes(label));
-  const taken = all.filter((label) => text.includes(`"${label}"`));
-  return `It has taken ${taken.length} of the ${all.length} arrows of an ordinary failover.\n`;
-}
-
-function tracesIn(dir: string): string[] {
+/** The paths of the traces below a folder. */
+export function tracesIn(dir: string): string[] {
   return readdirSync(dir, { recursive: true, encoding: "utf8" })
     .filter((file) => file.endsWith(".trace")).map((file) => join(dir, file));
 }
 
-/** The steps on a running cluster. */
-class Tour {
+/** The steps of the demo. Each throws if the cluster gives a wrong answer. */
+export class Tour {
+  /** The folder of the cluster. */
+  readonly dir: string;
+  readonly #bucket: string;
   readonly #io: Io;
   readonly #signal: AbortSignal;
+  readonly #say = (line: string) => this.#io.err(`${line}\n`);
   #steps = 0;
+  #timeBeforeDrop = 0;
 
-  constructor(io: Io, signal: AbortSignal) {
+  constructor(folder: string, io: Io, signal: AbortSignal) {
+    this.dir = join(folder, "cluster");
+    this.#bucket = join(folder, "bucket");
     this.#io = io;
     this.#signal = signal;
   }
 
-  title(text: string): void {
+  #title(text: string): void {
     if (this.#signal.aborted) throw new Interrupted("interrupted");
     this.#steps++;
     this.#io.out(`${pageFor(this.#io).style.strong(`${this.#steps}. ${text}`)}\n`);
   }
 
-  async take(dir: string): Promise<void> {
-    this.title("Start six storage nodes in three AZs, a writer, a replica and the control plane");
-    await using cluster = await LocalCluster.start(dir, {
-      say: (line) => this.#io.err(`${line}\n`),
+  async breakCluster(): Promise<void> {
+    this.#title("Start six storage nodes in three AZs, a writer, a replica and the control plane");
+    await using cluster = await LocalCluster.start(this.dir, {
+      bucket: this.#bucket,
+      say: this.#say,
     });
     const main = (await cluster.ready()).volumes[0]!.urls.writer;
 
-    this.title("Commit SQL, over PostgreSQL's protocol");
+    this.#title("Commit SQL, over PostgreSQL's protocol");
     await query(main, `create table accounts (id integer primary key, balance integer); ${FILL}`);
     await this.#expect("main", main, 1000, 100_000);
 
-    this.title("Destroy the disks of AZ B and one more, and fail over to read from what is left");
+    this.#title("Destroy the disks of AZ B and one more, and fail over to read from what is left");
     await cluster.destroy(["B", "c1"]);
     await cluster.ask({ verb: "failOver", volume });
     await this.#expect("main", main, 1000, 100_000);
 
-    this.title("Freeze the writer, until its silence gets the replica promoted");
+    this.#title("Freeze the writer, until its silence gets the replica promoted");
     await this.#freezeWriter(cluster);
     await this.#expect("main", main, 1000, 100_000);
 
-    this.title("Drop the table, and undo that by a backtrack");
-    await cluster.ask({ verb: "mark", volume, mark: "before" });
+    this.#title("Drop the table, and undo that by a backtrack");
+    const { time } = await cluster.ask<Moment>({ verb: "mark", volume, mark: "before" });
+    this.#timeBeforeDrop = time;
     await query(main, "drop table accounts");
     const answer = await query(main, TOTAL).then(() => undefined, ({ message }: Error) => message);
     if (answer === undefined) throw new WrongAnswer("the table is still there");
@@ -142,18 +126,35 @@ class Tour {
     await cluster.ask({ verb: "backtrack", volume, to: { mark: "before" } });
     await this.#expect("main", main, 1000, 100_000);
 
-    this.title("Clone the volume, and delete half of the clone's rows");
+    this.#title("Clone the volume, and delete half of the clone's rows");
     await cluster.ask({ verb: "clone", volume, as: "copy" });
     const copy = (await cluster.status()).volumes[1]!.urls.writer;
     await query(copy, "delete from accounts where id > 500");
     await this.#expect("copy", copy, 500, 50_000);
     await this.#expect("main", main, 1000, 100_000);
 
-    this.title("Collect the clone's log, which copies the pages that it shared, and delete main");
+    this.#title("Collect the clone's log, which copies the pages that it shared, and delete main");
     await this.#collect(cluster, "copy");
+    await this.#until(cluster, volume, ({ backup }) => (backup!.periods.at(-1)?.to ?? 0) >= time);
     await cluster.ask({ verb: "delete", volume });
     await cluster.ask({ verb: "failOver", volume: "copy" });
     await this.#expect("copy", copy, 500, 50_000);
+  }
+
+  async checkTraces(): Promise<Report> {
+    this.#title("Check the traces of the nine processes against the invariants");
+    // The cluster has come to rest, so every unused page must be freed.
+    for (const file of tracesIn(this.dir)) appendFileSync(file, "end\n");
+    return await checkPath(this.dir, this.#io);
+  }
+
+  async restore(): Promise<void> {
+    this.#title("Destroy every disk, and restore main from the bucket, as it was before the drop");
+    rmSync(this.dir, { recursive: true });
+    const options = { bucket: this.#bucket, say: this.#say, signal: this.#signal };
+    await restoreCluster(this.dir, { ...options, to: { time: this.#timeBeforeDrop } });
+    await using cluster = await LocalCluster.start(this.dir, { say: this.#say });
+    await this.#expect("main", (await cluster.ready()).volumes[0]!.urls.writer, 1000, 100_000);
   }
 
   /** Stops the writer's process, and lets it go on once another instance writes. */

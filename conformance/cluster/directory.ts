@@ -93,6 +93,14 @@ export interface InstancePlace extends ActorPlace {
   readonly epoch?: Epoch;
 }
 
+/** Where the backups of a volume are. */
+export interface BackupPlace {
+  /** A folder, or `s3://BUCKET/PREFIX`. */
+  readonly bucket: string;
+  /** The folder of the volume's backups in that bucket. */
+  readonly name: string;
+}
+
 /** The actors of a volume that run outside the control plane. */
 export interface VolumeEntry {
   /** The name that clients use. It may be used again, unlike the volume's id. */
@@ -103,6 +111,10 @@ export interface VolumeEntry {
   readonly instances: Record<string, InstancePlace>;
   /** True until the control plane has heard that a backtrack is done. The volume takes no SQL. */
   isBacktracking?: boolean;
+  /** The name of the volume's backups in the cluster's bucket. */
+  backup?: string;
+  /** The backups from which the volume is made, if it is restored. */
+  readonly restoredFrom?: BackupPlace;
 }
 
 /** All processes and volumes. Only the control plane changes it. */

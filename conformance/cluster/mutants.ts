@@ -45,6 +45,11 @@ export const HOST_MUTANTS: readonly HostMutant[] = [
     summary: "A message of gossip has the bytes of only the first records that it names.",
     breach: { endOfRun: ({ wanted }) => wanted },
   },
+  {
+    name: "baseline-keeps-old-pages",
+    summary: "A storage node keeps its old version of a page that is empty in a baseline.",
+    breach: { endBaseline() {} },
+  },
 ];
 
 const MACHINE_MUTANTS = hostedMutants.filter(isHosted);

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Lsn, PageId, PgId } from "../../model/protocol/mod.ts";
+import type { PageId } from "../../model/protocol/mod.ts";
 import { GROUPS } from "./directory.ts";
 
 /** Pages by their numbers, from `first` to `last`, inclusive. */
@@ -13,20 +13,12 @@ export interface Extent {
   readonly last: number;
 }
 
-/** The pages of an extent that are in the group of its first, or the numbers of the pages that changed. */
-export type PageRequest = Extent | { readonly changedAfter: Lsn; readonly pg: PgId };
-
-/** Stands for every page, in the answer of a disk that cannot list the pages that have changed. */
-export const ALL_PAGES = -1;
-
-export function nameOfRequest(request: PageRequest): PageId {
-  if ("changedAfter" in request) return `${request.pg} after ${request.changedAfter}`;
-  return request.first === request.last ? `${request.first}` : `${request.first}-${request.last}`;
+/** The name of a request for the pages of an extent that are in the group of its first. */
+export function nameOfExtent({ first, last }: Extent): PageId {
+  return first === last ? `${first}` : `${first}-${last}`;
 }
 
-export function requestNamed(name: PageId): PageRequest {
-  const [pg, lsn] = name.split(" after ") as [PgId, string?];
-  if (lsn !== undefined) return { pg, changedAfter: BigInt(lsn) };
+export function extentNamed(name: PageId): Extent {
   const [first, last = first] = name.split("-").map(Number) as [number, number?];
   return { first, last };
 }

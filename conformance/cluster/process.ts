@@ -6,7 +6,7 @@
  */
 import { readFileSync } from "node:fs";
 import process from "node:process";
-import type { ControlSettings } from "./control/operator.ts";
+import type { ControlSettings } from "./control/control_plane.ts";
 import { CLUSTER_LIMITS } from "./directory.ts";
 import { isDamage, isFull } from "./disk/database.ts";
 import type { HostOptions, HostRules } from "./host/host.ts";

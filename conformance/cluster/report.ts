@@ -5,8 +5,9 @@
  */
 import type { Lsn } from "../../model/protocol/mod.ts";
 import type { Style } from "../cli/terminal.ts";
-import type { GroupState, SegmentStatus } from "./control/status.ts";
-import type { Moment } from "./control/timeline.ts";
+import { periodsText, timeText } from "./backup/refusal.ts";
+import type { BackupStatus, GroupState, SegmentStatus } from "./control/status.ts";
+import type { Backtracked, Moment, ReachableMoment } from "./control/timeline.ts";
 import { azOf, FIRST_NODES } from "./directory.ts";
 import type { LocalStatus, ProcessStatus } from "./local/local_cluster.ts";
 import { PAGE_SIZE } from "./sql/storage.ts";
@@ -60,6 +61,22 @@ function sizeOf(pages: number): string {
   return bytes < 1e6 ? `${Math.round(bytes / 1e3)} kB` : `${(bytes / 1e6).toFixed(1)} MB`;
 }
 
+function backupLines(backup: BackupStatus, style: Style): string[] {
+  const { bucket, name, periods, snapshots, lag, error } = backup;
+  const times = lag === undefined
+    ? style.unsure("none yet")
+    : `${periodsText(periods)} (${Math.round(lag / 1000)} s ago)`;
+  return [
+    `  backups     ${bucket}/${name}`,
+    `  restorable  ${times}`,
+    ...Object.entries(snapshots).map(([name, { time }]) =>
+      `  snapshot    ${name} at ${timeText(time)}`
+    ),
+    ...error === undefined ? [] : [`  ${style.bad(`The backup lags: ${error}. Commits go on.`)}`],
+    "",
+  ];
+}
+
 function volumeLines(volume: Volume, style: Style): string[] {
   const { id, writer, recoveredBy, replicas, groups, epoch, pages } = volume;
   const noWriter = recoveredBy ? `no writer until ${recoveredBy} has recovered it` : "no writer";
@@ -80,6 +97,7 @@ function volumeLines(volume: Volume, style: Style): string[] {
       writer ? "" : `, ${style.bad(noWriter)}`
     }${repairs.length > 0 ? `, ${style.unsure(`repairing ${repairs.join(" and ")}`)}` : ""}`,
     "",
+    ...volume.backup ? backupLines(volume.backup, style) : [],
     ...instances.length > 0
       ? [...table([["instance", "role", "in traces", "VDL", "lag"], ...instances], style), ""]
       : [],
@@ -136,9 +154,19 @@ export function momentText({ lsn, time }: Moment): string {
   return `${new Date(time).toISOString()} (LSN ${lsn})`;
 }
 
+/** Where a backtrack has taken a volume, and how to undo that. */
+export function backtrackLines(volume: string, reached: Backtracked): string[] {
+  return [
+    `${volume} is as it was at ${momentText(reached)}`,
+    reached.undoAt === undefined
+      ? "The commits since the previous backtrack are given up. No backtrack leads to them."
+      : `To undo this, backtrack to ${new Date(reached.undoAt).toISOString()}`,
+  ];
+}
+
 /** The named marks of a volume, and the times between which it can go. */
 export function markLines(
-  moments: readonly (Moment & { readonly isUndone: boolean })[],
+  moments: readonly ReachableMoment[],
   style: Style,
 ): string[] {
   if (moments.length === 0) return ["The volume has no mark yet."];

@@ -15,10 +15,10 @@ import {
   type Lsn,
   maxLsn,
   type Message,
-  type MessageOf,
   NODE,
   pageOfRecord,
   type ProtocolStep,
+  type Run,
   segment,
   type SegmentContext,
   type Span,
@@ -33,12 +33,9 @@ import type { HostOptions } from "./host/host.ts";
 import type { Envelope, PackedMessage } from "./host/packet.ts";
 import { type Lines, Trace } from "./host/trace.ts";
 import { Worker } from "./host/worker.ts";
-import { ALL_PAGES, pagesOfGroupIn, requestNamed } from "./page_request.ts";
+import { extentNamed, pagesOfGroupIn } from "./page_request.ts";
 import { RecordFetcher, type RecordQuery } from "./record_fetcher.ts";
 import type { Piece } from "./redo.ts";
-
-/** For how many steps' worth of changes a disk lists the pages, instead of naming all. */
-const LISTED_STEPS = 64;
 
 /**
  * Commits go first: a disk rests between two steps of its own work, for a multiple of a step's time.
@@ -215,7 +212,9 @@ class StorageNode extends Worker {
       for (const line of layersLines(step, this.#pagesIn)) this.trace.add({ ...line, by: actor });
     } else if (event.type === "hydrate") {
       this.#pages.addBaseline(name, event.upto, pieces!);
-      if (after.context.collected === event.upto) this.#pages.endBaseline(name, event.upto);
+      if (after.context.collected !== event.upto) return;
+      const emptyOthers = () => this.#pages.endBaseline(name, event.upto);
+      this.options.contract.endBaseline({ emptyOthers });
     } else if (pieces !== undefined) {
       // A late repetition of a collected record must not return to a page that is freed.
       this.#pages.addRedo(name, pieces.filter(({ lsn }) => lsn > after.context.collected));
@@ -251,7 +250,6 @@ class StorageNode extends Worker {
 
   protected override pack(from: ActorId, event: Message): PackedMessage | undefined {
     const name = nameOf(from);
-    const { limits: { stepPages }, contract } = this.options;
     switch (event.type) {
       case "gossip":
       case "hide": {
@@ -259,39 +257,42 @@ class StorageNode extends Worker {
         return this.#hasRecord(from, lsn) ? { event, pieces: this.#redoOf(from, lsn) } : undefined;
       }
       case "gossipRun": {
-        const pieces = this.#pages.redoIn(name, this.#pages.startOf(name, event.run, stepPages));
-        const last = contract.endOfRun({ wanted: event.run.last, packed: pieces.at(-1)!.lsn });
-        return { event: { ...event, run: { ...event.run, last } }, pieces };
+        const { pieces, run } = this.#packRun(name, event.run);
+        return { event: { ...event, run }, pieces };
       }
-      case "hydrate":
-        return this.#packChunk(name, event);
-      default:
+      case "hydrate": {
+        const { pieces, chunk } = this.#packChunk(name, event.chunk!.first, event.spans!);
+        return { event: { ...event, chunk }, pieces };
+      }
+      case "part": {
+        const { part } = event;
+        const { pieces, ...packed } = "run" in part
+          ? this.#packRun(name, part.run)
+          : this.#packChunk(name, part.chunk.first, part.spans);
+        return { event: { ...event, part: { ...part, ...packed } }, pieces };
+      }
+      default: {
         if (!isBlockReply(event)) return { event };
-        return { event, pieces: this.#answerTo(from, event.page, event.spans!) };
+        const numbers = pagesOfGroupIn(extentNamed(event.page));
+        return { event, pieces: numbers.map((page) => this.#pages.page(name, page, event.spans!)) };
+      }
     }
   }
 
-  #packChunk(name: string, event: MessageOf<"hydrate">): PackedMessage {
-    const { first } = event.chunk!;
+  /** The start of a run that fits one message. */
+  #packRun(name: string, run: Run) {
+    const { limits: { stepPages }, contract } = this.options;
+    const pieces = this.#pages.redoIn(name, this.#pages.startOf(name, run, stepPages));
+    const last = contract.endOfRun({ wanted: run.last, packed: pieces.at(-1)!.lsn });
+    return { run: { ...run, last }, pieces };
+  }
+
+  /** The pages from a first one on that fit one message. */
+  #packChunk(name: string, first: number, spans: readonly Span[]) {
     const { stepPages } = this.options.limits;
     const numbers = this.#pages.pagesFrom(name, first, stepPages);
     const chunk = { first, ...numbers.length === stepPages && { end: numbers.at(-1)! + 1 } };
-    const pieces = numbers.map((page) => this.#pages.page(name, page, event.spans!));
-    return { event: { ...event, chunk }, pieces };
-  }
-
-  #answerTo(id: ActorId, name: string, spans: readonly Span[]): Piece[] {
-    const request = requestNamed(name);
-    if (!("changedAfter" in request)) {
-      return pagesOfGroupIn(request).map((page) => this.#pages.page(nameOf(id), page, spans));
-    }
-    const lsn = request.changedAfter;
-    const most = LISTED_STEPS * this.options.limits.stepPages;
-    const isInLog = lsn >= this.#contextOf(id).collected;
-    const changed = isInLog
-      ? this.#pages.changedAfter(nameOf(id), lsn, { spans, most })
-      : undefined;
-    return (changed ?? [ALL_PAGES]).map((page) => ({ lsn, page, bytes: new Uint8Array() }));
+    return { chunk, pieces: numbers.map((page) => this.#pages.page(name, page, spans)) };
   }
 
   /** A record changes all pages of a transaction in its group, so a trace counts a group as one page. */

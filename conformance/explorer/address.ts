@@ -19,8 +19,16 @@ import { stepAt, stories, type Story, storyPath, tellingOf } from "./stories.ts"
 
 /** The system name of the simulated cluster on which the stories run. It is not a scope. */
 export const CLUSTER = "cluster";
+/** The same cluster with cold logs and a bucket, for the story of backups. */
+export const BACKED_UP = "cluster-with-backups";
 /** The system name of the live cluster. It is not a scope. */
 export const LIVE = "live";
+
+/** Do stories run on a system? */
+export const hasStories = (system: string): boolean => system === CLUSTER || system === BACKED_UP;
+
+/** Is a system a simulated cluster, and not a scope? */
+export const isSimulated = (system: string): boolean => system === LIVE || hasStories(system);
 
 /** The move that advances the live cluster by one time step. */
 export const TICK = "tick";
@@ -92,7 +100,8 @@ export function addressOf(place: PageLocation): string {
 export function storyPlace(story: Story, step: number, isWeakened = false): WalkPlace {
   const variant = isWeakened ? story.weakening?.mutant : undefined;
   const path = storyPath(tellingOf(story, variant), step);
-  return { story, trail: { system: CLUSTER, path, ...variant && { variant } } };
+  const system = story.mechanism === "backup" ? BACKED_UP : CLUSTER;
+  return { story, trail: { system, path, ...variant && { variant } } };
 }
 
 /**
@@ -128,5 +137,5 @@ export function parseAddress(address: string): PageLocation {
   if (!rest!.includes("/")) throw new URIError(`the story ${story.id} has no step ${rest}`);
   const trail = decodeTrail(rest!);
   // Keep the path even if the story has changed since the address was saved.
-  return trail.system === CLUSTER ? { story, trail } : { trail };
+  return hasStories(trail.system) ? { story, trail } : { trail };
 }

@@ -8,6 +8,8 @@
 export const CLIENTS = "clients";
 /** The id of the node that represents the metadata service. */
 export const METADATA = "metadata";
+/** The id of the node that represents the bucket with the backups. */
+export const BUCKET = "bucket";
 
 /** A cluster at one moment. */
 export interface Stage {
@@ -17,6 +19,8 @@ export interface Stage {
   readonly disks: readonly StageDisk[];
   /** The latest records, as a tree with parents before children. */
   readonly log: readonly LogEntry[];
+  /** In a cluster with backups: the latest records that can be restored from the bucket. */
+  readonly bucket?: readonly Tile[];
   /** The messages that are sent and have not arrived. */
   readonly waiting: readonly StageMessage[];
   /** What a client has just read, in words. */
@@ -58,6 +62,8 @@ export interface StageInstance {
   readonly role: "writer" | "recovery" | "replica" | "stopped";
   /** Additional text about the instance, such as its epoch. */
   readonly note: string;
+  /** True if the instance runs, but reaches no disk. */
+  readonly isCutOff?: boolean;
 }
 
 /** A storage node, with its segment of each volume. */

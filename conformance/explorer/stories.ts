@@ -92,6 +92,15 @@ const GROUP_ASKS = "fire v1 p1 resend; p1>*; *>*";
 /** The writer asks the group for its members. */
 const LEARN_MEMBERS = "fire v1 w1 probe; w1>failover,p1; p1>w1";
 
+/** Moves that happen several times in a row. */
+const times = (count: number, moves: string) => Array(count).fill(moves).join("; ");
+
+/** A transaction commits and gets a mark, and the archiver learns of it. */
+const MARKED = `${commit("w1")}; ${ask("w1")}; ${mark("w1")}; fire v1 archiver poll`;
+
+/** The disks of a restore. */
+const NEW_DISKS = "a5,a6,b5,b6,c5,c6";
+
 // deno-fmt-ignore
 export const stories: readonly Story[] = [
   {
@@ -349,8 +358,8 @@ export const stories: readonly Story[] = [
     steps: [
       [`${commit("w1")}; ${ask("w1")}; ${mark("w1")}`, "T1 is committed. The disks keep their recent log, so the volume can go back in time."],
       [`${commit("w1")}; ${ask("w1")}; ${mark("w1")}`, "T2 commits, and is a mistake: say a DELETE without WHERE."],
-      [`kill v1 w1 & backtrack v1 1; volume>w2; ${ask("w2")}; ${ask("w2")}`,
-        "The operator asks for the volume as of T1. That is a recovery: it fences the disks and reads them."],
+      [`backtrack v1 1; volume>w1; w1>volume & kill v1 w1; volume>w2; ${ask("w2")}; ${ask("w2")}`,
+        "The operator asks for the volume as of T1. The writer stops, and a recovery fences the disks and reads them."],
       [`${ask("w2")}; ${ask("w2")}; w2>*`, "But it cuts the log at the target. T2 is undone: the disks keep it hidden, and no backup was restored."],
       [`${commit("w2")}; ${ask("w2")}`, "T3 commits, and follows T1. The log has become a tree."],
     ],
@@ -383,6 +392,24 @@ export const stories: readonly Story[] = [
       [`${commit("w1")}; ${ask("w1")}`, "T4 commits in v1, and the clone does not see it. The two logs are branches of one tree."],
       [step("read", "v2 w2 p1.0 b1; w2>b1; b1>w2"), "The same page now differs: the clone reads it as T3 left it."],
       ["delete v1", "v1 is deleted, and the clone keeps all that they shared."],
+    ],
+  },
+  {
+    id: "backup",
+    title: "A restore",
+    mechanism: "backup",
+    steps: [
+      [`${MARKED}; ${times(5, ask("archiver"))}`, "T1 is committed. A bucket outside the cluster has a base: every page as of T1."],
+      [MARKED, "T2 commits, and the writer marks its time. A mark is durable, so no recovery can cut it."],
+      [times(2, ask("archiver")), "The archiver gets the log up to the mark from any one disk, and puts it in the bucket."],
+      [ask("archiver"), "A manifest comes last, and names what is stored. Only now can T2 be restored."],
+      [`${MARKED}; ${times(3, ask("archiver"))}`, "T3 commits, and is a mistake: say a DROP TABLE. The backup has that too."],
+      [`kill v1 w1 & ${onEach("a1,a2,b1,b2,c1,c2", "crash #")}`, "And then the writer and all six disks are gone."],
+      [`restore v1 25; ${times(4, ask("clone"))}`, "The operator names a time before T3. The restore finds its mark, and the manifests back to the base."],
+      [`${ask("clone")}; ${onEach(NEW_DISKS, "fire v2 # poll")}; ${times(8, "*>*")}`, "Six empty disks copy the base, as they would from a peer."],
+      [times(4, "*>*"), "They copy the log up to T2. If an object were missing, the restore would be refused."],
+      [times(9, "*>*"), "An ordinary recovery opens the new volume v2."],
+      [`${commit("w2", "v2")}; ${ask("w2")}`, "T4 commits in v2, and follows T2. The bucket has only been read."],
     ],
   },
 ];

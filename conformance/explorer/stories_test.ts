@@ -76,6 +76,12 @@ Deno.test("the story of cloning draws a clone that shares its source's records a
   assertEquals(stageOf("clone", { step: 7 }).log.map(({ parent }) => parent), [-1, 0, 1, 1]);
 });
 
+Deno.test("the story of a restore draws a record in the bucket only once its manifest is there", () => {
+  const bucketAt = (step: number) => stageOf("backup", { step }).bucket!.map(({ label }) => label);
+  assertEquals([3, 4].map(bucketAt), [["T1"], ["T1", "T2"]]);
+  assertEquals(cellsOf("backup").map(({ label }) => label), ["T1", "T2", "T4"]);
+});
+
 Deno.test("the explorer shows the result of a read only in the step that performs the read", () => {
   assertEquals([8, 9].map((step) => stageOf("clone", { step }).read), [
     "read from b1: T3",

@@ -241,7 +241,8 @@ function mutantsPage(): string {
       ]),
     ),
     "## Mutants that need timers or clients",
-    "No scope has these. `deno task simulate --swarm --mutant NAME` catches each.",
+    "No scope has these. `deno task simulate --swarm --mutant NAME` looks for one, and " +
+      "[written schedules](../../spec/simulation/host_rules_test.ts) catch the rare ones.",
     table(
       ["Mutant", "The mistake", "Rule replaced", "Caught by"],
       simulatedMutants.map(({ name, summary, rule, caughtBy }) => [name, summary, rule, caughtBy]),
@@ -394,7 +395,7 @@ function chartsPage(): string {
     "`deno task chart NAME` prints a chart as Mermaid. With `--out` it writes SVG, or JSON that " +
       "XState's `createMachine` loads. That machine does not run, because its guards and actions " +
       "are names without implementations.",
-    "## The five mechanisms",
+    "## The mechanisms",
     "Each chart is cut out of the machines that run, and has only the transitions of its mechanism. " +
       "An arrow names its event in bold, or its guard in brackets if it needs no event. A dashed " +
       "frame is a view: its states are computed from the context of a machine, and decide nothing.",

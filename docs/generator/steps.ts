@@ -115,7 +115,10 @@ const OF_THE_SIMULATOR: Examples<simulation.ClusterStep["do"]> = {
   restart: ["restart A", "a node or an AZ comes back"],
   destroy: ["destroy b2,c1,c2", "disks are lost permanently"],
   wipe: ["wipe b2", "disks are lost, and their nodes return with empty ones"],
-  cut: ["cut w1>a1", "messages on a link wait"],
+  cut: [
+    "cut w1>a1",
+    "messages wait on a link, on the links to `storage`, or around a side such as `w1+a1`",
+  ],
   heal: ["heal w1>a1", "a link carries messages again"],
   kill: ["kill v1 w1", "an instance dies"],
   "fail-over": ["fail-over v1", "the operator asks for a new instance"],
@@ -137,6 +140,10 @@ const OF_THE_SIMULATOR: Examples<simulation.ClusterStep["do"]> = {
   clone: ["clone v1", "a volume is cloned as it is"],
   "clone-at": ["clone-at v1 5", "a volume is cloned as of LSN 5"],
   delete: ["delete v1", "a volume is deleted"],
+  snapshot: ["snapshot v1 s1", "the latest restorable state of a volume gets a name"],
+  "delete-snapshot": ["delete-snapshot v1 s1", "a snapshot is deleted"],
+  restore: ["restore v1 25", "a new volume is made from a bucket: a time, a snapshot, or latest"],
+  "lose-object": ["lose-object v1 3", "a bucket loses the object of the third attempt to write"],
 };
 
 function stepsTable<Verb extends string>(

@@ -1,7 +1,9 @@
 /**
- * What the simulator and the real cluster share besides the protocol: where segments are placed.
+ * What the simulator and the real cluster share besides the protocol: where segments are placed, and a
+ * bucket without bytes.
  *
  * @module
  */
+export { type BucketObjects, findManifest } from "./bucket.ts";
 export { placement, placementFor } from "./nodes.ts";
 export { placedGroups } from "./placed_groups.ts";

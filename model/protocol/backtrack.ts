@@ -1,8 +1,9 @@
 /**
- * The backtrack: the states of an available volume. A backtrack is a recovery that cuts the log at a
- * mark. Segments hide the records above the mark, so that a later backtrack can go forward to them,
- * and erase those records once the backtrack window has passed them. Source: User Guide
- * (Backtracking). The mechanism is derived. `withUndoneHidden` in `segment_state.ts` hides and erases.
+ * The backtrack: the states of an available volume. A backtrack stops the writer, marks its last
+ * commit, and starts a recovery that cuts the log at an earlier mark. Segments hide the records above
+ * that mark, so that a later backtrack can go forward to them, and erase those records once the
+ * backtrack window has passed them. Source: User Guide (Backtracking). The mechanism is derived.
+ * `withUndoneHidden` in `segment_state.ts` hides and erases.
  *
  * @module
  */
@@ -12,28 +13,21 @@ import { CLIENT, HOST, type MessageOf, senderOf, writerAddress } from "./message
 import { LEASE_TERMS, type Lsn, NO_LSN } from "./terms.ts";
 import { endsAtMark, send, update, type VolumeContext, type VolumeStep } from "./volume_state.ts";
 
-const REWIND = {
-  target: "closing",
-  actions: [
-    "raiseEpoch",
-    "noteRewind",
-    "switchBranch",
-    "suspendClients",
-    "closeSessions",
-    "sendMarks",
-  ],
+const SEAL = {
+  target: "sealing",
+  actions: ["noteRequest", "suspendClients", "sendSeal"],
   meta,
 } as const;
 
 const BACK = {
   description: "go back",
   guard: and(["isNewRequest", "isMarked", "isInWindow", "keepsPins"]),
-  ...REWIND,
+  ...SEAL,
 } as const;
 const FORWARD = {
   description: "go forward",
   guard: and(["isNewRequest", "isUndoneMark", "isInWindow", "hasNoPins"]),
-  ...REWIND,
+  ...SEAL,
 } as const;
 
 /** The states of an available volume, and the events that concern its marks. */
@@ -42,12 +36,14 @@ export const backtrack = {
   on: {
     mark: {
       guard: and(["hasWindow", "isMarkOfCurrentWriter"]),
-      actions: ["noteMark", "noteMarkEnds", "sendMarks", "sendMarked"],
+      actions: ["noteMark", "noteMarkEnds", "stampMark", "sendMarks", "sendMarked"],
     },
+    // A sealed writer repeats itself, and so learns that its successor has been launched.
+    sealed: { actions: "dismissWriter" },
     tellMarks: { actions: "sendMarks" },
     retain: { actions: "requestWindow" },
     narrowWindow: {
-      guard: and(["isCurrentWriter", "isLater"]),
+      guard: and(["isCurrentWriter", "isLater", "isArchived"]),
       actions: ["moveWindow", "sendWindow", "sendMarks"],
     },
   },
@@ -56,12 +52,40 @@ export const backtrack = {
       description: "Notes marks: points of the log to go back to. Nothing undone can come back.",
       on: { backtrack: BACK },
     },
+    // A failover may come first, and the next writer is then sealed.
+    sealing: {
+      description: "Tells the writer to acknowledge no more commits.",
+      tags: "resend",
+      on: {
+        // The target must stay in the window, and above every fork point.
+        ...ignoring("narrowWindow held"),
+        resend: { actions: "sendSeal" },
+        sealed: {
+          description: "it has stopped; mark its last commit",
+          guard: "isLatestSealed",
+          target: "closing",
+          actions: [
+            "noteLastMark",
+            "noteMarkEnds",
+            "stampMark",
+            "sendMarked",
+            "raiseEpoch",
+            "switchBranch",
+            "noteRewind",
+            "stampTarget",
+            "closeSessions",
+            "sendMarks",
+          ],
+          meta,
+        },
+      },
+    },
     // A replica that has not heard of the backtrack would go on serving undone records.
     closing: {
       description: "Closes the replicas, or waits until their leases have ended.",
       tags: ["resend", "lease"],
       on: {
-        ...ignoring("locate raiseEpoch forked"),
+        ...ignoring("locate raiseEpoch forked sealed"),
         resend: { actions: "closeSessions" },
         lease: [{ guard: "haveLeasesEnded", actions: "dropSessions" }, { actions: "countTerm" }],
       },
@@ -121,9 +145,13 @@ export const BACKTRACK_GUARDS = {
   hasWindow: "Only a volume with a backtrack window has marks (User Guide: Backtracking).",
   isMarkOfCurrentWriter:
     "The VDL of a replaced writer may lack later commits, or be undone, so its mark is void (a choice of the model).",
+  isLatestSealed:
+    "Only the latest writer knows every commit, and no backtrack may leave one out of reach (a choice of the model).",
   isLater:
     "The window only shrinks, because segments may have garbage-collected older records (derived from S18 §3.4).",
 };
+
+type MarkReport = MessageOf<"mark" | "sealed">;
 
 const targetOf = ({ event }: VolumeStep): Lsn => event.type === "backtrack" ? event.target : NO_LSN;
 
@@ -144,54 +172,66 @@ export const backtrackGuards = {
   hasWindow: ({ context }: VolumeStep) => context.keepFrom !== undefined,
   isMarkOfCurrentWriter: ({ context, event }: VolumeStep) =>
     event.type === "mark" && event.epoch === context.epoch,
+  isLatestSealed: ({ context, event }: VolumeStep) =>
+    event.type === "sealed" && event.epoch === context.epoch,
   isLater: ({ context: { keepFrom }, event }: VolumeStep) =>
     event.type === "narrowWindow" && keepFrom !== undefined && event.point > keepFrom,
 };
 
+const noteMark = update(({ context: { marks }, event }) => {
+  const { point } = event as MarkReport;
+  return { marks: [...new Set([...marks, point])].sort((a, b) => Number(a - b)) };
+});
+
 /** The actions of a backtrack. */
 export const backtrackActions = {
-  noteMark: update(({ context: { marks }, event }) =>
-    event.type === "mark"
-      ? { marks: [...new Set([...marks, event.point])].sort((a, b) => Number(a - b)) }
-      : {}
-  ),
+  noteMark,
+  noteLastMark: noteMark,
   noteMarkEnds: update(({ context: { marks, undoneMarks, markEnds }, event }) => {
-    if (event.type !== "mark" || event.groupEnds === undefined) return {};
-    const known = { ...markEnds, [`${event.point}`]: event.groupEnds };
+    const { point, groupEnds } = event as MarkReport;
+    if (groupEnds === undefined) return {};
+    const known = { ...markEnds, [`${point}`]: groupEnds };
     return {
       markEnds: Object.fromEntries(
         [...marks, ...undoneMarks].map((mark) => [mark, known[`${mark}`]!]),
       ),
     };
   }),
-  noteRewind: update((step) => {
-    const { epoch, markEnds } = step.context;
-    const target = targetOf(step);
-    const ends = markEnds && { groupEnds: markEnds[`${target}`]! };
-    return { rewind: { epoch, target, ...ends }, waitedTerms: 0 };
-  }),
-  switchBranch: update((step) => {
-    const target = targetOf(step);
-    const branch = branchOf(step.context, target);
+  noteRequest: update((step) => ({ requested: targetOf(step) })),
+  sendSeal: send(({ context }) => [{ type: "seal", address: [writerAddress(context.epoch)] }]),
+  dismissWriter: send(({ event }) => [{ type: "close", address: senderOf(event) }]),
+  switchBranch: update(({ context }) => {
+    const target = context.requested!;
+    const branch = branchOf(context, target);
     return {
       marks: branch.filter((mark) => mark <= target),
       undoneMarks: branch.filter((mark) => mark > target),
     };
   }),
+  noteRewind: update(({ context: { epoch, markEnds, requested, undoneMarks } }) => {
+    const target = requested!;
+    const furthest = undoneMarks.at(-1) ?? target;
+    const ends = markEnds && { groupEnds: markEnds[`${target}`]! };
+    return { rewind: { epoch, target, furthest, ...ends }, waitedTerms: 0 };
+  }),
   closeSessions: send(({ context }) => [{ type: "close", address: Object.keys(context.sessions) }]),
   countTerm: update(({ context }) => ({ waitedTerms: context.waitedTerms + 1 })),
   dropSessions: update({ sessions: {} }),
   suspendClients: send(() => [{ type: "suspendClients", address: [HOST] }]),
-  resumeClients: send(({ context }) => [
-    { type: "resumeClients", target: context.rewind!.target, address: [HOST] },
-  ]),
-  sendMarked: send(({ event }) => {
-    const { point, epoch, label } = event as MessageOf<"mark">;
-    return [{ type: "marked", point, epoch, ...label && { label }, address: [CLIENT] }];
+  resumeClients: send(({ context }) => {
+    const { target, furthest } = context.rewind!;
+    return [{ type: "resumeClients", target, furthest, address: [HOST] }];
+  }),
+  sendMarked: send(({ context: { backlog }, event }) => {
+    const { type, point, epoch, label } = event as MarkReport;
+    const cause = type === "sealed" ? { isLast: true } as const : label && { label };
+    const stamped = backlog?.at(-1);
+    const stamp = stamped?.lsn === point && { time: stamped.time };
+    return [{ type: "marked", point, epoch, ...cause, ...stamp, address: [CLIENT] }];
   }),
   // The window must begin on the current branch, and below the undone marks that are retained.
-  requestWindow: send(({ context: { marks, epoch }, event }) => {
-    const { marks: retained } = event as MessageOf<"retain">;
+  requestWindow: send(({ context: { marks, epoch, backlog = [] }, event }) => {
+    const retained = [...(event as MessageOf<"retain">).marks, ...backlog.map(({ lsn }) => lsn)];
     const vdl = marks.findLast((mark) => retained.every((other) => mark <= other));
     return vdl === undefined ? [] : [{ type: "tellWindow", vdl, address: [writerAddress(epoch)] }];
   }),

@@ -25,13 +25,18 @@ const record = (lsn: Lsn, prev = lsn - 1n): RedoRecord => ({
 const create = { type: "create", plan: { groups: { "1": "threeCopies" } }, keepFrom: 1n };
 const mark = (point: Lsn, epoch = 1) => ({ type: "mark", point, epoch });
 const backtrack = (target: Lsn, seenEpoch = 9) => ({ type: "backtrack", target, seenEpoch });
+const sealed = (point: Lsn, epoch = 1) => ({ type: "sealed", point, epoch, from: `w${epoch}` });
+/** A backtrack of the first writer, which stops at LSN 3. */
+const first = (target: Lsn) => [backtrack(target), sealed(3n)];
+/** A backtrack of the second writer, which stops at LSN 8. */
+const second = (target: Lsn) => [backtrack(target), sealed(8n, 2)];
 const opened = (epoch: number) => ({ type: "opened", epoch });
 const narrowWindow = (point: Lsn, epoch: number) => ({ type: "narrowWindow", point, epoch });
 
 /** A volume with the marks 0 to 3, whose window starts at LSN 1. */
 const MARKED = [create, ...[0n, 1n, 2n, 3n].map((point) => mark(point))];
 /** That volume after a backtrack to LSN 1. Its next writer has made a mark at LSN 8. */
-const BRANCHED = [...MARKED, backtrack(1n), opened(2), mark(8n, 2)];
+const BRANCHED = [...MARKED, ...first(1n), opened(2), mark(8n, 2)];
 
 /** The LSNs that a volume accepts as the target of a backtrack. */
 function targets(...events: { type: string }[]): Lsn[] {
@@ -45,13 +50,27 @@ describe("the metadata service starts a backtrack only to a mark that it can rea
     assertEquals(targets(...MARKED, narrowWindow(3n, 1)), [3n]);
   });
 
+  it("a backtrack first stops the latest writer, and can go forward to its last commit", () => {
+    assertEquals(mail(volume, MARKED, backtrack(1n)), ["suspendClients to host", "seal to w1"]);
+    assertEquals(targets(...MARKED, backtrack(1n), sealed(4n), opened(2)), [1n, 2n, 3n, 4n]);
+    const afterFailover = [...MARKED, backtrack(1n), { type: "raiseEpoch" }];
+    assertEquals(mail(volume, afterFailover, sealed(3n)), ["close to w1"]);
+    assertEquals(mail(volume, afterFailover, { type: "resend" }), ["seal to w2"]);
+  });
+
+  it("while a backtrack waits for the writer, neither the window nor a fork point passes its target", () => {
+    const sealing = play(volume, ...MARKED, backtrack(1n));
+    assertEquals(sealing.can(narrowWindow(2n, 1)), false);
+    assertEquals(sealing.can({ type: "held", clone: "v2", point: { at: 2n, epoch: 1 } }), false);
+  });
+
   it("a backtrack starts its recovery only once every replica has stopped", () => {
     const withReplica = [...MARKED, { type: "locate", from: "r1" }];
-    const closing = [...withReplica, backtrack(1n)];
+    const closing = [...withReplica, ...first(1n)];
     const launch = ["launch to host", "start to recovery2", "raised to failover"];
     assertEquals(
-      mail(volume, withReplica, backtrack(1n)),
-      ["suspendClients to host", "close to r1", "marks to client"],
+      mail(volume, [...withReplica, backtrack(1n)], sealed(3n)),
+      ["marked to client", "close to r1", "marks to client"],
     );
     assertEquals(mail(volume, closing, { type: "raiseEpoch" }), []);
     assertEquals(mail(volume, closing, { type: "locate", from: "r1", term: 1 }), []);
@@ -59,7 +78,7 @@ describe("the metadata service starts a backtrack only to a mark that it can rea
   });
 
   it("a backtrack waits longer than a lease for a replica that does not answer", () => {
-    const closing = [...MARKED, { type: "locate", from: "r1" }, backtrack(1n)];
+    const closing = [...MARKED, { type: "locate", from: "r1" }, ...first(1n)];
     const stateAfter = (ticks: number) =>
       play(volume, ...closing, ...Array(ticks).fill({ type: "lease" })).value;
     assertEquals(stateAfter(LEASE_TERMS), { available: "closing" });
@@ -68,7 +87,7 @@ describe("the metadata service starts a backtrack only to a mark that it can rea
 
   it("a repeated request to backtrack changes nothing, and a failover voids no request", () => {
     const request = backtrack(1n, 1);
-    assertEquals(play(volume, ...MARKED, request, opened(2)).can(request), false);
+    assertEquals(play(volume, ...MARKED, request, sealed(3n), opened(2)).can(request), false);
     assertEquals(play(volume, ...MARKED, { type: "raiseEpoch" }).can(request), true);
   });
 
@@ -83,25 +102,25 @@ describe("the metadata service starts a backtrack only to a mark that it can rea
   });
 
   it("a second backtrack waits until a recovery since the first has opened the volume", () => {
-    const rewinding = [...MARKED, backtrack(2n)];
+    const rewinding = [...MARKED, ...first(2n)];
     assertEquals(targets(...rewinding, opened(1)), []);
     assertEquals(targets(...rewinding, { type: "raiseEpoch" }, opened(3)), [1n, 2n, 3n]);
   });
 
   it("the metadata service tells a later recovery about the last backtrack", () => {
-    const [_launch, start] = answers(volume, [...MARKED, backtrack(1n)], { type: "raiseEpoch" });
-    const rewind = { epoch: 2, target: 1n };
+    const [_launch, start] = answers(volume, [...MARKED, ...first(1n)], { type: "raiseEpoch" });
+    const rewind = { epoch: 2, target: 1n, furthest: 3n };
     assertEquals(start, { type: "start", epoch: 3, keepFrom: 1n, rewind });
   });
 
   it("only the current writer can move the start of the backtrack window", () => {
     const windowAfter = (epoch: number) =>
-      play(volume, ...MARKED, backtrack(1n), narrowWindow(2n, epoch)).context.keepFrom;
+      play(volume, ...MARKED, ...first(1n), narrowWindow(2n, epoch)).context.keepFrom;
     assertEquals([windowAfter(1), windowAfter(2)], [1n, 2n]);
   });
 
   it("a late mark of the writer that a backtrack has replaced is no target", () => {
-    assertEquals(targets(...MARKED, backtrack(1n), opened(2), mark(4n, 1)), [1n, 2n, 3n]);
+    assertEquals(targets(...MARKED, ...first(1n), opened(2), mark(4n, 1)), [1n, 2n, 3n]);
   });
 
   it("a backtrack goes forward to the undone marks, also after a mark on the new branch", () => {
@@ -109,11 +128,11 @@ describe("the metadata service starts a backtrack only to a mark that it can rea
   });
 
   it("a backtrack along the new branch gives up the marks of the older branch", () => {
-    assertEquals(targets(...BRANCHED, backtrack(1n), opened(3)), [1n, 8n]);
+    assertEquals(targets(...BRANCHED, ...second(1n), opened(3)), [1n, 8n]);
   });
 
   it("a forward backtrack gives up the marks that were made since the backtrack", () => {
-    assertEquals(targets(...BRANCHED, backtrack(2n), opened(3)), [1n, 2n, 3n]);
+    assertEquals(targets(...BRANCHED, ...second(2n), opened(3)), [1n, 2n, 3n]);
   });
 
   it("a volume is live again once the backtrack window has passed the undone marks", () => {
@@ -176,7 +195,7 @@ describe("a recovery brings hidden records back for a forward backtrack, until t
   };
 
   it("a forward backtrack keeps the hidden records up to its target, and annuls the records written since", () => {
-    assertEquals(recover({ rewind: { epoch: 3, target: 2n } }, record(5n, 1n)), [
+    assertEquals(recover({ rewind: { epoch: 3, target: 2n, furthest: 2n } }, record(5n, 1n)), [
       [1n, 2n],
       [{ from: 2n, to: 7n, hidden: true }],
     ]);

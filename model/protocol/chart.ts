@@ -67,8 +67,11 @@ export function emitAll<
 /** The `meta` of a machine: the rule behind each guard, with its source. */
 export const guardsSay = (guards: Readonly<Record<string, string>>) => ({ guards });
 
-/** The five mechanisms. Each has a chart, which shows the transitions that are tagged with it. */
-export type Mechanism = "quorum-write" | "ordered-commit" | "failover" | "backtrack" | "clone";
+/** The mechanisms. Each has a chart, which shows the transitions that are tagged with it. */
+export type Mechanism = Words<"quorum-write ordered-commit failover backtrack clone backup">;
+
+/** The `meta` of a transition of a backup or a restore. */
+export const BACKUP = { mechanism: "backup" } as const;
 
 /** The `meta` of a transition of the quorum write. */
 export const QUORUM_WRITE = { mechanism: "quorum-write" } as const;

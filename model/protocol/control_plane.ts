@@ -15,9 +15,10 @@ import {
   planChange,
 } from "./changes.ts";
 import { emit, emitAll, guardsSay, ignoring } from "./chart.ts";
-import { allMembers, isSameSet, segmentSet } from "./configuration.ts";
+import { allMembers, groupOfMembership, isSameSet, segmentSet } from "./configuration.ts";
 import { firstStatus, type MembershipConfig } from "./membership.ts";
-import { type ControlPlaneEvent, type Emitted, HOST } from "./messages.ts";
+import { type ControlPlaneEvent, type Emitted, HOST, senderOf } from "./messages.ts";
+import { isMetBy } from "./quorum.ts";
 import { type DiskId, type SegmentId, type SegmentSet, withNames, withoutNames } from "./terms.ts";
 
 /** What a control plane does whether or not it suspects a segment. */
@@ -50,9 +51,22 @@ export const controlPlane = (config: MembershipConfig) =>
   rules(config).createMachine({
     id: "controlPlane",
     initial: "waiting",
-    context: { status: firstStatus(config), silent: {}, lost: {}, disks: {}, drained: [] },
+    context: {
+      status: firstStatus(config),
+      silent: {},
+      lost: {},
+      disks: {},
+      drained: [],
+      check: null,
+    },
     on: {
       ...ignoring("raised heartbeat exit diskLost status change spares resend probe timeout"),
+      // The last probes may be older than the outage, so the members are asked anew.
+      checkGroup: { actions: ["beginCheck", "pingMembers"] },
+      pong: [
+        { guard: "completesCheck", actions: ["sendGroupIsUp", "endCheck"] },
+        { actions: "notePong" },
+      ],
       placed: { actions: "noteDisks" },
       drain: { guard: "isOtherDrain", actions: "noteDrained" },
     },
@@ -108,6 +122,8 @@ export const controlPlane = (config: MembershipConfig) =>
     },
     meta: guardsSay({
       hasSilent: "A segment that has missed a probe is suspected (derived from S18 §4.1).",
+      completesCheck:
+        "A group is up if a write quorum has answered since the watchdog asked (a choice of the model).",
       needsReplacement:
         "Lost members are replaced while a read quorum is left, unless a change under way replaces them (S17 §2.1, S18 §4.1).",
       hasHopelessChange:
@@ -136,6 +152,8 @@ export interface ControlPlaneContext {
   readonly disks: Readonly<Record<SegmentId, DiskId | null>>;
   /** The segments that are to leave their nodes, in the order in which spares are asked for. */
   readonly drained: readonly SegmentId[];
+  /** The watchdog that has asked whether the group is up, and the members that have answered since. */
+  readonly check: { readonly askedBy: readonly string[]; readonly answered: SegmentSet } | null;
 }
 
 /** The change that replaces the lost members. */
@@ -168,6 +186,11 @@ function rules({ pg, placement, hasColdLog }: MembershipConfig) {
       kept.length < context.status.configuration.memberships.length;
     return isFewer && !planned!.isRepair ? kept : undefined;
   };
+  const isWriteQuorum = ({ configuration }: GroupStatus, segments: SegmentSet) =>
+    configuration.memberships.every((membership) => {
+      const { write, members } = groupOfMembership(membership, placement);
+      return isMetBy(write, members, (segment) => segment in segments);
+    });
   const sparesFor = ({ status, lost }: ControlPlaneContext, change: Change): Emitted => {
     const request = { status, lost, change };
     const planned = plan(request)!;
@@ -182,6 +205,9 @@ function rules({ pg, placement, hasColdLog }: MembershipConfig) {
     },
     guards: {
       hasSilent: ({ context }) => Object.keys(context.silent).length > 0,
+      completesCheck: ({ context: { status, check }, event }) =>
+        check !== null &&
+        isWriteQuorum(status, withNames(check.answered, ...senderOf(event))),
       needsReplacement: ({ context }) =>
         needsReplacement({ ...context, placement }) &&
         plan({ ...context, change: REPLACE_LOST }) !== undefined,
@@ -207,6 +233,19 @@ function rules({ pg, placement, hasColdLog }: MembershipConfig) {
       probeSilent: emitAll(({ context }) =>
         probes(context, context.status, Object.keys(context.silent))
       ),
+      beginCheck: assign(({ event }) => ({ check: { askedBy: senderOf(event), answered: {} } })),
+      pingMembers: emit(({ context }) => (
+        { type: "ping", address: Object.keys(allMembers(context.status.configuration)) }
+      )),
+      notePong: assign(({ context: { check }, event }) => ({
+        check: check && { ...check, answered: withNames(check.answered, ...senderOf(event)) },
+      })),
+      sendGroupIsUp: emit(({ context }) => ({
+        type: "groupIsUp",
+        pg,
+        address: context.check!.askedBy,
+      })),
+      endCheck: assign({ check: null }),
       requestStatus: emit({ type: "tellStatus", address: [pg] }),
       noteAlive: assign(({ context: { silent, lost }, event }) =>
         event.type === "heartbeat"

@@ -156,3 +156,23 @@ describe("the control plane chooses the members to replace", () => {
     ]);
   });
 });
+
+describe("the control plane tells a watchdog whether the group has a write quorum", () => {
+  const checkGroup = { type: "checkGroup", from: "watchdog2" };
+  const pong = (from: string) => ({ type: "pong", from });
+  const threeAnswer = [...missedBy(), checkGroup, ...["a1", "a2", "b1"].map(pong)];
+
+  it("the control plane pings every member, though all have answered its last probes", () => {
+    assertEquals(mail(machine, missedBy(), checkGroup), [`ping to ${members.join(" ")}`]);
+  });
+
+  it("the control plane says once that the group is up, when a write quorum has answered", () => {
+    assertEquals(mail(machine, threeAnswer.slice(0, -1), pong("b1")), []);
+    assertEquals(mail(machine, threeAnswer, pong("b2")), ["groupIsUp to watchdog2"]);
+    assertEquals(mail(machine, [...threeAnswer, pong("b2")], pong("c1")), []);
+  });
+
+  it("the control plane counts no answer from before the last question", () => {
+    assertEquals(mail(machine, [...threeAnswer, checkGroup], pong("b2")), []);
+  });
+});

@@ -1,6 +1,6 @@
 /**
  * The failover machine: the instances that share a volume, which instance writes, which instance
- * takes over when the writer falls silent, and where the endpoints point. The instance that takes
+ * takes over when the writer falls silent or loses the storage, and where the endpoints point. The instance that takes
  * over runs `recovery.ts`. The old writer may still be alive. Source: User Guide (High availability;
  * Connection management).
  *
@@ -45,7 +45,7 @@ const SERVING = {
 const HEARD = ["noteEpoch", "noteOpenWriter", "noteHeard"] as const;
 const CHOOSE_AGAIN = ["loseTargets", "giveUpEpoch", "startChoice"] as const;
 
-/** The most timeouts that an instance gets for its recovery before its silence counts. */
+/** The most timeouts that an instance gets for its recovery before it may be given up. */
 const LONGEST_GRACE = 8;
 
 /** A cluster that starts with its writer alone, as in the simulator and the real cluster. */
@@ -85,7 +85,7 @@ export const failover = (config: ClusterConfig = WRITER_ALONE) =>
     on: {
       ...ignoring(
         "create lose attach retier choose recreate promote abandon",
-        "pointWriter pointReader pointCustom failOver raised heartbeat resend timeout",
+        "pointWriter pointReader pointCustom failOver raised heartbeat cutOff resend timeout",
       ),
       ready: [
         { guard: "isReader", actions: "noteReaderHeard" },
@@ -106,6 +106,13 @@ export const failover = (config: ClusterConfig = WRITER_ALONE) =>
         on: {
           ...SERVING,
           failOver: { description: "on request", ...GIVE_UP_WRITER, meta },
+          cutOff: {
+            description: "it lives, but reaches no write quorum",
+            guard: "isOfLatestEpoch",
+            ...GIVE_UP_WRITER,
+            actions: ["noteEpoch", ...GIVE_UP_WRITER.actions],
+            meta,
+          },
           heartbeat: { guard: "isOfLatestEpoch", actions: HEARD },
           timeout: [
             { description: "no heartbeat", guard: "isSilent", target: "suspecting", meta },
@@ -165,6 +172,14 @@ export const failover = (config: ClusterConfig = WRITER_ALONE) =>
           }, {
             actions: ["expectHeartbeat", "countDown"],
           }],
+          cutOff: {
+            description: "it reaches no write quorum; pick again",
+            guard: and(["isOfLatestEpoch", "isRaised", "hasWaited"]),
+            actions: ["noteEpoch", ...CHOOSE_AGAIN, "backOff"],
+            meta,
+          },
+          // A reader that was given up stays out, so that every other instance gets its turn.
+          ready: { guard: "isMissing" },
           failOver: { guard: "isRaised", actions: CHOOSE_AGAIN },
           abandon: { actions: "loseTargets" },
         },
@@ -175,14 +190,13 @@ export const failover = (config: ClusterConfig = WRITER_ALONE) =>
       isReader: "The instance must be a reader (a choice of the model).",
       isMissing: "Only an instance that was lost comes back (a choice of the model).",
       isOtherTier: "The new tier must differ from the old one (a choice of the model).",
-      isOfLatestEpoch:
-        "The heartbeat of a replaced instance does not count (a choice of the model).",
+      isOfLatestEpoch: "What a replaced instance reports does not count (a choice of the model).",
       isRaised:
         "A choice stands until its epoch is known, because the volume may have taken it (a choice of the model).",
       isSilent:
         "An instance without a heartbeat for a whole timeout may be dead, or only slow (derived from S18 §2.4).",
       hasWaited:
-        "An instance may be silent because its recovery is slow, so each that follows gets longer (a choice of the model).",
+        "A recovery may only be slow, or no instance may reach the storage, so each that follows gets longer (a choice of the model).",
       isUnchosen: "One instance takes over at a time (a choice of the model).",
       isLowestTier:
         "A reader with the lowest tier number takes over (User Guide: High availability).",

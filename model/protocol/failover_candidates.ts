@@ -60,7 +60,7 @@ export interface ClusterContext {
   readonly givenUp: Epoch;
   /** Whether the instance of the latest epoch has been heard since the last timeout. */
   readonly isHeard: boolean;
-  /** How many instances in a row were given up for their silence before they took over. */
+  /** How many instances in a row were given up before they took over. */
   readonly failures: number;
   /** The timeouts that must pass before the next is given up. */
   readonly grace: number;

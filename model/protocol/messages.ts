@@ -20,6 +20,8 @@ import type {
   SegmentReport,
   SharedContents,
 } from "./segment_state.ts";
+import type { Manifest, ObjectKey, Part, Period, Restorable, Time, TimedMark } from "./archive.ts";
+import type { Group } from "./quorum.ts";
 import type { Priority } from "./failover_candidates.ts";
 import type { Run, Span } from "./runs.ts";
 import type { Arrangement } from "./layers_state.ts";
@@ -96,14 +98,33 @@ export const VOLUME: Address = "volume";
 /** The machine that watches the writer, and replaces it. */
 export const FAILOVER_MONITOR: Address = "failover";
 
-/** The machine that makes the volume from its source, if the volume is a clone. */
+/** The machine that makes the volume from its source, if the volume is a clone or is restored. */
 export const CLONER: Address = "clone";
+
+/** The machine that backs the volume up. */
+export const ARCHIVER: Address = "archiver";
+
+/**
+ * The objects that an archiver writes, or that a restore reads. A request may fail without an answer, or
+ * take effect much later. A part gets the bytes of the message that has caused it.
+ */
+export const BUCKET: Address = "bucket";
 
 /** The writer of a volume epoch. */
 export const writerAddress = (epoch: Epoch): Address => `w${epoch}`;
 
 /** The recovery that opens a volume epoch. It runs on the instance of that epoch's writer. */
 export const recoveryAddress = (epoch: Epoch): Address => `recovery${epoch}`;
+
+/** The watchdog of a volume epoch. It runs on the instance of that epoch's writer. */
+export const watchdogAddress = (epoch: Epoch): Address => `watchdog${epoch}`;
+
+/** The actors of the instance that recovers and writes in a volume epoch. */
+export const instanceActors = (epoch: Epoch): Address[] =>
+  [writerAddress, recoveryAddress, watchdogAddress].map((addressOf) => addressOf(epoch));
+
+/** The writer on whose instance an actor runs, or else the actor itself. */
+export const writerBeside = (actor: Address): Address => actor.replace(/^(recovery|watchdog)/, "w");
 
 /** The control plane of a group. The group's membership machine has the name of the group. */
 export const controlPlaneAddress = (pg: PgId): Address => `${pg}-control`;
@@ -129,10 +150,14 @@ interface Receivers {
   readonly layers: LayersEvent;
   readonly writer: WriterEvent;
   readonly recovery: RecoveryEvent;
+  readonly watchdog: WatchdogEvent;
   readonly replica: ReplicaEvent;
   readonly volume: VolumeEvent;
   readonly failover: FailoverEvent;
   readonly clone: CloneEvent;
+  readonly archiver: ArchiverEvent;
+  readonly restore: RestoreEvent;
+  readonly bucket: BucketRequest;
   readonly membership: MembershipEvent;
   readonly controlPlane: ControlPlaneEvent;
 }
@@ -243,6 +268,11 @@ type ClientMessage =
   }
   /** A replica has given a read view its read point. */
   | { readonly type: "viewOpened"; readonly view: string; readonly at: Lsn }
+  /**
+   * A replica's read point has passed some records, so the pages that they change are stale in any
+   * cache of its client. Without `records`, the replica has missed records, and every page is stale.
+   */
+  | { readonly type: "invalidate"; readonly records?: readonly RedoRecord[] }
   /** The targets of a backtrack and of a forward backtrack, oldest first, and the volume epoch. */
   | {
     readonly type: "marks";
@@ -250,8 +280,36 @@ type ClientMessage =
     readonly undoneMarks: readonly Lsn[];
     readonly epoch: Epoch;
   }
-  /** The mark has every commit that was acknowledged before the request with this label. */
-  | { readonly type: "marked"; readonly point: Lsn; readonly epoch: Epoch; readonly label?: string }
+  /**
+   * The mark has every commit that was acknowledged before the request with this label. `isLast`: it
+   * has every commit before a backtrack, which has set it.
+   */
+  | {
+    readonly type: "marked";
+    readonly point: Lsn;
+    readonly epoch: Epoch;
+    readonly label?: string;
+    readonly isLast?: true;
+    /** In a volume with backups, the time of the mark. Absent if the mark has come too late for one. */
+    readonly time?: Time;
+  }
+  /** What the bucket is known to have. */
+  | { readonly type: "restorable" } & Restorable
+  /** A new segment of a restore has `done` of its parts. */
+  | {
+    readonly type: "filling";
+    readonly segment: SegmentId;
+    readonly done: number;
+    readonly of: number;
+  }
+  | { readonly type: "restored"; readonly mark: TimedMark }
+  /** A restore has made no volume. `restorable` is absent if it has read no manifest. */
+  | {
+    readonly type: "refused";
+    readonly reason: RestoreRefusal;
+    readonly restorable?: Restorable;
+    readonly object?: UnreadableObject;
+  }
   /** How many versions a node stores for a segment and its clones together. */
   | { readonly type: "usage"; readonly versions: number }
   | StatusReport;
@@ -260,16 +318,24 @@ type ClientMessage =
 type HostMessage =
   /** The sender has stopped for good, or its volume is deleted. */
   | { readonly type: "exit" | "deprovision" }
-  /** A clone needs segments on the nodes of its source. */
+  /** A clone needs segments on the nodes of its source. A restore needs empty ones, and `placed`. */
   | { readonly type: "provision"; readonly source: VolumeId; readonly point: ForkPoint }
-  /** The recovery and the writer of a new epoch are to start: beside `replica`, if that still runs. */
-  | { readonly type: "launch"; readonly epoch: Epoch; readonly replica?: InstanceId }
+  /**
+   * The recovery, the writer and the watchdog of a new epoch are to start: beside `replica`, if that
+   * still runs. `isBacktrack`: the last writer has not failed, so its machine will do.
+   */
+  | {
+    readonly type: "launch";
+    readonly epoch: Epoch;
+    readonly replica?: InstanceId;
+    readonly isBacktrack?: true;
+  }
   /** A replica has become the writer. `pages` is the part of its cache that the writer may use. */
   | { readonly type: "promoted"; readonly at: Lsn; readonly pages: Readonly<Record<PageId, Block>> }
   /** A backtrack has begun, and the volume takes no new connections. */
   | { readonly type: "suspendClients" }
   /** The backtrack to `target` is done. */
-  | { readonly type: "resumeClients"; readonly target: Lsn }
+  | { readonly type: "resumeClients" } & Pick<Rewind, "target" | "furthest">
   /** A change of members needs new segments, on other nodes than those of `kept`. */
   | {
     readonly type: "requestSpares";
@@ -318,6 +384,8 @@ export type SegmentEvent =
   | { readonly type: "mount"; readonly disk: DiskId }
   /** The control plane asks for a sign of life. An empty segment on the named disk goes online. */
   | ({ readonly type: "probe"; readonly home: Home; readonly disk: DiskId } & Partial<Roster>)
+  /** The watchdog of an instance asks for a sign of life. */
+  | { readonly type: "ping" }
   /** A writer asks whether its epoch is still the segment's. */
   | ({ readonly type: "checkEpoch" } & EpochCheck)
   /** The timer that asks a peer for what the segment lacks. Default: each peer in turn. */
@@ -342,6 +410,7 @@ export type SegmentEvent =
   /** A peer sends a record that a backtrack has undone, and the segment keeps it hidden. */
   | { readonly type: "hide"; readonly record: RedoRecord }
   | ForkRequest
+  | PartRequest
   /** The first event of a segment of a clone. */
   | { readonly type: "inherit"; readonly contents: SharedContents }
   /** The network loses the messages that are about garbage-collected records or older epochs. */
@@ -374,6 +443,14 @@ export type SegmentEvent =
   /** The disk of a segment with a cold log has built the blocks up to an LSN. */
   | { readonly type: "build"; readonly upto: Lsn; readonly spans: readonly Span[] }
   | { readonly type: "crash" | "restart" | "destroy" };
+
+/** An archiver asks for a group's records above `after`, or for its pages from `first` on, as of `upto`. */
+export type PartRequest =
+  & { readonly pg: PgId; readonly upto: Lsn }
+  & (
+    | { readonly type: "tellRun"; readonly after: Lsn }
+    | { readonly type: "tellChunk"; readonly first: number }
+  );
 
 /** The events of a layers machine. `from` is a segment, as `VOLUME/SEGMENT`. */
 export type LayersEvent =
@@ -428,6 +505,8 @@ export interface SegmentReportReply {
 export type WriterEvent =
   | { readonly type: "open"; readonly start?: WriterStart }
   | { readonly type: "allocate" | "undo" | "depose" | "trim" }
+  /** A backtrack needs the writer to acknowledge no more commits, and later dismisses the writer. */
+  | { readonly type: "seal" | "close" }
   /** A client has a mini-transaction that is not in the workload of the writer. */
   | { readonly type: "submit"; readonly mtr: readonly WorkloadRecord[] }
   /** The metadata service has moved the start of the backtrack window. */
@@ -529,6 +608,16 @@ export interface RecoveryOrder
   readonly replica?: InstanceId;
 }
 
+/** The events of a watchdog. */
+export type WatchdogEvent =
+  /** The host names the volume epoch of the instance. */
+  | { readonly type: "start"; readonly epoch: Epoch }
+  | { readonly type: "pong"; readonly from: SegmentId }
+  /** A group's control plane reaches a write quorum. */
+  | { readonly type: "groupIsUp"; readonly pg: PgId }
+  | MembersReply
+  | TimerEvent<"probe" | "timeout">;
+
 /** The events of a replica. */
 export type ReplicaEvent =
   /** A writer admits the replica, and sends its VDL and the durable records that the cache lacks. */
@@ -604,14 +693,21 @@ export type VolumeEvent =
   | { readonly type: "tellMarks" }
   /** The operator needs no other marks than these, which may be undone marks too. */
   | { readonly type: "retain"; readonly marks: readonly Lsn[] }
-  /** The writer of an epoch names a durable point: a new mark, or the start of the window. */
+  /**
+   * The writer of an epoch names a durable point: a new mark, the start of the window, or the VDL at
+   * which the writer has stopped for a backtrack.
+   */
   | {
-    readonly type: "mark" | "narrowWindow";
+    readonly type: "mark" | "narrowWindow" | "sealed";
     readonly point: Lsn;
     readonly epoch: Epoch;
     readonly groupEnds?: GroupEnds;
     readonly label?: string;
+    /** In a volume with backups, a host adds a time that is not before any commit up to `point`. */
+    readonly time?: Time;
   }
+  /** The archiver needs no marks before a time, and asks for the others. */
+  | { readonly type: "tellBacklog"; readonly since: Time }
   /** A clone asks for a fork point: `at`, or else the writer's VDL. */
   | { readonly type: "pin"; readonly clone: VolumeId; readonly at?: Lsn }
   /** The writer holds back garbage collection for a clone. */
@@ -629,6 +725,8 @@ export interface Rewind {
   readonly epoch: Epoch;
   /** The last record that the backtrack keeps. */
   readonly target: Lsn;
+  /** The last mark that a later backtrack can go forward to, or else the target. */
+  readonly furthest: Lsn;
   /** With cold logs, where the groups end at the target. */
   readonly groupEnds?: GroupEnds;
 }
@@ -642,6 +740,8 @@ export type FailoverEvent =
   | { readonly type: "raised"; readonly epoch: Epoch }
   /** The instance of an epoch is alive. It still recovers the volume, or it is an open writer. */
   | { readonly type: "heartbeat"; readonly epoch: Epoch; readonly isOpen: boolean }
+  /** The instance of an epoch reaches no write quorum of a group that is up. */
+  | { readonly type: "cutOff"; readonly epoch: Epoch }
   | {
     readonly type: "lose" | "attach" | "choose" | "recreate";
     readonly instance: InstanceId;
@@ -675,6 +775,80 @@ export interface CloneOrder {
   /** The most clones that the family may have. Default: `MAX_CLONES`. */
   readonly limit?: number;
 }
+
+/** An object and its key. */
+type KeyedObject =
+  & { readonly key: ObjectKey }
+  & ({ readonly part: Part } | { readonly manifest: Manifest });
+
+/** An object that a bucket lacks, or whose checksum is wrong. */
+export interface UnreadableObject {
+  readonly key: ObjectKey;
+  readonly flaw: "missing" | "damaged";
+}
+
+/** The requests to a bucket. */
+export type BucketRequest =
+  | { readonly type: "put" } & KeyedObject
+  /** `segment`: for whom a part is read. */
+  | { readonly type: "get"; readonly key: ObjectKey; readonly segment?: SegmentId }
+  /** Asks for the manifest with the latest time, up to `time`, and of those for the last attempt. */
+  | { readonly type: "find"; readonly time?: Time }
+  /** Deletes the objects whose keys have a time in a period. */
+  | { readonly type: "remove"; readonly period: Period };
+
+/** The events of an archiver. */
+export type ArchiverEvent =
+  /** The host has started, and gives a name that it has never given before. */
+  | { readonly type: "mount"; readonly disk: string }
+  /** The marks for which the volume holds its log, oldest first. */
+  | { readonly type: "backlog"; readonly marks: readonly TimedMark[] }
+  /** A segment answers. Its disk may end a run at an earlier record, and sets the `end` of a chunk. */
+  | { readonly type: "part"; readonly part: Part }
+  | { readonly type: "stored" } & KeyedObject
+  | { readonly type: "removed"; readonly period: Period }
+  /** The operator names the latest restorable state, or no longer needs a snapshot. */
+  | { readonly type: "snapshot" | "deleteSnapshot"; readonly name: string }
+  | MembersReply
+  | TimerEvent<"poll" | "probe" | "timeout">;
+
+/** The events of a restore. */
+export type RestoreEvent =
+  | { readonly type: "restore"; readonly order: RestoreOrder }
+  /** The answer to `find`. Without `manifest`, there is none. One that is damaged gives `got`. */
+  | { readonly type: "found"; readonly time?: Time; readonly manifest?: Manifest }
+  | { readonly type: "got"; readonly key: ObjectKey; readonly manifest: Manifest }
+  | {
+    readonly type: "got";
+    readonly key: ObjectKey;
+    readonly part: Part;
+    readonly segment: SegmentId;
+  }
+  | { readonly type: "got" } & UnreadableObject
+  | { readonly type: "placed"; readonly disks: Readonly<Record<SegmentId, DiskId>> }
+  | Extract<SegmentEvent, { readonly type: "digest" }> & { readonly from: SegmentId }
+  | { readonly type: "heartbeat" | "diskLost"; readonly from: SegmentId }
+  | { readonly type: "opened" }
+  | TimerEvent<"resend" | "timeout">;
+
+/** What the operator asks of a restore. */
+export interface RestoreOrder {
+  /** The name of the new volume, and the names that are in use. */
+  readonly name: VolumeId;
+  readonly existing: readonly VolumeId[];
+  /** The volume whose backups are read. */
+  readonly source: VolumeId;
+  /** A snapshot, or else a time. Default: the latest restorable time. */
+  readonly to: { readonly snapshot?: string; readonly time?: Time };
+  /** The groups of the new volume. They have the names of the source's groups. */
+  readonly groups: Readonly<Record<PgId, Group>>;
+}
+
+/**
+ * Why a restore is refused. `name`: that is in use. `target`: the time or the snapshot is not offered. `gap`: the manifest of
+ * that time is missing. `object`: another object is missing or damaged. `silence`: nothing answers.
+ */
+export type RestoreRefusal = "name" | "target" | "gap" | "object" | "silence";
 
 /** The events of the membership of a group. */
 export type MembershipEvent =
@@ -716,11 +890,13 @@ export type ControlPlaneEvent =
   | { readonly type: "raised"; readonly epoch: Epoch }
   /** The host names the disk that it has chosen for each of some new segments. */
   | { readonly type: "placed"; readonly disks: Readonly<Record<SegmentId, DiskId>> }
-  /** A segment is alive, has been discarded, or has returned on an empty disk. */
-  | { readonly type: "heartbeat" | "exit" | "diskLost"; readonly from: SegmentId }
+  /** A segment answers a probe or a ping, has been discarded, or has returned on an empty disk. */
+  | { readonly type: "heartbeat" | "pong" | "exit" | "diskLost"; readonly from: SegmentId }
   /** The operator wants these segments moved off their nodes, and no others. */
   | { readonly type: "drain"; readonly segments: readonly SegmentId[] }
   | StatusReport
+  /** A watchdog reaches no write quorum, and asks whether the control plane does. */
+  | { readonly type: "checkGroup" }
   /** The operator asks for a change. */
   | { readonly type: "change"; readonly change: Change }
   /** The host has started segments for the spares that were asked for, and returns the request. */

@@ -4,6 +4,8 @@
  *
  * @module
  */
+export * from "./archive.ts";
+export { archiver, type ArchiverContext, type BackupLimits, nextRequest } from "./archiver.ts";
 export type { GroupStatus, Spare } from "./changes.ts";
 export { clone } from "./clone.ts";
 export { allMembers, type Placement } from "./configuration.ts";
@@ -17,10 +19,13 @@ export * from "./messages.ts";
 export type { Group } from "./quorum.ts";
 export { recovery } from "./recovery.ts";
 export { replica, type ReplicaContext } from "./replica.ts";
+export { restore, type RestoreContext, timeOf } from "./restore.ts";
 export { isInRuns, type Run, type Span, spansUpTo } from "./runs.ts";
 export { segment } from "./segment.ts";
 export { holds, NEW_SEGMENT, pageOfRecord, type SegmentContext } from "./segment_state.ts";
 export * from "./terms.ts";
 export { volume } from "./volume.ts";
+export type { VolumeContext } from "./volume_state.ts";
+export { watchdog } from "./watchdog.ts";
 export { writer } from "./writer.ts";
 export type { ForkPoint, WorkloadRecord, WriterConfig, WriterContext } from "./writer_state.ts";

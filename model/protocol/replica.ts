@@ -60,7 +60,13 @@ export const NEW_REPLICA: ReplicaContext = {
 };
 
 /** Durable records are applied in one step, so that no read sees half of a mini-transaction. */
-const APPLY_RECORDS = ["holdForFetch", "applyToCache", "advanceGroupEnds", "dropCovered"] as const;
+const APPLY_RECORDS = [
+  "holdForFetch",
+  "applyToCache",
+  "invalidateChanged",
+  "advanceGroupEnds",
+  "dropCovered",
+] as const;
 
 const DETACHED = {
   tags: "resend",
@@ -112,7 +118,7 @@ export const replica = rules().createMachine({
         attach: {
           guard: "isOfANewerWriter",
           target: ".serving",
-          actions: ["catchUpCache", "endReads", "startAtVdl"],
+          actions: ["catchUpCache", "invalidateAll", "endReads", "startAtVdl"],
         },
         stream: {
           guard: and(["isOfItsWriter", "isNext"]),
@@ -121,7 +127,7 @@ export const replica = rules().createMachine({
         skip: {
           guard: and(["isOfItsWriter", "isAhead"]),
           target: ".serving",
-          actions: "skipToVdl",
+          actions: ["skipToVdl", "invalidateAll"],
         },
         learn: [
           { guard: "isNewMembership", actions: "learnMembership" },
@@ -337,6 +343,12 @@ function rules() {
       applyToCache: assign(({ context }) =>
         withRecordsInCache(context, applicableRecords(context))
       ),
+      // An engine may keep the bytes of pages in a cache of its own.
+      invalidateChanged: emitAll(({ context }) => {
+        const records = applicableRecords(context);
+        return records.length > 0 ? [{ type: "invalidate", records, address: [CLIENT] }] : [];
+      }),
+      invalidateAll: emit({ type: "invalidate", address: [CLIENT] }),
       advanceGroupEnds: assign(({ context }) => ({
         groupEnds: { ...context.groupEnds, ...groupEndsOf(applicableRecords(context)) },
       })),

@@ -97,6 +97,19 @@ function runWithout(run: Run, other: Run): Run[] {
   return pieces;
 }
 
+/**
+ * The runs that lead from a record to a later one, in order. The back-links decide, and not the order of
+ * LSNs, so the runs may be hidden. Undefined if one is missing, or if `upto` does not descend from `after`.
+ */
+export function chainOf(runs: readonly Run[], after: Lsn, upto: Lsn): Run[] | undefined {
+  if (upto === after) return [];
+  const run = runs.find(({ first, last }) => first <= upto && upto <= last);
+  if (run === undefined || upto < after) return undefined;
+  if (after >= run.first) return [{ prev: after, first: after + 1n, last: upto }];
+  const earlier = chainOf(runs, after, run.prev);
+  return earlier && [...earlier, { ...run, last: upto }];
+}
+
 /** Runs as links of a chain that is complete up to `from`, which may lie inside a run. */
 export function linksOf(runs: readonly Run[], from: Lsn): Link[] {
   return runs.map(({ prev, first, last }) => ({ prev: first <= from ? from : prev, lsn: last }));

@@ -33,6 +33,7 @@ import {
   layersAddress,
   type MessageOf,
   type MessageTo,
+  type PartRequest,
   type SegmentEvent,
   senderOf,
   toSelf,
@@ -47,9 +48,11 @@ import {
   enteredReply,
   logReply,
   missingIn,
+  partReply,
   repairReply,
   replyTo,
   reportOf,
+  runsOfPart,
   stampOf,
   withLatestAcks,
   withLatestOffers,
@@ -238,6 +241,7 @@ export const segment = rules().createMachine({
     "pgmrpl coalesce stage collect serve damage scrub repair gossipRun build checkEpoch mount",
     "writeBack report fence truncate enter describe discard crash destroy",
     "tellTruncation hide fork inherit expire probe poll compact digest restart truncated rejected",
+    "ping tellRun tellChunk",
   ),
   states: {
     empty: {
@@ -285,6 +289,9 @@ export const segment = rules().createMachine({
         },
         inherit: { actions: "repeatForked" },
         probe: { actions: ["learnRoster", "sendHeartbeat", "startDiskWork"] },
+        ping: { actions: "sendPong" },
+        tellRun: { guard: "hasPart", actions: "sendPart" },
+        tellChunk: { guard: "hasPart", actions: "sendPart" },
         // A segment that has learned the epoch from another request answers too.
         enter: { actions: ["enterMembership", "sendAcks", "offerToPeers", "sendEntered"] },
         describe: { actions: ["learnRoster", "sendReport", "startPoll"] },
@@ -348,6 +355,8 @@ export const segment = rules().createMachine({
     readerKnowsMembers: "A read of an older membership epoch is rejected, like a write (S18 §4.1).",
     hasForkPoint:
       "A segment is cloned only if the fork point is neither garbage-collected nor rewound (derived from S18 §3.4).",
+    hasPart:
+      "A backup has every record that a mark descends from, and no other (derived from S17 §3.3).",
     lacksHidden:
       "A segment fetches the undone records that a forward backtrack may need (a choice of the model).",
     lacksRun: "A segment takes a run only if it lacks a part of it (a choice of the model).",
@@ -446,6 +455,7 @@ function rules() {
       hasForkPoint: ({ context: { collected, truncationEpoch, annulled }, event }) =>
         event.type === "fork" && collected <= event.at &&
         (truncationEpoch <= event.epoch || !isAnnulled(annulled, event.at)),
+      hasPart: ({ context, event }) => runsOfPart(context, event as PartRequest) !== undefined,
       lacksHidden: ({ context: { annulled, hidden, coldLog }, event }) =>
         event.type === "hide" && isHidden(annulled, event.record.lsn) &&
         !hidden.some(({ lsn }) => lsn === event.record.lsn) && !isInRuns(coldLog, event.record.lsn),
@@ -602,6 +612,7 @@ function rules() {
         return members && since >= roster.since ? { roster: { since, members } } : {};
       }),
       sendHeartbeat: emit(({ event }) => replyTo(event, { type: "heartbeat" })),
+      sendPong: emit(({ event }) => replyTo(event, { type: "pong" })),
       startPoll: emitAll(({ context }) => context.source ? [] : [toSelf({ type: "poll" })]),
       choosePeer: assign(({ context, event }) => {
         const peers = peersOf(context);
@@ -633,6 +644,9 @@ function rules() {
         return { type: "fetchBlock", page, at: lastApplied(context), address: peersOf(context) };
       }),
       sendBaseline: emit(({ context, event }) => replyTo(event, baselineReply(context, event))),
+      sendPart: emit(({ context, event }) =>
+        replyTo(event, partReply(context, event as PartRequest))
+      ),
       sendGoodBlock: emit(({ context, event }) => replyTo(event, repairReply(context, event))),
       sendFenced: emit(({ context: { epoch }, event }) => (
         { type: "fenced", epoch, ...stampOf(event), address: senderOf(event) }

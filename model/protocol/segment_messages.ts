@@ -7,12 +7,13 @@
  */
 import { firstLacked } from "./catch_up.ts";
 import { coldReportOf, runsLackedBy, visibleUpTo } from "./cold_log.ts";
-import { isInRuns } from "./runs.ts";
+import { chainOf, isInRuns, type Run, spansUpTo } from "./runs.ts";
 import {
   type BlockReply,
   type Emitted,
   type Message,
   type MessageTo,
+  type PartRequest,
   type RecoveryReply,
   type SegmentEvent,
   type SegmentReportReply,
@@ -151,6 +152,23 @@ export function blockReply(copy: SegmentContext, event: SegmentEvent): BlockRepl
     return { type: "answer", page, at, block: [], spans: visibleUpTo(copy, at) };
   }
   return { type: "answer", page, at, block: blockAt(copy, page, at) };
+}
+
+/** The segment's runs that a part is made of. Undefined if it lacks one, or has collected one. */
+export function runsOfPart(copy: SegmentContext, request: PartRequest): Run[] | undefined {
+  const after = request.type === "tellRun" ? request.after : copy.collected;
+  const held = coldReportOf(copy).cold?.held ?? [];
+  return chainOf(held, after, request.upto);
+}
+
+/** Replies to an archiver with the first run that it asks for, or with the pages from a first one on. */
+export function partReply(copy: SegmentContext, request: PartRequest): MessageTo<"archiver"> {
+  const { pg, upto } = request;
+  const runs = runsOfPart(copy, request)!;
+  if (request.type === "tellRun") return { type: "part", part: { pg, run: runs[0]! } };
+  const logged = runs.map(({ first, last }) => ({ first, last }));
+  const spans = [...spansUpTo(copy.collected, copy.annulled), ...logged];
+  return { type: "part", part: { pg, upto, chunk: { first: request.first }, spans } };
 }
 
 /** A reply with a block, for a peer whose own block is damaged. */

@@ -6,6 +6,7 @@
  * @module
  */
 import { setup } from "xstate";
+import { BACKLOG_GUARDS, backlogActions, backlogGuards } from "./backlog.ts";
 import { backtrack, BACKTRACK_GUARDS, backtrackActions, backtrackGuards } from "./backtrack.ts";
 import { guardsSay, ignoring } from "./chart.ts";
 import { type GroupLayout, layoutOf, mapGroups } from "./layout.ts";
@@ -42,7 +43,7 @@ export const volume = rules().createMachine({
   },
   on: ignoring(
     "create forked raiseEpoch opened locate backtrack mark tellMarks retain narrowWindow",
-    "pin held unpin delete exit resend probe lease",
+    "sealed tellBacklog pin held unpin delete exit resend probe lease",
   ),
   states: {
     absent: {
@@ -68,6 +69,7 @@ export const volume = rules().createMachine({
         probe: { actions: ["announceEpoch", "sendPinned"] },
         locate: { actions: ["noteSession", "sendLocated"] },
         exit: { actions: "dropSession" },
+        tellBacklog: { actions: ["dropArchived", "sendBacklog"] },
         pin: [{ guard: "isPinned", actions: "sendPinned" }, { actions: "requestHold" }],
         held: { guard: "isCurrentWriter", actions: ["notePin", "sendPinned"] },
         unpin: { actions: ["dropPin", "sendRelease"] },
@@ -78,6 +80,7 @@ export const volume = rules().createMachine({
   },
   meta: guardsSay({
     ...BACKTRACK_GUARDS,
+    ...BACKLOG_GUARDS,
     hasSeenEpoch: "A request that arrives twice starts one recovery (a choice of the model).",
     isCurrentWriter:
       "Only the latest writer decides what is garbage-collected, so only its window and pins count (derived from S18 §3.4).",
@@ -93,6 +96,7 @@ function rules() {
     types: { context: {} as VolumeContext, events: {} as VolumeEvent, emitted: {} as Emitted },
     guards: {
       ...backtrackGuards,
+      ...backlogGuards,
       hasSeenEpoch: ({ context: { epoch }, event }) =>
         event.type === "raiseEpoch" && (event.seenEpoch ?? epoch) === epoch,
       isCurrentWriter: ({ context: { epoch }, event }) =>
@@ -105,6 +109,7 @@ function rules() {
     },
     actions: {
       ...backtrackActions,
+      ...backlogActions,
       placeGroups: update(({ event }) => {
         if (event.type !== "create") return {};
         const { plan, keepFrom } = event;
@@ -123,9 +128,13 @@ function rules() {
         return { epoch: context.epoch + 1, ...promoted !== context.promoted && { promoted } };
       }),
       // A second instance of an epoch would give out the same LSNs again, so only `start` is repeated.
-      launch: send(({ context: { epoch, promoted } }) => [
-        { type: "launch", epoch, ...promoted && { replica: promoted }, address: [HOST] },
-      ]),
+      launch: send(({ context: { epoch, promoted, rewind } }) => [{
+        type: "launch",
+        epoch,
+        ...promoted && { replica: promoted },
+        ...rewind?.epoch === epoch && { isBacktrack: true },
+        address: [HOST],
+      }]),
       sendEpoch: send(({ context }) => epochMessages(context)),
       repeatEpoch: send(({ context }) => epochMessages(context)),
       announceEpoch: send(({ context: { epoch, groups } }) => {

@@ -4,6 +4,7 @@
  * @module
  */
 import { assign } from "xstate";
+import type { TimedMark } from "./archive.ts";
 import type { GroupLayout } from "./layout.ts";
 import { emitAll } from "./chart.ts";
 import type { Emitted, Exact, Rewind, VolumeEvent } from "./messages.ts";
@@ -22,7 +23,9 @@ export interface VolumeContext {
   readonly source?: VolumeId;
   /** The earliest allowed backtrack target. Absent if the volume has no backtrack window. */
   readonly keepFrom?: Lsn;
-  /** The last backtrack, stored so that a later recovery can finish the backtrack after a crash. */
+  /** The target of the last backtrack that was accepted. That may still wait for the writer to stop. */
+  readonly requested?: Lsn;
+  /** The last backtrack that has begun, stored so that a later recovery can finish the backtrack after a crash. */
   readonly rewind?: Rewind;
   /** The targets of a backtrack: durable points of the current branch, oldest first. */
   readonly marks: readonly Lsn[];
@@ -30,6 +33,8 @@ export interface VolumeContext {
   readonly undoneMarks: readonly Lsn[];
   /** With cold logs, where the groups end at each mark, by its LSN. No other machine knows that. */
   readonly markEnds?: Readonly<Record<string, GroupEnds>>;
+  /** With backups: the last mark that is archived, and all later ones, whose log the volume holds. */
+  readonly backlog?: readonly TimedMark[];
   /** The fork point of each clone that is being made. */
   readonly pins: Readonly<Record<VolumeId, ForkPoint>>;
   /** The replicas that have asked for the writer, and are not known to have stopped. */

@@ -54,6 +54,15 @@ import {
   type WriterContext,
 } from "./writer_state.ts";
 
+const OPEN = ["startFrom", "cutBatch", "sendHeartbeat"] as const;
+
+/** What a writer that has opened the volume does, whether or not it is sealed. */
+const UNTIL_DEPOSED = {
+  // The instance crashed and recovered the volume again.
+  open: { guard: "isRecovered", target: "open", reenter: true, actions: OPEN },
+  depose: { target: "deposed", actions: "loseAcks" },
+} as const;
+
 /** The writer machine of a volume and a workload. */
 export const writer = (config: WriterConfig) =>
   rules(config).createMachine({
@@ -63,6 +72,7 @@ export const writer = (config: WriterConfig) =>
       start: NEW_VOLUME,
       batch: [],
       log: [],
+      backlog: [],
       acks: {},
       pgcl: Object.fromEntries(Object.keys(config.groups).map((pg) => [pg, NO_LSN])),
       vcl: NO_LSN,
@@ -79,7 +89,7 @@ export const writer = (config: WriterConfig) =>
     },
     on: {
       ...ignoring(
-        "open allocate undo ack learn rejected depose submit keep hold release trim answer",
+        "open allocate undo ack learn rejected depose seal close submit keep hold release trim answer",
         "join poll hear miss tellRead confirm epochChecked resend compact probe timeout",
       ),
       // These messages may arrive long after they were sent, even when another writer is open.
@@ -99,8 +109,7 @@ export const writer = (config: WriterConfig) =>
         tags: ["compact", "probe", "timeout"],
         states: { quorumWrite, orderedCommit, reads: writerReads },
         on: {
-          // The instance crashed and recovered the volume again.
-          open: { guard: "isRecovered", target: "open", reenter: true, actions: OPEN },
+          ...UNTIL_DEPOSED,
           submit: { actions: ["takeBatch", "startAllocation"] },
           probe: { actions: ["sendHeartbeat", "requestMembers"] },
           compact: { actions: ["startCollection", "sendForkPoints"] },
@@ -117,7 +126,16 @@ export const writer = (config: WriterConfig) =>
           hear: { guard: "isNewReadPoint", actions: "gatherReadPoint" },
           timeout: { actions: ["missSilentReplicas", "awaitReplicas"] },
           miss: { actions: "forgetReader" },
-          depose: { target: "deposed", actions: "loseAcks" },
+          seal: { target: "sealed", actions: ["loseAcks", "sendSealed"] },
+        },
+      },
+      sealed: {
+        description: "Stopped for a backtrack.",
+        tags: "resend",
+        on: {
+          ...UNTIL_DEPOSED,
+          resend: { actions: "sendSealed" },
+          close: { target: "deposed", actions: "exit" },
         },
       },
       // The writer has died, or another writer has opened the volume.
@@ -147,8 +165,6 @@ export const writer = (config: WriterConfig) =>
         "Collected records exist only in blocks, so the full segments alone must be a write quorum for them (derived from S18 §4.2).",
     }),
   });
-
-const OPEN = ["startFrom", "cutBatch", "sendHeartbeat"] as const;
 
 function rules(config: WriterConfig) {
   return setup({
@@ -315,11 +331,17 @@ const retentionActions = (config: WriterConfig) => ({
     const { pg, upto } = event as WriterEventOf<"fetchPgmrpl">;
     return [{ type: "pgmrpl", upto, pgmrpl: pgmrplOf(context, pg), address: senderOf(event) }];
   }),
-  trimLog: update(({ context }) => config.hasColdLog ? withoutDurable(context) : trimmed(context)),
+  trimLog: update(({ context }) =>
+    config.hasColdLog ? withoutDurable(context, config) : trimmed(context)
+  ),
   sendMark: send(({ context, context: { vdl, start: { epoch } }, event }) => {
     const { at: point = vdl, label } = event as WriterEventOf<"tellMark">;
     const ends = config.hasColdLog && { groupEnds: groupEndsAt(context, point) };
     return [{ type: "mark", point, epoch, ...ends, ...label && { label }, address: [VOLUME] }];
+  }),
+  sendSealed: send(({ context, context: { vdl: point, start: { epoch } } }) => {
+    const ends = config.hasColdLog && { groupEnds: groupEndsAt(context, point) };
+    return [{ type: "sealed", point, epoch, ...ends, address: [VOLUME] }];
   }),
   sendWindow: send(({ context: { start: { epoch } }, event }) => {
     const { vdl: point } = event as WriterEventOf<"tellWindow">;

@@ -181,6 +181,8 @@ export interface WriterContext {
   readonly batch: readonly RedoRecord[];
   /** The records that the writer started with, and every record that the writer allocated. */
   readonly log: readonly RedoRecord[];
+  /** With cold logs, the last records before `log`, for replicas that have not received them yet. */
+  readonly backlog: readonly RedoRecord[];
   /** The records that each segment is known to hold, in order. */
   readonly acks: Readonly<Record<SegmentId, readonly Lsn[]>>;
   /** Protection Group Complete LSN of each group. */
@@ -395,13 +397,22 @@ export function trimmed(context: WriterContext): Pick<WriterContext, "log" | "st
   return { log: log.filter(isKept), start: { ...start, records, collected, inBlocks } };
 }
 
-/** With cold logs: prunes the records below VDL, and forgets their transactions. */
-export function withoutDurable(context: WriterContext): Partial<WriterContext> {
-  const { start, vdl } = context;
+/**
+ * With cold logs: prunes the records below VDL, and forgets their transactions. A replica that misses
+ * a record must empty its cache, so as many records as LAL stay in the backlog.
+ */
+export function withoutDurable(
+  context: WriterContext,
+  { lal }: WriterConfig,
+): Partial<WriterContext> {
+  const { start, vdl, log, backlog, replicaReadPoints } = context;
   const isKept = ({ lsn }: RedoRecord) => lsn >= vdl;
   const collected = groupEndsAt(context, vdl - 1n);
+  const lowest = minLsn(vdl, ...Object.values(replicaReadPoints));
+  const pruned = [...backlog, ...log.filter((record) => !isKept(record))];
   return {
-    log: context.log.filter(isKept),
+    log: log.filter(isKept),
+    backlog: pruned.slice(-Number(lal) - 1).filter(({ lsn }) => lsn >= lowest),
     start: { ...start, records: start.records.filter(isKept), collected },
     acknowledged: [],
   };
@@ -421,10 +432,13 @@ export function mtrAfter({ log }: WriterContext, after: Lsn): readonly RedoRecor
  * not in its log, then `prev` differs from `after`, and the replica sees the gap.
  */
 export function chunkAfter(context: WriterContext, after: Lsn, upto: Lsn): LogChunk {
+  const { backlog, log, start: { epoch } } = context;
+  const isInBacklog = backlog.some(({ lsn }) => lsn === after);
+  const known = isInBacklog ? [...backlog, ...log] : log;
   return {
-    epoch: context.start.epoch,
-    prev: maxLsn(NO_LSN, ...Object.values(groupEndsAt(context, after))),
-    records: context.log.filter(({ lsn }) => lsn > after && lsn <= upto),
+    epoch,
+    prev: isInBacklog ? after : maxLsn(NO_LSN, ...Object.values(groupEndsAt(context, after))),
+    records: known.filter(({ lsn }) => lsn > after && lsn <= upto),
   };
 }
 

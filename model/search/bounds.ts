@@ -144,6 +144,11 @@ export interface ClusterBounds extends ClusterConfig {
    * empty.
    */
   readonly managesCaches?: true;
+  /**
+   * If set, every instance but that of the last recovery reaches only these segments, and is lost only
+   * when its watchdog reports it.
+   */
+  readonly cutOffBut?: readonly SegmentId[];
 }
 
 /** Two commits on three segments, without faults. Most scopes are variations of these bounds. */
@@ -219,7 +224,7 @@ function describeBacktracks({ backtrackTo, forwardTo, windowStarts }: RecoveryBo
 }
 
 function describeCluster(bounds: ClusterBounds): string {
-  const { instances, writer, readersLost, retiers, managesCaches, custom = {} } = bounds;
+  const { instances, writer, readersLost, retiers, managesCaches, cutOffBut, custom = {} } = bounds;
   const shapes = Object.entries(instances).map(([name, { tier, size }]) =>
     `${name} (tier ${tier}, size ${size})`
   );
@@ -228,6 +233,7 @@ function describeCluster(bounds: ClusterBounds): string {
     ...readersLost > 0 ? [`${readersLost} more may be lost`] : [],
     ...retiers.map(({ instance, tier }) => `${instance} may get tier ${tier}`),
     ...managesCaches ? ["one cache follows that of the writer"] : [],
+    ...cutOffBut ? [`all but the last to write reach only ${cutOffBut.join(" and ")}`] : [],
     ...Object.entries(custom).map(([name, endpoint]) => describeEndpoint(name, endpoint)),
   ].join(", ");
 }

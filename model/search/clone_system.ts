@@ -305,7 +305,14 @@ function operations(name: VolumeId, plan: ClonePlan, { volumes }: CloneBounds): 
     moves[`goes.back.to.${target}`] = onWriter((writer, { vdl, start: { epoch } }) =>
       writer === writers[0] && target < vdl && [
         give(writer, { type: "tellMark", at: target }, { mark: volume }),
-        ...recovered(name, 1, give(volume, { type: "backtrack", target, seenEpoch: epoch })),
+        ...recovered(
+          name,
+          1,
+          give(volume, { type: "backtrack", target, seenEpoch: epoch }, {
+            seal: writer,
+            sealed: volume,
+          }),
+        ),
       ]
     );
   }

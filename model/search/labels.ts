@@ -8,7 +8,7 @@ import type { AzId, Epoch, InstanceId, Lsn, PageId, PgId, SegmentId } from "../p
 
 export type ActionLabel =
   | { readonly action: "create"; readonly lal: Lsn }
-  | { readonly action: "allocate" | "undo" | "narrowWindow" }
+  | { readonly action: "allocate" | "undo" | "narrowWindow" | "watch" }
   | {
     readonly action: "receive" | "store" | "writeBack";
     readonly segment: SegmentId;

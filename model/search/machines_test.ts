@@ -1,9 +1,8 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { assign, setup } from "xstate";
-import { archive } from "../service/backup/archive.ts";
-import { database } from "../service/backup/database.ts";
-import { node } from "../service/backup/node.ts";
+import { archiver } from "../protocol/archiver.ts";
+import { restore } from "../protocol/restore.ts";
 import { clock } from "../service/clock.ts";
 import { layers } from "../protocol/layers.ts";
 import { clone } from "../protocol/clone.ts";
@@ -24,6 +23,7 @@ import { segment } from "../protocol/segment.ts";
 import { runningSegment } from "./network.ts";
 import { deadParts, eventsOf, machineLaws, play } from "./testing/machines.ts";
 import { configOf, EIGHT_SEGMENTS } from "./testing/small_volumes.ts";
+import { watchdog } from "../protocol/watchdog.ts";
 import { writer } from "../protocol/writer.ts";
 
 const records = [
@@ -49,7 +49,7 @@ describe("the state machines that model a storage volume are deterministic and h
   machineLaws(
     "writer",
     writer({ ...configOf(workload), placement: EIGHT_SEGMENTS }),
-    eventsOf("open allocate undo depose trim resend compact probe timeout"),
+    eventsOf("open allocate undo depose seal close trim resend compact probe timeout"),
     eventsOf("hold release tellMark", { clone: ["v2"], at: [0n, 1n] }),
     eventsOf("rejected", { pg: ["1"], epoch: [1, 2], membership: [1, 2] }),
     eventsOf("poll", { from: ["r1"], received: [0n], visible: [0n] }),
@@ -88,6 +88,16 @@ describe("the state machines that model a storage volume are deterministic and h
   );
 
   machineLaws(
+    "watchdog",
+    watchdog({ ...configOf(workload), placement: EIGHT_SEGMENTS }),
+    eventsOf("probe timeout"),
+    eventsOf("start", { epoch: [2] }),
+    eventsOf("learn", members),
+    eventsOf("groupIsUp", { pg: ["1"] }),
+    eventsOf("pong", { from: ["a1", "a2", "b1", "b2", "a3", "a4", "b3", "b4"] }),
+  );
+
+  machineLaws(
     "volume",
     volume,
     eventsOf("create", {
@@ -95,8 +105,8 @@ describe("the state machines that model a storage volume are deterministic and h
       keepFrom: [0n],
     }),
     eventsOf("raiseEpoch backtrack", { target: lsns, seenEpoch: [1] }),
-    eventsOf("retain tellMarks", { marks: [lsns] }),
-    eventsOf("mark narrowWindow opened", { point: lsns, epoch: [1, 2] }),
+    eventsOf("retain tellMarks tellBacklog", { marks: [lsns], since: [0] }),
+    eventsOf("mark narrowWindow sealed opened", { point: lsns, epoch: [1, 2] }),
     eventsOf("forked pin held unpin", { source: ["v0"], clone: ["v2"], point: [point] }),
     eventsOf("locate exit delete resend probe lease", { from: ["r1"], term: [0] }),
   );
@@ -154,7 +164,7 @@ describe("the state machines that model a storage volume are deterministic and h
       disk: ["d1"],
       members: [{ a1: true, b1: true }],
     }),
-    eventsOf("mount checkEpoch", { disk: ["d1"], epoch: [1], round: [1] }),
+    eventsOf("mount checkEpoch ping", { disk: ["d1"], epoch: [1], round: [1] }),
     eventsOf("digest", { from: ["b1"], report: [report] }),
     eventsOf("truncate fork", {
       clone: ["v2"],
@@ -171,12 +181,43 @@ describe("the state machines that model a storage volume are deterministic and h
       truncationEpoch: [1],
     }),
     eventsOf("build", { upto: [1n] }),
+    eventsOf("tellRun tellChunk", { pg: ["1"], after: [0n], upto: [1n], first: [0] }),
     eventsOf("hide", { record: records.slice(1) }),
     eventsOf("persist sort coalesce stage crash restart describe poll compact"),
     eventsOf("destroy expire tellTruncation inherit", { contents: [{ epoch: 2, disk: "d1" }] }),
     eventsOf("collect pgmrpl fetchBaseline askForBaseline", { pgmrpl: [1n], upto: lsns }),
     eventsOf("serve fetchBlock", { page: ["x"], at: [1n], needs: [1n], epoch: [1] }),
     eventsOf("damage scrub repair askForBlock", { page: ["x"], block: [[1n]], isGood: [true] }),
+  );
+
+  const marks = [1n, 2n].map((lsn) => ({ time: 10 * Number(lsn), lsn, groupEnds: { "1": lsn } }));
+  const key = { kind: "manifest", time: 10, attempt: 1, life: "" };
+  const part = { pg: "1", upto: 1n, chunk: { first: 0 }, spans: [] };
+  const manifest = { marks, parts: [], periods: [{ from: 10, to: 20 }], snapshots: {} };
+  const limits = { retention: 5, grace: 0, mostMarks: 1, mostManifests: 2 };
+  machineLaws(
+    "archiver",
+    archiver({ groups, placement: EIGHT_SEGMENTS, ...limits }),
+    eventsOf("poll probe timeout"),
+    eventsOf("mount", { disk: ["d1"] }),
+    eventsOf("learn", members),
+    eventsOf("backlog", { marks: [marks.slice(0, 1), marks] }),
+    eventsOf("part stored", { key: [key], part: [part] }),
+    eventsOf("stored", { key: [key], manifest: [manifest] }),
+    eventsOf("removed", { period: manifest.periods }),
+    eventsOf("snapshot deleteSnapshot", { name: ["s1"] }),
+  );
+
+  const order = { name: "v2", existing: ["v1"], source: "v1", to: {}, groups };
+  machineLaws(
+    "restore",
+    restore,
+    eventsOf("restore", { order: [order, { ...order, name: "v1" }] }),
+    eventsOf("found", { time: [undefined, 20], manifest: [manifest] }),
+    eventsOf("got", { key: [key], flaw: ["missing"] }),
+    eventsOf("placed", { disks: [{ a1: "d1" }] }),
+    eventsOf("digest", { from: ["a1"], report: [report] }),
+    eventsOf("opened resend timeout"),
   );
 
   const group = { pg: "1", members: ["a1", "b1", "c1"], placement: EIGHT_SEGMENTS };
@@ -186,8 +227,9 @@ describe("the state machines that model a storage volume are deterministic and h
     "controlPlane",
     controlPlane(group),
     eventsOf("raised resend probe timeout"),
+    eventsOf("checkGroup", { from: ["watchdog1"] }),
     eventsOf("placed drain", { disks: [{ c1: "d1" }], segments: [["c1"]] }),
-    eventsOf("heartbeat exit diskLost", { from: group.members }),
+    eventsOf("heartbeat pong exit diskLost", { from: group.members }),
     eventsOf("status change", { status: [status], change: [change] }),
     eventsOf("spares", { newcomers: [["c2"]], request: [{ status, change, lost: {} }] }),
   );
@@ -290,7 +332,7 @@ describe("the state machines of instances and clusters are deterministic and cov
     }),
     eventsOf("lose attach choose recreate", { instance: ["w", "r1", "r2"] }),
     eventsOf("retier", { instance: ["w", "r1", "r2"], tier: [0, 1] }),
-    eventsOf("promote raised heartbeat", { epoch: [1, 2], isOpen: [true, false] }),
+    eventsOf("promote raised heartbeat cutOff", { epoch: [1, 2], isOpen: [true, false] }),
     eventsOf("create abandon pointWriter pointReader failOver resend timeout"),
     eventsOf("ready exit", { from: ["r1", "r3"], priority: [{ tier: 0, size: 1 }] }),
     eventsOf("pointCustom", { endpoint: ["one", "rest"] }),
@@ -315,6 +357,8 @@ describe("the state machines of instances and clusters are deterministic and cov
     eventsOf("modify reboot stop start delete"),
   );
 
+  machineLaws("clock", clock(2), eventsOf("tick mark"));
+
   machineLaws(
     "store",
     store,
@@ -324,35 +368,6 @@ describe("the state machines of instances and clusters are deterministic and cov
     eventsOf("delete", { final: ["s1"] }),
     eventsOf("delete"),
   );
-});
-
-describe("the state machines of backups are deterministic and cover all of their events", () => {
-  const log = [{ ...records[0]!, time: 0 }];
-  const image = { at: 0n, blocks: {} };
-  const contents = [{ base: image, log, snapshots: { s1: image } }];
-  const mark = { at: 1n, last: { "1": 1n } };
-
-  machineLaws(
-    "archive",
-    archive({ retention: 1 }),
-    eventsOf("staged", { pg: ["1"], upto: [1n], records: [log] }),
-    eventsOf("refresh", { now: [1, 2], over: [[mark]] }),
-    eventsOf("expire", { now: [3] }),
-    eventsOf("takeSnapshot", { name: ["s1"], mark: [mark] }),
-    eventsOf("restoreTo restoreSnapshot", { time: [0], snapshot: ["s1"], since: [1n] }),
-  );
-
-  machineLaws(
-    "database",
-    database,
-    eventsOf("create stop start tellRecords tellMarks snapshot", { now: [1], name: ["s1"] }),
-    eventsOf("write", { batch: [[{ pg: "1" }]], now: [0] }),
-    eventsOf("restore", { wanted: [{ time: 0 }, { snapshot: "s1" }], contents, since: [1n] }),
-  );
-
-  machineLaws("node", node, eventsOf("store stage collect", { records: lists }));
-
-  machineLaws("clock", clock(2), eventsOf("tick mark"));
 });
 
 describe("the state machines of growth are deterministic and cover all of their events", () => {

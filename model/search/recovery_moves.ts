@@ -96,10 +96,14 @@ function startMoves(
   { attempts, writer, backtrackTo, forwardTo }: RecoveryBounds,
 ): StorageMove[] {
   const label = { action: "recover", step: "start" } as const;
-  const start = (state: GlobalState, request: MessageOf<"raiseEpoch" | "backtrack">) =>
+  const start = (
+    state: GlobalState,
+    request: MessageOf<"raiseEpoch" | "backtrack">,
+    routes?: Routes,
+  ) =>
     state.part("volume", epochOf) < FIRST_EPOCH + attempts && hasLostDisks(state, bounds)
       ? [
-        give("volume", request, { start: "recovery" }),
+        give("volume", request, { ...routes, start: "recovery" }),
         ...bounds.membership ? [tellMembers("recovery")] : [],
         ...writer === "dead" ? deposeWriter(state) : [],
       ]
@@ -113,10 +117,13 @@ function startMoves(
     move(`volume.${nth === 0 ? "backtracks" : "goes.forward"}.to.${target}`, label, (state) => {
       const isDue = state.part("volume", backtracksOnly) === nth;
       const seenEpoch = FIRST_EPOCH + nth;
-      const request = isDue && start(state, { type: "backtrack", target, seenEpoch });
-      return request
-        ? [...marks(state, nth === 0 ? "writer" : "newWriter"), ...request]
-        : undefined;
+      const replaced = nth === 0 ? "writer" : "newWriter";
+      const request = isDue &&
+        start(state, { type: "backtrack", target, seenEpoch }, {
+          seal: replaced,
+          sealed: "volume",
+        });
+      return request ? [...marks(state, replaced), ...request] : undefined;
     })
   );
   return [

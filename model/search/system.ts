@@ -19,10 +19,12 @@ import { reader } from "./reader.ts";
 import { recovery } from "../protocol/recovery.ts";
 import { replica } from "../protocol/replica.ts";
 import type { AzId } from "../protocol/terms.ts";
+import { watchdog } from "../protocol/watchdog.ts";
 import { writer } from "../protocol/writer.ts";
 import type { WriterConfig } from "../protocol/writer_state.ts";
 import { type Bounds, replacementsIn } from "./bounds.ts";
 import { withCluster } from "./cluster_moves.ts";
+import { withCutOff } from "./cut_off_moves.ts";
 import { destroyDisks, faultMoves, returnEmpty } from "./fault_moves.ts";
 import type { StorageMove } from "./labels.ts";
 import { hasBaselines, hydrationMoves } from "./member_network.ts";
@@ -52,6 +54,8 @@ export interface StorageMachines {
   readonly newWriter?: Machine;
   /** The failover machine, if the bounds have a cluster of instances. */
   readonly failover?: Machine;
+  /** The watchdog of the latest instance, if the bounds cut instances off. */
+  readonly watchdog?: Machine;
   /** The machine that every replica runs, if the bounds include replicas. */
   readonly replica?: Machine;
   /** The writer instance's cache, if the bounds enable reads. */
@@ -108,6 +112,7 @@ export function storageMachines(bounds: Bounds): StorageMachines {
       newWriter: writer(newWriterConfig(bounds)),
     },
     ...bounds.cluster && { failover: failover(bounds.cluster) },
+    ...bounds.cluster?.cutOffBut && { watchdog: watchdog(writerConfig(bounds)) },
     ...bounds.replicas && { replica },
     ...bounds.reads && { reader },
     ...bounds.membership && { membership: membershipMachine(bounds) },
@@ -179,7 +184,10 @@ function storageMoves(locations: readonly SegmentLocation[], bounds: Bounds): St
     ...hasBaselines(bounds) ? hydrationMoves(reachable, bounds) : [],
   ].filter(({ name }) => !bounds.leftOut?.some((words) => `${name}.`.startsWith(`${words}.`)));
   const all = reads ? moves.map((move) => withReader(move, bounds, reads)) : moves;
-  return cluster ? withCluster(all, bounds, cluster) : all;
+  if (cluster === undefined) return all;
+  const clustered = withCluster(all, bounds, cluster);
+  if (cluster.cutOffBut === undefined) return clustered;
+  return withCutOff(clustered, bounds, Object.keys(writerConfig(bounds).groups), cluster.cutOffBut);
 }
 
 // Combinations of features that are modelled separately, but not together.

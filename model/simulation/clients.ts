@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { Restorable } from "../protocol/archive.ts";
 import type { GroupStatus } from "../protocol/changes.ts";
 import { allMembers } from "../protocol/configuration.ts";
 import type { Address, Message } from "../protocol/messages.ts";
@@ -34,6 +35,8 @@ export class Clients {
   epochOfLastMark: Epoch = FIRST_EPOCH;
   /** Every mark that the volume has ever had. */
   readonly everMarked = new Set<Lsn>();
+  /** What the archiver has said last of its bucket. */
+  restorable: Restorable = { periods: [], snapshots: {} };
   /** The read view that is open on each replica. */
   readonly views = new Map<InstanceId, string>();
   readonly #statuses = new Map<PgId, GroupStatus>();
@@ -55,6 +58,9 @@ export class Clients {
       case "marked":
         this.epochOfLastMark = message.epoch;
         this.everMarked.add(message.point);
+        break;
+      case "restorable":
+        this.restorable = message;
         break;
       case "marks":
         this.epoch = message.epoch;

@@ -13,24 +13,29 @@ import type { Priority } from "../protocol/failover_candidates.ts";
 import { layers } from "../protocol/layers.ts";
 import { type VolumeLayout } from "../protocol/layout.ts";
 import {
+  BUCKET,
+  type BucketRequest,
   CLIENT,
   CLONER,
   DISK,
   type Exact,
   HOST,
+  instanceActors,
   inVolume,
   type Message,
   type MessageOf,
   type MessageTo,
   NODE,
   type ProtocolStep,
-  recoveryAddress,
+  type RestoreOrder,
   SELF,
   type Timer,
   VOLUME,
   writerAddress,
 } from "../protocol/messages.ts";
+import type { Group } from "../protocol/quorum.ts";
 import { replica } from "../protocol/replica.ts";
+import { restore } from "../protocol/restore.ts";
 import {
   type AzId,
   type Epoch,
@@ -44,10 +49,17 @@ import {
   type VolumeId,
 } from "../protocol/terms.ts";
 import { NEW_VOLUME, type WorkloadRecord } from "../protocol/writer_state.ts";
+import { answerOf, objectsAfter } from "../hosting/bucket.ts";
 import { Disks } from "./disks.ts";
 import { NODES_PER_AZ, placement } from "../hosting/nodes.ts";
 import { placedGroups } from "../hosting/placed_groups.ts";
-import { type Envelope, instanceOf, SimulatedVolume, type VolumeOptions } from "./volume.ts";
+import {
+  type Envelope,
+  firstDiskOf,
+  instanceOf,
+  SimulatedVolume,
+  type VolumeOptions,
+} from "./volume.ts";
 
 /** A cluster event other than an actor step. */
 export type ClusterEvent =
@@ -55,6 +67,8 @@ export type ClusterEvent =
   | { readonly type: "loseAz" | "regainAz"; readonly az: AzId }
   /** `create`: the volume has got its nodes. A clone that fails before that has neither event. */
   | { readonly type: "create" | "delete"; readonly volume: SimulatedVolume }
+  /** The bucket of a volume has carried out a request of its archiver. */
+  | { readonly type: "bucket"; readonly volume: SimulatedVolume }
   /** An instance or a replica is killed, or ends by itself. */
   | {
     readonly type: "kill" | "close";
@@ -87,8 +101,25 @@ export function priorityOf(replica: string): Priority {
   return { tier: number % 3 === 0 ? 0 : 1, size: 1 + (number + 1) % 2 };
 }
 
+/** Stands for every storage node, as the receiver of a link that is cut. */
+export const STORAGE = "storage";
+
+/** Does a cut stop the messages from one node, instance or service to another? */
+function separates(cut: string, sender: string, receiver: string): boolean {
+  if (cut.includes(">")) {
+    return cut === `${sender}>${receiver}` ||
+      receiver in placement && cut === `${sender}>${STORAGE}`;
+  }
+  if (!cut.includes("+")) return cut === sender || cut === receiver;
+  const side = cut.split("+");
+  return side.includes(sender) !== side.includes(receiver);
+}
+
 /** The number of the first spare node in each AZ. Lower numbers are for the first volume. */
 const FIRST_SPARE = 5;
+
+/** What the metadata service's clock shows at its nth mark. It is set back at every fifth. */
+const timeOfMark = (nth: number) => 10 * nth - (nth % 5 === 0 ? 25 : 0);
 
 /** Volumes on shared nodes. */
 export class SimulatedCluster {
@@ -98,7 +129,7 @@ export class SimulatedCluster {
   readonly down = new Set<SegmentId | AzId>();
   /** The nodes whose disks are permanently lost. */
   readonly destroyed = new Set<SegmentId>();
-  /** Partitioned names and `SENDER>RECEIVER` links. Their messages wait until they are healed. */
+  /** The cut sides, such as `a1` or `a1+w1`, and `SENDER>RECEIVER` links. Their messages wait. */
   readonly cuts = new Set<string>();
   readonly disks: Disks;
   /** How many records writers have allocated. */
@@ -110,13 +141,15 @@ export class SimulatedCluster {
   readonly #options: VolumeOptions;
   readonly #observer: ClusterObserver;
   readonly #counts = new Map<string, number>();
+  /** How many marks have reached a metadata service. */
+  #marks = 0;
 
   /** Creates the first volume, and runs until the volume is open and no message is in flight. */
   constructor(options: ClusterOptions, observer: ClusterObserver) {
     const { lal, hasQueues = false, hasColdLog = false, mutate = (machine: Machine) => machine } =
       options;
     const window = options.hasWindow && { keepFrom: NO_LSN };
-    this.#options = { lal, hasQueues, hasColdLog, mutate };
+    this.#options = { lal, hasQueues, hasColdLog, backup: options.backup, mutate };
     this.#observer = observer;
     this.disks = new Disks(mutate(layers), (step) => {
       observer.onStep(this.#volumeNamed(step.event.from!.split("/")[0]!), step);
@@ -210,9 +243,28 @@ export class SimulatedCluster {
   }
 
   /** Delivers a message that has left the network. */
-  deliver({ volume, to, event }: Envelope): void {
+  deliver({ volume, from, to, event }: Envelope): void {
     if (this.down.size > 0 && to in placement && this.#isDown(to)) return;
-    this.give(volume, to, event);
+    if (to === BUCKET) return this.#askBucket(volume, from, event as BucketRequest);
+    const isMark = event.type === "mark" || event.type === "sealed";
+    if (isMark && this.#options.backup) {
+      this.#marks++;
+      this.give(volume, to, { ...event, time: timeOfMark(this.#marks) });
+    } else {
+      this.give(volume, to, event);
+    }
+  }
+
+  /** A restore reads the bucket of its source, and an archiver writes that of its own volume. */
+  #askBucket(volume: SimulatedVolume, actor: string, request: BucketRequest): void {
+    const owner = actor === CLONER ? volume.restoredFrom! : volume;
+    const answer = answerOf(owner.bucket, request);
+    owner.bucket = objectsAfter(owner.bucket, request);
+    if (owner === volume) this.#observer.onEvent({ type: "bucket", volume });
+    if (answer.type === "got" && "part" in answer) {
+      this.disks.restore(owner.name, volume.name, answer.part, volume.origin!.point.at);
+    }
+    this.#send(volume, BUCKET, actor, answer);
   }
 
   /** Can a message arrive now? */
@@ -220,7 +272,8 @@ export class SimulatedCluster {
     if (this.cuts.size === 0) return true;
     const one = instanceOf(from);
     const other = instanceOf(to);
-    return ![one, other, `${one}>${other}`].some((name) => this.cuts.has(name));
+    for (const cut of this.cuts) if (separates(cut, one, other)) return false;
+    return true;
   }
 
   /**
@@ -248,7 +301,9 @@ export class SimulatedCluster {
       case "requestSpares":
         return this.#provideSpares(volume, actor, request);
       case "provision":
-        return this.#provisionClone(volume, request);
+        return volume.restoredFrom
+          ? this.#provisionEmpty(volume, request)
+          : this.#provisionClone(volume, request);
       case "deprovision":
         return this.#deprovision(volume);
       case "launch":
@@ -313,6 +368,14 @@ export class SimulatedCluster {
     for (const node of volume.segments.keys()) {
       if (this.destroyed.has(node)) this.give(volume, node, { type: "destroy" });
     }
+  }
+
+  #provisionEmpty(volume: SimulatedVolume, { point }: MessageOf<"provision">): void {
+    volume.origin = { source: volume.restoredFrom!, point };
+    volume.provision(point.groups);
+    this.#observer.onEvent({ type: "create", volume });
+    const disks = [...volume.segments.keys()].map((node) => [node, firstDiskOf(node)]);
+    this.give(volume, CLONER, { type: "placed", disks: Object.fromEntries(disks) });
   }
 
   #deprovision(volume: SimulatedVolume): void {
@@ -413,6 +476,29 @@ export class SimulatedCluster {
     return volume;
   }
 
+  /** Begins a restore from the bucket of a volume, which may be deleted, onto nodes of its own. */
+  restore(source: VolumeId, to: RestoreOrder["to"]): boolean {
+    const owner = this.#volumeNamed(source);
+    if (owner?.options.backup === undefined || !this.hasSpares) return false;
+    const onNewNodes = (group: Group): Group => ({
+      ...group,
+      members: group.members.map((member) => (
+        { ...member, segment: this.#next(member.az!.toLowerCase(), FIRST_SPARE) }
+      )),
+    });
+    const groups = Object.entries(this.#firstGroups).map(([pg, group]) => [pg, onNewNodes(group)]);
+    const existing = [...this.volumes.keys()];
+    const volume = this.#addVolume();
+    volume.restoredFrom = owner;
+    volume.start(CLONER, this.#options.mutate(restore));
+    const order = { name: volume.name, existing, source, to, groups: Object.fromEntries(groups) };
+    return this.give(volume, CLONER, { type: "restore", order });
+  }
+
+  get #firstGroups(): Readonly<Record<PgId, Group>> {
+    return this.#volumeNamed("v1").firstGroups;
+  }
+
   // Faults.
 
   /** Kills an instance or a replica, and drops the messages that it has in flight. */
@@ -426,8 +512,9 @@ export class SimulatedCluster {
 
   #stop(type: "kill" | "close", volume: SimulatedVolume, instance: string): void {
     const epoch = volume.instances.find((one) => writerAddress(one) === instance);
-    volume.stop(instance);
-    if (epoch !== undefined) volume.stop(recoveryAddress(epoch));
+    for (const actor of epoch === undefined ? [instance] : instanceActors(epoch)) {
+      volume.stop(actor);
+    }
     volume.instances = volume.instances.filter((one) => one !== epoch);
     volume.replicas = volume.replicas.filter((name) => name !== instance);
     this.#observer.onEvent({ type, volume, instance });

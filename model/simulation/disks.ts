@@ -6,6 +6,7 @@
  * @module
  */
 import type { Machine } from "../../checker/mod.ts";
+import type { Part } from "../protocol/archive.ts";
 import type { Arrangement, StoredVersion } from "../protocol/layers_state.ts";
 import {
   type Address,
@@ -15,7 +16,7 @@ import {
   type Message,
   type ProtocolStep,
 } from "../protocol/messages.ts";
-import { isInRuns, type Span } from "../protocol/runs.ts";
+import { clipped, isInRuns, type Span } from "../protocol/runs.ts";
 import { type Block, pageOfRecord } from "../protocol/segment_state.ts";
 import {
   type Lsn,
@@ -88,6 +89,14 @@ export class Disks {
     this.#note(clone, this.recordsIn(source, [{ first: NO_LSN, last: upto }]));
   }
 
+  /** Notes the records that a restored volume gets with a part of its source's backup, up to its mark. */
+  restore(source: VolumeId, volume: VolumeId, part: Part, upto: Lsn): void {
+    const spans = clipped("run" in part ? [part.run] : part.spans, upto);
+    const known = this.recordsIn(volume, spans);
+    const isNew = (record: RedoRecord) => record.pg === part.pg && !known.includes(record);
+    this.#note(volume, this.recordsIn(source, spans).filter(isNew));
+  }
+
   #note(volume: VolumeId, records: readonly RedoRecord[]): void {
     const pages = this.#records.get(volume) ?? new Map<PageId, RedoRecord[]>();
     this.#records.set(volume, pages);
@@ -100,12 +109,15 @@ export class Disks {
 
   /**
    * Notes the records of an actor's message, and builds the block that an answer describes. A baseline
-   * takes two chunks.
+   * takes two chunks, and so does the base of a backup.
    */
   fill(volume: VolumeId, actor: string, message: Message): Message {
     if (message.type === "allocated") this.#note(volume, message.records);
     if (message.type === "hydrate" && message.chunk?.first === 0) {
       return { ...message, chunk: { first: 0, end: 1 } };
+    }
+    if (message.type === "part" && "chunk" in message.part && message.part.chunk.first === 0) {
+      return { ...message, part: { ...message.part, chunk: { first: 0, end: 1 } } };
     }
     if (!isBlockReply(message) || message.spans === undefined) return message;
     return {

@@ -11,11 +11,13 @@ export {
   groupOfPage,
   priorityOf,
   SimulatedCluster,
+  STORAGE,
 } from "./cluster.ts";
 export { blockIn, blockServed, type PageRows } from "./disks.ts";
 export {
   type Ambush,
   assertIsPlan,
+  backupOf,
   clusterOptionsOf,
   DEFAULT_STEPS,
   describePlan,

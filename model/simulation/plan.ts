@@ -4,6 +4,7 @@
  * @module
  */
 import { plural } from "../search/bounded_system.ts";
+import type { BackupLimits } from "../protocol/archiver.ts";
 import type { Message, Timer } from "../protocol/messages.ts";
 import type { PageId, PgId } from "../protocol/terms.ts";
 import type { ClusterOptions } from "./cluster.ts";
@@ -14,12 +15,13 @@ import type { Unevenness } from "./pace.ts";
  * link or node partition, destruction of disks (while a read quorum is left), whose nodes may
  * return empty, failover while the old instance is alive, instance crash, replacement of a possibly
  * healthy member (also during another change, which may instead be reversed or completed in part),
- * giving up an AZ or taking it back, and backtrack, cloning and deletion of volumes.
+ * giving up an AZ or taking it back, backtrack, cloning and deletion of volumes, and, with backups,
+ * restores and snapshots, and an outage of the bucket or the loss of one of its objects.
  */
 // deno-fmt-ignore
 export const FAULTS = [
   "loss", "duplicate", "crash", "az", "partition", "disk", "failover", "kill", "replacement",
-  "resize", "backtrack", "clone",
+  "resize", "backtrack", "clone", "restore", "bucket",
 ] as const;
 
 /** One of the {@link FAULTS}. */
@@ -52,6 +54,8 @@ export interface Plan {
   readonly queues?: boolean;
   /** Whether durable records leave the machines for the disks, as in the real cluster. No tails. */
   readonly coldLog?: boolean;
+  /** With cold logs: the limits of backups, if volumes have backups. Marks are 10 units of time apart. */
+  readonly backup?: BackupLimits | undefined;
   /** The number of pages that clients use in each group. Default: 4. */
   readonly pages?: number;
   /** LSN Allocation Limit. Unit: records. */
@@ -151,6 +155,7 @@ const FIELDS: Readonly<Record<string, readonly [(value: unknown) => boolean, str
   haste: [isAbsentOr((value) => Number(value) >= 0 && Number(value) < 1), "a share below 1"],
   slow: [isAbsentOr(Array.isArray), "a list of timers"],
   lossy: [isAbsentOr(isObject), "an object"],
+  backup: [isAbsentOr(isObject), "an object"],
   ambushes: [
     isAbsentOr((value) => Array.isArray(value) && value.every(isObject)),
     "a list of objects",
@@ -173,14 +178,22 @@ export function pagesOf({ pages = 4 }: Plan, pg: PgId): PageId[] {
   return Array.from({ length: pages }, (_, nth) => `${pg}.${nth}`);
 }
 
+/** The limits of a plan's backups. Undefined if it has none, or has no cold logs. */
+export const backupOf = ({ coldLog, backup }: Plan): BackupLimits | undefined =>
+  coldLog ? backup : undefined;
+
+/** Do the volumes of a plan have marks, and so a backtrack window? */
+export const hasMarks = (plan: Plan): boolean => Boolean(plan.rates.backtrack || backupOf(plan));
+
 /** The cluster that a plan runs on. */
 export function clusterOptionsOf(plan: Plan): ClusterOptions {
-  const { groups, copies, tails, queues = false, coldLog = false, lal, rates } = plan;
+  const { groups, copies, tails, queues = false, coldLog = false, lal } = plan;
   const shape = copies === 3 ? "threeCopies" : tails && !coldLog ? "fullAndTail" : "sixCopies";
   return {
     volume: { groups: groups === 1 ? { p1: shape } : { p1: shape, p2: shape } },
     lal: BigInt(lal),
-    hasWindow: Boolean(rates.backtrack),
+    hasWindow: hasMarks(plan),
+    backup: backupOf(plan),
     hasQueues: queues,
     hasColdLog: coldLog,
   };
@@ -207,6 +220,7 @@ export function describePlan(plan: Plan): string {
     ...plan.tails && copies === 6 && !plan.coldLog ? ["3 of them tails"] : [],
     ...plan.queues ? ["queues"] : [],
     ...plan.coldLog ? ["cold logs"] : [],
+    ...backupOf(plan) ? ["backups"] : [],
     `LAL ${lal}`,
     ...records === undefined ? [] : [plural(records, "record")],
     ...gc ? ["GC"] : [],

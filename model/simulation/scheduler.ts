@@ -6,6 +6,8 @@
 import { Random } from "../../checker/mod.ts";
 import type { GroupStatus } from "../protocol/changes.ts";
 import {
+  ARCHIVER,
+  BUCKET,
   controlPlaneAddress,
   FAILOVER_MONITOR,
   type Message,
@@ -14,10 +16,19 @@ import {
 } from "../protocol/messages.ts";
 import type { Lsn, PgId, SegmentId, VolumeId } from "../protocol/terms.ts";
 import { stepsOfFate } from "./ambush.ts";
-import { groupOfPage, type SimulatedCluster } from "./cluster.ts";
+import { groupOfPage, type SimulatedCluster, STORAGE } from "./cluster.ts";
 import { AZS, placement } from "../hosting/nodes.ts";
 import { Pace } from "./pace.ts";
-import { type Ambush, DEFAULT_STEPS, type Fault, FAULTS, pagesOf, type Plan } from "./plan.ts";
+import {
+  type Ambush,
+  backupOf,
+  DEFAULT_STEPS,
+  type Fault,
+  FAULTS,
+  hasMarks,
+  pagesOf,
+  type Plan,
+} from "./plan.ts";
 import { type ClusterStep, takeStep } from "./steps.ts";
 import { survivesLossOf } from "./tolerance.ts";
 import { type Envelope, instanceOf, type SimulatedVolume } from "./volume.ts";
@@ -251,7 +262,10 @@ export class Scheduler {
     const ends = [from, to].map(instanceOf);
     const node = ends.find((one) => volume.segments.has(one));
     const instance = ends.find((one) => /^[wr]\d/.test(one));
-    if (fault === "partition") return { do: "cut", link: this.#pick([ends[1]!, ends.join(">")])! };
+    if (fault === "partition") {
+      const minority = this.#minority(volume, ends[1]!);
+      return { do: "cut", link: this.#pick([ends[1]!, ends.join(">"), minority, minority])! };
+    }
     if (fault === "crash" && node) return { do: "crash", place: node };
     if (fault === "disk" && node) return this.#lossOf([node]);
     if (fault === "kill" && instance) return { do: "kill", volume: volume.name, instance };
@@ -331,11 +345,12 @@ export class Scheduler {
       routines.push((volume) => this.#read(volume));
     }
     if (replicas > 0) routines.push((volume) => this.#keepReplicas(volume));
-    if (rates.backtrack && this.#chance(0.1 * tempo)) {
+    if (hasMarks(this.#plan) && this.#chance(0.1 * tempo)) {
       routines.push((volume) => this.#keepMarks(volume));
     }
     if (watched && this.#chance(0.2 * tempo)) routines.push((volume) => this.#replaceDead(volume));
     if (rates.backtrack) routines.push((volume) => this.#outdatedRequest(volume));
+    if (haste && backupOf(this.#plan)) routines.push((volume) => this.#hurryBackup(volume));
     if (haste && replicas > 0) routines.push((volume) => this.#hurryReplicas(volume));
     routines.push((volume) => this.#stopOldest(volume));
     return routines;
@@ -402,6 +417,13 @@ export class Scheduler {
       { do: "fire", volume: name, actor: replicas[0]!, timer: "poll" };
   }
 
+  /** A timer of the archiver fires early, or it gets a mark to archive. A short run has no time for either. */
+  #hurryBackup(volume: SimulatedVolume): Proposal {
+    if (this.#chance(0.5)) return this.#keepMarks(volume);
+    const timer = this.#pick(["poll", "poll", "probe", "timeout"] as const)!;
+    return { do: "fire", volume: volume.name, actor: ARCHIVER, timer };
+  }
+
   /**
    * A request arrives that the volume must refuse: the last backtrack again, or one that names a mark
    * which is no longer offered. A refusal costs next to nothing, so these requests are frequent.
@@ -449,7 +471,7 @@ export class Scheduler {
     if (!status) return false;
     const segment = this.#pick(clients.membersOf(pg))!;
     const instance = writerAddress(this.#pick(instances) ?? 0);
-    const { down, volumes } = this.#cluster;
+    const { down } = this.#cluster;
     switch (fault) {
       case "crash":
         return ![...down].some((one) => one in placement) && { do: "crash", place: segment };
@@ -471,23 +493,62 @@ export class Scheduler {
       case "backtrack":
         return this.#mayRecover && this.#backtrack(volume);
       case "clone":
-        return this.#chance(((volumes.size - 1) / (MAX_VOLUMES - 1)) ** 2)
-          ? this.#deletion(volume)
-          : this.#clone(volume);
+        return this.#wantsVolume() ? this.#clone(volume) : this.#deletion(volume);
+      case "restore":
+        if (this.#chance(0.4)) return this.#snapshot(volume);
+        return this.#wantsVolume() ? this.#restore(volume) : this.#deletion(volume);
+      case "bucket":
+        return this.#bucketFault(volume);
     }
   }
 
-  #partition(
-    { clients }: SimulatedVolume,
-    pg: PgId,
-    instance: string,
-    segment: SegmentId,
-  ): Proposal {
+  /** The more volumes there are, the rarer is another. */
+  #wantsVolume(): boolean {
+    return !this.#chance(((this.#cluster.volumes.size - 1) / (MAX_VOLUMES - 1)) ** 2);
+  }
+
+  /** The operator takes a snapshot, or deletes one. */
+  #snapshot({ name: volume, clients: { restorable } }: SimulatedVolume): Proposal {
+    const snapshot = this.#chance(0.3) && this.#pick(Object.keys(restorable.snapshots));
+    return snapshot
+      ? { do: "delete-snapshot", volume, snapshot }
+      : { do: "snapshot", volume, snapshot: `s${this.#steps}` };
+  }
+
+  /** The operator asks for a snapshot, for the latest time, or for a time in the window or near it. */
+  #restore({ name: volume, clients: { restorable } }: SimulatedVolume): Proposal {
+    const period = this.#pick(restorable.periods);
+    if (period === undefined) return false;
+    const { from, to } = period;
+    const inside = from + Math.floor(this.#random.fraction() * (to - from));
+    const snapshots = Object.keys(restorable.snapshots);
+    const target = this.#pick([inside, inside, inside, from, from - 1, "latest", ...snapshots]);
+    return { do: "restore", volume, to: `${target}` };
+  }
+
+  /** The bucket is cut off, or only its answers are, or it loses an object. */
+  #bucketFault({ name: volume, bucket }: SimulatedVolume): Proposal {
+    const attempt = this.#chance(0.2) && this.#pick(Object.values(bucket))?.key.attempt;
+    if (attempt) return { do: "lose-object", volume, attempt };
+    return { do: "cut", link: this.#pick([BUCKET, `${BUCKET}>${ARCHIVER}`])! };
+  }
+
+  /** One side of a partition: a segment with a writer or a replica, or another actor with a segment. */
+  #minority({ segments, instances, replicas }: SimulatedVolume, actor: string): string {
+    // The newest instance may be about to take over from the one before.
+    const servers = [...instances.slice(-2).map(writerAddress), ...replicas];
+    const other = this.#pick(segments.has(actor) ? servers : [...segments.keys()]);
+    return other === undefined ? actor : `${actor}+${other}`;
+  }
+
+  #partition(volume: SimulatedVolume, pg: PgId, instance: string, segment: SegmentId): Proposal {
+    const { clients } = volume;
+    if (this.#chance(0.3)) return { do: "cut", link: this.#minority(volume, segment) };
     const service = this.#pick([pg, pg, controlPlaneAddress(pg), VOLUME, FAILOVER_MONITOR]);
     const one = this.#pick([instance, instance, service, this.#pick(clients.membersOf(pg))]);
     const toSegment = `${one}>${segment}`;
-    const link = this.#pick([toSegment, toSegment, `${segment}>${one}`, segment, one])!;
-    return { do: "cut", link };
+    const links = [toSegment, toSegment, `${segment}>${one}`, segment, one, `${one}>${STORAGE}`];
+    return { do: "cut", link: this.#pick(links)! };
   }
 
   /** The operator goes back or forward. */

@@ -6,7 +6,7 @@
  */
 import { TIMERS } from "../protocol/messages.ts";
 import type { PgId } from "../protocol/terms.ts";
-import { groupOfPage } from "./cluster.ts";
+import { groupOfPage, STORAGE } from "./cluster.ts";
 import { placement } from "../hosting/nodes.ts";
 import { clusterOptionsOf, type Plan } from "./plan.ts";
 import type { ClusterStep } from "./steps.ts";
@@ -48,6 +48,10 @@ const FORMS: { readonly [Each in Verb]: readonly ArgumentOf<Each>[] } = {
   backtrack: ["volume", "lsn", "epoch"],
   retain: ["volume", "marks"],
   "clone-at": ["volume", "lsn"],
+  restore: ["volume", "to"],
+  snapshot: ["volume", "snapshot"],
+  "delete-snapshot": ["volume", "snapshot"],
+  "lose-object": ["volume", "attempt"],
   "narrow-window": ["volume", "instance", "lsn"],
   replace: ["volume", "group", "nodes"],
   drain: ["volume", "group", "nodes"],
@@ -71,9 +75,9 @@ export function formatStep(step: ClusterStep): string {
   return [step.do, ...names.map((name) => values[name] ?? ANY)].join(" ");
 }
 
-const HOST = /([abcpwr]\d+|p\d+-control|volume|failover|clone)/.source;
-const ACTOR = new RegExp(`^(${HOST}|recovery\\d+)$`);
-const LINK = new RegExp(`^(${HOST}>)?${HOST}$`);
+const HOST = /([abcpwr]\d+|p\d+-control|volume|failover|clone|archiver|bucket)/.source;
+const ACTOR = new RegExp(`^(${HOST}|(recovery|watchdog)\\d+)$`);
+const LINK = new RegExp(`^${HOST}((\\+${HOST})*|>${HOST}|>${STORAGE})$`);
 
 const isAz = (word: string) => /^[ABC]$/.test(word);
 const isNode = (word: string) => Object.hasOwn(placement, word);
@@ -100,13 +104,16 @@ const IS_VALID: Readonly<Record<Argument, (word: string, groups: readonly PgId[]
   lsn: (word) => /^\d+$/.test(word),
   marks: (word) => /^\d+(,\d+)*$/.test(word),
   epoch: (word) => /^\d+$/.test(word),
+  attempt: (word) => /^\d+$/.test(word),
+  snapshot: (word) => /^s\d+$/.test(word),
+  to: (word) => /^(latest|s?\d+)$/.test(word),
 };
 
 function valueOf(name: Argument, word: string): unknown {
   if (name === "nodes" || name === "pages") return word.split(",");
   if (name === "lsn") return BigInt(word);
   if (name === "marks") return word.split(",").map(BigInt);
-  if (name === "epoch") return Number(word);
+  if (name === "epoch" || name === "attempt") return Number(word);
   return name === "source" && word === ANY ? undefined : word;
 }
 

@@ -5,21 +5,24 @@
  */
 import type { Change } from "../protocol/changes.ts";
 import {
+  ARCHIVER,
   controlPlaneAddress,
   FAILOVER_MONITOR,
+  type RestoreOrder,
   type Timer,
   VOLUME,
   writerAddress,
 } from "../protocol/messages.ts";
-import type {
-  AzId,
-  Epoch,
-  InstanceId,
-  Lsn,
-  PageId,
-  PgId,
-  SegmentId,
-  VolumeId,
+import {
+  type AzId,
+  type Epoch,
+  type InstanceId,
+  type Lsn,
+  omit,
+  type PageId,
+  type PgId,
+  type SegmentId,
+  type VolumeId,
 } from "../protocol/terms.ts";
 import { groupOfPage, type SimulatedCluster } from "./cluster.ts";
 import type { Envelope, SimulatedVolume } from "./volume.ts";
@@ -29,8 +32,13 @@ export type ClusterStep =
   | { readonly do: "crash" | "restart"; readonly place: SegmentId | AzId }
   /** After `wipe`, the nodes return with empty disks. */
   | { readonly do: "destroy" | "wipe"; readonly nodes: readonly SegmentId[] }
-  /** `link` is one name, or `SENDER>RECEIVER`. */
+  /**
+   * `link` is one name, the names of one side of a partition joined by `+`, or `SENDER>RECEIVER`. The
+   * receiver `storage` is every storage node.
+   */
   | { readonly do: "cut" | "heal"; readonly link: string }
+  /** `volume` may be deleted. `to` is a time, the name of a snapshot, or `latest`. */
+  | { readonly do: "restore"; readonly volume: VolumeId; readonly to: string }
   | VolumeStep;
 
 /** A step in one volume. */
@@ -58,6 +66,9 @@ type VolumeStep =
     /** `epoch` is the volume epoch that the operator has seen. Default: that of the last mark. */
     | { readonly do: "backtrack"; readonly lsn: Lsn; readonly epoch?: Epoch | undefined }
     | { readonly do: "clone-at"; readonly lsn: Lsn }
+    | { readonly do: "snapshot" | "delete-snapshot"; readonly snapshot: string }
+    /** The bucket loses the object of one attempt to write. */
+    | { readonly do: "lose-object"; readonly attempt: number }
     | { readonly do: "retain"; readonly marks: readonly Lsn[] }
     | { readonly do: "drain"; readonly group: PgId; readonly nodes: readonly SegmentId[] }
     | { readonly do: "narrow-window"; readonly instance: InstanceId; readonly lsn: Lsn }
@@ -90,6 +101,8 @@ export function takeStep(cluster: SimulatedCluster, step: ClusterStep): boolean 
       return true;
     case "heal":
       return cluster.cuts.delete(step.link);
+    case "restore":
+      return cluster.restore(step.volume, targetOf(step.to));
     default: {
       const volume = cluster.volumes.get(step.volume);
       return volume !== undefined && takeInVolume(cluster, volume, step);
@@ -161,6 +174,15 @@ function takeInVolume(
     case "clone-at":
       cluster.clone(volume, step.lsn);
       return true;
+    case "snapshot":
+      return cluster.give(volume, ARCHIVER, { type: "snapshot", name: step.snapshot });
+    case "delete-snapshot":
+      return cluster.give(volume, ARCHIVER, { type: "deleteSnapshot", name: step.snapshot });
+    case "lose-object":
+      if (!(step.attempt in volume.bucket)) return false;
+      volume.bucket = omit(volume.bucket, `${step.attempt}`);
+      volume.hasLostObject = true;
+      return true;
     case "delete":
       return cluster.give(volume, VOLUME, { type: "delete" });
     default: {
@@ -177,6 +199,11 @@ function takeOut(messages: Envelope[], name: string, use: (message: Envelope) =>
   const [message] = messages.splice(index, 1);
   use(message!);
   return true;
+}
+
+function targetOf(word: string): RestoreOrder["to"] {
+  if (word === "latest") return {};
+  return /^\d/.test(word) ? { time: Number(word) } : { snapshot: word };
 }
 
 function changeOf(step: ChangeStep): Change {

@@ -1,19 +1,21 @@
 /**
  * One volume of the simulated cluster: its actors, their timers, and the messages on their way.
  *
- * The actors are `volume` (the metadata service), `failover`, `clone` (in a clone), for each group
- * a membership (`p1`) and a control plane (`p1-control`), the segments (`a1`), the replicas (`r1`),
- * and for each volume epoch an instance: its writer (`w2`) and the recovery that opens it
- * (`recovery2`).
+ * The actors are `volume` (the metadata service), `failover`, `clone` (in a clone or a restored
+ * volume), `archiver` (with backups), for each group a membership (`p1`) and a control plane (`p1-control`), the segments (`a1`), the replicas (`r1`),
+ * and for each volume epoch an instance: its writer (`w2`), the recovery that opens it
+ * (`recovery2`), and its watchdog (`watchdog2`).
  *
  * @module
  */
 import type { Machine } from "../../checker/mod.ts";
+import { archiver, type BackupLimits } from "../protocol/archiver.ts";
 import type { Placement } from "../protocol/configuration.ts";
 import { controlPlane } from "../protocol/control_plane.ts";
 import { failover } from "../protocol/failover.ts";
 import { membership } from "../protocol/membership.ts";
 import {
+  ARCHIVER,
   controlPlaneAddress,
   FAILOVER_MONITOR,
   hasField,
@@ -22,16 +24,20 @@ import {
   type ProtocolStep,
   recoveryAddress,
   VOLUME,
+  watchdogAddress,
   writerAddress,
+  writerBeside,
 } from "../protocol/messages.ts";
 import type { Group } from "../protocol/quorum.ts";
 import { recovery } from "../protocol/recovery.ts";
 import { segment } from "../protocol/segment.ts";
-import type { Epoch, Lsn, PgId, SegmentId, VolumeId } from "../protocol/terms.ts";
+import type { DiskId, Epoch, Lsn, PgId, SegmentId, VolumeId } from "../protocol/terms.ts";
 import { volume } from "../protocol/volume.ts";
+import { watchdog } from "../protocol/watchdog.ts";
 import { writer } from "../protocol/writer.ts";
 import type { ForkPoint } from "../protocol/writer_state.ts";
 import { type Actors, newActors } from "./actors.ts";
+import type { BucketObjects } from "../hosting/bucket.ts";
 import { Clients } from "./clients.ts";
 import type { Disks } from "./disks.ts";
 import { placement, placementFor } from "../hosting/nodes.ts";
@@ -57,20 +63,25 @@ export interface VolumeOptions {
   readonly hasQueues: boolean;
   /** Whether durable records leave the machines for the disks. */
   readonly hasColdLog: boolean;
+  /** The limits of the backups, if volumes have backups. That needs cold logs and a window. */
+  readonly backup?: BackupLimits | undefined;
   /** Returns the machine to run in place of a correct machine, such as a mutant. */
   readonly mutate: (machine: Machine) => Machine;
 }
 
-/** Where a clone comes from. */
+/** Where a clone or a restored volume comes from. */
 export interface Origin {
   readonly source: SimulatedVolume;
   readonly point: ForkPoint;
 }
 
-/** The node or instance that an actor runs on. A recovery runs on the instance of its writer. */
+/** The node or instance that an actor runs on. */
 export function instanceOf(actor: string): string {
-  return actor.slice(actor.indexOf("/") + 1).replace("recovery", "w");
+  return writerBeside(actor.slice(actor.indexOf("/") + 1));
 }
+
+/** The disk that a node has until it is wiped. */
+export const firstDiskOf = (node: SegmentId): DiskId => `disk of ${node}`;
 
 /** The actors of one volume, and the messages in flight to them. */
 export class SimulatedVolume {
@@ -90,6 +101,12 @@ export class SimulatedVolume {
   groups: readonly PgId[] = [];
   placement: Placement = placement;
   origin: Origin | undefined;
+  /** The volume's own backups. Requests are messages, so the network loses, delays and repeats them. */
+  bucket: BucketObjects = {};
+  /** True once a fault has taken an object from that bucket. */
+  hasLostObject = false;
+  /** The volume from whose bucket this volume is made, if it is restored. */
+  restoredFrom: SimulatedVolume | undefined;
   /** The volume epochs of the instances that run, oldest first. */
   instances: Epoch[] = [];
   /** The volume epoch of the instance that was launched last. */
@@ -100,7 +117,7 @@ export class SimulatedVolume {
   readonly segments = new Map<SegmentId, PgId>();
   /** For each segment that was added as a newcomer, the segment that it is to replace. */
   readonly suspects = new Map<SegmentId, SegmentId>();
-  readonly #machines = new Map<"segment" | "writer" | "recovery", Machine>();
+  readonly #machines = new Map<"segment" | "writer" | "recovery" | "watchdog", Machine>();
 
   constructor(
     name: VolumeId,
@@ -116,7 +133,7 @@ export class SimulatedVolume {
 
   /** Starts the metadata service and the control planes, and an empty segment for each member. */
   provision(groups: Readonly<Record<PgId, Group>>): void {
-    const { lal, hasQueues, hasColdLog, mutate } = this.options;
+    const { lal, hasQueues, hasColdLog, backup, mutate } = this.options;
     const placement = placementFor(groups);
     const config = { groups, lal, placement, hasQueues, hasColdLog, workload: [] };
     this.firstGroups = groups;
@@ -125,8 +142,10 @@ export class SimulatedVolume {
     this.#machines.set("segment", mutate(segment));
     this.#machines.set("writer", mutate(writer(config)));
     this.#machines.set("recovery", mutate(recovery(config)));
+    this.#machines.set("watchdog", mutate(watchdog(config)));
     this.start(VOLUME, mutate(volume));
     this.start(FAILOVER_MONITOR, mutate(failover()));
+    if (backup) this.start(ARCHIVER, mutate(archiver({ groups, placement, ...backup })));
     for (const [pg, group] of Object.entries(groups)) {
       const members = group.members.map((member) => member.segment);
       this.start(pg, mutate(membership({ pg, members, placement })));
@@ -152,7 +171,7 @@ export class SimulatedVolume {
 
   /** Starts an empty segment. A node that has had the segment before has a new disk now. */
   addSegment(name: SegmentId, pg: PgId): void {
-    const disk = this.segments.has(name) ? `second disk of ${name}` : `disk of ${name}`;
+    const disk = this.segments.has(name) ? `second ${firstDiskOf(name)}` : firstDiskOf(name);
     this.segments.set(name, pg);
     this.start(name, this.#machines.get("segment")!);
     this.actors.give(name, { type: "mount", disk });
@@ -164,6 +183,8 @@ export class SimulatedVolume {
     this.instances = [...this.instances, epoch].sort((a, b) => a - b);
     this.start(writerAddress(epoch), this.#machines.get("writer")!);
     this.start(recoveryAddress(epoch), this.#machines.get("recovery")!);
+    this.start(watchdogAddress(epoch), this.#machines.get("watchdog")!);
+    this.actors.give(watchdogAddress(epoch), { type: "start", epoch });
   }
 
   /**
@@ -194,6 +215,15 @@ function detailOf(message: Message): Lsn | Epoch | string | undefined {
     case "writtenBack":
     case "undone":
       return message.lsn;
+    case "put":
+    case "stored":
+      return message.key.attempt;
+    case "get":
+    case "got":
+      return `${message.key.attempt}${hasField(message, "segment") ? message.segment : ""}`;
+    case "remove":
+    case "removed":
+      return message.period.from;
     case "checkEpoch":
     case "epochChecked":
       return message.round;
@@ -223,6 +253,8 @@ function detailOf(message: Message): Lsn | Epoch | string | undefined {
     case "note":
     case "mark":
     case "narrowWindow":
+    case "sealed":
+    case "cutOff":
     case "collect":
       return message.epoch;
     case "report":

@@ -132,7 +132,8 @@ const CHOICES: Record<string, [sources: string, taken: Reading, other: Reading]>
   "c-21 What must come before garbage collection?": [
     "S17 §4.2.3: PGMRPL; S18 §2.1: the backup, too",
     that("The backup, too: every restore has its commits.").holds("T1", "backup"),
-    that("PGMRPL alone is enough for this.").holds("T1", "backup", "log-gone-before-it-is-staged"),
+    that("With PGMRPL alone, the backup has all that is collected.")
+      .holds("G2", "background", "collect-before-staging"),
   ],
   "c-22 Where do the full segments stand?": [
     "S18 §4.2 does not say",

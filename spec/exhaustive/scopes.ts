@@ -46,9 +46,9 @@ describe("an exhaustive search of the storage model finds no violation, and cove
 
     const { covered, silent } = withSwarm(searched);
     assertEquals(silent, Object.keys(SILENT_GUARDS).sort());
-    const machines = "archive clock clone controlPlane database " +
-      "engine failover faults geometry instance layers lifecycle membership node reader recovery " +
-      "replica segment store volume writer " +
+    const machines = "archiver bucket clock clone controlPlane " +
+      "engine failover faults geometry instance layers lifecycle membership reader recovery " +
+      "replica restore segment store volume watchdog writer " +
       "acceptor adjudicator applier coordinator disk executor heap journal key link locker manager " +
       "observer primary processor publisher region resource scaler server session shard storage " +
       "subscriber";
@@ -75,8 +75,8 @@ const MAX_SEEDS = 1500;
  * them, and the other seeds then follow.
  */
 const COVERING_SEEDS = [
-  ...[2, 8, 10, 11, 27, 29, 35, 41, 53, 58, 63, 150, 254, 298],
-  ...[420, 518, 548, 638, 840, 938, 1080, 1147, 1230, 1310],
+  ...[28, 39, 80, 85, 112, 136, 144, 185, 223, 256, 263, 328, 370, 448, 452],
+  ...[465, 493, 536, 582, 584, 624, 648, 656, 728, 1128, 1192, 1200, 1218, 1236, 1295],
 ];
 
 /**

@@ -8,12 +8,15 @@ import {
   and,
   contains,
   defineInvariant,
+  describePromise,
   type Facts,
   type Finding,
   given,
+  isRecord,
   type LogRecord,
   must,
   not,
+  UNKNOWN_START,
   violation,
   when,
 } from "../monitor/mod.ts";
@@ -128,6 +131,33 @@ function checkStartsNoEarlier({ past, line: { position } }: Facts): Finding {
         so: it promises changes that are no longer kept`),
     );
 }
+
+/** A writer that goes on while a backtrack begins acknowledges commits above the last mark. */
+export const undoneCommitsStayInReach = defineInvariant({
+  id: "undone-commits-stay-in-reach",
+  code: "B5",
+  statement:
+    "A backtrack that says how far the volume can go forward again leaves every acknowledged " +
+    "commit that it undoes within that reach.",
+  source: "User Guide (Backtracking an Aurora DB cluster); derived",
+}, {
+  backtrack({ branchCommits, line }, { furthest }) {
+    if (furthest === undefined) return undefined;
+    const target = line.position!;
+    // A target from before the trace may be on another branch, and going there gives this one up.
+    const isPlaced = isRecord(target) || target.lsn === 0n || UNKNOWN_START;
+    return given(
+      branchCommits.last(),
+      (commit) =>
+        commit &&
+        when(and(contains(commit.position, target), isPlaced), () =>
+          commit.position.lsn <= furthest || violation("furthest")`
+          The volume is rewound to ${target}, and can go forward only to LSN ${`${furthest}`}
+          given: ${describePromise(commit)}
+          so: no backtrack can bring that commit back`),
+    );
+  },
+});
 
 /** A transaction that stayed open across a backtrack would commit based on undone data. */
 export const backtrackEndsOpenTransactions = defineInvariant({

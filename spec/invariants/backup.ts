@@ -15,7 +15,6 @@ import {
   given,
   type LogRecord,
   must,
-  type Position,
   text,
   Unknown,
   violation,
@@ -49,11 +48,16 @@ function checkWindow({ past }: Facts, time: bigint): Finding {
   });
 }
 
-function checkCommits({ line, log, times }: Facts, time: bigint): Finding {
+function checkCommits({ line, log, past, times }: Facts, time: bigint): Finding {
   const position = line.position!;
   // A restore may choose a branch that the source has abandoned.
-  const endOf = (tip: Position) => contains(tip, position) === true ? tip : position.branch.end;
-  const next = derive(log.tip(), (tip) => times.nextCommit(position.lsn, endOf(tip)));
+  const next = derive(log.tip(), (tip) => {
+    const isCurrent = contains(tip, position) === true;
+    // At a fork, the trace does not say which branch the volume was on at that time.
+    const fork = past.forkAt(position);
+    if (fork === "backtrack" || fork === "recovery" && !isCurrent) return undefined;
+    return times.nextCommit(position.lsn, isCurrent ? tip : position.branch.end);
+  });
   const check = (isIncluded: boolean) => (commit: LogRecord | undefined) =>
     commit === undefined || (commit.write.time! <= time) === isIncluded || violation("at")`
       A restore to time ${`${time}`} ${isIncluded ? "has a later" : "lacks an earlier"} commit
@@ -87,7 +91,7 @@ export const backupsDoNotRunAheadOfStaging = defineInvariant({
   id: "backups-do-not-run-ahead-of-staging",
   code: "T3",
   statement: "Snapshots, restores and the latest restorable time cover only records that a " +
-    "segment has staged to the backup store.",
+    "segment or an archiver has staged to the backup store.",
   source: "S17 §3.3 (step 6), User Guide (Overview of backing up; LatestRestorableTime)",
 }, {
   restorable: (facts, { latest }) =>
@@ -108,7 +112,7 @@ function checkStaged(facts: Facts, what: string, field: string, time?: bigint): 
   return each(past.groups, (pg) =>
     must(past.isStaged(pg, upto), () =>
       violation(field)`
-        ${what} covers records of group ${pg} that no segment has staged
+        ${what} covers records of group ${pg} that nobody has staged
         given: ${upto instanceof Unknown ? "" : text`it covers the log up to ${upto}`}
         so: the backup store lacks a part of that log`));
 }

@@ -32,6 +32,7 @@ import { Seen } from "./facts/seen.ts";
 import { Availability } from "./facts/availability.ts";
 import { Changes } from "./facts/changes.ts";
 import { Failures } from "./facts/failures.ts";
+import { BranchCommits } from "./facts/branch_commits.ts";
 import { Catalog, type Volume } from "./facts/catalog.ts";
 import { PhysicalPages } from "./facts/physical.ts";
 import { Past } from "./facts/past.ts";
@@ -110,6 +111,8 @@ export const PARTS = {
   past: Past,
   /** The backtracks of the volume. */
   backtracks: Backtracks,
+  /** The commits since the last backtrack. */
+  branchCommits: BranchCommits,
 } as const;
 
 /** The name of a class of parts. */

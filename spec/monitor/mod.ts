@@ -12,6 +12,13 @@ export { LEADERSHIP_KINDS } from "./facts/writers.ts";
 export { GroupConfig } from "./group_config.ts";
 export * from "./invariant.ts";
 export * from "./monitor.ts";
-export { type Branch, contains, isRecord, type LogRecord, type Position } from "./tree.ts";
+export {
+  type Branch,
+  contains,
+  isRecord,
+  type LogRecord,
+  type Position,
+  UNKNOWN_START,
+} from "./tree.ts";
 export * from "./truth.ts";
 export { listNames, onlySegments, text, Violation, violation } from "./violation.ts";

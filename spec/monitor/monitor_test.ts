@@ -110,6 +110,18 @@ describe("the monitor allows for clock error when it orders events by wall-clock
     assertEquals([alarmsOn(trace), verdictOn("C2", trace)], [[], "holds"]);
   });
 
+  it("within the clock error, the monitor counts a record that is stored as its volume is deleted", () => {
+    const lines = [
+      `${THREE_COPIES} t=0`,
+      commit(1, "by=w t=1"),
+      "ack seg=a1 lsn=1 scl=1 by=w t=50",
+      "delete-volume name=db by=w t=51",
+      "store seg=a1 lsn=1 t=52",
+    ].map((line) => `${line} volume=db`);
+    const trace = traceOf("write,store,ack,delete-volume; clock=wall error=10", ...lines);
+    assertEquals(alarmsOn(trace), []);
+  });
+
   it("within the clock error, the monitor accepts a record stored just before a new leader issued it", () => {
     const trace = traceOf(
       "write,store,open; clock=wall error=10 terms",

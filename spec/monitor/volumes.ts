@@ -32,7 +32,7 @@ const SUBJECTS: ReadonlyMap<string, string> = new Map(
   Object.entries({
     lsn:
       "ship receive store ack gossip coalesce scl pgcl vcl vdl pgmrpl replica-vdl apply cache page initial",
-    upto: "baseline inherit stage collect",
+    upto: "baseline inherit stage archive collect",
     at: "read read-view clone restore snapshot rewindable",
     scn: "commit-acked commit-noted",
     from: "recovery",
@@ -70,6 +70,8 @@ export class Volumes implements NamingContext {
   readonly #snapshots = new Map<string, Line>();
   /** The deleted volumes whose segments may still record their pages, until they hear of it. */
   readonly #deleted = new Map<string, Naming>();
+  /** With wall clocks, the latest deletions. */
+  #deletions: { readonly volume: Naming; readonly at: Moment }[] = [];
 
   constructor(readonly recording: Recording, readonly clock: Clock) {}
 
@@ -149,7 +151,8 @@ export class Volumes implements NamingContext {
     const { kind } = event;
     const at = this.clock.now;
     if (kind === "trace" || kind === "declares") this.#byName.clear();
-    const volume = this.#volumeOf(event);
+    const volume = this.#deletedMeanwhile(event) ?? this.#volumeOf(event);
+    if (kind === "delete-volume" && volume.name === event.name) this.#noteDeletion(volume);
     if (kind === "write") {
       const written = volume.write(event);
       const { record } = written;
@@ -178,6 +181,23 @@ export class Volumes implements NamingContext {
     this.#byName.set(event.as, created);
     this.#deleted.delete(event.as);
     return { ...line, created };
+  }
+
+  #noteDeletion(volume: Naming): void {
+    const { now: at, error } = this.clock;
+    if (error === 0) return;
+    // A line that has waited for its cause is at most one clock error behind.
+    const recent = this.#deletions.filter((one) => one.at.reached + 2 * error >= at.t);
+    this.#deletions = [...recent, { volume, at }];
+  }
+
+  /** The volume of a line that is processed after the volume's deletion, but may have preceded it. */
+  #deletedMeanwhile({ kind, volume: name }: TraceEvent): Naming | undefined {
+    if (name === undefined || kind === "initial" || this.#byName.has(name)) return undefined;
+    return this.#deletions.findLast(({ volume, at }) =>
+      volume.name === name && !this.clock.isPast(at)
+    )
+      ?.volume;
   }
 
   /** Applies an event to the tree, and returns the branch of its writer. */

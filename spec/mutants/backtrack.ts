@@ -130,14 +130,22 @@ export const backtrackMutants: readonly StorageMutant[] = [
     scope: "backtrack-branches",
     caughtBy: "R5",
     rule: "volume.switchBranch",
-    replacement: assign(({ context: { marks, undoneMarks }, event }) => {
-      if (event.type !== "backtrack") return {};
+    replacement: assign(({ context: { marks, undoneMarks, requested } }) => {
       const all = [...marks, ...undoneMarks].sort((a, b) => Number(a - b));
       return {
-        marks: all.filter((mark) => mark <= event.target),
-        undoneMarks: all.filter((mark) => mark > event.target),
+        marks: all.filter((mark) => mark <= requested!),
+        undoneMarks: all.filter((mark) => mark > requested!),
       };
     }),
+  },
+  {
+    name: "last-commits-not-marked",
+    summary:
+      "A backtrack sets no mark of its own, so going forward ends at the operator's last mark.",
+    scope: "backtrack-recovery",
+    caughtBy: "B5",
+    rule: "volume.noteLastMark",
+    replacement: () => {},
   },
   {
     name: "undone-lsns-given-again",

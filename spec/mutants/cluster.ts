@@ -46,6 +46,15 @@ export const clusterMutants: readonly StorageMutant[] = [
       event.type === "choose" && !context.targets.includes(event.instance),
   },
   {
+    name: "one-answer-reassures",
+    summary: "The watchdog of an instance is content with the answer of any one segment.",
+    scope: "failover-cut-off",
+    caughtBy: "R10",
+    liveness: true,
+    rule: "watchdog.reachesWriteQuorums",
+    replacement: ({ context }) => Object.keys(context.answered).length > 0,
+  },
+  {
     name: "highest-tier-promoted",
     number: 82,
     summary: "The replica of the highest tier number is promoted.",

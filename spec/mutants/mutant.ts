@@ -12,6 +12,9 @@ import type * as neighbours from "../../model/neighbours/mod.ts";
 import type * as services from "../../model/service/mod.ts";
 import { placementFor } from "../../model/hosting/mod.ts";
 
+/** The `scope` of a mutant that only a host of the protocol can run. */
+export const SWARM = "swarm";
+
 /** A rule of a machine, and what replaces it. */
 export interface Rule {
   /** The replaced guard or action, prefixed with its machine: `writer.advancePgcl`. */

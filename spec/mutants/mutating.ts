@@ -17,7 +17,7 @@ import { type Mutant, type Rule, withMutant } from "./mutant.ts";
 
 /** The machines that a host runs. */
 const HOSTED_MACHINES =
-  /^(volume|writer|newWriter|recovery|segment|layers|membership|replica|clone|controlPlane|failover)\./;
+  /^(volume|writer|newWriter|recovery|watchdog|segment|layers|membership|replica|clone|controlPlane|failover|archiver|restore)\./;
 
 /** Does a host run the rule of a mutant? None has custom endpoints, or endpoints of instances. */
 export function isHosted({ rule, scope }: Pick<Mutant, "rule" | "scope">): boolean {

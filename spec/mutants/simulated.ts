@@ -1,17 +1,16 @@
 /**
- * Mutants of the rules that need timers or clients, which no scope has. The swarm catches them.
+ * Mutants of the rules that need timers or clients, which no scope has. A simulation catches them: the
+ * swarm, or a schedule in the tests of `../simulation/`.
  *
  * @module
  */
 import { enqueueActions } from "xstate";
 import { CLIENT, HOST, type MessageOf } from "../../model/basics.ts";
 import type { VolumeContext } from "../../model/mod.ts";
-import type { StorageMutant } from "./mutant.ts";
+import { simulatedBackupMutants } from "./backup.ts";
+import { type Mutant, type StorageMutant, SWARM } from "./mutant.ts";
 
-/** The `scope` of a mutant that only a host of the protocol can run. */
-export const SWARM = "swarm";
-
-export const simulatedMutants: readonly StorageMutant[] = [
+const ofStorage: readonly StorageMutant[] = [
   {
     name: "replaced-writer-reads",
     summary: "A writer answers a read without asking a quorum whether it is still the writer.",
@@ -47,6 +46,14 @@ export const simulatedMutants: readonly StorageMutant[] = [
     caughtBy: "whole-pages",
     rule: "replica.reachesRecoveredLog",
     replacement: () => true,
+  },
+  {
+    name: "client-cache-outlives-a-gap",
+    summary: "A replica that has missed records empties its own cache, but not that of its engine.",
+    scope: SWARM,
+    caughtBy: "changes-invalidate",
+    rule: "replica.invalidateAll",
+    replacement: () => {},
   },
   {
     name: "lease-never-ends",
@@ -108,3 +115,5 @@ export const simulatedMutants: readonly StorageMutant[] = [
     }),
   },
 ];
+
+export const simulatedMutants: readonly Mutant[] = [...ofStorage, ...simulatedBackupMutants];

@@ -12,6 +12,7 @@ import type { LocalState } from "../../checker/mod.ts";
 import {
   type Epoch,
   FIRST_EPOCH,
+  type Lsn,
   type PgId,
   type ProtocolStep,
   type SegmentId,
@@ -140,22 +141,33 @@ function inventedMessage({ added }: Change, actor: string): BrokenRule | undefin
   return undefined;
 }
 
+/** Does a volume hear that its latest writer has stopped? A requested backtrack then begins. */
+function isLatestSealed({ event, before }: ProtocolStep): boolean {
+  return event.type === "sealed" && event.epoch === before.context.epoch;
+}
+
 /**
  * Detects a volume whose last backtrack is not the one that the operator has asked for. Its
  * recoveries would undo commits that no backtrack may undo.
  */
-function strayBacktrack({ machine, event, before, after }: ProtocolStep): BrokenRule | undefined {
+function strayBacktrack(step: ProtocolStep): BrokenRule | undefined {
+  const { machine, event, before, after } = step;
   if (machine !== "volume") return undefined;
-  const textOf = (rewind: VolumeContext["rewind"]) =>
-    rewind ? `a backtrack to LSN ${rewind.target} in epoch ${rewind.epoch}` : "no backtrack";
-  const isNew = event.type === "backtrack" &&
-    event.seenEpoch >= (before.context.rewind?.epoch ?? 0);
-  const asked = isNew
-    ? textOf({ epoch: before.context.epoch + 1, target: event.target })
-    : textOf(before.context.rewind);
-  const noted = textOf(after.context.rewind);
-  const why = `it notes ${noted}, but the operator has asked for ${asked}`;
-  return noted === asked ? undefined : { property: PRESUPPOSITIONS.backtrack.name, why };
+  const { epoch, rewind, requested }: VolumeContext = before.context;
+  const stray = (why: string) => ({ property: PRESUPPOSITIONS.backtrack.name, why });
+  if (event.type === "backtrack" && event.seenEpoch < (rewind?.epoch ?? 0)) {
+    return stray(`it accepts a request from before its backtrack in epoch ${rewind!.epoch}`);
+  }
+  const textOf = (begun?: { epoch: Epoch; target: Lsn }, accepted?: Lsn) =>
+    `${begun ? `a backtrack to LSN ${begun.target} in epoch ${begun.epoch}` : "no backtrack"} ` +
+    `(last request: ${accepted === undefined ? "none" : `LSN ${accepted}`})`;
+  const asked = textOf(
+    isLatestSealed(step) ? { epoch: epoch + 1, target: requested! } : rewind,
+    event.type === "backtrack" ? event.target : requested,
+  );
+  const noted = textOf(after.context.rewind, after.context.requested);
+  if (noted === asked) return undefined;
+  return stray(`it notes ${noted}, but the operator has asked for ${asked}`);
 }
 
 /** Detects a segment that goes online on another disk than the one that its group counts on. */
@@ -252,9 +264,9 @@ function checkRules(step: ProtocolStep, history: VolumeHistory, change: Change):
 /** Adds what an actor decides in a step to the history, and returns the facts of the decisions. */
 function noteDecisions(history: VolumeHistory, step: ProtocolStep): FactSet {
   const { actor, machine, event, before, after } = step;
-  // What a backtrack may undo is taken from the operator's event, not from the machine under test.
-  if (machine === "volume" && event.type === "backtrack") {
-    history.noteBacktrack(before.context.epoch + 1, event.target);
+  // `backtrack-only-on-request` has checked that this target is the operator's.
+  if (isLatestSealed(step)) {
+    history.noteBacktrack(before.context.epoch + 1, before.context.requested);
   }
   if (event.type === "compute") history.forgetUnsent(before.context.epoch);
   if (event.type === "propose" && after.context.proposal !== before.context.proposal) {

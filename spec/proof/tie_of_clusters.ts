@@ -27,16 +27,32 @@ const settingOf = ({ options: { lal }, firstGroups: groups, placement }: Simulat
 );
 
 /** The machines that hold none of the proof's facts: they only ask the others for something. */
-const WITHOUT_FACTS: ReadonlySet<string> = new Set(["clone", "controlPlane", "failover", "layers"]);
+const WITHOUT_FACTS: ReadonlySet<string> = new Set([
+  "clone",
+  "archiver",
+  "controlPlane",
+  "failover",
+  "layers",
+  "restore",
+  "watchdog",
+]);
 
 function goesForward({ machine, event, before }: ProtocolStep): boolean {
   return machine === "volume" && event.type === "backtrack" &&
     !before.context.marks.includes(event.target);
 }
 
+/** What the segments of a clone have done before its volume starts. */
+interface Fork {
+  /** Their votes for what they have inherited. */
+  readonly votes: FactSet;
+  /** The last state of each whose disk is lost. An empty disk on its node is another segment. */
+  readonly destroyed: Map<string, ProtocolStep["after"]>;
+}
+
 /**
  * Checks the steps of a simulated cluster against the rules, separately for each volume. The proof
- * does not cover a forward backtrack, so the checks of a volume and its later clones end there.
+ * covers no forward backtrack and no restore, so the checks of a volume and its later clones end there.
  */
 export class ClusterTie implements ClusterObserver {
   /** For each rule, the number of steps of actors that have triggered it. */
@@ -44,8 +60,7 @@ export class ClusterTie implements ClusterObserver {
   /** The first rule that was broken. */
   broken: BrokenRule | undefined;
   readonly #histories = new WeakMap<SimulatedVolume, VolumeHistory>();
-  /** For each clone that has not started, the votes of its segments for what they inherited. */
-  readonly #inherited = new WeakMap<SimulatedVolume, FactSet>();
+  readonly #forks = new WeakMap<SimulatedVolume, Fork>();
   readonly #uncovered = new WeakSet<SimulatedVolume>();
 
   onStep(volume: SimulatedVolume, step: ProtocolStep): void {
@@ -53,14 +68,15 @@ export class ClusterTie implements ClusterObserver {
     if (step.event.type === "mount") return;
     if (WITHOUT_FACTS.has(step.machine) || this.#uncovered.has(volume)) return;
     const history = getOrAdd(this.#histories, volume, () => new VolumeHistory(settingOf(volume)));
-    const inherited = this.#inherited.get(volume);
-    if (inherited && step.machine === "segment") {
-      if (step.event.type === "inherit") inherited.addAll(factsMadeBy(step, history));
+    const fork = this.#forks.get(volume);
+    if (fork && step.machine === "segment") {
+      if (step.event.type === "inherit") fork.votes.addAll(factsMadeBy(step, history));
+      if (step.event.type === "destroy") fork.destroyed.set(step.actor, step.after);
       return;
     }
-    if (inherited && step.machine === "volume") {
-      this.#checkStart(volume, inherited);
-      this.#inherited.delete(volume);
+    if (fork && step.machine === "volume") {
+      this.#checkStart(volume, fork);
+      this.#forks.delete(volume);
     }
     this.#count(checkStep(history, step), volume);
   }
@@ -73,19 +89,20 @@ export class ClusterTie implements ClusterObserver {
   #start(volume: SimulatedVolume): void {
     if (volume.origin === undefined) return this.#checkStart(volume);
     const { source, point: { at, epoch, ranges } } = volume.origin;
-    if (this.#uncovered.has(source)) {
+    if (volume.restoredFrom || this.#uncovered.has(source)) {
       this.#uncovered.add(volume);
       return;
     }
     const history = this.#histories.get(source)!.forkAt(at, { epoch, ranges }, settingOf(volume));
     this.#histories.set(volume, history);
-    this.#inherited.set(volume, new FactSet());
+    this.#forks.set(volume, { votes: new FactSet(), destroyed: new Map() });
   }
 
-  #checkStart(volume: SimulatedVolume, inherited?: FactSet): void {
+  #checkStart(volume: SimulatedVolume, fork?: Fork): void {
+    const stateOf = (actor: string) => fork?.destroyed.get(actor) ?? inspect(volume).local(actor)!;
     const segments = [...volume.segments.keys()]
-      .map((actor) => ({ actor, machine: "segment", state: inspect(volume).local(actor)! }));
-    this.#count(checkStart(this.#histories.get(volume)!, segments, inherited), volume);
+      .map((actor) => ({ actor, machine: "segment", state: stateOf(actor) }));
+    this.#count(checkStart(this.#histories.get(volume)!, segments, fork?.votes), volume);
   }
 
   #count({ triggered, broken }: StepResult, { name }: SimulatedVolume): void {

@@ -400,6 +400,32 @@ const recoveryEnds: LivenessRequirement = {
   fairness: recoveryProgresses,
 };
 
+/** An instance that lives but cannot commit would otherwise keep the volume down for good. */
+const cutOffInstanceIsReplaced: LivenessRequirement = {
+  id: "cut-off-instance-is-replaced",
+  code: "R10",
+  statement:
+    "An instance that reaches no write quorum is eventually replaced by one that opens the " +
+    "volume, whether it was writing or recovering.",
+  source: "User Guide (High availability); derived",
+  scopes: ["failover-cut-off"],
+  catches: ["one-answer-reassures"],
+  goals: ({ cluster }) =>
+    cluster?.cutOffBut === undefined ? [] : [{
+      of: "a new writer",
+      goal: ({ line }) => line.writer.fork !== undefined,
+    }],
+  assumes: () =>
+    "the watchdog's timer fires, its report arrives, an instance is chosen, and a recovery " +
+    "takes each step that it can (weak fairness)",
+  fairness: (bounds) => [
+    weak("volume.creates"),
+    weakEach("watchdog.*"),
+    weakEach("*.is.chosen"),
+    ...recoveryProgresses(bounds),
+  ],
+};
+
 /** Uncommitted changes are eventually undone. On a trace, an invariant checks this at `end`. */
 const uncommittedChangesAreUndoneEventually: LivenessRequirement = {
   id: "uncommitted-changes-are-undone-at-last",
@@ -432,6 +458,7 @@ export const livenessRequirements: readonly LivenessRequirement[] = [
   durableCommitIsAcknowledgedEventually,
   noClientWaitsForEver,
   recoveryEnds,
+  cutOffInstanceIsReplaced,
   uncommittedChangesAreUndoneEventually,
   pageIsReadEventually,
   endpointsFindTheirInstances,

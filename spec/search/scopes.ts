@@ -6,13 +6,14 @@
 import recorded from "./ledger.json" with { type: "json" };
 import { type Bounds, storageScopes } from "../../model/basics.ts";
 import {
+  backupScopes,
   cloneScopes,
   forkScopes,
   type StorageMachines,
   storageMachines,
   storageSystem,
 } from "../../model/mod.ts";
-import { backupScopes, growthScopes, lifecycleScopes } from "../../model/service/mod.ts";
+import { growthScopes, lifecycleScopes } from "../../model/service/mod.ts";
 import { backupKind } from "../refinement/backup.ts";
 import { cloneKind } from "../refinement/clones.ts";
 import { forkKind } from "../refinement/forks.ts";

@@ -134,7 +134,7 @@ describe("each mutant is caught by the expected invariant, and nearly every inva
     const by = new Set([...mutants, ...simulatedMutants].map(({ caughtBy }) => caughtBy));
     assertEquals(
       allInvariants.map(({ code }) => code).filter((code) => !by.has(code)).join(" "),
-      "Q4a L5c C6 C7 C8 R7b U1a P1b P1d P3b P4c P6b P7 V4 V5a T4",
+      "Q4a L5c C6 C7 C8 R7b U1a P1b P1d P3b P4c P6b P7 V4 V5a",
     );
   });
 

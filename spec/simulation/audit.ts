@@ -5,6 +5,7 @@
  *
  * @module
  */
+import { Random } from "../../checker/mod.ts";
 import type { Lsn, WriterContext } from "../../model/basics.ts";
 import type { ReplicaContext, SegmentContext, VolumeContext } from "../../model/mod.ts";
 import {
@@ -14,6 +15,7 @@ import {
   type Plan,
   type SimulatedCluster,
   type SimulatedVolume,
+  STORAGE,
   type VolumeState,
 } from "../../model/simulation/mod.ts";
 import type { PageCheck } from "./page_check.ts";
@@ -22,19 +24,25 @@ import type { PageCheck } from "./page_check.ts";
 export interface AuditedRun {
   /** Takes a step. Returns false if the step is not enabled. */
   take(step: ClusterStep): boolean;
-  /** Runs without faults until `isOver`. False if the run fails, or stalls as `goal` says. */
-  runUntil(goal: string, isOver: () => boolean): boolean;
+  /**
+   * Runs without faults until `isOver`. False if the run fails, or stalls as `goal` says.
+   *
+   * @param cut A link that stays cut meanwhile.
+   */
+  runUntil(goal: string, isOver: () => boolean, cut?: string): boolean;
 }
 
 const isBacktracking = (state: VolumeState) =>
-  ["closing", "rewinding"].some((available) => state.is("volume", { available }));
+  ["sealing", "closing", "rewinding"].some((available) => state.is("volume", { available }));
 
 /** Checks that a volume is open, has no change under way, and has no member without a disk. */
 export function isHealthy({ destroyed }: SimulatedCluster, volume: SimulatedVolume): boolean {
   const state = inspect(volume);
   if (!state.is("volume", "available") || !state.writer(state.latestWriter)) return false;
   if (volume.delayed.length > 0 || isBacktracking(state)) return false;
-  if (volume.origin && !state.is("clone", "sharing")) return false;
+  if (volume.origin && !state.is("clone", volume.restoredFrom ? "restored" : "sharing")) {
+    return false;
+  }
   return Object.keys(state.context<VolumeContext>("volume").pins).length === 0 &&
     volume.groups.every((pg) =>
       state.is(pg, { stable: "settled" }) && !state.membersOf(pg).some((one) => destroyed.has(one))
@@ -71,6 +79,23 @@ export class Audit {
     return [...volumes.values()].every((volume) => this.#commit(volume) && this.#readAll(volume));
   }
 
+  /** If the plan has partitions, cuts the oldest volume's writer off from storage until another commits. */
+  checkCutOff(): boolean {
+    if (!this.#plan.rates.partition) return true;
+    const volume = [...this.#cluster.volumes.values()][0]!;
+    const state = inspect(volume);
+    const writer = state.latestWriter;
+    const link = `${writer}>${STORAGE}`;
+    const isReplaced = () => state.latestWriter !== writer && isHealthy(this.#cluster, volume);
+    return this.#run.take({ do: "cut", link }) &&
+      this.#run.runUntil(
+        `${volume.name} keeps a writer that reaches no segment`,
+        isReplaced,
+        link,
+      ) &&
+      this.#run.take({ do: "heal", link }) && this.#commit(volume) && this.#readAll(volume);
+  }
+
   /** After {@link checkService}, clones the oldest volume if the plan has clones, and uses the clone. */
   checkClone(): boolean {
     if (!this.#plan.rates.clone) return true;
@@ -85,6 +110,7 @@ export class Audit {
 
   /** Takes each volume back to every mark and forward to the newest, and reads each page there. */
   checkMarks(): boolean {
+    if (!this.#plan.rates.backtrack) return true;
     return [...this.#cluster.volumes.values()].every((volume) => {
       const marks = this.#reachableMarks(volume);
       const route = marks.length > 1 ? [...marks, marks[0]!] : marks;
@@ -99,8 +125,54 @@ export class Audit {
   checkCollection(): boolean {
     if (!this.#plan.gc || this.#plan.replicas > 0) return true;
     return [...this.#cluster.volumes.values()].every((volume) =>
-      this.#commit(volume) && this.#collect(volume) && this.#readAll(volume)
+      this.#commit(volume) && (volume.options.backup === undefined || this.#archive(volume)) &&
+      this.#collect(volume) && this.#readAll(volume)
     );
+  }
+
+  /**
+   * Waits until the oldest volume's last commit can be restored, restores one of its times or snapshots,
+   * and uses the new volume. It may also lose an object first, or ask for a time that is too early, and
+   * the restore may then be refused.
+   *
+   * @param seed Any number, which selects the target and the object.
+   */
+  checkRestore(seed: number): boolean {
+    const { volumes } = this.#cluster;
+    const source = [...volumes.values()][0]!;
+    if (source.options.backup === undefined) return true;
+    if (!this.#archive(source)) return false;
+    if (!this.#cluster.hasSpares) return true;
+    const random = new Random(seed);
+    const pick = <Item>(items: readonly Item[]) => items[random.next() % items.length]!;
+    if (this.#plan.rates.bucket && random.fraction() < 0.5) {
+      const { attempt } = pick(Object.values(source.bucket)).key;
+      this.#run.take({ do: "lose-object", volume: source.name, attempt });
+    }
+    const { periods, snapshots } = source.clients.restorable;
+    const times = periods.flatMap(({ from, to }) => [from, Math.floor((from + to) / 2), to]);
+    const tooEarly = periods[0]!.from - 1;
+    const to = pick([...times, ...Object.keys(snapshots), tooEarly]);
+    if (!this.#run.take({ do: "restore", volume: source.name, to: `${to}` })) return false;
+    const restored = [...volumes.values()].at(-1)!;
+    const mayBeRefused = source.hasLostObject || to === tooEarly;
+    const isRefused = () => mayBeRefused && !volumes.has(restored.name);
+    const isOver = () => isRefused() || isHealthy(this.#cluster, restored);
+    return this.#run.runUntil(`${source.name} cannot be restored to ${to}`, isOver) &&
+      (isRefused() || this.#commit(restored) && this.#readAll(restored));
+  }
+
+  /** Sets a mark at the tip, and waits until the archiver has stored all marks. */
+  #archive(volume: SimulatedVolume): boolean {
+    const state = inspect(volume);
+    const last = () => state.context<VolumeContext>("volume").backlog?.at(-1);
+    const isArchived = ({ vdl }: WriterContext) =>
+      last()?.lsn === vdl && state.is("archiver", "idle") &&
+      volume.clients.restorable.periods.at(-1)?.to === last()!.time;
+    return this.#insist(volume, "does not archive its log", isArchived, ({ vdl }) => {
+      if (last()?.lsn === vdl) return;
+      this.#run.take({ do: "mark", volume: volume.name, instance: state.latestWriter });
+    });
   }
 
   /** Waits until no message is in flight. */
@@ -117,7 +189,10 @@ export class Audit {
     const isCollected = () =>
       this.#fullMembers(volume, volume.groups[0]!)
         .every((one) => state.context<SegmentContext>(one).collected >= tip);
-    return this.#insist(volume, "does not collect its log", isCollected, ({ start }) => {
+    return this.#insist(volume, "does not collect its log", isCollected, ({ start, acks }) => {
+      // After a change of members, only a write shows again that no tail segment is needed.
+      const hasAcks = state.membersOf(volume.groups[0]!).some((one) => one in acks);
+      if (this.#plan.tails && !hasAcks) this.#submit(volume);
       if ((start.keepFrom ?? tip) >= tip) return;
       this.#run.take({
         do: "narrow-window",
@@ -159,21 +234,18 @@ export class Audit {
   }
 
   #commit(volume: SimulatedVolume): boolean {
-    const { name, groups } = volume;
     let lsn: Lsn | undefined;
     const isDone = ({ log, vdl, commitQueue }: WriterContext) =>
       commitQueue.length === 0 && vdl === lsn && log.at(-1)?.lsn === lsn;
     return this.#insist(volume, "acknowledges no commit", isDone, ({ commitQueue }) => {
-      if (commitQueue.length > 0) return;
-      const instance = inspect(volume).latestWriter;
-      const isTaken = this.#run.take({
-        do: "commit",
-        volume: name,
-        instance,
-        pages: [`${groups[0]}.0`],
-      });
-      if (isTaken) lsn = volume.clients.allocated[0]!.lsn;
+      if (commitQueue.length === 0 && this.#submit(volume)) lsn = volume.clients.allocated[0]!.lsn;
     });
+  }
+
+  #submit(volume: SimulatedVolume): boolean {
+    const instance = inspect(volume).latestWriter;
+    const pages = [`${volume.groups[0]}.0`];
+    return this.#run.take({ do: "commit", volume: volume.name, instance, pages });
   }
 
   /** Reads every page as of the writer's VDL from every full segment and from every replica. */

@@ -7,8 +7,15 @@
  * @module
  */
 import fc from "fast-check";
-import { type Ambush, type Fault, FAULTS, type Plan } from "../../model/simulation/mod.ts";
-import { type AimedFault, type Focus, FOCUSES, SHORT_RUN } from "./focuses.ts";
+import {
+  type Ambush,
+  backupOf,
+  DEFAULT_STEPS,
+  type Fault,
+  FAULTS,
+  type Plan,
+} from "../../model/simulation/mod.ts";
+import { type AimedFault, type Focus, FOCUSES } from "./focuses.ts";
 
 /** The system of one run. */
 export interface Draw {
@@ -18,20 +25,53 @@ export interface Draw {
 /** Picks one of its arguments. A failing run is shrunk towards the first argument. */
 const oneOf = fc.constantFrom;
 
-/** The possible rates of a fault. Recoveries and membership changes matter most to the protocol. */
-function ratesOf(fault: Fault): number[] {
-  if (fault === "loss" || fault === "duplicate") return [0, 0, 100, 400];
-  // An AZ must be given up before it can be taken back.
-  if (fault === "resize") return [0, 0, 0, 0, 0, 100];
-  // A volume must go back before it can go forward, so some runs need many backtracks.
-  if (fault === "backtrack") return [0, 0, 0, 10, 60];
-  const isCentral = fault === "failover" || fault === "kill" || fault === "replacement";
-  return isCentral ? [0, 3, 10, 30] : [0, 0, 0, 3, 15];
-}
+const PLAIN = { noNullPrototype: true };
 
-const rates = fc
-  .tuple(...FAULTS.map((fault) => oneOf(...ratesOf(fault)).map((rate) => [fault, rate] as const)))
-  .map((all) => Object.fromEntries(all.filter(([, rate]) => rate > 0)));
+const backups = fc.record({
+  retention: oneOf(30, 100, 1000),
+  grace: oneOf(0, 20),
+  mostMarks: oneOf(6, 20, 100),
+  mostManifests: oneOf(2, 4, 50),
+}, PLAIN);
+
+/** The features of a system. Every run draws them alike, and each apart from the others. */
+const features = fc.record({
+  groups: oneOf(1, 1, 2),
+  copies: oneOf(3, 3, 6),
+  tails: oneOf(false, true, true, true),
+  queues: oneOf(false, false, false, true),
+  coldLog: fc.boolean(),
+  backup: fc.oneof(fc.constant(undefined), backups, backups),
+  pages: oneOf(1, 2, 4),
+  lal: oneOf(1, 2, 5, 5, 12),
+  gc: oneOf(false, true, true, true, true),
+  window: oneOf(6, 1, 3, 12),
+  // A volume that has gone idle has its whole log garbage-collected, which a busy one never has.
+  records: oneOf(undefined, undefined, undefined, undefined, undefined, 3, 10),
+  reads: oneOf(false, true, true),
+  replicas: oneOf(0, 0, 0, 1, 1, 3),
+  watched: oneOf(true, true, true, false),
+  outage: oneOf(30, 120, 500),
+}, PLAIN);
+
+/** Each fault at one of some rates, or not at all. Unit: attempts per 10,000 steps. */
+function ratesAmong(low: number, high: number): fc.Arbitrary<Plan["rates"]> {
+  const choicesFor = (fault: Fault) => {
+    if (fault === "loss" || fault === "duplicate") return [0, 0, 0, 100, 400];
+    // A group must have six full segments to give up an AZ, and such runs are slow.
+    if (fault === "resize") return [0, 0, 0, 0, 0, 0, 100];
+    // Going forward needs a backtrack before it, and a family needs several clones.
+    if (fault === "backtrack" || fault === "clone") return [0, 0, 0, 0, high, 3 * high];
+    if (fault === "restore") return [0, high, high, high, 3 * high];
+    if (fault === "bucket") return [0, 0, low, high];
+    const isCentral = fault === "failover" || fault === "replacement";
+    return isCentral ? [0, 0, low, high] : [0, 0, 0, 0, 0, 0, low, high];
+  };
+  const pairs = FAULTS.map((fault) =>
+    oneOf(...choicesFor(fault)).map((rate) => [fault, rate] as const)
+  );
+  return fc.tuple(...pairs).map((all) => Object.fromEntries(all.filter(([, rate]) => rate > 0)));
+}
 
 const paces = fc.record({
   asleep: oneOf(0, 0, 4, 12),
@@ -40,57 +80,84 @@ const paces = fc.record({
   behind: oneOf(0, 70, 100),
   risky: oneOf(0, 2, 8),
   spell: oneOf(100, 100, 400, 1500),
-}, { noNullPrototype: true });
+}, PLAIN);
 
-/** Long runs, in which any features and faults meet. */
-const longRuns: fc.Arbitrary<Plan> = fc.record({
-  groups: oneOf(1, 1, 2),
-  copies: oneOf(3, 3, 6),
-  tails: oneOf(false, false, true),
-  queues: oneOf(false, false, false, true),
-  pages: oneOf(1, 2, 4),
-  lal: oneOf(1, 2, 5, 12),
-  gc: oneOf(false, true, true, true, true),
-  window: oneOf(6, 1),
-  // A volume that has gone idle has its whole log garbage-collected, which a busy one never has.
-  records: oneOf(undefined, undefined, undefined, undefined, undefined, 3, 10),
-  reads: fc.boolean(),
-  replicas: oneOf(0, 0, 1, 2),
+/** A long run has quiet periods, in which the log grows and slow operations end. */
+const longRun = fc.record({
+  rates: ratesAmong(5, 20),
+  steps: oneOf(DEFAULT_STEPS),
   load: oneOf(0.5, 2, 4, 4),
-  watched: oneOf(true, true, false),
+  tempo: oneOf(1, 1, 4),
   storm: oneOf(undefined, 200, 400),
   lull: oneOf(150, 400),
-  outage: oneOf(30, 120, 500),
-  rates,
   late: oneOf(0, 0, 10, 50),
   pace: paces,
-  coldLog: oneOf(false, true, true),
-}, { noNullPrototype: true }).map((plan) =>
-  // Only six full segments can give up an AZ.
-  plan.rates["resize"] ? { ...plan, copies: 6, tails: false } : plan
+}, PLAIN);
+
+/** A short run has many faults, and hasty clients. */
+const shortRun = fc.record({
+  rates: ratesAmong(20, 60),
+  steps: oneOf(500, 900),
+  load: oneOf(1, 2, 4),
+  tempo: oneOf(1, 1, 2, 4, 8, 16),
+  storm: oneOf(undefined, 150),
+  haste: oneOf(0.05, 0.2, 0.3),
+  // A timeout ends what an ambush has held up.
+  slow: oneOf<Plan["slow"] & object>([], ["timeout"]),
+  pace: fc.oneof(fc.constant(undefined), fc.constant(undefined), paces),
+}, PLAIN);
+
+/** The plans with any features, and with the length and the faults of a kind of run. */
+function plansOf(kind: fc.Arbitrary<Required<Pick<Plan, "rates" | "steps">>>): fc.Arbitrary<Plan> {
+  return fc.tuple(features, kind).map(([features, run]): Plan => {
+    const plan = withPossibleFaults({ ...features, ...run });
+    return stretched(plan.rates.resize ? { ...plan, copies: 6, tails: false } : plan);
+  });
+}
+
+/** Only a volume with backups has restores, and a bucket. */
+function withPossibleFaults<Drawn extends Plan>(plan: Drawn): Drawn {
+  if (backupOf(plan)) return plan;
+  const { restore: _restore, bucket: _bucket, ...rates } = plan.rates;
+  return { ...plan, backup: undefined, rates };
+}
+
+/** An operation of a larger system takes more steps, so its run is longer, with as many faults. */
+function stretched(plan: Plan & { readonly steps: number }): Plan {
+  const factor = Math.sqrt(plan.groups * plan.copies / 3);
+  const rates = Object.entries(plan.rates).map((
+    [fault, rate],
+  ) => [fault, Math.ceil(rate / factor)]);
+  return { ...plan, steps: Math.round(plan.steps * factor), rates: Object.fromEntries(rates) };
+}
+
+/** A plan with the ambushes of a focus, and perhaps with a high loss of one of its messages. */
+function focused(plan: Plan, { messages, usual }: Focus): fc.Arbitrary<Plan> {
+  const lasting = FAULTS.filter((one) => plan.rates[one] && one !== "loss" && one !== "duplicate");
+  const faults = oneOf<Fault | undefined>(undefined, undefined, "kill", "failover", ...lasting);
+  const fates = oneOf<Ambush["fate"]>("late", "twice", "first", "last", "held");
+  const ambushOf = ([at, fate, fault]: AimedFault, percent: number): Ambush => (
+    { at, fate, percent, ...fault && { fault } }
+  );
+  const fixed = usual.map((one) => oneOf(0, 40, 70, 70).map((percent) => ambushOf(one, percent)));
+  const drawn = fc.tuple(oneOf(...messages), fates, faults, oneOf(0, 20, 60))
+    .map(([at, fate, fault, percent]) => ambushOf(fault ? [at, fate, fault] : [at, fate], percent));
+  const loss = fc.tuple(oneOf(...messages), oneOf(0, 0, 70));
+  return fc.tuple(fc.tuple(...fixed, drawn, drawn, drawn), loss).map(([all, [type, percent]]) => ({
+    ...plan,
+    ambushes: all.filter(({ percent }) => percent > 0),
+    ...percent > 0 && { lossy: { [type]: percent } },
+  }));
+}
+
+const focusedRuns = plansOf(shortRun).chain((plan) =>
+  oneOf(...FOCUSES.filter(({ isIn }) => isIn(plan))).chain((focus) => focused(plan, focus))
 );
 
-/** Short runs of a small system, with many faults of a few kinds, and some ambushes of a focus. */
-function shortRuns({ always = [], sometimes, rates, needs }: Focus): fc.Arbitrary<Plan> {
-  const ambushOf = (percents: number[]) => ([at, fate, fault]: AimedFault) =>
-    oneOf(...percents).map((percent): Ambush => ({ at, fate, percent, ...fault && { fault } }));
-  const chosen = [...always.map(ambushOf([40, 70])), ...sometimes.map(ambushOf([0, 0, 0, 20, 60]))];
-  const ambushes = fc.tuple(...chosen).map((all) => all.filter(({ percent }) => percent > 0));
-  return fc.tuple(drawn<Plan>({ ...SHORT_RUN, ...needs }), drawn<Plan["rates"]>(rates), ambushes)
-    .map(([features, rates, ambushes]) => ({ ...features, rates, ambushes }));
-}
-
-/** An object that has one of the given values in each field. */
-function drawn<T>(choices: { readonly [Field in keyof T]?: readonly T[Field][] }): fc.Arbitrary<T> {
-  const fields = Object.entries<readonly unknown[]>(choices as Record<string, unknown[]>)
-    .map(([field, some]) => [field, oneOf(...some)]);
-  return fc.record(Object.fromEntries(fields), { noNullPrototype: true }) as fc.Arbitrary<T>;
-}
-
-/** The kinds of runs. The seeds take them in turn, so that a few seeds have all kinds. */
+/** The kinds of runs, which the seeds take in turn. Those without a focus take over a third of the time. */
 const KINDS: readonly fc.Arbitrary<Draw>[] = [
-  ...FOCUSES.map(shortRuns),
-  longRuns,
+  ...[focusedRuns, focusedRuns, plansOf(shortRun), focusedRuns],
+  ...[focusedRuns, focusedRuns, focusedRuns, plansOf(longRun)],
 ].map((plans) => fc.noBias(plans.map((plan): Draw => ({ plan }))));
 
 const drawsOf = (seed: number) => KINDS[(seed + KINDS.length - 1) % KINDS.length]!;

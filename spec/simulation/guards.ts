@@ -26,10 +26,10 @@ const REASONS: Readonly<Record<string, string>> = {
   "a swarm stays below the limit, which a scope reaches": "clone.isWithinLimit writer.hasRoom",
   "an earlier transition of the same event takes all that the guard would refuse":
     "failover.hasNoReader segment.isDuplicate",
-  "no run has a replica that returns after the writer has dropped it": "writer.maySkip",
-  "it needs a coincidence that the first 1,500 seeds lack, and a test of the machine reaches it":
-    "segment.isNextChunk writer.isForkPoint",
   "the simulator's operator sets marks only on a volume with a window": "volume.hasWindow",
+  "the simulator uses no name twice": "restore.isNewName",
+  "it refuses in fewer than one of a thousand runs":
+    "segment.knowsPeerTruncation watchdog.missesGroupUp",
   "it refuses what only a host that breaks a promise would deliver":
     "layers.hasSource segment.isOnSourceDisk",
 };

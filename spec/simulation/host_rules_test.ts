@@ -1,39 +1,14 @@
-import { assert, assertEquals } from "@std/assert";
+import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { LEASE_TERMS } from "../../model/basics.ts";
 import { FULL, type Plan } from "../../model/simulation/mod.ts";
 import { mutantNamed } from "../mutants/catalogue.ts";
-import { CheckedRun } from "./run.ts";
-
-/** A step, and the messages that are lost after it. All other messages arrive. */
-type ScriptedStep = string | readonly [step: string, lost: RegExp];
+import { outcomeOfSchedule, type ScriptedStep } from "../testing/scripted_runs.ts";
 
 const PLAN: Plan = { ...FULL, groups: 1, replicas: 0, coldLog: true, rates: { backtrack: 1 } };
 
-/** The property that fails in a schedule, if any, and the pages that clients have got. */
-function outcomeOf(steps: readonly ScriptedStep[], mutant?: string) {
-  const pages: string[] = [];
-  const run = new CheckedRun(PLAN, {
-    mutant: mutant === undefined ? undefined : mutantNamed(mutant),
-    observer: {
-      onEvent() {},
-      onStep(_, { actor, sent }) {
-        for (const one of sent) if (one.type === "page") pages.push(`${actor} [${one.block}]`);
-      },
-    },
-  });
-  const { inFlight } = run.cluster.volumes.get("v1")!;
-  for (const scripted of steps) {
-    const [text, lost] = typeof scripted === "string" ? [scripted, /^$/] : scripted;
-    run.take(run.parse(text));
-    while (inFlight.length > 0 && run.failure === undefined) {
-      const { name: message } = inFlight[0]!;
-      assert(run.take({ do: lost.test(message) ? "drop" : "deliver", volume: "v1", message }));
-    }
-    if (run.failure) break;
-  }
-  return { failed: run.failure?.property, pages };
-}
+const outcomeOf = (steps: readonly ScriptedStep[], mutant?: string) =>
+  outcomeOfSchedule(PLAN, steps, mutant);
 
 /** Asserts that a schedule ends well with the given pages, and fails with a mutant as recorded. */
 function assertNeedsRule(mutant: string, steps: readonly ScriptedStep[], pages: string[]): void {
@@ -57,8 +32,42 @@ describe("a host that knows only the machines loses no commit, and serves no sta
   });
 
   it("a writer that a backtrack has replaced gives no client an undone page", () => {
-    const steps = [...MARKED, ["backtrack v1 1", APART], "read v1 w1 p1.0 c2"] as const;
-    assertNeedsRule("replaced-writer-reads", [...steps, "read v1 w2 p1.0 a1"], ["w2 [1]"]);
+    const backtrack = ["backtrack v1 1", /^w2>c2:|^recovery2>c2:/] as const;
+    const steps = [...MARKED, backtrack, "read v1 w1 p1.0 c2", "read v1 w2 p1.0 a1"];
+    assertEquals(outcomeOf(steps), { failed: undefined, pages: ["w2 [1]"] });
+  });
+
+  it("going forward reaches the commits that were acknowledged after the request to backtrack", () => {
+    const steps = [
+      ...MARKED,
+      ["backtrack v1 1", /:seal$/],
+      COMMIT,
+      "fire v1 volume resend",
+      "backtrack v1 3 2",
+      "read v1 w3 p1.0 a1",
+    ] as const;
+    assertNeedsRule("last-commits-not-marked", steps, ["w3 [1,2,3]"]);
+  });
+
+  it("a backtrack whose writer dies before it is sealed goes on after the failover", () => {
+    const steps = [
+      ...MARKED,
+      "kill v1 w1",
+      "backtrack v1 1",
+      "fail-over v1",
+      "commit v1 w2 p1.0",
+      "fire v1 volume resend",
+      "read v1 w3 p1.0 a1",
+      "backtrack v1 15 3",
+      "read v1 w4 p1.0 a1",
+    ];
+    assertEquals(outcomeOf(steps), { failed: undefined, pages: ["w3 [1]", "w4 [1,2,15]"] });
+  });
+
+  it("a replica that skips records has its client empty every cache", () => {
+    const missed = Array(PLAN.lal + 3).fill(COMMIT);
+    const steps = [COMMIT, "add-replica v1", ...missed, "fire v1 r1 poll"];
+    assertNeedsRule("client-cache-outlives-a-gap", steps, []);
   });
 
   it("a request to backtrack that arrives again keeps the commit in between", () => {

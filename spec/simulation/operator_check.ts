@@ -61,7 +61,7 @@ export class OperatorCheck implements ClusterObserver {
   onStep(volume: SimulatedVolume, step: ProtocolStep): void {
     for (const one of step.sent) {
       if (one.type === "launch") this.#promoted.set(`${volume.name} ${one.epoch}`, one.replica);
-      if (one.type !== "marks" || step.event.type !== "backtrack") continue;
+      if (one.type !== "marks" || step.event.type !== "sealed") continue;
       for (const marks of [one.marks, one.undoneMarks]) this.#checkBranch(volume, marks);
     }
     const isFailover = step.machine === "failover";
@@ -81,9 +81,13 @@ export class OperatorCheck implements ClusterObserver {
     this.wrong ??= { property: MARKS_OF_ONE_BRANCH, why };
   }
 
-  #flawOfMark(volume: SimulatedVolume, { event, after, sent }: ProtocolStep): string | undefined {
-    if (event.type === "backtrack") {
+  #flawOfMark(
+    volume: SimulatedVolume,
+    { event, before, after, sent }: ProtocolStep,
+  ): string | undefined {
+    if (event.type === "sealed" && after.context.epoch > before.context.epoch) {
       this.#acknowledged.set(volume, nothingSince(after.context.epoch));
+      return undefined;
     }
     const known = getOrAdd(this.#acknowledged, volume, () => nothingSince(FIRST_EPOCH));
     for (const message of sent) {

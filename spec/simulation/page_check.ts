@@ -25,6 +25,9 @@ export const WHOLE_PAGES = "whole-pages";
 /** The property that fails if a cold log has a record that no writer's VDL has reached. */
 export const COLD_IS_DURABLE = "cold-log-is-durable";
 
+/** The property that fails if a replica's read point passes a record without telling its client. */
+export const CHANGES_INVALIDATE = "changes-invalidate";
+
 /** A record in the tree of a volume's log. */
 interface Node {
   readonly record: RedoRecord;
@@ -62,6 +65,7 @@ export class PageCheck implements ClusterObserver {
   onStep(volume: SimulatedVolume, step: ProtocolStep): void {
     if (step.machine === "writer") this.#noteDurable(volume, step.after.context.vdl);
     if (step.machine === "segment") this.#checkColdLog(volume, step);
+    if (step.machine === "replica") this.#checkInvalidation(volume, step);
     for (const message of step.sent) {
       if (message.type === "allocated") this.#append(volume, step.before.context, message);
       if (message.type === "page" || message.type === "fetched") this.#check(volume, step, message);
@@ -95,6 +99,21 @@ export class PageCheck implements ClusterObserver {
     if (early === undefined) return;
     const why = `in ${volume.name}, ${actor} has LSN ${early.last} in its cold log, above VDL`;
     this.wrong ??= { property: COLD_IS_DURABLE, why };
+  }
+
+  /** A client that keeps pages must hear of every record between two read points of its replica. */
+  #checkInvalidation(volume: SimulatedVolume, { actor, before, after, sent }: ProtocolStep): void {
+    const [from, to]: Lsn[] = [before.context.vdl, after.context.vdl];
+    if (from === to || !before.matches("attached") || !after.matches("attached")) return;
+    const notices = sent.filter((message) => message.type === "invalidate");
+    const isTold = (lsn: Lsn) =>
+      notices.some(({ records }) => records?.some((record) => record.lsn === lsn) ?? true);
+    const missed = this.#ancestors(volume, to!).map(({ record }) => record.lsn)
+      .find((lsn) => lsn > from! && !isTold(lsn));
+    if (missed === undefined) return;
+    const why =
+      `in ${volume.name}, ${actor} passes LSN ${missed}, and lets its client keep the page`;
+    this.wrong ??= { property: CHANGES_INVALIDATE, why };
   }
 
   /** The record at an LSN and all records before it, oldest first. */

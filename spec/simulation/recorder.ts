@@ -94,11 +94,12 @@ export class Recorder implements ClusterObserver {
   }
 
   onEvent(event: ClusterEvent): void {
+    if ("volume" in event && descendsFromRestore(event.volume)) return;
     for (const line of clusterLines(event)) this.#record(line);
   }
 
   onStep(volume: SimulatedVolume, step: ProtocolStep): void {
-    if (volume.groups.length === 0) return;
+    if (volume.groups.length === 0 || descendsFromRestore(volume)) return;
     const recorded = getOrAdd(this.#volumes, volume, () => new RecordedSimulation(volume));
     if (step.machine === "layers") {
       const lines = this.#declared.has("page") ? layersLines(step, recorded.pagesIn) : [];
@@ -111,6 +112,11 @@ export class Recorder implements ClusterObserver {
       }
     }
   }
+}
+
+/** A restored volume and its clones are another cluster, on nodes of their own, and not in this trace. */
+function descendsFromRestore({ restoredFrom, origin }: SimulatedVolume): boolean {
+  return restoredFrom !== undefined || origin !== undefined && descendsFromRestore(origin.source);
 }
 
 /** The storage node of a line that can be about a spare. Only the lines of instances have a volume. */
@@ -202,6 +208,8 @@ function clusterLines(event: ClusterEvent): TraceEvent[] {
       return [{ kind: "crash", node: event.instance, volume: event.volume.name }];
     case "close":
       return [{ kind: "close", instance: event.instance, volume: event.volume.name }];
+    case "bucket":
+      return [];
     case "delete":
       return [{ kind: "delete-volume", name: event.volume.name }];
     case "create":

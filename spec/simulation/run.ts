@@ -24,6 +24,7 @@ import type { Mutant } from "../mutants/mutant.ts";
 import { mutating } from "../mutants/mutating.ts";
 import { ClusterTie } from "../proof/tie_of_clusters.ts";
 import { Audit } from "./audit.ts";
+import { BackupCheck } from "./backup_check.ts";
 import { BaselineCheck } from "./baseline_check.ts";
 import { type GuardResults, GuardWatch } from "./guards.ts";
 import { OperatorCheck } from "./operator_check.ts";
@@ -74,11 +75,12 @@ export class CheckedRun {
   readonly #monitor: Monitor;
   readonly #recorder: Recorder;
   /** Every volume of the run, also the deleted ones. */
-  readonly #volumes: SimulatedVolume[] = [];
+  readonly #volumes = new Set<SimulatedVolume>();
   readonly #tie = new ClusterTie();
   readonly #pages = new PageCheck();
   readonly #operator = new OperatorCheck(this.#pages);
   readonly #baselines = new BaselineCheck();
+  readonly #backups = new BackupCheck();
   readonly #guards = new GuardWatch();
   #scheduler: Scheduler | undefined;
   #stall: Failure | undefined;
@@ -100,14 +102,15 @@ export class CheckedRun {
     const mutate = (machine: Machine) => this.#guards.watch(planted(machine));
     this.#plan = plan;
     const observers: ClusterObserver[] = [recorder, this.#pages, this.#operator, this.#baselines];
+    observers.push(this.#backups);
     if (rules) observers.push(this.#tie);
     if (observer) observers.push(observer);
     this.cluster = new SimulatedCluster({ ...options, mutate }, {
-      onStep: (volume, step) => observers.forEach((one) => one.onStep(volume, step)),
-      onEvent: (event) => {
-        if (event.type === "create") this.#volumes.push(event.volume);
-        observers.forEach((one) => one.onEvent(event));
+      onStep: (volume, step) => {
+        this.#volumes.add(volume);
+        observers.forEach((one) => one.onStep(volume, step));
       },
+      onEvent: (event) => observers.forEach((one) => one.onEvent(event)),
     });
   }
 
@@ -120,7 +123,7 @@ export class CheckedRun {
   /** A failure that no trace shows: a broken rule of the proof, a wrong result, or a stall. */
   get otherFailure(): Failure | undefined {
     return this.#tie.broken ?? this.#pages.wrong ?? this.#operator.wrong ?? this.#baselines.wrong ??
-      this.#stall;
+      this.#backups.wrong ?? this.#stall;
   }
 
   /** How often each invariant was triggered, by its code. */
@@ -199,16 +202,18 @@ export class CheckedRun {
 
   /**
    * Like {@link settle}, and then uses each feature of the plan once more, and reads every page after
-   * each: makes a clone, goes back to every mark and forward again, and collects the whole log.
+   * each: replaces a writer that is cut off, makes a clone, goes back to every mark and forward again, collects the whole log, and restores a backup.
    * A run with clones then ends its trace, by which every unused page must be freed.
    */
   audit(): void {
     const audit = this.#audit();
     const checks = [
       () => audit.checkService(),
+      () => audit.checkCutOff(),
       () => audit.checkClone(),
       () => audit.checkMarks(),
       () => audit.checkCollection(),
+      () => audit.checkRestore(this.path.length),
     ];
     for (const check of checks) if (!check()) return;
     if (this.#plan.rates.clone && audit.awaitSilence()) this.#recorder.end();
@@ -216,13 +221,17 @@ export class CheckedRun {
 
   /** An audit depends only on the path so far, so that a replay ends as its run did. */
   #audit(): Audit {
-    const idle = { ...this.#plan, load: 0, reads: false, watched: false, rates: {} };
-    const scheduler = new Scheduler(this.cluster, idle, 0);
+    const unused = { load: 0, reads: false, watched: false, backup: undefined, rates: {} };
+    const idle = { ...this.#plan, ...unused };
+    let keptCut: string | undefined;
+    const allows = (step: ClusterStep) => step.do !== "heal" || step.link !== keptCut;
+    const scheduler = new Scheduler(this.cluster, idle, 0, allows);
     scheduler.isSettling = true;
     for (const { timers } of this.cluster.volumes.values()) timers.restart();
     return new Audit(this.cluster, this.#plan, this.#pages, {
       take: (step) => this.failure === undefined && this.take(step),
-      runUntil: (goal, isOver) => {
+      runUntil: (goal, isOver, cut) => {
+        keptCut = cut;
         const limit = this.path.length + SETTLING_STEPS;
         let isReached = false;
         this.#walkWith(scheduler, () => {

@@ -64,21 +64,21 @@ export type Catch = readonly [mutant: string, code: string, seed: number];
 
 /** Mutants of recovery, fencing, commits and reads, for which one invariant is the first to fail. */
 export const CATCHES: readonly Catch[] = [
-  ["truncation-one-cpl-too-low", "D1a", 5],
-  ["recovery-from-one-copy", "R7a", 1],
-  ["one-group-recovered", "R7a", 2],
-  ["old-writer-not-fenced", "R3", 2],
-  ["epoch-taken-twice", "R4", 1],
-  ["truncation-in-memory-only", "R9", 2],
-  ["annulled-up-to-what-was-seen", "R5", 1],
-  ["annulled-lsns-reused", "L1", 1],
-  ["link-into-the-annulled", "L7a", 4],
-  ["earlier-truncation-forgotten", "R1", 15],
-  ["no-write-back", "D2", 2],
-  ["ack-at-three", "Q3", 14],
-  ["own-record-only", "C2", 635],
-  ["newest-version-served", "P1a", 24],
-  ["incomplete-copy-answers", "P3a", 67],
+  ["truncation-one-cpl-too-low", "D1a", 20],
+  ["recovery-from-one-copy", "R7a", 5],
+  ["one-group-recovered", "R7a", 4],
+  ["old-writer-not-fenced", "R3", 4],
+  ["epoch-taken-twice", "R4", 6],
+  ["truncation-in-memory-only", "R9", 3],
+  ["annulled-up-to-what-was-seen", "R5", 3],
+  ["annulled-lsns-reused", "L1", 3],
+  ["link-into-the-annulled", "L7a", 15],
+  ["earlier-truncation-forgotten", "R1", 65],
+  ["no-write-back", "D2", 4],
+  ["ack-at-three", "Q3", 2],
+  ["own-record-only", "C1", 1],
+  ["newest-version-served", "P1a", 19],
+  ["incomplete-copy-answers", "P3a", 79],
 ];
 
 /** A trace of a mutant that ends with the step that violates the invariant of the catch. */

@@ -22,12 +22,14 @@ import { messagesOf } from "../refinement/observable_system.ts";
  * timers. Events that only make a machine send a message (`tell…`, `askFor…`) are not listed.
  */
 const ENVIRONMENT: Readonly<Record<string, string>> = {
-  volume: "create raiseEpoch backtrack delete",
+  // A writer's `mark` gets its time from the host, on the way.
+  volume: "create raiseEpoch backtrack retain mark delete",
   // `ack` and `gossip` messages are queued in the state of the sending segment: see `network.ts`.
   writer: "open submit allocate undo depose miss ack",
   segment:
-    "persist sort compact coalesce stage damage scrub crash restart destroy mount probe gossip",
+    "persist sort compact coalesce stage damage scrub crash restart destroy mount probe poll gossip",
   recovery: "compute open crash",
+  watchdog: "timeout probe",
   membership: "propose adopt discard",
   faults: "crash restart loseAz regainAz",
   reader: "open reopen close apply openView closeView ask look evict announce",
@@ -38,9 +40,8 @@ const ENVIRONMENT: Readonly<Record<string, string>> = {
     `add remove attend write takeOver halt run ${CLUSTER_TASKS.join(" ")}`,
   instance: "settle",
   clock: "tick mark",
-  database: "create write stop start snapshot",
-  node: "stage collect",
-  archive: "expire restoreTo restoreSnapshot",
+  archiver: "poll timeout snapshot",
+  restore: "restore resend",
   // A search knows a segment of a clone by another name than the fork point does.
   clone: "begin forked",
   layers: "vacate",
@@ -53,7 +54,7 @@ const READ_FROM_STATE = [
   // Memory that the machines of one instance share.
   /^(reader\.\w+\.(vdl|needs|epoch|membership|records)|writer\.tellPgmrpl\.readPoint)$/,
   // The receiver's own state: its epoch, or its place in the workload.
-  /^(engine\.askForGroup\.seenEpoch|database\.write\.batch)$/,
+  /^engine\.askForGroup\.seenEpoch$/,
   /^writer\.(tellRecord\.lsn|tellWindow\.vdl)$/,
   // The operator knows how many clones there are.
   /^clone\.begin\.order$/,
@@ -61,8 +62,8 @@ const READ_FROM_STATE = [
   /^(writer\.ack\.|segment\.gossip\.|writer\.tell(Mtr|Commit)\.after$|writer\.tellVdl\.)/,
   // A scope has no control plane: a move requests a change based on the members that it sees.
   /^membership\.\w+\.(to|awaited)$/,
-  // The time, and a history variable that only the spec reads.
-  /^((database|archive)\.\w+\.now|archive\.restore\w+\.since)$/,
+  // A writer's mark with the host's time, and the archiver's request, which may reach any member.
+  /^(volume\.mark\.|segment\.tell(Run|Chunk)\.)/,
 ];
 
 /** The messages observed on random walks through the scopes. Events are named `machine.type`. */

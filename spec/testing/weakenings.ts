@@ -44,6 +44,7 @@ const INTERNAL_KINDS: ReadonlySet<EventKind> = new Set<EventKind>([
     "ack",
     "coalesce",
     "stage",
+    "archive",
     "collect",
   ] as const,
   ...["scl", "pgcl", "vcl", "vdl", "pgmrpl", "replica-vdl", "apply", "cache", "read-view"] as const,

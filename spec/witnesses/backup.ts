@@ -4,10 +4,11 @@
  * @module
  */
 import { NO_LSN } from "../../model/basics.ts";
+import { RESTORED } from "../../model/mod.ts";
 import { and, type Facts, given, not, some, type Truth } from "../monitor/mod.ts";
 import type { RefutedClaim, WitnessDefinition } from "./witness.ts";
 
-/** Whether the whole log is staged. In this model, every record is durable and acknowledged. */
+/** Whether the whole log is in the backup store. */
 function isAllStaged({ log, past }: Facts): Truth {
   return given(log.tip(), (tip) => past.isBackedUp(tip));
 }
@@ -34,7 +35,7 @@ export const backupWitnesses: readonly WitnessDefinition[] = [
     id: "group-waits-for-another-to-be-staged",
     summary: "One group is fully staged while a lower record of another is not.",
     scopes: ["backup"],
-    on: "restorable",
+    on: "archive",
     seen: ({ groups, log, past }) =>
       given(
         log.tip(),
@@ -49,7 +50,7 @@ export const backupWitnesses: readonly WitnessDefinition[] = [
     summary: "The source goes on after a volume was restored from it.",
     scopes: ["backup", "backup-retention"],
     on: "write",
-    seen: ({ catalog }) => given(catalog.volumeNamed("r1"), Boolean),
+    seen: ({ catalog }) => given(catalog.volumeNamed(RESTORED), Boolean),
   },
   {
     id: "snapshot-outlives-the-retention",
@@ -67,7 +68,8 @@ export const backupWitnesses: readonly WitnessDefinition[] = [
     scopes: ["backup"],
     on: "restore",
     seen: ({ past }, { time }) =>
-      time === 0n && given(past.restorable(), (window) => window?.latest === time),
+      time !== undefined &&
+      given(past.restorable(), (window) => window?.earliest === time && window.latest === time),
   },
   {
     id: "restored-to-the-end-of-a-longer-window",
@@ -101,10 +103,11 @@ export const refutedAboutBackups: readonly RefutedClaim[] = [
     id: "what-was-acknowledged-can-be-restored",
     summary: "Backups are continuous, so a restore has every commit that was acknowledged.",
     claimedBy: "a first reading of what is said of continuous backup",
-    instead: "Copies stage in the background: the latest restorable time lags behind, by minutes " +
+    instead:
+      "The log is staged in the background: the latest restorable time lags behind, by minutes " +
       "(S17 §3.3, User Guide, LatestRestorableTime).",
     scope: "backup",
-    path: ["db.creates", "db.writes"],
-    holds: isAllStaged,
+    path: ["source.creates", "writer.allocates", "p1.stores.1"],
+    holds: ({ past, promises: { lastVdl } }) => lastVdl === undefined || past.isBackedUp(lastVdl),
   },
 ];

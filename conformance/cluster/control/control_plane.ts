@@ -1,11 +1,14 @@
 /**
- * The control plane: the host of each volume's metadata service, failover monitor and cloner, and of
- * each group's membership and failure detector. Its disk may lose power, but must not be lost.
+ * The control plane: the host of each volume's metadata service, failover monitor, cloner and
+ * archiver, and of each group's membership and failure detector. Its disk may lose power, but must not be lost.
  *
  * @module
  */
 import type { Machine } from "../../../checker/mod.ts";
 import {
+  ARCHIVER,
+  archiver,
+  type ArchiverContext,
   clone,
   CLONER,
   controlPlane,
@@ -26,22 +29,29 @@ import {
   NO_LSN,
   type PgId,
   type ProtocolStep,
+  restore,
+  type RestoreOrder,
   VOLUME,
   volume as volumeMachine,
   type VolumeId,
 } from "../../../model/protocol/mod.ts";
 import { placedGroups } from "../../../model/hosting/mod.ts";
-import { GROUPS, type Heartbeat, LAYOUT, PLACEMENT } from "../directory.ts";
+import { restoreLine } from "../../../spec/refinement/steps/mod.ts";
+import { backupName } from "../backup/bucket.ts";
+import { type BackupPlace, GROUPS, type Heartbeat, LAYOUT, PLACEMENT } from "../directory.ts";
 import type { Database } from "../disk/database.ts";
 import type { ActorId } from "../host/actors.ts";
 import { Host, type HostOptions } from "../host/host.ts";
-import type { Envelope } from "../host/packet.ts";
+import type { Envelope, PackedMessage } from "../host/packet.ts";
 import { type Lines, Trace } from "../host/trace.ts";
 import type { DirectoryUpdate } from "../host/worker.ts";
 import type { PeerConnection } from "../net/connection.ts";
 import type { Service } from "../net/network.ts";
+import type { Piece } from "../redo.ts";
+import { BackupCarrier, backupLimits } from "./backups.ts";
 import { Registry } from "./registry.ts";
 import { Supervisor } from "./supervisor.ts";
+import { Timeline } from "./timeline.ts";
 
 /** The marks of a volume, as its metadata service has told them. */
 export interface Marks {
@@ -52,23 +62,47 @@ export interface Marks {
 /** The metadata service's answer to a request for a mark, and its wall time in milliseconds. */
 type MarkAnswer = MessageOf<"marked"> & { readonly time: number };
 
+/** The settings of the control plane. */
+export interface ControlSettings {
+  /** The name of the volume that a new cluster has. Without it, the cluster waits for a restore. */
+  readonly firstVolume?: string | undefined;
+  /** How far back a volume can go. Unit: seconds. */
+  readonly window: number;
+  /** The bucket for backups: `s3://BUCKET/PREFIX`, or a folder. */
+  readonly bucket: string;
+  /**
+   * Stands for the bucket and for the cluster that writes to it. When that changes, the backups begin
+   * anew under other names, so that a copy of a cluster never touches those of its original.
+   */
+  readonly backupOwner: string;
+  /** How far back a restore can go. Unit: seconds. */
+  readonly retention: number;
+}
+
 /** The control plane's process. */
 export class ControlPlane extends Host {
   readonly database: Database;
   readonly registry: Registry;
   readonly supervisor: Supervisor;
+  readonly timeline: Timeline;
+  readonly backups = new BackupCarrier(this.options.platform, (answer) => this.deliver(answer));
+  readonly settings: ControlSettings;
   /** What each group has said last about its members, by `VOLUME/GROUP`. */
   readonly statuses = new Map<string, GroupStatus>();
   /** The requests for marks that the operator waits for, by label, each with its answer so far. */
   readonly markAnswers = new Map<string, MarkAnswer | undefined>();
   readonly #marks = new Map<VolumeId, Marks>();
   readonly #changed = new Map<string, ActorId>();
+  /** The bytes of the message that is being delivered. */
+  #arriving: readonly Piece[] | undefined;
 
-  constructor(options: HostOptions, database: Database) {
+  constructor(options: HostOptions, database: Database, settings: ControlSettings) {
     super(options, new Trace(options, database.load("lines")));
     this.database = database;
+    this.settings = settings;
     this.registry = new Registry(this.clock, database.load("inventory"));
     this.supervisor = new Supervisor(this);
+    this.timeline = new Timeline(database);
     this.directory = this.registry.directory;
     for (const name of database.names.filter((name) => name.includes("/"))) {
       const [volume, actor] = name.split("/") as [string, string];
@@ -78,8 +112,12 @@ export class ControlPlane extends Host {
 
   /** Begins to listen. `service` has the operator's requests. */
   async start(service: Service): Promise<void> {
-    for (const volume of Object.keys(this.directory.volumes)) {
+    const hasMoved = this.database.load<string>("backupOwner") !== this.settings.backupOwner;
+    this.database.save("backupOwner", this.settings.backupOwner);
+    for (const [volume, { groups }] of Object.entries(this.directory.volumes)) {
       this.actors.give({ volume, actor: VOLUME }, { type: "tellMarks" });
+      if (hasMoved && Object.keys(groups).length > 0) this.#beginBackups(volume);
+      else this.#resumeBackups(volume);
     }
     await this.listen({
       ...service,
@@ -89,12 +127,15 @@ export class ControlPlane extends Host {
 
   #machineOf({ volume, actor }: ActorId): Machine {
     if (actor === VOLUME) return volumeMachine;
-    if (actor === CLONER) return clone;
+    const entry = this.directory.volumes[volume];
+    if (actor === CLONER) return entry?.restoredFrom ? restore : clone;
+    if (actor === ARCHIVER) {
+      const limits = backupLimits(this.settings.retention);
+      return archiver({ groups: entry!.groups, placement: PLACEMENT, ...limits });
+    }
     if (actor === FAILOVER_MONITOR) return failover();
     const pg = GROUPS.find((one) => actor === one || actor === controlPlaneAddress(one))!;
-    const members = this.directory.volumes[volume]!.groups[pg]!.members.map(({ segment }) =>
-      segment
-    );
+    const members = entry!.groups[pg]!.members.map(({ segment }) => segment);
     const config = { pg, members, placement: PLACEMENT, hasColdLog: true };
     return actor === pg ? membership(config) : controlPlane(config);
   }
@@ -148,9 +189,66 @@ export class ControlPlane extends Host {
     return volume;
   }
 
-  #addVolume(name: string): VolumeId {
+  /** Begins to make a volume from some backups. */
+  beginRestore(from: BackupPlace, name: string, to: RestoreOrder["to"]): VolumeId {
+    const existing = Object.values(this.directory.volumes).map((one) => one.name);
+    const volume = this.#addVolume(name, from);
+    const groups = this.registry.withNewNames(placedGroups(LAYOUT, this.options.mutate));
+    this.backups.restores.set(volume, { shares: {} });
+    this.#startActor({ volume, actor: CLONER });
+    const order = { name, existing, source: from.name, to, groups };
+    this.actors.give({ volume, actor: CLONER }, { type: "restore", order });
+    return volume;
+  }
+
+  /** Where the backups of a volume are. */
+  backupOf(volume: VolumeId): BackupPlace {
+    return { bucket: this.settings.bucket, name: this.directory.volumes[volume]!.backup! };
+  }
+
+  /** Starts an archiver that knows no object, and so begins with a base, under a name of its own. */
+  #beginBackups(volume: VolumeId): void {
+    const entry = this.directory.volumes[volume]!;
+    entry.backup = backupName(entry.name, this.#randomHex(4));
+    this.registry.touch();
+    this.actors.stop({ volume, actor: ARCHIVER });
+    this.#startActor({ volume, actor: ARCHIVER });
+    this.#mountArchiver(volume);
+  }
+
+  /** If the bucket was emptied meanwhile, nothing that continued the last manifest could be restored. */
+  #resumeBackups(volume: VolumeId): void {
+    this.#mountArchiver(volume);
+    const state = this.actors.stateOf({ volume, actor: ARCHIVER });
+    const key = (state?.context as ArchiverContext | undefined)?.published?.key;
+    if (key === undefined) return;
+    const check = async () => {
+      const isLost = await this.backups.lacks(this.backupOf(volume), key);
+      if (!isLost || this.directory.volumes[volume] === undefined) return;
+      this.backups.forget(volume);
+      this.#beginBackups(volume);
+    };
+    this.options.platform.detach(check());
+  }
+
+  #mountArchiver(volume: VolumeId): void {
+    this.actors.give({ volume, actor: ARCHIVER }, { type: "mount", disk: this.#randomHex(4) });
+    this.actors.give({ volume, actor: ARCHIVER }, { type: "poll" });
+  }
+
+  #randomHex(bytes: number): string {
+    return this.options.platform.randomBytes(bytes).toString("hex");
+  }
+
+  #addVolume(name: string, restoredFrom?: BackupPlace): VolumeId {
     const volume = this.registry.nextName("v");
-    this.directory.volumes[volume] = { name, groups: {}, segments: {}, instances: {} };
+    this.directory.volumes[volume] = {
+      name,
+      groups: {},
+      segments: {},
+      instances: {},
+      ...restoredFrom && { restoredFrom },
+    };
     return volume;
   }
 
@@ -166,6 +264,27 @@ export class ControlPlane extends Host {
       this.#startActor({ volume, actor });
     }
     for (const pg of GROUPS) this.#announceDisks(volume, pg);
+    this.#beginBackups(volume);
+  }
+
+  /** If the source is no volume of this cluster, the trace of a restored volume begins at its mark. */
+  #provisionEmpty(volume: VolumeId, { at, groups }: ForkPoint): void {
+    const { volumes } = this.directory;
+    const of = Object.keys(volumes).find((one) =>
+      volumes[one]!.backup === volumes[volume]!.restoredFrom!.name
+    );
+    const { context } = this.actors.stateOf({ volume, actor: CLONER })!;
+    this.trace.add(
+      of ? restoreLine(context, { of, as: volume }) : { kind: "initial", lsn: at, volume },
+    );
+    this.registry.placeGroups(volume, groups);
+    this.#provision(volume, groups);
+    const disks = Object.entries(this.directory.volumes[volume]!.segments)
+      .map(([segment, { life }]) => [segment, life]);
+    this.actors.give({ volume, actor: CLONER }, {
+      type: "placed",
+      disks: Object.fromEntries(disks),
+    });
   }
 
   /** Tells a group's control plane on which disks its segments were placed. */
@@ -189,13 +308,12 @@ export class ControlPlane extends Host {
     this.#provision(volume, groups);
   }
 
-  /** The cloner stays, because it may still have to release its pin. */
+  /** The cloner of a clone stays, because it may still have to release its pin. The backups stay too. */
   #deprovision(volume: VolumeId): void {
-    const hasGroups = Object.keys(this.directory.volumes[volume]!.groups).length > 0;
-    if (hasGroups) this.trace.add({ kind: "delete-volume", name: volume });
-    for (
-      const id of this.actors.all.filter((one) => one.volume === volume && one.actor !== CLONER)
-    ) {
+    const { groups, restoredFrom } = this.directory.volumes[volume]!;
+    if (Object.keys(groups).length > 0) this.trace.add({ kind: "delete-volume", name: volume });
+    const stays = ({ actor }: ActorId) => actor === CLONER && restoredFrom === undefined;
+    for (const id of this.actors.all.filter((one) => one.volume === volume && !stays(one))) {
       this.actors.stop(id);
       this.#changed.delete(inVolume(volume, id.actor));
       this.database.remove(inVolume(volume, id.actor));
@@ -212,10 +330,23 @@ export class ControlPlane extends Host {
 
   /** A name for a request for a mark, which no earlier start of this process has used. */
   newLabel(): string {
-    return this.options.platform.randomBytes(8).toString("hex");
+    return this.#randomHex(8);
   }
 
   // What the machines ask of their host.
+
+  protected override deliver(envelope: Envelope): void {
+    this.#arriving = envelope.pieces;
+    super.deliver(envelope);
+    this.#arriving = undefined;
+  }
+
+  /** Only a restore sends pages or records from here: those of the part that it has just got. */
+  protected override pack(_from: ActorId, event: Message): PackedMessage {
+    if (event.type === "hydrate") return { event, pieces: this.#arriving! };
+    if (event.type !== "gossipRun") return { event };
+    return { event, pieces: this.#arriving!.filter(({ lsn }) => lsn <= event.run.last) };
+  }
 
   protected follow(volume: VolumeId, { actor, before, after }: ProtocolStep): void {
     if (after !== before) this.#changed.set(inVolume(volume, actor), { volume, actor });
@@ -235,34 +366,44 @@ export class ControlPlane extends Host {
       case "requestSpares":
         return this.#provideSpares(from, message);
       case "provision":
-        return this.#provisionClone(volume, message.source, message.point);
+        return this.directory.volumes[volume]!.restoredFrom
+          ? this.#provisionEmpty(volume, message.point)
+          : this.#provisionClone(volume, message.source, message.point);
+      case "put":
+      case "remove":
+        return this.backups.request(from, this.backupOf(volume), message, this.#arriving);
+      case "get":
+      case "find":
+        return this.backups.request(from, this.directory.volumes[volume]!.restoredFrom!, message);
       case "deprovision":
         return this.#deprovision(volume);
       case "launch":
-        return this.supervisor.launchWriter(volume, message.epoch, message.replica);
+        return this.supervisor.launchWriter(volume, message);
       case "suspendClients":
         return this.#setBacktracking(volume, true);
       case "resumeClients":
-        // No recovery can know whether it is the first to open after a backtrack, so the line is written here.
-        this.trace.add({
-          kind: "backtrack",
-          target: message.target,
-          actual: message.target,
-          volume,
-        });
-        return this.#setBacktracking(volume, false);
+        return this.#endBacktrack(volume, message);
       case "marks":
         this.#marks.set(volume, message);
         return;
       case "marked":
-        return this.#noteMarked(message);
+        return this.#noteMarked(volume, message);
+      default:
+        return this.backups.onMessage(from, message);
     }
   }
 
-  #noteMarked(answer: MessageOf<"marked">): void {
-    const { label = "" } = answer;
-    if (!this.markAnswers.has(label)) return;
-    this.markAnswers.set(label, { ...answer, time: this.clock.wallTime() });
+  #noteMarked(volume: VolumeId, answer: MessageOf<"marked">): void {
+    const { label = "", point: lsn, isLast, time = this.clock.wallTime() } = answer;
+    if (isLast) this.timeline.add(volume, { lsn, time, isLeft: true });
+    if (this.markAnswers.has(label)) this.markAnswers.set(label, { ...answer, time });
+  }
+
+  /** No recovery can know whether it is the first to open after a backtrack, so the line is written here. */
+  #endBacktrack(volume: VolumeId, { target, furthest }: MessageOf<"resumeClients">): void {
+    this.trace.add({ kind: "backtrack", target, actual: target, furthest, volume });
+    this.timeline.add(volume, { lsn: target, time: this.clock.wallTime() });
+    this.#setBacktracking(volume, false);
   }
 
   #provideSpares(from: ActorId, { pg, spares, kept, request }: MessageOf<"requestSpares">): void {
@@ -302,6 +443,7 @@ export class ControlPlane extends Host {
     if (this.database.hasChanges) this.database.save("lines", lines);
     this.database.commit();
     this.trace.flush();
+    this.backups.send();
     if (!isNew) return;
     const update: DirectoryUpdate = { time: this.trace.time, directory: this.directory };
     for (const [name, { endpoint }] of Object.entries(this.directory.members)) {

@@ -5,9 +5,12 @@
  * @module
  */
 import {
-  type Epoch,
+  ARCHIVER,
+  CLONER,
   FAILOVER_MONITOR,
   MAX_CLONES,
+  type Restorable,
+  type Time,
   VOLUME,
   type VolumeId,
 } from "../../../model/protocol/mod.ts";
@@ -17,10 +20,11 @@ import type { HostOptions } from "../host/host.ts";
 import type { MarkRequest } from "../instance/instance.ts";
 import { Refusal } from "../net/network.ts";
 import type { Clock } from "../platform/platform.ts";
-import { ControlPlane } from "./control_plane.ts";
+import type { RestoreProgress } from "./backups.ts";
+import { ControlPlane, type ControlSettings } from "./control_plane.ts";
 import { type BacktrackTarget, OPERATION_MS, type OperatorRequests } from "./requests.ts";
 import { type ClusterStatus, statusOf } from "./status.ts";
-import { type Moment, Timeline } from "./timeline.ts";
+import type { Backtracked, Moment, ReachableMoment, Timeline } from "./timeline.ts";
 
 const POLL_MS = 4;
 const RECONCILE_MS = 100;
@@ -28,27 +32,19 @@ const RECONCILE_MS = 100;
 /** How often a volume that changes gets a mark: the precision of a backtrack to a time. Unit: ms. */
 const MARK_MS = 1000;
 
+/** The longest time between two marks of a volume that does not change. Unit: milliseconds. */
+const IDLE_MARK_MS = 300_000;
+
 /** The name of a mark, and when it is not needed. */
 type MarkOptions = Pick<MarkRequest, "unlessAsAt"> & { readonly name?: string | undefined };
-
-/** A new mark, and the volume epoch in which it was set. */
-type NewMark = Moment & { readonly epoch: Epoch };
-
-/** The settings of the control plane. */
-export interface ControlSettings {
-  /** The name of the volume that a new cluster has. */
-  readonly firstVolume: string;
-  /** How far back a volume can go. Unit: seconds. */
-  readonly window: number;
-}
 
 /** Starts the control plane. */
 export async function startControlPlane(
   options: HostOptions,
   settings: ControlSettings,
 ): Promise<void> {
-  const control = new ControlPlane(options, new Database(options));
-  const operator = new ClusterOperator(control, settings);
+  const control = new ControlPlane(options, new Database(options), settings);
+  const operator = new ClusterOperator(control);
   const requests = [
     "status",
     "marks",
@@ -60,6 +56,11 @@ export async function startControlPlane(
     "delete",
     "collect",
     "drain",
+    "archive",
+    "snapshot",
+    "deleteSnapshot",
+    "restore",
+    "restoreStatus",
   ] as const;
   await control.start(
     Object.fromEntries(requests.map((name) => [name, operator[name].bind(operator)])),
@@ -75,20 +76,21 @@ export class ClusterOperator {
   readonly #settings: ControlSettings;
   readonly #timeline: Timeline;
 
-  constructor(control: ControlPlane, settings: ControlSettings) {
+  constructor(control: ControlPlane) {
     this.#control = control;
     this.#clock = control.clock;
-    this.#settings = settings;
-    this.#timeline = new Timeline(control.database);
+    this.#settings = control.settings;
+    this.#timeline = control.timeline;
   }
 
   /** Creates the first volume once its nodes are there, and looks after all volumes. */
   reconcile(): void {
     const { registry, supervisor } = this.#control;
+    const { firstVolume } = this.#settings;
     const isComplete = FIRST_NODES.every((node) => registry.isUp(node)) &&
       registry.upAmong("instances").length > 0;
-    if (isComplete && registry.inventory.counts["v"] === undefined) {
-      this.#control.create(this.#settings.firstVolume);
+    if (isComplete && firstVolume !== undefined && registry.inventory.counts["v"] === undefined) {
+      this.#control.create(firstVolume);
     }
     supervisor.reconcile();
     this.#control.flush();
@@ -100,12 +102,22 @@ export class ClusterOperator {
     for (const volume of Object.keys(this.#control.directory.volumes)) {
       if (!this.#writerOf(volume)) continue;
       const { marks, undoneMarks } = this.#control.marksOf(volume);
-      this.#timeline.keepOnly(volume, [...marks, ...undoneMarks]);
-      const moments = this.#timeline.of(volume);
+      this.#timeline.keepFromFirstOf(volume, [...marks, ...undoneMarks]);
+      const moments = this.#inReach(volume);
       const first = moments.findLastIndex(({ time }) => time < start);
       if (first >= 0) this.#retain(volume, moments.slice(first));
-      this.#trySetMark(volume, { unlessAsAt: moments.at(-1)?.lsn });
+      const unlessAsAt = this.#isIdleMarkDue(moments) ? undefined : moments.at(-1)?.lsn;
+      this.#trySetMark(volume, { unlessAsAt });
     }
+  }
+
+  /** Only a later mark makes a time restorable, so an idle volume gets marks too, ever more rarely. */
+  #isIdleMarkDue(moments: readonly Moment[]): boolean {
+    const last = moments.at(-1);
+    if (last === undefined) return true;
+    const idleSince = moments[moments.findLastIndex(({ lsn }) => lsn !== last.lsn) + 1]!.time;
+    const pause = Math.min(last.time - idleSince, IDLE_MARK_MS, 1000 * this.#settings.retention);
+    return this.#clock.wallTime() - last.time > Math.max(pause, 2 * MARK_MS);
   }
 
   /** Lets the window of a volume shrink as far as it can without losing some moments. */
@@ -119,8 +131,11 @@ export class ClusterOperator {
   }
 
   /** The moments that a backtrack can go to, oldest first. */
-  marks({ volume: name }: OperatorRequests["marks"]): (Moment & { readonly isUndone: boolean })[] {
-    const volume = this.#idOf(name);
+  marks({ volume: name }: OperatorRequests["marks"]): ReachableMoment[] {
+    return this.#inReach(this.#idOf(name));
+  }
+
+  #inReach(volume: VolumeId): ReachableMoment[] {
     const { marks, undoneMarks } = this.#control.marksOf(volume);
     const [current, undone] = [new Set(marks), new Set(undoneMarks)];
     return this.#timeline.of(volume).filter(({ lsn }) => current.has(lsn) || undone.has(lsn))
@@ -147,7 +162,7 @@ export class ClusterOperator {
   }
 
   /** Sets a mark, as soon as the volume has a writer. */
-  #markNow(volumeName: string, name?: string): Promise<NewMark> {
+  #markNow(volumeName: string, name?: string): Promise<Moment> {
     const volume = this.#idOf(volumeName);
     return this.#until(
       () => this.#trySetMark(volume, { name }),
@@ -155,14 +170,14 @@ export class ClusterOperator {
     );
   }
 
-  #trySetMark(volume: VolumeId, options: MarkOptions): Promise<NewMark | undefined> {
+  #trySetMark(volume: VolumeId, options: MarkOptions): Promise<Moment | undefined> {
     return this.#setMark(volume, options).catch(() => undefined);
   }
 
   async #setMark(
     volume: VolumeId,
     { unlessAsAt, name }: MarkOptions,
-  ): Promise<NewMark | undefined> {
+  ): Promise<Moment | undefined> {
     const { network, directory, markAnswers } = this.#control;
     const writer = this.#writerOf(volume);
     if (writer === undefined) return undefined;
@@ -172,7 +187,7 @@ export class ClusterOperator {
     using _ = { [Symbol.dispose]: () => markAnswers.delete(label) };
     const { endpoint } = directory.members[writer.process]!;
     if (!await network.call<boolean>(endpoint, "mark", request)) return undefined;
-    const { point: lsn, time, epoch } = await this.#until(
+    const { point: lsn, time } = await this.#until(
       () => markAnswers.get(label),
       () => new Error("the mark is lost, or void"),
       MARK_MS,
@@ -180,11 +195,11 @@ export class ClusterOperator {
     const moment = { lsn, time, ...name !== undefined && { name } };
     this.#timeline.add(volume, moment);
     this.#control.flush();
-    return { ...moment, epoch };
+    return moment;
   }
 
-  /** Takes a volume back or forward. Returns the moment that it has reached. */
-  async backtrack({ volume: name, to }: OperatorRequests["backtrack"]): Promise<Moment> {
+  /** Takes a volume back or forward. */
+  async backtrack({ volume: name, to }: OperatorRequests["backtrack"]): Promise<Backtracked> {
     const volume = this.#idOf(name);
     this.#momentAt(name, to);
     const before = this.#control.registry.inventory.started[volume]!;
@@ -192,32 +207,37 @@ export class ClusterOperator {
       () => this.#tryToBacktrack(name, to),
       () => new Refusal(`a clone or another backtrack of ${name} is still under way`),
     );
-    this.#timeline.add(volume, { lsn: moment.lsn, time: this.#clock.wallTime() });
     await this.#untilWriter(volume, before, "the backtrack");
-    await this.#trySetMark(volume, {});
-    return moment;
+    const left = this.#timeline.of(volume).findLast(({ isLeft }) => isLeft);
+    const isInReach = this.#inReach(volume).some(({ lsn }) => lsn === left?.lsn);
+    return { ...moment, ...isInReach && { undoAt: left!.time } };
   }
 
   /** Returns the moment that a backtrack has begun to go to, unless the volume declines for now. */
   async #tryToBacktrack(name: string, to: BacktrackTarget): Promise<Moment | undefined> {
-    // This mark is where a later backtrack can go forward to.
-    const { epoch: seenEpoch } = await this.#markNow(name);
+    const volume = this.#idOf(name);
+    const { epoch } = await this.#until(
+      () => this.#writerOf(volume),
+      () => new Refusal(`${name} has no writer`),
+    );
     const moment = this.#momentAt(name, to);
-    const request = { type: "backtrack", target: moment.lsn, seenEpoch } as const;
-    if (this.#control.actors.give({ volume: this.#idOf(name), actor: VOLUME }, request)) {
-      return moment;
-    }
+    const request = { type: "backtrack", target: moment.lsn, seenEpoch: epoch! } as const;
+    if (this.#control.actors.give({ volume, actor: VOLUME }, request)) return moment;
     await this.#clock.sleep(RECONCILE_MS);
     return undefined;
   }
 
-  #momentAt(volume: string, target: BacktrackTarget): Moment & { readonly isUndone: boolean } {
+  #momentAt(volume: string, target: BacktrackTarget): ReachableMoment {
     const moments = this.marks({ volume });
-    const moment = moments.findLast(({ name, time }) =>
+    const wanted = this.#timeline.of(this.#idOf(volume)).findLast(({ name, time }) =>
       "mark" in target ? name === target.mark : time <= target.time
     );
-    if (moment !== undefined) return moment;
+    const reachable = moments.find(({ lsn }) => lsn === wanted?.lsn);
+    if (reachable !== undefined) return { ...wanted!, isUndone: reachable.isUndone };
     if ("mark" in target) throw new Refusal(`${volume} has no mark ${target.mark} within reach`);
+    if (target.time >= (moments[0]?.time ?? Infinity)) {
+      throw new Refusal(`a later backtrack of ${volume} has given up the state of that time`);
+    }
     throw new Refusal(
       `${volume} cannot go back before ${
         new Date(moments[0]?.time ?? this.#clock.wallTime()).toISOString()
@@ -257,7 +277,7 @@ export class ClusterOperator {
     const ask = () =>
       !volumes[volume] || this.#control.actors.give({ volume, actor: VOLUME }, { type: "delete" });
     await this.#until(ask, () => new Refusal(`a clone of ${name} is still being made`));
-    this.#timeline.keepOnly(volume, []);
+    this.#timeline.keepFromFirstOf(volume, []);
     this.#control.flush();
     const { registry, directory: { version } } = this.#control;
     const hasFreed = (node: string) => registry.lastReportOf(node)!.report.version >= version;
@@ -269,7 +289,7 @@ export class ClusterOperator {
 
   /** Lets the window of a volume begin at its oldest named mark, or else now. */
   async collect({ volume: name }: OperatorRequests["collect"]): Promise<void> {
-    await this.#markNow(name);
+    await this.#archiveNow(name);
     const named = this.marks({ volume: name }).filter((one) => one.name !== undefined);
     this.#retain(this.#idOf(name), named);
   }
@@ -281,6 +301,74 @@ export class ClusterOperator {
     registry.inventory.drained = isDrained ? [...others, node] : others;
     registry.touch();
     this.#control.flush();
+  }
+
+  /** Waits until the present state of a volume is in its bucket. */
+  async archive({ volume: name }: OperatorRequests["archive"]): Promise<void> {
+    await this.#archiveNow(name);
+  }
+
+  /** Names the present state of a volume in its bucket. Returns the time of that state. */
+  async snapshot({ volume: name, snapshot }: OperatorRequests["snapshot"]): Promise<Time> {
+    await this.#archiveNow(name);
+    const archiver = { volume: this.#idOf(name), actor: ARCHIVER };
+    if (!this.#control.actors.give(archiver, { type: "snapshot", name: snapshot })) {
+      throw new Refusal(`${name} already has a snapshot ${snapshot}`);
+    }
+    const { snapshots } = await this.#publish(name, (listed) => Object.hasOwn(listed, snapshot));
+    return snapshots[snapshot]!.time;
+  }
+
+  async deleteSnapshot({ volume: name, snapshot }: OperatorRequests["deleteSnapshot"]) {
+    const { snapshots } = await this.#archiveNow(name);
+    if (!Object.hasOwn(snapshots, snapshot)) {
+      throw new Refusal(`${name} has no snapshot ${snapshot}`);
+    }
+    const archiver = { volume: this.#idOf(name), actor: ARCHIVER };
+    this.#control.actors.give(archiver, { type: "deleteSnapshot", name: snapshot });
+    await this.#publish(name, (listed) => !Object.hasOwn(listed, snapshot));
+  }
+
+  /** Waits until the snapshots in the bucket pass a test. The archiver goes on if that takes too long. */
+  #publish(name: string, isDone: (snapshots: Restorable["snapshots"]) => boolean) {
+    const published = async () => {
+      const restorable = await this.#archiveNow(name).catch(() => undefined);
+      return restorable && isDone(restorable.snapshots) ? restorable : undefined;
+    };
+    return this.#until(
+      published,
+      () => new Error("the change reaches the bucket with the next backup"),
+    );
+  }
+
+  /** Sets a mark, and waits until the bucket has it. */
+  async #archiveNow(name: string): Promise<Restorable> {
+    const { time } = await this.#markNow(name);
+    const volume = this.#idOf(name);
+    const { actors, backups } = this.#control;
+    const archived = async () => {
+      const restorable = backups.restorable.get(volume);
+      // The last poll tells the volume that it need not hold the log any longer.
+      actors.give({ volume, actor: ARCHIVER }, { type: "poll" });
+      await this.#clock.sleep(RECONCILE_MS / 2);
+      return restorable && restorable.periods.at(-1)!.to >= time ? restorable : undefined;
+    };
+    const why = () => backups.errorOf(volume) ?? "it is still being written";
+    return await this.#until(archived, () => new Refusal(`the backup of ${name} lags: ${why()}`));
+  }
+
+  /** Begins to make the volume `as` from backups. Returns its id, for {@link restoreStatus}. */
+  async restore({ from, as, to }: OperatorRequests["restore"]): Promise<VolumeId> {
+    if (typeof from === "string") await this.#archiveNow(from);
+    const place = typeof from === "string" ? this.#control.backupOf(this.#idOf(from)) : from;
+    return this.#control.beginRestore(place, as, to);
+  }
+
+  restoreStatus({ id }: OperatorRequests["restoreStatus"]): RestoreProgress {
+    const progress = this.#control.backups.restores.get(id);
+    if (progress === undefined) throw new Error("the control plane has restarted");
+    const error = this.#control.backups.errorOf(id, CLONER);
+    return { ...progress, ...error !== undefined && { error } };
   }
 
   #idOf(name: string): VolumeId {

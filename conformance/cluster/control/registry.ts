@@ -145,11 +145,24 @@ export class Registry {
 
   // Segments.
 
-  /** Places the segments of the first volume: each on the next of the first nodes in its AZ. */
+  /** Some groups with new names for their segments, because segments of one name share their layers. */
+  withNewNames(groups: Readonly<Record<PgId, Group>>): Record<PgId, Group> {
+    const renamed = ({ members, ...group }: Group): Group => (
+      { ...group, members: members.map((one) => ({ ...one, segment: this.#newSegment(one.az!) })) }
+    );
+    return Object.fromEntries(Object.entries(groups).map(([pg, group]) => [pg, renamed(group)]));
+  }
+
+  #newSegment(az: string): SegmentId {
+    return this.nextName(az.toLowerCase(), 2 * GROUPS.length + 1);
+  }
+
+  /** Places the segments of a new volume: each on the next node of its AZ, those that are in use first. */
   placeGroups(volume: VolumeId, groups: Readonly<Record<PgId, Group>>): void {
+    const inUse = this.upAmong("nodes").filter((node) => !this.inventory.drained.includes(node));
     for (const [pg, { members }] of Object.entries(groups)) {
       for (const [az, inAz] of Map.groupBy(members, ({ az }) => az)) {
-        const nodes = FIRST_NODES.filter((node) => azOf(node) === az);
+        const nodes = [...new Set([...inUse, ...FIRST_NODES])].filter((node) => azOf(node) === az);
         for (const [nth, { segment }] of inAz.entries()) {
           const place = this.#placeOn(nodes[nth % nodes.length]!);
           this.directory.volumes[volume]!.segments[segment] = { ...place, pg };
@@ -177,7 +190,7 @@ export class Registry {
     return spares.map(({ az }, nth) => {
       const node = own[nth] ?? take([...free].find((one) => azOf(one) === az));
       if (node === undefined) return null;
-      const name = this.nextName(az.toLowerCase(), 2 * GROUPS.length + 1);
+      const name = this.#newSegment(az);
       segments[name] = { ...this.#placeOn(node), pg, fillsTo: this.highestScl(volume, pg) };
       return name;
     });

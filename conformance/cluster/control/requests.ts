@@ -3,6 +3,8 @@
  *
  * @module
  */
+import type { RestoreOrder, VolumeId } from "../../../model/protocol/mod.ts";
+import type { BackupPlace } from "../directory.ts";
 
 /** How long a request waits for the cluster. Unit: milliseconds. */
 export const OPERATION_MS = 15_000;
@@ -26,6 +28,17 @@ export interface OperatorRequests {
   readonly clone: OnVolume & { readonly as: string; readonly at?: BacktrackTarget };
   readonly delete: OnVolume;
   readonly collect: OnVolume;
+  readonly archive: OnVolume;
+  readonly snapshot: OnVolume & { readonly snapshot: string };
+  readonly deleteSnapshot: OnVolume & { readonly snapshot: string };
+  /** `from` is a volume of this cluster, or any backups. */
+  readonly restore: {
+    readonly from: string | BackupPlace;
+    readonly as: string;
+    readonly to: RestoreOrder["to"];
+  };
+  /** `id` is the answer to `restore`. */
+  readonly restoreStatus: { readonly id: VolumeId };
   readonly drain: { readonly node: string; readonly isDrained: boolean };
 }
 

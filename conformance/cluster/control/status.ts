@@ -10,9 +10,10 @@ import {
   minLsn,
   NO_LSN,
   type PgId,
+  type Restorable,
   type VolumeId,
 } from "../../../model/protocol/mod.ts";
-import { GROUPS, type VolumeEntry } from "../directory.ts";
+import { type BackupPlace, GROUPS, type VolumeEntry } from "../directory.ts";
 import type { Endpoint } from "../net/network.ts";
 import type { ControlPlane } from "./control_plane.ts";
 
@@ -53,6 +54,14 @@ export interface InstanceStatus {
   readonly vdl: Lsn;
 }
 
+/** The backups of a volume. Its periods are empty until its first base is in the bucket. */
+export interface BackupStatus extends Restorable, BackupPlace {
+  /** The age of the latest restorable time. Unit: milliseconds. */
+  readonly lag?: number;
+  /** Why the last request to the bucket has failed. */
+  readonly error?: string;
+}
+
 /** One volume. */
 export interface VolumeStatus {
   readonly name: string;
@@ -67,6 +76,8 @@ export interface VolumeStatus {
   readonly recoveredBy?: string;
   readonly replicas: readonly InstanceStatus[];
   readonly groups: readonly GroupState[];
+  /** Absent while the volume has no segments yet. */
+  readonly backup?: BackupStatus;
 }
 
 /** A whole cluster. */
@@ -110,6 +121,21 @@ function volumeStatusOf(control: ControlPlane, volume: VolumeId, entry: VolumeEn
     ...writer ? { writer } : latest && { recoveredBy: latest.process },
     replicas: replicas.flatMap(serving),
     groups: GROUPS.flatMap((pg) => groupStateOf(control, volume, pg, pgcls?.[pg])),
+    ...entry.backup !== undefined && { backup: backupStatusOf(control, volume) },
+  };
+}
+
+function backupStatusOf(control: ControlPlane, volume: VolumeId): BackupStatus {
+  const { periods, snapshots } = control.backups.restorable.get(volume) ??
+    { periods: [], snapshots: {} };
+  const latest = periods.at(-1)?.to;
+  const error = control.backups.errorOf(volume);
+  return {
+    ...control.backupOf(volume),
+    periods,
+    snapshots,
+    ...latest !== undefined && { lag: Math.max(0, control.clock.wallTime() - latest) },
+    ...error !== undefined && { error },
   };
 }
 

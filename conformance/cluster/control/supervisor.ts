@@ -6,9 +6,8 @@
  */
 import {
   controlPlaneAddress,
-  type Epoch,
   FAILOVER_MONITOR,
-  type InstanceId,
+  type MessageOf,
   type PgId,
   VOLUME,
   type VolumeId,
@@ -44,11 +43,11 @@ export class Supervisor {
    * Starts the writer of an epoch, beside the replica that the failover machine has chosen. If no
    * instance is up, that machine is told to choose again once one is.
    */
-  launchWriter(volume: VolumeId, epoch: Epoch, replica: InstanceId | undefined): void {
+  launchWriter(volume: VolumeId, { epoch, replica, isBacktrack }: MessageOf<"launch">): void {
     const { instances } = this.#registry.directory.volumes[volume]!;
     const up = this.#registry.upAmong("instances");
     const process = up.find((one) => one === instances[replica ?? ""]?.process) ??
-      this.#instanceWithoutChoice(volume, up);
+      this.#instanceWithoutChoice(volume, up, isBacktrack);
     this.#withDeadWriter.delete(volume);
     if (process === undefined) {
       this.#withoutInstance.add(volume);
@@ -63,10 +62,13 @@ export class Supervisor {
   }
 
   /** A backtrack leaves the writer where it is. A writer that has failed starts on the next instance. */
-  #instanceWithoutChoice(volume: VolumeId, up: readonly string[]): string | undefined {
-    const { isBacktracking } = this.#registry.directory.volumes[volume]!;
+  #instanceWithoutChoice(
+    volume: VolumeId,
+    up: readonly string[],
+    isBacktrack = false,
+  ): string | undefined {
     const last = this.#registry.latestWriter(volume)?.process ?? "";
-    if (isBacktracking && up.includes(last) && !this.#withDeadWriter.has(volume)) return last;
+    if (isBacktrack && up.includes(last) && !this.#withDeadWriter.has(volume)) return last;
     return up.find((one) => one > last) ?? up[0];
   }
 

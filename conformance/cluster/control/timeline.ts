@@ -12,6 +12,19 @@ export interface Moment {
   /** When the mark was set. The state has no later commit. Unit: milliseconds since 1970. */
   readonly time: number;
   readonly name?: string;
+  /** True for the state that a backtrack has left. */
+  readonly isLeft?: true;
+}
+
+/** A moment on the present branch, or on the branch that the last backtrack has undone. */
+export interface ReachableMoment extends Moment {
+  readonly isUndone: boolean;
+}
+
+/** The moment that a backtrack has reached. */
+export interface Backtracked extends Moment {
+  /** The time that leads back to the state that was left. Absent if that state is out of reach. */
+  readonly undoAt?: number;
 }
 
 /** The moments of all volumes, oldest first. They are saved with the next turn of the control plane. */
@@ -44,11 +57,14 @@ export class Timeline {
     this.#set(volume, moments);
   }
 
-  /** Forgets the moments that no backtrack can reach any more. */
-  keepOnly(volume: VolumeId, reachable: readonly Lsn[]): void {
+  /**
+   * Forgets the moments before the first that a backtrack can reach. A later moment that is out of reach
+   * stays, so that its time is not taken for that of an earlier state.
+   */
+  keepFromFirstOf(volume: VolumeId, reachable: readonly Lsn[]): void {
     const lsns = new Set(reachable);
-    const kept = this.of(volume).filter(({ lsn }) => lsns.has(lsn));
-    if (kept.length < this.of(volume).length) this.#set(volume, kept);
+    const first = this.of(volume).findIndex(({ lsn }) => lsns.has(lsn));
+    if (first !== 0) this.#set(volume, first < 0 ? [] : this.of(volume).slice(first));
   }
 
   #set(volume: VolumeId, moments: readonly Moment[]): void {

@@ -222,17 +222,6 @@ export class PageStore {
     return this.#inLayers(layers, { first: lsn, last: lsn }, PAGES_OF_REDO, 1).length > 0;
   }
 
-  /** The pages that the records above an LSN in some spans change. Absent if they are `most` changes. */
-  changedAfter(
-    segment: string,
-    lsn: Lsn,
-    { spans, most }: { readonly spans: readonly Span[]; readonly most: number },
-  ): number[] | undefined {
-    const later = { first: lsn + 1n, last: spans.at(-1)?.last ?? NO_LSN };
-    const rows = this.#inLayers(this.#layersOf(segment), later, PAGES_OF_REDO, most);
-    return rows.length < most ? pagesOf(rows) : undefined;
-  }
-
   /** The part of a span whose records have about the bytes of some pages, and at least one record. */
   startOf(segment: string, span: Span, pages: number): Span {
     const sql = `select lsn, max(length(bytes), ?4) as size from redo

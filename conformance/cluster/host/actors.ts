@@ -36,6 +36,8 @@ const OWN_PERIODS: Readonly<Record<string, Partial<typeof PERIODS>>> = {
   replica: { poll: 40 },
   controlPlane: { probe: 500, timeout: 2000 },
   clone: { timeout: 4000 },
+  archiver: { poll: 2000, probe: 500, timeout: 3000 },
+  restore: { timeout: 12_000 },
 };
 
 /** A `resend` timer doubles its period each time, up to this limit. Unit: milliseconds. */

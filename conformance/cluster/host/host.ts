@@ -7,6 +7,7 @@
 import type { AnyMachineSnapshot } from "xstate";
 import type { Machine } from "../../../checker/mod.ts";
 import {
+  BUCKET,
   CLIENT,
   DISK,
   hasField,
@@ -16,6 +17,7 @@ import {
   type ProtocolStep,
   type VolumeId,
   writerAddress,
+  writerBeside,
 } from "../../../model/protocol/mod.ts";
 import { linesOf, type RecordedVolume } from "../../../spec/refinement/steps/mod.ts";
 import { HOST_CONTRACT, type HostContract } from "../contract.ts";
@@ -53,9 +55,6 @@ export interface HostOptions extends DatabaseOptions, HostRules, TraceOptions {
 /** How long the confirmation of a full packet may take. Unit: milliseconds. */
 const CONFIRMATION_MS = 10_000;
 
-/** The writer on whose instance an actor runs, or else the actor itself. */
-export const instanceOf = (actor: string): string => actor.replace(/^recovery/, "w");
-
 /** The host of some actors. Each kind of process extends it. */
 export abstract class Host {
   readonly name: string;
@@ -79,7 +78,7 @@ export abstract class Host {
       clock: this.clock,
       onStep: (volume, step) => this.#onStep(volume, step),
       onArrow: ({ volume, actor }, label) =>
-        trace.add({ ...lineOfArrow(label), volume, by: instanceOf(actor) }),
+        trace.add({ ...lineOfArrow(label), volume, by: writerBeside(actor) }),
       send: (from, address, message) => this.#send(from, address, message),
     }, options.mutate);
   }
@@ -87,7 +86,7 @@ export abstract class Host {
   /** Follows a step, before its lines are recorded and its messages are sent. */
   protected abstract follow(volume: VolumeId, step: ProtocolStep): void;
 
-  /** Takes a message to the host, to a client or to the disk. */
+  /** Takes a message to the host, to a client, to the disk or to a bucket. */
   protected abstract serve(from: ActorId, message: Message): void;
 
   /** Adds the bytes that a message to other actors names. Gives nothing if they are gone. */
@@ -109,7 +108,7 @@ export abstract class Host {
     return {
       placement: PLACEMENT,
       groupOf: (actor) => this.directory.volumes[volume]?.segments[actor]?.pg ?? actor,
-      instanceOf,
+      instanceOf: writerBeside,
       instanceIn: writerAddress,
       lastRecovery: () => undefined,
       latestBacktrack: () => undefined,
@@ -135,7 +134,7 @@ export abstract class Host {
 
   #onStep(volume: VolumeId, step: ProtocolStep): void {
     this.follow(volume, step);
-    const by = instanceOf(step.actor);
+    const by = writerBeside(step.actor);
     for (const line of linesOf(step, this.recorded(volume))) {
       this.trace.add({ ...line, volume, by });
     }
@@ -145,7 +144,7 @@ export abstract class Host {
   #send(from: ActorId, address: readonly string[], message: Message): void {
     let packed: PackedMessage | undefined;
     for (const to of address) {
-      if (to === HOST || to === CLIENT || to === DISK) {
+      if (to === HOST || to === CLIENT || to === DISK || to === BUCKET) {
         this.serve(from, message);
         continue;
       }
@@ -229,6 +228,6 @@ export abstract class Host {
   /** The process of an actor. The control plane drops the messages to actors that run nowhere. */
   #processOf({ volume, actor }: ActorId): string {
     const entry = this.directory.volumes[volume];
-    return (entry?.segments[actor] ?? entry?.instances[instanceOf(actor)])?.process ?? CONTROL;
+    return (entry?.segments[actor] ?? entry?.instances[writerBeside(actor)])?.process ?? CONTROL;
   }
 }

@@ -12,7 +12,9 @@ import type { AppendFile, Platform } from "../platform/platform.ts";
 const KINDS =
   `write store gossip baseline ack scl pgcl vcl vdl collect begin commit-requested commit-acked
   volume-epoch membership-epoch truncate start recovery open discard close backtrack clone inherit
-  delete-volume read replica-vdl page free usage`.split(/\s+/) as EventKind[];
+  archive restorable snapshot restore delete-volume read replica-vdl page free usage`.split(
+    /\s+/,
+  ) as EventKind[];
 
 /** The faults are recorded only where the operator or a restarted node knows of them. */
 const FAULTS: EventKind[] = ["crash", "restart", "disk-loss"];

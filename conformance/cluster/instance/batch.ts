@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Lsn, RedoRecord, TxnId, WorkloadRecord } from "../../../model/protocol/mod.ts";
+import type { Lsn, RedoRecord, Time, TxnId, WorkloadRecord } from "../../../model/protocol/mod.ts";
 import { type ClusterLimits, groupOfPage, GROUPS } from "../directory.ts";
 import { type Piece, redoBetween } from "../redo.ts";
 
@@ -18,6 +18,8 @@ interface Change {
 export class PageBatch {
   readonly txn: TxnId;
   readonly changes = new Map<number, Change>();
+  /** When the batch has got its LSNs, and the last of them. */
+  stamp: { readonly time: Time; readonly lsn: Lsn } | undefined;
   readonly #durability = Promise.withResolvers<void>();
   /** The pages of each record: in the order of the last `cut`, and by LSN once they have one. */
   #parts: readonly (readonly number[])[] = [];
@@ -49,9 +51,10 @@ export class PageBatch {
     return [...records.slice(0, -1), { ...records.at(-1)!, commits: this.txn }];
   }
 
-  /** Takes the LSNs of the records of the last `cut`. */
-  allocate(records: readonly RedoRecord[]): void {
+  /** Takes the LSNs of the records of the last `cut`. Returns the pages of each record, by its LSN. */
+  allocate(records: readonly RedoRecord[]): ReadonlyMap<Lsn, readonly number[]> {
     for (const [nth, { lsn }] of records.entries()) this.#pagesByLsn.set(lsn, this.#parts[nth]!);
+    return this.#pagesByLsn;
   }
 
   /** The redo of one of the batch's records. It is made when it is first sent. */

@@ -7,6 +7,7 @@
 import {
   type Epoch,
   FIRST_EPOCH,
+  instanceActors,
   inVolume,
   type Lsn,
   type Message,
@@ -14,12 +15,17 @@ import {
   recovery,
   recoveryAddress,
   replica,
+  type Time,
   type VolumeId,
+  watchdog,
+  watchdogAddress,
   writer,
+  writerBeside,
 } from "../../../model/protocol/mod.ts";
+import { microsOf, type RecordedVolume } from "../../../spec/refinement/steps/mod.ts";
 import { type ActorReport, configOf, GROUPS } from "../directory.ts";
 import type { ActorId } from "../host/actors.ts";
-import { type HostOptions, instanceOf } from "../host/host.ts";
+import type { HostOptions } from "../host/host.ts";
 import type { Envelope, PackedMessage } from "../host/packet.ts";
 import { Trace } from "../host/trace.ts";
 import { Worker } from "../host/worker.ts";
@@ -38,7 +44,7 @@ export interface MarkRequest extends ActorId {
   readonly unlessAsAt?: Lsn | undefined;
 }
 
-/** A writer with its recovery, or a replica. */
+/** A writer with its recovery and its watchdog, or a replica. */
 interface Tenant extends ActorId {
   /** The volume epoch of a writer. */
   readonly epoch: Epoch | undefined;
@@ -106,18 +112,22 @@ class Instance extends Worker {
     const config = configOf(this.directory.volumes[volume]!.groups, this.options.limits.lal);
     this.actors.start(tenant, writer(config));
     this.actors.start({ volume, actor: recoveryAddress(epoch) }, recovery(config));
+    const watcher = { volume, actor: watchdogAddress(epoch) };
+    this.actors.start(watcher, watchdog(config));
+    this.actors.give(watcher, { type: "start", epoch });
   }
 
   #stop(tenant: Tenant, why: string): void {
     const { volume, actor, epoch, service } = tenant;
     this.#tenants.delete(inVolume(volume, actor));
-    this.actors.stop(tenant);
-    if (epoch !== undefined) this.actors.stop({ volume, actor: recoveryAddress(epoch) });
+    for (const one of epoch === undefined ? [actor] : instanceActors(epoch)) {
+      this.actors.stop({ volume, actor: one });
+    }
     service?.closing.abort(new Error(why));
   }
 
   #tenantOf({ volume, actor }: ActorId): Tenant | undefined {
-    return this.#tenants.get(inVolume(volume, instanceOf(actor)));
+    return this.#tenants.get(inVolume(volume, writerBeside(actor)));
   }
 
   #isReady({ volume, service }: Tenant): boolean {
@@ -151,12 +161,13 @@ class Instance extends Worker {
   protected follow(volume: VolumeId, step: ProtocolStep): void {
     const { actor, machine, event, after } = step;
     const tenant = this.#tenantOf({ volume, actor })!;
+    if (machine === "watchdog") return;
     if (machine === "recovery") {
       if (event.type === "open") this.#recordFirstMembers(tenant, after.context.members);
     } else if (event.type === "attach" || machine === "writer" && event.type === "open") {
       this.#open(tenant);
-    } else if (tenant.service?.storage instanceof WriterStorage) {
-      tenant.service.storage.follow(step);
+    } else {
+      tenant.service?.storage.follow(step, this.#arriving);
     }
   }
 
@@ -219,10 +230,25 @@ class Instance extends Worker {
 
   /** A record that a recovery writes back has no bytes here. Its receiver gets them from a peer. */
   protected override pack(from: ActorId, event: Message): PackedMessage | undefined {
-    if (event.type !== "store" && event.type !== "receive") return { event };
     const storage = this.#tenantOf(from)?.service?.storage as WriterStorage | undefined;
+    if (event.type === "stream") return { event, pieces: storage?.pagesOf(event.records) ?? [] };
+    if (event.type === "mark" || event.type === "sealed") {
+      return { event: { ...event, time: storage!.timeAt(event.point) } };
+    }
+    if (event.type !== "store" && event.type !== "receive") return { event };
     const pieces = storage?.redoOf(event.record.lsn);
     return pieces && { event, pieces };
+  }
+
+  protected override recorded(volume: VolumeId): RecordedVolume {
+    const timeOf = (txn: string) =>
+      this.#tenants.values().map(({ service }) => service?.storage)
+        .map((storage) => storage instanceof WriterStorage && storage.timeOf(txn)).find(Boolean);
+    return {
+      ...super.recorded(volume),
+      needsVprev: true,
+      timeOf: (txn) => microsOf(timeOf(txn) as Time),
+    };
   }
 
   /** Has a writer send a mark. Returns false if no mark is needed. */

@@ -6,7 +6,7 @@
  */
 import type { PageId, PgId, ReadRequest, SegmentId } from "../../../model/protocol/mod.ts";
 import { type ClusterLimits, groupOfPage, GROUPS } from "../directory.ts";
-import { type Extent, nameOfRequest, type PageRequest } from "../page_request.ts";
+import { type Extent, nameOfExtent } from "../page_request.ts";
 import type { CancelTimer, Clock } from "../platform/platform.ts";
 import type { Piece } from "../redo.ts";
 
@@ -85,13 +85,14 @@ export class PageReads {
   /** Reads the pages of an extent, from all groups at once. */
   async readExtent({ first, last }: Extent, reader: PageReader): Promise<Piece[]> {
     const firsts = GROUPS.map((_, nth) => first + nth).filter((page) => page <= last);
-    const reads = firsts.map((page) => this.read(groupOfPage(page), { first: page, last }, reader));
+    const reads = firsts.map((page) => this.#read({ first: page, last }, reader));
     return (await Promise.all(reads)).flat();
   }
 
   /** Asks a group until the answer arrives. */
-  read(pg: PgId, asked: PageRequest, { ask, view }: PageReader): Promise<readonly Piece[]> {
-    const page = nameOfRequest(asked);
+  #read(extent: Extent, { ask, view }: PageReader): Promise<readonly Piece[]> {
+    const page = nameOfExtent(extent);
+    const pg = groupOfPage(extent.first);
     const request: ReadRequest = { type: "tellRead", page, pg };
     return new Promise((resolve, reject) => {
       this.#closed.throwIfAborted();

@@ -1,24 +1,25 @@
 /**
  * The SQL engine's storage on a replica: a client of the replica machine. A transaction is a read view,
  * whose pages come from the segments as of its read point. The cache moves on to each new read point
- * without the pages that the segments name as changed.
+ * without the pages that the machine has invalidated.
  *
  * @module
  */
-import { type Lsn, type Message, type MessageTo, NO_LSN } from "../../../model/protocol/mod.ts";
-import { GROUPS } from "../directory.ts";
-import { ALL_PAGES } from "../page_request.ts";
+import type {
+  Lsn,
+  Message,
+  MessageTo,
+  ProtocolStep,
+  RedoRecord,
+} from "../../../model/protocol/mod.ts";
 import type { Piece } from "../redo.ts";
 import type { PageSnapshot, Storage } from "../sql/storage.ts";
 import { PageCache } from "./page_cache.ts";
 import { type PageReader, PageReads, ReadAhead, type StorageSite } from "./page_reads.ts";
 
-/** A read point, and the pages that are known as of that point. */
+/** The pages that are known as of one read point. */
 interface Generation {
-  readonly at: Lsn;
   cache: PageCache;
-  /** Resolves when the generation has taken over what is still valid in the cache before it. */
-  filling?: Promise<void>;
 }
 
 /** The storage of a replica while it follows one writer. */
@@ -29,9 +30,12 @@ export class ReplicaStorage implements Storage {
   readonly #give: (event: MessageTo<"replica">) => boolean;
   readonly #reads: PageReads;
   readonly #site: StorageSite;
-  /** The generation of the latest view, and the read point that the replica has given last. */
+  /** The generation of the latest view. */
   #latest: Generation;
-  #readPoint = NO_LSN;
+  /** The pages that have changed since the read point of that view, unless any page may have. */
+  #stale: Set<number> | "all" = new Set();
+  /** The pages of the records that the replica has received and not applied, by LSN. */
+  readonly #pending = new Map<Lsn, readonly Piece[]>();
   #views = 0;
 
   /** @param name Distinguishes these read views from those that the replica has had before. */
@@ -46,7 +50,7 @@ export class ReplicaStorage implements Storage {
     this.closed = closed;
     this.#reads = new PageReads(closed, site.clock);
     this.#site = site;
-    this.#latest = { at: NO_LSN, cache: this.#newCache() };
+    this.#latest = { cache: this.#newCache() };
   }
 
   #newCache(): PageCache {
@@ -59,13 +63,10 @@ export class ReplicaStorage implements Storage {
     this.#give({ type: "openView", view });
     this.closed.throwIfAborted();
     const reader: PageReader = { view, ask: (event) => this.#give({ ...event, view }) };
-    if (this.#readPoint !== this.#latest.at) this.#advance(reader);
+    this.#advance();
     const generation = this.#latest;
     const ahead = new ReadAhead(this.#site.limits);
     const load = async (number: number) => {
-      await generation.filling;
-      const cached = generation.cache.get(number);
-      if (cached !== undefined) return cached;
       const pieces = await this.#reads.readExtent(ahead.extentFor(number), reader);
       for (const { page, bytes } of pieces) generation.cache.set(page, bytes);
       return pieces.find(({ page }) => page === number)!.bytes;
@@ -88,26 +89,45 @@ export class ReplicaStorage implements Storage {
     };
   }
 
-  /** Begins the generation of a new read point. Older views go on with an empty cache. */
-  #advance(reader: PageReader): void {
+  /** Begins a generation if the read point has moved. Older views go on with an empty cache. */
+  #advance(): void {
+    const stale = this.#stale;
+    if (stale !== "all" && stale.size === 0) return;
     const before = this.#latest;
-    const next: Generation = { at: this.#readPoint, cache: this.#newCache() };
-    this.#latest = next;
-    if (before.at === NO_LSN) return;
-    const reads = GROUPS.map((pg) => this.#reads.read(pg, { pg, changedAfter: before.at }, reader));
-    const takeOver = ([, ...changes]: [void, ...(readonly Piece[])[]]) => {
-      const changed = changes.flat().map(({ page }) => page);
-      if (changed.includes(ALL_PAGES)) return;
-      for (const page of changed) before.cache.delete(page);
-      [next.cache, before.cache] = [before.cache, next.cache];
-    };
-    // If the segments do not answer, the read of a page will say so.
-    next.filling = Promise.all([before.filling, ...reads]).then(takeOver, () => {});
+    this.#latest = { cache: this.#newCache() };
+    this.#stale = new Set();
+    if (stale === "all") return;
+    for (const page of stale) before.cache.delete(page);
+    [this.#latest.cache, before.cache] = [before.cache, this.#latest.cache];
+  }
+
+  /** Notes the pages of the records that the replica takes in a step. */
+  follow({ event }: ProtocolStep, pieces: readonly Piece[] = []): void {
+    if (event.type !== "stream") return;
+    for (const [lsn, pages] of Map.groupBy(pieces, ({ lsn }) => lsn)) this.#pending.set(lsn, pages);
   }
 
   /** Takes a message of the replica to its client. */
   onMessage(message: Message, pieces?: readonly Piece[]): void {
     if (message.type === "page") this.#reads.take(message, pieces!);
-    if (message.type === "viewOpened") this.#readPoint = message.at;
+    if (message.type === "invalidate") this.#invalidate(message.records);
+  }
+
+  /** A record whose pages the writer has not named may change any page. */
+  #invalidate(records: readonly RedoRecord[] | undefined): void {
+    if (records === undefined) {
+      this.#pending.clear();
+      this.#stale = "all";
+      return;
+    }
+    for (const { lsn } of records) {
+      const pieces = this.#pending.get(lsn);
+      this.#pending.delete(lsn);
+      if (this.#stale === "all") continue;
+      for (const { page } of pieces ?? []) this.#stale.add(page);
+      if (pieces === undefined || this.#stale.size > this.#site.limits.cachePages) {
+        this.#stale = "all";
+      }
+    }
   }
 }

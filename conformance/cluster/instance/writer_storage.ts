@@ -3,7 +3,15 @@
  *
  * @module
  */
-import type { Lsn, Message, MessageTo, ProtocolStep, TxnId } from "../../../model/protocol/mod.ts";
+import type {
+  Lsn,
+  Message,
+  MessageTo,
+  ProtocolStep,
+  RedoRecord,
+  Time,
+  TxnId,
+} from "../../../model/protocol/mod.ts";
 import type { ClusterLimits } from "../directory.ts";
 import type { Extent } from "../page_request.ts";
 import type { Clock } from "../platform/platform.ts";
@@ -39,6 +47,8 @@ export class WriterStorage implements Storage {
   #open: PageBatch | undefined;
   /** The batches that have LSNs and are not durable, in the order of the log. */
   #inFlight: PageBatch[] = [];
+  /** The pages that the latest records change, oldest record first. */
+  readonly #pagesByLsn = new Map<Lsn, readonly number[]>();
   #batches = 0;
   #isSubmissionDue = false;
   /** The batch that takes the next transaction that has only read. */
@@ -47,6 +57,8 @@ export class WriterStorage implements Storage {
   readonly #unconfirmed = new Set<PageBatch>();
   /** When VCL has last advanced, by `clock.now()`. */
   #lastProgress = 0;
+  /** The last time that a commit or a mark has got. The next commit gets a later one. */
+  #lastTime: Time = 0;
 
   /** @param name Distinguishes this writer's batches from those of all other writers. */
   constructor(
@@ -213,9 +225,37 @@ export class WriterStorage implements Storage {
     for (const message of sent) if (message.type === "mark") this.currentMark = message.point;
     const allocated = sent.find((message) => message.type === "allocated");
     if (allocated === undefined) return this.#submitSoon();
-    this.#open!.allocate(allocated.records);
+    for (const [lsn, pages] of this.#open!.allocate(allocated.records)) {
+      this.#pagesByLsn.set(lsn, pages);
+      // The writer streams from its log and its backlog, and each is about as long as LAL at most.
+      this.#pagesByLsn.delete(lsn - 2n * this.#limits.lal);
+    }
+    this.#lastTime = Math.max(this.#lastTime + 1, Math.ceil(this.#clock.wallTime()));
+    this.#open!.stamp = { time: this.#lastTime, lsn: allocated.records.at(-1)!.lsn };
     this.#inFlight.push(this.#open!);
     this.#open = undefined;
+  }
+
+  /** The time of a commit that is not durable yet. */
+  timeOf(txn: TxnId): Time | undefined {
+    return this.#inFlight.find((one) => one.txn === txn)?.stamp?.time;
+  }
+
+  /** The latest time at which the log has ended at VDL: just before the next commit, or else now. */
+  timeAt(vdl: Lsn): Time {
+    const next = this.#inFlight.find(({ stamp }) => stamp!.lsn > vdl);
+    if (next !== undefined) return next.stamp!.time - 1;
+    this.#lastTime = Math.max(this.#lastTime, Math.floor(this.#clock.wallTime()));
+    return this.#lastTime;
+  }
+
+  /** The pages that some records change, without their bytes. None if they would fill a cache. */
+  pagesOf(records: readonly RedoRecord[]): Piece[] {
+    const bytes = new Uint8Array();
+    const pieces = records.flatMap(({ lsn }) =>
+      this.#pagesByLsn.get(lsn)?.map((page) => ({ lsn, page, bytes })) ?? []
+    );
+    return pieces.length < this.#limits.cachePages ? pieces : [];
   }
 
   /** The redo of a record that is not durable yet. */

@@ -12,12 +12,15 @@ import {
   readFileSync,
   realpathSync,
   renameSync,
+  rmdirSync,
+  rmSync,
   statSync,
   writeFileSync,
 } from "node:fs";
-import { join, resolve } from "node:path";
+import { dirname, join, resolve, sep } from "node:path";
 import { z } from "zod";
 import { type Endpoint, Refusal } from "../net/network.ts";
+import { tryLock } from "../platform/lock.ts";
 
 /** The two endpoints of a volume. */
 export type EndpointKind = "writer" | "reader";
@@ -29,6 +32,10 @@ const SETTINGS = z.object({
   instances: z.array(z.string().regex(/^i\d+$/)).min(1),
   /** The backtrack window. Unit: seconds. */
   window: z.number().nonnegative(),
+  /** The bucket for backups, unless that is the folder's own. */
+  bucket: z.string().optional(),
+  /** How far back a restore can go. Unit: seconds. */
+  retention: z.number().positive().optional(),
   /** The bound on the trace of each process. Unit: megabytes. */
   traceSize: z.number().positive().optional(),
   /** The port of each endpoint, by the name of its volume. */
@@ -38,16 +45,25 @@ const SETTINGS = z.object({
 /** What outlasts a stop of the cluster, besides the disks. */
 export type ClusterSettings = z.infer<typeof SETTINGS>;
 
+/** The names of all that a restore makes in its folder. */
+const MADE_BY_RESTORE = /^(restoring|lock|secret|cluster\.json(\.new)?|bucket|control|[abci][12])$/;
+
 /** One cluster's folder. */
 export class ClusterFolder {
   readonly path: string;
   readonly secretFile: string;
+  /** The bucket of a cluster that has been given no other. */
+  readonly bucket: string;
   readonly #settingsFile: string;
+  /** The file that exists from the start of a restore until its end. */
+  readonly #restoringFile: string;
 
   constructor(path: string) {
     this.path = resolve(path);
     this.secretFile = join(this.path, "secret");
+    this.bucket = join(this.path, "bucket");
     this.#settingsFile = join(this.path, "cluster.json");
+    this.#restoringFile = join(this.path, "restoring");
   }
 
   /** True if a cluster has been started here before. */
@@ -68,17 +84,64 @@ export class ClusterFolder {
 
   /** Makes the folder, for its owner alone. Throws a {@link Refusal} if the folder has other files. */
   prepare(): void {
-    if (statSync(this.path, { throwIfNoEntry: false })?.isDirectory() === false) {
-      throw new Refusal(`${this.path} is a file, and no folder`);
-    }
+    const others = this.#names().filter((name) => !/^(lock|secret|cluster\.json\.new)$/.test(name));
     mkdirSync(this.path, { recursive: true });
-    const others = readdirSync(this.path).filter((name) =>
-      !/^(lock|secret|cluster\.json\.new)$/.test(name)
-    );
-    if (!this.hasCluster && others.length > 0) {
+    // The processes of a killed restore may outlive it for a moment, and make their folders again.
+    if (!this.hasCluster && !this.isRestoring && others.length > 0) {
       throw new Refusal(`${this.path} is neither empty nor the folder of a cluster`);
     }
     chmodSync(this.path, 0o700);
+  }
+
+  #names(): string[] {
+    const stats = statSync(this.path, { throwIfNoEntry: false });
+    if (stats?.isDirectory() === false) throw new Refusal(`${this.path} is a file, and no folder`);
+    return stats ? readdirSync(this.path) : [];
+  }
+
+  /** Does a file or a folder exist within this one? */
+  contains(path: string): boolean {
+    return existsSync(path) && existsSync(this.path) &&
+      `${realpathSync(path)}${sep}`.startsWith(`${this.realPath}${sep}`);
+  }
+
+  /** True if a restore has begun here, and has not ended. */
+  get isRestoring(): boolean {
+    return existsSync(this.#restoringFile);
+  }
+
+  /** Throws a {@link Refusal} unless the folder is empty, or has only what a killed restore has left. */
+  assertTakesRestore(): void {
+    if (!this.#names().every((name) => this.isRestoring && MADE_BY_RESTORE.test(name))) {
+      throw new Refusal(`${this.path} is not empty, and a restore makes a new cluster`);
+    }
+  }
+
+  /** Empties the folder for a restore. Returns a function that removes all that the restore makes. */
+  beginRestore(): () => void {
+    this.assertTakesRestore();
+    const firstMade = mkdirSync(this.path, { recursive: true });
+    if (!this.isRestoring) writeFileSync(this.#restoringFile, "", { flush: true });
+    const unlock = tryLock(this.path);
+    if (unlock === undefined) throw new Refusal(`a restore already runs in ${this.path}`);
+    unlock();
+    const removeOthers = () => {
+      for (const name of this.#names().filter((name) => name !== "restoring")) {
+        rmSync(join(this.path, name), { recursive: true, force: true, maxRetries: 5 });
+      }
+    };
+    removeOthers();
+    return () => {
+      removeOthers();
+      this.endRestore();
+      for (let made = this.path; firstMade && made.startsWith(firstMade); made = dirname(made)) {
+        rmdirSync(made);
+      }
+    };
+  }
+
+  endRestore(): void {
+    rmSync(this.#restoringFile);
   }
 
   /** Writes a new secret, unless there is one. */

@@ -11,6 +11,7 @@ import type { ClusterStatus, VolumeStatus } from "../control/status.ts";
 import { azOf, CONTROL, FIRST_NODES, LEASE_MS } from "../directory.ts";
 import { type Endpoint, PeerNetwork, Refusal } from "../net/network.ts";
 import { tryLock } from "../platform/lock.ts";
+import type { ObjectStore } from "../platform/object_store.ts";
 import { listen, REAL_PLATFORM } from "../platform/real.ts";
 import type { ProcessRole } from "../process.ts";
 import { Child, fillCaches } from "./child.ts";
@@ -26,6 +27,9 @@ export const TRACE_SIZE = 32;
 
 /** The default backtrack window. Unit: seconds. */
 export const WINDOW = 3600;
+
+/** The default time that a restore can go back. Source: User Guide. Unit: seconds. */
+export const RETENTION = 86_400;
 
 /** A writer and 15 replicas. Source: S17 §4.2.4. */
 const MOST_INSTANCES = 16;
@@ -44,6 +48,12 @@ export interface LocalOptions {
   readonly window?: number | undefined;
   /** The bound on each process's trace. Default: as last time, or else {@link TRACE_SIZE}. Unit: megabytes. */
   readonly traceSize?: number | undefined;
+  /** `s3://BUCKET/PREFIX`, or an absolute path. Default: as last time, or else the folder's own bucket. */
+  readonly bucket?: string | undefined;
+  /** How far back a restore can go. Default: as last time, or else {@link RETENTION}. Unit: seconds. */
+  readonly retention?: number | undefined;
+  /** True for the cluster of a restore, which creates no volume by itself. */
+  readonly isEmpty?: boolean;
   readonly mutant?: string | undefined;
   /** Called with each line that a process prints. */
   readonly say?: (line: string) => void;
@@ -72,6 +82,22 @@ export interface LocalStatus {
 const LOOPBACK = "127.0.0.1";
 const ANY_PORT: Endpoint = { host: LOOPBACK, port: 0 };
 
+/** Throws a {@link Refusal} if the location is malformed, or its keys are not set. */
+function openBucket(location: string): ObjectStore {
+  try {
+    return REAL_PLATFORM.openBucket(location);
+  } catch (error) {
+    throw new Refusal((error as RangeError).message);
+  }
+}
+
+/** The names in a bucket. Throws a {@link Refusal} if the bucket cannot be read. */
+export async function listBucket(location: string): Promise<string[]> {
+  return await Array.fromAsync(openBucket(location).list("")).catch(({ message }: Error) => {
+    throw new Refusal(`${location} cannot be read: ${message}`);
+  });
+}
+
 /** A running cluster. */
 export class LocalCluster {
   /** Resolves when the cluster has stopped. */
@@ -96,6 +122,9 @@ export class LocalCluster {
     this.#settings = folder.load() ?? { instances: ["i1", "i2"], window: WINDOW, ports: {} };
     this.#settings.window = options.window ?? this.#settings.window;
     this.#settings.traceSize = options.traceSize ?? this.#settings.traceSize;
+    const { bucket = this.#settings.bucket } = options;
+    this.#settings.bucket = bucket === folder.bucket ? undefined : bucket;
+    this.#settings.retention = options.retention ?? this.#settings.retention;
     folder.makeSecret();
     this.#secret = folder.secret;
     this.#network = new PeerNetwork(this.#secret, REAL_PLATFORM);
@@ -106,10 +135,18 @@ export class LocalCluster {
    * Starts the cluster in a folder, which is new or has been a cluster's. Resolves when the processes are
    * started; {@link ready} waits until they serve.
    *
-   * @throws {Refusal} If the folder is in use, or has other files.
+   * @throws {Refusal} If the folder is in use or has other files, if a restore into it has not ended, or
+   * if a bucket lacks its keys. A new bucket must answer; the bucket of the last start may be down.
    */
   static async start(dir: string, options: LocalOptions = {}): Promise<LocalCluster> {
     const folder = new ClusterFolder(dir);
+    if (folder.isRestoring && !options.isEmpty) {
+      throw new Refusal(`a restore into ${dir} has not ended; if it was killed, run it again`);
+    }
+    const known = folder.load()?.bucket;
+    const { bucket = known } = options;
+    if (bucket !== known) await listBucket(bucket!);
+    else if (known !== undefined) openBucket(known);
     folder.prepare();
     const unlock = tryLock(folder.path);
     if (unlock === undefined) throw new Refusal(`a cluster already runs in ${dir}`);
@@ -142,10 +179,15 @@ export class LocalCluster {
     });
     this.#settings.supervisor = { ...endpoint, folder: this.#folder.realPath };
     this.#folder.save(this.#settings);
+    const { bucket = this.#folder.bucket } = this.#settings;
     this.#add(CONTROL, {
       role: "control",
-      firstVolume: FIRST_VOLUME,
+      firstVolume: this.#options.isEmpty ? undefined : FIRST_VOLUME,
       window: this.#settings.window,
+      bucket,
+      // A bucket in the folder is copied and moved with it.
+      backupOwner: bucket === this.#folder.bucket ? "" : `${bucket} ${this.#folder.realPath}`,
+      retention: this.#settings.retention ?? RETENTION,
     });
     for (const name of FIRST_NODES) this.#add(name, { role: "storage" });
     for (const name of this.#settings.instances) {
@@ -171,6 +213,16 @@ export class LocalCluster {
     );
     this.#children.set(name, child);
     child.start();
+  }
+
+  /** Waits until every process has reported. */
+  async started(): Promise<void> {
+    const names = [...FIRST_NODES, ...this.#settings.instances];
+    await this.#until(
+      "the processes have not started",
+      ({ processes }) => names.every((name) => processes[name]),
+      2 * OPERATION_MS,
+    );
   }
 
   /** Waits until every volume has a writer and its replicas. Throws if that takes longer than `ms`. */

@@ -6,6 +6,7 @@
  */
 import type { Buffer } from "node:buffer";
 import type { StatementSync } from "node:sqlite";
+import type { ObjectStore } from "./object_store.ts";
 
 /** Stops a timer. */
 export type CancelTimer = () => void;
@@ -91,6 +92,8 @@ export interface Platform {
    * one of its files cannot be read, because the damage may then be an error that passes.
    */
   setAside(from: string, to: string): void;
+  /** Opens a folder, or `s3://BUCKET/PREFIX`. Throws a `Refusal` if that is malformed, or lacks its keys. */
+  openBucket(location: string): ObjectStore;
   /** Lets work go on that nobody waits for. Its failure ends the process. */
   detach(work: Promise<unknown>): void;
 }

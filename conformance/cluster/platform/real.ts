@@ -8,8 +8,12 @@ import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import * as fs from "node:fs";
 import { type AddressInfo, connect, createServer, type Server } from "node:net";
+import process from "node:process";
 import { setImmediate } from "node:timers";
 import { setTimeout as sleep } from "node:timers/promises";
+import { folderStore } from "./folder_store.ts";
+import { isS3 } from "./object_store.ts";
+import { s3Store } from "./s3_store.ts";
 import { FileDisk } from "./file_disk.ts";
 import type { AppendFile, Clock, Endpoint, Platform } from "./platform.ts";
 
@@ -82,6 +86,7 @@ export const REAL_PLATFORM: Platform = {
     fs.rmSync(to, { recursive: true, force: true });
     fs.renameSync(from, to);
   },
+  openBucket: (location) => isS3(location) ? s3Store(location, process.env) : folderStore(location),
   // The runtime ends a process that has an unhandled rejection.
   detach() {},
 };

@@ -1,5 +1,5 @@
 /**
- * Casts, and the check that every stored value passes. Both are functions that SQLite calls.
+ * Casts, and the check that every stored value passes. They are functions that SQLite calls.
  *
  * SQLite compares the stored forms of values, so a column must have one form for each value: the
  * form that a cast to its type gives. Each column has a CHECK constraint that rejects any other.
@@ -33,10 +33,14 @@ export const CAST_FUNCTION = "cast_to";
 /** The function in the CHECK constraint of every column, with the same arguments. */
 export const CHECK_FUNCTION = "is_stored_as";
 
-/** The two functions, for SQLite. */
+/** The function that turns `doc -> key` into the text that `doc ->> key` has in PostgreSQL. */
+export const FIELD_FUNCTION = "field_text";
+
+/** The functions, for SQLite. */
 export const TYPE_FUNCTIONS: SqlFunctions = {
   [CAST_FUNCTION]: (value, name) => value === null ? null : castValue(value, typeIn(name)),
   [CHECK_FUNCTION]: (value, name) => value === null ? null : checkStored(value, typeIn(name)),
+  [FIELD_FUNCTION]: (json) => json === null ? null : fieldText(`${json}`),
 };
 
 const INTEGERS = [INT2, INT4, INT8];
@@ -55,6 +59,10 @@ function typeIn(name: SqliteValue): PgType {
   const type = typeNamed(`${name}`);
   if (type === undefined) throw new SqlError("42704", `the type ${name} is not supported`);
   return type;
+}
+
+function fieldText(json: string): string | null {
+  return json === "null" || json.startsWith('"') ? JSON.parse(json) : json;
 }
 
 /** The text of a value, by its storage class alone. */
@@ -89,7 +97,8 @@ export function converted(value: Value, type: PgType = TEXT): Value {
   return result;
 }
 
-function castValue(value: Value, type: PgType): Value {
+/** @throws {SqlError} If the value is none of the type. */
+export function castValue(value: Value, type: PgType): Value {
   if (type === UNTYPED || type === BYTEA && value instanceof Uint8Array) return value;
   if (type === BOOLEAN && typeof value === "bigint") return BigInt(value !== 0n);
   const isRounded = INTEGERS.includes(type) && typeof value === "number";

@@ -7,7 +7,7 @@
 import { Buffer } from "node:buffer";
 import { SqlError } from "../sql/errors.ts";
 import { type Statement, TOKEN } from "../sql/statements.ts";
-import { CAST_FUNCTION, CHECK_FUNCTION, converted } from "./casts.ts";
+import { CAST_FUNCTION, castValue, CHECK_FUNCTION, converted, FIELD_FUNCTION } from "./casts.ts";
 import { CAST_MARK, literalName } from "./inference.ts";
 import {
   JSON_TEXT,
@@ -23,6 +23,8 @@ import {
 export interface Translation extends Statement {
   /** The same with its string literals named and their casts marked, for EXPLAIN. */
   readonly forTypes: string;
+  /** A query of the checks and generated columns that the statement defines, if there are any. */
+  readonly expressions?: Translation | undefined;
 }
 
 /** The type that each string literal is stored in or compared with, by the literal's name. */
@@ -38,12 +40,19 @@ interface Part {
   readonly inner?: readonly Part[];
   /** For a string literal: its value, and the type that it meets. */
   readonly literal?: { readonly value: string; readonly meets: PgType | undefined };
+  /** For a cast of a string literal: the result. */
+  readonly constant?: Value;
 }
 
 const TYPE_SUFFIX = /\s+(?:precision|varying|with(?:out)?\s+time\s+zone)\b|\s*\([\d\s,]*\)|\[\]/;
 const CAST = new RegExp(`::\\s*\\w+(?:${TYPE_SUFFIX.source})*`);
 const SIGNED_EXPONENT = /\d[\d.]*e[+-]\d+/;
-const PART = new RegExp(`${CAST.source}|${SIGNED_EXPONENT.source}|${TOKEN.source}`, "gi");
+const DEFAULT_DECIMAL = /(?<=\bdefault\s+)-?\d+\.\d+(?![\w:])/;
+const ARROW = /->>?/;
+const PART = new RegExp(
+  `${CAST.source}|${ARROW.source}|${DEFAULT_DECIMAL.source}|${SIGNED_EXPONENT.source}|${TOKEN.source}`,
+  "gi",
+);
 
 /** The words that end the type of a column. */
 const COLUMN_CONSTRAINT =
@@ -78,7 +87,8 @@ export function translate(statement: Statement, meetings: Meetings = new Map()):
   }
   const all = partsOf(text, ON_ROWS.test(command) ? meetings : undefined);
   const parts = definesColumns ? withColumnsTranslated(all) : all;
-  return { ...statement, text: joined(parts), forTypes: joined(parts, "forTypes") };
+  const expressions = definesColumns ? queryOfExpressions(all) : undefined;
+  return { ...statement, text: joined(parts), forTypes: joined(parts, "forTypes"), expressions };
 }
 
 /** The parts of a statement, translated. Literals get names only if `meetings` is given. */
@@ -132,9 +142,12 @@ function addGroup([opening, ...inner]: readonly Part[], end: string, parts: Part
   parts.push({ ...cast(inner.slice(0, as), typeOfCast(joined(inner.slice(as + 1)))), space });
 }
 
+const isInOperand = ({ text }: Part) => /^[\w$.'"\x80-\uffff]|^\([^]/.test(text);
+
+const isArrow = (part: Part | undefined) => is(part, "->") || is(part, "->>");
+
 /** Takes the operand of `::` off some parts: all that touches it, such as `t.a` or `count(*)`. */
 function takeOperand(parts: Part[]): Part[] {
-  const isInOperand = ({ text }: Part) => /^[\w$.'"\x80-\uffff]|^\([^]/.test(text);
   let first = parts.length;
   while (first > 0 && isInOperand(parts[first - 1]!) && !parts[first]?.space) first--;
   return parts.splice(first);
@@ -161,15 +174,29 @@ function typeOfCast(name: string): PgType {
 /** The name of a type, as an argument of the functions in `casts.ts`. */
 const nameLiteral = (type: PgType) => textLiteral(type === UNTYPED ? "" : type.name);
 
+/** A cast needs PostgreSQL's text of `doc ->> key`, which only SQLite's `doc -> key` still has. */
+function withFieldAsText(operand: readonly Part[]): readonly Part[] {
+  const parts = operand.length === 1 ? operand[0]!.inner ?? operand : operand;
+  const last = parts.findLastIndex(isArrow);
+  const beginsOperand = (nth: number) => nth === 0 || isArrow(parts[nth - 1]);
+  const isPath = parts.every((part, nth) =>
+    isArrow(part) || isInOperand(part) && (beginsOperand(nth) || part.space === "")
+  );
+  if (!isPath || !is(parts[last], "->>")) return operand;
+  return [partOf("", FIELD_FUNCTION), groupOf("", parts.with(last, partOf(" ", "->")))];
+}
+
 /** A string is converted here, and any other value when the statement runs. */
 function cast(operand: readonly Part[], type: PgType): Part {
   const space = operand[0]?.space || " ";
-  const source = (form: "text" | "forTypes") => joined(operand, form).trim();
+  const parts = type === UNTYPED ? operand : withFieldAsText(operand);
+  const source = (form: "text" | "forTypes") => joined(parts, form).trim();
   const { literal } = operand.length === 1 ? operand[0]! : {};
   if (literal) {
-    const text = textLiteral(converted(converted(literal.value, type), literal.meets));
+    const constant = converted(converted(literal.value, type), literal.meets);
     const mark = `'${CAST_MARK.prefix}${type.name}'`;
-    return { space, text, forTypes: `${CAST_MARK.function}(${source("forTypes")}, ${mark})` };
+    const forTypes = `${CAST_MARK.function}(${source("forTypes")}, ${mark})`;
+    return { space, text: textLiteral(constant), forTypes, constant };
   }
   // PostgreSQL keeps the digits of 1.50, and SQLite would make it a float first.
   const isNumeral = /^-?(0|[1-9]\d*)(\.\d+)?$/.test(source("text"));
@@ -260,7 +287,9 @@ function translatedColumns(list: readonly Part[]): Part[] {
     // Without "text" in its type, SQLite would store a document such as 1.10 as a number.
     if (type === JSON_TEXT && end === name + 2) parts[name + 1] = partOf(" ", `${declared} text`);
     const { space, text } = parts[end - 1]!;
-    parts[end - 1] = partOf(space, `${text} ${checkOf(part, type)}`);
+    // SQLite alone allows NULL in a primary key.
+    const notNull = isInPrimaryKey(list, name) ? " not null" : "";
+    parts[end - 1] = partOf(space, `${text} ${checkOf(part, type)}${notNull}`);
     for (let nth = end; nth < list.length && !is(list[nth], ","); nth++) {
       if (is(list[nth - 1], "default")) parts[nth] = defaultOf(list[nth]!, type);
       if (is(list[nth - 1], "as")) parts[nth] = groupOf(" ", [cast([list[nth]!], type)]);
@@ -277,25 +306,55 @@ function checkOf({ text, literal }: Part, type: PgType): string {
 
 /** A default in the type of its column. A constant stays one, because ADD COLUMN takes nothing else. */
 function defaultOf(value: Part, type: PgType): Part {
-  if (type.oid === TEXT.oid) return value;
-  if (value.literal) return cast([value], type);
-  const isComputed = value.inner || /^\(?current_/i.test(value.text);
+  if (value.literal) return type === UNTYPED ? value : cast([value], type);
+  const isDecimal = /^-?\d+\.\d+$/.test(value.text);
+  if (isDecimal && type === TEXT) return cast([value], type);
+  const constant = isDecimal ? Number(value.text) : value.constant;
+  if (constant !== undefined) return partOf(" ", textLiteral(castValue(constant, type)));
+  const isCast = value.text.startsWith(`${CAST_FUNCTION}(`);
+  if (type.oid === TEXT.oid) return isCast ? groupOf(" ", [value]) : value;
+  const isComputed = isCast || value.inner || /^\(?current_/i.test(value.text);
   return isComputed ? groupOf(" ", [cast([value], type)]) : value;
+}
+
+/** In a write, a check sees the types of the new values. In this query it sees those of the columns. */
+function queryOfExpressions(parts: readonly Part[]): Translation | undefined {
+  const afterName = parts.findIndex((part) => part.inner || is(part, "add"));
+  if (afterName < 0 || is(parts[1], "virtual")) return undefined;
+  const list = parts[afterName]!.inner ?? parts;
+  const expressions = list.filter((_, nth) =>
+    is(list[nth - 1], "check") || is(list[nth - 1], "as")
+  );
+  if (expressions.length === 0) return undefined;
+  const columns = expressions.map(({ forTypes }) => forTypes).join(", ");
+  const text = `select ${columns} from ${parts[afterName - 1]!.text}`;
+  return { command: "SELECT", text, forTypes: text };
+}
+
+const bare = ({ text }: Part) => text.replaceAll('"', "").toLowerCase();
+
+const indexOfKey = (parts: readonly Part[]) =>
+  parts.findIndex((part, nth) => is(part, "key") && is(parts[nth - 1], "primary"));
+
+/** @param name The index of the column's name in the parts of a table's definition. */
+function isInPrimaryKey(parts: readonly Part[], name: number): boolean {
+  const key = indexOfKey(parts);
+  if (key < 0) return false;
+  const columns = parts[key + 1]?.inner;
+  if (columns) return columns.some((column) => bare(column) === bare(parts[name]!));
+  return key > name && !parts.slice(name, key).some((part) => is(part, ","));
 }
 
 /** Turns a `serial` column into the one kind that SQLite counts in: an `integer primary key`. */
 function makeCounter(parts: Part[], name: number): void {
-  const key = parts.findIndex((part, nth) => is(part, "key") && is(parts[nth - 1], "primary"));
+  const key = indexOfKey(parts);
   const columns = parts[key + 1]?.inner;
-  const bare = ({ text }: Part) => text.replaceAll('"', "").toLowerCase();
-  if (key > 0 && columns?.length === 1 && bare(columns[0]!) === bare(parts[name]!)) {
-    parts[key + 1] = groupOf(" ", [columns[0]!, partOf(" ", "autoincrement")]);
-  } else if (key > name && !parts.slice(name, key).some((part) => is(part, ","))) {
-    parts[key] = partOf(" ", "key autoincrement");
-  } else {
+  if (!isInPrimaryKey(parts, name) || columns !== undefined && columns.length > 1) {
     throw new SqlError("0A000", `${parts[name]!.text} is serial, but not the primary key`, {
       hint: "SQLite counts only in a column that is the whole primary key of its table.",
     });
   }
+  if (columns) parts[key + 1] = groupOf(" ", [columns[0]!, partOf(" ", "autoincrement")]);
+  else parts[key] = partOf(" ", "key autoincrement");
   parts[name + 1] = partOf(" ", "integer");
 }

@@ -10,7 +10,7 @@
  * @module
  */
 import { SqlError } from "../sql/errors.ts";
-import { CAST_FUNCTION, hasCast } from "./casts.ts";
+import { CAST_FUNCTION, FIELD_FUNCTION, hasCast } from "./casts.ts";
 import {
   AMONG_DATES,
   BOOLEAN,
@@ -21,12 +21,14 @@ import {
   INT4,
   INT8,
   JSON_FIELD,
+  JSON_TEXT,
   type PgType,
   TEXT,
   TIMESTAMP,
   TIMESTAMPTZ,
   typeNamed,
   UNTYPED,
+  UUID,
 } from "./types.ts";
 
 /** One line of EXPLAIN. */
@@ -108,12 +110,14 @@ const CONDITION: PgType = { ...INT4 };
 /** A time that one of SQLite's functions has written, which is also a text in SQLite's dialect. */
 const SQLITE_TIME: PgType = { ...TIMESTAMPTZ };
 
+/** A number such as 9007199254740993.0, which is exact in PostgreSQL and may be rounded in SQLite. */
+const LARGE_NUMERAL: PgType = { ...FLOAT8 };
+
 /** The instructions that write a value of one type to the register P2. */
 const RESULTS = table(
   [INT4, "Rowid IdxRowid NewRowid ReadCookie"],
   [CONDITION, "Not IsTrue ZeroOrNull"],
   [INT8, "Int64 Count Sequence Pagecount MaxPgcnt"],
-  [FLOAT8, "Real"],
   [BYTEA, "Blob"],
   [TEXT, "JournalMode"],
 );
@@ -132,7 +136,9 @@ const FUNCTIONS = table(
   ],
   [TEXT, "group_concat string_agg time strftime current_time version"],
   [BYTEA, "randomblob zeroblob unhex"],
+  [JSON_TEXT, "->"],
   [JSON_FIELD, "->> json_extract"],
+  [TEXT, FIELD_FUNCTION],
   [DATE, "current_date date"],
   [SQLITE_TIME, "current_timestamp datetime"],
 );
@@ -154,9 +160,28 @@ const isMoment = (type: PgType | undefined) => MOMENTS.includes(type);
 function commonType(a: PgType | undefined, b: PgType | undefined): PgType | undefined {
   if (a === undefined || b === undefined || a === b) return a ?? b;
   if (isMoment(a) && isMoment(b)) return MOMENTS.findLast((one) => one === a || one === b);
+  if ([a, b].every((one) => one === JSON_FIELD || one === TEXT)) return JSON_FIELD;
   if (widthOf(a) < 0 || widthOf(b) < 0) return a === TEXT || b === TEXT ? TEXT : UNTYPED;
+  if (a === LARGE_NUMERAL || b === LARGE_NUMERAL) return LARGE_NUMERAL;
   if ([a, b].every((one) => one === BOOLEAN || one === CONDITION)) return CONDITION;
   return WIDTHS[Math.max(widthOf(a), widthOf(b))];
+}
+
+/** The types for which PostgreSQL lacks an operator of SQLite, or gives it another meaning. */
+const UNFIT_OPERANDS = {
+  arithmetic: [JSON_TEXT, BYTEA, BOOLEAN, UUID],
+  concatenation: [JSON_TEXT, BYTEA, BOOLEAN],
+};
+
+function assertOperands(
+  operation: keyof typeof UNFIT_OPERANDS,
+  types: (PgType | undefined)[],
+): void {
+  const unfit = UNFIT_OPERANDS[operation].find(({ oid }) => types.some((one) => one?.oid === oid));
+  if (unfit === undefined) return;
+  throw new SqlError("42883", `${operation} is not supported for the type ${unfit.name}`, {
+    hint: "Cast the operand. To change a JSON document, use json_remove or json_patch.",
+  });
 }
 
 /** The type of arithmetic. SQLite converts what is no number to an integer or to a float. */
@@ -166,18 +191,27 @@ function arithmeticType(a: PgType | undefined, b: PgType | undefined): PgType {
       hint: "Use date(x, '-7 days'), or julianday(x) - julianday(y).",
     });
   }
+  assertOperands("arithmetic", [a, b]);
   const type = commonType(a, b);
   return type === undefined || widthOf(type) < 0 ? FLOAT8 : commonType(type, INT4)!;
 }
 
 const TEXT_HINT = "Write iif(x, 'true', 'false') for a boolean, x::timestamp::text for a time, " +
-  "x::text for a float, x::integer::text for 0 or 1, and x -> 'key' for a JSON field.";
+  "x::text for a float, and x::integer::text for 0 or 1.";
+
+/** SQLite's `->>` has lost the digits of a number, and has made a boolean 1 or 0. */
+function inexactField(code: string, to: PgType): SqlError {
+  return new SqlError(code, `SQLite cannot convert this JSON field to ${to.name} exactly`, {
+    hint: `Cast the field where it is extracted: (doc ->> 'key')::${to.name}.`,
+  });
+}
 
 /** A cast sees only a stored form, which for these types does not say what PostgreSQL's text is. */
-const NO_CAST_TO_TEXT = [BOOLEAN, CONDITION, TIMESTAMPTZ, SQLITE_TIME, JSON_FIELD];
+const NO_CAST_TO_TEXT = [BOOLEAN, CONDITION, TIMESTAMPTZ, SQLITE_TIME];
 
 function assertCastable(from: PgType | undefined, to: PgType): void {
   if (from === undefined) return;
+  if (from === JSON_FIELD && to !== UNTYPED) throw inexactField("42846", to);
   if (!hasCast(from, to)) throw new SqlError("42846", `cannot cast ${from.name} to ${to.name}`);
   if (to === TEXT && NO_CAST_TO_TEXT.includes(from)) {
     const message = "SQLite cannot give this value the text that it has in PostgreSQL";
@@ -185,8 +219,14 @@ function assertCastable(from: PgType | undefined, to: PgType): void {
   }
 }
 
-/** SQLite makes a value a text before a column's check sees it, and not as PostgreSQL does. */
+/** SQLite converts a value before a column's check sees it, and not as PostgreSQL does. */
 function assertStorable(from: PgType | undefined, to: PgType | undefined): void {
+  if (from === JSON_FIELD && (to === TEXT || to === JSON_TEXT)) throw inexactField("42804", to);
+  if (from === LARGE_NUMERAL && to === INT8) {
+    throw new SqlError("42804", "SQLite reads this number as a float, which may lose digits", {
+      hint: "Write an integer of at most 64 bits, without a point or an exponent.",
+    });
+  }
   if (to !== TEXT || from === undefined || from === SQLITE_TIME) return;
   if (![BOOLEAN, FLOAT8, TIMESTAMPTZ].some(({ oid }) => oid === from.oid)) return;
   const message = `a value of type ${from.name} cannot be stored in a column of type text`;
@@ -324,9 +364,11 @@ class Inference {
     const constants = a.constants && b.constants && a.constants !== b.constants
       ? [a.constants, b.constants] as const
       : a.constants ?? b.constants;
-    // In `coalesce(at, '2030-01-31')`, the literal is a time too.
+    // In `coalesce(at, '2030-01-31')`, the literal is a time too. The same holds for json and bytea.
+    const typesLiteral = ({ type }: Content) =>
+      isMoment(type) || type === JSON_TEXT || type === BYTEA;
     const typeBeside = (one: Content, other: Content) =>
-      one.type === TEXT && one.constants && isMoment(other.type) ? undefined : one.type;
+      one.type === TEXT && one.constants && typesLiteral(other) ? undefined : one.type;
     return { type: commonType(typeBeside(a, b), typeBeside(b, a)), parameters, constants };
   }
 
@@ -413,6 +455,8 @@ class Inference {
     switch (opcode) {
       case "Integer":
         return this.#set(p2, { type: p1 === 0 || p1 === 1 ? CONDITION : INT4 });
+      case "Real":
+        return this.#set(p2, { type: Math.abs(Number(p4)) >= 2 ** 53 ? LARGE_NUMERAL : FLOAT8 });
       case "Param":
         return this.#set(p2, { type: this.#program.row?.[p1 % this.#program.row.length] });
       case "String8":
@@ -431,7 +475,7 @@ class Inference {
       case "IntCopy":
         return this.#set(p2, this.#copyOf(p1));
       case "Concat":
-        return this.#set(p3, { type: TEXT });
+        return this.#set(p3, this.#concatenate(this.#get(p1), this.#get(p2)));
       case "And":
       case "Or":
         return this.#set(p3, { type: CONDITION });
@@ -461,6 +505,11 @@ class Inference {
     const type = arithmeticType(this.typeOf(a), this.typeOf(b));
     for (const operand of [a, b]) this.#expect(operand, type);
     return { type };
+  }
+
+  #concatenate(a: Content, b: Content): Content {
+    assertOperands("concatenation", [this.typeOf(a), this.typeOf(b)]);
+    return { type: TEXT };
   }
 
   #call({ opcode, p2, p4, p5 }: Instruction): Content {

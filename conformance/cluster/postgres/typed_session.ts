@@ -86,6 +86,9 @@ export class TypedSession {
         shape = await this.#shapes.of(connection, translation, declared);
       }
       if (promised) assertSameShape(shape, promised);
+      if (translation.expressions) {
+        return await defineColumns(connection, translation.text, translation.expressions);
+      }
       const { text } = shape.meetings.size > 0 ? translate(source!, shape.meetings) : translation;
       const result = await connection.execute(text, valuesOf(query, shape));
       assertFits(result, shape);
@@ -118,6 +121,27 @@ async function begin(connection: SqliteConnection, text: string): Promise<Result
     if (error instanceof SqlError && error.code === "25001") return NO_RESULT;
     throw error;
   }
+}
+
+/** Defines columns, and fails if a query could not have their checks and generating expressions. */
+async function defineColumns(
+  connection: SqliteConnection,
+  text: string,
+  expressions: Translation,
+): Promise<Result> {
+  const before = await schemaVersionOf(connection);
+  const result = await connection.execute(text);
+  // IF NOT EXISTS may have found a table with other columns.
+  const isDefined = await schemaVersionOf(connection) !== before;
+  if (isDefined) await new Shapes().of(connection, expressions, []);
+  return result;
+}
+
+/** A text that changes with the schema, also with that of temporary tables. */
+async function schemaVersionOf(connection: SqliteConnection): Promise<string> {
+  const main = await connection.execute("pragma main.schema_version");
+  const temp = await connection.execute("pragma temp.schema_version");
+  return `${main.rows} ${temp.rows}`;
 }
 
 /** Has a statement results, parameters or values, which need types? */

@@ -133,8 +133,26 @@ describe("a value is converted or refused when it is stored", () => {
     "update t set s = x'00'": "42804",
     "update t set s = x": "42804",
     "update t set s = char(0)": "22P02",
-    "update t set free = x'ff' || ''": "22021",
+    "update t set free = lower(x'ff')": "22021",
     "update t set doc = lower('{')": "22P02",
+    "update t set doc = doc - 'a'": "42883",
+    "update t set doc = (doc -> 'a') - 0": "42883",
+    "update t set doc = doc || '1'": "42883",
+    "update t set doc = coalesce(doc, '[]') - 0": "42883",
+    "update t set b = (b || '1')::bytea": "42883",
+    "update t set n = b + 1": "42883",
+    "update t set n = s::uuid + 1": "42883",
+    "update t set n = n::boolean + 1": "42883",
+    "update t set s = n::boolean || ''": "42883",
+    "update t set s = doc ->> 'a'": "42804",
+    "update t set s = coalesce(doc ->> 'a', '')": "42804",
+    "update t set doc = doc ->> 'a'": "42804",
+    "update t set big = 9007199254740993.0": "42804",
+    "insert into t (big) values (1), (9007199254740993.0 + 1)": "42804",
+    "create table u (id bigserial primary key); insert into u values (5000000000)": "22003",
+    "create table u (id uuid primary key, a int); insert into u (a) values (1)": "23502",
+    "create table u (a int, b text, primary key (a, b desc)); insert into u (a) values (1)":
+      "23502",
     "insert into w values (2, 1)": "42804",
     "insert into own select day from t": "42804",
     "alter table t add column more smallint default 32768": "22003",
@@ -170,6 +188,32 @@ describe("a value is converted or refused when it is stored", () => {
       s text default current_timestamp); insert into u default values`);
     const sql = "select day = date(day), at = datetime(day), n, s = datetime(s) from u";
     assertEquals(await run(sql), [["1", "1", "3", "1"]]);
+  });
+
+  it("a default with a cast or a fraction is converted to the type of its column", async () => {
+    const { run } = await start();
+    await run(`create table u (a date default now()::date not null, s text default now()::date);
+      insert into u default values;
+      alter table u add column n integer default -2.7 not null;
+      alter table u add column price text default 19.90;
+      alter table u add column at timestamp default '2030-01-31'::date;
+      insert into u default values`);
+    const rows = await run("select distinct a = date(a), s = date(s), n, price, at from u");
+    assertEquals(rows, [["1", "1", "-3", "19.90", "2030-01-31 00:00:00"]]);
+  });
+
+  it("a check or a generated column is refused where a query would be", async () => {
+    const { run, failure } = await start();
+    for (
+      const sql of [
+        "create table u (day date, at timestamp, check (at > day))",
+        "create table u (doc jsonb, rest jsonb as (doc - 'a'))",
+        "alter table t add column at timestamp check (at > day)",
+        "create temp table u (day date, at timestamp check (at > day))",
+      ]
+    ) assertEquals((await failure(sql)).code, "42883", sql);
+    await run("create table u (day date, at timestamp, check (at >= day))");
+    await run("create table if not exists u (other integer check (other > 0))");
   });
 
   it("a column without a type can be read whatever it holds", async () => {
@@ -211,7 +255,16 @@ describe("a cast gives the result of PostgreSQL, or an error", () => {
     "true::text": "42846",
     "(n is null)::text": "42846",
     "now()::text": "42846",
-    "(doc ->> 'done')::text": "42846",
+    "(doc ->> 'done')::text": "true",
+    "(doc ->> 'done')::integer": "22P02",
+    "(doc ->> 'price')::text": "19.90",
+    "(doc ->> 'price')::integer": "22P02",
+    "cast(t.doc->'list'->>0 as integer)": "5",
+    "(doc -> 'list' ->> 0)::boolean": "22P02",
+    "(doc -> 'list' ->> 1)::text": "é",
+    "(doc -> 'list' ->> 2)::text is null": "1",
+    "(doc ->> 'missing')::text is null": "1",
+    "coalesce(doc ->> 'price', '0')::integer": "42846",
     "(doc ->> 'done')::boolean": "t",
     "s::varchar(2)": "0A000",
     "s::char": "0A000",
@@ -220,7 +273,8 @@ describe("a cast gives the result of PostgreSQL, or an error", () => {
     it(`${expression} gives ${expected}`, async () => {
       const { run } = await start();
       await run(`insert into t (n, big, x, s, b, day, doc)
-        values (2, 4294967296, 1, 'abc', x'01', '2030-01-31', '{"done": true}')`);
+        values (2, 4294967296, 1, 'abc', x'01', '2030-01-31',
+          '{"done": true, "price": 19.90, "list": [5, "\\u00e9", null]}')`);
       const rows = await run(`select ${expression} from t`).catch(({ code }) => [[code]]);
       assertEquals(rows, [[expected]]);
     });

@@ -3,7 +3,7 @@ import { it } from "@std/testing/bdd";
 import { writeFileSync } from "node:fs";
 import { temporaryFolder } from "../../cli/file_system.ts";
 import { runCli } from "../../cli/testing/commands.ts";
-import { VIRTUAL_CONTROL, type VirtualCluster } from "./cluster.ts";
+import { OUTSIDE, VIRTUAL_CONTROL, type VirtualCluster } from "./cluster.ts";
 import { runOn, withCluster, writerOf } from "./testing/operator.ts";
 
 type Files = ReadonlyMap<string, Uint8Array>;
@@ -65,4 +65,24 @@ it("`check` reads a trace in two files as a whole trace, and nothing is unknown"
   const isSplit = (files: Files) => files.keys().some((name) => name.endsWith(".older.trace"));
   const { code, out, err } = await check((await tracesOfTour(40_000)).find(isSplit)!);
   assertEquals([code, err], [0, ""], out);
+});
+
+it("`check` reads the trace of a replaced writer that wakes after a backtrack, and writes", async () => {
+  let files: Files = new Map();
+  await withCluster(async (cluster, writer) => {
+    await runOn(cluster, writer, "create table t (v)");
+    await cluster.peers.call(VIRTUAL_CONTROL, "mark", { volume: "main", mark: "m" });
+    await runOn(cluster, writer, "insert into t values (1)");
+    cluster.pause(writer);
+    cluster.network.partitions.set("writer", ({ from, to }) => to === writer && from !== OUTSIDE);
+    const late = runOn(cluster, writer, "insert into t values (2)", 15_000).catch(() => {});
+    await cluster.outside.sleep(5000);
+    const request = { volume: "main", to: { mark: "m" } };
+    await cluster.peers.call(VIRTUAL_CONTROL, "backtrack", request, 20_000);
+    cluster.start(writer);
+    await late;
+    files = cluster.traceFiles();
+  });
+  const { code, out, err } = await check(files, "--allow-unknown");
+  assertEquals(code, 0, out + err);
 });

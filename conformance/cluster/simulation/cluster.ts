@@ -6,6 +6,7 @@
  */
 import { Buffer } from "node:buffer";
 import { Random } from "../../../checker/mod.ts";
+import type { ControlSettings } from "../control/control_plane.ts";
 import { startControlPlane } from "../control/operator.ts";
 import { CONTROL } from "../directory.ts";
 import { isDamage } from "../disk/database.ts";
@@ -17,6 +18,7 @@ import { instantiate } from "../sql/wasm.ts";
 import { startStorageNode } from "../storage_node.ts";
 import { VirtualDisk, VirtualFile } from "./disk.ts";
 import { VirtualNetwork } from "./network.ts";
+import { VirtualObjects } from "./object_store.ts";
 import { around, type ClusterParameters } from "./parameters.ts";
 import { VirtualProcess } from "./process.ts";
 import { type SqlCall, SqlSessions } from "./sql_sessions.ts";
@@ -55,7 +57,9 @@ export class VirtualCluster implements Disposable {
   /** The connections of {@link outside}. */
   readonly peers: PeerNetwork;
   /** The settings that the control plane reads. Unit of `window`: seconds. */
-  readonly settings: { readonly firstVolume: string; window: number };
+  readonly settings: ControlSettings & { window: number };
+  /** The objects in the cluster's bucket. */
+  readonly bucket: VirtualObjects;
   /** The errors by which processes have ended themselves, other than for a damaged disk. */
   readonly errors: Error[] = [];
   readonly #options: VirtualOptions;
@@ -69,7 +73,10 @@ export class VirtualCluster implements Disposable {
   private constructor(options: VirtualOptions) {
     this.#options = options;
     this.#random = new Random(options.seed);
-    this.settings = { firstVolume: options.firstVolume, window: options.window };
+    const { firstVolume, window, retention } = options;
+    this.settings = { firstVolume, window, retention, bucket: "bucket", backupOwner: "" };
+    this.bucket = new VirtualObjects(this.time, this.#random);
+    this.bucket.failures = options.bucketFailures;
     this.network = new VirtualNetwork(this.time, options.prices, this.#random);
     this.outside = new VirtualProcess(OUTSIDE, this.time, (error) => {
       throw error;
@@ -228,6 +235,7 @@ export class VirtualCluster implements Disposable {
         this.#disks.set(to, this.#disks.get(from)!);
         this.#disks.delete(from);
       },
+      openBucket: (location) => this.bucket.openBy(process, location),
       detach: (work) => work.catch((error) => process.fail(error)),
     };
   }

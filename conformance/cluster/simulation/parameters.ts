@@ -25,6 +25,10 @@ export interface ClusterParameters {
   readonly limits: ClusterLimits;
   /** How far back a volume can go. Unit: seconds. */
   readonly window: number;
+  /** How far back a restore can go. Unit: seconds. */
+  readonly retention: number;
+  /** The share of the requests to the bucket that fail. */
+  readonly bucketFailures: number;
 }
 
 /** Picks one of some items at random. */
@@ -52,5 +56,7 @@ export function drawParameters(random: Random): ClusterParameters {
       cachePages: oneOf(random, [4, cachePages, cachePages]),
     },
     window: oneOf(random, [0, 1, 3600]),
+    retention: oneOf(random, [2, 3600]),
+    bucketFailures: oneOf(random, [0, 0, 0.03]),
   };
 }

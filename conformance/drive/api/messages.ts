@@ -598,7 +598,10 @@ export interface Requests {
     /** The name of the node. */
     readonly node: string;
   };
-  /** A fault of a node: complete partition, partial partition, one-way partition. */
+  /**
+   * A fault of a node: complete partition, partial partition, one-way partition, partition
+   * from storage.
+   */
   readonly partition: {
     /** The name of the node. */
     readonly node: string;

@@ -38,6 +38,8 @@ export interface Fault {
   readonly spares?: number;
   /** For a partition: the packets that are dropped, and how many spared nodes still reach both sides. */
   readonly drops?: { readonly direction: "in" | "out" | "both"; readonly bridges: number };
+  /** True if the partition cuts an instance off from the nodes with data, and from no other role. */
+  readonly isFromStorage?: boolean;
   /** True if the fault tests only a store that keeps its data on the node's disk. */
   readonly isOnDisk?: boolean;
   /** What a store must declare that it survives, to get the fault. */
@@ -173,6 +175,15 @@ export const FAULTS: readonly Fault[] = [
     drops: { direction: "out", bridges: 0 },
   },
   {
+    ...PARTITION,
+    name: "cut-from-storage",
+    title: "partition from storage",
+    summary: "An instance reaches no node that holds data. It still reaches all other nodes.",
+    effect: "absence",
+    drops: { direction: "both", bridges: 0 },
+    isFromStorage: true,
+  },
+  {
     name: "delay-traffic",
     title: "late messages",
     summary: "Some messages between it and the other nodes are delayed, by up to three takeovers.",
@@ -248,9 +259,12 @@ export const FAULTS: readonly Fault[] = [
   slowSync,
 ];
 
-/** The faults of generated schedules. The interceptor and the relay slow a store, and some machines refuse them. */
-export const DRAWN_FAULTS: readonly Fault[] = FAULTS.filter(({ needs }) =>
-  needs !== "interceptor" && needs !== "relay"
+/**
+ * The faults of generated schedules, which any node can get. The interceptor and the relay slow a store, and
+ * some machines refuse them.
+ */
+export const DRAWN_FAULTS: readonly Fault[] = FAULTS.filter(({ needs, isFromStorage }) =>
+  needs !== "interceptor" && needs !== "relay" && !isFromStorage
 );
 
 /** The fault of this name, if there is one. */
@@ -266,7 +280,7 @@ export function requestOf({ name, request = name }: Fault): string {
 /**
  * The fields of a fault's request, besides its node.
  *
- * @param others The nodes that the step spares.
+ * @param others The nodes that the step spares, and from which a partition may cut the node off.
  * @param seed A number for random choices. A replay has the same number.
  * @param longestDelay For late messages. Unit: milliseconds.
  */

@@ -146,8 +146,8 @@ export class TestbedCluster implements Cluster {
     if (machine.interceptor === undefined && isRunning) {
       throw new AdapterError("intercept-call on a running node must be announced by `reset`");
     }
-    // AIO hides reads and writes from the interceptor. On a single node, failed calls must see them all.
-    // In a cluster some calls are enough, and Ceph does not start without AIO.
+    // Linux's asynchronous I/O (AIO) bypasses the interceptor. A single node is denied AIO, so that each
+    // of its calls can be failed. A cluster keeps AIO, because some servers, such as Ceph's, require it.
     machine.interceptor ??= this.#testbed.interceptor({ allowsAio: this.nodes.length > 1 });
     return machine.interceptor;
   }

@@ -238,7 +238,8 @@ export class Nodes {
   }
 
   async #inject(fault: Fault, nodes: readonly string[]): Promise<Miss | undefined> {
-    const others = this.layout.all.filter((node) => !nodes.includes(node));
+    const { all, storage } = this.layout;
+    const others = (fault.isFromStorage ? storage : all).filter((node) => !nodes.includes(node));
     const seed = this.#seed + this.#session.clients.history.length;
     const { takeover, recovery } = this.#session;
     const delay = Math.min(LONGEST_DELAY.takeovers * takeover, LONGEST_DELAY.ofRecovery * recovery);

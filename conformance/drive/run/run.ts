@@ -42,7 +42,7 @@ import { hasMetNoSync, slowdownIn } from "./slowdown.ts";
 export const HISTORY_FILE = "history.jsonl";
 export const TRACE_FILE = "events.trace";
 
-/** A run that is limited by time is checked whenever its history has grown by a factor, and some events. */
+/** A run that is limited by time is checked again once its history has `factor` times the events, plus `events`. */
 const GROWTH_BETWEEN_CHECKS = { factor: 1.25, events: 100 };
 
 /** The check of a longer history blocks this process for so long that a transaction would seem to hang. */

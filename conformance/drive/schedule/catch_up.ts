@@ -184,6 +184,14 @@ export const CATCH_UP: readonly Scenario[] = [
       "commit 5; heal all; commit 1; failover node3?; commit 5",
     { down: "node", needs: [readAfterReturn(nthNode(3))] },
   ),
+  story(
+    "catch-up-after-deletes",
+    [QUORUM],
+    "The members of an AZ miss many deletes, and catch up. Nothing of the deleted data returns.",
+    `clients 0; bulk-insert 64; crash az2; bulk-delete; ${TRIM}; heal all; commit 5; ` +
+      "bulk-insert 64; crash az1; commit 5; heal all; crash az3; commit 5",
+    { down: "az", seeds: 6 },
+  ),
   TWO_AWAY,
   ...SWEEPS.map(sweep),
 ];

@@ -73,6 +73,9 @@ function whyUndeclared({ declaration }: Fault, { survivesPowerCuts, tolerates }:
 /** Why a store cannot have a fault or take an operation at all, or undefined. */
 export function whyUnavailable(action: string, store: Store): string | undefined {
   const fault = faultNamed(action);
+  if (fault?.isFromStorage && !Array.isArray(store.instances)) {
+    return "the store has no role without data";
+  }
   if (fault !== undefined) {
     return whyUndeclared(fault, store) ?? whyNoRequest(requestOf(fault), store) ??
       (fault.spares && store.nodes.length <= fault.spares ? TOO_FEW_NODES : undefined);

@@ -46,6 +46,8 @@ describe("scenarios check a store at the consistency level that it declares", ()
         ["marks-across-a-bulk-delete", "the store does not declare `deletes`"],
         ["marks-outlive-expiry", "the store has no expire"],
         ["bulk-delete-then-crash", "the store does not declare `deletes`"],
+        ["catch-up-after-deletes", "the store does not declare `deletes`"],
+        ["writer-loses-the-storage", "the store has no role without data"],
         ["close-after-recovery", "the store has no shut-down"],
         ["close-then-power-cut", "the store has no shut-down"],
         ["disk-full-then-close", "the store has no shut-down"],

@@ -15,23 +15,15 @@ import {
   reader,
   recovery,
   replica,
+  restore,
   segment,
   volume,
+  watchdog,
   writer,
 } from "../../../model/mod.ts";
-import {
-  archive,
-  clock,
-  database,
-  engine,
-  geometry,
-  instance,
-  lifecycle,
-  node,
-  store,
-} from "../../../model/service/mod.ts";
+import { clock, engine, geometry, instance, lifecycle, store } from "../../../model/service/mod.ts";
 import { scopes } from "../../../spec/verification.ts";
-import { mechanismCharts } from "./mechanisms.ts";
+import { AN_ARCHIVER, mechanismCharts } from "./mechanisms.ts";
 import { type Chart, chartOf, toJson, toMermaid, toSvg } from "./mod.ts";
 import {
   type CommandModule,
@@ -75,17 +67,17 @@ export const modelMachines: Readonly<Record<string, AnyStateMachine>> = {
   writer: writer({ groups: {}, workload: [], lal: 0n }),
   reader,
   recovery: recovery({ groups: {}, lal: 0n }),
+  watchdog: watchdog({ groups: {} }),
   failover: failover({ instances: {}, writer: "" }),
   clone,
+  archiver: AN_ARCHIVER,
+  restore,
   replica,
   controlPlane: controlPlane({ pg: "p1", members: [], placement: {} }),
   membership: membership({ pg: "p1", members: [], placement: {} }),
   faults: faults({ azs: 1, copies: 1 }),
   geometry: geometry({ groups: 1, limit: 6400 }),
   engine: engine(1),
-  database,
-  node,
-  archive: archive({ retention: 1 }),
   clock: clock(1),
   lifecycle: lifecycle({ relations: [], protection: false }),
   instance,

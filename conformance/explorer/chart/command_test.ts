@@ -39,7 +39,7 @@ Deno.test("`chart` exits with 3 for an unknown name, an unknown format or an unw
     const [line, message] of [
       [
         "chart",
-        "no chart is named; the charts are\n    quorum-write, ordered-commit, failover, backtrack, clone, ",
+        "no chart is named; the charts are\n    quorum-write, ordered-commit, failover, backtrack, clone, backup,",
       ],
       ["chart backtrack --machine", "there is no machine backtrack"],
       ["chart segment --out a.dot", "a.dot has no known extension"],
@@ -61,7 +61,7 @@ Deno.test("`chart` can draw every state machine that the model uses", () => {
   const systems = Object.values(scopes).map((scope) => scope.machines());
   const all: Record<string, Machine> = Object.assign({}, ...systems);
   const simulatedOnly = ["clone", "controlPlane"];
-  const { newWriter: _aWriterToo, ...drawn } = all;
+  const { newWriter: _aWriterToo, bucket: _noPartOfTheProtocol, ...drawn } = all;
   assertEquals(
     Object.keys(modelMachines).sort(),
     [...new Set([...Object.keys(drawn), ...simulatedOnly])].sort(),

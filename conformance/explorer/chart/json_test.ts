@@ -44,7 +44,7 @@ it("createMachine loads the JSON of a chart with the same states, transitions, g
   fc.assert(fc.property(arbitraryMachine(), isSame), { seed: 22, numRuns: 50 });
 });
 
-it("createMachine loads the JSON of each of the five charts, with its states and named guards", () => {
+it("createMachine loads the JSON of each chart of a mechanism, with its states and named guards", () => {
   for (const chart of Object.values(mechanismCharts())) {
     const machine = createMachine(JSON.parse(toJson(chart)));
     const [loaded, drawn] = [chartOf(machine), chart].map(({ root }) =>

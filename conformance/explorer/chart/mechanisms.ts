@@ -1,15 +1,18 @@
 /**
- * The charts of the five mechanisms. Each is cut out of the machines that run, and has only the
+ * The charts of the mechanisms. Each is cut out of the machines that run, and has only the
  * transitions that are tagged with its mechanism.
  *
  * @module
  */
+import type { AnyStateMachine } from "xstate";
 import {
+  archiver,
   clone,
   failover,
   layers,
   type Mechanism,
   recovery,
+  restore,
   segment,
   volume,
   writer,
@@ -26,7 +29,12 @@ interface Recipe {
   readonly views?: readonly ChartState[];
 }
 
-/** Builds the five charts, by name. */
+/** An archiver to draw. Its chart does not depend on its volume or on its limits. */
+export const AN_ARCHIVER: AnyStateMachine = archiver(
+  { groups: {}, retention: 1, grace: 1, mostMarks: 1, mostManifests: 1 },
+);
+
+/** Builds the chart of each mechanism, by name. */
 export function mechanismCharts(): Readonly<Record<Mechanism, Chart>> {
   const aWriter = writer({ groups: {}, workload: [], lal: 0n });
   return {
@@ -41,7 +49,8 @@ export function mechanismCharts(): Readonly<Record<Mechanism, Chart>> {
       machines: [aWriter],
     }),
     failover: chartFrom("failover", {
-      summary: "A silent writer is replaced by an instance with a higher epoch. Its recovery " +
+      summary: "A writer that is silent, or cut off from its disks, is replaced by an instance " +
+        "with a higher epoch. Its recovery " +
         "fences the segments against the old writer, reads their logs, and keeps what is durable.",
       machines: [failover({ instances: {}, writer: "" }), recovery({ groups: {}, lal: 0n })],
     }),
@@ -56,6 +65,12 @@ export function mechanismCharts(): Readonly<Record<Mechanism, Chart>> {
       summary: "A clone shares the storage of its source up to one point of the log, so making " +
         "it copies nothing. Each volume writes its own log, and copies shared pages only to apply that log.",
       machines: [clone, segment, layers],
+    }),
+    backup: chartFrom("backup", {
+      summary:
+        "The archiver copies the durable log to a bucket all the time, and a manifest makes " +
+        "each batch restorable. A restore fills new segments from the bucket alone, and is exact or refused.",
+      machines: [AN_ARCHIVER, restore],
     }),
   };
 }

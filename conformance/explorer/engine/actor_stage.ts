@@ -16,9 +16,11 @@ import {
   type ProtocolStep,
   type SegmentContext,
   type VolumeContext,
+  writerBeside,
   type WriterContext,
 } from "../../../model/mod.ts";
 import {
+  BUCKET,
   cellsOf,
   CLIENTS,
   type Commit,
@@ -47,18 +49,22 @@ export interface Cast {
   /** The database instances. Each runs a recovery and then a writer. */
   readonly instances: readonly { writer: string; recovery?: string }[];
   readonly replicas: readonly string[];
+  /** The writers whose instances are cut off from their disks. */
+  readonly cutOff?: readonly string[];
+  /** If the volume has backups: the LSN of the last mark in its bucket. */
+  readonly restorable?: Lsn;
 }
 
 /** The name of an actor in the picture, where a recovery has the name of the writer that it opens. */
 function boxNameOf(actor: string): string {
-  return actor.replace(/^recovery$/, "newWriter").replace("recovery", "w");
+  return writerBeside(actor.replace(/^(recovery|watchdog)$/, "newWriter"));
 }
 
 /** The node on which an actor runs. A node has a segment of each volume. */
 export function nodeOf(volume: string, actor: string): string {
   // An actor of another volume has an address such as `v2/a1`.
   if (actor.includes("/")) return nodeOf(...actor.split("/") as [string, string]);
-  if (/^[a-e]\d+$/.test(actor)) return actor;
+  if (actor === BUCKET || /^[a-e]\d+$/.test(actor)) return actor;
   const instance = boxNameOf(actor);
   return /^([wr]\d+|writer|newWriter)$/.test(instance) ? `${volume}:${instance}` : METADATA;
 }
@@ -94,13 +100,24 @@ const LABELS: Readonly<Partial<Record<ProtocolMessage["type"], string>>> = {
   tellMembers: "members?",
   digest: "missing?",
   promote: "opened",
+  cutOff: "no quorum",
+  seal: "stop",
+  sealed: "✓ stop",
   hold: "pin",
   held: "✓ pin",
   forked: "✓",
+  tellRun: "log?",
+  tellChunk: "pages?",
+  gossipRun: "log",
+  find: "manifest?",
+  get: "object?",
 };
 
 function labelOfMessage(message: ProtocolMessage): string {
   if (message.type === "fence" || message.type === "start") return `epoch ${message.epoch}`;
+  if (message.type === "stored") return "✓";
+  if ("manifest" in message) return "manifest";
+  if ("part" in message) return "run" in message.part ? "log" : "pages";
   if (isBlockReply(message) || message.type === "repair") return "page";
   return LABELS[message.type] ?? message.type;
 }
@@ -127,7 +144,8 @@ function lsnOf(message: ProtocolMessage): Lsn | undefined {
 // deno-fmt-ignore
 const ROUTINE: readonly ProtocolMessage["type"][] = [
   "collect", "hear", "mark", "narrowWindow", "keep", "probe", "heartbeat", "digest", "poll",
-  "tellMembers", "learn", "locate", "located",
+  "tellMembers", "learn", "locate", "located", "ping", "pong",
+  "checkGroup", "groupIsUp",
 ];
 
 /** The number of segments up to which a disk has room for its epoch. */
@@ -149,6 +167,7 @@ function instancesOf(cast: Cast, hasNames: boolean): StageInstance[] {
     name: hasNames ? `${name} of ${cast.volume}` : name,
     role,
     note: notes.filter(Boolean).join(", "),
+    ...role !== "stopped" && cast.cutOff?.includes(name) && { isCutOff: true },
   });
   const servers = cast.instances.flatMap(({ writer, recovery = "" }) => {
     const writing = cast.local(writer);
@@ -156,7 +175,9 @@ function instancesOf(cast: Cast, hasNames: boolean): StageInstance[] {
     const [, doing] = Object.entries(RECOVERY_NOTES).find(([one]) => recovering?.matches(one)) ??
       [];
     if (doing) return shown(writer, "recovery", `epoch ${recovering!.context.epoch}`, doing);
-    if (!writing || writing.matches("deposed")) return shown(writer, "stopped");
+    if (!writing || writing.matches("deposed") || writing.matches("sealed")) {
+      return shown(writer, "stopped");
+    }
     if (!writing.matches("open")) return [];
     const { epoch } = writing.context.start;
     return shown(writer, "writer", latest > 1 && `epoch ${epoch}`, epoch < latest && "replaced");
@@ -293,6 +314,11 @@ export class ActorStage {
       read,
       log: this.#log(casts, lost),
       disks: this.#disks(casts),
+      ...first.restorable !== undefined && {
+        bucket: ancestorsOf(this.tree.find(first.volume, first.restorable)).slice(0, SHOWN.cells)
+          .toReversed()
+          .map(({ label, hue }) => ({ label, hue })),
+      },
       commits: latestOf(commits),
       instances: casts.flatMap((cast) => instancesOf(cast, hasNames)),
     };

@@ -1,5 +1,5 @@
 /**
- * Follows the steps of a cluster for the charts of the five mechanisms: who is in which state, and
+ * Follows the steps of a cluster for the charts of the mechanisms: who is in which state, and
  * which transitions were taken.
  *
  * @module

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { FIRST_EPOCH, instanceActors, recoveryAddress } from "../../../model/protocol/mod.ts";
 import { inspect, type SimulatedVolume } from "../../../model/simulation/mod.ts";
 
 /** The writers of a volume that are open, oldest first. */
@@ -15,10 +16,10 @@ export function openWritersOf(volume: SimulatedVolume): string[] {
 /** The actors of a volume. The first writer needs no recovery. */
 export function actorsOf(volume: SimulatedVolume): string[] {
   const servers = volume.instances.flatMap((epoch) =>
-    epoch > 1 ? [`w${epoch}`, `recovery${epoch}`] : ["w1"]
+    instanceActors(epoch).filter((actor) => actor !== recoveryAddress(FIRST_EPOCH))
   );
   const groups = volume.groups.flatMap((pg) => [pg, `${pg}-control`]);
-  const services = ["volume", "failover", "clone"];
+  const services = ["volume", "failover", "clone", "archiver"];
   return [...servers, ...volume.segments.keys(), ...volume.replicas, ...groups, ...services]
     .filter((name) => volume.actors.has(name));
 }

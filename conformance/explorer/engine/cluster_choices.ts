@@ -11,6 +11,7 @@ import {
   instanceOf,
   type SimulatedCluster,
   type SimulatedVolume,
+  STORAGE,
 } from "../../../model/simulation/mod.ts";
 import type { Choice } from "../frame.ts";
 import type { Stage } from "../stage.ts";
@@ -74,7 +75,8 @@ function operationsOn(volume: SimulatedVolume, { volumes }: SimulatedCluster): C
   const isCloning = volumes.values().some((one) =>
     one.origin === undefined ? one.groups.length === 0 : !inspect(one).is("clone", "sharing")
   );
-  const mayRewind = hasRoom && !isCloning && !state.is("volume", { available: "rewinding" });
+  const mayRewind = hasRoom && !isCloning &&
+    !["sealing", "closing", "rewinding"].some((available) => state.is("volume", { available }));
   const choices: Choice[] = [];
   const offer = (what: string, step: ClusterStep, actor = "", event?: Message) => {
     const events = event ? [[actor, event.type] as const] : [];
@@ -97,13 +99,24 @@ function operationsOn(volume: SimulatedVolume, { volumes }: SimulatedCluster): C
   return choices;
 }
 
-function movesOfInstances(volume: SimulatedVolume): Choice[] {
+function movesOfInstances(volume: SimulatedVolume, { cuts }: SimulatedCluster): Choice[] {
   const { name } = volume;
   return volume.instances.flatMap((epoch): Choice[] => {
     const who = `w${epoch}`;
     const kill = formatStep({ do: "kill", volume: name, instance: who });
-    const crash = { move: kill, who, what: "crashes", on: nodeOf(name, who) };
-    const moves: Choice[] = [{ ...crash, isFault: true, events: [] }];
+    const link = `${who}>${STORAGE}`;
+    const fault = { who, on: nodeOf(name, who), isFault: true, events: [] };
+    const moves: Choice[] = [
+      { ...fault, move: kill, what: "crashes" },
+      cuts.has(link)
+        ? {
+          ...fault,
+          move: formatStep({ do: "heal", link }),
+          what: "reaches its disks again",
+          isFault: false,
+        }
+        : { ...fault, move: formatStep({ do: "cut", link }), what: "is cut off from its disks" },
+    ];
     if (!inspect(volume).is(who, "open")) return moves;
     const move = formatStep({ do: "commit", volume: name, instance: who, pages: ["p1.0"] });
     return [{ move, who, what: "gets a transaction", events: [[who, "allocate"]] }, ...moves];
@@ -157,7 +170,7 @@ export function choicesIn(cluster: SimulatedCluster, stage: Stage): Choice[] {
   return [
     ...volumes.flatMap((volume) =>
       [
-        ...movesOfInstances(volume),
+        ...movesOfInstances(volume, cluster),
         ...timersIn(volume),
         ...arrivalsIn(volume, stage),
         ...operationsOn(volume, cluster),

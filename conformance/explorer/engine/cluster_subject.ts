@@ -8,7 +8,8 @@
  *
  * @module
  */
-import type { ProtocolStep } from "../../../model/mod.ts";
+import { findManifest } from "../../../model/hosting/mod.ts";
+import { NO_LSN, type ProtocolStep, writerAddress } from "../../../model/mod.ts";
 import {
   type ClusterObserver,
   type ClusterStep,
@@ -19,14 +20,15 @@ import {
   instanceOf,
   type Plan,
   type SimulatedVolume,
+  STORAGE,
 } from "../../../model/simulation/mod.ts";
 import type { Mutant } from "../../../spec/mod.ts";
 import { CheckedRun } from "../../../spec/simulation/mod.ts";
 import { type Chart, chartOf } from "../chart/chart.ts";
 import { seededRandom } from "../../cli/random.ts";
-import { LIVE, TICK } from "../address.ts";
+import { BACKED_UP, CLUSTER, LIVE, TICK } from "../address.ts";
 import type { Frame } from "../frame.ts";
-import { type Beat, CLIENTS, type StageMessage } from "../stage.ts";
+import { type Beat, BUCKET, CLIENTS, type StageMessage } from "../stage.ts";
 import { actorFrameOf, lampOf } from "./actor_frame.ts";
 import { ActorStage, type Cast, nodeOf } from "./actor_stage.ts";
 import { actorsOf, openWritersOf } from "./cluster_actors.ts";
@@ -44,6 +46,16 @@ export interface FrameRequest {
 /** The plan of the live cluster. Its backtrack rate serves only to enable the backtrack window. */
 const LIVE_PLAN: Plan = { ...FULL, reads: false, rates: { backtrack: 1, clone: 1 } };
 const STORY_PLAN: Plan = { ...LIVE_PLAN, groups: 1, lal: 3 };
+const PLANS: Readonly<Record<string, Plan>> = {
+  [LIVE]: LIVE_PLAN,
+  [CLUSTER]: STORY_PLAN,
+  [BACKED_UP]: {
+    ...STORY_PLAN,
+    pages: 1,
+    coldLog: true,
+    backup: { retention: 1000, grace: 100, mostMarks: 10, mostManifests: 10 },
+  },
+};
 
 /** The percentage of in-flight messages that arrive in one tick. */
 const PUNCTUAL = 85;
@@ -74,9 +86,8 @@ export class ClusterRun implements ClusterObserver {
 
   constructor(system: string, mutant: Mutant | undefined) {
     this.#isLive = system === LIVE;
-    const plan = this.#isLive ? LIVE_PLAN : STORY_PLAN;
     const onLine = () => this.#moveOfLine.push(this.moves.length);
-    this.checked = new CheckedRun(plan, { mutant, onLine, observer: this });
+    this.checked = new CheckedRun(PLANS[system]!, { mutant, onLine, observer: this });
     this.#endBeat();
   }
 
@@ -148,9 +159,13 @@ export class ClusterRun implements ClusterObserver {
     return true;
   }
 
-  /** Delivers or drops a message. The picture also notes a message that no actor takes. */
-  #carry(carrier: SimulatedVolume, envelope: Envelope, isLost: boolean): void {
+  /**
+   * Delivers a message, or drops it if asked to or if its link is cut. The picture also notes a message
+   * that no actor takes.
+   */
+  #carry(carrier: SimulatedVolume, envelope: Envelope, isDropped: boolean): void {
     const { volume, from, to, name, event } = envelope;
+    const isLost = isDropped || !this.checked.cluster.isOpen(envelope);
     const steps = this.steps.at(-1)!;
     const { length } = steps;
     const message = this.#picture.messageOf(volume.name, from, to, event);
@@ -162,7 +177,8 @@ export class ClusterRun implements ClusterObserver {
     if (!this.checked.take(step)) return;
     if (steps.length > length) return;
     const receiver = inspect(volume).local(to);
-    const isDown = !receiver || receiver.matches("crashed") || receiver.matches("destroyed");
+    const isDown = to !== BUCKET &&
+      (!receiver || receiver.matches("crashed") || receiver.matches("destroyed"));
     this.#picture.note({ ...message, fate: isLost || isDown ? "lost" : undefined });
   }
 
@@ -194,10 +210,14 @@ export class ClusterRun implements ClusterObserver {
     const { name, instances, replicas, segments } = volume;
     const stopped = this.#stoppedIn(volume);
     const deposed = this.#deposed.get(name);
+    const { cuts } = this.checked.cluster;
     return {
       volume: name,
       actors: [...stopped, ...actorsOf(volume)],
       replicas,
+      ...volume.options.backup &&
+        { restorable: findManifest(volume.bucket)?.marks.at(-1)?.lsn ?? NO_LSN },
+      cutOff: instances.map(writerAddress).filter((one) => cuts.has(`${one}>${STORAGE}`)),
       local: (actor) => actor === deposed?.actor ? deposed.after : inspect(volume).local(actor),
       segments: [...segments].map(([name, group]) => ({ name, group, membership: group })),
       instances: [

@@ -19,7 +19,7 @@ import { mutants, scopes, verify } from "../../../spec/verification.ts";
 import { mechanismCharts } from "../chart/mechanisms.ts";
 import type { Chart } from "../chart/mod.ts";
 import { comparisonSvg, figureText } from "../chart/comparison.ts";
-import { CLUSTER, LIVE } from "../address.ts";
+import { isSimulated } from "../address.ts";
 import type {
   ComparisonSheet,
   Finding,
@@ -161,7 +161,7 @@ export class ExplorerEngine {
 
   /** Returns the subject to step through: the simulated cluster, or a searchable system. */
   #walked({ system, variant }: SystemVariant): ModelSubject | ClusterSubject {
-    if (system !== CLUSTER && system !== LIVE) {
+    if (!isSimulated(system)) {
       return this.#subject({ system, ...variant && { variant } });
     }
     const key = `${system}/${variant ?? ""}`;

@@ -80,7 +80,7 @@ export class LogTree {
   /** Applies a step to the tree, and returns the commit records that it wrote and acknowledged. */
   follow(volume: string, step: ProtocolStep): Record<"requested" | "acknowledged", TreeRecord[]> {
     const { machine, event, before, after } = step;
-    if (event.type === "backtrack") {
+    if (event.type === "sealed" && after.context.rewind !== before.context.rewind) {
       this.#rewinds.set(volume, [...this.#rewinds.get(volume) ?? [], after.context.rewind]);
     }
     if (machine !== "writer") return { requested: [], acknowledged: [] };

@@ -1,5 +1,5 @@
 /**
- * The chart beside the picture: one of the five mechanisms, or the whole machine of one actor.
+ * The chart beside the picture: one of the mechanisms, or the whole machine of one actor.
  *
  * @module
  */

@@ -1,5 +1,5 @@
 /**
- * The view of the five mechanisms: each chart with its summary, to be stepped through by clicking.
+ * The view of the mechanisms: each chart with its summary, to be stepped through by clicking.
  *
  * @module
  */
@@ -19,6 +19,7 @@ export const MECHANISM_TITLES: Readonly<Record<Mechanism, string>> = {
   failover: "Failover",
   backtrack: "Backtrack",
   clone: "Clone",
+  backup: "Backup",
 };
 
 /** The chart without its summary, which the page shows as text or leaves out. */
@@ -61,9 +62,10 @@ function SteppedChart({ mechanism, chart }: { mechanism: Mechanism; chart: Chart
   useKeptFocus();
   const story = stories.find((one) => one.mechanism === mechanism)!;
   const keyOf = (id: string) => statesWithin(chart.root).find((state) => state.id === id)!.key;
+  const active = activeAfter(chart, path);
   const offerFor = (transition: ChartTransition) => {
-    const [target] = transition.targets;
-    const tip = target ? `Go to ${keyOf(target)}` : `Stay in ${keyOf(transition.source)}`;
+    const [target = transition.source] = transition.targets;
+    const tip = `${active.includes(target) ? "Stay in" : "Go to"} ${keyOf(target)}`;
     return { tip, take: () => setPath([...path, transition]) };
   };
   const tools = (
@@ -78,7 +80,7 @@ function SteppedChart({ mechanism, chart }: { mechanism: Mechanism; chart: Chart
     <Panel name="charts" title={MECHANISM_TITLES[mechanism]} tools={tools}>
       <Sheet
         chart={withoutSummary(chart)}
-        occupants={Object.fromEntries(activeAfter(chart, path).map((id) => [id, []]))}
+        occupants={Object.fromEntries(active.map((id) => [id, []]))}
         taken={path.slice(-1).map(({ id }) => id)}
         offerFor={offerFor}
       />

@@ -4,7 +4,7 @@
  * @module
  */
 import { useMemo, useRef } from "preact/hooks";
-import { addressOf, CLUSTER, LIVE, storyPlace } from "../address.ts";
+import { addressOf, hasStories, isSimulated, LIVE, storyPlace } from "../address.ts";
 import type { CatalogueEntry } from "../engine/engine.ts";
 import type { Frame } from "../frame.ts";
 import type { Stage } from "../stage.ts";
@@ -39,7 +39,7 @@ export function Choosers({ walker, catalogue }: Omit<NarrationProps, "frame">) {
           {stories.map(({ id, title }, i) => <option key={id} value={id}>{i + 1}. {title}</option>)}
         </select>
       )}
-      {system !== LIVE && system !== CLUSTER && (
+      {!isSimulated(system) && (
         <select
           aria-label="System"
           value={system}
@@ -49,7 +49,7 @@ export function Choosers({ walker, catalogue }: Omit<NarrationProps, "frame">) {
           {catalogue.map(({ name }) => <option key={name}>{name}</option>)}
         </select>
       )}
-      {system !== CLUSTER && mutants.size > 0 && (
+      {!hasStories(system) && mutants.size > 0 && (
         <select
           aria-label="Weaken a rule"
           class={variant && "weakened"}
@@ -74,13 +74,25 @@ export function Choosers({ walker, catalogue }: Omit<NarrationProps, "frame">) {
 
 /** Returns a caption if a group has too few running members for a write quorum. */
 function stallIn({ disks, commits }: Stage): string | undefined {
-  const [, needed = 0] = commits.findLast(({ acks }) => acks)?.acks ?? [];
+  const [, awaited] = commits.findLast(({ acks }) => acks)?.acks ?? [];
   const members = disks.filter(({ note }) => !/new|replaced/.test(note));
   for (const [group, own] of Map.groupBy(members, ({ group }) => group)) {
     const { length } = own.filter(({ state }) => state === "up");
+    // No commit waits during a recovery. Every write quorum is at least a majority.
+    const needed = awaited ?? Math.floor(own.length / 2) + 1;
     if (length >= needed) continue;
     return `Writes have stopped: group ${group} has ${length} of its ${own.length} disks, and needs ${needed}. No commit is lost.`;
   }
+}
+
+/** Returns a caption while an instance is cut off from its disks. */
+function cutOffIn({ instances }: Stage): string | undefined {
+  const servers = instances.filter(({ role }) => role === "writer" || role === "recovery");
+  const [cutOff, latest] = [servers.findLast(({ isCutOff }) => isCutOff), servers.at(-1)];
+  if (cutOff === undefined) return undefined;
+  return cutOff === latest
+    ? `${cutOff.name} is cut off from its disks, and cannot commit. Its watchdog reports that.`
+    : `${latest!.name} takes over, because ${cutOff.name} reaches no write quorum.`;
 }
 
 /** Returns the current caption. `lost` names a commit that is acknowledged now and lost later. */
@@ -106,7 +118,7 @@ function sentenceOf(
       holders.map(({ id }) => id).join(", ")
     }.`;
   }
-  if (trail.system === CLUSTER) return "You have left the story. Choose what happens next.";
+  if (hasStories(trail.system)) return "You have left the story. Choose what happens next.";
   if (trail.system !== LIVE) {
     return frame?.steps.at(-1)?.concat(".") ?? catalogue.find(({ name }) =>
       name === trail.system
@@ -115,7 +127,7 @@ function sentenceOf(
   if (trail.variant) {
     return "One rule is weakened. Click disks, AZs and instances, and try to lose a commit.";
   }
-  return stage && stallIn(stage) ||
+  return stage && (stallIn(stage) ?? cutOffIn(stage)) ||
     "Aurora, running on two groups of six disks. Click a disk, an AZ or an instance to break it.";
 }
 
@@ -139,7 +151,7 @@ export function Narration(props: NarrationProps & { explain: () => void }) {
   const violated = violatedOf(frame?.lamps ?? []);
   const guide = storyOf(variant);
   // Feature only the story's own violation. A mutant often violates bookkeeping invariants first.
-  const isGuided = guide && [CLUSTER, LIVE].includes(system) && !frame?.loss;
+  const isGuided = guide && isSimulated(system) && !frame?.loss;
   const featured = violated.find(({ code }) => code === guide?.weakening?.violates) ??
     (isGuided ? undefined : violated[0]);
   const lost = useDoomedCommit(props);

@@ -7,6 +7,7 @@ import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
 import type { Choice } from "../frame.ts";
 import {
+  BUCKET,
   type Cell,
   CLIENTS,
   type Commit,
@@ -22,6 +23,7 @@ import { Wires } from "./wires.tsx";
 const ICONS = {
   clients: "M5 5h22v15H5zM1 25h30l-4-5H5z",
   instance: "M4 3h24v8H4zM4 12h24v8H4zM4 21h24v8H4zM8 7h3M8 16h3M8 25h3M17 7h7M17 16h7M17 25h7",
+  bucket: "M5 8c0-4 22-4 22 0s-22 4-22 0l3 18c0 4 16 4 16 0l3-18",
   metadata: "M7 3h13l6 6v20H7zM11 14h11M11 19h11M11 24h7",
 };
 
@@ -99,7 +101,7 @@ function useMenus({ choices = [], take }: StageProps): MenuOf {
 
 export function StageView(props: StageProps) {
   const { shot, duration = 0, hasMetadata, isWeakened = false } = props;
-  const { commits, instances, disks, log, read } = shot.stage;
+  const { commits, instances, disks, log, read, bucket } = shot.stage;
   const menuOf = useMenus(props);
   const isMetadataUsed = hasMetadata ||
     [...shot.flights, ...shot.trails ?? []].some(({ from, to }) => [from, to].includes(METADATA));
@@ -124,6 +126,16 @@ export function StageView(props: StageProps) {
         </ul>
       </div>
       <div class="instances">
+        {bucket && (
+          <div class="bucket" data-node={BUCKET} data-tip="Has the backups, and outlives all disks">
+            <Icon name="bucket" /> Bucket
+            <p>
+              {bucket.map(({ label, hue }) => (
+                <b key={label} class={`tile ${hueOf(hue)}`}>{label}</b>
+              ))}
+            </p>
+          </div>
+        )}
         {instances.map((one) => (
           <InstanceBox key={one.id} {...one}>{menuOf(one.id, one.name)}</InstanceBox>
         ))}
@@ -182,14 +194,14 @@ function CommitChip(
 const ROLES = { writer: "Writer", recovery: "Recovery", replica: "Replica", stopped: "Stopped" };
 
 function InstanceBox(
-  { id, name, role, note, children }: StageInstance & { children: ComponentChildren },
+  { id, name, role, note, isCutOff, children }: StageInstance & { children: ComponentChildren },
 ) {
   return (
-    <div class={`instance ${role}`} data-node={id} data-role={role}>
+    <div class={`instance ${role} ${isCutOff ? "cut-off" : ""}`} data-node={id} data-role={role}>
       <Icon name="instance" />
       <p>
         <b>{ROLES[role]}</b> {!/writer/i.test(name) && name}
-        <small>{note}</small>
+        <small>{[note, isCutOff && "cut off"].filter(Boolean).join(", ")}</small>
       </p>
       {children}
     </div>

@@ -5,7 +5,7 @@
  */
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { ClusterStep } from "../../../model/simulation/mod.ts";
-import { addressOf, CLUSTER, LIVE, type WalkPlace } from "../address.ts";
+import { addressOf, isSimulated, LIVE, type WalkPlace } from "../address.ts";
 import type { CatalogueEntry } from "../engine/engine.ts";
 import type { Frame } from "../frame.ts";
 import { storyOf } from "../stories.ts";
@@ -38,8 +38,6 @@ interface Shown extends Walker {
 }
 
 const subjectOf = ({ trail, story }: WalkPlace) => `${trail.system}/${trail.variant}/${story?.id}`;
-const isSimulated = ({ trail }: WalkPlace) => [CLUSTER, LIVE].includes(trail.system);
-
 function useShown(walker: Walker, hasActors: boolean) {
   const last = useRef<Walker | undefined>(undefined);
   return useAnswer(`${addressOf(walker)} ${hasActors}`, async (): Promise<Shown> => {
@@ -122,6 +120,7 @@ function usualTab(walker: Walker, frame: Frame | undefined): Tab {
 const MECHANISM_OF_MOVE: Readonly<Record<string, ChartChoice>> = {
   "fail-over": "failover",
   kill: "failover",
+  cut: "failover",
   backtrack: "backtrack",
   clone: "clone",
 } satisfies Partial<Record<ClusterStep["do"], ChartChoice>>;
@@ -129,7 +128,7 @@ const MECHANISM_OF_MOVE: Readonly<Record<string, ChartChoice>> = {
 /** The chart of a story's mechanism, or of the latest operation on the live cluster. */
 function usualChart(place: WalkPlace): ChartChoice {
   if (place.story) return place.story.mechanism;
-  if (!isSimulated(place)) return "machines";
+  if (!isSimulated(place.trail.system)) return "machines";
   const started = place.trail.path.flatMap((move) => MECHANISM_OF_MOVE[move.split(" ")[0]!] ?? []);
   return started.at(-1) ?? "quorum-write";
 }
@@ -165,7 +164,7 @@ export function Walk(
   }
   const tab = chosen ?? usualTab(walker, frame);
   const tabs = TABS.filter((one) =>
-    one === "Search" ? !isSimulated(place) : one !== "State chart" || player.shot
+    one === "Search" ? !isSimulated(place.trail.system) : one !== "State chart" || player.shot
   );
   return (
     <div class="walk" data-moving={player.isMoving}>

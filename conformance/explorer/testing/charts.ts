@@ -1,5 +1,5 @@
 /**
- * The tests of the five charts, beside the picture and in their own view. `browser.ts` runs them.
+ * The tests of the charts of the mechanisms, beside the picture and in their own view. `browser.ts` runs them.
  *
  * @module
  */
@@ -32,7 +32,7 @@ function isWithin(inner: Area, outer: Area): boolean {
 }
 
 export const CHARTED: Tests = {
-  async "on a phone, each of the five charts opens whole within the window, and can be zoomed"(
+  async "on a phone, the chart of each mechanism opens whole within the window, and can be zoomed"(
     page,
   ) {
     for (const size of [SIZES.phone, { width: 390, height: 844 }]) {
@@ -100,12 +100,28 @@ export const CHARTED: Tests = {
   async "the chart beside the explorer's live cluster follows a backtrack"(page) {
     await visit(page, "live/30");
     await click(page, "Backtrack");
-    await sees(page, ".sheet .active[data-state$=closing]", "closing");
-    await visit(page, `${await addressIn(page)},16`);
+    await sees(page, ".sheet .active[data-state$=sealing]", "sealing");
+    await visit(page, `${await addressIn(page)},20`);
     await page.locator(".sheet [role=button]", { hasText: "forward" }).click();
     await sees(page, ".sheet .taken", "forward");
   },
-  async "the explorer lists the five charts with their summaries, and each is stepped by clicking"(
+  async "a writer that is cut off from its disks is replaced, and the chart in the explorer says why"(
+    page,
+  ) {
+    await visit(page, "live/20");
+    await page.getByRole("button", { name: "w1", exact: true }).click();
+    await page.locator(".menu button", { hasText: "is cut off from its disks" }).click();
+    await settled(page);
+    await sees(page, ".instance.cut-off", "cut off");
+    await sees(page, "main", "w1 is cut off from its disks, and cannot commit");
+    await visit(page, `${await addressIn(page)},39`);
+    await sees(page, ".sheet .taken", "cutOff: it lives");
+    await sees(page, ".sheet .active[data-state$=promoting]", "promoting");
+    await visit(page, `${await addressIn(page)},20`);
+    await sees(page, ".instance.writer", "w2");
+    await sees(page, "main", "w2 takes over, because w1 reaches no write quorum");
+  },
+  async "the explorer lists the mechanisms with their summaries, and each is stepped by clicking"(
     page,
   ) {
     for (const { name, root } of Object.values(mechanismCharts())) {

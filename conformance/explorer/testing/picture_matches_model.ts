@@ -8,10 +8,10 @@ import { assertEquals } from "@std/assert";
 import type { Page } from "playwright-core";
 import { inspect } from "../../../model/simulation/mod.ts";
 import { mutants } from "../../../spec/verification.ts";
-import { addressOf, CLUSTER, type WalkPlace } from "../address.ts";
+import { addressOf, type WalkPlace } from "../address.ts";
 import { ClusterRun } from "../engine/cluster_subject.ts";
 import { openWritersOf } from "../engine/cluster_actors.ts";
-import { CLIENTS, METADATA } from "../stage.ts";
+import { BUCKET, CLIENTS, METADATA } from "../stage.ts";
 import { stepAt, storyPath, tellingOf } from "../stories.ts";
 import { sees, SIZES, type Tests, visit } from "./chromium.ts";
 import { STORY_STEPS } from "./views.ts";
@@ -51,6 +51,7 @@ function factsIn(stage: Element): Facts {
 
 function nodeOf(volume: string, actor: string): string {
   if (actor.includes("/")) return nodeOf(...actor.split("/") as [string, string]);
+  if (actor === BUCKET) return BUCKET;
   const [, epoch] = /^(?:w|recovery)(\d+)$/.exec(actor) ?? [];
   return epoch ? `${volume}:w${epoch}` : /^[abc]\d$/.test(actor) ? actor : METADATA;
 }
@@ -61,10 +62,13 @@ const OF_A_LOSS = ["acked-commit-survives", "acked-commit-stays-stored"];
 /**
  * Computes the expected state from the network, actors and monitor, independently of the picture.
  */
-function factsOf({ story, trail: { variant, path } }: WalkPlace, drawn: readonly string[]): Facts {
+function factsOf(
+  { story, trail: { system, variant, path } }: WalkPlace,
+  drawn: readonly string[],
+): Facts {
   const telling = tellingOf(story!, variant);
   const since = storyPath(telling, Math.max(1, stepAt(telling, path) - 1)).length;
-  const run = new ClusterRun(CLUSTER, mutants.find(({ name }) => name === variant));
+  const run = new ClusterRun(system, mutants.find(({ name }) => name === variant));
   const wires: string[] = [];
   const acknowledged: [volume: string, txn: string][] = [];
   const connect = (volume: string, from: string, to: string) =>

@@ -108,9 +108,9 @@ export const STAGED: Tests = {
     await visit(page, "live/30");
     for (const [operation, writer] of [["Backtrack", "w2"], ["Go forward", "w3"]] as const) {
       await click(page, operation);
-      await visit(page, `${await addressIn(page)},6`);
+      await visit(page, `${await addressIn(page)},8`);
       await sees(page, ".instance.recovery", writer);
-      await visit(page, `${await addressIn(page)},12`);
+      await visit(page, `${await addressIn(page)},10`);
       await sees(page, ".instance.writer", writer);
     }
     assertEquals(await page.locator(".commit.lost, .question .warning").count(), 0);
@@ -135,7 +135,7 @@ export const STAGED: Tests = {
   async "the explorer says when a group has no write quorum, and still shows stored commits"(
     page,
   ) {
-    await visit(page, "live/6,crash%20A,crash%20b1,60");
+    await visit(page, "live/6,crash%20A,crash%20b1,40");
     await sees(page, ".sentence", "Writes have stopped: group p1 has 3 of its 6 disks");
     await sees(page, "[data-node=b2] .stored", /^T\d+$/);
   },

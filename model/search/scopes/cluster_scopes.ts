@@ -106,6 +106,16 @@ export const clusterScopes: Scopes<Bounds> = {
       },
     },
   },
+  "failover-cut-off": {
+    summary: "The writer lives but reaches one segment only, and so does the first to take over.",
+    bounds: {
+      ...tiny,
+      workload: [],
+      leftOut: ["cluster.points"],
+      recovery: { attempts: 2, writer: "alive", workload: [], missedBy: [["b1", "c1"]] },
+      cluster: { instances: three, ...quiet, cutOffBut: ["a1"] },
+    },
+  },
   "failover-twice": {
     summary: "The one that takes over crashes at any moment, and the next in line does.",
     bounds: {

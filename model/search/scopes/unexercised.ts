@@ -12,17 +12,20 @@
  * baseline in one piece.
  */
 export const ONLY_SIMULATED: Readonly<Record<string, string>> = {
-  volume: "raiseEpoch forked locate exit isPinned rewound retain resend lease",
+  volume: "raiseEpoch forked locate exit isPinned rewound sealed resend lease",
   writer: "trim poll rejected learningMembers confirm checkingEpoch awaitingDurability " +
-    "resend compact probe timeout",
-  segment: "destroy digest hide gossipRun expire receive checkEpoch isOutdated poll compact " +
+    "close resend compact probe timeout",
+  segment: "destroy digest hide expire receive checkEpoch isOutdated poll compact " +
     "isGcHeld hydrate",
   layers: "occupy",
   recovery: "rejected start resend probe timeout",
   failover: "raised ready exit heartbeat failOver suspecting resend timeout",
+  watchdog: "learn reachesWriteQuorums",
   replica: "configure located rejected close skip tellRead isForView promote " +
     "resend poll probe timeout lease",
   membership: "tellStatus resend timeout",
+  archiver: "learn isTooLong deleteSnapshot probe storing",
+  restore: "restored refused timeout placed resend",
 };
 
 /** The words of {@link ONLY_SIMULATED} that occur in the name of a state or a transition. */
@@ -54,7 +57,6 @@ export const unexercised: readonly Unexercised[] = [
     "attach [isMissing]--> suspecting",
     "retier [isOtherTier]--> suspecting",
     "pointWriter [isWriterElsewhere]--> suspecting",
-    "failOver--> promoting",
     "pointCustom [isCustomElsewhere]--> suspecting",
   ].map((transition) => ({
     machine: "failover",
@@ -62,40 +64,30 @@ export const unexercised: readonly Unexercised[] = [
     why: "only the simulator has timeouts, and it gives these events to no suspecting machine",
   })),
   ...[
-    "deciding --always--> draining",
-    "replacing --heartbeat--> replacing",
-    "replacing --status [isNoOlderStatus]--> replacing",
-    "replacing --exit--> replacing",
     "replacing --diskLost [hadDisk]--> gathering",
-    "replacing --timeout--> draining",
     "replacing --timeout [hasHopelessChange]--> watching",
-    "draining --heartbeat--> draining",
-    "draining --status [isNoOlderStatus]--> draining",
     "draining --timeout--> watching",
     "draining --exit--> draining",
+    "replacing --heartbeat--> replacing",
+    "draining --heartbeat--> draining",
     "draining --diskLost [hadDisk]--> gathering",
+    "draining --status [isNoOlderStatus]--> draining",
     "gathering --exit--> gathering",
   ].map((part) => ({
     machine: "controlPlane",
     part,
     why: "the simulator has spares at once, so the state ends early; a real cluster may wait in it",
   })),
-  ...["timeout [isStuck]--> closed", "timeout--> repairing"].map((transition) => ({
+  {
     machine: "recovery",
-    part: `repairing --${transition}`,
+    part: "repairing --timeout [isStuck]--> closed",
     why:
       "only in the real cluster can a record's bytes be lost between an answer and its write-back",
-  })),
+  },
   {
     machine: "volume",
     part: "available --tellMarks--> available",
     why: "only the real cluster's operator asks for the marks",
-  },
-  {
-    machine: "writer",
-    part: "open --poll--> open",
-    why:
-      "no run of the swarm cuts a replica off until the writer drops it, and then heals the link",
   },
   ...["resend", "located", "close"].map((event) => ({
     machine: "replica",
@@ -123,9 +115,20 @@ export const unexercised: readonly Unexercised[] = [
     part: "inaccessible-encryption-credentials --start [mayBeDecrypted]--> starting",
     why: "nothing is decrypted without its key: only a mutant passes the guard",
   },
-  ...["available", "stopped"].map((state) => ({
-    machine: "database",
-    part: `${state} --restore [mayBeOverwritten]--> ${state}`,
-    why: "a restore makes a new volume: only a mutant passes the guard",
-  })),
+  {
+    machine: "archiver",
+    part: "archiver --mount--> archiver",
+    why: "only the real cluster's control plane restarts",
+  },
+  {
+    machine: "restore",
+    part: "absent --restore--> refused",
+    why: "a scope leaves out a restore that is refused, and the simulator uses no name twice",
+  },
+  {
+    machine: "watchdog",
+    part: "asking.overdue --timeout--> asking.waiting",
+    why:
+      "it needs one group to come within reach and another to stay out, which is too rare for a swarm",
+  },
 ];

@@ -119,6 +119,9 @@ function actionsIn(node: AnyStateNode): unknown[] {
   ];
 }
 
+/** The name of an action, which may have parameters. */
+const nameOf = (action: unknown): string => Object(action).type ?? String(action);
+
 /** Does an action emit, or is it an `assign` that sets a field or computes from its argument? */
 function hasEffect(action: unknown): boolean {
   const { type, assignment = {} } = (action ?? {}) as { type?: string; assignment?: object };
@@ -137,12 +140,12 @@ export function deadParts(
   return {
     // XState's own event list omits events that every state ignores.
     events: [...eventTypesIn(root).difference(taken)],
-    actions: [...new Set(actionsIn(root).map(String))].filter((name) => !hasEffect(actions[name])),
+    actions: [...new Set(actionsIn(root).map(nameOf))].filter((name) => !hasEffect(actions[name])),
   };
 }
 
 /** Replies of a segment that a machine may get without waiting for them, and so only ignores. */
-const UNAWAITED_REPLIES = ["fenced", "truncated", "rejected"];
+const UNAWAITED_REPLIES = ["fenced", "truncated", "rejected", "heartbeat", "diskLost"];
 
 /** Defines the property tests of one machine, given a generator of its events. */
 export function machineLaws(

@@ -4,6 +4,7 @@ import { testAlarms, testCases } from "../../testing/case_table.ts";
 const KINDS = "write,read,backtrack,rewindable,rolled-back";
 const AURORA = `${KINDS}; profile=aurora`;
 const SESSIONS = "begin,write,commit-acked,backtrack";
+const ACKS = "write,commit-acked,backtrack";
 const OPEN = "write lsn=4 pg=p0 prev=3 txn=t4 cpl";
 const COMMIT = "write lsn=5 pg=p0 prev=4 txn=t5 cpl commit";
 const FIRST = "write lsn=1 pg=p0 prev=0 txn=t1 cpl commit";
@@ -14,6 +15,16 @@ const back = (target: number, actual = target) => `backtrack target=${target} ac
 // deno-fmt-ignore
 testAlarms([
   ["a backtrack keeps a commit beyond its target", "B1 violated", KINDS, THREE_COMMITS, back(2, 3)],
+  ["a backtrack leaves an acknowledged commit beyond the reach of a forward one", "B5 violated",
+    ACKS, THREE_COMMITS, "commit-acked txn=t3", `${back(1)} furthest=2`],
+  ["a backtrack goes to a position from before the trace, which may be on another branch",
+    "C2 unknown, D1b unknown, K2a unknown, B5 unknown",
+    ACKS, "write lsn=9 pg=p0 prev=8 txn=t9 cpl commit", "commit-acked txn=t9", `${back(4)} furthest=4`],
+  ["a backtrack leaves only an unacknowledged commit out of reach", "",
+    ACKS, THREE_COMMITS, "commit-acked txn=t2", `${back(1)} furthest=2`],
+  ["a forward backtrack leaves the commits of the branch that it abandons", "",
+    ACKS, THREE_COMMITS, back(1), "write lsn=4 pg=p0 prev=1 txn=t4 cpl commit",
+    "commit-acked txn=t4", `${back(3)} furthest=3`],
   ["a forward backtrack stops short of its target", "B1 violated",
     KINDS, THREE_COMMITS, back(1), back(3, 2)],
   ["a backtrack skips a commit that was made while another transaction was open", "",

@@ -7,6 +7,7 @@
 import type { Lsn, PgId } from "../../../model/basics.ts";
 import type { EventOf } from "../../../traces/mod.ts";
 import { Part } from "../part.ts";
+import { type RecordSet, runWith, withPrefix } from "../record_set.ts";
 import { contains, type Position } from "../tree.ts";
 import { all, and, derive, given, type Known, some, type Truth, Unknown } from "../truth.ts";
 import type { Line } from "../volumes.ts";
@@ -29,16 +30,30 @@ type WindowName = "restore window" | "backtrack window";
 
 /** The past of a volume. Source: User Guide (Backtrack window; Overview of backing up). */
 export class Past extends Part {
-  static readonly kinds = ["backtrack-window", "rewindable", "restorable"] as const;
+  static readonly kinds = [
+    ...["backtrack-window", "rewindable", "restorable"] as const,
+    ...["archive", "backtrack", "recovery"] as const,
+  ];
   readonly #rewindable = this.timeline<Window | undefined>(undefined);
   readonly #restorable = this.timeline<Window | undefined>(undefined);
   readonly #everRestorable = this.timeline<Window | undefined>(undefined);
+  /** The records that an archiver has stored, by group. */
+  readonly #archived = this.table<RecordSet>([], undefined);
+  /** The positions at which a backtrack, or else a recovery, has begun a branch. */
+  readonly #forks = new Map<Lsn, "backtrack" | "recovery">();
   /** How long the volume keeps changes for backtracks, if the trace says. Unit: microseconds. */
   keeps: bigint | undefined;
 
   apply(event: EventOf<typeof Past.kinds[number]>, { position, writer: { end } }: Line): void {
     if (event.kind === "backtrack-window") {
       this.keeps = event.keeps;
+      return;
+    }
+    if (event.kind === "archive") {
+      return this.#archived.set(event.pg, withPrefix(this.#archived.latest(event.pg), position!));
+    }
+    if (event.kind === "backtrack" || event.kind === "recovery") {
+      if (this.forkAt(position!) !== "backtrack") this.#forks.set(position!.lsn, event.kind);
       return;
     }
     const { earliest, latest } = event;
@@ -51,6 +66,11 @@ export class Past extends Part {
     const widest = this.#everRestorable.latest;
     const isWider = !window.isEmpty && (earliest ?? -1n) < (widest?.earliest ?? -1n);
     if (widest === undefined || widest.isEmpty || isWider) this.#everRestorable.set(window);
+  }
+
+  /** What has begun a branch at the LSN of a position, if anything has. */
+  forkAt({ lsn }: Position): "backtrack" | "recovery" | undefined {
+    return this.#forks.get(lsn);
   }
 
   /** The backtrack window that was announced last, if any was. */
@@ -107,26 +127,40 @@ export class Past extends Part {
     return volume.highest > 0n && ends.some(isPassedBy) || given(log.record(lsn), Boolean);
   }
 
-  /** Has a segment of a group sent the group's records up to a position to the backup store? */
+  /** Has a segment or an archiver sent a group's records up to a position to the backup store? */
   isStaged(pg: PgId, upto: Known<Position>): Truth {
-    return this.gap("stage") ?? given(upto, (position) => this.#isStaged(pg, position));
+    return this.#stagingGap ?? given(upto, (position) => this.#isStaged(pg, position));
+  }
+
+  get #hasArchiver(): boolean {
+    return this.context.recording.declares("archive");
+  }
+
+  get #stagingGap(): Unknown<never> | undefined {
+    return this.gap(this.#hasArchiver ? "archive" : "stage");
   }
 
   #isStaged(pg: PgId, position: Position): Truth {
     const { start } = this.context.volume;
     const last = this.part(Log).lastOfGroup(pg, position);
     if (last instanceof Unknown && last === position.branch.root.unlisted && start) return true;
-    return given(last, (record) =>
-      record === undefined || this.part(Groups).someSince(
-        pg,
-        undefined,
-        ({ segments }) => some(segments, (segment) => this.part(Blocks, segment).hasStaged(record)),
-      ));
+    return given(last, (record) => record === undefined || this.#isRecordStaged(pg, record));
+  }
+
+  #isRecordStaged(pg: PgId, record: Position): Truth {
+    if (this.#hasArchiver) {
+      return given(this.#archived.get(pg), (runs) => runWith(runs, record) !== undefined);
+    }
+    return this.part(Groups).someSince(
+      pg,
+      undefined,
+      ({ segments }) => some(segments, (segment) => this.part(Blocks, segment).hasStaged(record)),
+    );
   }
 
   /** Does the backup store have the log of every group up to a position? */
   isBackedUp(position: Position): Truth {
-    return this.gap("stage") ?? all(this.groups, (pg) => this.isStaged(pg, position));
+    return this.#stagingGap ?? all(this.groups, (pg) => this.isStaged(pg, position));
   }
 
   /**

@@ -7,6 +7,7 @@
 import type { LocalState } from "../../../checker/mod.ts";
 import type { ProtocolStep } from "../../../model/basics.ts";
 import type { TraceEvent } from "../../../traces/mod.ts";
+import { archiverLines } from "./backup.ts";
 import { membershipLines } from "./membership.ts";
 import { metadataLines, recoveryLines } from "./recovery.ts";
 import { replicaLines } from "./replica.ts";
@@ -14,6 +15,7 @@ import { readLines, segmentLines } from "./segment.ts";
 import type { RecordedDisks, RecordedVolume, Step } from "./step.ts";
 import { writerLines } from "./writer.ts";
 
+export { microsOf, restoreLine } from "./backup.ts";
 export { layersLines, pageLines, type PagesIn } from "./layers.ts";
 export { rewindEpoch } from "./recovery.ts";
 export type { RecordedDisks, RecordedVolume };
@@ -27,6 +29,7 @@ const BY_MACHINE: Readonly<Record<string, LinesOf>> = {
   volume: metadataLines,
   recovery: recoveryLines,
   replica: replicaLines,
+  archiver: archiverLines,
 };
 
 /** The lines of an actor's step, in the order in which they become true. */

@@ -19,10 +19,10 @@ export function metadataLines(
     return Object.keys(old.sessions).filter((one) => !now.sessions[one])
       .map((instance) => ({ kind: "close", instance }));
   }
-  if (type !== "raiseEpoch" && type !== "backtrack" || now.epoch === old.epoch) return [];
+  if (type !== "raiseEpoch" && type !== "sealed" || now.epoch === old.epoch) return [];
   return [
-    type === "backtrack"
-      ? { kind: "start", op: type, keeps: now.rewind!.target }
+    type === "sealed"
+      ? { kind: "start", op: "backtrack", keeps: now.rewind!.target }
       : { kind: "start", op: "recovery" },
     { kind: "volume-epoch", vepoch: now.epoch, instance: volume.instanceIn(now.epoch) },
   ];
@@ -65,7 +65,8 @@ function backtrackLines(
 ): TraceEvent[] {
   if (rewind === undefined || rewind.epoch !== volume.latestBacktrack()) return [];
   const hasEnded = rewind.epoch <= (volume.lastRecovery()?.epoch ?? FIRST_EPOCH);
-  return hasEnded ? [] : [{ kind: "backtrack", target: rewind.target, actual: recovered.vdl }];
+  const { target, furthest } = rewind;
+  return hasEnded ? [] : [{ kind: "backtrack", target, actual: recovered.vdl, furthest }];
 }
 
 /** The epoch of the latest backtrack, from the state of the metadata service. */

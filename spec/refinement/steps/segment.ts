@@ -6,6 +6,7 @@
  */
 import {
   type Annulment,
+  CLONER,
   type FinishedRecovery,
   FIRST_EPOCH,
   holds,
@@ -31,6 +32,11 @@ type SegmentStep = Step<SegmentContext>;
 export function segmentLines(step: SegmentStep, volume: RecordedVolume): TraceEvent[] {
   const { actor: seg, event, old, now } = step;
   if (event.type === "destroy" || event.type === "mount") return [];
+  if (event.from === CLONER) {
+    return now.scl === old.scl
+      ? []
+      : [{ kind: "inherit", seg, upto: now.scl, collected: now.collected }];
+  }
   if (event.type === "discard") return [{ kind: "discard", seg }];
   const lines: TraceEvent[] = [];
   if (now.membership !== old.membership) {

@@ -44,6 +44,10 @@ export interface RecordedVolume {
   instanceOf(actor: string): InstanceId;
   /** The instance that recovers the volume in an epoch. */
   instanceIn(epoch: number): InstanceId;
+  /** True if the `backtrack` line is not in the writer's trace, so that a `write` must name its branch. */
+  readonly needsVprev?: true;
+  /** The time of a commit that has just got its LSN, if the host stamps commits. Unit: microseconds. */
+  timeOf?(txn: string): bigint;
   /** The recovery with the highest epoch that has opened the volume before the step. */
   lastRecovery(): FinishedRecovery | undefined;
   /** The epoch that the latest backtrack has started. Without it, no `backtrack` line is recorded. */

@@ -6,6 +6,7 @@
 import {
   FIRST_EPOCH,
   hasField,
+  maxLsn,
   type Message,
   NO_LSN,
   pageLsn,
@@ -39,7 +40,10 @@ export function writerLines(
   for (const [nth, record] of mtr.entries()) {
     lines.push(...beginLines(record, now.log.slice(0, old.log.length + nth)));
     if (record.commits) lines.push({ kind: "commit-requested", txn: record.commits });
-    lines.push({ ...writeLine(record, `m${mtr[0]!.lsn}`), vepoch, by });
+    const stamp = record.commits && volume.timeOf && { time: volume.timeOf(record.commits) };
+    const before = now.log[old.log.length + nth - 1]?.lsn ?? NO_LSN;
+    const link = volume.needsVprev && { vprev: maxLsn(before, old.start.vdl) };
+    lines.push({ ...writeLine(record, `m${mtr[0]!.lsn}`), ...link, ...stamp, vepoch, by });
   }
   for (const [pg, lsn] of Object.entries(now.pgcl)) {
     if (lsn !== old.pgcl[pg]) lines.push({ kind: "pgcl", pg, lsn, by });

@@ -80,12 +80,18 @@ function assertShare<T>(all: readonly T[], least: number, test: (one: T) => bool
   assert(count > 0 && count >= least * all.length, `only ${count} of ${all.length}`);
 }
 
-/** Defines the tests for `runs` correct runs, one more with reads, and the first `mutants` mutants. */
+/** Defines the tests for `runs` correct runs, one with reads, one with kills, and the first `mutants` mutants. */
 export function testSwarmTraces(
   { runs, mutants = Infinity }: { runs: number; mutants?: number },
 ): void {
   describe("the monitor reports no violation in correct runs of the swarm", () => {
-    const traces = once(() => [...correctTraces(runs), firstCorrectTrace(({ reads }) => reads)]);
+    const traces = once(
+      () => [
+        ...correctTraces(runs),
+        firstCorrectTrace(({ reads }) => reads),
+        firstCorrectTrace(({ rates }) => Boolean(rates.kill)),
+      ],
+    );
     const full = once(() =>
       traces().map(({ seed, text }) => ({ name: `seed ${seed}`, verdicts: verdictsOn(text) }))
     );

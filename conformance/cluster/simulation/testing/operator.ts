@@ -18,6 +18,8 @@ export const OPTIONS: VirtualOptions = {
   prices: { latency: 1, sync: 1, byte: 0 },
   limits: CLUSTER_LIMITS,
   window: 3600,
+  retention: 3600,
+  bucketFailures: 0,
 };
 
 export const PROCESSES: readonly string[] = [CONTROL, ...FIRST_NODES, "i1", "i2"];

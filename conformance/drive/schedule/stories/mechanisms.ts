@@ -419,6 +419,13 @@ export const OF_MECHANISMS: readonly Scenario[] = [
     { down: "az" },
   ),
   story(
+    "writer-loses-the-storage",
+    [FAILOVER],
+    "The writer reaches every role but the storage. Another takes over, and then gets the same fault.",
+    times(3, "commit 10; cut-from-storage writer; commit 10; heal all"),
+    { down: "node" },
+  ),
+  story(
     "partial-partition",
     [QUORUM, FAILOVER],
     "The writer reaches only one node, which still reaches all others.",

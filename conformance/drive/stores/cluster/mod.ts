@@ -111,7 +111,14 @@ class Operator extends ControlClient {
     if (!this.#nodes.has(node)) writeFileSync(secretFile, SECRET);
     this.#nodes.add(node);
     const role: ProcessRole = name === CONTROL
-      ? { role: "control", firstVolume: FIRST_VOLUME, window: LONG_WINDOW }
+      ? {
+        role: "control",
+        firstVolume: FIRST_VOLUME,
+        window: LONG_WINDOW,
+        bucket: `${dir}/bucket`,
+        backupOwner: "",
+        retention: LONG_WINDOW,
+      }
       : node.roles.includes("instance")
       ? { role: "instance", sql: { host, port } }
       : { role: "storage" };

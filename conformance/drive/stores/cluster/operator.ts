@@ -3,8 +3,10 @@
  *
  * @module
  */
+import type { RestoreProgress } from "../../../cluster/control/backups.ts";
 import { OPERATION_MS, type OperatorRequests } from "../../../cluster/control/requests.ts";
 import type { ClusterStatus, VolumeStatus } from "../../../cluster/control/status.ts";
+import type { Moment } from "../../../cluster/control/timeline.ts";
 import { azOf, FIRST_NODES } from "../../../cluster/directory.ts";
 import { type Endpoint, type PeerNetwork, Refusal } from "../../../cluster/net/network.ts";
 import type { Clock } from "../../../cluster/platform/platform.ts";
@@ -50,6 +52,8 @@ export interface ControlAccess {
   readonly clock: Clock;
   readonly network: PeerNetwork;
   control(): Promise<Endpoint>;
+  /** Is the next clone to be restored from the bucket? Default: every second clone is. */
+  restoresNext?(): boolean;
 }
 
 /** What an operator asks of the control plane. Its caller starts the processes. */
@@ -57,6 +61,7 @@ export class ControlClient {
   /** The volumes as the control plane has described them last, oldest first. */
   known: readonly VolumeStatus[] = [];
   readonly #access: ControlAccess;
+  #clones = 0;
 
   constructor(access: ControlAccess) {
     this.#access = access;
@@ -119,7 +124,29 @@ export class ControlClient {
       (all) => all.filter(isMeant).every(({ writer }) => writer),
     );
     if (volumes.some(isMeant)) return;
+    this.#clones++;
+    const isRestored = this.#access.restoresNext?.() ?? this.#clones % 2 === 0;
+    if (isRestored && await this.#restore({ volume, as, mark })) return;
     await this.ask("clone", { volume, as, ...mark !== undefined && { at: { mark } } });
+  }
+
+  /** Makes a clone from the bucket: of a mark by its time, or else of a snapshot. False if that has expired. */
+  async #restore({ volume, as, mark }: { volume: string; as: string; mark?: string | undefined }) {
+    const snapshot = `s${this.#clones}`;
+    const moments = await this.ask("marks", { volume }) as Moment[];
+    const time = moments.find(({ name }) => mark !== undefined && name === mark)?.time;
+    if (mark === undefined) await this.ask("snapshot", { volume, snapshot });
+    else if (time === undefined) return false;
+    const to = time === undefined ? { snapshot } : { time };
+    const id = await this.ask("restore", { from: volume, as, to }) as string;
+    await this.until(
+      "the restored volume is not open",
+      (all) => all.every((one) => one.id !== id || one.writer),
+    );
+    const { end } = await this.ask("restoreStatus", { id }) as RestoreProgress;
+    if (end?.type !== "refused") return true;
+    if (end.reason === "target") return false;
+    throw new Rejected(`the restore is refused, with the reason "${end.reason}"`);
   }
 
   async delete(request: Requests["delete"]): Promise<void> {

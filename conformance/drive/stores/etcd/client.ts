@@ -6,7 +6,6 @@
  *
  * @module
  */
-import { Buffer } from "node:buffer";
 import type { ListOperation } from "../../api/adapter.ts";
 import type { Cluster, Node, Reads } from "../../api/define_store.ts";
 import { call } from "./grpc.ts";
@@ -23,10 +22,10 @@ interface Status {
   readonly leader: string;
 }
 interface Entry {
-  readonly key: Buffer;
-  readonly value: Buffer;
-  readonly modRevision: string;
-  readonly version: string;
+  readonly key: string;
+  readonly value: string;
+  readonly modRevision: number;
+  readonly version: number;
 }
 interface Results {
   readonly results: readonly { readonly read: { readonly entries: readonly Entry[] } | null }[];
@@ -55,7 +54,7 @@ export async function membersOf(node: Node): Promise<readonly EtcdMember[]> {
 /** Discards the history below the current revision, on all members. */
 export async function compact(node: Node): Promise<void> {
   // A put makes a new revision, because etcd rejects a second compaction of the same one.
-  const { header } = await call<Status>(node, "KV.Put", { key: Buffer.from("compacted") });
+  const { header } = await call<Status>(node, "KV.Put", { key: "compacted" });
   const request = { revision: header.revision, physical: true };
   await call(node, "KV.Compact", request, AbortSignal.timeout(MAINTENANCE_MS));
 }
@@ -74,12 +73,10 @@ export async function transactOnMember(
 ): Promise<Reads> {
   // An append stores its index, which orders the appends of one revision, and then its padded value.
   const success = operations.map(([kind, key, value, padded = ""], index) => {
-    const range = { key: Buffer.from(`${key}/`), rangeEnd: Buffer.from(`${key}/~`) };
+    const range = { key: `${key}/`, rangeEnd: `${key}/~` };
     if (kind === "read") return { read: { ...range, serializable } };
     if (kind === "delete") return { delete: range };
-    return {
-      put: { key: Buffer.from(`${key}/${value}`), value: Buffer.from(`${index} ${padded}`) },
-    };
+    return { put: { key: `${key}/${value}`, value: `${index} ${padded}` } };
   });
   const { results } = await call<Results>(node, "KV.Txn", { success }, signal);
   return results.flatMap(({ read }) => read ?? []).map(({ entries }) => toList(entries));
@@ -88,9 +85,9 @@ export async function transactOnMember(
 /** Converts a range to a list, in commit order. A key that was put twice appears twice. */
 function toList(entries: readonly Entry[]): (number | string)[] {
   const appends = entries.map(({ key, value, modRevision, version }) => {
-    const [index, padded] = value.toString("latin1").split(" ");
-    const values = Array(+version).fill(padded || Number(key.toString().split("/")[1]));
-    return { revision: +modRevision, index: +index!, values };
+    const [index, padded] = value.split(" ");
+    const values = Array(version).fill(padded || Number(key.split("/")[1]));
+    return { revision: modRevision, index: +index!, values };
   });
   return appends.sort((a, b) => a.revision - b.revision || a.index - b.index)
     .flatMap(({ values }) => values);

@@ -3,7 +3,6 @@
  *
  * @module
  */
-import { Buffer } from "node:buffer";
 import { runToEnd, sleep } from "../../../cli/processes.ts";
 import { AdapterError } from "../../api/adapter.ts";
 import {
@@ -123,7 +122,7 @@ function etcd(misconfig?: Misconfiguration): StoreDefinition {
 
 /** Waits until a member has all commits, by a linearizable read. */
 function catchUp(node: Node): Promise<unknown> {
-  return call(node, "KV.Range", { key: Buffer.from("any") });
+  return call(node, "KV.Range", { key: "any" });
 }
 
 /**

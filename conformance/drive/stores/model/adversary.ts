@@ -7,9 +7,8 @@
  */
 import type { Buffer } from "node:buffer";
 import type { Random } from "../../../../checker/mod.ts";
-import type { Message } from "../../../../model/protocol/mod.ts";
+import { type Message, writerBeside } from "../../../../model/protocol/mod.ts";
 import { decode, encode } from "../../../cluster/encoding.ts";
-import { instanceOf } from "../../../cluster/host/host.ts";
 import type { Envelope, Packet } from "../../../cluster/host/packet.ts";
 import { bodyOf, frameOf } from "../../../cluster/net/connection.ts";
 import type { DelayedBytes, Way } from "../../../cluster/simulation/network.ts";
@@ -149,7 +148,7 @@ export class Adversary {
 
   #pullTrigger({ envelopes }: Packet, { from }: Way): void {
     const isAimed = envelopes.some((one) =>
-      one.event.type === this.#tactics.trigger && instanceOf(one.from) !== one.from
+      one.event.type === this.#tactics.trigger && writerBeside(one.from) !== one.from
     );
     if (!isAimed || this.#kills >= MOST_KILLS || !this.#happens(TRIGGER_RATE)) return;
     this.#kills++;

@@ -8,7 +8,7 @@
  */
 import type { Random } from "../../../../checker/mod.ts";
 import type { Message } from "../../../../model/protocol/mod.ts";
-import { instanceOf } from "../../../cluster/host/host.ts";
+import { writerBeside } from "../../../../model/protocol/mod.ts";
 import type { Envelope } from "../../../cluster/host/packet.ts";
 import type { Way } from "../../../cluster/simulation/network.ts";
 import { oneOf } from "../../../cluster/simulation/parameters.ts";
@@ -56,7 +56,7 @@ export class Latencies {
     // Gossip would otherwise fill the gaps.
     if (row.includes(way.from)) return FAR;
     if (!(type in NEAR)) return 0;
-    const sender = `${volume} ${instanceOf(from)}`;
+    const sender = `${volume} ${writerBeside(from)}`;
     // A recovery sometimes fences one end of the row and reads from the other end.
     const turns = type === "report" && this.#draw(`${sender} turns`, [false, false, true]);
     const isReversed = this.#draw(sender, [false, true]) !== turns;

@@ -77,7 +77,9 @@ export class VirtualStore implements Arena {
     this.#stormMs = oneOf(random, STORMS_MS);
     this.#ambushMs = oneOf(random, AMBUSHES_MS);
     const control = () => Promise.resolve(VIRTUAL_CONTROL);
-    this.operator = new ControlClient({ clock: cluster.outside, network: cluster.peers, control });
+    const restoresNext = () => oneOf(random, [false, false, true]);
+    const { outside: clock, peers: network } = cluster;
+    this.operator = new ControlClient({ clock, network, control, restoresNext });
   }
 
   /** Starts the processes, creates the table, and then lets the adversary in. */
@@ -257,9 +259,14 @@ export class VirtualStore implements Arena {
     return this.#cut(node, "both", (other) => other !== OUTSIDE);
   }
 
-  /** A request names no spare node. The control plane is mostly with the peers, and else bridges the sides. */
+  /**
+   * A request names no spare node. The control plane is mostly with the peers if an instance is, and else
+   * bridges the sides.
+   */
   partition({ node, peers, direction }: Requests["partition"]): Promise<Reply> {
-    const cutOff = oneOf(this.#random, [false, true, true, true]) ? [...peers, CONTROL] : peers;
+    const hasControl = oneOf(this.#random, [false, true, true, true]) &&
+      peers.some((peer) => INSTANCES.includes(peer));
+    const cutOff = hasControl ? [...peers, CONTROL] : peers;
     return this.#cut(node, direction, (other) => cutOff.includes(other));
   }
 

@@ -46,6 +46,10 @@ export async function transactOn(
   isOnReplica: boolean,
 ): Promise<Reads> {
   const lists = listsOn(session);
+  // Freed pages then become empty, which storage nodes treat otherwise than all other pages.
+  if (operations.some(([kind]) => kind === "delete")) {
+    await lists.session.query("PRAGMA secure_delete = ON");
+  }
   if (operations.some(([kind]) => kind !== "append")) {
     return await lists.transact(operations, isOnReplica);
   }

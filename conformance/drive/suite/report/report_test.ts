@@ -51,6 +51,7 @@ describe("the report of `drive` says which faults were injected, and why the oth
       "            clean close: the store has no shut-down",
       "            pause: the store has no pause",
       "            isolation: needs nft",
+      "            partition from storage: the store has no role without data",
       "            late messages: the store has no delay-traffic",
       "            held messages: the store has no hold-traffic",
       "            power cut, failed sync: the store does not declare that it survives power cuts",

@@ -1,0 +1,141 @@
+/**
+ * The backups of the reference cluster, in a folder. `commits` runs 16 clients beside the revision that is
+ * checked out in FOLDER. `restore` restores 200 MB and 10 MB. `idle` counts the objects of an idle cluster,
+ * in virtual time. Fails if a figure misses its bound.
+ *
+ *     deno run -A bench/backup_bench.ts FOLDER [commits] [restore] [idle]
+ *
+ * Needs Linux, Debian's postgresql, and 5 GB in `TMPDIR`.
+ *
+ * @module
+ */
+import { rmSync } from "node:fs";
+import { temporaryFolder } from "../conformance/cli/file_system.ts";
+import { FIRST_VOLUME as volume } from "../conformance/cluster/local/local_cluster.ts";
+import { query } from "../conformance/cluster/local/query.ts";
+import { restoreCluster } from "../conformance/cluster/local/restore.ts";
+import { runOn, withCluster } from "../conformance/cluster/simulation/testing/operator.ts";
+import { started } from "../conformance/cluster/testing/live.ts";
+import {
+  bound,
+  clusterOf,
+  cpuOf,
+  fieldOf,
+  insertFor,
+  LARGE_TABLE,
+  megabytes,
+  procFile,
+  sum,
+  tableWith,
+} from "./cluster_load.ts";
+import { childSeconds, HERE } from "./revisions.ts";
+
+const [other, ...asked] = Deno.args;
+if (other === undefined) throw new Error("Name the folder of the revision to compare with.");
+
+/** The length of each run of the clients. Unit: seconds. */
+const SECONDS = 10;
+const MINUTE = 60_000;
+
+/** Calls a function five times a second, until the result is disposed of. */
+function sampling(sample: () => unknown): Disposable {
+  const timer = setInterval(sample, 200);
+  return { [Symbol.dispose]: () => clearInterval(timer) };
+}
+
+/** The commits a second of a revision after a warm-up, and the longest lag of its backup in seconds. */
+async function rateOf(revision: string) {
+  await using cluster = await clusterOf(revision);
+  await query(cluster.url, tableWith("integer"));
+  await insertFor(cluster.url, SECONDS);
+  let lag = 0;
+  using _ = sampling(async () => {
+    const status = await cluster.status().catch(() => undefined);
+    lag = Math.max(lag, (status?.volumes[0]?.backup?.lag ?? 0) / 1000);
+  });
+  const { rate } = await insertFor(cluster.url, SECONDS);
+  return { rate, lag };
+}
+
+async function commits(): Promise<void> {
+  console.log("16 clients");
+  const here = await rateOf(HERE);
+  const there = await rateOf(other!);
+  console.log(
+    `  ${Math.round(here.rate)} commits a second; other revision ${Math.round(there.rate)}`,
+  );
+  bound("ratio", here.rate / there.rate, { least: 0.8 });
+  bound("longest lag of the latest restorable time, s", here.lag, { most: 10 });
+}
+
+/** Notes the peak memory of each child process, by its name. Unit: MiB. */
+function noteMemory(peaks: Map<string, number>): void {
+  for (const pid of procFile(`self/task/${Deno.pid}/children`).split(" ").filter(Boolean)) {
+    try {
+      const [, name] = /"name":"(\w+)"/.exec(procFile(`${pid}/cmdline`))!;
+      peaks.set(name!, fieldOf(`${pid}/status`, "VmHWM") / 1024);
+    } catch {
+      // The process has ended, or is no part of the cluster.
+    }
+  }
+}
+
+/** The processor time of inserting some megabytes and of restoring them, and the restore's memory. */
+async function restoreOf(size: number) {
+  await using folder = await temporaryFolder();
+  const [dir, bucket] = [`${folder.path}/cluster`, `${folder.path}/bucket`];
+  await using cluster = await started(dir, { bucket });
+  const { processes } = await cluster.status();
+  const used = () => sum(processes.map(({ pid }) => cpuOf(pid!))) / 1000;
+  await query(cluster.writer, LARGE_TABLE);
+  const before = used();
+  for (let done = 0; done < size; done++) await query(cluster.writer, megabytes());
+  const inserting = used() - before;
+  await cluster.ask({ verb: "snapshot", volume, snapshot: "all" });
+  await cluster.stop();
+  rmSync(dir, { recursive: true });
+
+  const memory = new Map<string, number>();
+  const began = childSeconds();
+  {
+    using _ = sampling(() => noteMemory(memory));
+    await restoreCluster(dir, { bucket, to: { snapshot: "all" } });
+  }
+  const restoring = childSeconds() - began;
+  await using restored = await started(dir);
+  const [[rows] = []] = await query(restored.writer, "select count(*) from large");
+  if (Number(rows) !== 1000 * size) throw new Error(`the restore has ${rows} rows`);
+  console.log(
+    `  ${size} MB: ${inserting.toFixed(1)} s to insert, ${restoring.toFixed(1)} s to restore`,
+  );
+  return { inserting, restoring, memory };
+}
+
+async function restore(): Promise<void> {
+  console.log("Processor time of all processes");
+  const small = await restoreOf(10);
+  const large = await restoreOf(200);
+  bound("restoring 200 MB, times inserting them", large.restoring / large.inserting, { most: 0.5 });
+  const growth = Array.from(large.memory, ([name, peak]) => peak / small.memory.get(name)!);
+  bound("memory of a process, times that on 10 MB", Math.max(...growth), { most: 2 });
+}
+
+/** Marks are five minutes apart after ten idle minutes, so the next ten stand for the rest of a day. */
+function idle(): Promise<void> {
+  console.log("An idle cluster");
+  return withCluster(async (cluster, writer) => {
+    const addedIn = async (ms: number) => {
+      const { size } = cluster.bucket.objects;
+      await cluster.outside.sleep(ms);
+      return cluster.bucket.objects.size - size;
+    };
+    await runOn(cluster, writer, "create table t (v)");
+    const [first, next] = [await addedIn(10 * MINUTE), await addedIn(10 * MINUTE)];
+    console.log(`  ${first} objects in ten minutes, and ${next} in the next ten`);
+    bound("objects in a day at that rate", first + 143 * next, { most: 1000 });
+  }, { retention: 86_400 });
+}
+
+for (const part of [commits, restore, idle]) {
+  if (asked.length === 0 || asked.includes(part.name)) await part();
+}

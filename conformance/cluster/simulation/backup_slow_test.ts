@@ -1,0 +1,151 @@
+import { assert, assertEquals, assertMatch, assertNotEquals, assertRejects } from "@std/assert";
+import { it } from "@std/testing/bdd";
+import type { RestoreOrder } from "../../../model/protocol/mod.ts";
+import type { RestoreProgress } from "../control/backups.ts";
+import type { OperatorRequest } from "../control/requests.ts";
+import type { ClusterStatus } from "../control/status.ts";
+import type { BackupPlace } from "../directory.ts";
+import { VIRTUAL_CONTROL, type VirtualCluster } from "./cluster.ts";
+import { runOn, statusOfVolume, valueOn, withCluster } from "./testing/operator.ts";
+
+const volume = "main";
+const COUNT = "select count(*) from t";
+
+function ask<Result>({ peers }: VirtualCluster, { verb, ...request }: OperatorRequest) {
+  return peers.call<Result>(VIRTUAL_CONTROL, verb, request, 60_000);
+}
+
+const backupOf = async (cluster: VirtualCluster) => (await statusOfVolume(cluster)).backup!;
+
+/** Runs statements on the writer of the newest volume. */
+async function runOnNewest(cluster: VirtualCluster, sql: string): Promise<unknown> {
+  for (;;) {
+    const { name, writer } = (await ask<ClusterStatus>(cluster, { verb: "status" })).volumes.at(
+      -1,
+    )!;
+    const call = { volume: name, patience: 60_000 };
+    if (writer) return cluster.sql(writer.instance, { ...call, work: (one) => valueOn(one, sql) });
+    await cluster.outside.sleep(20);
+  }
+}
+
+/** The number of rows that a restore brings, or else the reason for its refusal. */
+async function restored(cluster: VirtualCluster, from: BackupPlace, to: RestoreOrder["to"]) {
+  const id = await ask<string>(cluster, { verb: "restore", from, as: "past", to });
+  for (;;) {
+    const { end } = await ask<RestoreProgress>(cluster, { verb: "restoreStatus", id });
+    if (end?.type === "refused") return end.reason;
+    if (end !== undefined) break;
+    await cluster.outside.sleep(50);
+  }
+  const rows = await runOnNewest(cluster, COUNT);
+  await ask(cluster, { verb: "delete", volume: "past" });
+  return rows;
+}
+
+/** Inserts a row every second and a half, so that each gets a mark. Returns a time after each. */
+async function insertRows(cluster: VirtualCluster, writer: string, count: number) {
+  const times: number[] = [];
+  await runOn(cluster, writer, "create table if not exists t (v)");
+  while (times.length < count) {
+    await runOn(cluster, writer, "insert into t values (randomblob(3000))");
+    await cluster.outside.sleep(1500);
+    times.push(cluster.outside.wallTime());
+  }
+  return times;
+}
+
+it("with any one object of a backup removed or changed, a restore is exact or refused", () =>
+  withCluster(async (cluster, writer) => {
+    const [, time] = await insertRows(cluster, writer, 4);
+    await cluster.outside.sleep(3000);
+    const from = await backupOf(cluster);
+    const { objects } = cluster.bucket;
+    const outcomes = new Set<unknown>();
+    for (const [name, bytes] of [...objects]) {
+      for (const changed of [undefined, bytes.with(-1, bytes.at(-1)! ^ 1)]) {
+        if (changed) objects.set(name, changed);
+        else objects.delete(name);
+        outcomes.add(await restored(cluster, from, { time: time! }));
+      }
+      objects.set(name, bytes);
+    }
+    assertEquals(outcomes, new Set([2n, "object", "gap"]));
+  }));
+
+it("while the bucket is down, commits go on and the status says why, and the backup then catches up", () =>
+  withCluster(async (cluster, writer) => {
+    await insertRows(cluster, writer, 3);
+    cluster.bucket.isDown = true;
+    const times = await insertRows(cluster, writer, 8);
+    const { lag, error } = await backupOf(cluster);
+    assert(lag! >= 12_000, `a lag of ${lag} ms`);
+    assertMatch(error!, /does not answer/);
+    const snapshot = ask(cluster, { verb: "snapshot", volume, snapshot: "s" });
+    await assertRejects(() => snapshot, Error, "the backup of main lags");
+    cluster.bucket.isDown = false;
+    await cluster.outside.sleep(30_000);
+    const from = await backupOf(cluster);
+    assertEquals([from.error, from.periods.length], [undefined, 1]);
+    assertEquals(await restored(cluster, from, { time: times[3]! }), 7n);
+  }));
+
+it("what is older than the retention is deleted, but a snapshot only after it is deleted itself", () =>
+  withCluster(async (cluster, writer) => {
+    const [time] = await insertRows(cluster, writer, 2);
+    await ask(cluster, { verb: "snapshot", volume, snapshot: "kept" });
+    const first = [...cluster.bucket.objects.keys()];
+    await insertRows(cluster, writer, 12);
+    const from = await backupOf(cluster);
+    assertEquals(await restored(cluster, from, { time: time! }), "target");
+    assertEquals(await restored(cluster, from, { snapshot: "kept" }), 2n);
+    await ask(cluster, { verb: "deleteSnapshot", volume, snapshot: "kept" });
+    await insertRows(cluster, writer, 6);
+    assertEquals(await restored(cluster, from, { snapshot: "kept" }), "target");
+    assertEquals(first.filter((name) => cluster.bucket.objects.has(name)), []);
+  }, { retention: 3 }));
+
+it("a clone has backups of its own, which need no object of its source", () =>
+  withCluster(async (cluster, writer) => {
+    await insertRows(cluster, writer, 2);
+    const source = await backupOf(cluster);
+    await ask(cluster, { verb: "clone", volume, as: "copy" });
+    await runOnNewest(cluster, "insert into t values (1)");
+    await insertRows(cluster, writer, 3);
+    assertEquals(await restored(cluster, source, {}), 4n);
+    const { objects } = cluster.bucket;
+    for (const name of objects.keys()) if (name.includes(source.name)) objects.delete(name);
+    const { volumes } = await ask<ClusterStatus>(cluster, { verb: "status" });
+    assertEquals(await restored(cluster, volumes[1]!.backup!, {}), 3n);
+  }));
+
+it("after a restart with an emptied bucket, or as another cluster, the backups begin anew", async () => {
+  const changes = [
+    ({ bucket }: VirtualCluster) => bucket.objects.clear(),
+    ({ settings }: VirtualCluster) => Object.assign(settings, { backupOwner: "a copy" }),
+  ];
+  for (const change of changes) {
+    await withCluster(async (cluster, writer) => {
+      await insertRows(cluster, writer, 3);
+      const { name } = await backupOf(cluster);
+      cluster.kill("control");
+      change(cluster);
+      cluster.start("control");
+      await cluster.outside.sleep(2000);
+      await ask(cluster, { verb: "snapshot", volume, snapshot: "constructor" });
+      const from = await backupOf(cluster);
+      assertNotEquals(from.name, name);
+      assertEquals(await restored(cluster, from, { snapshot: "constructor" }), 3n);
+    });
+  }
+});
+
+it("a volume that does not change adds ever fewer objects", () =>
+  withCluster(async (cluster, writer) => {
+    await insertRows(cluster, writer, 1);
+    await cluster.outside.sleep(40_000);
+    const { size } = cluster.bucket.objects;
+    await cluster.outside.sleep(60_000);
+    const added = cluster.bucket.objects.size - size;
+    assert(added === 1 || added === 2, `${added} objects in a minute`);
+  }));

@@ -1,0 +1,371 @@
+/**
+ * The restore machine, which makes a new volume from a bucket, and only reads that. A restore is a clone
+ * with another source: empty segments catch up from this machine as they would from a peer, and an
+ * ordinary recovery opens the volume. A restore is exact, or it is refused with its reason.
+ *
+ * Source: User Guide (Restoring a DB cluster to a specified time). The steps are derived.
+ *
+ * @module
+ */
+import { and, assign, emit as emitWith, not, setup } from "xstate";
+import {
+  endOf,
+  isIn,
+  isSameKey,
+  type Manifest,
+  type ObjectKey,
+  periodOf,
+  type Restorable,
+  type StoredPart,
+  type Time,
+  type TimedMark,
+} from "./archive.ts";
+import { firstLacked } from "./catch_up.ts";
+import { BACKUP as meta, emit, emitAll, guardsSay, ignoring } from "./chart.ts";
+import { segmentSet } from "./configuration.ts";
+import {
+  BUCKET,
+  CLIENT,
+  CLONER,
+  type Emitted,
+  HOST,
+  type MessageOf,
+  type RestoreEvent,
+  type RestoreOrder,
+  type RestoreRefusal,
+  VOLUME,
+} from "./messages.ts";
+import { isMetBy } from "./quorum.ts";
+import {
+  type DiskId,
+  FIRST_EPOCH,
+  type Lsn,
+  minLsn,
+  type PgId,
+  type SegmentId,
+  type SegmentSet,
+  withNames,
+} from "./terms.ts";
+import type { ForkPoint } from "./writer_state.ts";
+
+const refusing = <const Reason extends RestoreRefusal>(reason: Reason) =>
+  ({
+    target: "#restore.refused",
+    actions: [{ type: "sendRefusal", params: { reason } }, "deprovision"],
+  }) as const;
+
+/** The restore machine. It has the address of a clone's machine. */
+export const restore = rules().createMachine({
+  id: "restore",
+  initial: "absent",
+  context: {
+    order: { name: "", existing: [], source: "", to: {}, groups: {} },
+    parts: [],
+    disks: {},
+    filled: {},
+    hasProgressed: true,
+  },
+  on: ignoring("restore found got placed digest heartbeat diskLost opened resend timeout"),
+  states: {
+    absent: {
+      on: {
+        restore: [
+          { guard: "isNewName", target: "working", actions: ["noteOrder", "requestManifest"] },
+          refusing("name"),
+        ],
+      },
+    },
+    working: {
+      initial: "choosing",
+      tags: ["resend", "timeout"],
+      on: {
+        got: {
+          guard: "isUnreadable",
+          description: "missing or damaged",
+          ...refusing("object"),
+          meta,
+        },
+        resend: { actions: "requestManifest" },
+        timeout: [{ guard: "hasProgressed", actions: "expectProgress" }, refusing("silence")],
+      },
+      states: {
+        choosing: {
+          description: "Learns what can be restored.",
+          on: {
+            found: [
+              {
+                description: "find the manifest of that time",
+                guard: "isRestorable",
+                target: "seeking",
+                actions: ["noteRestorable", "noteTime", "noteProgress", "requestManifest"],
+                meta,
+              },
+              {
+                description: "outside the window",
+                target: "#restore.refused",
+                actions: [
+                  "noteRestorable",
+                  { type: "sendRefusal", params: { reason: "target" } },
+                  "deprovision",
+                ],
+                meta,
+              },
+            ],
+          },
+        },
+        seeking: {
+          description: "Turns the time into a mark.",
+          on: {
+            found: [
+              {
+                description: "it has a mark after the time",
+                guard: and(["isOfThisTime", "coversTime"]),
+                target: "tracing",
+                actions: ["noteMark", "noteManifest", "noteProgress", "requestManifest"],
+                meta,
+              },
+              { guard: "isOfThisTime", ...refusing("gap") },
+            ],
+          },
+        },
+        tracing: {
+          description: "Reads the manifests back to the base.",
+          on: {
+            got: {
+              guard: "isPreviousManifest",
+              actions: ["noteManifest", "noteProgress", "requestManifest"],
+            },
+          },
+          always: {
+            description: "create segments",
+            guard: "hasBase",
+            target: "filling",
+            actions: "provision",
+            meta,
+          },
+        },
+        filling: {
+          description: "Segments copy the base and the log.",
+          on: {
+            placed: { actions: ["noteDisks", "sendProbes"] },
+            resend: { actions: "sendProbes" },
+            digest: [
+              { guard: not("isComplete"), actions: ["requestPart", "sendProgress"] },
+              { actions: "noteFilled" },
+            ],
+            got: { guard: "hasPart", actions: ["sendPart", "noteProgress"] },
+          },
+          // The segments that are not filled yet catch up from their peers.
+          always: {
+            description: "a write quorum has all",
+            guard: "isFilled",
+            target: "#restore.opening",
+            actions: ["forgetParts", "startVolume"],
+            meta,
+          },
+        },
+      },
+    },
+    opening: {
+      description: "An ordinary recovery opens it.",
+      tags: "resend",
+      on: {
+        resend: { actions: "startVolume" },
+        opened: { target: "restored", actions: "sendRestored" },
+      },
+    },
+    restored: { description: "A volume of its own." },
+    refused: { description: "No volume is made." },
+  },
+  meta: guardsSay({
+    isNewName:
+      "A restore makes a new volume, and replaces none (User Guide: Restoring to a specified time).",
+    isUnreadable:
+      "A restore never goes on without an object that it needs (a choice of the model).",
+    hasProgressed:
+      "A restore ends if its bucket, or a write quorum, stays silent (a choice of the model).",
+    isRestorable:
+      "A restore goes to a snapshot, or to a time between the earliest and the latest restorable one (User Guide: Restoring to a specified time).",
+    isOfThisTime: "A late answer is about another request (a choice of the model).",
+    coversTime:
+      "Only a later mark shows that no commit before the time is missing (a choice of the model).",
+    isPreviousManifest: "Each manifest names the one that it continues (a choice of the model).",
+    hasBase: "A log is of use only with its base (derived from S17 §3.3).",
+    isComplete: "A segment needs every record up to the mark (derived from S17 §4.2.3).",
+    hasPart: "Only a part has pages or records (a choice of the model).",
+    isFilled: "A recovery finds only what a write quorum has (derived from S17 §4.3).",
+  }),
+});
+
+/** The state of a restore. */
+export interface RestoreContext {
+  readonly order: RestoreOrder;
+  /** What the last manifest offers. */
+  readonly restorable?: Restorable | undefined;
+  /** The time to go to, and the last mark at or before it. */
+  readonly time?: Time;
+  readonly mark?: TimedMark;
+  /** The parts of the manifests that are read, and the manifest to read next. */
+  readonly parts: readonly StoredPart[];
+  readonly previous?: ObjectKey | undefined;
+  /** The disk of each new segment. */
+  readonly disks: Readonly<Record<SegmentId, DiskId>>;
+  /** The segments that have all records up to the mark. */
+  readonly filled: SegmentSet;
+  /** Whether the bucket has answered since the last timeout. */
+  readonly hasProgressed: boolean;
+}
+
+/** The manifest that the bucket has answered with, if any. */
+const manifestIn = (event: RestoreEvent): Manifest | undefined =>
+  "manifest" in event ? event.manifest : undefined;
+
+/** The time that an order asks for. Undefined for a snapshot that a manifest does not list. */
+export function timeOf({ to }: RestoreOrder, { periods, snapshots }: Restorable): Time | undefined {
+  if (to.snapshot === undefined) return to.time ?? periods.at(-1)!.to;
+  return Object.hasOwn(snapshots, to.snapshot) ? snapshots[to.snapshot]!.time : undefined;
+}
+
+const groupOf = ({ order }: RestoreContext, segment: SegmentId): PgId =>
+  Object.keys(order.groups)
+    .find((pg) => order.groups[pg]!.members.some((one) => one.segment === segment))!;
+
+/** The last record that a segment must have. */
+const goalOf = (context: RestoreContext, segment: SegmentId): Lsn =>
+  endOf(context.mark!, groupOf(context, segment));
+
+/** The part that continues what a segment has: a chunk of the base, or else a run of the log. */
+function nextPart(context: RestoreContext, { from, report, copied }: MessageOf<"digest">) {
+  return context.parts.filter(({ pg }) => pg === groupOf(context, from!)).find((part) =>
+    "run" in part
+      ? part.run.prev === report.scl
+      : part.upto > report.scl && part.chunk.first === firstLacked(copied, part.upto)
+  );
+}
+
+/** A restored volume has no annulled records, so it begins in the first epoch. */
+function pointOf({ mark, order: { groups } }: RestoreContext): ForkPoint {
+  const { lsn: at, groupEnds } = mark!;
+  return { at, groupEnds, groups, epoch: FIRST_EPOCH, ranges: [], hasWindow: true };
+}
+
+function rules() {
+  return setup({
+    types: { context: {} as RestoreContext, events: {} as RestoreEvent, emitted: {} as Emitted },
+    guards: {
+      isNewName: ({ event }) =>
+        event.type === "restore" && !event.order.existing.includes(event.order.name),
+      isUnreadable: ({ event }) => "flaw" in event,
+      hasProgressed: ({ context }) => context.hasProgressed,
+      isRestorable: ({ context: { order }, event }) => {
+        const manifest = manifestIn(event);
+        const time = manifest && timeOf(order, manifest);
+        return time !== undefined &&
+          (order.to.snapshot !== undefined || manifest!.periods.some((one) => isIn(one, time)));
+      },
+      isOfThisTime: ({ context, event }) => event.type === "found" && event.time === context.time,
+      coversTime: ({ context, event }) => {
+        const manifest = manifestIn(event);
+        return manifest !== undefined && isIn(periodOf(manifest.marks), context.time!);
+      },
+      isPreviousManifest: ({ context, event }) =>
+        event.type === "got" && "manifest" in event && isSameKey(event.key, context.previous!),
+      hasBase: ({ context }) => context.previous === undefined,
+      isComplete: ({ context, event }) =>
+        event.type === "digest" && event.report.scl === goalOf(context, event.from),
+      hasPart: ({ event }) => "part" in event,
+      isFilled: ({ context: { order, filled } }) =>
+        Object.values(order.groups)
+          .every(({ write, members }) => isMetBy(write, members, (one) => one in filled)),
+    },
+    actions: {
+      noteOrder: assign(({ event }) => event.type === "restore" ? { order: event.order } : {}),
+      noteProgress: assign({ hasProgressed: true }),
+      expectProgress: assign({ hasProgressed: false }),
+      requestManifest: emitAll(({ context: { time, mark, previous } }): Emitted[] => {
+        if (previous) return [{ type: "get", key: previous, address: [BUCKET] }];
+        return mark ? [] : [{ type: "find", ...time !== undefined && { time }, address: [BUCKET] }];
+      }),
+      noteRestorable: assign(({ event }) => {
+        const manifest = manifestIn(event);
+        return {
+          restorable: manifest && { periods: manifest.periods, snapshots: manifest.snapshots },
+        };
+      }),
+      noteTime: assign(({ context }) => ({ time: timeOf(context.order, context.restorable!)! })),
+      noteMark: assign(({ context, event }) => ({
+        mark: manifestIn(event)!.marks.findLast(({ time }) => time <= context.time!)!,
+      })),
+      noteManifest: assign(({ context, event }) => {
+        const { parts, previous } = manifestIn(event)!;
+        return { parts: [...parts, ...context.parts], previous };
+      }),
+      provision: emit(({ context }) => (
+        {
+          type: "provision",
+          source: context.order.source,
+          point: pointOf(context),
+          address: [HOST],
+        }
+      )),
+      noteDisks: assign(({ event }) => event.type === "placed" ? { disks: event.disks } : {}),
+      // Until its control plane names the members, a segment has this machine as its only peer.
+      sendProbes: emitAll(({ context, context: { disks, filled } }) =>
+        Object.entries(disks).filter(([name]) => !filled[name]).map(([name, disk]) => ({
+          type: "probe",
+          home: { name, pg: groupOf(context, name), kind: "full", hasColdLog: true },
+          disk,
+          members: segmentSet([name, CLONER]),
+          address: [name],
+        }))
+      ),
+      requestPart: emitAll(({ context, event }) => {
+        const part = nextPart(context, event as MessageOf<"digest">);
+        const segment = (event as MessageOf<"digest">).from!;
+        return part ? [{ type: "get", key: part.key, segment, address: [BUCKET] }] : [];
+      }),
+      sendProgress: emit(({ context, context: { mark, parts }, event }) => {
+        const digest = event as MessageOf<"digest">;
+        const own = parts.filter(({ pg }) => pg === groupOf(context, digest.from!))
+          .filter((part) => !("run" in part) || part.run.first <= endOf(mark!, part.pg));
+        const done = own.indexOf(nextPart(context, digest)!);
+        return { type: "filling", segment: digest.from!, done, of: own.length, address: [CLIENT] };
+      }),
+      sendPart: emitAll(({ context, event }): Emitted[] => {
+        if (!("part" in event)) return [];
+        const { part, segment } = event;
+        const scl = goalOf(context, segment);
+        const stamps = { truncationEpoch: FIRST_EPOCH, address: [segment] };
+        if ("run" in part) {
+          const run = { ...part.run, last: minLsn(part.run.last, scl) };
+          return [{ type: "gossipRun", run, ...stamps }];
+        }
+        const { upto, chunk } = part;
+        const blocks = { applied: [upto], blocks: {}, inBlocks: [] };
+        const peer = { scl, collected: upto };
+        return [{ type: "hydrate", upto, pgmrpl: upto, chunk, peer, ...blocks, ...stamps }];
+      }),
+      noteFilled: assign(({ context, event }) =>
+        event.type === "digest" ? { filled: withNames(context.filled, event.from) } : {}
+      ),
+      forgetParts: assign({ parts: [] }),
+      startVolume: emit(({ context }) => (
+        { type: "forked", source: context.order.source, point: pointOf(context), address: [VOLUME] }
+      )),
+      sendRestored: emit(({ context: { mark } }) => (
+        { type: "restored", mark: mark!, address: [CLIENT] }
+      )),
+      sendRefusal: emitWith((
+        { context: { restorable }, event },
+        { reason }: { reason: RestoreRefusal },
+      ) => ({
+        type: "refused",
+        reason,
+        ...restorable && { restorable },
+        ..."flaw" in event && { object: { key: event.key, flaw: event.flaw } },
+        address: [CLIENT],
+      })),
+      deprovision: emit({ type: "deprovision", address: [HOST] }),
+    },
+  });
+}
