@@ -226,8 +226,10 @@ describe("the simulated cluster keeps its data through scripted faults, clones a
   it("a simulated volume refuses to go forward to a branch other than the one it left last", () => {
     const { run } = traceOf(mark("v1"), mark("v1"), "backtrack v1 0", mark("v1"), "backtrack v1 0");
     const { everMarked, undoneMarks, epoch } = volumeOf(run).clients;
-    const [, first, second] = everMarked;
-    assertEquals([undoneMarks, take(run, `backtrack v1 ${first} ${epoch}`)], [[second], false]);
+    const [, onFirstBranch] = everMarked;
+    const forwardTo = (lsn?: bigint) => take(run, `backtrack v1 ${lsn} ${epoch}`);
+    assert(!undoneMarks.includes(onFirstBranch!));
+    assertEquals([forwardTo(onFirstBranch), forwardTo(undoneMarks[0])], [false, true]);
   });
 
   it("a former member is discarded although it alone has a record that was once required", () => {

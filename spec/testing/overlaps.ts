@@ -41,7 +41,9 @@ const MECHANISMS: Readonly<Record<string, IsAtWork>> = {
       log.some(({ lsn, pg, commits }) => commits && lsn > vdl && lsn <= pgcl[pg]!)
     ),
   failover: isFailingOver,
-  backtrack: (volume) => inspect(volume).is("volume", { available: "rewinding" }),
+  backtrack: (volume) =>
+    ["sealing", "closing", "rewinding"]
+      .some((available) => inspect(volume).is("volume", { available })),
   // A clone of the volume is not open yet.
   clones: ({ name }, { volumes }) =>
     volumes.values().map(inspect).some((state) => {
