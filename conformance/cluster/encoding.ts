@@ -7,7 +7,7 @@
 import { Buffer } from "node:buffer";
 import { Encoder } from "cbor-x/encode";
 
-const cbor = new Encoder({ useRecords: false, mapsAsObjects: true, copyBuffers: true });
+const cbor = new Encoder({ useRecords: false, mapsAsObjects: true });
 
 /** Encodes plain data. The result is a view of the encoder's large buffer, and must not be kept. */
 export function encodeBriefly(value: unknown): Uint8Array {
@@ -19,7 +19,11 @@ export function encode(value: unknown): Buffer {
   return Buffer.from(encodeBriefly(value));
 }
 
-/** @throws If the bytes are not those of one value. */
+/**
+ * Decodes plain data. Its byte arrays are views of the argument, so whoever keeps one must copy it.
+ *
+ * @throws If the bytes are not those of one value.
+ */
 export function decode<Value>(bytes: Uint8Array): Value {
   return cbor.decode(bytes);
 }

@@ -234,14 +234,19 @@ const groupOf = ({ order }: RestoreContext, segment: SegmentId): PgId =>
 const goalOf = (context: RestoreContext, segment: SegmentId): Lsn =>
   endOf(context.mark!, groupOf(context, segment));
 
-/** The part that continues what a segment has: a chunk of the base, or else a run of the log. */
-function nextPart(context: RestoreContext, { from, report, copied }: MessageOf<"digest">) {
-  return context.parts.filter(({ pg }) => pg === groupOf(context, from!)).find((part) =>
-    "run" in part
-      ? part.run.prev === report.scl
-      : part.upto > report.scl && part.chunk.first === firstLacked(copied, part.upto)
+/** The parts that a segment needs, in order. */
+function partsFor(context: RestoreContext, segment: SegmentId): StoredPart[] {
+  const [pg, goal] = [groupOf(context, segment), goalOf(context, segment)];
+  return context.parts.filter((part) =>
+    part.pg === pg && !("run" in part && part.run.first > goal)
   );
 }
+
+/** Does a part continue what a segment has? That is a chunk of the base, or else a run of the log. */
+const continues = ({ report, copied }: MessageOf<"digest">) => (part: StoredPart) =>
+  "run" in part
+    ? part.run.prev === report.scl
+    : part.upto > report.scl && part.chunk.first === firstLacked(copied, part.upto);
 
 /** A restored volume has no annulled records, so it begins in the first epoch. */
 function pointOf({ mark, order: { groups } }: RestoreContext): ForkPoint {
@@ -320,15 +325,15 @@ function rules() {
         }))
       ),
       requestPart: emitAll(({ context, event }) => {
-        const part = nextPart(context, event as MessageOf<"digest">);
-        const segment = (event as MessageOf<"digest">).from!;
+        const digest = event as MessageOf<"digest">;
+        const segment = digest.from!;
+        const part = partsFor(context, segment).find(continues(digest));
         return part ? [{ type: "get", key: part.key, segment, address: [BUCKET] }] : [];
       }),
-      sendProgress: emit(({ context, context: { mark, parts }, event }) => {
+      sendProgress: emit(({ context, event }) => {
         const digest = event as MessageOf<"digest">;
-        const own = parts.filter(({ pg }) => pg === groupOf(context, digest.from!))
-          .filter((part) => !("run" in part) || part.run.first <= endOf(mark!, part.pg));
-        const done = own.indexOf(nextPart(context, digest)!);
+        const own = partsFor(context, digest.from!);
+        const done = own.findIndex(continues(digest));
         return { type: "filling", segment: digest.from!, done, of: own.length, address: [CLIENT] };
       }),
       sendPart: emitAll(({ context, event }): Emitted[] => {

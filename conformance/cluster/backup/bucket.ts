@@ -2,7 +2,7 @@
  * The backups of one volume in an object store: the names and the bytes of their objects. It answers the
  * requests that `model/protocol/messages.ts` lists for a bucket, and decides nothing.
  *
- * An object is `BACKUP/manifests/KEY` or `BACKUP/parts/KEY`: a SHA-256 of its name and its body, and then
+ * An object is `BACKUP/manifests/KEY` or `BACKUP/parts/KEY`: a BLAKE2b of its name and its body, and then
  * the body in CBOR. `BACKUP` is the volume's name with a random end, because a clone reuses LSNs.
  *
  * @module
@@ -25,7 +25,7 @@ import type { ObjectStore } from "../platform/object_store.ts";
 
 type Body = { readonly manifest: Manifest } | { readonly part: Part; readonly pieces: Piece[] };
 
-const SUM_BYTES = 32;
+const SUM_BYTES = 64;
 
 /** How many objects stay in memory. The six segments of a group ask for a part at about the same time. */
 const CACHED = 16;
@@ -52,8 +52,9 @@ export const backupName = (volume: string, random: string): string => `${volume}
 export const volumeOfBackup = (name: string): string | undefined =>
   /^(.+)-[0-9a-f]{8}$/.exec(name)?.[1];
 
+// Without support by the processor, SHA-256 takes more than twice as long.
 const sumOf = (name: string, body: Uint8Array) =>
-  createHash("sha256").update(name).update(body).digest();
+  createHash("blake2b512").update(name).update(body).digest();
 
 /** The backups of one volume. */
 export class BackupObjects {

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { isDeepStrictEqual } from "node:util";
 import type { Machine } from "../../../checker/mod.ts";
 import {
   ARCHIVER,
@@ -349,7 +350,10 @@ export class ControlPlane extends Host {
   }
 
   protected follow(volume: VolumeId, { actor, before, after }: ProtocolStep): void {
-    if (after !== before) this.#changed.set(inVolume(volume, actor), { volume, actor });
+    // Most steps only send, and a restore's state lists all its parts.
+    const isSame = isDeepStrictEqual(after.value, before.value) &&
+      Object.keys(after.context).every((key) => after.context[key] === before.context[key]);
+    if (!isSame) this.#changed.set(inVolume(volume, actor), { volume, actor });
   }
 
   #setBacktracking(volume: VolumeId, isBacktracking: boolean): void {

@@ -27,7 +27,7 @@ import { type Database, DiskDamage } from "./database.ts";
 
 const SCHEMA = [
   `create table if not exists redo(layer text, lsn integer, page integer, bytes blob, sum integer,
-    primary key (layer, lsn, page)) without rowid`,
+    unique (layer, lsn, page))`,
   "create index if not exists redo_of_page on redo(layer, page, lsn)",
   `create table if not exists images(layer text, lsn integer, page integer, bytes blob, sum integer,
     unique (layer, page, lsn))`,

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { Buffer } from "node:buffer";
 import {
   type Epoch,
   FIRST_EPOCH,
@@ -154,7 +155,8 @@ class Instance extends Worker {
 
   protected override deliver(envelope: Envelope): void {
     if (this.#tenantOf(envelope) === undefined) return;
-    this.#arriving = envelope.pieces;
+    // A cached page must not keep its whole packet in memory.
+    this.#arriving = envelope.pieces?.map((one) => ({ ...one, bytes: Buffer.from(one.bytes) }));
     super.deliver(envelope);
   }
 

@@ -56,13 +56,17 @@ const isWhole = (status: VolumeStatus) =>
   status.groups.every(({ isStable }) => isStable) &&
   segmentsOf(status).every(({ state }) => state === "up");
 
+const isCollected = (status: VolumeStatus) =>
+  segmentsOf(status).every(({ scl, collected }) => scl === collected);
+
 const failOver = ({ peers }: VirtualCluster) =>
   peers.call<string>(VIRTUAL_CONTROL, "failOver", { volume: "main" }, 20_000);
 
-/** Fills the volume, lets its log be collected, and gives a1 an empty disk. */
+/** Fills the volume, lets its log be archived and collected, and gives a1 an empty disk. */
 async function loseNode(cluster: VirtualCluster, writer: string, sql = FILL): Promise<void> {
   await runOn(cluster, writer, `${sql}; insert into small values (0); pragma user_version = 1`);
-  await cluster.outside.sleep(4000);
+  await cluster.outside.sleep(1000);
+  assert(await reaches(cluster, 20, isCollected));
   cluster.wipe("a1");
   cluster.start("a1");
   assert(await reaches(cluster, 5, (status) => !isWhole(status)));
