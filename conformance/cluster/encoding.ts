@@ -7,10 +7,17 @@
 import { Buffer } from "node:buffer";
 import { Encoder } from "cbor-x/encode";
 
-const cbor = new Encoder({ useRecords: false, mapsAsObjects: true });
+// The types of cbor-x lack `useBuffer`.
+const cbor = new Encoder({ useRecords: false, mapsAsObjects: true }) as Encoder & {
+  useBuffer(buffer: Buffer): void;
+};
 
-/** Encodes plain data. The result is a view of the encoder's large buffer, and must not be kept. */
+/** Holds any usual packet. Without it each value goes to new memory, and page faults cost more than encoding. */
+const SCRATCH = Buffer.allocUnsafeSlow(2 ** 22);
+
+/** Encodes plain data. The next call overwrites the result. */
 export function encodeBriefly(value: unknown): Uint8Array {
+  cbor.useBuffer(SCRATCH);
   return cbor.encode(value);
 }
 

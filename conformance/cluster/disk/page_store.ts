@@ -73,6 +73,12 @@ interface Order {
   readonly searchFrom?: number | undefined;
 }
 
+/** How many changes each page has had since its last image, and the pages that are due for a new one. */
+interface Chains {
+  readonly lengths: Map<number, number>;
+  readonly long: Set<number>;
+}
+
 /** Where an image is. */
 interface ImageKey {
   readonly layer: string;
@@ -87,8 +93,8 @@ export class PageStore {
   readonly #layers: Map<string, readonly Layer[]>;
   /** The orders that are not carried out yet, by the name of their segments. */
   readonly #orders: Map<string, Order>;
-  /** For each segment, how many changes each page has had since its last image. A restart forgets them. */
-  readonly #chains = new Map<string, Map<number, number>>();
+  /** The chains of redo of each segment. A restart forgets them. */
+  readonly #chains = new Map<string, Chains>();
 
   /** @throws {DiskDamage} If any record or image has a wrong checksum. */
   constructor(database: Database) {
@@ -181,11 +187,13 @@ export class PageStore {
   }
 
   addRedo(segment: string, pieces: readonly Piece[]): void {
-    const chains = this.#chains.get(segment) ?? new Map<number, number>();
+    const chains = this.#chains.get(segment) ?? { lengths: new Map(), long: new Set() };
     this.#chains.set(segment, chains);
     for (const piece of pieces) {
       this.#insert("redo", { ...piece, layer: this.#layersOf(segment)[0]!.of });
-      chains.set(piece.page, (chains.get(piece.page) ?? 0) + 1);
+      const length = (chains.lengths.get(piece.page) ?? 0) + 1;
+      chains.lengths.set(piece.page, length);
+      if (length >= LONGEST_CHAIN) chains.long.add(piece.page);
     }
   }
 
@@ -305,10 +313,11 @@ export class PageStore {
 
   /** Writes images of the pages with long chains of redo, so that no read has to apply those. S17 §3.2. */
   build(segment: string, spans: readonly Span[]): void {
-    const chains = this.#chains.get(segment) ?? new Map<number, number>();
-    const busy = chains.keys().filter((page) => chains.get(page)! >= LONGEST_CHAIN).toArray();
-    for (const page of busy) chains.delete(page);
-    this.#writeImages(this.#layersOf(segment), busy, spans);
+    const chains = this.#chains.get(segment);
+    if (chains === undefined) return;
+    this.#writeImages(this.#layersOf(segment), [...chains.long], spans);
+    for (const page of chains.long) chains.lengths.delete(page);
+    chains.long.clear();
   }
 
   #layersOf(segment: string): readonly Layer[] {
