@@ -11,11 +11,12 @@ import { CLUSTER_LIMITS } from "./directory.ts";
 import { isDamage, isFull } from "./disk/database.ts";
 import type { HostOptions, HostRules } from "./host/host.ts";
 import type { Endpoint } from "./net/network.ts";
+import { FileDisk, type JournalMode } from "./platform/file_disk.ts";
 import { REAL_PLATFORM } from "./platform/real.ts";
 
 /** The kind of a process, with the settings of that kind. */
 export type ProcessRole =
-  | { readonly role: "storage" }
+  | { readonly role: "storage"; readonly journal?: JournalMode }
   | { readonly role: "instance"; readonly sql: Endpoint }
   | { readonly role: "control" } & ControlSettings;
 
@@ -80,7 +81,8 @@ export async function runProcess(
     };
     if (options.role === "storage") {
       const startStorageNode = await LOAD_ROLE.storage();
-      await startStorageNode(options, warn);
+      const openDisk = (dir: string) => new FileDisk(dir, options.journal);
+      await startStorageNode({ ...options, platform: { ...REAL_PLATFORM, openDisk } }, warn);
     } else if (options.role === "instance") {
       const startPostgresInstance = await LOAD_ROLE.instance();
       await startPostgresInstance(options, options.sql);

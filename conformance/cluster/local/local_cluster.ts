@@ -189,7 +189,8 @@ export class LocalCluster {
       backupOwner: bucket === this.#folder.bucket ? "" : `${bucket} ${this.#folder.realPath}`,
       retention: this.#settings.retention ?? RETENTION,
     });
-    for (const name of FIRST_NODES) this.#add(name, { role: "storage" });
+    const journal = this.#folder.isRestoring ? "truncate" : "wal";
+    for (const name of FIRST_NODES) this.#add(name, { role: "storage", journal });
     for (const name of this.#settings.instances) {
       this.#add(name, { role: "instance", sql: ANY_PORT });
     }

@@ -14,10 +14,16 @@ import { crc32 } from "node:zlib";
 import { tryLock } from "./lock.ts";
 import type { SqliteDisk } from "./platform.ts";
 
-const PRAGMAS = [
+/**
+ * How SQLite makes a transaction atomic. `wal` syncs once, and writes each page twice. `truncate`, a
+ * rollback journal, syncs more often and writes a new page once, so it suits a disk that is being filled.
+ */
+export type JournalMode = "wal" | "truncate";
+
+const pragmasFor = (journal: JournalMode) => [
   "locking_mode = exclusive",
   "auto_vacuum = incremental",
-  "journal_mode = wal",
+  `journal_mode = ${journal}`,
   `journal_size_limit = ${2 ** 23}`,
   "synchronous = full",
 ];
@@ -35,7 +41,7 @@ export class FileDisk implements SqliteDisk {
   readonly #counter: number;
   readonly #unlock: () => void;
 
-  constructor(dir: string) {
+  constructor(dir: string, journal: JournalMode = "wal") {
     fs.mkdirSync(dir, { recursive: true });
     const unlock = tryLock(dir);
     if (unlock === undefined) throw new Error(`another process uses ${dir}`);
@@ -50,7 +56,7 @@ export class FileDisk implements SqliteDisk {
     this.#sqlite = new DatabaseSync(path);
     try {
       // Under Deno, the errors of `exec` lack their code.
-      for (const pragma of PRAGMAS) this.prepare(`pragma ${pragma}`).all();
+      for (const pragma of pragmasFor(journal)) this.prepare(`pragma ${pragma}`).all();
       this.#begin = this.prepare("begin");
       this.#commit = this.prepare("commit");
     } catch (error) {
