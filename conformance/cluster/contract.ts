@@ -6,6 +6,7 @@
  */
 import { crc32 } from "node:zlib";
 import { type Lsn, NEW_SEGMENT, type SegmentContext } from "../../model/protocol/mod.ts";
+import { backupName } from "./backup/bucket.ts";
 
 /** The rules of a host. */
 export interface HostContract {
@@ -19,6 +20,8 @@ export interface HostContract {
   endOfRun(ends: { readonly wanted: Lsn; readonly packed: Lsn }): Lsn;
   /** Ends a baseline, which has no empty pages. So the segment's other pages are outdated. */
   endBaseline(pages: { emptyOthers(): void }): void;
+  /** The name of a volume's backups. It is that volume's alone, because a clone reuses LSNs. */
+  backupName(volume: string, random: string): string;
 }
 
 /** The correct rules. */
@@ -45,4 +48,5 @@ export const HOST_CONTRACT: HostContract = {
   checksumOf: (label, bytes) => bytes.length === 0 ? crc32(label) : crc32(bytes, crc32(label)),
   endOfRun: ({ packed }) => packed,
   endBaseline: ({ emptyOthers }) => emptyOthers(),
+  backupName,
 };

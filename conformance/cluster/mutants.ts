@@ -50,6 +50,11 @@ export const HOST_MUTANTS: readonly HostMutant[] = [
     summary: "A storage node keeps its old version of a page that is empty in a baseline.",
     breach: { endBaseline() {} },
   },
+  {
+    name: "backups-share-a-name",
+    summary: "The backups of a clone go among those of its source.",
+    breach: { backupName: () => "main-00000000" },
+  },
 ];
 
 const MACHINE_MUTANTS = hostedMutants.filter(isHosted);

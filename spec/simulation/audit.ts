@@ -8,6 +8,7 @@
 import { Random } from "../../checker/mod.ts";
 import type { Lsn, WriterContext } from "../../model/basics.ts";
 import type { ReplicaContext, SegmentContext, VolumeContext } from "../../model/mod.ts";
+import { findManifest } from "../../model/hosting/mod.ts";
 import {
   type ClusterStep,
   inspect,
@@ -132,8 +133,8 @@ export class Audit {
 
   /**
    * Waits until the oldest volume's last commit can be restored, restores one of its times or snapshots,
-   * and uses the new volume. It may also lose an object first, or ask for a time that is too early, and
-   * the restore may then be refused.
+   * and uses the new volume. It may also lose an object of the time that it asks for, or ask for a time
+   * that is too early, and the restore may then be refused.
    *
    * @param seed Any number, which selects the target and the object.
    */
@@ -145,14 +146,15 @@ export class Audit {
     if (!this.#cluster.hasSpares) return true;
     const random = new Random(seed);
     const pick = <Item>(items: readonly Item[]) => items[random.next() % items.length]!;
-    if (this.#plan.rates.bucket && random.fraction() < 0.5) {
-      const { attempt } = pick(Object.values(source.bucket)).key;
-      this.#run.take({ do: "lose-object", volume: source.name, attempt });
-    }
     const { periods, snapshots } = source.clients.restorable;
     const times = periods.flatMap(({ from, to }) => [from, Math.floor((from + to) / 2), to]);
     const tooEarly = periods[0]!.from - 1;
-    const to = pick([...times, ...Object.keys(snapshots), tooEarly]);
+    let to = pick([...times, ...Object.keys(snapshots), tooEarly]);
+    if (this.#plan.rates.bucket && random.fraction() < 0.5) {
+      const { attempt, time } = pick(Object.values(source.bucket)).key;
+      to = pick(findManifest(source.bucket, time)?.marks.map((mark) => mark.time) ?? [time]);
+      this.#run.take({ do: "lose-object", volume: source.name, attempt });
+    }
     if (!this.#run.take({ do: "restore", volume: source.name, to: `${to}` })) return false;
     const restored = [...volumes.values()].at(-1)!;
     const mayBeRefused = source.hasLostObject || to === tooEarly;

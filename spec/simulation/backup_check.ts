@@ -28,27 +28,7 @@ import {
   type SimulatedVolume,
 } from "../../model/simulation/mod.ts";
 import { getOrAdd } from "../monitor/collections.ts";
-
-/** The property that fails if a mark has no later time than the mark before it. */
-export const TIME_ADVANCES = "time-advances";
-
-/** The property that fails if a segment collects a log that the archiver has not stored or given up. */
-export const GC_WAITS_FOR_BACKUP = "gc-waits-for-backup";
-
-/** The property that fails if more marks hold back garbage collection than the limit allows. */
-export const BACKLOG_IS_BOUNDED = "backlog-is-bounded";
-
-/** The property that fails if an archiver writes a key twice. */
-export const KEY_WRITTEN_ONCE = "key-written-once";
-
-/** The property that fails if a time or a snapshot is announced, and lacks one of its objects. */
-export const ANNOUNCED_IS_WHOLE = "announced-is-whole";
-
-/** The property that fails if a restore goes to another mark than was asked for, or outside the window. */
-export const EXACT_RESTORE = "exact-restore";
-
-/** The property that fails if a restore lacks an object that no fault has taken, and that is not expired. */
-export const EXPIRY_SPARES_RESTORES = "expiry-spares-restores";
+import type { BrokenProperty, SimulatedProperty } from "./properties.ts";
 
 /** What a volume has promised of its backups. */
 interface Promised {
@@ -62,7 +42,7 @@ interface Promised {
 /** Follows the archivers, the buckets and the restores of all volumes. */
 export class BackupCheck implements ClusterObserver {
   /** The first broken promise. */
-  wrong: { readonly property: string; readonly why: string } | undefined;
+  wrong: BrokenProperty | undefined;
   readonly #promised = new WeakMap<SimulatedVolume, Promised>();
 
   #of(volume: SimulatedVolume): Promised {
@@ -73,7 +53,7 @@ export class BackupCheck implements ClusterObserver {
     );
   }
 
-  #fail({ name }: SimulatedVolume, property: string, why: string): void {
+  #fail({ name }: SimulatedVolume, property: SimulatedProperty, why: string): void {
     this.wrong ??= { property, why: `in ${name}, ${why}` };
   }
 
@@ -98,7 +78,11 @@ export class BackupCheck implements ClusterObserver {
     const { marks } = this.#of(volume);
     for (const mark of now.slice(old.length)) {
       if (mark.time <= (marks.at(-1)?.time ?? 0)) {
-        this.#fail(volume, TIME_ADVANCES, `the mark at LSN ${mark.lsn} goes back to ${mark.time}`);
+        this.#fail(
+          volume,
+          "time-advances",
+          `the mark at LSN ${mark.lsn} goes back to ${mark.time}`,
+        );
       }
       marks.push(mark);
     }
@@ -111,7 +95,7 @@ export class BackupCheck implements ClusterObserver {
       .find(({ time, lsn }) => time >= heldSince && lsn < after.context.collected);
     if (passed === undefined) return;
     const why = `${actor} collects the log above LSN ${passed.lsn}, which is not archived`;
-    this.#fail(volume, GC_WAITS_FOR_BACKUP, why);
+    this.#fail(volume, "gc-waits-for-backup", why);
   }
 
   #checkArchiver(volume: SimulatedVolume, { event, before, after, sent }: ProtocolStep): void {
@@ -123,12 +107,16 @@ export class BackupCheck implements ClusterObserver {
     if (event.type === "backlog" && !before.matches("idle")) {
       const { length } = event.marks.filter(({ time }) => time >= now.heldSince);
       if (length > volume.options.backup!.mostMarks) {
-        this.#fail(volume, BACKLOG_IS_BOUNDED, `${length} marks wait for the bucket`);
+        this.#fail(volume, "backlog-is-bounded", `${length} marks wait for the bucket`);
       }
     }
     for (const { key } of sent.filter((message) => message.type === "put")) {
       if (attempts.has(key.attempt)) {
-        this.#fail(volume, KEY_WRITTEN_ONCE, `the key of attempt ${key.attempt} is written again`);
+        this.#fail(
+          volume,
+          "key-written-once",
+          `the key of attempt ${key.attempt} is written again`,
+        );
       }
       attempts.add(key.attempt);
     }
@@ -147,7 +135,7 @@ export class BackupCheck implements ClusterObserver {
     if (lacking === undefined) return;
     this.#fail(
       volume,
-      ANNOUNCED_IS_WHOLE,
+      "announced-is-whole",
       `the bucket offers time ${lacking}, and lacks an object`,
     );
   }
@@ -166,11 +154,11 @@ export class BackupCheck implements ClusterObserver {
       if (lsn !== message.point.at) {
         const why =
           `time ${wanted} is restored up to LSN ${message.point.at}, and not up to ${lsn}`;
-        this.#fail(source, EXACT_RESTORE, why);
+        this.#fail(source, "exact-restore", why);
       } else if (!to.snapshot && wanted < periods.at(-1)!.to - source.options.backup!.retention) {
         this.#fail(
           source,
-          EXACT_RESTORE,
+          "exact-restore",
           `time ${wanted} is restored, which is past the retention`,
         );
       }
@@ -183,7 +171,7 @@ export class BackupCheck implements ClusterObserver {
     const short = Object.keys(filled).filter((one) => state.is(one, "online")).find((one) =>
       state.context<SegmentContext>(one).scl < endOf(mark!, volume.segments.get(one)!)
     );
-    if (short) this.#fail(volume, EXACT_RESTORE, `${short} counts as filled, and lacks a record`);
+    if (short) this.#fail(volume, "exact-restore", `${short} counts as filled, and lacks a record`);
   }
 
   /** A restore may outlast the grace of its time, or lose its snapshot to the operator. */
@@ -191,7 +179,7 @@ export class BackupCheck implements ClusterObserver {
     if (reason !== "gap" && reason !== "object" || source.hasLostObject) return;
     const { periods: [{ from }] } = findManifest(source.bucket) as Manifest & { periods: [Period] };
     if (time! < from - source.options.backup!.grace) return;
-    this.#fail(source, EXPIRY_SPARES_RESTORES, `the restore to time ${time} lacks an object`);
+    this.#fail(source, "expiry-spares-restores", `the restore to time ${time} lacks an object`);
   }
 }
 

@@ -6,14 +6,12 @@
  */
 import type { ProtocolStep } from "../../model/basics.ts";
 import type { ClusterObserver, SimulatedVolume } from "../../model/simulation/mod.ts";
-
-/** The property that fails if a segment takes a baseline of which it lacks a page. */
-export const WHOLE_BASELINES = "whole-baselines";
+import type { BrokenProperty } from "./properties.ts";
 
 /** Follows the chunks that all segments store. */
 export class BaselineCheck implements ClusterObserver {
   /** The first baseline with a hole. */
-  wrong: { readonly property: string; readonly why: string } | undefined;
+  wrong: BrokenProperty | undefined;
   /** Up to which page a baseline is stored without a hole, by its disk, its segment and its LSN. */
   readonly #stored = new Map<string, number>();
 
@@ -30,6 +28,6 @@ export class BaselineCheck implements ClusterObserver {
     if (after.context.collected === before.context.collected || stored === Infinity) return;
     const why =
       `in ${volume.name}, ${actor} takes the baseline at LSN ${upto} without page ${stored}`;
-    this.wrong ??= { property: WHOLE_BASELINES, why };
+    this.wrong ??= { property: "whole-baselines", why };
   }
 }

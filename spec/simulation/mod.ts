@@ -5,8 +5,7 @@
  */
 export { type Draw } from "./draws.ts";
 export { type GuardResults, mergeGuardResults, SILENT_GUARDS, silentGuardsIn } from "./guards.ts";
-export { RIGHT_WRITER, WHOLE_MARKS } from "./operator_check.ts";
-export { COLD_IS_DURABLE, WHOLE_PAGES } from "./page_check.ts";
+export { SIMULATED_PROPERTIES } from "./properties.ts";
 export { Recorder } from "./recorder.ts";
 export { isHosted, mutating } from "../mutants/mutating.ts";
 export { CheckedRun, type Failure, type RunOptions, STALLED } from "./run.ts";

@@ -20,15 +20,7 @@ import {
 } from "../../model/simulation/mod.ts";
 import { getOrAdd } from "../monitor/collections.ts";
 import type { PageCheck } from "./page_check.ts";
-
-/** The property that fails if a mark lacks a commit from before its request. */
-export const WHOLE_MARKS = "whole-marks";
-
-/** The property that fails if the marks that a volume offers lie on different branches of its log. */
-export const MARKS_OF_ONE_BRANCH = "marks-of-one-branch";
-
-/** The property that fails if a failover ends with the wrong writer, epoch or endpoints. */
-export const RIGHT_WRITER = "right-writer";
+import type { BrokenProperty } from "./properties.ts";
 
 /** What a volume has acknowledged since its last backtrack. */
 interface Acknowledged {
@@ -46,7 +38,7 @@ const nothingSince = (since: Epoch): Acknowledged => (
 /** Follows the marks and the failovers of all volumes. */
 export class OperatorCheck implements ClusterObserver {
   /** The first broken promise. */
-  wrong: { readonly property: string; readonly why: string } | undefined;
+  wrong: BrokenProperty | undefined;
   readonly #acknowledged = new WeakMap<SimulatedVolume, Acknowledged>();
   /** The replica that each launch has named, by volume and epoch. */
   readonly #promoted = new Map<string, string | undefined>();
@@ -68,7 +60,7 @@ export class OperatorCheck implements ClusterObserver {
     const promoted = this.#promoted.get(`${volume.name} ${step.after.context.epoch}`);
     const why = isFailover ? flawOfFailover(step, promoted) : this.#flawOfMark(volume, step);
     if (why === undefined) return;
-    const property = isFailover ? RIGHT_WRITER : WHOLE_MARKS;
+    const property = isFailover ? "right-writer" : "whole-marks";
     this.wrong ??= { property, why: `in ${volume.name}, ${why}` };
   }
 
@@ -78,7 +70,7 @@ export class OperatorCheck implements ClusterObserver {
     const why = `in ${volume.name}, the marks at LSNs ${stray} and ${
       marks.at(-1)
     } are on two branches`;
-    this.wrong ??= { property: MARKS_OF_ONE_BRANCH, why };
+    this.wrong ??= { property: "marks-of-one-branch", why };
   }
 
   #flawOfMark(

@@ -18,15 +18,7 @@ import {
   type WriterContext,
 } from "../../model/basics.ts";
 import type { ClusterEvent, ClusterObserver, SimulatedVolume } from "../../model/simulation/mod.ts";
-
-/** The property that fails if a page is not made of exactly the records before its read point. */
-export const WHOLE_PAGES = "whole-pages";
-
-/** The property that fails if a cold log has a record that no writer's VDL has reached. */
-export const COLD_IS_DURABLE = "cold-log-is-durable";
-
-/** The property that fails if a replica's read point passes a record without telling its client. */
-export const CHANGES_INVALIDATE = "changes-invalidate";
+import type { BrokenProperty } from "./properties.ts";
 
 /** A record in the tree of a volume's log. */
 interface Node {
@@ -48,7 +40,7 @@ interface PageRead {
 /** Keeps the tree of each volume's log, and checks pages and cold logs against it. */
 export class PageCheck implements ClusterObserver {
   /** The first wrong page. */
-  wrong: { readonly property: string; readonly why: string } | undefined;
+  wrong: BrokenProperty | undefined;
   /** How many pages were checked. */
   count = 0;
   /** Called for each page that an instance returns. */
@@ -98,7 +90,7 @@ export class PageCheck implements ClusterObserver {
     const early = coldLog.find(({ last }) => !this.#trees.get(volume)!.get(last)?.isDurable);
     if (early === undefined) return;
     const why = `in ${volume.name}, ${actor} has LSN ${early.last} in its cold log, above VDL`;
-    this.wrong ??= { property: COLD_IS_DURABLE, why };
+    this.wrong ??= { property: "cold-log-is-durable", why };
   }
 
   /** A client that keeps pages must hear of every record between two read points of its replica. */
@@ -113,7 +105,7 @@ export class PageCheck implements ClusterObserver {
     if (missed === undefined) return;
     const why =
       `in ${volume.name}, ${actor} passes LSN ${missed}, and lets its client keep the page`;
-    this.wrong ??= { property: CHANGES_INVALIDATE, why };
+    this.wrong ??= { property: "changes-invalidate", why };
   }
 
   /** The record at an LSN and all records before it, oldest first. */
@@ -148,6 +140,6 @@ export class PageCheck implements ClusterObserver {
     if (block.join() === expected.join()) return;
     const why = `in ${volume.name}, ${source} returns page ${page} as of LSN ${at} with the ` +
       `records [${block.join(", ")}], but the log has [${expected.join(", ")}]`;
-    this.wrong ??= { property: WHOLE_PAGES, why };
+    this.wrong ??= { property: "whole-pages", why };
   }
 }

@@ -25,6 +25,7 @@ import { mutating } from "../mutants/mutating.ts";
 import { ClusterTie } from "../proof/tie_of_clusters.ts";
 import { Audit } from "./audit.ts";
 import { BackupCheck } from "./backup_check.ts";
+import type { SimulatedProperty } from "./properties.ts";
 import { BaselineCheck } from "./baseline_check.ts";
 import { type GuardResults, GuardWatch } from "./guards.ts";
 import { OperatorCheck } from "./operator_check.ts";
@@ -57,7 +58,7 @@ export interface Failure {
 }
 
 /** The property that fails if a volume cannot be used although all faults have ended. */
-export const STALLED = "progress";
+export const STALLED: SimulatedProperty = "progress";
 
 /** How many steps a cluster gets for each goal of the audit. */
 const SETTLING_STEPS = 20_000;

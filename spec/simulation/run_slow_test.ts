@@ -15,7 +15,6 @@ import { mutantNamed } from "../mutants/catalogue.ts";
 import type { Mutant } from "../mutants/mutant.ts";
 import { overlapsInFullSystem } from "../testing/overlaps.ts";
 import { alarmsOn } from "../testing/verdicts.ts";
-import { WHOLE_PAGES } from "./page_check.ts";
 import { CheckedRun, type RunOptions, STALLED } from "./run.ts";
 import { replayDraw, runPlan } from "./swarm.ts";
 
@@ -342,6 +341,6 @@ describe("the audit at the end of a simulated run finds faults that no step of t
     });
     const steps = ["commit v1 w1 p1.1", "commit v1 w1 p1.1"];
     const { property } = auditWith("segment.sendBlock", lastRecordOnly, ...steps);
-    assertEquals(property, WHOLE_PAGES);
+    assertEquals(property, "whole-pages");
   });
 });

@@ -38,7 +38,6 @@ import {
 } from "../../../model/protocol/mod.ts";
 import { placedGroups } from "../../../model/hosting/mod.ts";
 import { restoreLine } from "../../../spec/refinement/steps/mod.ts";
-import { backupName } from "../backup/bucket.ts";
 import { type BackupPlace, GROUPS, type Heartbeat, LAYOUT, PLACEMENT } from "../directory.ts";
 import type { Database } from "../disk/database.ts";
 import type { ActorId } from "../host/actors.ts";
@@ -210,7 +209,7 @@ export class ControlPlane extends Host {
   /** Starts an archiver that knows no object, and so begins with a base, under a name of its own. */
   #beginBackups(volume: VolumeId): void {
     const entry = this.directory.volumes[volume]!;
-    entry.backup = backupName(entry.name, this.#randomHex(4));
+    entry.backup = this.options.contract.backupName(entry.name, this.#randomHex(4));
     this.registry.touch();
     this.actors.stop({ volume, actor: ARCHIVER });
     this.#startActor({ volume, actor: ARCHIVER });

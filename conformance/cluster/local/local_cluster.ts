@@ -191,9 +191,7 @@ export class LocalCluster {
     });
     const journal = this.#folder.isRestoring ? "truncate" : "wal";
     for (const name of FIRST_NODES) this.#add(name, { role: "storage", journal });
-    for (const name of this.#settings.instances) {
-      this.#add(name, { role: "instance", sql: ANY_PORT });
-    }
+    for (const name of this.#instances) this.#add(name, { role: "instance", sql: ANY_PORT });
     this.#refreshing = setInterval(() => this.#refresh().catch(() => {}), REFRESH_MS);
   }
 
@@ -218,7 +216,7 @@ export class LocalCluster {
 
   /** Waits until every process has reported. */
   async started(): Promise<void> {
-    const names = [...FIRST_NODES, ...this.#settings.instances];
+    const names = [...FIRST_NODES, ...this.#instances];
     await this.#until(
       "the processes have not started",
       ({ processes }) => names.every((name) => processes[name]),
@@ -238,8 +236,14 @@ export class LocalCluster {
     return await this.status();
   }
 
+  /** A restore needs a writer for its recovery, and no replica. */
+  get #instances(): string[] {
+    const { instances } = this.#settings;
+    return this.#options.isEmpty ? instances.slice(0, 1) : instances;
+  }
+
   get #liveInstances(): string[] {
-    return this.#settings.instances.filter((name) => !this.#children.get(name)!.isKilled);
+    return this.#instances.filter((name) => !this.#children.get(name)!.isKilled);
   }
 
   async #until(

@@ -26,6 +26,8 @@ const pragmasFor = (journal: JournalMode) => [
   `journal_mode = ${journal}`,
   `journal_size_limit = ${2 ** 23}`,
   "synchronous = full",
+  // In KiB. A transaction that outgrows the cache writes some pages twice.
+  "cache_size = -8000",
 ];
 
 /** One database, which no other process can open meanwhile. */

@@ -62,6 +62,8 @@ export class VirtualCluster implements Disposable {
   readonly bucket: VirtualObjects;
   /** The errors by which processes have ended themselves, other than for a damaged disk. */
   readonly errors: Error[] = [];
+  /** The time of each sync on the disks that are slow, by the name of their process. Unit: milliseconds. */
+  readonly slowSyncs = new Map<string, number>();
   readonly #options: VirtualOptions;
   readonly #random: Random;
   /** The latest life of each process that should run. */
@@ -228,7 +230,8 @@ export class VirtualCluster implements Disposable {
       openDisk: (dir) => {
         const disk = this.#disks.get(dir) ?? new VirtualDisk();
         this.#disks.set(dir, disk);
-        return disk.openBy(process, () => around(random, this.#options.prices.sync));
+        const { sync } = this.#options.prices;
+        return disk.openBy(process, () => this.slowSyncs.get(process.name) ?? around(random, sync));
       },
       setAside: (from, to) => {
         this.#removeDisk(to);

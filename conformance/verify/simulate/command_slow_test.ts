@@ -38,6 +38,14 @@ describe("`simulate --swarm` saves a run that finds a mutant, and exits with 2 i
 });
 
 describe("saved runs and scopes can be checked with a mutant, or against the proof's rules", () => {
+  it("`simulate --swarm` states a property of backups that a mutant breaks", () =>
+    inTempFolder(async (folder) => {
+      const options = `--mutant mark-time-goes-back --seed 11 --runs 1 --out ${folder}/run.json`;
+      const { code, out } = await simulate(`--swarm ${options}`);
+      assertStringIncludes(out, "VIOLATED  time-advances\n  Each mark has a later time");
+      assertEquals(code, 1);
+    }));
+
   it("`simulate --replay` with a mutant shows the stall that a saved run once had", () =>
     inTempFolder(async (folder) => {
       const file = `${folder}/stall.json`;

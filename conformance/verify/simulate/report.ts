@@ -7,18 +7,14 @@ import type { ChartCoverage } from "../../../checker/mod.ts";
 import { type ClusterStep, describePlan } from "../../../model/simulation/mod.ts";
 import type { InvariantStatement } from "../../../spec/mod.ts";
 import {
-  COLD_IS_DURABLE,
   type Draw,
   type Failure,
   type GuardResults,
   type Outcome,
-  RIGHT_WRITER,
   type RunOptions,
   SILENT_GUARDS,
   silentGuardsIn,
-  STALLED,
-  WHOLE_MARKS,
-  WHOLE_PAGES,
+  SIMULATED_PROPERTIES,
 } from "../../../spec/simulation/mod.ts";
 import { type FileReport, violatedIn } from "../../check/report/report.ts";
 import {
@@ -87,19 +83,9 @@ const MAX_STEPS_SHOWN = 40;
 // deno-fmt-ignore
 const FAULT_VERBS: readonly ClusterStep["do"][] = [
   "drop", "duplicate", "delay", "cut", "crash", "destroy", "wipe", "kill", "fail-over", "replace",
-  "reverse", "complete", "give-up-az", "take-az-back", "backtrack", "clone", "delete",
+  "reverse", "complete", "give-up-az", "take-az-back", "backtrack", "clone", "delete", "restore",
+  "lose-object",
 ];
-
-/** What a run checks beside the invariants and the rules of the proof. */
-const OTHER_PROPERTIES: Readonly<Record<string, string>> = {
-  [STALLED]: "Once all faults have ended, every volume finishes its changes, commits again, " +
-    "serves every page, and can be cloned, backtracked and garbage-collected.",
-  [WHOLE_PAGES]: "A page that is read has exactly the records of the log up to its read point.",
-  [COLD_IS_DURABLE]: "A record enters a cold log only once the VDL of a writer has reached it.",
-  [WHOLE_MARKS]: "A mark has every commit that was acknowledged before the mark was asked for.",
-  [RIGHT_WRITER]: "A failover promotes one replica of the highest priority in a new epoch, and " +
-    "the endpoints follow.",
-};
 
 const TITLES = {
   full: "Two groups of six, on which every mechanism and every fault may occur.",
@@ -239,7 +225,8 @@ function silentGuardsText({ guards }: Simulation): string {
 }
 
 function violationOf({ property, why }: Failure, own?: OwnInvariants): Violation {
-  const statement = OTHER_PROPERTIES[property];
+  const statements: Readonly<Record<string, string>> = SIMULATED_PROPERTIES;
+  const statement = statements[property];
   const invariant: InvariantStatement = statement
     ? { id: property, code: property, statement, source: "" }
     : ruleNamed(property) ?? invariantWithCode(property, own);

@@ -130,7 +130,7 @@ export class ControlClient {
     await this.ask("clone", { volume, as, ...mark !== undefined && { at: { mark } } });
   }
 
-  /** Makes a clone from the bucket: of a mark by its time, or else of a snapshot. False if that has expired. */
+  /** Makes a clone from the bucket: of a mark by its time, or else of a snapshot. False if the time has expired. */
   async #restore({ volume, as, mark }: { volume: string; as: string; mark?: string | undefined }) {
     const snapshot = `s${this.#clones}`;
     const moments = await this.ask("marks", { volume }) as Moment[];
@@ -145,7 +145,7 @@ export class ControlClient {
     );
     const { end } = await this.ask("restoreStatus", { id }) as RestoreProgress;
     if (end?.type !== "refused") return true;
-    if (end.reason === "target") return false;
+    if (end.reason === "target" && time !== undefined) return false;
     throw new Rejected(`the restore is refused, with the reason "${end.reason}"`);
   }
 

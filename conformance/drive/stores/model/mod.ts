@@ -84,6 +84,7 @@ export function open({ mutant }: { readonly mutant?: string | undefined } = {}):
     crash: ({ node }) => store.harm(node, (cluster) => cluster.kill(node)),
     pause: ({ node }) => store.harm(node, (cluster) => cluster.pause(node)),
     "cut-power": ({ node }) => store.cutPower(node),
+    "slow-sync": ({ node }) => store.slowDown(node),
     isolate: ({ node }) => store.isolate(node),
     partition: (request) => store.partition(request),
     wipe: ({ node }) => store.empty(node, (cluster) => cluster.wipe(node)),

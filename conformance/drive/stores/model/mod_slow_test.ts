@@ -52,7 +52,6 @@ describe("`drive model` passes the correct cluster, and catches mutants", () => 
         ...[
           "failed-calls",
           "overlaps",
-          "slow-disks",
           "late-messages",
           "backtrack-to-an-inherited-mark",
         ],

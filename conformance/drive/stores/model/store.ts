@@ -23,6 +23,7 @@ const INSTANCES = CLUSTER_INSTANCES.map(({ name }) => name);
 
 /** As on the testbed, a transaction has two timeouts. Unit of these times: milliseconds. */
 const TRANSACTION_MS = 2000 * HELLO_DEFAULTS.timeoutSeconds;
+const SLOW_SYNC_MS = 3000 * HELLO_DEFAULTS.timeoutSeconds;
 const ACTION_MS = 1000 * HELLO_DEFAULTS.recoverySeconds;
 
 /** Transactions begin at any moment of this time, so that a fault meets them in every phase. */
@@ -255,6 +256,10 @@ export class VirtualStore implements Arena {
     });
   }
 
+  slowDown(node: string): Promise<Reply> {
+    return this.harm(node, ({ slowSyncs }) => slowSyncs.set(node, SLOW_SYNC_MS));
+  }
+
   isolate(node: string): Promise<Reply> {
     return this.#cut(node, "both", (other) => other !== OUTSIDE);
   }
@@ -286,6 +291,7 @@ export class VirtualStore implements Arena {
     const { cluster } = this;
     if (this.#faulty.delete(node)) this.#beginStorm();
     cluster.network.partitions.delete(node);
+    cluster.slowSyncs.delete(node);
     for (const name of [node, ...this.#spares]) cluster.start(name);
     if (!this.#emptied.has(node)) return { outcome: "ok" };
     const reply = await this.#changeMembers(() => this.operator.admit(node));
