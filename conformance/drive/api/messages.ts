@@ -184,6 +184,11 @@ export interface LogLength {
   readonly commits?: number;
   /** The number of bytes in their values. */
   readonly bytes?: number;
+  /**
+   * True if a writer that has sent a snapshot keeps its log for a while, unless it is
+   * restarted.
+   */
+  readonly restart?: boolean;
 }
 
 /**

@@ -543,8 +543,9 @@ class Driver {
   async inject(fault: Fault, request: { readonly node: string }): Promise<Reply> {
     const { batch, machine } = this.cluster.named(request.node);
     if (fault === crash && batch.wasKilled) return { outcome: "ok" };
-    // The interceptor slows each call. After a kill, a batch needs it only for a new run or a held restart.
-    if (fault === crash && presentSlot.getStore() !== undefined) machine.interceptor = undefined;
+    // The interceptor slows each start and each call. A held restart, or a new run of a batch, gets one anew.
+    const staysIntercepted = this.cluster.isIntercepted && presentSlot.getStore() === undefined;
+    if (fault === crash && !staysIntercepted) machine.interceptor = undefined;
     const injecting = replyTo(() => this.cluster.inject(fault, request));
     const reply = await injecting.finally(async () =>
       (await this.#testbed)!.assertMemorySuffices()

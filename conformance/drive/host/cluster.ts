@@ -65,6 +65,8 @@ function diskKindFor(testbed: Testbed, faults: readonly Fault[], isShort: boolea
 export class TestbedCluster implements Cluster {
   readonly nodes: TestbedNode[] = [];
   state: unknown;
+  /** True if the calls of every node are intercepted for the whole run. */
+  isIntercepted = false;
   readonly operator: AdminCalls;
   readonly #store: ServerStore;
   readonly #testbed: Testbed;
@@ -134,6 +136,7 @@ export class TestbedCluster implements Cluster {
 
   /** Intercepts the calls of every declared node. */
   interceptAll(): void {
+    this.isIntercepted = true;
     for (const node of this.nodes) this.interceptorOf(node);
   }
 

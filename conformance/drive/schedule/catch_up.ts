@@ -85,7 +85,9 @@ function atCallsOf(...sides: readonly Side[]) {
     limitFor: trialsFor,
     needs: [readAfterReturn(nthNode(2))],
     watches(store, budget) {
-      const away = `clients 0; commit 2; crash node2; commit 3; ${TRIM}`;
+      // The trial before this one in a run has made the writer send a snapshot.
+      const restart = store.trimsLogAfter.restart ? "crash writer; heal all; " : "";
+      const away = `clients 0; ${restart}commit 2; crash node2; commit 3; ${TRIM}`;
       const all = sides.map((side) =>
         plansOf(`${away}; watch heal node2 on ${side}; ${showingMember(store)}`, store, budget)
       );

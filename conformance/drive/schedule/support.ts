@@ -89,7 +89,7 @@ export function whyUnavailable(action: string, store: Store): string | undefined
   if (action === "interrupt") return undefined;
   if (action === "at-message") return whyNoRequest(INTERCEPT_MESSAGE, store);
   if (action === "outgrow-log") {
-    const isDeclared = Object.keys(store.trimsLogAfter).length > 0;
+    const isDeclared = (store.trimsLogAfter.commits ?? store.trimsLogAfter.bytes) !== undefined;
     return store.unavailable[action] ??
       (isDeclared ? undefined : "the store does not declare `trimsLogAfter`");
   }

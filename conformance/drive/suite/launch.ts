@@ -52,8 +52,8 @@ const HOST_FLAGS = [
   "--invocation-count-for-turbofan=20000",
 ];
 
-/** The process of an embedded store seldom lives long enough to repay V8's background threads. */
-const EMBED_FLAGS = ["--single-threaded"];
+/** A launcher, or the process of an embedded store, seldom lives long enough to repay V8's threads. */
+const BRIEF_FLAGS = ["--single-threaded"];
 
 /** The time that a store's file has to load, which may include downloads. */
 const LOAD_MS = 300_000;
@@ -79,8 +79,8 @@ export async function testbedCommand(
   const outerNamespace = (await runToEnd("readlink", ["/proc/self/ns/mnt"])).stdout.trim();
   const readable = readableFor(source, denoConfig());
   const machine = { isolation, outerNamespace, fileSystem, isRoot, whyNoStrace: lack };
-  const options = { ...machine, readable, launcher: commandOf("interceptor") };
-  const embed = [...commandOf("embed", EMBED_FLAGS), SETS_OWN_USER, INSTALLS_FILTER];
+  const options = { ...machine, readable, launcher: commandOf("interceptor", BRIEF_FLAGS) };
+  const embed = [...commandOf("embed", BRIEF_FLAGS), SETS_OWN_USER, INSTALLS_FILTER];
   const task: HostTask = { job: "serve", source, options, embed };
   return [...PREFIXES[isolation], ...command, JSON.stringify(task)];
 }

@@ -113,7 +113,7 @@ const INJECTORS: { readonly [Name in keyof Requests]?: Injector<Requests[Name]> 
   "revert-disk": { prepare: takeSnapshot, inject: ({ machine }) => machine.replaceDisk(SNAPSHOT) },
   "slow-sync": {
     inject: ({ machine, timeout }) => machine.interceptor!.delaySyncs(SYNC_DELAY * timeout),
-    heal: ({ machine }) => machine.interceptor!.delaySyncs(0),
+    heal: ({ machine }) => machine.interceptor?.delaySyncs(0),
   },
 };
 

@@ -28,6 +28,9 @@ export const tolerancesSchema = only({
 const logLengthSchema = only({
   commits: z.int().min(1).max(100_000).optional().describe("The number of commits."),
   bytes: z.int().min(1).max(2 ** 28).optional().describe("The number of bytes in their values."),
+  restart: z.boolean().optional().describe(
+    "True if a writer that has sent a snapshot keeps its log for a while, unless it is restarted.",
+  ),
 }).meta({ id: "LogLength", description: "The length of a part of a store's log." });
 
 export const knownFailureSchema = only({

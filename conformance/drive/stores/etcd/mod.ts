@@ -101,7 +101,11 @@ function etcd(misconfig?: Misconfiguration): StoreDefinition {
     replicas: true,
     padding: true,
     deletes: true,
-    trimsLogAfter: { commits: ENTRIES.betweenSnapshots + ENTRIES.beforeSnapshot + 2 },
+    // A leader that has sent a snapshot does not trim its log for 30 s, and no setting shortens that.
+    trimsLogAfter: {
+      commits: ENTRIES.betweenSnapshots + ENTRIES.beforeSnapshot + 2,
+      restart: true,
+    },
     state: () => new Operator(misconfig),
     start: (node, { nodes, state }) => state.command(node, nodes),
     create: (_, { nodes }) => Promise.all(nodes.map((node) => catchUp(node))),

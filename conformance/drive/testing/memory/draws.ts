@@ -71,7 +71,7 @@ const topology = fc.constantFrom(...LAYOUTS).chain(([names, down, wiped]) => {
 const declarations = someOf({
   consistency: fc.constantFrom(...LEVELS),
   survivesPowerCuts: fc.boolean(),
-  trimsLogAfter: fc.constantFrom({ commits: 21 }, { bytes: 200 }),
+  trimsLogAfter: fc.constantFrom({ commits: 21 }, { bytes: 200, restart: true }),
   replicas: fc.boolean(),
   readsOnEveryNode: fc.boolean(),
   connections: fc.boolean(),
