@@ -185,8 +185,8 @@ export interface LogLength {
   /** The number of bytes in their values. */
   readonly bytes?: number;
   /**
-   * True if a writer that has sent a snapshot keeps its log for a while, unless it is
-   * restarted.
+   * True if a node that has sent a snapshot keeps its log for a while, unless it is restarted.
+   * With `failover`, two nodes then take turns as the source.
    */
   readonly restart?: boolean;
 }

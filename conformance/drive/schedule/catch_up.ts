@@ -6,10 +6,11 @@
 import type { Store } from "../api/adapter.ts";
 import { CALL_FAULTS } from "../faults/of_calls.ts";
 import { readAfterReturn } from "./evidence.ts";
-import { NodeLayout, nodeSetText, nthNode } from "./node_sets.ts";
+import { NodeLayout, nodeSetText, nthNode, type NumberedSet } from "./node_sets.ts";
+import type { Plan } from "./plan.ts";
 import { type Budget, MECHANISMS, type Scenario, story } from "./scenario.ts";
 import { soleSource } from "./sole_source.ts";
-import { type During, nodesAtPoint } from "./step.ts";
+import { type During, nodesAtPoint, type Schedule } from "./step.ts";
 import { parseSchedule } from "./step_grammar.ts";
 import { whyUnavailable } from "./support.ts";
 import { type PointAction, type Sweep, sweep } from "./sweep.ts";
@@ -85,9 +86,7 @@ function atCallsOf(...sides: readonly Side[]) {
     limitFor: trialsFor,
     needs: [readAfterReturn(nthNode(2))],
     watches(store, budget) {
-      // The trial before this one in a run has made the writer send a snapshot.
-      const restart = store.trimsLogAfter.restart ? "crash writer; heal all; " : "";
-      const away = `clients 0; ${restart}commit 2; crash node2; commit 3; ${TRIM}`;
+      const away = `clients 0; commit 2; crash node2; commit 3; ${TRIM}`;
       const all = sides.map((side) =>
         plansOf(`${away}; watch heal node2 on ${side}; ${showingMember(store)}`, store, budget)
       );
@@ -130,6 +129,36 @@ function interruptionsOf(subject: string, side: Side): Sweep {
       [`close ${node}`]: 1,
       [`slow-sync ${node}; wait 100`]: 1,
     })),
+  };
+}
+
+/**
+ * The steps of some trials in one run. If a source keeps its log until it is restarted, the second and the
+ * third node take turns: the source of one catch-up is the member of the next, and so is restarted.
+ */
+export function stepsInOneRun(trials: readonly Plan[], store: Store): Schedule {
+  const takesTurns = store.trimsLogAfter.restart &&
+    whyUnavailable("failover", store) === undefined;
+  return trials.flatMap(({ steps }, nth) => {
+    if (!takesTurns || nth === 0 || !steps.some((step) => step.do === "outgrow-log")) return steps;
+    const all = [{ do: "failover", to: nthNode(3) } as const, ...steps];
+    return nth % 2 === 0 ? all : all.map(withNodesSwapped);
+  });
+}
+
+/** The fields of a step, and of its parts, that may name a node. */
+const NAMING_NODES = ["on", "to", "at", "operation", "meanwhile"];
+
+/** A step, or a part of one, with the second node in place of the third, and the reverse. */
+function withNodesSwapped<Part>(part: Part): Part {
+  if (Array.isArray(part)) return part.map(withNodesSwapped) as Part;
+  if (!(part instanceof Object)) return part;
+  const { kind, number = 0 } = part as Partial<NumberedSet>;
+  if (kind === "node" && [2, 3].includes(number)) return { ...part, number: 5 - number };
+  const named = Object.entries(part).filter(([field]) => NAMING_NODES.includes(field));
+  return {
+    ...part,
+    ...Object.fromEntries(named.map(([key, one]) => [key, withNodesSwapped(one)])),
   };
 }
 

@@ -22,6 +22,7 @@ import type { Sample, TrialOutcome } from "../schedule/sample.ts";
 import type { Budget, Scenario, Watched } from "../schedule/scenario.ts";
 import { duringsIn } from "../schedule/step.ts";
 import { untestableIn } from "../schedule/support.ts";
+import { stepsInOneRun } from "../schedule/catch_up.ts";
 import { sharingRun } from "../schedule/sweep.ts";
 import { varied } from "../schedule/variants.ts";
 import { type Attempt, ATTEMPTS, Attempts } from "./attempts.ts";
@@ -201,7 +202,7 @@ export class Examination {
    * later trials would show, so those get no outcome. Its own trial runs again alone, for a shorter report.
    */
   async #takeTogether(trials: readonly Plan[], place: string): Promise<TrialOutcome[]> {
-    const steps = trials.flatMap(({ steps }) => steps);
+    const steps = stepsInOneRun(trials, this.#setting.store);
     const shared = await this.#attempts.settle([{ ...trials[0]!, steps }], place);
     const { run, verdict } = shared;
     const outcomes = trials.map((_, i) => {

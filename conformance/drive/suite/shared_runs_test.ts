@@ -56,6 +56,27 @@ describe("the trials of a sweep on a cluster share runs", () => {
     assertEquals(trials, { possible: 12, tried: 12, happened: 12 });
   });
 
+  it("two nodes take turns as the member and the source, if a source keeps its log until a restart", async () => {
+    const { adapter } = clusterWithCalls();
+    const hello = await adapter.hello();
+    const asked: string[] = [];
+    const keepingLog: Adapter = {
+      ...adapter,
+      hello: () => ({ ...hello, trimsLogAfter: { ...hello.trimsLogAfter, restart: true } }),
+      failover(request) {
+        asked.push(`source ${request.to}`);
+        return adapter.failover!(request);
+      },
+      "intercept-call"(request) {
+        if (request.call) asked.push(`member ${request.node}`);
+        return adapter["intercept-call"]!(request);
+      },
+    };
+    const { verdict } = await resultOf(keepingLog, "catch-up-sample", { states: 3 });
+    assertEquals(verdict, "passed");
+    assertEquals(asked, ["member b", "source b", "member c", "source c", "member b"]);
+  });
+
   it("a trial that misses its point is not counted, and the other trials of its run are", async () => {
     const { adapter } = clusterWithCalls((file) => file === "c" ? "misses" : undefined);
     const { verdict, trials } = await sweepOn(adapter);

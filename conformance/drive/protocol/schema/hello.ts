@@ -29,7 +29,8 @@ const logLengthSchema = only({
   commits: z.int().min(1).max(100_000).optional().describe("The number of commits."),
   bytes: z.int().min(1).max(2 ** 28).optional().describe("The number of bytes in their values."),
   restart: z.boolean().optional().describe(
-    "True if a writer that has sent a snapshot keeps its log for a while, unless it is restarted.",
+    "True if a node that has sent a snapshot keeps its log for a while, unless it is restarted. " +
+      "With `failover`, two nodes then take turns as the source.",
   ),
 }).meta({ id: "LogLength", description: "The length of a part of a store's log." });
 
