@@ -4,7 +4,6 @@
  *
  * @module
  */
-import { isDeepStrictEqual } from "node:util";
 import type { Machine } from "../../../checker/mod.ts";
 import {
   ARCHIVER,
@@ -350,7 +349,7 @@ export class ControlPlane extends Host {
 
   protected follow(volume: VolumeId, { actor, before, after }: ProtocolStep): void {
     // Most steps only send, and a restore's state lists all its parts.
-    const isSame = isDeepStrictEqual(after.value, before.value) &&
+    const isSame = after.matches(before.value) &&
       Object.keys(after.context).every((key) => after.context[key] === before.context[key]);
     if (!isSame) this.#changed.set(inVolume(volume, actor), { volume, actor });
   }
