@@ -6,7 +6,6 @@
  */
 import { crc32 } from "node:zlib";
 import { type Lsn, NEW_SEGMENT, type SegmentContext } from "../../model/protocol/mod.ts";
-import { backupName } from "./backup/bucket.ts";
 
 /** The rules of a host. */
 export interface HostContract {
@@ -20,7 +19,7 @@ export interface HostContract {
   endOfRun(ends: { readonly wanted: Lsn; readonly packed: Lsn }): Lsn;
   /** Ends a baseline, which has no empty pages. So the segment's other pages are outdated. */
   endBaseline(pages: { emptyOthers(): void }): void;
-  /** The name of a volume's backups. It is that volume's alone, because a clone reuses LSNs. */
+  /** A name for one volume's backups alone, because a clone reuses LSNs. `random` has 8 hexadecimal digits. */
   backupName(volume: string, random: string): string;
 }
 
@@ -48,5 +47,5 @@ export const HOST_CONTRACT: HostContract = {
   checksumOf: (label, bytes) => bytes.length === 0 ? crc32(label) : crc32(bytes, crc32(label)),
   endOfRun: ({ packed }) => packed,
   endBaseline: ({ emptyOthers }) => emptyOthers(),
-  backupName,
+  backupName: (volume, random) => `${volume}-${random}`,
 };

@@ -45,9 +45,6 @@ export function nameOfObject(backup: string, { kind, time, attempt, life }: Obje
   return `${backup}/${kind}s/${countedDown(time)}-${countedDown(attempt)}-${life}`;
 }
 
-/** A name for the backups of a volume. `random` has 8 hexadecimal digits. */
-export const backupName = (volume: string, random: string): string => `${volume}-${random}`;
-
 /** The volume of a name of backups. Undefined for any other name. */
 export const volumeOfBackup = (name: string): string | undefined =>
   /^(.+)-[0-9a-f]{8}$/.exec(name)?.[1];
