@@ -1,11 +1,17 @@
 import { assert, assertEquals, assertMatch, assertNotEquals, assertRejects } from "@std/assert";
 import { it } from "@std/testing/bdd";
+import { writeFileSync } from "node:fs";
+import { type AnyStateMachine, assign } from "xstate";
+import type { Machine } from "../../../checker/mod.ts";
 import type { RestoreOrder } from "../../../model/protocol/mod.ts";
+import type { FileReport } from "../../check/report/report.ts";
+import { temporaryFolder } from "../../cli/file_system.ts";
+import { runCli } from "../../cli/testing/commands.ts";
 import type { RestoreProgress } from "../control/backups.ts";
 import type { OperatorRequest } from "../control/requests.ts";
 import type { ClusterStatus } from "../control/status.ts";
 import type { BackupPlace } from "../directory.ts";
-import { VIRTUAL_CONTROL, type VirtualCluster } from "./cluster.ts";
+import { VIRTUAL_CONTROL, type VirtualCluster, type VirtualOptions } from "./cluster.ts";
 import { runOn, statusOfVolume, valueOn, withCluster } from "./testing/operator.ts";
 
 const volume = "main";
@@ -72,6 +78,35 @@ it("with any one object of a backup removed or changed, a restore is exact or re
     }
     assertEquals(outcomes, new Set([2n, "object", "gap"]));
   }));
+
+/** The verdicts of T1 to T4 on the traces of a cluster that restores each of some times, and a snapshot. */
+async function verdictsOnRestores(options: Partial<VirtualOptions> = {}): Promise<string[]> {
+  await using folder = await temporaryFolder();
+  await withCluster(async (cluster, writer) => {
+    const times = await insertRows(cluster, writer, 4);
+    await ask(cluster, { verb: "snapshot", volume, snapshot: "s" });
+    const from = await backupOf(cluster);
+    for (const time of times.slice(0, -1)) await restored(cluster, from, { time });
+    await restored(cluster, from, { snapshot: "s" });
+    for (const [name, bytes] of cluster.traceFiles()) {
+      writeFileSync(`${folder.path}/${name}`, bytes);
+    }
+  }, options);
+  const { out } = await runCli("check", folder.path, "--json", "--only", "T1,T2,T3,T4");
+  const { files: [{ invariants }] }: { files: [FileReport] } = JSON.parse(out);
+  return invariants.map(({ code, verdict }) => `${code} ${verdict}`).sort();
+}
+
+it("the traces of a cluster trigger T1 to T4, and violate T1 if a restore goes past its time", async () => {
+  assertEquals(await verdictsOnRestores(), ["T1 holds", "T2 holds", "T3 holds", "T4 holds"]);
+  const noteMark = assign(({ event }) => ({ mark: event["manifest"].marks.at(-1) }));
+  const mutate = (machine: Machine) =>
+    machine.id === "restore"
+      ? (machine as AnyStateMachine).provide({ actions: { noteMark } }) as Machine
+      : machine;
+  const [first] = await verdictsOnRestores({ mutate });
+  assertEquals(first, "T1 violated");
+});
 
 it("while the bucket is down, commits go on and the status says why, and the backup then catches up", () =>
   withCluster(async (cluster, writer) => {
