@@ -100,7 +100,7 @@ const SEEDS_OF_SIMULATED: Readonly<Record<string, number>> = {
   "log-gone-before-it-is-staged": 16,
   "mark-time-goes-back": 11,
   "backlog-without-a-bound": 28,
-  "branches-spliced": 28,
+  "branches-spliced": 55,
   "log-continues-after-a-gap": 28,
   "key-written-again": 11,
   "earliest-restorable-time-stays-behind": 11,

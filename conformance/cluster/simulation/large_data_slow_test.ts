@@ -66,7 +66,7 @@ const failOver = ({ peers }: VirtualCluster) =>
 async function loseNode(cluster: VirtualCluster, writer: string, sql = FILL): Promise<void> {
   await runOn(cluster, writer, `${sql}; insert into small values (0); pragma user_version = 1`);
   await cluster.outside.sleep(1000);
-  assert(await reaches(cluster, 20, isCollected));
+  assert(await reaches(cluster, 60, isCollected));
   cluster.wipe("a1");
   cluster.start("a1");
   assert(await reaches(cluster, 5, (status) => !isWhole(status)));
@@ -145,20 +145,23 @@ describe("a recovery moves only the bytes that it must write back", () => {
 });
 
 describe("a repair copies in chunks", () => {
-  /** Repairs a node while a client commits. Returns whether it ends in time, and the bytes that it takes. */
+  /**
+   * Repairs a node while a client commits. Returns whether it ends in time, and the bytes that it takes.
+   * The log is collected only after each batch of the backup, so the repair is made slower than that.
+   */
   async function repairUnderLoad(mutate = (machine: Machine) => machine) {
     let result = { hasEnded: false, bytes: 0 };
     await withCluster(async (cluster, writer) => {
       await loseNode(cluster, writer, `${FILL}; insert into t (v) select v from t`);
       const seen = meter(cluster, ({ from, to }) => to === "a1" && FIRST_NODES.includes(from));
-      const hasEnded = reaches(cluster, 10, isWhole);
+      const hasEnded = reaches(cluster, 15, isWhole);
       let isOver = false;
       hasEnded.then(() => isOver = true);
       while (!isOver) await runOn(cluster, writer, "update small set v = v + 1", 1000);
       result = { hasEnded: await hasEnded, bytes: seen.bytes };
       assert(seen.largest < 50_000, `${seen.largest} bytes`);
       if (result.hasEnded) await assertRepaired(cluster, 2n * FILLED);
-    }, { ...SLOW, mutate });
+    }, { ...SLOW, prices: { ...SLOW.prices!, byte: 2 * SLOW.prices!.byte }, mutate });
     return result;
   }
 
