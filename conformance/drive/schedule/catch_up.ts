@@ -141,7 +141,9 @@ export function stepsInOneRun(trials: readonly Plan[], store: Store): Schedule {
     whyUnavailable("failover", store) === undefined;
   return trials.flatMap(({ steps }, nth) => {
     if (!takesTurns || nth === 0 || !steps.some((step) => step.do === "outgrow-log")) return steps;
-    const all = [{ do: "failover", to: nthNode(3) } as const, ...steps];
+    // The commits before the fault only give the member a history, which it has from the earlier trials.
+    const fromFault = steps.slice(steps.findIndex((step) => step.do === "inject"));
+    const all = [{ do: "failover", to: nthNode(3) } as const, ...fromFault];
     return nth % 2 === 0 ? all : all.map(withNodesSwapped);
   });
 }

@@ -35,9 +35,22 @@ const STATUS_MS = 300;
 /** After minutes of full load, a compaction or a defragmentation takes seconds. */
 const MAINTENANCE_MS = 15_000;
 
-/** Returns the first healthy member that reports being the leader. */
-export function leaderOf({ nodes }: Cluster): Promise<Node> {
-  const answers = nodes.filter((node) => node.isHealthy).map(async (node) => {
+/** The member that was last seen to lead each cluster. */
+const lastLeaders = new WeakMap<Cluster, Node>();
+
+/** Returns a healthy member that reports being the leader. The last leader is asked first. */
+export async function leaderOf(cluster: Cluster): Promise<Node> {
+  const healthy = cluster.nodes.filter((node) => node.isHealthy);
+  const last = lastLeaders.get(cluster);
+  lastLeaders.delete(cluster);
+  const leader = await leaderAmong(healthy.filter((node) => node === last))
+    .catch(() => leaderAmong(healthy.filter((node) => node !== last)));
+  lastLeaders.set(cluster, leader);
+  return leader;
+}
+
+function leaderAmong(nodes: readonly Node[]): Promise<Node> {
+  const answers = nodes.map(async (node) => {
     // A member that has restarted without a majority answers nothing.
     const signal = AbortSignal.timeout(STATUS_MS);
     const { leader, header } = await call<Status>(node, "Maintenance.Status", {}, signal);
