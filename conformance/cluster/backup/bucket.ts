@@ -49,7 +49,7 @@ export function nameOfObject(backup: string, { kind, time, attempt, life }: Obje
 export const volumeOfBackup = (name: string): string | undefined =>
   /^(.+)-[0-9a-f]{8}$/.exec(name)?.[1];
 
-// Without support by the processor, SHA-256 takes more than twice as long.
+// BLAKE2b is twice as fast as SHA-256 on a processor that has no instructions for that.
 const sumOf = (name: string, body: Uint8Array) =>
   createHash("blake2b512").update(name).update(body).digest();
 

@@ -348,7 +348,7 @@ export class ControlPlane extends Host {
   }
 
   protected follow(volume: VolumeId, { actor, before, after }: ProtocolStep): void {
-    // Most steps only send, and a restore's state lists all its parts.
+    // A step that only sends is not saved, because a restore's large state is costly to encode.
     const isSame = after.matches(before.value) &&
       Object.keys(after.context).every((key) => after.context[key] === before.context[key]);
     if (!isSame) this.#changed.set(inVolume(volume, actor), { volume, actor });

@@ -26,7 +26,7 @@ const pragmasFor = (journal: JournalMode) => [
   `journal_mode = ${journal}`,
   `journal_size_limit = ${2 ** 23}`,
   "synchronous = full",
-  // In KiB. A transaction that outgrows the cache writes some pages twice.
+  // A negative size is in KiB. A transaction that outgrows the cache writes some pages twice.
   "cache_size = -8000",
 ];
 

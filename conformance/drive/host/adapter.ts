@@ -543,7 +543,7 @@ class Driver {
   async inject(fault: Fault, request: { readonly node: string }): Promise<Reply> {
     const { batch, machine } = this.cluster.named(request.node);
     if (fault === crash && batch.wasKilled) return { outcome: "ok" };
-    // The interceptor slows each start and each call. A held restart, or a new run of a batch, gets one anew.
+    // The interceptor slows each call, so a killed node loses it. A later step that needs one gets a new one.
     const staysIntercepted = this.cluster.isIntercepted && presentSlot.getStore() === undefined;
     if (fault === crash && !staysIntercepted) machine.interceptor = undefined;
     const injecting = replyTo(() => this.cluster.inject(fault, request));
