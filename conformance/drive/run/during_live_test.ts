@@ -98,9 +98,12 @@ Deno.test("a member that takes an unreadable file for an absent one loses the co
   assertMatch(causeText(result!.failure!), /^during recovery, n\d's \w+\(state\) failed once/);
 });
 
-Deno.test("etcd passes failed calls and overlaps at the calls of a member", (t) => {
-  const only = ["failed-calls-sample", "failed-calls-of-commits", "overlaps-of-maintenance"];
-  return assertPasses(t, shippedStore("etcd"), [...only, "overlaps-of-catch-up"], { states: 3 });
+Deno.test("etcd passes failed calls and overlaps at the calls of a member", async (t) => {
+  const etcd = shippedStore("etcd");
+  const only = ["failed-calls-sample", "failed-calls-of-commits", "overlaps-of-catch-up"];
+  await assertPasses(t, etcd, only, { states: 3 });
+  // Most of etcd's operations wait for a maintenance, so only a quarter of these trials overlap.
+  await assertPasses(t, etcd, ["overlaps-of-maintenance"], { states: 12 });
 });
 
 Deno.test("a store that crashes or hangs after a failed call passes, with notes", async () => {
