@@ -5,7 +5,11 @@
  */
 import type { RestoreProgress } from "../../../cluster/control/backups.ts";
 import { OPERATION_MS, type OperatorRequests } from "../../../cluster/control/requests.ts";
-import type { ClusterStatus, VolumeStatus } from "../../../cluster/control/status.ts";
+import type {
+  ClusterStatus,
+  SegmentStatus,
+  VolumeStatus,
+} from "../../../cluster/control/status.ts";
 import type { Moment } from "../../../cluster/control/timeline.ts";
 import { azOf, FIRST_NODES } from "../../../cluster/directory.ts";
 import { type Endpoint, type PeerNetwork, Refusal } from "../../../cluster/net/network.ts";
@@ -166,29 +170,36 @@ export class ControlClient {
   async evacuate(node: string): Promise<void> {
     await this.ask("drain", { node: standInOf(node), isDrained: false });
     await this.ask("drain", { node, isDrained: true });
-    await this.#untilSettled(`${node} is still a member`, (nodes) => !nodes.has(node));
+    await this.#untilSettled(
+      `${node} is still a member`,
+      (segments) => segments.every((one) => one.node !== node),
+    );
   }
 
-  /** Waits until a node that has started with an empty disk has a segment of every group. */
+  /**
+   * Waits until a node that has started with an empty disk has a segment of every group, and its lost
+   * segments have left. The new segment may have replaced another node's, so both can be members.
+   */
   async admit(node: string): Promise<void> {
     await this.ask("drain", { node: standInOf(node), isDrained: true });
     await this.ask("drain", { node, isDrained: false });
-    await this.#untilSettled(`${node} is not repaired`, (nodes) => nodes.get(node) === "up");
+    await this.#untilSettled(`${node} is not repaired`, (segments) => {
+      const own = segments.filter((one) => one.node === node);
+      return own.length > 0 && own.every(({ state }) => state === "up");
+    });
   }
 
-  /** Waits until no group changes its members, and the states of each group's nodes pass a test. */
+  /** Waits until no group changes its members, and the segments of each group pass a test. */
   #untilSettled(
     failure: string,
-    holds: (nodes: ReadonlyMap<string, string>) => boolean,
+    holds: (segments: readonly SegmentStatus[]) => boolean,
   ): Promise<unknown> {
     return this.until(
       failure,
       (volumes) =>
         volumes.every(({ groups }) =>
           groups.length > 0 &&
-          groups.every(({ isStable, segments }) =>
-            isStable && holds(new Map(segments.map(({ node, state }) => [node, state])))
-          )
+          groups.every(({ isStable, segments }) => isStable && holds(segments))
         ),
     );
   }
