@@ -1,7 +1,10 @@
-import { assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
+import { assert, assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
+import { existsSync, readdirSync } from "node:fs";
 import { UsageError } from "../cli/command.ts";
 import { inTempFolder, runCli } from "../cli/testing/commands.ts";
 import { targetOf } from "./command.ts";
+import { ClusterFolder } from "./local/folder.ts";
+import { tryLock } from "./platform/lock.ts";
 
 Deno.test("`cluster` reads the target of a backtrack as a mark, an age, a time of day or a date", () => {
   const now = new Date(2026, 0, 2, 15, 0, 0);
@@ -24,6 +27,20 @@ Deno.test("`cluster restore` into the folder of a killed restore deletes nothing
     assertStringIncludes(await restore(), "which the restore would empty");
     Deno.writeTextFileSync(`${folder}/notes.txt`, "");
     assertStringIncludes(await restore(), "is not empty");
+  }));
+
+Deno.test("a restore empties the folder of a killed restore only once that one's processes have ended", () =>
+  inTempFolder(async (path) => {
+    const folder = new ClusterFolder(path);
+    const { dir } = folder.placeOf("a1");
+    Deno.writeTextFileSync(`${path}/restoring`, "");
+    Deno.mkdirSync(dir, { recursive: true });
+    const unlock = tryLock(dir)!;
+    const begun = folder.beginRestore();
+    assert(existsSync(dir));
+    unlock();
+    await begun;
+    assertEquals(readdirSync(path), ["restoring"]);
   }));
 
 Deno.test("`cluster` says what is wrong with its arguments or its folder, and exits with 3", () =>

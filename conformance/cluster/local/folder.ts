@@ -18,9 +18,10 @@ import {
   writeFileSync,
 } from "node:fs";
 import { dirname, join, resolve, sep } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { z } from "zod";
 import { type Endpoint, Refusal } from "../net/network.ts";
-import { tryLock } from "../platform/lock.ts";
+import { isLocked } from "../platform/lock.ts";
 
 /** The two endpoints of a volume. */
 export type EndpointKind = "writer" | "reader";
@@ -47,6 +48,14 @@ export type ClusterSettings = z.infer<typeof SETTINGS>;
 
 /** The names of all that a restore makes in its folder. */
 const MADE_BY_RESTORE = /^(restoring|lock|secret|cluster\.json(\.new)?|bucket|control|[abci][12])$/;
+
+/** How long the processes of a killed restore may take to end. Unit: milliseconds. */
+const ORPHANS_MS = 30_000;
+
+const POLL_MS = 50;
+
+/** The folder of a process's disk, within the folder of that process. */
+const DISK = "disk";
 
 /** One cluster's folder. */
 export class ClusterFolder {
@@ -118,26 +127,43 @@ export class ClusterFolder {
   }
 
   /** Empties the folder for a restore. Returns a function that removes all that the restore makes. */
-  beginRestore(): () => void {
+  async beginRestore(): Promise<() => Promise<void>> {
     this.assertTakesRestore();
     const firstMade = mkdirSync(this.path, { recursive: true });
     if (!this.isRestoring) writeFileSync(this.#restoringFile, "", { flush: true });
-    const unlock = tryLock(this.path);
-    if (unlock === undefined) throw new Refusal(`a restore already runs in ${this.path}`);
-    unlock();
-    const removeOthers = () => {
-      for (const name of this.#names().filter((name) => name !== "restoring")) {
-        rmSync(join(this.path, name), { recursive: true, force: true, maxRetries: 5 });
-      }
-    };
-    removeOthers();
-    return () => {
-      removeOthers();
+    if (isLocked(this.path)) throw new Refusal(`a restore already runs in ${this.path}`);
+    await this.#removeRestored();
+    return async () => {
+      await this.#removeRestored();
       this.endRestore();
       for (let made = this.path; firstMade && made.startsWith(firstMade); made = dirname(made)) {
         rmdirSync(made);
       }
     };
+  }
+
+  /** The processes of a killed restore write until they notice its end, so this waits for them. */
+  async #removeRestored(): Promise<void> {
+    const deadline = Date.now() + ORPHANS_MS;
+    while (!this.#tryToRemoveRestored()) {
+      if (Date.now() > deadline) {
+        throw new Refusal(`processes of an earlier restore still run in ${this.path}`);
+      }
+      await sleep(POLL_MS);
+    }
+  }
+
+  #tryToRemoveRestored(): boolean {
+    const names = this.#names().filter((name) => name !== "restoring");
+    if (names.some((name) => isLocked(join(this.path, name, DISK)))) return false;
+    try {
+      for (const name of names) rmSync(join(this.path, name), { recursive: true, force: true });
+      return true;
+    } catch (error) {
+      // A process that is still starting has no lock yet.
+      if ((error as { code?: string }).code === "ENOTEMPTY") return false;
+      throw error;
+    }
   }
 
   endRestore(): void {
@@ -182,6 +208,6 @@ export class ClusterFolder {
   /** The disk and the trace of a process. The trace outlives the disk. */
   placeOf(name: string): { readonly dir: string; readonly trace: string } {
     mkdirSync(join(this.path, name), { recursive: true });
-    return { dir: join(this.path, name, "disk"), trace: join(this.path, name, `${name}.trace`) };
+    return { dir: join(this.path, name, DISK), trace: join(this.path, name, `${name}.trace`) };
   }
 }

@@ -53,7 +53,7 @@ export async function restoreCluster(dir: string, options: RestoreOptions): Prom
     throw new Refusal(`${options.bucket} is inside ${dir}, which the restore would empty`);
   }
   const from = await backupsIn(options);
-  const undo = folder.beginRestore();
+  const undo = await folder.beginRestore();
   let mark: TimedMark;
   try {
     await using cluster = await LocalCluster.start(dir, {
@@ -64,7 +64,7 @@ export async function restoreCluster(dir: string, options: RestoreOptions): Prom
     await cluster.started();
     mark = await restoreVolume(cluster, { from, as: FIRST_VOLUME, to: options.to }, options);
   } catch (error) {
-    undo();
+    await undo();
     throw error;
   }
   folder.endRestore();

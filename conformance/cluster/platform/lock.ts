@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 
@@ -28,4 +29,12 @@ export function tryLock(dir: string): (() => void) | undefined {
     held.delete(lock);
     lock.close();
   };
+}
+
+/** Does a process hold the lock of a folder? False if there is no such folder. */
+export function isLocked(dir: string): boolean {
+  if (!existsSync(join(dir, "lock"))) return false;
+  const unlock = tryLock(dir);
+  unlock?.();
+  return unlock === undefined;
 }
