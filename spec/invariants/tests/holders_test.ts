@@ -111,6 +111,20 @@ describe("a disk keeps what it has confirmed across a restart", () => {
   ]);
 });
 
+describe("a truncation beside a repair, whose order the clocks cannot tell", () => {
+  const repair = [
+    ...[THREE_COPIES, commit(1, "by=w t=0"), "store seg=a1 lsn=1 t=20", "store seg=b1 lsn=1 t=20"],
+    ...[ack(1, "by=w t=50"), "disk-loss node=b1 by=b1 t=100", "store seg=c1 lsn=1 t=200"],
+  ];
+  // deno-fmt-ignore
+  testCases(WALL, repair, [
+    ["D1e", "holds", "a disk truncates above the commit",
+      "truncate seg=b1 vepoch=2 from=1 to=9 t=205"],
+    ["D1e", "unknown", "a disk truncates the commit", "store seg=b1 lsn=1 t=201",
+      "truncate seg=b1 vepoch=2 from=0 to=9 t=205"],
+  ]);
+});
+
 describe("a commit must be on a segment at the time of its acknowledgement", () => {
   // deno-fmt-ignore
   testCases(KINDS, [LOG, stored(1, "a1 b1"), DOWN], [

@@ -256,10 +256,11 @@ export const truncationSparesAckedCommits = defineInvariant({
     "losses that its groups must tolerate.",
   source: "S17 §2.1, §4.3",
 }, {
-  truncate: (facts, { seg }) =>
-    given(facts.groups.homeOf(seg), (pg) => {
+  truncate: (facts, event) =>
+    given(facts.groups.homeOf(event.seg), (pg) => {
       const check = (promised: Promised) =>
-        given(facts.groups.get(pg), (group) => checkSpared(facts, seg, group, promised));
+        !facts.disk(event.seg).mayTruncate(event, promised.position) ||
+        given(facts.groups.get(pg), (group) => checkSpared(facts, event.seg, group, promised));
       return onKeptCommit(facts, check);
     }),
 });

@@ -9,7 +9,8 @@
  *
  * @module
  */
-import type { TraceEvent } from "../../../traces/mod.ts";
+import type { Lsn } from "../../../model/basics.ts";
+import type { EventOf, TraceEvent } from "../../../traces/mod.ts";
 import { Part, segmentOf } from "../part.ts";
 import {
   type RecordSet,
@@ -100,8 +101,7 @@ export class Disk extends Part {
         if (!this.#hasStores || at.node !== 0) this.#acknowledge(event.lsn, event.scl);
         return;
       case "truncate": {
-        const to = this.context.recording.hasTerms ? NO_LIMIT : event.to;
-        const rest = (set: RecordSet) => truncated(set, event.from, to);
+        const rest = (set: RecordSet) => truncated(set, event.from, this.#endOf(event));
         return event.hidden ? this.#dropFromLog(rest) : this.#drop(rest);
       }
       default:
@@ -265,6 +265,17 @@ export class Disk extends Part {
   /** Does the current line take records off the disk? */
   get isDropping(): boolean {
     return this.#drops.has(this.context.clock.now);
+  }
+
+  /** Is a position, or one of its ancestors, within the range of a truncation? */
+  mayTruncate(truncation: EventOf<"truncate">, upto: Position): boolean {
+    const end = this.#endOf(truncation);
+    return upto.branch.at(end < upto.lsn ? end : upto.lsn).lsn > truncation.from;
+  }
+
+  /** A log with terms reuses the LSNs of a truncation, which therefore takes all later records. */
+  #endOf({ to }: EventOf<"truncate">): Lsn {
+    return this.context.recording.hasTerms ? NO_LIMIT : to;
   }
 
   /** Whether the segment has a record although `set`, its recorded contents, lacks the record. */
