@@ -23,7 +23,7 @@ import {
 import { call } from "./grpc.ts";
 
 /** The number of log entries between two snapshots, and the number that a member keeps before one. */
-const ENTRIES = { betweenSnapshots: 50, beforeSnapshot: 10 };
+const ENTRIES = { betweenSnapshots: 20, beforeSnapshot: 10 };
 
 /** The settings that differ from etcd's defaults. They shorten waits, and do not affect safety. */
 const SETTINGS = {
