@@ -11,6 +11,10 @@ export type {
   CallPoint,
   ChangedFile,
   ChosenWay,
+  FeedChange,
+  FeedLiberties,
+  FeedPosition,
+  FeedWrite,
   FileCall,
   Handler,
   Hello,
@@ -45,11 +49,14 @@ export {
 } from "../conformance/drive/suite/test_store.ts";
 export {
   type Bucket,
+  type Changes,
   type Cluster,
   type Command,
   defineStore,
   type EmbeddedStore,
   type Eventually,
+  type FeedOptions,
+  Gone,
   type Node,
   type OfKinds,
   type Operation,
@@ -61,6 +68,7 @@ export {
   type StoreBasics,
   type StoreDefinition,
   type TransactionOptions,
+  type TransactionResult,
   Unsupported,
   wayFor,
 } from "../conformance/drive/api/define_store.ts";

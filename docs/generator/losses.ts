@@ -9,12 +9,20 @@ import {
   headingOf,
   type Loss,
   LOSSES,
+  PUBLIC_BUGS,
+  type PublicBug,
 } from "../../conformance/drive/stores/losses.ts";
 
 function rowOf(loss: Loss): string[] {
   const { system, version, title, error = "none", breaks, known } = loss;
   const link = `[${title}](#${anchorOf(headingOf(loss))})`;
   return [`${system} ${version}`, link, error, breaks, known ?? "no report found"];
+}
+
+function rowOfBug(bug: PublicBug): string[] {
+  const { system, version, title, known, fixedIn } = bug;
+  const command = `\`deno task drive ${argumentsOf(bug).join(" ")}\``;
+  return [`${system} ${version}`, title, known, command, fixedIn];
 }
 
 function sectionOf(loss: Loss): string {
@@ -36,6 +44,10 @@ export function lossesPage(): string {
     "[What `drive` has found in real stores](../real_bugs.md) explains what counts as a loss, and " +
       "how to run these commands.",
     table(["Store", "Loss", "Injected error", "Breaks", "Known"], LOSSES.map(rowOf)),
+    "## Known public bugs",
+    "Others have found and fixed these bugs, which are not counted above. A store that declares one " +
+      "reports it as `expected`.",
+    table(["Store", "Bug", "Report", "Command", "Passes in"], PUBLIC_BUGS.map(rowOfBug)),
     ...LOSSES.map(sectionOf),
   );
 }

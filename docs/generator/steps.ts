@@ -43,6 +43,11 @@ const OF_DRIVE: Examples<Step["do"]> = {
     "full-load",
     "from now on, clients are not held to 100 transactions in each `timeoutSeconds`",
   ],
+  "stop-readers": ["stop-readers", "the readers of a change feed catch up, and then stop reading"],
+  "resume-readers": [
+    "resume-readers node2",
+    "both readers resume on this node, and stay; without a node, one resumes anywhere and one reads on",
+  ],
   use: ["use c1", "the next requests go to this connection: `c1`, `c2` or `any`"],
   inject: ["crash az2", "a [fault](faults.md) begins on a set of nodes"],
   heal: ["heal all", "the faults of a set end"],

@@ -4,11 +4,12 @@
  *
  * @module
  */
-import { type Anomaly, cited, type Finding, nameOf } from "./citation.ts";
+import { cited, type Finding, nameOf } from "./citation.ts";
 import { cyclic } from "./cycles.ts";
 import { Dependencies, type Edge } from "./dependencies.ts";
-import { type Doubt, Durability, type Fate } from "./durability.ts";
+import { Durability, type Fate } from "./durability.ts";
 import type { Scalar } from "./event.ts";
+import { verdictsOnFeeds } from "./feed_check.ts";
 import { Graph } from "./graph.ts";
 import type { History } from "./history.ts";
 import { allowsStaleReads, DEFAULT_LEVEL, type Level, LEVELS } from "./levels.ts";
@@ -22,23 +23,8 @@ import {
   type SearchOutcome,
   searchVersions,
 } from "./version_search.ts";
+import type { Doubt, RuleVerdict } from "./verdict.ts";
 import type { Versions } from "./versions.ts";
-
-/** The verdict on one rule. */
-export interface RuleVerdict {
-  /** The name of the rule. */
-  readonly rule: RuleName;
-  /** The verdict. */
-  readonly verdict: "holds" | "violated" | "unknown" | "not-applicable";
-  /** How many values or reads the rule was checked on. */
-  readonly checks: number;
-  /** How many anomalies were found. A store with one bug usually shows many. */
-  readonly violations: number;
-  /** The anomaly that is easiest to follow. */
-  readonly anomaly?: Anomaly;
-  /** Why the verdict is unknown. */
-  readonly doubt?: Doubt;
-}
 
 /** The result of {@link checkHistory}. */
 export interface HistoryResult {
@@ -83,6 +69,8 @@ export function checkHistory(
   const verdicts = [
     ...verdictsOnAnswers(history),
     ...check.verdicts(outcome),
+    ...history.positions.verdicts(level),
+    ...verdictsOnFeeds(history, level),
     ...verdictsOnClaims(history),
   ];
   const passesAt = strongest >= 0 && history.malformed.length === 0 ? levels.slice(strongest) : [];

@@ -6,7 +6,14 @@
  */
 import type { Anomaly, CitedOperation } from "./citation.ts";
 import { type Claims, covers } from "./claims.ts";
-import { FIRST_VOLUME, type HistoryEvent, isWrite, type Outcome, type Step } from "./event.ts";
+import {
+  FIRST_VOLUME,
+  hasChanged,
+  type HistoryEvent,
+  isWrite,
+  type Outcome,
+  type Step,
+} from "./event.ts";
 import { Health } from "./health.ts";
 import type { ClaimedRule } from "./rules.ts";
 
@@ -17,11 +24,6 @@ function lackOf({ awaited, volume, mark, operation, nodes = [] }: HistoryEvent):
   if (awaited === "restore") return `the mark ${mark} could not be restored`;
   if (awaited === "repeat") return `the interrupted "${operation}" could not be repeated`;
   return `${nodes.join(", ")} did not return`;
-}
-
-/** Has a step certainly changed a list? A store need not log the delete of an absent key. */
-function hasChanged(step: Step): boolean {
-  return step[0] === "delete" ? Boolean(step[2]?.length) : isWrite(step);
 }
 
 /** The violations of the claims so far. Only the first violation of a rule is kept. */

@@ -39,6 +39,18 @@ export interface Claims {
    * transaction that is open when a backtrack begins counts as undone, and none may begin during one.
    */
   readonly backtracksOnline?: boolean;
+  /** What the store's change feed may do, if it has one. */
+  readonly feed?: FeedClaims;
+}
+
+/** The liberties of a change feed. By default it has none. */
+export interface FeedClaims {
+  /** True if a reader that resumes may first get some changes again. */
+  readonly repeats?: boolean;
+  /** True if the store trims its log by itself, so that it may refuse any old position. */
+  readonly expires?: boolean;
+  /** True if a reader goes on silently after a backtrack, and must be started anew. */
+  readonly hidesBacktracks?: boolean;
 }
 
 /** The instances without data that have a name and an availability zone. */

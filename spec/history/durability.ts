@@ -16,12 +16,7 @@ import type { History } from "./history.ts";
 import { allowsStaleReads, type Level } from "./levels.ts";
 import type { Append, List, Read } from "./list.ts";
 import { type Branch, isTombstone, type Operation } from "./operations.ts";
-
-/** The first line on which a history cannot decide a rule, and what it would have to record. */
-export interface Doubt {
-  readonly line: number;
-  readonly reason: string;
-}
+import type { Doubt } from "./verdict.ts";
 
 /** What a history shows of the survival of one value, or of all values of a list. */
 export type Fate = "kept" | { readonly lost: Finding; readonly commit: Operation } | {

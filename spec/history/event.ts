@@ -32,6 +32,11 @@ export function isWrite(step: readonly [kind: string, ...rest: unknown[]]): bool
   return step[0] !== "read" && step[0] !== "r";
 }
 
+/** Has a step of an acknowledged transaction changed a list? A store need not log the delete of an absent key. */
+export function hasChanged(step: Step): boolean {
+  return step[0] === "delete" ? Boolean(step[2]?.length) : isWrite(step);
+}
+
 /** The new value of an append or an overwrite. */
 export function valueOf(step: Step): Scalar | undefined {
   return step[0] === "append" || step[0] === "overwrite" ? step[2] : undefined;
@@ -51,8 +56,8 @@ export type Outcome = "ok" | "failed" | "unknown";
 /**
  * What the operator of a run can wait for: a `commit` or a `read` on a volume, the `restore` of a
  * mark, the `return` of nodes after a fault, all acknowledged `values` in the writer's reads of a
- * volume, the `catch-up` of the reads on some nodes, or the `repeat` of an `operation` that a crash
- * has interrupted.
+ * volume, the `catch-up` of the reads on some nodes, the `repeat` of an `operation` that a crash has
+ * interrupted, or the `changes` that a `reader` lacks.
  */
 export const AWAITED = [
   "commit",
@@ -62,6 +67,7 @@ export const AWAITED = [
   "values",
   "catch-up",
   "repeat",
+  "changes",
 ] as const;
 
 /** Which of a store's ways to write, such as insert and upsert, was chosen for a value. */
@@ -79,9 +85,19 @@ export interface HistoryEvent {
   /**
    * `invoke` begins an operation, and `ok`, `failed` or `unknown` ends it (Jepsen: `fail` and `info`).
    * `claims` may be the first event. `timeout` says that the operator has waited in vain for the
-   * store's time to recover.
+   * store's time to recover. A reader of a change feed gets a `change`, connects again with a `resume`,
+   * or is refused with `gone`.
    */
-  readonly type: "invoke" | Outcome | "fail" | "info" | "claims" | "timeout";
+  readonly type:
+    | "invoke"
+    | Outcome
+    | "fail"
+    | "info"
+    | "claims"
+    | "timeout"
+    | "change"
+    | "resume"
+    | "gone";
   /** For `claims`: what the store claims. */
   readonly claims?: Claims;
   /** For `timeout`: what the operator has waited for. */
@@ -105,6 +121,16 @@ export interface HistoryEvent {
   readonly f?: string;
   /** The operations of a transaction. */
   readonly value?: readonly Step[];
+  /** The reader of a change feed. */
+  readonly reader?: string;
+  /**
+   * The place in the feed that a `change` ends at, that a `resume` continues from, or that is `gone`. After
+   * `gone`, and after a `resume` without a position, the reader begins anew, wherever its next change is.
+   * For the `ok` of a transaction: the number of the place in the store's log that it has reached.
+   */
+  readonly position?: Scalar;
+  /** For a `change`: the appends, overwrites and deletes of one commit. Without any, it reports progress. */
+  readonly writes?: readonly Step[];
   /** For the completion of a transaction: how its values were written. Explanations name the way. */
   readonly ways?: readonly WayOfValue[];
   /** For a transaction of unknown outcome: what is wrong with the store's answer, if it gave one. */
@@ -123,7 +149,7 @@ export interface HistoryEvent {
   readonly kind?: string;
   /** The client connection that the request named. It is not checked. */
   readonly connection?: string;
-  /** The target of a fault, or the node that ran a transaction. */
+  /** The target of a fault, or the node that ran a transaction or served a reader. */
   readonly node?: string;
   /** The nodes from which a partition separates `node`. They are not checked. */
   readonly peers?: readonly string[];
@@ -135,6 +161,16 @@ export interface HistoryEvent {
   readonly error?: string;
   /** The time since the run began. It is not checked. Unit: nanoseconds. */
   readonly time?: number;
+}
+
+/** Is this an event of the reader of a change feed? */
+export function isOfReader({ type }: HistoryEvent): boolean {
+  return type === "change" || type === "resume" || type === "gone";
+}
+
+/** Does this event begin or end an operation? */
+export function isOfOperation(event: HistoryEvent): boolean {
+  return event.type !== "claims" && event.type !== "timeout" && !isOfReader(event);
 }
 
 /** The volume that exists when a history begins. It is empty. */

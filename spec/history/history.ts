@@ -14,6 +14,7 @@ import {
   type HistoryEvent,
   INITIAL_VOLUMES,
   isFault,
+  isOfReader,
   isScalar,
   isWrite,
   OPERATOR_VERBS,
@@ -26,7 +27,9 @@ import {
   verbOf,
 } from "./event.ts";
 import { Faults } from "./faults.ts";
+import { Readings } from "./feed_readings.ts";
 import { Branch, type Operation, Operations, type Origin } from "./operations.ts";
+import { Positions } from "./positions.ts";
 
 const OUTCOMES: ReadonlyMap<unknown, Outcome> = new Map([
   ["ok", "ok"],
@@ -57,6 +60,8 @@ export interface ReplicaSession {
 export class History {
   readonly operations: Operations = new Operations();
   readonly faults: Faults = new Faults();
+  readonly positions: Positions = new Positions();
+  readonly readings: Readings = new Readings();
   readonly sessions: Map<string, ReplicaSession> = new Map();
   /** The number of transactions with each outcome. An unfinished transaction counts as unknown. */
   readonly transactions: Record<Outcome, number> = { ok: 0, failed: 0, unknown: 0 };
@@ -109,6 +114,7 @@ export class History {
     if (process === "nemesis") return this.faults.addNemesis(this.#now);
     if (type === "claims") return this.#addClaims(event, line);
     if (type === "timeout") return this.#addTimeout(event, line);
+    if (isOfReader(event)) return this.readings.add(event, line, this.#now);
     const pending = this.#pending.get(process);
     const verb = verbOf(event);
     if (type === "invoke" && pending === undefined) {
@@ -152,6 +158,9 @@ export class History {
       throw new HistoryError(line, `a timeout needs "awaited": ${AWAITED.join(", ")}`);
     }
     if (awaited === "values") this.awaitedValues.set(this.#branchOf(event, line), this.#now);
+    if (awaited === "changes") {
+      this.readings.addTimeout(event, line, this.#now, this.#branchOf(event, line));
+    }
     if (awaited === "catch-up") this.lag ??= { event, line };
     this.claimCheck.addTimeout(event);
   }
@@ -159,6 +168,7 @@ export class History {
   #begin(verb: string, event: HistoryEvent, line: number): Completion {
     if (verb === "txn") return this.#beginTransaction(event, line);
     const end = this.#beginAction(verb, event, line);
+    this.readings.actions.push({ line, event });
     const endForClaims = this.claimCheck?.beginAction(event);
     return (outcome, line, event) => {
       end(outcome, line, event);
@@ -226,6 +236,7 @@ export class History {
       if (outcome !== "ok") return;
       this.#acknowledge(transaction, steps, event.node ?? invocation.node);
       if (kind === "replica read") return;
+      this.positions.add(transaction, event, line);
       this.claimCheck?.acknowledge(transaction.branch.volume, steps, began, line);
     };
   }

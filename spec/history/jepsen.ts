@@ -6,6 +6,7 @@
 import {
   FIRST_VOLUME,
   type HistoryEvent,
+  isOfOperation,
   listOf,
   type Scalar,
   type Step,
@@ -40,8 +41,8 @@ export function* toJepsen(history: Iterable<HistoryEvent>): Iterable<string> {
   const running = new Set<Scalar>();
   let index = 0;
   let isOnFirstBranch = true;
-  for (const { type, process = 0, f = "txn", value, volume, replica, node, time = 0 } of events) {
-    if (type === "claims" || type === "timeout") continue;
+  for (const event of Iterator.from(events).filter(isOfOperation)) {
+    const { type, process = 0, f = "txn", value, volume, replica, node, time = 0 } = event;
     const isOnFirstVolume = (volume ?? FIRST_VOLUME) === FIRST_VOLUME;
     if ((f === "backtrack" || f === "delete") && isOnFirstVolume) isOnFirstBranch = false;
     const isIncluded = type === "invoke"

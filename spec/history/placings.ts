@@ -5,7 +5,14 @@
  *
  * @module
  */
-import { FIRST_VOLUME, HistoryError, type HistoryEvent, verbOf } from "./event.ts";
+import {
+  FIRST_VOLUME,
+  HistoryError,
+  type HistoryEvent,
+  isOfOperation,
+  isOfReader,
+  verbOf,
+} from "./event.ts";
 
 /** An event with its line. */
 export type Entry = readonly [line: number, event: HistoryEvent];
@@ -30,7 +37,7 @@ function spansOf(entries: readonly Entry[]): Span[] {
   const spans = [];
   for (const [i, [, event]] of entries.entries()) {
     const { type, process = 0, volume = FIRST_VOLUME } = event;
-    if (type === "claims" || type === "timeout") continue;
+    if (!isOfOperation(event)) continue;
     if (type === "invoke") {
       spans.push({ verb: verbOf(event), volume, begin: i, end: entries.length });
       open.set(process, spans.at(-1)!);
@@ -68,6 +75,9 @@ function placed(entries: readonly Entry[], backtrack: Span, later: readonly Span
   const end: Entry = [line, later.length > 0 ? { ...completion, type: "ok" } : completion];
   const moved = later.flatMap(({ begin, end }) => [begin, end]);
   const before = events.slice(0, backtrack.end);
+  // What a reader has seen meanwhile must stay behind the transactions that had begun.
+  const firstMoved = Math.min(...moved);
+  moved.push(...before.flatMap(([, event], i) => i > firstMoved && isOfReader(event) ? [i] : []));
   return [
     ...before.filter((_, i) => i !== backtrack.begin && !moved.includes(i)),
     entries[backtrack.begin]!,

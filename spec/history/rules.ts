@@ -16,6 +16,7 @@ export interface Rule {
 
 const ADYA = 'Adya, "Weak Consistency", 1999';
 const AURORA = "Verbitski et al., SIGMOD 2017";
+const WATCH = "etcd documentation, API guarantees, Watch APIs";
 
 /** The rules by name. If several rules are violated, the first in this order is explained. */
 export const RULES = {
@@ -84,6 +85,39 @@ export const RULES = {
     statement: "While a replica has no fault, each of its reads shows all that it showed before.",
     source: `Terry et al., "Session Guarantees", PDIS 1994, section 3.2 (monotonic reads)`,
   },
+  "positions-never-go-back": {
+    statement:
+      "Until a backtrack, no answer of the writer has a lower position than an earlier one.",
+    source: "etcd documentation, API guarantees (revision)",
+  },
+  "position-names-one-commit": {
+    statement: "Until a backtrack, no two commits have the same position.",
+    source: "etcd documentation, API guarantees (revision)",
+  },
+  "feed-invents-nothing": {
+    statement: "A change feed has only writes that were committed.",
+    source: `${WATCH} (reliable)`,
+  },
+  "feed-shows-backtracks": {
+    statement: "A reader that has received an undone commit is refused, or gets writes that " +
+      "take the commit back, before it gets a commit from after the backtrack.",
+    source: "etcd documentation, Disaster recovery (restoring with revision bump)",
+  },
+  "feed-keeps-order": {
+    statement:
+      "A reader gets the commits of a key in their order, and in a strictly serializable " +
+      "store all commits.",
+    source: `${WATCH} (ordered)`,
+  },
+  "feed-skips-nothing": {
+    statement:
+      "A reader gets every commit from its start on, whole, until its position is refused.",
+    source: `${WATCH} (reliable, atomic, resumable)`,
+  },
+  "feed-repeats-nothing": {
+    statement: "A reader gets no commit twice.",
+    source: `${WATCH} (unique)`,
+  },
   "commit-needs-quorum": {
     statement:
       "No commit is acknowledged while only nodes run that the store declares it can lose.",
@@ -101,6 +135,29 @@ export const CLAIMED_RULES = ["commit-needs-quorum", "store-makes-progress"] as 
 /** One of the {@link CLAIMED_RULES}. */
 export type ClaimedRule = typeof CLAIMED_RULES[number];
 
+/** The rules that apply only to a history whose answers have positions. */
+export const POSITION_RULES = ["positions-never-go-back", "position-names-one-commit"] as const;
+
+/** One of the {@link POSITION_RULES}. */
+export type PositionRule = typeof POSITION_RULES[number];
+
+/** The rules that apply only to a history with readers of a change feed. */
+export const FEED_RULES = [
+  "feed-invents-nothing",
+  "feed-shows-backtracks",
+  "feed-keeps-order",
+  "feed-skips-nothing",
+  "feed-repeats-nothing",
+] as const;
+
+/** One of the {@link FEED_RULES}. */
+export type FeedRule = typeof FEED_RULES[number];
+
+/** Is a rule one of the {@link FEED_RULES}? */
+export function isOfFeed(rule: string): boolean {
+  return FEED_RULES.includes(rule as FeedRule);
+}
+
 /** The name of one of the {@link RULES}. */
 export type RuleName = keyof typeof RULES;
 
@@ -115,6 +172,12 @@ export const RULE_OF_LEVEL: Readonly<Record<Level, RuleName>> = {
 /** The rules that are checked by value at a level, in the order of {@link RULES}. */
 export function rulesAt(level: Level): RuleName[] {
   const others = Object.values(RULE_OF_LEVEL).filter((rule) => rule !== RULE_OF_LEVEL[level]);
-  const excluded = [...others, ...CLAIMED_RULES, "answer-fits-transaction"];
+  const excluded = [
+    ...others,
+    ...POSITION_RULES,
+    ...FEED_RULES,
+    ...CLAIMED_RULES,
+    "answer-fits-transaction",
+  ];
   return (Object.keys(RULES) as RuleName[]).filter((rule) => !excluded.includes(rule));
 }

@@ -6,9 +6,12 @@
  */
 import type {
   Command,
+  FeedChange,
+  FeedPosition,
   Hello,
   ListOperation,
   OnConnection,
+  Reply,
   Requests,
   RoleDeclaration,
   StorageNode,
@@ -21,6 +24,12 @@ export type { Command };
 
 /** The list that each read of a transaction returned, in order. An absent key reads as `[]`. */
 export type Reads = readonly (readonly (number | string)[])[];
+
+/**
+ * What a transaction returns: its reads, optionally with the position in the store's log at which it
+ * has committed or read. Positions must not go back but by a backtrack, and each names one commit.
+ */
+export type TransactionResult = Reads | { readonly reads: Reads; readonly position: number };
 
 /** A value, or a promise of it. */
 export type Eventually<T> = T | Promise<T>;
@@ -98,6 +107,21 @@ export interface TransactionOptions extends OnConnection {
   readonly signal: AbortSignal;
 }
 
+/** Where a reader of a change feed begins. */
+export interface FeedOptions {
+  /** The name of the reader, which has one feed open at a time. */
+  readonly reader: string;
+  /** The volume whose commits are wanted. */
+  readonly volume: string;
+  /** The position of the reader's last change. Without one, begin at the present or earlier. */
+  readonly from: FeedPosition | undefined;
+  /** Aborted when the reader leaves. */
+  readonly signal: AbortSignal;
+}
+
+/** The changes of a feed, one commit at a time. */
+export type Changes = AsyncIterable<FeedChange> | Iterable<FeedChange>;
+
 /** An operation on a volume: one function, or one for each of its kinds by name. */
 export type OfKinds<Target, Name extends "mark" | "backtrack" | "clone"> =
   | Operation<Target, Name>
@@ -125,6 +149,7 @@ export interface StoreBasics<Target> extends
     | "bystander"
     | "scratch"
     | "knownFailures"
+    | "feed"
     | "connections"
     | "inheritsMarks"
     | "reusesNames"
@@ -209,7 +234,15 @@ export interface ServerStore<State = unknown>
     node: Node,
     operations: readonly ListOperation[],
     options: TransactionOptions & { readonly cluster: Cluster<NoInfer<State>> },
-  ): Eventually<Reads>;
+  ): Eventually<TransactionResult>;
+  /**
+   * Yields the commits after `from` as a node serves them, and should stay open for more. Throws a
+   * {@link Gone} if the store refuses `from`. After any other end, the reader resumes on another node.
+   */
+  changes?(
+    node: Node,
+    options: FeedOptions & { readonly cluster: Cluster<NoInfer<State>> },
+  ): Changes;
   /** Asks a node for the name of the writer. Without this, transactions go to any healthy node. */
   writer?(node: Node, cluster: Cluster<NoInfer<State>>): Eventually<string | undefined>;
   /**
@@ -266,7 +299,12 @@ export interface EmbeddedStore<Database> extends Omit<StoreBasics<Database>, "co
     database: Database,
     operations: readonly ListOperation[],
     options: Pick<TransactionOptions, "volume">,
-  ): Eventually<Reads>;
+  ): Eventually<TransactionResult>;
+  /**
+   * Yields the commits after `from`, beside the other calls, and may stay open for more. Throws a
+   * {@link Gone} if the store refuses `from`. After any other end, the reader resumes.
+   */
+  changes?(database: Database, options: FeedOptions): Changes;
 }
 
 /** A store for the testbed, as {@link defineStore} returns it. */
@@ -282,6 +320,12 @@ export const IS_EMBEDDED: unique symbol = Symbol("embedded");
 export class Rejected extends Error {
   /** The name of this class. */
   override readonly name = "Rejected";
+}
+
+/** Says that a change feed refuses a position for good, because the log after it is discarded or undone. */
+export class Gone extends Error {
+  /** The name of this class. */
+  override readonly name = "Gone";
 }
 
 /** Says that the store cannot do what is requested, such as a backtrack to that mark. */
@@ -313,6 +357,13 @@ export function wayFor<Way>(value: number, ways: readonly Way[]): Way {
   const index = (Math.imul(value, 0x9e3779b1) >>> 16) % ways.length;
   noteWay(value, ways, index);
   return ways[index]!;
+}
+
+/** The parts of a transaction's result, which may be malformed. */
+export function partsOfResult(result: TransactionResult): Pick<Reply, "reads" | "position"> {
+  if (!("reads" in Object(result))) return { reads: result as Reads ?? [] };
+  const { reads, position } = result as Exclude<TransactionResult, Reads>;
+  return { reads, position };
 }
 
 /** Did {@link defineStore} return this value? */

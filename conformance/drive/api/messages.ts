@@ -71,6 +71,8 @@ export interface Hello {
    * make this small.
    */
   readonly trimsLogAfter?: LogLength;
+  /** Only with `changes`: what the change feed may do. */
+  readonly feed?: FeedLiberties;
   /** True if `transact` accepts `replica`. Default: `false`. */
   readonly replicas?: boolean;
   /** True if `transact` accepts `replica` together with any of the `nodes`. Default: `false`. */
@@ -168,11 +170,14 @@ export interface Tolerances {
  */
 export type Tolerance = "none" | "node" | "az" | "az+1";
 
-/** A loss or a stall that a store is known to have, in any scenario with its cause. */
+/** A failure that a store is known to have, in any scenario with its cause. */
 export interface KnownFailure {
-  /** Whether the store loses data, or stops committing. */
-  readonly kind: "loss" | "stall";
-  /** The faults and operations that lead to it, in order, such as `fail-sync` and `cut-power`. */
+  /** Whether the store loses data or stops committing, or its feed skips or repeats changes. */
+  readonly kind: "loss" | "stall" | "skip" | "repeat";
+  /**
+   * The faults and operations that lead to it, in order, such as `fail-sync` and `cut-power`.
+   * `fault` stands for any fault of a node.
+   */
   readonly after: readonly string[];
   /** Why the store fails. The report shows it. */
   readonly cause: string;
@@ -189,6 +194,19 @@ export interface LogLength {
    * With `failover`, two nodes then take turns as the source.
    */
   readonly restart?: boolean;
+}
+
+/** What a store's change feed may do. Default: nothing. */
+export interface FeedLiberties {
+  /** True if a reader that resumes may first get some changes again. */
+  readonly repeats?: boolean;
+  /**
+   * True if the store trims its log by itself. Otherwise it may refuse a position only after
+   * maintenance, a backtrack or the loss of a disk.
+   */
+  readonly expires?: boolean;
+  /** True if a reader goes on silently after a backtrack. Readers then begin anew after each. */
+  readonly hidesBacktracks?: boolean;
 }
 
 /**
@@ -220,6 +238,15 @@ export interface Reply {
   readonly hasExited?: boolean;
   /** For `transact`: the list that each read returned, in order. An absent key reads as `[]`. */
   readonly reads?: readonly (readonly (number | string)[])[];
+  /**
+   * For `transact`, optionally: the position in the store's log at which the transaction has
+   * committed or read, such as a revision. It then never goes back, and names one commit.
+   */
+  readonly position?: number;
+  /** For `changes`: those that have arrived since the last request of the stream, if any. */
+  readonly changes?: readonly FeedChange[];
+  /** For `changes`: true if the store refuses the reader's position for good. */
+  readonly isGone?: boolean;
   /** For `transact`, if the store mixes ways to write: the way of each value. Reports name it. */
   readonly ways?: readonly ChosenWay[];
   /**
@@ -259,6 +286,20 @@ export interface Reply {
    */
   readonly hasMore?: boolean;
 }
+
+/** One commit in a change feed. */
+export interface FeedChange {
+  /** The place from which a reader resumes after this change. */
+  readonly position: FeedPosition;
+  /** All writes of one commit, in order. A change without any reports progress. */
+  readonly writes?: readonly FeedWrite[];
+}
+
+/** A place in a change feed. Only the store interprets it. */
+export type FeedPosition = string | number;
+
+/** One write in a change feed. A value is as a read returns it, or without its padding. */
+export type FeedWrite = readonly [kind: "append", key: number, value: number | string] | readonly [kind: "overwrite", key: number, list: readonly (number | string)[]] | readonly [kind: "delete", key: number];
 
 /** Which of a store's ways to write was chosen for a value. */
 export interface ChosenWay {
@@ -555,6 +596,22 @@ export interface Requests {
     readonly operation: string;
   };
   /**
+   * Asks for the next changes of a reader of the change feed, and does not wait for any. The
+   * reply has `changes`. Any outcome but `ok` ends the stream.
+   */
+  readonly changes: {
+    /** The name of the volume. */
+    readonly volume: string;
+    /** The name of the reader. */
+    readonly reader: string;
+    /** Changes when the reader resumes. Keep a reader's feed open for as long as this stays. */
+    readonly stream: number;
+    /** The node to which the reader is connected. */
+    readonly node?: string;
+    /** The position of the reader's last change. Without one, begin at the present or earlier. */
+    readonly from?: FeedPosition;
+  };
+  /**
    * Removes a node from the members, unless it is already removed. The node may have a fault,
    * or be the writer. Its server is not stopped. Until it is added again, it counts as both
    * down and wiped.
@@ -816,6 +873,7 @@ export const HELLO_DEFAULTS: Required<Omit<Hello, "name" | "nodes" | "fixedLeade
   bucket: false,
   commitsTo: "disks",
   trimsLogAfter: {},
+  feed: {},
   replicas: false,
   readsOnEveryNode: false,
   connections: false,

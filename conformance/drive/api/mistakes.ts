@@ -35,7 +35,7 @@ const OF_SERVERS = [
 const NOT_BASIC: readonly string[] = [...OF_THE_TESTBED, ...OF_SERVERS];
 
 const BASICS = ["name", ...Object.keys(HELLO_DEFAULTS).filter((key) => !NOT_BASIC.includes(key))];
-const COMMON = ["transact", "close", "mark", "expire", "backtrack", "clone", "delete"];
+const COMMON = ["transact", "changes", "close", "mark", "expire", "backtrack", "clone", "delete"];
 
 const EMBEDDED = { values: BASICS, functions: ["open", ...COMMON] };
 const SERVER = {
@@ -50,6 +50,7 @@ const SERVER = {
 const NEEDS = [
   ["backtrack", "mark"],
   ["expire", "mark"],
+  ["feed", "changes"],
   ["failover", "writer"],
   ["removeMember", "addMember"],
   ["addMember", "removeMember"],

@@ -4,15 +4,20 @@
  *
  * @module
  */
-import type { ChosenWay, Requests, Variant } from "../api/adapter.ts";
-import type { Bucket, Node, Reads } from "../api/define_store.ts";
+import type { ChosenWay, FeedChange, OnConnection, Requests, Variant } from "../api/adapter.ts";
+import type { Bucket, Node, TransactionResult } from "../api/define_store.ts";
 import type { VolumeVerb } from "../api/kinds.ts";
 import type { StoreModule } from "../api/import_store.ts";
 
 type Name = "transact" | "maintain" | VolumeVerb;
 
 /** A request to the store, with its name. */
-export type StoreCall = { [One in Name]: readonly [One, Requests[One]] }[Name];
+export type StoreCall =
+  | { [One in Name]: readonly [One, Requests[One]] }[Name]
+  | readonly ["changes", Requests["changes"] & OnConnection];
+
+/** What a call returns: the result of a transaction, or the changes of a feed. */
+export type CallResult = TransactionResult | readonly FeedChange[];
 
 /** Where a connection finds the data of its run. */
 export interface Site {
@@ -32,7 +37,7 @@ export interface CallRequest {
 /** The result of a call, or its exception. */
 export interface CallReply {
   readonly id: number;
-  readonly reads?: Reads;
+  readonly result?: CallResult | undefined;
   readonly ways?: readonly ChosenWay[];
   /** The names of the variants that the store has read in this process. */
   readonly variantsRead?: readonly string[];

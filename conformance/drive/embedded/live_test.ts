@@ -19,6 +19,15 @@ Deno.test("a store without a lock loses commits when two connections overlap", (
 Deno.test("a store with a file lock keeps its commits when two connections overlap", (t) =>
   assertPasses(t, storeNamed("locked"), ["two-connections"]));
 
+const withFeed = (name: string) =>
+  sourceOf(new URL(`../host/testing/feed_log.ts#${name}`, import.meta.url));
+
+Deno.test("a library with positions and a feed that polls passes, also through power cuts", (t) =>
+  assertPasses(t, withFeed("default"), ["readers-resume", "power-cut-under-load"]));
+
+Deno.test("a library whose feed resumes too late skips a commit", () =>
+  assertCaught(withFeed("skipping"), "readers-resume", "feed-skips-nothing"));
+
 const readOn = (connection: string) =>
   ({ volume: "v1", connection, operations: [["read", 1]] }) as const;
 

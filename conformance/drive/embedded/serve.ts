@@ -7,6 +7,7 @@ import type { ChosenWay } from "../api/adapter.ts";
 import { type EmbeddedStore, Rejected } from "../api/define_store.ts";
 import { messageWithCauses } from "../protocol/errors.ts";
 import { stringifyWithBigints } from "../protocol/json_lines.ts";
+import { OpenFeeds } from "../api/feeds.ts";
 import { performOn } from "../api/kinds.ts";
 import { variantsRead, watched } from "../api/variants_read.ts";
 import { notingWays } from "../api/ways.ts";
@@ -36,6 +37,8 @@ class Connections {
   readonly #store: EmbeddedStore<unknown>;
   readonly #databases = new Map<string, unknown>();
   readonly #queues = new Map<string, SerialQueue>();
+  /** The feeds of each run, by its folder. */
+  readonly #feeds = new Map<string, OpenFeeds>();
   #isClosing = false;
 
   constructor(store: EmbeddedStore<unknown>) {
@@ -57,24 +60,38 @@ class Connections {
     const ways: ChosenWay[] = [];
     try {
       if (this.#isClosing) throw new Rejected("the store is closed");
-      const reads = call === "close"
+      const result = call === "close"
         ? await this.#close()
         : await this.#queueOf(connection, call).take(async () =>
-          await perform(this.#store, await this.open(site, connection), call, ways)
+          await perform(
+            this.#store,
+            await this.open(site, connection),
+            call,
+            ways,
+            this.#feedsOf(site),
+          )
         );
-      return stringifyWithBigints({ id, reads, ways, variantsRead: [...variantsRead] });
+      return stringifyWithBigints({ id, result, ways, variantsRead: [...variantsRead] });
     } catch (error) {
       const { name = "Error" } = Object(error);
       const message = messageWithCauses(error);
-      console.error(`${call === "close" ? call : call[0]} on ${connection}: ${message}`);
+      const what = call === "close" ? call : call[0];
+      // A feed that only polls ends many times a second.
+      if (what !== "changes") console.error(`${what} on ${connection}: ${message}`);
       return JSON.stringify({ id, ways, error: { name, message } } satisfies CallReply);
     }
+  }
+
+  #feedsOf({ dir }: Site): OpenFeeds {
+    if (!this.#feeds.has(dir)) this.#feeds.set(dir, new OpenFeeds());
+    return this.#feeds.get(dir)!;
   }
 
   /** Closes every connection, once the calls that have arrived are answered. */
   async #close(): Promise<undefined> {
     this.#isClosing = true;
     for (const queue of this.#queues.values()) await queue.take(() => {});
+    for (const feeds of this.#feeds.values()) feeds.close();
     for (const database of this.#databases.values()) await this.#store.close!(database);
   }
 
@@ -100,7 +117,11 @@ async function perform(
   database: unknown,
   [name, request]: StoreCall,
   ways: ChosenWay[],
+  feeds: OpenFeeds,
 ) {
+  if (name === "changes") {
+    return feeds.take(request, (options) => store.changes!(database, options));
+  }
   if (name === "transact") {
     const { operations, volume } = request;
     const transact = () => store.transact(database, operations, { volume });

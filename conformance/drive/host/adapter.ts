@@ -34,7 +34,15 @@ import { messageWithCauses, operationsText, withAdviceOnFiles } from "../protoco
 import type { TestbedNode } from "./node.ts";
 import { OpenTransactions } from "./open_transactions.ts";
 import { kindsOf, ON_VOLUMES, performOn } from "../api/kinds.ts";
-import { IS_EMBEDDED, Rejected, type ServerStore, Unsupported } from "../api/define_store.ts";
+import { ASKS_FOR_CHANGES, OpenFeeds, type RemoteFeeds } from "../api/feeds.ts";
+import {
+  Gone,
+  IS_EMBEDDED,
+  partsOfResult,
+  Rejected,
+  type ServerStore,
+  Unsupported,
+} from "../api/define_store.ts";
 import { frontendsAmong, nodesOf, tolerancesOf } from "./roles.ts";
 import { variantsRead } from "../api/variants_read.ts";
 import { notingWays } from "../api/ways.ts";
@@ -92,6 +100,7 @@ export function testbedAdapter(
     reset: (request) => driver.reset(request),
     load: (request) => driver.load(request),
     transact: (request) => driver.transact(request),
+    changes: (request) => driver.changes(request),
     intercept: (request) => driver.intercept(request),
     "intercept-call": (request) => driver.interceptCall(request),
     "intercept-message": (request) => driver.interceptMessage(request),
@@ -145,6 +154,7 @@ async function helloOf(store: ServerStore, options: TestbedOptions): Promise<Hel
     kinds: kindsOf(store),
     capabilities: [
       ...maintenance.length > 0 ? ["maintain"] : [],
+      ...store.changes || ASKS_FOR_CHANGES in store ? ["changes"] : [],
       ...store.removeMember ? ["remove-member"] : [],
       ...store.addMember ? ["add-member"] : [],
       ...["inspect", "restart", "heal", ...faults.capabilities],
@@ -184,13 +194,14 @@ function declarationsOf(store: ServerStore): Hello {
 /** Calls the store for the requests of one run after another. */
 class Driver {
   cluster!: TestbedCluster;
-  readonly #store: ServerStore;
+  readonly #store: ServerStore & RemoteFeeds;
   readonly #options: TestbedOptions;
   readonly #loadAgain: LoadAgain | undefined;
   /** The time that the store has for a transaction, and for any other call. Unit: milliseconds. */
   readonly #limits: { readonly transaction: number; readonly action: number };
   readonly #open = new OpenTransactions<TestbedNode>();
   readonly #first: Readonly<Record<"create" | "read" | "write", FirstRequests>>;
+  #feeds = new OpenFeeds();
   #testbed: Promise<Testbed> | undefined;
   /** Present from the first run of a store with a bucket. */
   #objects: ObjectStorage | undefined;
@@ -224,6 +235,7 @@ class Driver {
   }
 
   async close(): Promise<void> {
+    this.#feeds.close();
     await Promise.all([this.cluster?.retire(), this.#objects?.proxy.close()]);
     await (await this.#testbed)?.close();
   }
@@ -312,6 +324,8 @@ class Driver {
   }
 
   async #replaceCluster(request: Beginning): Promise<void> {
+    this.#feeds.close();
+    this.#feeds = new OpenFeeds();
     await this.cluster?.retire();
     this.#testbed ??= Testbed.create(this.#options, memoryFor(nodesOf(this.#store).length));
     const testbed = await this.#testbed;
@@ -442,7 +456,7 @@ class Driver {
       return { outcome: "failed", error, hasExited: cluster.nodes.every(({ exit }) => exit) };
     }
     node.batch.noteTransaction();
-    let reads: Reply["reads"];
+    let result: Pick<Reply, "reads" | "position"> = {};
     const options = { volume, replica: replica ?? false, cluster, ...connection && { connection } };
     const ways: ChosenWay[] = [];
     const send = (signal: AbortSignal) =>
@@ -455,10 +469,10 @@ class Driver {
     const isWriting = operations.some(([kind]) => kind !== "read");
     if (isWriting) node.record.bucket?.noteCommit();
     const reply = await replyTo(async () => {
-      reads = await (isWriting ? cluster.watching(run) : run());
+      result = partsOfResult(await (isWriting ? cluster.watching(run) : run()));
     });
     const chosen = ways.length > 0 && { ways };
-    if (reply.outcome === "ok") return { ...reply, reads: reads ?? [], node: node.name, ...chosen };
+    if (reply.outcome === "ok") return { ...reply, ...result, node: node.name, ...chosen };
     if (name === undefined && !replica) this.#findWriter();
     const error = node.faults.count === 0 ? await this.#withAdvice(reply.error!) : reply.error;
     const outcome = this.#mayTakeEffect(operations) ? "unknown" : reply.outcome;
@@ -469,6 +483,20 @@ class Driver {
   #mayTakeEffect(operations: readonly ListOperation[]): boolean {
     return this.#store.transactionSize === 1 &&
       operations.some(([kind]) => kind === "overwrite" || kind === "delete");
+  }
+
+  async changes(request: Requests["changes"]): Promise<Reply> {
+    const { cluster } = this;
+    const store = this.#store;
+    const node = this.#route(request.node);
+    const take = () =>
+      store[ASKS_FOR_CHANGES]?.(node, cluster, request) ??
+        this.#feeds.take(request, (options) => store.changes!(node, { ...options, cluster }));
+    let changes: Reply["changes"];
+    const reply = await replyTo(async () => {
+      changes = await withTimeout(this.#limits.transaction, take);
+    });
+    return changes ? { ...reply, changes } : reply;
   }
 
   #route(name: string | undefined, isForReplica = false): TestbedNode {
@@ -637,6 +665,7 @@ class Driver {
 /** The outcomes that a store states with an exception, by the exception's name. */
 const OUTCOMES = new Map<string, Reply["outcome"]>([
   [Rejected.name, "failed"],
+  [Gone.name, "failed"],
   [Unsupported.name, "unsupported"],
 ]);
 
@@ -652,6 +681,7 @@ async function replyTo(work: () => unknown): Promise<Reply> {
     return {
       outcome: OUTCOMES.get((error as Error)?.name) ?? "unknown",
       error: messageWithCauses(error),
+      ...(error as Error)?.name === Gone.name && { isGone: true },
       ...error instanceof NoAnswer && { isTimeout: true },
     };
   }

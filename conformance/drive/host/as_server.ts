@@ -4,16 +4,17 @@
  *
  * @module
  */
-import { HELLO_DEFAULTS } from "../api/adapter.ts";
+import { type FeedChange, HELLO_DEFAULTS, type Requests } from "../api/adapter.ts";
 import {
   type Cluster,
   type Command,
   type EmbeddedStore,
   IS_EMBEDDED,
   type Node,
-  type Reads,
   type ServerStore,
+  type TransactionResult,
 } from "../api/define_store.ts";
+import { ASKS_FOR_CHANGES } from "../api/feeds.ts";
 import { ON_VOLUMES, withKindsOf } from "../api/kinds.ts";
 import {
   FIRST_CONNECTION,
@@ -29,7 +30,7 @@ type CommandOf = (place: ServingPlace) => Command;
 
 /** Describes an embedded store as a store of one server. */
 export function asServer(embedded: EmbeddedStore<unknown>, commandOf: CommandOf): ServerStore {
-  const { open: _, close, connections = false, ...store } = embedded;
+  const { open: _, close, changes, connections = false, ...store } = embedded;
   const processes = new StoreProcesses(embedded, commandOf);
   const forward = (name: StoreCall[0]) => (cluster: Cluster, request: object) =>
     processes.call(cluster, [name, request] as StoreCall);
@@ -44,6 +45,10 @@ export function asServer(embedded: EmbeddedStore<unknown>, commandOf: CommandOf)
     connections: connections === "one-process" ? true : connections,
     maintenance: Object.fromEntries(operations.map((name) => [name, forward("maintain")])),
     ...close && { close: (_: Node, cluster: Cluster) => processes.close(cluster) },
+    ...changes && {
+      [ASKS_FOR_CHANGES]: (_: Node, cluster: Cluster, request: Requests["changes"]) =>
+        processes.changes(cluster, request),
+    },
     start: async (node, cluster) =>
       commandOf({
         host: node.host,
@@ -64,6 +69,7 @@ type Links = Readonly<Record<"first" | "second", LinkKeeper>>;
 
 /** Takes each call to the process of its connection. */
 class StoreProcesses {
+  readonly #hasConnections: boolean;
   readonly #hasSecond: boolean;
   readonly #hasBucket: boolean;
   readonly #commandOf: CommandOf;
@@ -72,6 +78,7 @@ class StoreProcesses {
 
   constructor(store: EmbeddedStore<unknown>, commandOf: CommandOf) {
     const { connections, recoverySeconds = HELLO_DEFAULTS.recoverySeconds } = store;
+    this.#hasConnections = Boolean(connections);
     this.#hasSecond = connections === true;
     this.#hasBucket = Boolean(store.bucket);
     this.#commandOf = commandOf;
@@ -94,7 +101,7 @@ class StoreProcesses {
     await node.stop();
   }
 
-  async call(cluster: Cluster, call: StoreCall): Promise<Reads> {
+  async call(cluster: Cluster, call: StoreCall): Promise<TransactionResult> {
     const node = cluster.nodes[0]!;
     if (this.#sharing.mistake !== undefined) throw this.#sharing.mistake;
     const { first, second } = this.#linksOf(node);
@@ -111,6 +118,14 @@ class StoreProcesses {
     return await second.ask(site, call);
   }
 
+  /** The readers have a connection of their own, so that they refresh no connection of a client. */
+  async changes(cluster: Cluster, request: Requests["changes"]): Promise<readonly FeedChange[]> {
+    const connection = this.#hasConnections ? READERS_CONNECTION : FIRST_CONNECTION;
+    const site = await this.siteOf(cluster, connection);
+    const { first } = this.#linksOf(cluster.nodes[0]!);
+    return await first.ask(site, ["changes", { ...request, connection }]);
+  }
+
   #linksOf(node: Node): Links {
     const links = this.#links.get(node) ?? {
       first: new LinkKeeper(() => ProcessLink.to(node)),
@@ -120,6 +135,8 @@ class StoreProcesses {
     return links;
   }
 }
+
+const READERS_CONNECTION = "readers";
 
 const READ = [["read", 0]] as const;
 

@@ -5,11 +5,11 @@
  */
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
-import { type Reads, Rejected } from "../api/define_store.ts";
+import { Rejected, type TransactionResult } from "../api/define_store.ts";
 import { variantsRead } from "../api/variants_read.ts";
 import { announceWay } from "../api/ways.ts";
 import { bufferWrites, splitLines } from "../protocol/json_lines.ts";
-import type { CallReply, CallRequest, ServingPlace, Site } from "../embedded/calls.ts";
+import type { CallReply, CallRequest, CallResult, ServingPlace, Site } from "../embedded/calls.ts";
 
 /** A connection that ends with its process, so that no call reaches a later process. */
 export class ProcessLink {
@@ -17,7 +17,7 @@ export class ProcessLink {
   readonly closed: Promise<void>;
   readonly #socket: Socket;
   readonly #write: (text: string) => void;
-  readonly #open = new Map<number, PromiseWithResolvers<Reads>>();
+  readonly #open = new Map<number, PromiseWithResolvers<CallResult>>();
   #ids = 0;
 
   private constructor(socket: Socket) {
@@ -43,22 +43,22 @@ export class ProcessLink {
   }
 
   /** Makes a call on the store at a site. Throws the store's exception. */
-  ask(site: Site, call: CallRequest["call"]): Promise<Reads> {
+  ask(site: Site, call: CallRequest["call"]): Promise<CallResult> {
     if (!this.#socket.writable) return Promise.reject(new Rejected(ENDED));
     this.#ids++;
     const question: CallRequest = { id: this.#ids, site, call };
-    const answer = Promise.withResolvers<Reads>();
+    const answer = Promise.withResolvers<CallResult>();
     this.#open.set(question.id, answer);
     this.#write(`${JSON.stringify(question)}\n`);
     return answer.promise;
   }
 
-  #settle({ id, reads, ways = [], error, variantsRead: names = [] }: CallReply): void {
+  #settle({ id, result, ways = [], error, variantsRead: names = [] }: CallReply): void {
     for (const name of names) variantsRead.add(name);
     ways.forEach(announceWay);
     const { resolve, reject } = this.#open.get(id)!;
     this.#open.delete(id);
-    if (error === undefined) resolve(reads ?? []);
+    if (error === undefined) resolve(result ?? []);
     else reject(Object.assign(new Error(), error));
   }
 }
@@ -80,7 +80,10 @@ export class LinkKeeper {
   }
 
   /** Makes a call on the present link, or on a new link if there is none. */
-  async ask(site: Site, call: CallRequest["call"]): Promise<Reads> {
+  async ask<Result extends CallResult = TransactionResult>(
+    site: Site,
+    call: CallRequest["call"],
+  ): Promise<Result> {
     if (this.#present === undefined) {
       const forget = () => {
         this.#present = undefined;
@@ -88,6 +91,6 @@ export class LinkKeeper {
       this.#present = this.#make();
       this.#present.then((link) => link.closed).then(forget, forget);
     }
-    return await (await this.#present).ask(site, call);
+    return await (await this.#present).ask(site, call) as Result;
   }
 }

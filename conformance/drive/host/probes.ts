@@ -5,7 +5,7 @@
  * @module
  */
 import { AdapterError, type ListOperation } from "../api/adapter.ts";
-import type { Cluster, Node, ServerStore } from "../api/define_store.ts";
+import { type Cluster, type Node, partsOfResult, type ServerStore } from "../api/define_store.ts";
 import { withTimeout } from "./timeout.ts";
 
 /** How long a read on a dead store is waited for. A client may go on trying to connect. */
@@ -60,7 +60,7 @@ export async function assertForgets(
   const readAfterLoss = async () => {
     await transact(store.overwrites ? ["overwrite", 0, 1, "[1]"] : ["append", 0, 1]);
     await emptyDisk();
-    return (await transact(["read", 0]))[0];
+    return partsOfResult(await transact(["read", 0])).reads![0];
   };
   if (!(await readAfterLoss().catch(() => []))?.length) return;
   throw new AdapterError(

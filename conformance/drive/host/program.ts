@@ -11,12 +11,14 @@ import { mistakeInCall, mistakeInReply, type Request } from "../protocol/schema/
 import {
   type Cluster,
   type Command,
+  Gone,
   type Node,
   Rejected,
   type ServerStore,
   Unsupported,
 } from "../api/define_store.ts";
 import { messageWithCauses } from "../protocol/errors.ts";
+import { ASKS_FOR_CHANGES, type RemoteFeeds } from "../api/feeds.ts";
 import { ON_VOLUMES, withKindsOf } from "../api/kinds.ts";
 import { announceWay } from "../api/ways.ts";
 import { MAIN_ROLE } from "./roles.ts";
@@ -121,7 +123,10 @@ type Ask = (op: string, cluster: Cluster<Run>, at?: Node, fields?: object) => Pr
 const ERRORS = { failed: Rejected, unknown: Error, unsupported: Unsupported };
 
 /** The functions of a store that stand for each capability of an adapter. */
-function functionsByCapability(ask: Ask, kinds: Kinds): Record<string, Partial<ServerStore<Run>>> {
+function functionsByCapability(
+  ask: Ask,
+  kinds: Kinds,
+): Record<string, Partial<ServerStore<Run>> & RemoteFeeds<Run>> {
   const onVolume = (op: string) => ({
     [op]: withKindsOf(
       kinds[op as keyof Kinds],
@@ -141,6 +146,10 @@ function functionsByCapability(ask: Ask, kinds: Kinds): Record<string, Partial<S
     failover: {
       failover: (cluster, to) =>
         ask("failover", cluster, undefined, { volume: "v1", to: to?.name }),
+    },
+    changes: {
+      [ASKS_FOR_CHANGES]: async (node, cluster, request) =>
+        (await ask("changes", cluster, node, request)).changes!,
     },
     "shut-down": { close: (node, cluster) => ask("shut-down", cluster, node, { node: node.name }) },
     rejoin: { rejoin: (node, cluster) => ask("rejoin", cluster, node) },
@@ -171,7 +180,7 @@ export async function programStore(
     const answer = await program.ask(op, request, (call) => perform(call, cluster));
     answer.ways?.forEach(announceWay);
     if (answer.outcome === "ok") return answer;
-    throw new ERRORS[answer.outcome](answer.error ?? answer.outcome);
+    throw new (answer.isGone ? Gone : ERRORS[answer.outcome])(answer.error ?? answer.outcome);
   };
   const noNodes = () => Promise.resolve({ error: "no node exists yet", nodes: [] });
   const hello: unknown = await program.ask("hello", { version: 1 }, noNodes);
@@ -197,7 +206,8 @@ export async function programStore(
     create: (node, cluster) => ask("reset", cluster, node, { volume: "v1" }),
     async transact(node, operations, { cluster, volume, replica, connection }) {
       const fields = { volume, operations, connection, ...replica && { replica } };
-      return (await ask("transact", cluster, node, fields)).reads ?? [];
+      const { reads = [], position } = await ask("transact", cluster, node, fields);
+      return position === undefined ? reads : { reads, position };
     },
   };
   return Object.assign(store, ...capabilities.map((name) => functions[name]));

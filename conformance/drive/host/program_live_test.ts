@@ -35,7 +35,7 @@ for (const [mistake, [statement, message]] of Object.entries(MISTAKES)) {
 const DIARIST = `
 import json, sys
 LISTEN = "import signal, socket, sys; s = socket.create_server(('', int(sys.argv[1]))); signal.pause()"
-CAPABILITIES = "start install set-up rejoin repair remove-member add-member mark clone".split()
+CAPABILITIES = "start install set-up rejoin repair remove-member add-member mark clone changes".split()
 diary = []
 def call(call, node, **fields):
     print(json.dumps({"id": request["id"], "call": call, "node": node, **fields}), flush=True)
@@ -47,6 +47,8 @@ def answer(op, at=None, **_):
     server = at and ["/usr/bin/python3", "-c", LISTEN, str(at["port"])]
     if op == "start": return {"command": None if at["isWiped"] else server}
     if op == "mark": return {"outcome": "unsupported", "error": ", ".join(diary)}
+    if op == "changes" and "from" in _: return {"outcome": "failed", "isGone": True}
+    if op == "changes": return {"changes": [{"position": at["name"], "writes": [["delete", 1]]}]}
     diary.append(f"{op} {at['name']}" if at else op)
     if op == "set-up": diary.append(call("run", "n1", command=["printf", "output"])["output"])
     if op == "clone": diary.append(call("spare", "v2")["at"]["name"])
@@ -58,11 +60,17 @@ for line in sys.stdin:
     print(json.dumps({"id": request["id"], "outcome": "ok", **answer(**request)}), flush=True)
     if request["op"] == "mark": break`;
 
-Deno.test("an adapter program on the testbed has roles, a set-up, calls on nodes, spares and `unsupported`", async () => {
+Deno.test("an adapter program on the testbed has roles, a set-up, calls on nodes, spares, a feed and `unsupported`", async () => {
   const ended = Promise.withResolvers<string>();
   await using bed = await openLocalTestbed(
     await programStore(["python3", "-c", DIARIST], ended.resolve),
   );
+  const reader = { volume: "v1", reader: "r1", stream: 1, node: "sql1" };
+  assertEquals((await bed.changes(reader)).changes, [{
+    position: "sql1",
+    writes: [["delete", 1]],
+  }]);
+  assertEquals((await bed.changes({ ...reader, from: "sql1" })).isGone, true);
   await bed.crash({ node: "sql1" });
   await bed.restart({ node: "sql1" });
   await bed["remove-member"]({ node: "n1" });

@@ -14,10 +14,13 @@ import {
 import type { AdapterConnection } from "../protocol/connection.ts";
 import type { CheckedReply } from "../protocol/channel.ts";
 import type { Requests } from "../api/adapter.ts";
+import { NodeLayout } from "../schedule/node_sets.ts";
 import type { Plan } from "../schedule/plan.ts";
+import { hasReaders } from "../schedule/support.ts";
 import { Answers } from "./answers.ts";
 import { ClientConnections } from "./workload/client_connections.ts";
 import type { Journal } from "./journal.ts";
+import { Readers } from "./readers.ts";
 import { LoadWatch } from "./workload/load_watch.ts";
 import { completionOf, corrupt, detailsOf, invocationOf } from "./workload/values.ts";
 import { type SentTransaction, Workload } from "./workload/workload.ts";
@@ -99,6 +102,8 @@ export class Clients {
   readonly connections: ClientConnections;
   readonly workload: Workload;
   readonly load: LoadWatch;
+  /** The readers of the store's change feed, if the run has any. */
+  readonly readers: Readers | undefined;
   readonly #connection: AdapterConnection;
   readonly #onCommit: (line: number) => void;
   readonly #began: number;
@@ -128,9 +133,10 @@ export class Clients {
   constructor(
     connection: AdapterConnection,
     readonly history: Journal,
-    { seed, workload = {} }: Plan,
+    plan: Plan,
     onCommit: (line: number) => void,
   ) {
+    const { seed, workload = {} } = plan;
     this.#connection = connection;
     this.#onCommit = onCommit;
     this.connections = new ClientConnections(connection.store.connections, new Random(seed + 1));
@@ -142,6 +148,10 @@ export class Clients {
     this.pace = FIRST_PACE * connection.store.timeoutSeconds * 1000;
     this.#fastestCommit = connection.store.timeoutSeconds * 1000 / COMMITS_PER_PACE;
     this.#random = new Random(seed + 2);
+    if (!hasReaders(plan, connection.store)) return;
+    const layout = new NodeLayout(connection.store);
+    const site = { connection, values: this.workload.values, record: this.record.bind(this) };
+    this.readers = new Readers({ ...site, nodes: layout.frontendsAmong(layout.all) }, seed + 3);
   }
 
   /** The volumes that clients use. */
@@ -169,7 +179,9 @@ export class Clients {
     const time = Math.round((this.#connection.now - this.#began) * 1e3) * 1e3;
     this.workload.observe(event);
     this.load.observe(event);
-    return this.history.add(Object.assign(event, { time }));
+    const line = this.history.add(Object.assign(event, { time }));
+    this.readers?.observe(event, line);
+    return line;
   }
 
   /** Starts the workload on a volume. */
@@ -280,6 +292,7 @@ export class Clients {
     for (const clients of this.#clients.values()) {
       for (let i = 0; i < this.active && i < clients.length; i++) this.#offer(clients[i]!, now);
     }
+    this.readers?.work();
     const isUsed = this.active > 0 && this.#clients.get(FIRST_VOLUME)?.length;
     if (!isUsed) return;
     if (this.#pinned) this.#offer(this.#pinned, now);

@@ -36,6 +36,7 @@ import {
   unsupported,
 } from "../schedule/miss.ts";
 import { Nodes } from "./nodes.ts";
+import { awaitChanges, takeReaderStep } from "./reader_steps.ts";
 import { OperatorSession } from "./session.ts";
 import { awaitTakeover } from "./takeover.ts";
 import { Volumes } from "./volumes.ts";
@@ -175,6 +176,9 @@ export class Operator {
         await readAll(this.session, FIRST_VOLUME, this.session.patience, revive);
         return undefined;
       }
+      case "stop-readers":
+      case "resume-readers":
+        return await takeReaderStep(step, this.session, this.nodes);
       case "outgrow-log":
         return await outgrowLog(this.session, this.nodes);
       case "fill-bystander":
@@ -302,6 +306,7 @@ export class Operator {
     await session.drain();
     this.brokenShape ??= await findBrokenShape(session, nodes);
     await this.#readEverything();
+    await awaitChanges(session);
   }
 
   /**
@@ -319,6 +324,8 @@ export class Operator {
   async restoreMarks(): Promise<string | undefined> {
     const { session } = this;
     let declined: MissedStep | undefined;
+    // No commit follows these restores, so they would show nothing of a feed.
+    this.#clients.readers?.end();
     for (const step of this.#volumes.restores()) {
       if (session.hasStalled) return undefined;
       const volume = step.do === "clone" ? step.as : step.volume;

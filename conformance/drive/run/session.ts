@@ -64,11 +64,15 @@ export class OperatorSession {
     const { consistency, nodes, instances, fixedLeader, tolerates, recoverySeconds } =
       connection.store;
     const declared = { consistency, nodes, instances, fixedLeader, tolerates, recoverySeconds };
-    const { bucket, connections } = connection.store;
+    const { bucket, connections, feed } = connection.store;
     const backtracksOnline = bucket && connections || hasOverlaps;
     clients.record({
       type: "claims",
-      claims: { ...declared, ...backtracksOnline && { backtracksOnline } },
+      claims: {
+        ...declared,
+        ...backtracksOnline && { backtracksOnline },
+        ...clients.readers && { feed },
+      },
     });
     this.health = new Health(declared);
     this.#cpuShare = cpuShare;
@@ -256,7 +260,7 @@ export class OperatorSession {
    */
   async giveUp(
     { error, ...what }:
-      & Pick<HistoryEvent, "awaited" | "volume" | "mark" | "nodes">
+      & Pick<HistoryEvent, "awaited" | "volume" | "mark" | "nodes" | "reader">
       & { readonly error?: string | undefined },
   ): Promise<void> {
     const waited = this.#shortened(this.recovery);

@@ -48,6 +48,7 @@ export const ACTIONS: readonly Action[] = [
   operation("add-member", "change of members", "members"),
   operation("interrupt", "interrupted operation", "interruptions"),
   operation("outgrow-log", "outgrown log", "catch-up"),
+  operation("resume-readers", "resumed reader", "feeds"),
 ];
 
 /** What a run counts besides its actions: each change of the writer, and each mark that it restores at its end. */
@@ -63,6 +64,7 @@ export function groupsOf(actions: readonly string[]): string[] {
 const OF_MECHANISM: Readonly<Record<string, readonly string[]>> = {
   backtrack: ["backtrack"],
   clones: ["clone", "delete"],
+  feeds: ["changes"],
   requests: ["intercept"],
   "late-messages": ["intercept-message"],
 };

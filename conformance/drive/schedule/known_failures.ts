@@ -20,13 +20,33 @@ import {
   type Step,
 } from "./step.ts";
 
-/** A stall violates `store-makes-progress`. The violation of any other rule counts as a loss. */
+/** What a failure costs: data, progress, or the changes that a reader gets. */
 export type FailureKind = KnownFailure["kind"];
+
+/** The rules whose violation is no loss. */
+const KINDS: Readonly<Record<string, FailureKind>> = {
+  "store-makes-progress": "stall",
+  "feed-skips-nothing": "skip",
+  "feed-repeats-nothing": "repeat",
+};
 
 /** The kind of failure that the violation of a rule is. */
 export function kindOf(rule: string): FailureKind {
-  return rule === "store-makes-progress" ? "stall" : "loss";
+  return KINDS[rule] ?? "loss";
 }
+
+/** Can only the readers of a change feed see a known failure? */
+export function isKnownOfFeed({ kind }: KnownFailure): boolean {
+  return kind === "skip" || kind === "repeat";
+}
+
+/** Can a known failure cause a failure of some kind? A log that loses commits also has a wrong feed. */
+export function canCause({ kind: known }: KnownFailure, kind: FailureKind): boolean {
+  return known === kind || known === "loss" && kind !== "stall";
+}
+
+/** The name in `after` that every fault of a node matches. */
+const ANY_FAULT = "fault";
 
 const OPERATIONS =
   "mark expire backtrack clone delete maintain failover remove-member add-member use overlap " +
@@ -38,6 +58,7 @@ function stepNamesFor({ maintenance, kinds }: Pick<Store, "maintenance" | "kinds
     .flatMap(([verb, names]) => names.map((name) => `${verb}:${name}`));
   return [
     ...[...FAULTS, ...REQUEST_FAULTS, ...CALL_FAULTS].map(({ name }) => name),
+    ANY_FAULT,
     ...OPERATIONS.split(" "),
     ...operations,
   ];
@@ -57,6 +78,7 @@ export function nameOfFailedCall(
 function namesOf(step: Step): string[] {
   const names = [actionOf(step)];
   if (step.do === "inject" && step.fault.mayEndIn) names.push(step.fault.mayEndIn.name);
+  if (step.do === "inject") names.push(ANY_FAULT);
   if (step.do === "maintain") names.push(`maintain:${step.operation}`);
   if (hasKinds(step) && step.kind) names.push(`${step.do}:${step.kind}`);
   if (step.do === "during" && step.error && step.at.kind === "call") {
@@ -127,9 +149,12 @@ export function mistakeInKnownFailures(
   store: Store,
 ): string | undefined {
   const names = stepNamesFor(store);
+  const kinds = ["loss", ...Object.values(KINDS)];
   for (const { kind, after } of all) {
-    if (!["loss", "stall"].includes(kind) || !Array.isArray(after) || after.length === 0) {
-      return 'expected a kind, "loss" or "stall", and in `after` the faults or operations that lead to it';
+    if (!kinds.includes(kind) || !Array.isArray(after) || after.length === 0) {
+      return `expected a kind (${
+        kinds.join(", ")
+      }), and in \`after\` the faults or operations that lead to it`;
     }
     const wrong = after.find((name) => !names.includes(name) && !AT_A_CALL.test(name));
     if (wrong !== undefined) return unknownName("step", wrong, names).message;

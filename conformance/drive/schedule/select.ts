@@ -21,6 +21,7 @@ import { lackFor } from "./support.ts";
 import { AGEING } from "./stories/ageing.ts";
 import { OF_BACKUPS } from "./stories/backups.ts";
 import { ON_DISKS } from "./stories/disks.ts";
+import { OF_FEEDS } from "./stories/feeds.ts";
 import { WITH_MAINTENANCE } from "./stories/maintenance.ts";
 import { OF_MECHANISMS } from "./stories/mechanisms.ts";
 import { WITH_MEMBER_CHANGES } from "./stories/members.ts";
@@ -35,6 +36,7 @@ export const QUICK: readonly string[] = [
   "storm",
   "storm-of-elections",
   "slow-syncs-then-power-cuts",
+  "readers-resume",
   "catch-up-sample",
   "power-cut-under-load",
   "power-cut-after-creation",
@@ -87,6 +89,7 @@ const FAMILIES: readonly Scenario[] = [
   ...STORMS,
   ...FAILED_CALLS,
   ...ON_DISKS,
+  ...OF_FEEDS,
   ...OF_BACKUPS,
   ...WITH_MAINTENANCE,
   ...OF_MECHANISMS,

@@ -21,6 +21,11 @@ export type LoadStep =
   | { readonly do: "client-on"; readonly on: NodeSet }
   | { readonly do: "idle"; readonly volume: string };
 
+/** A step that only the readers of a change feed take. */
+export type ReaderStep =
+  | { readonly do: "stop-readers" }
+  | { readonly do: "resume-readers"; readonly on?: NodeSet };
+
 /** An operation of which a store may have several kinds. */
 export type KindedOperation =
   & { readonly volume: string; readonly kind?: string }
@@ -102,6 +107,7 @@ export type CompoundStep = During | Watch;
 /** One step of a schedule. */
 export type Step =
   | LoadStep
+  | ReaderStep
   | StepOperation
   | Injection
   | CompoundStep
@@ -136,6 +142,8 @@ export function stepText(step: Step): string {
       return `${step.do} ${nodeSetText(step.on)}`;
     case "failover":
       return step.to ? `failover ${nodeSetText(step.to)}` : step.do;
+    case "resume-readers":
+      return step.on ? `${step.do} ${nodeSetText(step.on)}` : step.do;
     case "expire":
       return `${step.do} ${step.volume} ${step.mark}`;
     case "mark":

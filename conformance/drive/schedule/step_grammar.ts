@@ -19,7 +19,8 @@ const GRAMMAR = `Schedule {
             | "watch" Outer ("on" (bucket | set))?          -- watch
             | ("commit" | "wait" | "linger" | "clients" | "bulk-insert") number -- count
             | ("outlast" | "cross-reads" | "stay-reading" | "full-load" | "bulk-delete"
-                | "fill-bystander" | "outgrow-log" | "roam") -- word
+                | "fill-bystander" | "outgrow-log" | "roam" | "stop-readers") -- word
+            | "resume-readers" set?                         -- readers
             | Read
             | "client-on" set                               -- client
             | "idle" volume                                 -- idle
@@ -125,6 +126,7 @@ function createParser() {
     bucket: text,
     Step_count: (verb, count) => ({ do: text(verb), count: value(count) }),
     Step_word: (verb) => ({ do: text(verb) }),
+    Step_readers: (verb, { children: [on] }) => ({ do: text(verb), ...on && { on: value(on) } }),
     Step_idle: (_, volume) => ({ do: "idle", volume: text(volume) }),
     Step_use: (_, connection) => ({ do: "use", connection: text(connection) }),
     Injection: (fault, on) => ({ do: "inject", fault: faultNamed(text(fault)), on: value(on) }),

@@ -8,6 +8,7 @@ import { type Fault, faultNamed, requestOf } from "../faults/of_nodes.ts";
 import { callFaultNamed } from "../faults/of_calls.ts";
 import { requestFaultNamed } from "../faults/of_requests.ts";
 import type { Store } from "../api/adapter.ts";
+import { isKnownOfFeed } from "./known_failures.ts";
 import { isRole, NodeLayout, type NodeSet } from "./node_sets.ts";
 import type { Plan } from "./plan.ts";
 import {
@@ -87,6 +88,7 @@ export function whyUnavailable(action: string, store: Store): string | undefined
   }
   if (action === "overlap") return store.unavailable[action];
   if (action === "interrupt") return undefined;
+  if (action === "resume-readers") return whyNoRequest("changes", store);
   if (action === "at-message") return whyNoRequest(INTERCEPT_MESSAGE, store);
   if (action === "outgrow-log") {
     const isDeclared = (store.trimsLogAfter.commits ?? store.trimsLogAfter.bytes) !== undefined;
@@ -136,6 +138,26 @@ function whyNoClientOn(set: NodeSet, store: Store): string | undefined {
   const layout = new NodeLayout(store);
   const hasFrontend = isRole(set) || layout.frontendsAmong(layout.select(set)).length > 0;
   return hasFrontend ? undefined : "the store's storage nodes take no transactions";
+}
+
+function whyNoReadersOn(set: NodeSet, store: Store): string | undefined {
+  const layout = new NodeLayout(store);
+  if (isRole(set)) return whyNoTarget(set, faultNamed("crash")!, store);
+  const hasFrontend = layout.frontendsAmong(layout.select(set)).length > 0;
+  return hasFrontend ? undefined : "the store's storage nodes serve no readers";
+}
+
+/**
+ * Does a run have readers of the store's change feed? Their system calls and requests would shift the
+ * points of a trial, and enter a recording. A run that is limited by time ends at its first violation,
+ * which must not be a known failure of the feed.
+ */
+export function hasReaders({ steps, isRecorded, seconds }: Plan, store: Store): boolean {
+  const hasPoints = steps.some((step) =>
+    step.do === "watch" || step.do === "during" && ["call", "request"].includes(step.at.kind)
+  );
+  const wouldEndEarly = seconds !== undefined && store.knownFailures.some(isKnownOfFeed);
+  return store.capabilities.includes("changes") && !hasPoints && !isRecorded && !wouldEndEarly;
 }
 
 /**
@@ -190,6 +212,10 @@ function whyUnsupportedAlone(step: Step, store: Store): string | undefined {
     }
     case "bulk-delete":
       return store.deletes ? undefined : "the store does not declare `deletes`";
+    case "stop-readers":
+    case "resume-readers":
+      return whyUnavailable("resume-readers", store) ??
+        ("on" in step ? whyNoReadersOn(step.on!, store) : undefined);
     case "roam":
       return whyNoClientOn({ kind: "all" }, store);
     case "client-on":

@@ -7,7 +7,7 @@
 import { Random } from "../../../checker/mod.ts";
 import type { BucketRequest, FileCall, Store } from "../api/adapter.ts";
 import { type Need, needing, type RunFacts } from "./evidence.ts";
-import { hasStepsOf } from "./known_failures.ts";
+import { hasStepsOf, isKnownOfFeed } from "./known_failures.ts";
 import type { MissedStep } from "./miss.ts";
 import { NodeLayout } from "./node_sets.ts";
 import type { Plan } from "./plan.ts";
@@ -77,9 +77,11 @@ const TRIALS_PER_RUN = 16;
  * does not have the steps of a known failure, which would excuse the losses of the other trials.
  */
 export function sharingRun([first, ...others]: readonly Plan[], { knownFailures }: Store): Plan[] {
+  // A trial has no readers, so no known failure of a feed can happen in it.
+  const possible = knownFailures.filter((known) => !isKnownOfFeed(known));
   const canShare = (plan: Plan) =>
     plan.steps.at(-1)?.do === "read" && !plan.steps.flatMap(partsOf).some(hasKinds) &&
-    !knownFailures.some((known) => hasStepsOf(plan, known)) &&
+    !possible.some((known) => hasStepsOf(plan, known)) &&
     variantText(plan.variant ?? {}) === variantText(first!.variant ?? {});
   if (!canShare(first!)) return [first!];
   return [first!, ...others.filter(canShare)].slice(0, TRIALS_PER_RUN);

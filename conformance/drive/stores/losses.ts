@@ -32,6 +32,39 @@ export interface Loss {
   readonly script?: string;
 }
 
+/** A bug that others have found and fixed, and that the suite finds too. */
+export interface PublicBug
+  extends Pick<Loss, "system" | "version" | "title" | "store" | "options" | "rules"> {
+  /** A later version that passes the same command. */
+  readonly fixedIn: string;
+  /** The public report. */
+  readonly known: string;
+}
+
+/** The known public bugs that the suite finds. They do not count among the {@link LOSSES}. */
+export const PUBLIC_BUGS: readonly PublicBug[] = [
+  {
+    system: "etcd",
+    version: "3.4.23",
+    fixedIn: "3.5.30",
+    title: "a watch that starts at the compacted revision lacks its deletes",
+    known: "[18089](https://github.com/etcd-io/etcd/issues/18089)",
+    store: "etcd",
+    options: "--only readers-resume",
+    rules: ["feed-skips-nothing"],
+  },
+  {
+    system: "etcd",
+    version: "3.4.23",
+    fixedIn: "3.5.30",
+    title: "an open watch repeats events after its member's snapshot",
+    known: "by its symptom, [15271](https://github.com/etcd-io/etcd/issues/15271)",
+    store: "etcd",
+    options: "--only readers-on-a-replaced-writer",
+    rules: ["feed-repeats-nothing"],
+  },
+];
+
 const LOST = ["commit-is-never-lost"];
 const UNREADABLE = ["store-makes-progress"];
 const WRONG_BACKUP = ["backtrack-restores-mark", "clone-keeps-fork-state"];
@@ -981,7 +1014,7 @@ export const LOSSES: readonly Loss[] = [
 ];
 
 /** The arguments of `drive` that find a loss, from the top of the repository. */
-export function argumentsOf({ store, options }: Loss): string[] {
+export function argumentsOf({ store, options }: Loss | PublicBug): string[] {
   return [
     store.includes(".ts") ? `conformance/drive/stores/${store}` : store,
     ...options.split(" "),
@@ -989,6 +1022,6 @@ export function argumentsOf({ store, options }: Loss): string[] {
 }
 
 /** The heading of a loss, which no other has. */
-export function headingOf({ system, title }: Loss): string {
+export function headingOf({ system, title }: Loss | PublicBug): string {
   return `${system}: ${title}`;
 }

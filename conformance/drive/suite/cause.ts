@@ -10,6 +10,7 @@ import { type FileReport, violatedIn } from "../../check/report/report.ts";
 import { faultNamed, requestOf } from "../faults/of_nodes.ts";
 import type { KnownFailure } from "../api/adapter.ts";
 import {
+  canCause,
   type FailureKind,
   hasInOrder,
   kindOf,
@@ -51,13 +52,17 @@ export interface Cause<Run> {
   readonly doubt?: string | undefined;
 }
 
-/** Does a history show a loss before the first step of a known failure began? */
-function isTooEarly({ actions, values }: CheckedRun, { kind, after: [first = ""] }: KnownFailure) {
+/** Does a history show a failure of some kind before the first step of a known failure began? */
+function isTooEarly(
+  { actions, values }: CheckedRun,
+  kind: FailureKind,
+  { after: [first = ""] }: KnownFailure,
+) {
   const fault = faultNamed(first);
   const request = fault ? requestOf(fault) : first.split(":")[0];
   const begun = actions.find(({ f }) => f === request)?.line ?? 0;
   // A stall cites the last progress, which may lie before its cause.
-  return kind === "loss" &&
+  return kind !== "stall" &&
     violatedIn(values).some(({ id, violation }) => kindOf(id) === kind && violation!.line < begun);
 }
 
@@ -68,7 +73,7 @@ export function suspectOf(
   all: readonly KnownFailure[],
 ): KnownFailure | undefined {
   return all.find((one) =>
-    one.kind === kind && hasInOrder(run.stepNames, one.after) && !isTooEarly(run, one)
+    canCause(one, kind) && hasInOrder(run.stepNames, one.after) && !isTooEarly(run, kind, one)
   );
 }
 

@@ -30,7 +30,8 @@ describe("scenarios check a store at the consistency level that it declares", ()
     const { results } = await runScenarios(store, once, options);
     const others = results.filter(({ verdict, reason }) =>
       verdict !== "passed" && reason !== "the store is not on the testbed" &&
-      reason !== "the store does not declare `trimsLogAfter`" && reason !== TOO_LATE
+      reason !== "the store does not declare `trimsLogAfter`" && reason !== TOO_LATE &&
+      reason !== "the store has no changes"
     );
     assertEquals(
       others.map(({ name, reason, failure }) => [name, reason ?? failure?.rules]).sort(),

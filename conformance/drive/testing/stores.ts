@@ -169,6 +169,11 @@ export function logStore(
   );
 }
 
+/** A {@link logStore} with deletes, a collector and a change feed. */
+export function feedStore(bug?: Bug, hello: Partial<Hello> = {}): Adapter {
+  return logStore(bug, { deletes: true, maintenance: ["gc"], ...hello }, ["changes", "isolate"]);
+}
+
 /** A store without nodes, as a table format is, with connections, marks and a collector. */
 export function versionedStore(quirk?: Quirk): Adapter {
   const own = { name: "versions", connections: true, maintenance: ["compact", "gc"] };

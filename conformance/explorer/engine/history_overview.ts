@@ -9,6 +9,7 @@ import {
   History,
   HistoryError,
   type HistoryEvent,
+  isOfOperation,
   readEvents,
   RULES,
   stepText,
@@ -46,8 +47,14 @@ const PARTITIONS: Readonly<Record<string, string>> = {
   out: "cannot send to",
 };
 
+function readerText({ type, reader, position, writes = [] }: HistoryEvent): string {
+  const what = type === "change" ? writes.map((step) => stepText(step)).join(" ") : type;
+  return `${reader}${position === undefined ? "" : ` at ${position}`}${what && `: ${what}`}`;
+}
+
 function textOf(event: HistoryEvent): string {
   const { value, node, mark, as, operation, connection, peers, direction = "" } = event;
+  if (event.reader !== undefined) return readerText(event);
   const f = verbOf(event);
   const cut = Array.isArray(peers) && `${PARTITIONS[direction] ?? "from"} ${peers.join(", ")}`;
   const on = connection === undefined ? "" : ` on ${connection}`;
@@ -57,6 +64,9 @@ function textOf(event: HistoryEvent): string {
 
 const OUTCOMES: Readonly<Record<string, HistoryBar["outcome"]>> = {
   ok: "ok",
+  change: "ok",
+  resume: "ok",
+  gone: "failed",
   failed: "failed",
   fail: "failed",
 };
@@ -171,6 +181,7 @@ export function historyOverview(file: TextFile): HistoryOverview {
 function overviewOf({ text, consistency }: TextFile): HistoryOverview {
   const history = new History();
   const spans = [] as Span[];
+  const ofReaders: Span[] = [];
   const open = new Map<unknown, Span>();
   let index = 0;
   let timeout: Span | undefined;
@@ -180,7 +191,11 @@ function overviewOf({ text, consistency }: TextFile): HistoryOverview {
       timeout = { first: index, last: index, line, event };
       index++;
     }
-    if (event.type === "claims" || event.type === "timeout") return;
+    if (event.reader !== undefined) {
+      ofReaders.push({ first: index, last: index, line, event });
+      index++;
+    }
+    if (!isOfOperation(event)) return;
     const span = event.type === "invoke" ? undefined : open.get(event.process);
     if (span) Object.assign(span, { last: index, line, event });
     else spans.push({ first: index, last: index, line, event });
@@ -190,6 +205,13 @@ function overviewOf({ text, consistency }: TextFile): HistoryOverview {
   });
   const { verdicts } = checkHistory(history, consistency);
   const anomalies = verdicts.flatMap(({ anomaly }) => anomaly ?? []);
+  // Readers repeat every commit, so only the events that an anomaly cites are shown.
+  const spansFor = (anomaly: Anomaly | undefined) =>
+    [
+      ...spans,
+      ...ofReaders.filter(({ line }) => anomaly?.operations.some((one) => one.line === line)),
+    ]
+      .sort((a, b) => a.first - b.first);
   return {
     operations: spans.length,
     lamps: verdicts.map(({ rule, verdict, checks }) => ({
@@ -199,7 +221,7 @@ function overviewOf({ text, consistency }: TextFile): HistoryOverview {
       checks,
     })),
     views: (anomalies.length > 0 ? anomalies : [undefined]).map((one) =>
-      viewOf(one, spans, one?.rule === STALL ? timeout : undefined)
+      viewOf(one, spansFor(one), one?.rule === STALL ? timeout : undefined)
     ),
   };
 }

@@ -28,6 +28,8 @@ export const CLAIMS: Claims = {
  * the operation of process A, and `A>` ends it. The other operations are `mark v1 m1`, `backtrack v1
  * m1`, `clone v1 v2 [m1]`, `delete v1`, `crash n1`, `restart n1`, `failover` and `heal`.
  * `claims` states the {@link CLAIMS}, and `timeout commit` that the operator has waited in vain.
+ * The reader `r1` receives a change with `r1 @7 x+1`, and has `r1 resumes @7`, `r1 gone` and `r1 timeout`.
+ * The position of a transaction is written in the same way.
  */
 export function historyOf(text: string): HistoryEvent[] {
   const open = new Map<string, HistoryEvent>();
@@ -36,6 +38,7 @@ export function historyOf(text: string): HistoryEvent[] {
     if (part === ">") return open.get(process)!;
     const words = rest!.split(" ");
     if (words[0] === "claims") return { type: "claims", claims: CLAIMS };
+    if (/^r\d$/.test(words[0]!)) return readerEventOf(words);
     if (words[0] === "timeout") return timeoutOf(words);
     const type = words.find((word) => word === "failed" || word === "unknown") ?? "ok";
     const end: HistoryEvent = { type, process, ...fieldsOf(words) };
@@ -46,6 +49,16 @@ export function historyOf(text: string): HistoryEvent[] {
     open.set(process, end);
     return part ? [begin] : [begin, end];
   });
+}
+
+function readerEventOf([reader, ...words]: readonly string[]): HistoryEvent {
+  const position = words.find((word) => word.startsWith("@"))?.slice(1);
+  const fields = { reader: reader!, ...position && { position } };
+  if (words[0] === "resumes") return { type: "resume", ...fields };
+  if (words[0] === "gone") return { type: "gone", ...fields };
+  if (words[0] === "timeout") return { type: "timeout", awaited: "changes", ...fields };
+  const { value: writes = [] } = fieldsOf(words);
+  return { type: "change", position: "p", ...fields, writes };
 }
 
 function timeoutOf([, awaited, ...names]: readonly string[]): HistoryEvent {
@@ -71,8 +84,10 @@ function fieldsOf(words: readonly string[]): Partial<HistoryEvent> {
     if (sign === "!") return [["overwrite", key!, values.at(-1)!, values.slice(0, -1)]];
     return [[sign === "-" ? "delete" : "read", key!, values]];
   });
+  const position = words.find((word) => /^@\d+$/.test(word))?.slice(1);
   return {
     value,
+    ...position && { position: Number(position) },
     ...place,
     ...words.includes("replica") && { replica: true },
     ...words.includes("malformed") && { malformed: "a list is missing" },

@@ -34,15 +34,34 @@ const logLengthSchema = only({
   ),
 }).meta({ id: "LogLength", description: "The length of a part of a store's log." });
 
+const feedSchema = only({
+  repeats: z.boolean().optional().describe(
+    "True if a reader that resumes may first get some changes again.",
+  ),
+  expires: z.boolean().optional().describe(
+    "True if the store trims its log by itself. Otherwise it may refuse a position only after " +
+      "maintenance, a backtrack or the loss of a disk.",
+  ),
+  hidesBacktracks: z.boolean().optional().describe(
+    "True if a reader goes on silently after a backtrack. Readers then begin anew after each.",
+  ),
+}).meta({
+  id: "FeedLiberties",
+  description: "What a store's change feed may do. Default: nothing.",
+});
+
 export const knownFailureSchema = only({
-  kind: z.enum(["loss", "stall"]).describe("Whether the store loses data, or stops committing."),
+  kind: z.enum(["loss", "stall", "skip", "repeat"]).describe(
+    "Whether the store loses data or stops committing, or its feed skips or repeats changes.",
+  ),
   after: z.array(nameSchema).min(1).describe(
-    "The faults and operations that lead to it, in order, such as `fail-sync` and `cut-power`.",
+    "The faults and operations that lead to it, in order, such as `fail-sync` and `cut-power`. " +
+      "`fault` stands for any fault of a node.",
   ),
   cause: z.string().describe("Why the store fails. The report shows it."),
 }).meta({
   id: "KnownFailure",
-  description: "A loss or a stall that a store is known to have, in any scenario with its cause.",
+  description: "A failure that a store is known to have, in any scenario with its cause.",
 });
 
 export const roleDeclarationSchema = only({
@@ -151,6 +170,7 @@ export const helloSchema = only({
       "after the store's maintenance, so that it catches up by a snapshot. " +
       "Choose settings that make this small.",
   ),
+  feed: feedSchema.default({}).describe("Only with `changes`: what the change feed may do."),
   replicas: flag("True if `transact` accepts `replica`."),
   readsOnEveryNode: flag("True if `transact` accepts `replica` together with any of the `nodes`."),
   connections: flag("True if requests may name a client connection, which then stays open."),

@@ -21,6 +21,13 @@ export function only<Shape extends z.ZodRawShape>(shape: Shape) {
 
 export const nameSchema = z.string().min(1);
 
+export const positionSchema = z.union([z.string(), z.int()], "must be text or a whole number")
+  .meta({
+    id: "FeedPosition",
+    typescript: "string | number",
+    description: "A place in a change feed. Only the store interprets it.",
+  });
+
 export const commandSchema = z.array(z.string()).min(1).meta({
   id: "Command",
   description: "A program and its arguments. No shell reads them.",

@@ -4,7 +4,7 @@
  * @module
  */
 import * as z from "zod";
-import { nameSchema } from "./parts.ts";
+import { nameSchema, only, positionSchema } from "./parts.ts";
 
 export const changedFileSchema = z.object({
   path: z.string().describe("The path, relative to the node's data folder if it is inside that."),
@@ -89,6 +89,33 @@ const AS_APPENDED = "must be a whole number: return numbers, as they were append
 /** A value that was read. Only a padded value is text, and it never consists of digits alone. */
 const Value = z.union([z.int(), z.string().regex(/^(?!\d+$)/, AS_APPENDED)], AS_APPENDED);
 
+const Key = z.int().meta({ title: "key" });
+
+const feedWriteSchema = z.union(
+  [
+    z.tuple([z.literal("append").meta({ title: "kind" }), Key, Value.meta({ title: "value" })]),
+    z.tuple([
+      z.literal("overwrite").meta({ title: "kind" }),
+      Key,
+      z.array(Value).min(1).meta({ title: "list" }),
+    ]),
+    z.tuple([z.literal("delete").meta({ title: "kind" }), Key]),
+  ],
+  'must be ["append", key, value], ["overwrite", key, list] or ["delete", key], with keys as numbers',
+)
+  .meta({
+    id: "FeedWrite",
+    description:
+      "One write in a change feed. A value is as a read returns it, or without its padding.",
+  });
+
+const feedChangeSchema = only({
+  position: positionSchema.describe("The place from which a reader resumes after this change."),
+  writes: z.array(feedWriteSchema).optional().describe(
+    "All writes of one commit, in order. A change without any reports progress.",
+  ),
+}).meta({ id: "FeedChange", description: "One commit in a change feed." });
+
 export const replySchema = z.object({
   outcome: z.enum(["ok", "failed", "unknown", "unsupported"]).describe(
     "`ok`: the request took effect. `failed`: it did not take effect, and never will; `drive` " +
@@ -104,6 +131,16 @@ export const replySchema = z.object({
   ),
   reads: z.array(z.array(Value)).optional().describe(
     "For `transact`: the list that each read returned, in order. An absent key reads as `[]`.",
+  ),
+  position: z.int().optional().describe(
+    "For `transact`, optionally: the position in the store's log at which the transaction has " +
+      "committed or read, such as a revision. It then never goes back, and names one commit.",
+  ),
+  changes: z.array(feedChangeSchema).optional().describe(
+    "For `changes`: those that have arrived since the last request of the stream, if any.",
+  ),
+  isGone: z.boolean().optional().describe(
+    "For `changes`: true if the store refuses the reader's position for good.",
   ),
   ways: z.array(waySchema).optional().describe(
     "For `transact`, if the store mixes ways to write: the way of each value. Reports name it.",

@@ -8,7 +8,7 @@ import { kills } from "../../../../spec/history/effects.ts";
 import { type Fault, FAULTS, requestOf } from "../../faults/of_nodes.ts";
 import { CALL_FAULTS, HOLD } from "../../faults/of_calls.ts";
 import { REQUEST_FAULTS } from "../../faults/of_requests.ts";
-import { nameSchema } from "./parts.ts";
+import { nameSchema, positionSchema } from "./parts.ts";
 import { callPointSchema } from "./reply.ts";
 
 /** One kind of request. */
@@ -169,6 +169,23 @@ const OPERATIONS: RequestKinds = {
   maintain: {
     summary: "Runs a maintenance operation, which must not change what reads and marks return.",
     fields: { ...onVolume, operation: nameSchema.describe("One of the hello's `maintenance`.") },
+  },
+  changes: {
+    summary:
+      "Asks for the next changes of a reader of the change feed, and does not wait for any. " +
+      "The reply has `changes`. Any outcome but `ok` ends the stream.",
+    fields: {
+      volume,
+      reader: nameSchema.describe("The name of the reader."),
+      stream: z.int().describe(
+        "Changes when the reader resumes. Keep a reader's feed open for as long as this stays.",
+      ),
+      node: nameSchema.optional().describe("The node to which the reader is connected."),
+      from: positionSchema.optional().describe(
+        "The position of the reader's last change. Without one, begin at the present or earlier.",
+      ),
+    },
+    answer: "changes",
   },
   "remove-member": {
     summary: "Removes a node from the members, unless it is already removed. The node may have a " +

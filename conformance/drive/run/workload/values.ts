@@ -6,7 +6,7 @@
  */
 import { Random } from "../../../../checker/mod.ts";
 import type { HistoryEvent, Scalar, Step } from "../../../../spec/history/mod.ts";
-import type { ListOperation } from "../../api/adapter.ts";
+import type { FeedWrite, ListOperation } from "../../api/adapter.ts";
 import type { CheckedReply } from "../../protocol/channel.ts";
 import type { WorkloadSettings } from "../../schedule/plan.ts";
 
@@ -81,6 +81,15 @@ export class Values {
     return read === this.#padded(value) ? value : corrupt(read);
   }
 
+  /** A write of a change feed as the history has it. A feed may leave the padding out. */
+  stepOfFeed(write: FeedWrite): Step {
+    const plain = (one: number | string) =>
+      typeof one === "number" ? one : this.unpadded(one) ?? corrupt(one);
+    if (write[0] === "delete") return write;
+    if (write[0] === "append") return [write[0], write[1], plain(write[2])];
+    return [write[0], write[1], plain(write[2].at(-1)!)];
+  }
+
   #padded(value: Scalar): string | undefined {
     const largest = this.#valueSize;
     if (largest === undefined || typeof value !== "number" || !(value > 0)) return undefined;
@@ -111,10 +120,11 @@ function noise(length: number): string {
 
 /** What the history keeps of the reply to a transaction, besides its outcome and its lists. */
 export function detailsOf(
-  { outcome, error, ways, malformed }: CheckedReply,
-): Pick<HistoryEvent, "error" | "ways" | "malformed"> {
+  { outcome, error, ways, malformed, position }: CheckedReply,
+): Pick<HistoryEvent, "error" | "ways" | "malformed" | "position"> {
   if (malformed !== undefined) return { malformed: malformed.mistake, ...ways && { ways } };
-  return { ...outcome !== "ok" && error && { error }, ...ways && { ways } };
+  const ofOutcome = outcome === "ok" ? position !== undefined && { position } : error && { error };
+  return { ...ofOutcome, ...ways && { ways } };
 }
 
 /** An operation as the history has it when it is invoked. */

@@ -6,9 +6,15 @@
  *
  * @module
  */
-import type { ListOperation } from "../../api/adapter.ts";
-import type { Cluster, Node, Reads } from "../../api/define_store.ts";
-import { call } from "./grpc.ts";
+import type { FeedChange, FeedWrite, ListOperation } from "../../api/adapter.ts";
+import {
+  type Cluster,
+  type FeedOptions,
+  Gone,
+  type Node,
+  type TransactionResult,
+} from "../../api/define_store.ts";
+import { answersTo, call } from "./grpc.ts";
 
 /** A member of the cluster. */
 export interface EtcdMember {
@@ -27,7 +33,13 @@ interface Entry {
   readonly modRevision: number;
   readonly version: number;
 }
-interface Results {
+interface Events extends Pick<Status, "header"> {
+  readonly created: boolean;
+  readonly canceled: boolean;
+  readonly compactRevision: string;
+  readonly events: readonly { readonly isDelete: boolean; readonly entry: Entry }[];
+}
+interface Results extends Pick<Status, "header"> {
   readonly results: readonly { readonly read: { readonly entries: readonly Entry[] } | null }[];
 }
 
@@ -66,10 +78,34 @@ export async function membersOf(node: Node): Promise<readonly EtcdMember[]> {
 
 /** Discards the history below the current revision, on all members. */
 export async function compact(node: Node): Promise<void> {
-  // A put makes a new revision, because etcd rejects a second compaction of the same one.
-  const { header } = await call<Status>(node, "KV.Put", { key: "compacted" });
+  const { header } = await call<Status>(node, "KV.Range", { key: "any" });
   const request = { revision: header.revision, physical: true };
-  await call(node, "KV.Compact", request, AbortSignal.timeout(MAINTENANCE_MS));
+  await call(node, "KV.Compact", request, AbortSignal.timeout(MAINTENANCE_MS)).catch((error) => {
+    // Nothing was committed since the last compaction.
+    if (!error.message.includes("has been compacted")) throw error;
+  });
+}
+
+/** Yields the commits after the revision `from`, by a watch of all lists on a member. */
+export async function* watch(
+  node: Node,
+  { from, signal }: FeedOptions,
+): AsyncGenerator<FeedChange> {
+  const create = { key: "0", rangeEnd: ":", startRevision: from === undefined ? 0 : +from + 1 };
+  for await (const answer of answersTo<Events>(node, "Watch.Watch", { create }, signal)) {
+    const { header, created, canceled, compactRevision, events } = answer;
+    if (compactRevision !== "0") throw new Gone(`revision ${compactRevision} is compacted`);
+    if (canceled) throw new Error("the watch is canceled");
+    if (created && from === undefined) yield { position: +header.revision };
+    for (const [position, ofCommit] of Map.groupBy(events, ({ entry }) => entry.modRevision)) {
+      yield { position, writes: ofCommit.map(writeOf) };
+    }
+  }
+}
+
+function writeOf({ isDelete, entry }: Events["events"][number]): FeedWrite {
+  const [key, value] = entry.key.split("/").map(Number);
+  return isDelete ? ["delete", key!] : ["append", key!, value!];
 }
 
 /** Rewrites the database file of a member without its free pages. */
@@ -83,7 +119,7 @@ export async function transactOnMember(
   operations: readonly ListOperation[],
   serializable: boolean,
   signal: AbortSignal,
-): Promise<Reads> {
+): Promise<TransactionResult> {
   // An append stores its index, which orders the appends of one revision, and then its padded value.
   const success = operations.map(([kind, key, value, padded = ""], index) => {
     const range = { key: `${key}/`, rangeEnd: `${key}/~` };
@@ -91,8 +127,9 @@ export async function transactOnMember(
     if (kind === "delete") return { delete: range };
     return { put: { key: `${key}/${value}`, value: `${index} ${padded}` } };
   });
-  const { results } = await call<Results>(node, "KV.Txn", { success }, signal);
-  return results.flatMap(({ read }) => read ?? []).map(({ entries }) => toList(entries));
+  const { header, results } = await call<Results>(node, "KV.Txn", { success }, signal);
+  const reads = results.flatMap(({ read }) => read ?? []).map(({ entries }) => toList(entries));
+  return { reads, position: +header.revision };
 }
 
 /** Converts a range to a list, in commit order. A key that was put twice appears twice. */

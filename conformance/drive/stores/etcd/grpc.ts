@@ -7,7 +7,12 @@
  */
 import { Buffer } from "node:buffer";
 import { once } from "node:events";
-import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from "node:http2";
+import {
+  type ClientHttp2Session,
+  type ClientHttp2Stream,
+  connect,
+  type IncomingHttpHeaders,
+} from "node:http2";
 import protobuf from "protobufjs";
 import type { Node } from "../../api/define_store.ts";
 import schema from "./api.proto" with { type: "text" };
@@ -38,28 +43,62 @@ export async function call<Answer>(
   request = {},
   signal = AbortSignal.timeout(CALL_MS),
 ): Promise<Answer> {
-  const method = API.lookup(`etcdserverpb.${name}`) as protobuf.Method;
-  const [sent, received] = [method.resolvedRequestType!, method.resolvedResponseType!];
-  const path = `/etcdserverpb.${name.replace(".", "/")}`;
-  const answer = await exchange(member, path, sent.encode(request).finish(), signal);
-  return received.toObject(received.decode(answer), { longs: String, defaults: true }) as Answer;
-}
-
-async function exchange(member: Address, path: string, message: Uint8Array, signal: AbortSignal) {
-  const headers = { ":method": "POST", ":path": path, "content-type": "application/grpc" };
-  const stream = sessionOf(member).request({ ...headers, te: "trailers" }, { signal });
+  const stream = begin(member, name, signal);
   const chunks: Buffer[] = [];
   // gRPC's status is in the trailers, or in the headers if the answer has no message.
   let end: IncomingHttpHeaders = {};
   stream.on("response", (fields) => end = fields).on("trailers", (fields) => end = fields);
   stream.on("data", (chunk: Buffer) => chunks.push(chunk));
-  const prefix = Buffer.alloc(PREFIX);
-  prefix.writeUInt32BE(message.length, 1);
-  await once(stream.end(Buffer.concat([prefix, message])), "close").catch(() => {});
+  await once(stream.end(encoded(name, request)), "close").catch(() => {});
   const { "grpc-status": status, "grpc-message": error = `gRPC status ${status}` } = end;
   if (status === undefined) throw new Error(signal.aborted ? "time-out" : "no connection");
   if (status !== "0") throw new Error(decodeURIComponent(`${error}`));
-  return Buffer.concat(chunks).subarray(PREFIX);
+  return decoded(name, Buffer.concat(chunks));
+}
+
+/** Like {@link call}, for a method that keeps answering. Throws when the call ends. */
+export async function* answersTo<Answer>(
+  member: Address,
+  name: string,
+  request: object,
+  signal: AbortSignal,
+): AsyncGenerator<Answer> {
+  const stream = begin(member, name, signal);
+  stream.write(encoded(name, request));
+  let rest = Buffer.alloc(0);
+  for await (const chunk of stream) {
+    rest = Buffer.concat([rest, chunk]);
+    while (rest.length >= PREFIX && rest.length >= PREFIX + rest.readUInt32BE(1)) {
+      const end = PREFIX + rest.readUInt32BE(1);
+      yield decoded(name, rest.subarray(0, end));
+      rest = rest.subarray(end);
+    }
+  }
+  throw new Error("no connection");
+}
+
+const methodOf = (name: string) => API.lookup(`etcdserverpb.${name}`) as protobuf.Method;
+
+function begin(member: Address, name: string, signal: AbortSignal): ClientHttp2Stream {
+  const path = `/etcdserverpb.${name.replace(".", "/")}`;
+  const headers = { ":method": "POST", ":path": path, "content-type": "application/grpc" };
+  return sessionOf(member).request({ ...headers, te: "trailers" }, { signal }).on(
+    "error",
+    () => {},
+  );
+}
+
+function encoded(name: string, request: object): Buffer {
+  const message = methodOf(name).resolvedRequestType!.encode(request).finish();
+  const prefix = Buffer.alloc(PREFIX);
+  prefix.writeUInt32BE(message.length, 1);
+  return Buffer.concat([prefix, message]);
+}
+
+function decoded<Answer>(name: string, message: Buffer): Answer {
+  const type = methodOf(name).resolvedResponseType!;
+  const fields = type.decode(message.subarray(PREFIX));
+  return type.toObject(fields, { longs: String, defaults: true }) as Answer;
 }
 
 function sessionOf({ host, port }: Address): ClientHttp2Session {

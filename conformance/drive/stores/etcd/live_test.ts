@@ -33,6 +33,9 @@ const SAMPLE = [
 Deno.test("etcd passes a sample of the scenarios when it is operated safely", (t) =>
   assertPasses(t, shippedStore("etcd"), SAMPLE));
 
+Deno.test("the watches of etcd pass the stories of readers, or fail as its version is known to", (t) =>
+  assertPasses(t, shippedStore("etcd"), ["readers-resume", "readers-on-a-replaced-writer"]));
+
 Deno.test("a failover of etcd goes to the third member if the chosen one is killed meanwhile", async () => {
   await using bed = await openProbe(await testbedCommand(shippedStore("etcd")), ["intercept-call"]);
   const volume = "v1";

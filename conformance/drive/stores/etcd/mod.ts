@@ -19,6 +19,7 @@ import {
   leaderOf,
   membersOf,
   transactOnMember,
+  watch,
 } from "./client.ts";
 import { call } from "./grpc.ts";
 
@@ -65,6 +66,22 @@ const KNOWN_FAILURES = [
   },
 ] as const;
 
+/** The bugs of watches that etcd 3.4.23 has, and 3.5.30 has not. */
+const KNOWN_OF_WATCHES = [
+  {
+    kind: "skip",
+    after: ["maintain:compact"],
+    cause: "A watch that starts at the compacted revision lacks that revision's deletes " +
+      "(etcd-io/etcd#18089).",
+  },
+  {
+    kind: "repeat",
+    after: ["fault"],
+    cause: "A member that catches up by a snapshot sends the events of its open watches again " +
+      "(by its symptom, etcd-io/etcd#15271).",
+  },
+] as const;
+
 /** etcd gives a handover up after one election timeout, but does not answer its request then. */
 const HANDOVER_MS = 1.5 * SETTINGS["election-timeout"];
 
@@ -97,7 +114,10 @@ function etcd(misconfig?: Misconfiguration): StoreDefinition {
     nodes: 3,
     tolerates: { down: "az", wiped: "az" },
     // An unsafe setting loses commits for its own reason, which must not pass as the known one.
-    knownFailures: misconfig ? [] : KNOWN_FAILURES,
+    knownFailures: [
+      ...misconfig ? [] : KNOWN_FAILURES,
+      ...VERSION!.startsWith("3.4.") ? KNOWN_OF_WATCHES : [],
+    ],
     replicas: true,
     padding: true,
     deletes: true,
@@ -111,6 +131,7 @@ function etcd(misconfig?: Misconfiguration): StoreDefinition {
     create: (_, { nodes }) => Promise.all(nodes.map((node) => catchUp(node))),
     transact: (node, operations, { replica, signal }) =>
       transactOnMember(node, operations, replica, signal),
+    changes: watch,
     writer: async (_, cluster) => (await leaderOf(cluster)).name,
     failover: (cluster, to) => cluster.state.failOver(cluster, to),
     rejoin: (node, cluster) => cluster.state.rejoin(node, cluster),

@@ -53,6 +53,7 @@ describe("`drive model` passes the correct cluster, and catches mutants", () => 
           "failed-calls",
           "overlaps",
           "late-messages",
+          "feeds",
           "backtrack-to-an-inherited-mark",
         ],
         ...[

@@ -9,13 +9,20 @@
  */
 import type { DriveReport } from "../../suite/report/report.ts";
 import { temporaryFolder } from "../../../cli/file_system.ts";
-import { argumentsOf, headingOf, type Loss, LOSSES } from "../losses.ts";
+import {
+  argumentsOf,
+  headingOf,
+  type Loss,
+  LOSSES,
+  PUBLIC_BUGS,
+  type PublicBug,
+} from "../losses.ts";
 
 /** The most seeds for one loss. The rarest is seen in about one run of seven. */
 const SEEDS = 20;
 
 /** Runs a loss's command. Returns the rules that it has violated, or else what went wrong. */
-async function drive(loss: Loss, seed: number): Promise<readonly string[] | string> {
+async function drive(loss: Loss | PublicBug, seed: number): Promise<readonly string[] | string> {
   await using out = await temporaryFolder();
   const options = ["--seed", `${seed}`, "--shrink", "0", "--out", out.path, "--json"];
   const { stdout, stderr } = await new Deno.Command(Deno.execPath(), {
@@ -29,7 +36,7 @@ async function drive(loss: Loss, seed: number): Promise<readonly string[] | stri
 }
 
 /** Looks for a loss, and says how that has ended. */
-async function search(loss: Loss): Promise<{ isFound: boolean; detail: string }> {
+async function search(loss: Loss | PublicBug): Promise<{ isFound: boolean; detail: string }> {
   const first = 1 + Math.floor(Math.random() * 1e6);
   const others = new Set<string>();
   for (let nth = 1; nth <= SEEDS; nth++) {
@@ -42,7 +49,7 @@ async function search(loss: Loss): Promise<{ isFound: boolean; detail: string }>
   return { isFound: false, detail: `in ${SEEDS} runs; violated: ${[...others].join() || "none"}` };
 }
 
-const chosen = LOSSES.filter((loss) =>
+const chosen = [...LOSSES, ...PUBLIC_BUGS].filter((loss) =>
   Deno.args.length === 0 || Deno.args.some((word) => headingOf(loss).includes(word))
 );
 let found = 0;

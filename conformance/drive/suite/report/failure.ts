@@ -5,7 +5,7 @@
  * @module
  */
 import { join } from "node:path";
-import { FIRST_VOLUME, STALE_READ } from "../../../../spec/history/mod.ts";
+import { FIRST_VOLUME, isOfFeed, STALE_READ } from "../../../../spec/history/mod.ts";
 import { type ReportedViolation, violatedIn } from "../../../check/report/report.ts";
 import { redoubt } from "../../../cli/installation.ts";
 import {
@@ -202,6 +202,7 @@ export function lossText(failure: Failure): string {
   if (lost) return `${formatCount(lost)} of ${countOf(commits, "acknowledged commit")}${place}`;
   if (harm === undefined) return "nothing that clients saw, but the protocol is broken";
   const why = printable(harm.why);
+  if (isOfFeed(rule!)) return `a correct change feed (${why})`;
   if (rule !== "store-makes-progress") return `correct answers (${why})`;
   return `access to the data (${why.replace("stall: after this, ", "")})`;
 }
@@ -424,6 +425,10 @@ const WITHOUT_FAULTS: Readonly<Record<string, string>> = {
 const OF_LEADERS = "A store that does not elect a new writer by itself needs `failover`, or must " +
   "declare its `fixedLeader`.";
 
+const OF_FEEDS =
+  "`changes` must yield each commit after `from` whole, with the position from which " +
+  "to resume after it, and throw a `Gone` if the store refuses `from`.";
+
 const OF_TRANSACTIONS =
   "`transact` must run its operations in order as one transaction, wait for the commit, and " +
   "return each list in the order of its appends";
@@ -443,6 +448,7 @@ function storeFileHints(failure: Failure): string[] {
   if (failure.failedCall) {
     return ["The failed call may come from your file, and not from the store itself."];
   }
+  if (isOfFeed(rule!)) return [OF_FEEDS];
   const hints: string[] = [];
   const hasNoFault = !actions.some((action) => faultNamed(action) ?? requestFaultNamed(action));
   if ((hasNoFault || unprovoked.includes(rule!)) && !isAfterRestart(failure)) {

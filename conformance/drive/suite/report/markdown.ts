@@ -100,6 +100,12 @@ function stepInWords(step: Step, nameOfSet: NameOfSet): string {
       return `Run the maintenance \`${step.operation}\` on the database ${step.volume}.`;
     case "during":
       return duringInWords(step, nameOfSet);
+    case "stop-readers":
+      return "Let the readers of the change feed catch up, and stop them.";
+    case "resume-readers":
+      return `Resume ${
+        step.on ? `the readers on ${nodeSetText(step.on)}` : "a reader"
+      } from the last position.`;
     case "outgrow-log":
       return "Commit until the store has trimmed its log.";
     case "read":

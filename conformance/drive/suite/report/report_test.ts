@@ -62,6 +62,7 @@ describe("the report of `drive` says which faults were injected, and why the oth
       "            crash state, fault of a request, failed call, fault at a message: the store is not on the testbed",
       "            stale connection: the store does not declare `connections`",
       "            outgrown log: the store does not declare `trimsLogAfter`",
+      "            resumed reader: the store has no changes",
     ]);
   });
 

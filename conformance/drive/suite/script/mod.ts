@@ -7,7 +7,7 @@ import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs
 import { dirname, join, relative } from "node:path";
 import process from "node:process";
 import { inspect } from "node:util";
-import { type HistoryEvent, isWrite } from "../../../../spec/history/mod.ts";
+import { type HistoryEvent, isOfFeed, isWrite } from "../../../../spec/history/mod.ts";
 import { runToEnd } from "../../../cli/processes.ts";
 import { shellQuoted } from "../../../cli/terminal.ts";
 import type { Store } from "../../api/adapter.ts";
@@ -44,7 +44,7 @@ export function mayHaveScript(failure: Failure, { bucket, consistency }: Store):
     !faultNamed(action) || KILLS.includes(action)
   );
   const isShort = failure.failedCall && !callFaultNamed(failure.failedCall.fault)!.error;
-  return failure.nodes.length === 1 && !bucket && !isShort &&
+  return failure.nodes.length === 1 && !bucket && !isShort && !isOfFeed(failure.rules[0]!) &&
     consistency === "strict-serializable" &&
     harmOf(failure) !== undefined && (failure.crash !== undefined || needsOnlyKills);
 }

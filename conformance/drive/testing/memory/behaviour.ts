@@ -54,7 +54,19 @@ export type Bug =
   /** A transaction builds on the version that its connection last saw. */
   | "writes-from-its-cache"
   /** A connection that has not seen a key adds a second row for it. */
-  | "stale-upsert-doubles";
+  | "stale-upsert-doubles"
+  /** Positions count from the start of the present term. */
+  | "positions-restart-with-a-term"
+  /** After the maintenance `gc`, a reader that resumes gets no deletes. */
+  | "feed-loses-collected-deletes"
+  /** A reader's stream starts again when its node has been out of service. */
+  | "feed-restarts-after-a-fault"
+  /** A reader's position is only a number, which a backtrack uses again. */
+  | "feed-reuses-positions"
+  /** The changes of one answer come in reverse order. */
+  | "feed-reverses-changes"
+  /** A reader also gets the writes that found no quorum. */
+  | "feed-shows-rejected-writes";
 
 /** What a correct store may do. The last two habits need a weaker consistency level. */
 export type Habit =
@@ -72,6 +84,8 @@ export type Habit =
   | "removed-node-refuses"
   /** A connection that has missed a commit rejects all requests. */
   | "rejects-when-stale"
+  /** The reply to a transaction has its position in the log. */
+  | "gives-positions"
   /** The reply to a transaction names the node that has answered. */
   | "names-its-node"
   /** A transaction takes effect at the next tick. A kill before its answer leaves it unknown. */

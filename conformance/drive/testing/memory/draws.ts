@@ -72,6 +72,7 @@ const declarations = someOf({
   consistency: fc.constantFrom(...LEVELS),
   survivesPowerCuts: fc.boolean(),
   trimsLogAfter: fc.constantFrom({ commits: 21 }, { bytes: 200, restart: true }),
+  feed: someOf({ repeats: fc.boolean(), expires: fc.boolean(), hidesBacktracks: fc.boolean() }),
   replicas: fc.boolean(),
   readsOnEveryNode: fc.boolean(),
   connections: fc.boolean(),
@@ -99,6 +100,7 @@ const ABILITIES: readonly (readonly MemoryRequest[])[] = [
   ["clone"],
   ["delete"],
   ["maintain"],
+  ["changes"],
   ["remove-member", "add-member", "wipe", "restart"],
   ["damage", "wipe", "restart"],
   ["revert-disk", "snapshot-disk", "restart"],
@@ -133,6 +135,7 @@ const HABITS: readonly Habit[] = [
   "removed-node-refuses",
   "damaged-node-refuses",
   "names-its-node",
+  "gives-positions",
   "commits-at-next-tick",
 ];
 

@@ -7,6 +7,7 @@ import { BYSTANDER, FIRST_VOLUME } from "../../../../spec/history/mod.ts";
 import type { Adapter, Handler, Hello, Reply, Requests } from "../../api/adapter.ts";
 import type { Behaviour, SlowOperation } from "./behaviour.ts";
 import { MemoryCluster, OK_REPLY, rejection } from "./cluster.ts";
+import { MemoryFeeds } from "./feeds.ts";
 import { EMPTY_VOLUME, losing, NO_FILES, withEach, withoutWrites } from "./files.ts";
 import { MemoryVolumes } from "./volumes.ts";
 
@@ -28,6 +29,7 @@ interface OpenRequest {
 class MemoryRun {
   readonly cluster: MemoryCluster;
   readonly volumes: MemoryVolumes;
+  readonly feeds: MemoryFeeds;
   readonly #behaviour: Behaviour;
   readonly #open = new Set<OpenRequest>();
   /** For each sequence of `losesAfter`, the requests that have not come yet. */
@@ -38,6 +40,7 @@ class MemoryRun {
     const volumes = new Map(names.map((name) => [name, EMPTY_VOLUME]));
     this.cluster = new MemoryCluster(hello, behaviour, { ...NO_FILES, volumes });
     this.volumes = new MemoryVolumes(this.cluster, hello, behaviour);
+    this.feeds = new MemoryFeeds(this.cluster, this.volumes, hello);
     this.#behaviour = behaviour;
     this.#awaited = behaviour.losesAfter?.map((sequence) => sequence.split(" ")) ?? [];
   }
@@ -128,6 +131,7 @@ function handlersOf(run: MemoryRun) {
     backtrack: (request) => run.slowly("backtrack", () => volumes.backtrack(request)),
     clone: (request) => run.slowly("clone", () => volumes.clone(request)),
     maintain: (request) => run.slowly("maintenance", () => volumes.maintain(request)),
+    changes: (request) => run.feeds.changes(request),
     expire: (request) => volumes.expire(request),
     delete: (request) => volumes.delete(request),
     crash: kill("crash"),

@@ -40,6 +40,10 @@ const isRead = ([kind]: ListOperation) => kind === "read";
 export class MemoryVolumes {
   /** Unit: milliseconds. */
   now = 0;
+  /** The number of the last commit before the maintenance `gc`. */
+  collectedUpTo = 0;
+  /** The writes of the last transaction that found no quorum. */
+  rejected: readonly ListOperation[] = [];
   readonly #cluster: MemoryCluster;
   readonly #hello: Hello;
   readonly #behaviour: Behaviour;
@@ -105,6 +109,7 @@ export class MemoryVolumes {
       const reply = this.#run({ ...request, operations }, served, snapshot ?? served.latest.lists);
       return cluster.has("names-its-node") ? { ...reply, node: cluster.writer!.name } : reply;
     });
+    if (reply === NO_QUORUM) this.rejected = operations.filter((one) => !isRead(one));
     if (reply === NO_QUORUM && cluster.has("rejected-write-destroys")) {
       const keys = operations.filter((one) => !isRead(one)).map(([, key]) => key);
       const running = cluster.nodes.filter((node) => node.isInService);
@@ -137,7 +142,15 @@ export class MemoryVolumes {
       ...readsOf(operations.slice(early), isSnapshot ? snapshot : (base ?? latest).lists),
     ];
     if (writes.length > 0) this.#commit(quorum, volume, writes, base);
-    return { outcome: "ok", reads };
+    return { outcome: "ok", reads, ...this.#positionOf(quorum[0].files.volumes.get(volume)!) };
+  }
+
+  #positionOf({ log }: VolumeState): Pick<Reply, "position"> {
+    const cluster = this.#cluster;
+    if (cluster.has("positions-restart-with-a-term")) {
+      return { position: log.filter(({ term }) => term === cluster.term).length };
+    }
+    return cluster.has("gives-positions") ? { position: log.length } : {};
   }
 
   /** A write as the log gets it. */
@@ -288,6 +301,7 @@ export class MemoryVolumes {
     const { operation, volume } = request;
     if (operation === "nothing") return OK_REPLY;
     return this.#serve(request, ({ quorum, latest, cached }) => {
+      if (operation === "gc") this.collectedUpTo = this.#commits;
       if (operation === "archive") cluster.archive.set(volume, latest);
       if (operation === "rebuild") cluster.rebuild(quorum[0], quorum[0]);
       if (operation === "gc" && cluster.has("collects-marks")) {

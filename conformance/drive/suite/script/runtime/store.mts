@@ -9,6 +9,9 @@ export class Rejected extends Error {}
 /** A store throws this for a call that it does not have. */
 export class Unsupported extends Error {}
 
+/** A change feed throws this for a position that it refuses. No script reads a feed. */
+export class Gone extends Error {}
+
 /** Chooses one of several ways to write a value, as in the run that has failed. */
 export function wayFor<Way>(value: number, ways: readonly Way[]): Way {
   return ways[(Math.imul(value, 0x9e3779b1) >>> 16) % ways.length]!;
@@ -30,12 +33,24 @@ interface PlainServer extends ServerStore {
   transact(node: ServerNode, operations: unknown, context: object): unknown;
 }
 
-/** Returns a library unchanged, and gives a server the calls of a library. */
-export function defineStore(store: PlainServer | { readonly open: unknown }): object {
-  if ("open" in store) return store;
+interface Library {
+  readonly open: unknown;
+  transact(...parameters: unknown[]): unknown;
+}
+
+/** The reads in the result of a transaction, which may also have a position. */
+async function readsIn(result: unknown): Promise<unknown> {
+  return Object(await result).reads ?? result;
+}
+
+/** Gives a server the calls of a library. The transactions of both return only their reads. */
+export function defineStore(store: PlainServer | Library): object {
+  if ("open" in store) {
+    return { ...store, transact: (...all: unknown[]) => readsIn(store.transact(...all)) };
+  }
   const transact = (cluster: Cluster, operations: unknown, { volume }: { volume: string }) => {
     const context = { volume, cluster, replica: false, signal: AbortSignal.timeout(10_000) };
-    return store.transact(cluster.nodes[0], operations, context);
+    return readsIn(store.transact(cluster.nodes[0], operations, context));
   };
   const ask = (cluster: Cluster) => transact(cluster, [["read", 0]], { volume: "v1" });
   return {
