@@ -6,6 +6,7 @@
  */
 export type {
   Adapter,
+  ArchiveDeclaration,
   BucketReport,
   BucketRequest,
   CallPoint,

@@ -43,6 +43,26 @@ const OF_DRIVE: Examples<Step["do"]> = {
     "full-load",
     "from now on, clients are not held to 100 transactions in each `timeoutSeconds`",
   ],
+  "begin-moment": [
+    "begin-moment t1",
+    "waits for the archive's lag; the commits after that may be missing from the moment",
+  ],
+  moment: [
+    "moment t1",
+    "waits for the archive's lag, unless the moment has begun, and notes the time",
+  ],
+  restore: [
+    "restore t1 without 3",
+    "restores `v1` to a moment, optionally while the third archived object is missing, and reads it",
+  ],
+  "stop-archiver": ["stop-archiver", "stops the continuous backup alone"],
+  "start-archiver": ["start-archiver", "starts it again"],
+  begin: ["begin", "holds a transaction open; it commits if a later step seems to wait for it"],
+  prepare: ["prepare", "like `begin`, and prepares the transaction"],
+  "read-held": ["read-held", "reads the keys of the held transaction once on each node"],
+  "commit-held": ["commit-held", "commits the held transaction"],
+  "roll-back-held": ["roll-back-held", "rolls the held transaction back"],
+  "start-readers": ["start-readers", "the readers of a change feed begin anew, without a position"],
   "stop-readers": ["stop-readers", "the readers of a change feed catch up, and then stop reading"],
   "resume-readers": [
     "resume-readers node2",

@@ -22,6 +22,7 @@ function lackOf({ awaited, volume, mark, operation, nodes = [] }: HistoryEvent):
   if (awaited === "commit") return `${volume} acknowledged no commit`;
   if (awaited === "read") return `${volume} answered no read`;
   if (awaited === "restore") return `the mark ${mark} could not be restored`;
+  if (awaited === "prepared") return "the prepared transaction could not be committed";
   if (awaited === "repeat") return `the interrupted "${operation}" could not be repeated`;
   return `${nodes.join(", ")} did not return`;
 }

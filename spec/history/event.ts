@@ -57,7 +57,7 @@ export type Outcome = "ok" | "failed" | "unknown";
  * What the operator of a run can wait for: a `commit` or a `read` on a volume, the `restore` of a
  * mark, the `return` of nodes after a fault, all acknowledged `values` in the writer's reads of a
  * volume, the `catch-up` of the reads on some nodes, the `repeat` of an `operation` that a crash has
- * interrupted, or the `changes` that a `reader` lacks.
+ * interrupted, the `changes` that a `reader` lacks, or the commit of a `prepared` transaction.
  */
 export const AWAITED = [
   "commit",
@@ -68,6 +68,7 @@ export const AWAITED = [
   "catch-up",
   "repeat",
   "changes",
+  "prepared",
 ] as const;
 
 /** Which of a store's ways to write, such as insert and upsert, was chosen for a value. */
@@ -157,6 +158,8 @@ export interface HistoryEvent {
   readonly direction?: string;
   /** The system call that a fault has met, such as `read(db/000003.log)`. It is not checked. */
   readonly call?: string;
+  /** The archived object that a `hide-object` has taken away. It is not checked. */
+  readonly object?: string;
   /** Why the outcome is not `ok`. It is not checked. */
   readonly error?: string;
   /** The time since the run began. It is not checked. Unit: nanoseconds. */
@@ -203,14 +206,22 @@ const FAULTS: readonly string[] = [
   "failover",
 ];
 
+/**
+ * The operations that must not change what clients see, and so excuse nothing. A held transaction is an
+ * ordinary one, which is invoked just before its commit.
+ */
+export const HARMLESS_VERBS: readonly string[] = [
+  ...["expire", "maintain", "stop-archiver", "start-archiver", "hide-object", "return-object"],
+  ...["begin", "prepare", "commit-held", "roll-back-held"],
+];
+
 /** The operations that are no transactions. */
 export const OPERATOR_VERBS: readonly string[] = [
   "mark",
-  "expire",
   "backtrack",
   "clone",
   "delete",
-  "maintain",
+  ...HARMLESS_VERBS,
   ...FAULTS,
 ];
 

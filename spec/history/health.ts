@@ -155,7 +155,7 @@ export class Health {
   /** Do the claims promise what the operator has waited for in vain, so that the store has stalled? */
   isStall({ awaited, nodes = [] }: HistoryEvent): boolean {
     if (awaited === "commit" || awaited === "read") return this.isTolerated;
-    if (awaited === "restore" || awaited === "repeat") return this.outOfService.size === 0;
+    if (["restore", "repeat", "prepared"].includes(awaited!)) return this.outOfService.size === 0;
     return awaited === "return" && this.faulty.keys().every((node) => nodes.includes(node));
   }
 

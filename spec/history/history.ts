@@ -10,6 +10,7 @@ import { EFFECTS } from "./effects.ts";
 import {
   AWAITED,
   FIRST_VOLUME,
+  HARMLESS_VERBS,
   HistoryError,
   type HistoryEvent,
   INITIAL_VOLUMES,
@@ -181,8 +182,7 @@ export class History {
     if (verb === "backtrack") return this.#beginBacktrack(event, line);
     if (verb === "clone") return this.#beginClone(event, line);
     if (verb === "delete") return this.#beginDeletion(event);
-    // Maintenance and expiry must not change what clients see, and so excuse nothing.
-    if (verb === "maintain" || verb === "expire") return () => {};
+    if (HARMLESS_VERBS.includes(verb)) return () => {};
     if (!isFault(event)) return beginIdle(verb, event, line);
     if (!EFFECTS.includes(event.effect ?? "none")) {
       throw new HistoryError(line, `"effect" is one of ${EFFECTS.join(", ")}`);

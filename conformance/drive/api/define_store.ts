@@ -150,6 +150,7 @@ export interface StoreBasics<Target> extends
     | "scratch"
     | "knownFailures"
     | "feed"
+    | "archive"
     | "connections"
     | "inheritsMarks"
     | "reusesNames"
@@ -181,6 +182,19 @@ export interface StoreBasics<Target> extends
   readonly clone?: OfKinds<Target, "clone">;
   /** Deletes a volume. Its clones stay. */
   delete?(target: Target, request: Requests["delete"]): unknown;
+  /**
+   * Makes the volume `as` from a continuous backup, with the state that a volume had at `time`. If the
+   * backup has a gap, it must restore exactly or throw. See also `archive`.
+   */
+  restore?(target: Target, request: Requests["restore"]): unknown;
+  /** Stops or starts what writes the continuous backup, and nothing else. */
+  archiver?(target: Target, request: Requests["archiver"]): unknown;
+  /** Runs writes in a transaction that stays open until `finish`. `defineSqlStore` supplies this. */
+  begin?(target: Target, request: Requests["begin"]): unknown;
+  /** Like `begin`, and prepares the transaction, so that it outlasts any fault. */
+  prepare?(target: Target, request: Requests["prepare"]): unknown;
+  /** Commits the held transaction, or rolls it back. Another call may be waiting for its locks. */
+  finish?(target: Target, request: Requests["finish"]): unknown;
   /**
    * The operations that must not change what clients read, nor what a mark restores, by name:
    * compaction, garbage collection, a checkpoint, work that is rolled back. Give each mode of an

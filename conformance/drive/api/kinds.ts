@@ -46,7 +46,10 @@ export function mistakeInKinds(store: Store): string | undefined {
 const KINDED = ["mark", "backtrack", "clone"] as const;
 
 /** The optional functions of a store that take a request of the same name. */
-export const ON_VOLUMES = [...KINDED, "expire", "delete"] as const;
+export const ON_VOLUMES = [
+  ...KINDED,
+  ...["expire", "delete", "restore", "archiver", "begin", "prepare", "finish"] as const,
+] as const;
 
 /** One of {@link ON_VOLUMES}. */
 export type VolumeVerb = typeof ON_VOLUMES[number];

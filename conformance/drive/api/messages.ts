@@ -73,6 +73,8 @@ export interface Hello {
   readonly trimsLogAfter?: LogLength;
   /** Only with `changes`: what the change feed may do. */
   readonly feed?: FeedLiberties;
+  /** Only with `restore`: the continuous backup. */
+  readonly archive?: ArchiveDeclaration;
   /** True if `transact` accepts `replica`. Default: `false`. */
   readonly replicas?: boolean;
   /** True if `transact` accepts `replica` together with any of the `nodes`. Default: `false`. */
@@ -209,6 +211,20 @@ export interface FeedLiberties {
   readonly hidesBacktracks?: boolean;
 }
 
+/** A store's continuous backup. */
+export interface ArchiveDeclaration {
+  /**
+   * A restore to a time may lack the commits of this long before it. Unit: seconds. Default:
+   * 0.
+   */
+  readonly lagSeconds?: number;
+  /**
+   * The folder with the archived objects, in a node's folder. Default: the store's bucket, if
+   * any.
+   */
+  readonly folder?: string;
+}
+
 /**
  * The ways in which a store carries out an operation. A backtrack or a clone that has the
  * name of a mark's kind is used for such marks, and for no others.
@@ -247,6 +263,8 @@ export interface Reply {
   readonly changes?: readonly FeedChange[];
   /** For `changes`: true if the store refuses the reader's position for good. */
   readonly isGone?: boolean;
+  /** For `hide-object`: the name of the object. */
+  readonly object?: string;
   /** For `transact`, if the store mixes ways to write: the way of each value. Reports name it. */
   readonly ways?: readonly ChosenWay[];
   /**
@@ -440,7 +458,7 @@ export interface Requests {
     readonly variant?: Variant;
     /** True if `events` will be requested. */
     readonly events: boolean;
-    /** The requests for faults that the run may make. */
+    /** The requests for faults that the run may make, and `restore` if it may make that. */
     readonly faults: readonly string[];
     /**
      * Only if the hello has `batches`: the number of this run in its batch. Slot 0 begins a
@@ -594,6 +612,106 @@ export interface Requests {
     readonly overlaps?: true;
     /** One of the hello's `maintenance`. */
     readonly operation: string;
+  };
+  /**
+   * Makes a new volume from the continuous backup of a volume, with its state at a time. If
+   * the backup has a gap, restore exactly or refuse.
+   */
+  readonly restore: {
+    /**
+     * The client connection, if the hello has `connections`. Open it when it is first named, and
+     * keep it open, with all that it has cached, until the process that holds it dies.
+     */
+    readonly connection?: string;
+    /** The name of the volume. */
+    readonly volume: string;
+    /**
+     * True if the request is meant to overlap another request on a volume, for which it may
+     * wait.
+     */
+    readonly overlaps?: true;
+    /** The name of the new volume. */
+    readonly as: string;
+    /** The time since 1970, or with `tick` since `reset`. Unit: milliseconds. */
+    readonly time: number;
+  };
+  /** Stops or starts the archiver of a volume. Transactions continue while it is stopped. */
+  readonly archiver: {
+    /**
+     * The client connection, if the hello has `connections`. Open it when it is first named, and
+     * keep it open, with all that it has cached, until the process that holds it dies.
+     */
+    readonly connection?: string;
+    /** The name of the volume. */
+    readonly volume: string;
+    /**
+     * True if the request is meant to overlap another request on a volume, for which it may
+     * wait.
+     */
+    readonly overlaps?: true;
+    /** False to stop it, and true to start it. */
+    readonly runs: boolean;
+  };
+  /**
+   * Takes one object out of the continuous backup, or puts that back. The reply may have
+   * `object`. The testbed answers this request for a `bucket`, or a `folder` in `archive`.
+   */
+  readonly "hide-object": {
+    /** The name of the volume. */
+    readonly volume: string;
+    /** Counts the objects, and starts again after the last. Without it, put the object back. */
+    readonly number?: number;
+  };
+  /** Runs operations in a transaction that stays open until `finish`. One is held at a time. */
+  readonly begin: {
+    /**
+     * The client connection, if the hello has `connections`. Open it when it is first named, and
+     * keep it open, with all that it has cached, until the process that holds it dies.
+     */
+    readonly connection?: string;
+    /** The name of the volume. */
+    readonly volume: string;
+    /**
+     * True if the request is meant to overlap another request on a volume, for which it may
+     * wait.
+     */
+    readonly overlaps?: true;
+    /** Writes to new keys. */
+    readonly operations: readonly ListOperation[];
+  };
+  /** Like `begin`, and prepares the transaction, so that it outlasts any fault. */
+  readonly prepare: {
+    /**
+     * The client connection, if the hello has `connections`. Open it when it is first named, and
+     * keep it open, with all that it has cached, until the process that holds it dies.
+     */
+    readonly connection?: string;
+    /** The name of the volume. */
+    readonly volume: string;
+    /**
+     * True if the request is meant to overlap another request on a volume, for which it may
+     * wait.
+     */
+    readonly overlaps?: true;
+    /** Writes to new keys. */
+    readonly operations: readonly ListOperation[];
+  };
+  /** Ends the held transaction. Another request may be waiting for its locks. */
+  readonly finish: {
+    /**
+     * The client connection, if the hello has `connections`. Open it when it is first named, and
+     * keep it open, with all that it has cached, until the process that holds it dies.
+     */
+    readonly connection?: string;
+    /** The name of the volume. */
+    readonly volume: string;
+    /**
+     * True if the request is meant to overlap another request on a volume, for which it may
+     * wait.
+     */
+    readonly overlaps?: true;
+    /** True to commit, and false to roll back. */
+    readonly commits: boolean;
   };
   /**
    * Asks for the next changes of a reader of the change feed, and does not wait for any. The
@@ -874,6 +992,7 @@ export const HELLO_DEFAULTS: Required<Omit<Hello, "name" | "nodes" | "fixedLeade
   commitsTo: "disks",
   trimsLogAfter: {},
   feed: {},
+  archive: {},
   replicas: false,
   readsOnEveryNode: false,
   connections: false,

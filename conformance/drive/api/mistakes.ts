@@ -5,7 +5,7 @@
  * @module
  */
 import { HELLO_DEFAULTS } from "./adapter.ts";
-import { isKinded } from "./kinds.ts";
+import { isKinded, ON_VOLUMES } from "./kinds.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -35,7 +35,7 @@ const OF_SERVERS = [
 const NOT_BASIC: readonly string[] = [...OF_THE_TESTBED, ...OF_SERVERS];
 
 const BASICS = ["name", ...Object.keys(HELLO_DEFAULTS).filter((key) => !NOT_BASIC.includes(key))];
-const COMMON = ["transact", "changes", "close", "mark", "expire", "backtrack", "clone", "delete"];
+const COMMON = ["transact", "changes", "close", ...ON_VOLUMES];
 
 const EMBEDDED = { values: BASICS, functions: ["open", ...COMMON] };
 const SERVER = {
@@ -51,6 +51,11 @@ const NEEDS = [
   ["backtrack", "mark"],
   ["expire", "mark"],
   ["feed", "changes"],
+  ["archive", "restore"],
+  ["archiver", "restore"],
+  ["begin", "finish"],
+  ["finish", "begin"],
+  ["prepare", "begin"],
   ["failover", "writer"],
   ["removeMember", "addMember"],
   ["addMember", "removeMember"],

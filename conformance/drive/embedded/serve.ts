@@ -105,7 +105,8 @@ class Connections {
     const { connections, backgroundMaintenance = true } = this.#store;
     const isInBackground = name === "maintain" && backgroundMaintenance && !connections;
     const shared = connections === "one-process" ? connection : "";
-    const key = isInBackground ? request.operation : shared;
+    // Another call may wait for the locks of the transaction that `finish` ends.
+    const key = isInBackground ? request.operation : name === "finish" ? name : shared;
     const queue = this.#queues.get(key) ?? new SerialQueue();
     this.#queues.set(key, queue);
     return queue;

@@ -29,6 +29,7 @@ import { NoAnswer, withTimeout } from "./timeout.ts";
 import { FIRST_CONNECTION } from "../embedded/calls.ts";
 import { declareFaults } from "./declare_faults.ts";
 import { FirstRequests, WrongRequest } from "./first_requests.ts";
+import { filesIn, type HiddenObject, hideOneOf } from "./hidden_object.ts";
 import { jobsFor, memoryFor } from "./resources.ts";
 import { messageWithCauses, operationsText, withAdviceOnFiles } from "../protocol/errors.ts";
 import type { TestbedNode } from "./node.ts";
@@ -60,6 +61,8 @@ const LOOKUP_MS = 100;
 const EVENTS_PER_REPLY = 50_000;
 
 const NO_MAINTENANCE = { maintain: "the store has no `maintenance`" };
+
+const NO_FOLDER = { "hide-object": "the store has no `bucket`, and its `archive` no `folder`" };
 
 /** The subject of the operator's calls on volumes, which take turns. */
 const VOLUMES = "volumes";
@@ -101,6 +104,7 @@ export function testbedAdapter(
     load: (request) => driver.load(request),
     transact: (request) => driver.transact(request),
     changes: (request) => driver.changes(request),
+    "hide-object": (request) => driver.hideObject(request),
     intercept: (request) => driver.intercept(request),
     "intercept-call": (request) => driver.interceptCall(request),
     "intercept-message": (request) => driver.interceptMessage(request),
@@ -155,12 +159,17 @@ async function helloOf(store: ServerStore, options: TestbedOptions): Promise<Hel
     capabilities: [
       ...maintenance.length > 0 ? ["maintain"] : [],
       ...store.changes || ASKS_FOR_CHANGES in store ? ["changes"] : [],
+      ...store.restore && (store.archive?.folder || store.bucket) ? ["hide-object"] : [],
       ...store.removeMember ? ["remove-member"] : [],
       ...store.addMember ? ["add-member"] : [],
       ...["inspect", "restart", "heal", ...faults.capabilities],
       ...actions.filter((name) => store[name] || name === "writer" && hasOneWriter),
     ],
-    unavailable: { ...faults.unavailable, ...maintenance.length === 0 && NO_MAINTENANCE },
+    unavailable: {
+      ...faults.unavailable,
+      ...maintenance.length === 0 && NO_MAINTENANCE,
+      ...NO_FOLDER,
+    },
     untestable: faults.untestable,
     jobs: jobsFor(nodes.length),
     batches: IS_EMBEDDED in store,
@@ -201,6 +210,8 @@ class Driver {
   readonly #limits: { readonly transaction: number; readonly action: number };
   readonly #open = new OpenTransactions<TestbedNode>();
   readonly #first: Readonly<Record<"create" | "read" | "write", FirstRequests>>;
+  /** The hidden object of each run of a batch. */
+  readonly #hidden = new Map<number | undefined, HiddenObject>();
   #feeds = new OpenFeeds();
   #testbed: Promise<Testbed> | undefined;
   /** Present from the first run of a store with a bucket. */
@@ -497,6 +508,21 @@ class Driver {
       changes = await withTimeout(this.#limits.transaction, take);
     });
     return changes ? { ...reply, changes } : reply;
+  }
+
+  async hideObject({ number }: Requests["hide-object"]): Promise<Reply> {
+    const slot = presentSlot.getStore();
+    if (number === undefined) return await replyTo(() => this.#hidden.get(slot)?.putBack());
+    const { cluster } = this;
+    const folder = this.#store.archive?.folder;
+    this.#hidden.delete(slot);
+    const reply = await replyTo(async () => {
+      const objects = folder === undefined
+        ? await cluster.nodes[0]!.record.bucket!.objects()
+        : filesIn(folder, await cluster.allNodes());
+      this.#hidden.set(slot, await hideOneOf(objects, number));
+    });
+    return reply.outcome === "ok" ? { ...reply, object: this.#hidden.get(slot)!.name } : reply;
   }
 
   #route(name: string | undefined, isForReplica = false): TestbedNode {

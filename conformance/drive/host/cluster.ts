@@ -209,6 +209,11 @@ export class TestbedCluster implements Cluster {
     return this.#spares.get(name);
   }
 
+  /** The declared nodes, and the spare nodes so far. */
+  async allNodes(): Promise<TestbedNode[]> {
+    return [...this.nodes, ...await Promise.all(this.#spares.values())];
+  }
+
   /** The declared node of this name. */
   named(name: string): TestbedNode {
     const node = this.nodes.find((one) => one.name === name);
@@ -234,7 +239,7 @@ export class TestbedCluster implements Cluster {
   /** Ends the run. */
   async retire(): Promise<void> {
     this.#isRetired = true;
-    for (const node of [...this.nodes, ...await Promise.all(this.#spares.values())]) node.retire();
+    for (const node of await this.allNodes()) node.retire();
   }
 
   // Faults.
@@ -314,7 +319,7 @@ export class TestbedCluster implements Cluster {
 
   /** Reports the state of each node, and copies its disk and its logs if `keep` names a folder. */
   async inspect(keep: string | undefined): Promise<NodeReport[]> {
-    const nodes = [...this.nodes, ...await Promise.all(this.#spares.values())];
+    const nodes = await this.allNodes();
     for (const node of keep === undefined ? [] : nodes) {
       node.record.keep(keep!);
       node.machine.recording = undefined;

@@ -117,6 +117,11 @@ export class AdapterConnection implements AsyncDisposable {
     return this.can("tick") ? this.#virtualTime : performance.now();
   }
 
+  /** The time that a store's own clock shows: virtual time, or the time since 1970. Unit: milliseconds. */
+  get timeOfDay(): number {
+    return this.can("tick") ? Math.floor(this.#virtualTime) : Date.now();
+  }
+
   /** What the adapter has answered correctly, in any run. */
   get rightAnswers(): RightAnswers {
     return this.#channel.rightAnswers;

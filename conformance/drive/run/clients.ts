@@ -13,7 +13,7 @@ import {
 } from "../../../spec/history/mod.ts";
 import type { AdapterConnection } from "../protocol/connection.ts";
 import type { CheckedReply } from "../protocol/channel.ts";
-import type { Requests } from "../api/adapter.ts";
+import type { Reply, Requests } from "../api/adapter.ts";
 import { NodeLayout } from "../schedule/node_sets.ts";
 import type { Plan } from "../schedule/plan.ts";
 import { hasReaders } from "../schedule/support.ts";
@@ -374,14 +374,24 @@ export class Clients {
 
   /** Begins one transaction. */
   run(request: Requests["transact"], onEnd: OnEnd): Transaction {
+    const transaction = this.#invoke(request);
+    this.#open.add(transaction);
+    this.#connection.send("transact", request, (reply) => onEnd(this.#end(transaction, reply)));
+    return transaction;
+  }
+
+  /** Records the invocation of a transaction that the caller sends. Returns the function for its reply. */
+  recordInvocation(request: Requests["transact"]): (reply: Reply) => void {
+    const transaction = this.#invoke(request);
+    return (reply) => this.#end(transaction, reply);
+  }
+
+  #invoke(request: Requests["transact"]): Transaction {
     const process = this.#idle.pop() ?? this.#processes;
     if (process === this.#processes) this.#processes++;
     const { volume, operations } = request;
     const line = this.record(eventOf("invoke", process, request, operations.map(invocationOf)));
-    const transaction = { request, process, line, begun: this.workload.begin(volume, operations) };
-    this.#open.add(transaction);
-    this.#connection.send("transact", request, (reply) => onEnd(this.#end(transaction, reply)));
-    return transaction;
+    return { request, process, line, begun: this.workload.begin(volume, operations) };
   }
 
   #end(transaction: Transaction, reply: CheckedReply): Completion | undefined {

@@ -4,6 +4,7 @@
  * @module
  */
 import { hasMechanism, type Mechanism, MECHANISMS } from "../schedule/scenario.ts";
+import { KIND_OF_MOMENTS } from "./archive.ts";
 import type { Operator } from "./operator.ts";
 
 /** What counts as evidence of a mechanism. */
@@ -30,7 +31,7 @@ export function mechanismsOf(
     failover: type === "invoke" && has("failover") || nodes.mayHaveNewWriter(until) ||
       hasLostWriter,
     backtrack: has("backtrack") || requests.some(({ f, mark }) => f === "clone" && mark),
-    clones: has("clone"),
+    clones: requests.some(({ f, kind }) => f === "clone" && kind !== KIND_OF_MOMENTS),
   };
   return MECHANISMS.filter((mechanism) => evidence[mechanism] && hasMechanism(store, mechanism));
 }

@@ -16,6 +16,7 @@ import {
 } from "../schedule/step.ts";
 import { whyUnsupported } from "../schedule/support.ts";
 import type { AdapterConnection } from "../protocol/connection.ts";
+import { Archive } from "./archive.ts";
 import { fillBystander, sendInBulk } from "./bulk.ts";
 import { outgrowLog } from "./catch_up.ts";
 import { Clients } from "./clients.ts";
@@ -25,6 +26,7 @@ import { assertEmpty, type BrokenShape, findBrokenShape } from "./sanity_checks.
 import { Durations } from "./durations.ts";
 import { type OperatorParts, type Sightings, takeCompound } from "./during.ts";
 import { discardedDuring, readAll } from "./final_reads.ts";
+import { HeldTransaction } from "./held.ts";
 import type { Journal } from "./journal.ts";
 import { Members } from "./members.ts";
 import {
@@ -33,6 +35,7 @@ import {
   type Miss,
   type MissedStep,
   missOf,
+  REJECTED_BESIDE,
   unsupported,
 } from "../schedule/miss.ts";
 import { Nodes } from "./nodes.ts";
@@ -56,6 +59,8 @@ export class Operator {
   readonly #clients: Clients;
   readonly #volumes: Volumes;
   readonly #members: Members;
+  readonly #archive: Archive;
+  readonly #held: HeldTransaction;
   readonly #durations: Durations;
   readonly #stage: OperatorParts;
   /** The operations that a fault has interrupted. They are repeated once all faults have ended. */
@@ -72,6 +77,8 @@ export class Operator {
     this.nodes = new Nodes(this.session, plan.seed, () => this.#volumes.finishBacktracks());
     this.#volumes = new Volumes(this.session, this.nodes);
     this.#members = new Members(this.session, this.nodes);
+    this.#archive = new Archive(this.session, this.nodes);
+    this.#held = new HeldTransaction(this.session, this.nodes);
     this.#durations = new Durations(this.session);
     this.#stage = {
       session: this.session,
@@ -105,12 +112,11 @@ export class Operator {
     const { store } = this.session.connection;
     const toRead = store.readsOnEveryNode ? discardedDuring(step, later) : [];
     const reason = whyUnsupported([step], store);
+    const take = () => this.#volumes.readBefore(toRead, () => this.#take(step));
     await this.#note(
       step,
       () =>
-        reason === undefined
-          ? this.#volumes.readBefore(toRead, () => this.#take(step))
-          : Promise.resolve(unsupported(reason)),
+        reason === undefined ? this.#held.beside(step, take) : Promise.resolve(unsupported(reason)),
     );
     await this.#repeatInterrupted();
   }
@@ -134,6 +140,8 @@ export class Operator {
   /** Why the store's declarations do not promise that a step is possible under the present faults. */
   #whyMayMiss(step: Step): string | undefined {
     const { faulty, outOfService, removed, isTolerated, hasWriterLeft } = this.session.health;
+    if (this.#held.isHeld && "volume" in step) return `${REJECTED_BESIDE} an open transaction`;
+    if (this.#archive.isStopped && "volume" in step) return `${REJECTED_BESIDE} a stopped archiver`;
     if (outOfService.size === 0) return undefined;
     if (step.do === "failover") return "the store rejects a failover during a fault";
     if (step.do === "maintain") return "the store rejects maintenance during a fault";
@@ -176,6 +184,19 @@ export class Operator {
         await readAll(this.session, FIRST_VOLUME, this.session.patience, revive);
         return undefined;
       }
+      case "begin-moment":
+      case "moment":
+      case "restore":
+      case "stop-archiver":
+      case "start-archiver":
+        return await this.#archive.take(step);
+      case "begin":
+      case "prepare":
+      case "read-held":
+      case "commit-held":
+      case "roll-back-held":
+        return await this.#held.take(step);
+      case "start-readers":
       case "stop-readers":
       case "resume-readers":
         return await takeReaderStep(step, this.session, this.nodes);
@@ -299,6 +320,7 @@ export class Operator {
     const { session, nodes } = this;
     await nodes.heal([...session.health.faulty.keys()]);
     if (!session.hasStalled) await this.#members.add(nodes.layout.storage);
+    await this.#held.finish(true);
     await this.#repeatInterrupted();
     if (!session.hasStalled) await awaitCommits(session, nodes, 1);
     this.#clients.active = 0;
@@ -320,12 +342,15 @@ export class Operator {
     return isRefusal(miss) ? `the closing restart did not happen: ${miss!.reason}` : undefined;
   }
 
-  /** Restores every mark that should still exist, and reads it. Returns the reason if a restore failed. */
+  /** Restores every moment, and every mark that should still exist, and reads it. Returns the reason if a restore failed. */
   async restoreMarks(): Promise<string | undefined> {
     const { session } = this;
     let declined: MissedStep | undefined;
     // No commit follows these restores, so they would show nothing of a feed.
     this.#clients.readers?.end();
+    for (const step of this.#archive.closingSteps) {
+      if (!session.hasStalled) await this.take(step, []);
+    }
     for (const step of this.#volumes.restores()) {
       if (session.hasStalled) return undefined;
       const volume = step.do === "clone" ? step.as : step.volume;

@@ -10,7 +10,7 @@ import type { Nodes } from "./nodes.ts";
 import type { FeedReader } from "./readers.ts";
 import { type OperatorSession, TIMEOUTS_BEFORE_REVIVAL } from "./session.ts";
 
-/** Takes the step `stop-readers` or `resume-readers`. */
+/** Takes the step `start-readers`, `stop-readers` or `resume-readers`. */
 export async function takeReaderStep(
   step: ReaderStep,
   session: OperatorSession,
@@ -23,6 +23,7 @@ export async function takeReaderStep(
     readers.resume(step.on && nodes.layout.frontendsAmong(await nodes.select(step.on)));
     session.count(step.do);
   }
+  if (step.do === "start-readers") readers.all.forEach((reader) => reader.beginAnew());
   readers.areStopped = false;
   // A feed need not report progress, so a reader may get its first position only from a commit.
   const hasStarted = (reader: FeedReader) => reader.arrears !== undefined;
@@ -31,7 +32,7 @@ export async function takeReaderStep(
     const [late] = await awaitReaders(session, (reader) => Number(!hasStarted(reader)));
     if (late) return { kind: "failed", reason: `no change came: ${late.error ?? "no error"}` };
   }
-  if (step.do === "resume-readers") return undefined;
+  if (step.do !== "stop-readers") return undefined;
   using _ = clients.resting();
   await session.drain();
   await awaitChanges(session);

@@ -17,6 +17,7 @@ import type { MissedStep } from "../schedule/miss.ts";
 import type { Plan } from "../schedule/plan.ts";
 import type { Mechanism } from "../schedule/scenario.ts";
 import {
+  actionsIn,
   beginsIntercepted,
   beginsPart,
   faultsIn,
@@ -250,6 +251,7 @@ export class Run {
       faults: [
         ...new Set(faultsIn(steps).map(requestOf)),
         ...beginsIntercepted(steps) ? [INTERCEPT_CALL] : [],
+        ...actionsIn(steps).filter((action) => action === "restore"),
       ],
       ...isRecorded && { record: folder },
       ...variant && { variant },
@@ -328,8 +330,10 @@ export class Run {
     if (this.#operator.hasRestored) {
       this.exercised = [...new Set([...this.exercised, "backtrack" as const])];
     }
-    const restores = this.#operator.session.happened.get(RESTORED_MARK);
-    if (restores) this.happened = new Map(this.happened).set(RESTORED_MARK, restores);
+    for (const event of [RESTORED_MARK, "restore"]) {
+      const count = this.#operator.session.happened.get(event);
+      if (count) this.happened = new Map(this.happened).set(event, count);
+    }
     this.commits = clients.totalCommits;
     this.lacksLargeValues = !connection.can("tick") && !clients.workload.values.isPadded;
     try {

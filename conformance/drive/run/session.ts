@@ -18,6 +18,8 @@ export interface RecordedRequest {
   readonly fields: object;
   /** For a fault: what it does to its node. */
   readonly effect?: Effect;
+  /** The request that the adapter gets, if the history has it under another name or with other fields. */
+  readonly sent?: readonly [op: keyof Requests, fields: object];
 }
 
 /** The fraction of a timeout after which the operator retries a request. */
@@ -207,6 +209,17 @@ export class OperatorSession {
     return reply!;
   }
 
+  /** Like {@link act}, for a request that the history has as `f`, with the fields `recorded`. */
+  async actAs<Name extends keyof Requests>(
+    f: string,
+    recorded: object,
+    op: Name,
+    fields: Requests[Name],
+  ): Promise<Reply> {
+    const [reply] = await this.actAtOnce([{ f, fields: recorded, sent: [op, fields] }]);
+    return reply!;
+  }
+
   /** Sends requests concurrently, records them, and returns the replies in order. */
   async actAtOnce(actions: readonly RecordedRequest[]): Promise<Reply[]> {
     const replies = new Map<RecordedRequest, Reply>();
@@ -216,20 +229,23 @@ export class OperatorSession {
   }
 
   #send(action: RecordedRequest, onReply: (reply: Reply) => void): void {
-    const { f, fields, effect } = action;
+    const { f, fields, effect, sent: [op, sent] = [f, fields] } = action;
     const process = this.#freeProcess();
     const request = { process, f, ...fields, ...effect && { effect } };
     this.#busy.add(process);
     this.clients.record({ type: "invoke", ...request });
     const end = this.health.begin({ type: "invoke", ...request });
     this.onAction?.(action);
-    this.connection.send(f as never, fields as never, (reply) => {
-      const { outcome, error } = reply;
+    this.connection.send(op as never, sent as never, (reply) => {
+      const { outcome, error, object } = reply;
       const type = outcome === "unsupported" ? "failed" : outcome;
       this.#busy.delete(process);
-      this.clients.answers.add(f, reply);
+      this.clients.answers.add(op, reply);
       this.clients.answers.last = reply;
-      end(type, this.clients.record({ type, ...request, ...error && { error } }));
+      end(
+        type,
+        this.clients.record({ type, ...request, ...error && { error }, ...object && { object } }),
+      );
       onReply(reply);
     });
   }

@@ -53,11 +53,11 @@ function latenciesIn(history: Journal, from: number, to: number): CommitTimes {
   };
 }
 
-/** Measures the first slow node of a history. Returns undefined if no node was slow, or that node was killed. */
+/** Measures the one slow node of a history. Returns undefined if there is none or several, or it was killed. */
 export function slowdownIn(history: Journal): Slowdown | undefined {
   const faults = history.actions.filter(({ type, f }) => type === "ok" && f === slowSync.name);
   const [start] = faults;
-  if (start === undefined) return undefined;
+  if (start === undefined || faults.some(({ node }) => node !== start.node)) return undefined;
   const end = history.actions.find(({ line, f, node }) =>
     line > start.line && node === start.node && REMEDIES.includes(f!)
   );

@@ -49,6 +49,11 @@ export const ACTIONS: readonly Action[] = [
   operation("interrupt", "interrupted operation", "interruptions"),
   operation("outgrow-log", "outgrown log", "catch-up"),
   operation("resume-readers", "resumed reader", "feeds"),
+  operation("restore", "restore to a time", "archives"),
+  operation("stop-archiver", "stopped archiver", "archives"),
+  operation("hide-object", "missing object", "archives"),
+  operation("begin", "open transaction", "held-transactions"),
+  operation("prepare", "prepared transaction", "held-transactions"),
 ];
 
 /** What a run counts besides its actions: each change of the writer, and each mark that it restores at its end. */

@@ -6,7 +6,7 @@
  */
 import { RULE_OF_LEVEL, type RuleName } from "../../../spec/history/mod.ts";
 import type { Store } from "../api/adapter.ts";
-import { type MissedStep, missText } from "./miss.ts";
+import { type MissedStep, missText, REJECTED_BESIDE } from "./miss.ts";
 import type { NumberedSet } from "./node_sets.ts";
 import { actionsIn, isCompound } from "./step.ts";
 
@@ -75,7 +75,10 @@ export function needing(
 
 /** The function `lacks` of a scenario whose runs must take all their steps. */
 export function needingEveryStep(...others: readonly Need[]): Need {
-  return needing(() => true, newWriterAfterFailovers, ...others);
+  // A story that takes each maintenance in turn can do without those that must wait.
+  const isNeeded = ({ step, reason }: MissedStep) =>
+    step.do !== "maintain" || !reason.startsWith(REJECTED_BESIDE);
+  return needing(isNeeded, newWriterAfterFailovers, ...others);
 }
 
 /** The function `lacks` of a scenario whose runs must have one of some faults or operations. */
@@ -100,6 +103,11 @@ export function triggering(rule: RuleName | "consistency"): Need {
     const reason = whyNotHeld(rule === "consistency" ? RULE_OF_LEVEL[store.consistency] : rule);
     return reason === undefined ? undefined : unknown(reason);
   };
+}
+
+/** Needs an action to have happened. */
+export function happening(action: string): Need {
+  return ({ happened }) => happened.has(action) ? undefined : unknown(`no ${action} has succeeded`);
 }
 
 /** Why a run has tested no overlap. */

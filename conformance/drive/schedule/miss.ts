@@ -29,6 +29,9 @@ export function missText({ step, reason }: MissedStep): string {
   return `"${stepText(step)}" did not happen: ${reason}`;
 }
 
+/** Begins the reason why an operation may fail beside a held transaction, or a stopped archiver. */
+export const REJECTED_BESIDE = "the store rejects this beside";
+
 /** A step that the run so far rules out. */
 export const impossible = (reason: string): Miss => ({ kind: "impossible", reason });
 

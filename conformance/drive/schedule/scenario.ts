@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { Random } from "../../../checker/mod.ts";
 import type { Tolerance } from "../../../spec/history/mod.ts";
 import type { BucketRequest, FileCall, Store, Variant } from "../api/adapter.ts";
 import { groupsOf } from "./actions.ts";
@@ -132,6 +133,26 @@ export function story(
       );
       return triesEachVariant ? inEachVariant(name, plans, store, budget) : plans;
     },
+  };
+}
+
+/** Returns the steps of a story for a store. */
+export type StepsFor = (store: Pick<Store, "maintenance" | "nodes">, random: Random) => string;
+
+/** Like {@link story}, with steps that depend on the store and on the seed. */
+export function fittedStory(
+  name: string,
+  mechanisms: readonly Mechanism[],
+  summary: string,
+  stepsFor: StepsFor,
+  options: StoryOptions = {},
+): Scenario {
+  const on = (store: Parameters<StepsFor>[0], seed: number) =>
+    story(name, mechanisms, summary, stepsFor(store, new Random(seed)), options);
+  return {
+    ...on({ maintenance: [], nodes: [] }, 1),
+    script: undefined,
+    plans: (store, budget) => on(store, budget.seed).plans(store, budget),
   };
 }
 

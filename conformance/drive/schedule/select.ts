@@ -19,9 +19,11 @@ import { SHORT_SOAK } from "./soak.ts";
 import { getsStorms, STORMS } from "./storms.ts";
 import { lackFor } from "./support.ts";
 import { AGEING } from "./stories/ageing.ts";
+import { OF_ARCHIVES } from "./stories/archives.ts";
 import { OF_BACKUPS } from "./stories/backups.ts";
 import { ON_DISKS } from "./stories/disks.ts";
 import { OF_FEEDS } from "./stories/feeds.ts";
+import { OF_HELD_TRANSACTIONS } from "./stories/held.ts";
 import { WITH_MAINTENANCE } from "./stories/maintenance.ts";
 import { OF_MECHANISMS } from "./stories/mechanisms.ts";
 import { WITH_MEMBER_CHANGES } from "./stories/members.ts";
@@ -90,6 +92,8 @@ const FAMILIES: readonly Scenario[] = [
   ...FAILED_CALLS,
   ...ON_DISKS,
   ...OF_FEEDS,
+  ...OF_ARCHIVES,
+  ...OF_HELD_TRANSACTIONS,
   ...OF_BACKUPS,
   ...WITH_MAINTENANCE,
   ...OF_MECHANISMS,

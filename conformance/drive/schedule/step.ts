@@ -23,8 +23,19 @@ export type LoadStep =
 
 /** A step that only the readers of a change feed take. */
 export type ReaderStep =
-  | { readonly do: "stop-readers" }
+  | { readonly do: "start-readers" | "stop-readers" }
   | { readonly do: "resume-readers"; readonly on?: NodeSet };
+
+/** A step on the continuous backup of the first volume. `without` is the number of a missing object. */
+export type ArchiveStep =
+  | { readonly do: "begin-moment" | "moment"; readonly moment: string }
+  | { readonly do: "restore"; readonly moment: string; readonly without?: number }
+  | { readonly do: "stop-archiver" | "start-archiver" };
+
+/** A step on the held transaction. */
+export interface HoldStep {
+  readonly do: "begin" | "prepare" | "read-held" | "commit-held" | "roll-back-held";
+}
 
 /** An operation of which a store may have several kinds. */
 export type KindedOperation =
@@ -108,6 +119,8 @@ export type CompoundStep = During | Watch;
 export type Step =
   | LoadStep
   | ReaderStep
+  | ArchiveStep
+  | HoldStep
   | StepOperation
   | Injection
   | CompoundStep
@@ -144,6 +157,13 @@ export function stepText(step: Step): string {
       return step.to ? `failover ${nodeSetText(step.to)}` : step.do;
     case "resume-readers":
       return step.on ? `${step.do} ${nodeSetText(step.on)}` : step.do;
+    case "begin-moment":
+    case "moment":
+      return `${step.do} ${step.moment}`;
+    case "restore":
+      return `restore ${step.moment}${
+        step.without === undefined ? "" : ` without ${step.without}`
+      }`;
     case "expire":
       return `${step.do} ${step.volume} ${step.mark}`;
     case "mark":
@@ -279,6 +299,8 @@ export function withOperations(step: Step, replace: (step: Step) => Step): Step 
 /** The name by which reports count a step: that of its fault or its error, or else its verb. */
 export function actionOf(step: Step): string {
   if (step.do === "inject") return step.fault.name;
+  if (step.do === "moment") return "restore";
+  if (step.do === "restore" && step.without !== undefined) return "hide-object";
   if (step.do !== "during") return step.do;
   if (step.at.kind === "message") return "at-message";
   return step.error?.name ?? (faultsInside(step).length > 0 ? "interrupt" : "overlap");

@@ -19,7 +19,11 @@ const GRAMMAR = `Schedule {
             | "watch" Outer ("on" (bucket | set))?          -- watch
             | ("commit" | "wait" | "linger" | "clients" | "bulk-insert") number -- count
             | ("outlast" | "cross-reads" | "stay-reading" | "full-load" | "bulk-delete"
-                | "fill-bystander" | "outgrow-log" | "roam" | "stop-readers") -- word
+                | "fill-bystander" | "outgrow-log" | "roam" | "start-readers" | "stop-readers"
+                | "stop-archiver" | "start-archiver") -- word
+            | ("begin-moment" | "moment") moment            -- moment
+            | "restore" moment ("without" number)?          -- restore
+            | ("begin" | "prepare" | "read-held" | "commit-held" | "roll-back-held") -- held
             | "resume-readers" set?                         -- readers
             | Read
             | "client-on" set                               -- client
@@ -73,6 +77,7 @@ const GRAMMAR = `Schedule {
   path (a path)                 = (~")" any)+
   volume (a volume, such as v1) = "v" digit+
   mark (a mark, such as m1)     = "m" digit+
+  moment (a moment, such as t1) = "t" digit+
   name (a name)                 = (lower | digit | "-")+
   number (a number)             = digit+
   ordinal (a number from 1)     = ~"0" number
@@ -126,6 +131,11 @@ function createParser() {
     bucket: text,
     Step_count: (verb, count) => ({ do: text(verb), count: value(count) }),
     Step_word: (verb) => ({ do: text(verb) }),
+    Step_held: (verb) => ({ do: text(verb) }),
+    Step_moment: (verb, moment) => ({ do: text(verb), moment: text(moment) }),
+    Step_restore: (_, moment, _without, { children: [number] }) => (
+      { do: "restore", moment: text(moment), ...number && { without: value(number) } }
+    ),
     Step_readers: (verb, { children: [on] }) => ({ do: text(verb), ...on && { on: value(on) } }),
     Step_idle: (_, volume) => ({ do: "idle", volume: text(volume) }),
     Step_use: (_, connection) => ({ do: "use", connection: text(connection) }),

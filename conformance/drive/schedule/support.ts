@@ -89,6 +89,11 @@ export function whyUnavailable(action: string, store: Store): string | undefined
   if (action === "overlap") return store.unavailable[action];
   if (action === "interrupt") return undefined;
   if (action === "resume-readers") return whyNoRequest("changes", store);
+  if (action === "stop-archiver" || action === "hide-object") {
+    const request = action === "hide-object" ? action : "archiver";
+    return whyNoRequest("restore", store) ?? whyNoRequest(request, store);
+  }
+  if (action === "prepare") return whyNoRequest("begin", store) ?? whyNoRequest(action, store);
   if (action === "at-message") return whyNoRequest(INTERCEPT_MESSAGE, store);
   if (action === "outgrow-log") {
     const isDeclared = (store.trimsLogAfter.commits ?? store.trimsLogAfter.bytes) !== undefined;
@@ -212,6 +217,21 @@ function whyUnsupportedAlone(step: Step, store: Store): string | undefined {
     }
     case "bulk-delete":
       return store.deletes ? undefined : "the store does not declare `deletes`";
+    case "begin-moment":
+    case "moment":
+      return whyUnavailable("restore", store);
+    case "start-archiver":
+      return whyUnavailable("stop-archiver", store);
+    case "read-held":
+    case "commit-held":
+    case "roll-back-held":
+      return whyUnavailable("begin", store);
+    case "restore":
+    case "stop-archiver":
+    case "begin":
+    case "prepare":
+      return whyUnavailable(actionOf(step), store);
+    case "start-readers":
     case "stop-readers":
     case "resume-readers":
       return whyUnavailable("resume-readers", store) ??

@@ -1,6 +1,6 @@
 // One server of Debian's PostgreSQL, with backups by Debian's pgBackRest on the same disk.
 // PostgreSQL's programs must be on the path: /usr/lib/postgresql/15/bin.
-import { rmSync, writeFileSync } from "node:fs";
+import { cpSync, rmSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Cluster, defineSqlStore, type Node, Rejected } from "@redoubt/redoubt/drive";
 import { connectToPostgres } from "./postgresql.ts";
@@ -36,20 +36,39 @@ async function backupsOn(node: Node): Promise<Backup[]> {
   return JSON.parse(await pgbackrest(node, "info", "--output=json"))[0].backup;
 }
 
-/** Waits until the server has ended its recovery. */
-async function untilWritable(node: Node) {
-  const ask = [
-    "psql",
-    "-h/tmp",
-    `-p${node.port}`,
-    "-Atc",
-    "SELECT pg_is_in_recovery()",
-    "postgres",
-  ];
-  while (await node.run(ask).catch(String) !== "f\n") {
+const psql = (node: Node, sql: string) =>
+  node.run(["psql", "-h/tmp", `-p${node.port}`, "-Atc", sql, "postgres"]);
+
+/** Waits until a query returns true. */
+async function until(node: Node, sql: string) {
+  while (await psql(node, sql).catch(String) !== "t\n") {
     if (!node.isRunning) throw new Error("the server has exited");
     await sleep(100);
   }
+}
+
+/** Waits until the server has ended its recovery. */
+const untilWritable = (node: Node) => until(node, "SELECT NOT pg_is_in_recovery()");
+
+/** Restores the volume on the first node to a time, on a spare node. */
+async function restoreTo(time: number, source: Node, spare: Node) {
+  // A recovery ends at the first commit after its time, so the archive needs one.
+  await psql(source, "SELECT pg_current_xact_id()");
+  const last = (await psql(source, "SELECT pg_walfile_name(pg_switch_wal())")).trim();
+  await until(source, `SELECT last_archived_wal >= '${last}' FROM pg_stat_archiver`);
+  rmSync(`${spare.dir}/db`, { recursive: true });
+  cpSync(`${source.dir}/repo`, `${spare.dir}/repo`, { recursive: true });
+  writeFileSync(`${spare.dir}/backrest.conf`, configuration(spare));
+  const target = new Date(time).toISOString().replace("T", " ").replace("Z", "+00");
+  await pgbackrest(
+    spare,
+    "restore",
+    "--type=time",
+    `--target=${target}`,
+    "--target-action=promote",
+  );
+  await spare.start();
+  await untilWritable(spare);
 }
 
 const markBy = (type: string) => ({ nodes }: Cluster, { mark }: { mark: string }) =>
@@ -92,11 +111,22 @@ export default defineSqlStore({
       "--shared_buffers=1MB",
     ];
   },
-  create: (node) => pgbackrest(node, "stanza-create"),
+  async create(node) {
+    await pgbackrest(node, "stanza-create");
+    await pgbackrest(node, "backup", "--type=full", "--annotation=mark=none");
+  },
   connect: connectToPostgres,
   close: (node) => node.signal("SIGINT"),
   mark: { full: markBy("full"), incremental: markBy("incr") },
   backtrack: { delta: backtrackBy("delta"), copy: backtrackBy("copy") },
+  archive: { folder: "repo/archive" },
+  async restore(cluster, { as, time }) {
+    const spare = await cluster.spare(as);
+    await restoreTo(time, cluster.nodes[0]!, spare).catch(async (error) => {
+      await spare.stop();
+      throw error;
+    });
+  },
   async expire({ nodes }, { mark }) {
     const all = await backupsOn(nodes[0]!);
     for (const { label } of all.filter(({ annotation }) => annotation.mark === mark)) {

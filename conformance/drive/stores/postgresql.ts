@@ -13,6 +13,7 @@ export async function connectToPostgres({ host, port }: Node): Promise<SqlSessio
 const SETTINGS = [
   "--default_transaction_isolation=serializable",
   "--unix_socket_directories=",
+  "--max_prepared_transactions=1",
   // This only makes a start cheaper.
   "--shared_buffers=1MB",
 ];
@@ -31,6 +32,7 @@ export default defineSqlStore({
     return ["postgres", "-D", "db", "-h", host, "-p", `${port}`, ...SETTINGS];
   },
   connect: connectToPostgres,
+  dialect: { twoPhase: "postgresql" },
   close: (node) => node.signal("SIGINT"),
   maintenance: { checkpoint: "CHECKPOINT", "vacuum-full": "VACUUM FULL lists" },
 });

@@ -58,6 +58,7 @@ export default defineSqlStore({
   nodes: 3,
   tolerates: { down: "none", wiped: "node" },
   consistency: "serializable",
+  replicas: true,
   state: ({ nodes }): State => ({ primary: nodes[0]!, canFailOver: true }),
   async install(node, { nodes: [first] }) {
     if (node !== first) return;
@@ -66,6 +67,7 @@ export default defineSqlStore({
   },
   async setUp({ nodes: [first, ...others] }) {
     await first!.start();
+    while (!await query(first!, "SELECT").catch(() => false)) await sleep(50);
     for (const node of others) await copy(node, first!);
   },
   start(node, cluster) {
@@ -80,12 +82,22 @@ export default defineSqlStore({
       `--synchronous_standby_names=${standbyOf(node, cluster).name}`,
       `--primary_conninfo=${addresses} target_session_attrs=primary connect_timeout=2`,
       ...["--default_transaction_isolation=serializable", "--unix_socket_directories="],
-      ...["--wal_keep_size=256MB", "--wal_retrieve_retry_interval=100ms"],
+      ...[
+        "--max_prepared_transactions=1",
+        "--wal_keep_size=256MB",
+        "--wal_retrieve_retry_interval=100ms",
+      ],
       // This only makes a start cheaper.
       "--shared_buffers=1MB",
     ];
   },
   connect: connectToPostgres,
+  dialect: {
+    twoPhase: "postgresql",
+    // A standby rejects serializable transactions.
+    begin: ({ replica }) => [replica ? "BEGIN ISOLATION LEVEL REPEATABLE READ" : "BEGIN"],
+  },
+  close: (node) => node.signal("SIGINT"),
   writer: (_, { state }) => state.primary.name,
   // Only the synchronous standby is eligible, so the suite's wish for a node changes nothing.
   failover: (cluster) =>

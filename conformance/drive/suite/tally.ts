@@ -119,7 +119,9 @@ export class Tally {
     for (const [name, value] of Object.entries(run.plan.variant ?? {})) {
       this.#variants[variantText({ [name]: value })]!++;
     }
-    const kinded = run.history.actions.filter(({ type, kind }) => type === "ok" && kind);
+    const kinded = run.history.actions.filter(({ type, f, kind }) =>
+      type === "ok" && `${f}:${kind}` in this.#variants
+    );
     for (const name of new Set(kinded.map(({ f, kind }) => `${f}:${kind}`))) {
       this.#variants[name]!++;
     }

@@ -115,13 +115,11 @@ export class Lists {
     const work = async () => {
       const reads = [];
       const doomed = [];
-      for (const [kind, key, value, padded] of operations) {
+      for (const operation of operations) {
+        const [kind, key] = operation;
         if (kind === "read") reads.push(await readList(session, layout, key));
         else if (kind === "delete") doomed.push(key);
-        else {
-          const append = { key, value, text: JSON.stringify(padded ?? value) };
-          await this.#runAll(await layout.append(session, append, this.#dialect));
-        }
+        else await this.#append(operation);
       }
       if (doomed.length > 0) {
         await session.query(`DELETE FROM lists WHERE ${layout.rowsOf(doomed)}`);
@@ -129,6 +127,32 @@ export class Lists {
       return reads;
     };
     return this.#inTransaction(work, "COMMIT", this.#beginningOf(operations, replica));
+  }
+
+  /**
+   * Begins a transaction, runs appends in it, and leaves it open. The second append is in a savepoint
+   * that is released, and each later one in a savepoint that stays.
+   *
+   * @throws {Rejected} After any error.
+   */
+  async hold(operations: readonly ListOperation[], begin?: readonly string[]): Promise<void> {
+    const { savepoints = true } = this.#dialect;
+    await this.#begin(begin ?? this.#beginningOf(operations, false));
+    try {
+      for (const [nth, operation] of operations.entries()) {
+        if (savepoints && nth > 0) await this.session.query(`SAVEPOINT held${nth}`);
+        await this.#append(operation);
+        if (savepoints && nth === 1) await this.session.query("RELEASE SAVEPOINT held1");
+      }
+    } catch (error) {
+      await attempt(this.session, "ROLLBACK");
+      throw new Rejected((error as Error).message);
+    }
+  }
+
+  async #append([, key, value, padded]: ListOperation): Promise<void> {
+    const append = { key, value: value!, text: JSON.stringify(padded ?? value) };
+    await this.#runAll(await this.#layout.append(this.session, append, this.#dialect));
   }
 
   /** Runs appends and reads on the table `bystander`, in which each key gets one value. */

@@ -1,7 +1,7 @@
 /**
  * Defines a store that speaks SQL, from a function that connects to it. The module supplies the
  * transactions, deletes, three layouts as the variant `layout`, a small cache as the variant `cache`,
- * a bystander, and *undone work*: maintenance such as a large transaction that is rolled back.
+ * a bystander, held transactions, and *undone work*: maintenance such as a large transaction that is rolled back.
  *
  * @module
  */
@@ -19,6 +19,7 @@ import {
   type StoreDefinition,
   type TransactionOptions,
 } from "../define_store.ts";
+import { finishOpen, finishPrepared, prepare, TWO_PHASE_NAMES } from "./held.ts";
 import { type LayoutName, LAYOUTS } from "./layouts.ts";
 import { Lists, undoneWorkOf } from "./lists.ts";
 import { attempt, SMALL_CACHE, type SqlDialect, type SqlSession } from "./session.ts";
@@ -107,7 +108,10 @@ export function defineSqlStore(store: EmbeddedSqlStore | ServerSqlStore): StoreD
       `defineSqlStore: the layout ${wrong} is not one of ${Object.keys(LAYOUTS)}`,
     );
   }
-  const { smallCache = store.start === undefined } = store.dialect ?? {};
+  const { smallCache = store.start === undefined, twoPhase } = store.dialect ?? {};
+  if (twoPhase !== undefined && !TWO_PHASE_NAMES.includes(twoPhase)) {
+    throw new TypeError(`defineSqlStore: \`twoPhase\` is one of ${TWO_PHASE_NAMES.join(", ")}`);
+  }
   const variants = { ...smallCache && { cache: ["default", "small"] }, ...store.variants, layout };
   const common = { deletes: true, bystander: true, variants };
   return store.start !== undefined
@@ -204,6 +208,13 @@ function asEmbedded(
       return databases;
     },
     close: (databases) => databases.closeAll(),
+    // The held transaction has a connection of its own.
+    ...store.connections && {
+      begin: async (databases, { volume, operations }) =>
+        await (await databases.listsOn(volume)).hold(operations),
+      finish: async (databases, { volume, commits }) =>
+        await finishOpen(await databases.on(volume), commits),
+    },
     transact: async (databases, operations, { volume }) =>
       volume === BYSTANDER
         ? await (await databases.listsOn(FIRST_VOLUME)).transactOnBystander(operations)
@@ -244,6 +255,8 @@ type SessionOptions =
 class Sessions {
   /** The node that has last committed a write to each volume. */
   readonly writers = new Map<string, Node>();
+  /** The session of the transaction that stays open, if one does. */
+  held: SqlSession | undefined;
   readonly #connect: (node: Node, volume: string) => Promise<Lists>;
   readonly #idle = new Map<string, Lists[]>();
 
@@ -275,6 +288,16 @@ class Sessions {
     }
   }
 
+  /** Runs work on a new session. The session is closed, unless the work has made it the `held` one. */
+  async useOnce(node: Node, volume: string, work: (lists: Lists) => unknown): Promise<void> {
+    const lists = await this.#connect(node, volume).catch(asRejected);
+    try {
+      await work(lists);
+    } finally {
+      if (lists.session !== this.held) discard(lists);
+    }
+  }
+
   /** Closes the idle sessions on a node's volume, so that the next work gets a new session. */
   closeIdle(node: Node, options: SessionOptions): void {
     this.#idleOn(node, options).splice(0).forEach(discard);
@@ -290,7 +313,7 @@ class Sessions {
 }
 
 /** Closes a session that may be broken, and does not wait for that. */
-function discard({ session }: Lists): void {
+function discard({ session }: Pick<Lists, "session">): void {
   Promise.resolve(session).then((one) => one.close()).catch(() => {});
 }
 
@@ -302,6 +325,34 @@ async function writerAfter(last: Node, store: Pick<ServerStore, "writer">, clust
   } catch {
     return last;
   }
+}
+
+/** The functions that hold a transaction on a server. Any session can end a prepared transaction. */
+function holdingOn(
+  sessionsOf: (cluster: Cluster) => Sessions,
+  writerOf: (cluster: Cluster, volume: string) => Promise<Node>,
+  dialect: SqlDialect,
+): Pick<ServerStore, "begin" | "prepare" | "finish"> {
+  const onWriter = async (cluster: Cluster, volume: string, work: (lists: Lists) => unknown) =>
+    await sessionsOf(cluster).useOnce(await writerOf(cluster, volume), volume, work);
+  return {
+    begin: (cluster, { volume, operations }) =>
+      onWriter(cluster, volume, async (lists) => {
+        await lists.hold(operations);
+        sessionsOf(cluster).held = lists.session;
+      }),
+    ...dialect.twoPhase && {
+      prepare: (cluster, { volume, operations }) =>
+        onWriter(cluster, volume, (lists) => prepare(lists, operations, dialect)),
+    },
+    finish(cluster, { volume, commits }) {
+      const session = sessionsOf(cluster).held;
+      sessionsOf(cluster).held = undefined;
+      return session === undefined
+        ? onWriter(cluster, volume, (lists) => finishPrepared(lists.session, commits, dialect))
+        : finishOpen(session, commits).finally(() => discard({ session }));
+    },
+  };
 }
 
 function asServer(
@@ -316,8 +367,14 @@ function asServer(
     if (!runs.has(cluster)) runs.set(cluster, new Sessions(open));
     return runs.get(cluster)!;
   };
+  const writerOf = async (cluster: Cluster, volume: string) => {
+    const last = sessionsOf(cluster).writers.get(volume) ?? cluster.nodes[0]!;
+    const usual = await cluster.findSpare(volume) ?? await writerAfter(last, store, cluster);
+    return await routed(usual, volume, cluster).catch(asRejected);
+  };
   return {
     ...store,
+    ...holdingOn(sessionsOf, writerOf, dialect),
     async create(node, cluster) {
       await store.create?.(node, cluster);
       const writer = await writerAfter(node, store, cluster);
@@ -342,9 +399,7 @@ function asServer(
     },
     maintenance: maintenanceOf<Cluster>(maintenance, dialect, async (cluster, volume, work) => {
       const sessions = sessionsOf(cluster);
-      const last = sessions.writers.get(volume) ?? cluster.nodes[0]!;
-      const usual = await cluster.findSpare(volume) ?? await writerAfter(last, store, cluster);
-      const node = await routed(usual, volume, cluster).catch(asRejected);
+      const node = await writerOf(cluster, volume);
       // A restart may have broken the idle sessions, and maintenance that throws is not repeated.
       sessions.closeIdle(node, { volume });
       return await sessions.use(node, { volume }, (lists) => despiteConflicts(() => work(lists)));

@@ -47,6 +47,11 @@ export interface SqlDialect {
   readonly smallCache?: string | false;
   /** False if the store has no savepoints. Default: true. */
   readonly savepoints?: boolean;
+  /**
+   * How a server prepares a transaction, if it can: with PostgreSQL's `PREPARE TRANSACTION`, or with
+   * MySQL's `XA PREPARE`.
+   */
+  readonly twoPhase?: "postgresql" | "xa";
 }
 
 /** The default of `smallCache`: ten pages, in SQLite and in the libraries that follow it. */

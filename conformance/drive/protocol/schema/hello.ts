@@ -50,6 +50,15 @@ const feedSchema = only({
   description: "What a store's change feed may do. Default: nothing.",
 });
 
+const archiveSchema = only({
+  lagSeconds: z.number().min(0).max(60).optional().describe(
+    "A restore to a time may lack the commits of this long before it. Unit: seconds. Default: 0.",
+  ),
+  folder: z.string().min(1).optional().describe(
+    "The folder with the archived objects, in a node's folder. Default: the store's bucket, if any.",
+  ),
+}).meta({ id: "ArchiveDeclaration", description: "A store's continuous backup." });
+
 export const knownFailureSchema = only({
   kind: z.enum(["loss", "stall", "skip", "repeat"]).describe(
     "Whether the store loses data or stops committing, or its feed skips or repeats changes.",
@@ -171,6 +180,7 @@ export const helloSchema = only({
       "Choose settings that make this small.",
   ),
   feed: feedSchema.default({}).describe("Only with `changes`: what the change feed may do."),
+  archive: archiveSchema.default({}).describe("Only with `restore`: the continuous backup."),
   replicas: flag("True if `transact` accepts `replica`."),
   readsOnEveryNode: flag("True if `transact` accepts `replica` together with any of the `nodes`."),
   connections: flag("True if requests may name a client connection, which then stays open."),

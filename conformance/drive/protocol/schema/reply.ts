@@ -142,6 +142,7 @@ export const replySchema = z.object({
   isGone: z.boolean().optional().describe(
     "For `changes`: true if the store refuses the reader's position for good.",
   ),
+  object: z.string().optional().describe("For `hide-object`: the name of the object."),
   ways: z.array(waySchema).optional().describe(
     "For `transact`, if the store mixes ways to write: the way of each value. Reports name it.",
   ),

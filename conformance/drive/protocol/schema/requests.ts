@@ -75,6 +75,7 @@ const onVolume = {
 const kind = nameSchema.optional().describe(
   "One of the hello's `kinds` of this request, if it has any.",
 );
+const heldOperations = z.array(listOperationSchema).min(1).describe("Writes to new keys.");
 const variant = variantSchema.optional().describe(
   "The variant of the run, if the hello has `variants`.",
 );
@@ -98,7 +99,9 @@ export const REQUIRED_REQUESTS: RequestKinds = {
       record,
       variant,
       events: z.boolean().describe("True if `events` will be requested."),
-      faults: z.array(z.string()).describe("The requests for faults that the run may make."),
+      faults: z.array(z.string()).describe(
+        "The requests for faults that the run may make, and `restore` if it may make that.",
+      ),
       slot: z.int().optional().describe(
         "Only if the hello has `batches`: the number of this run in its batch. Slot 0 begins a " +
           "batch, and any other adds a run with data of its own. Every request of the run has its " +
@@ -169,6 +172,54 @@ const OPERATIONS: RequestKinds = {
   maintain: {
     summary: "Runs a maintenance operation, which must not change what reads and marks return.",
     fields: { ...onVolume, operation: nameSchema.describe("One of the hello's `maintenance`.") },
+  },
+  restore: {
+    summary:
+      "Makes a new volume from the continuous backup of a volume, with its state at a time. " +
+      "If the backup has a gap, restore exactly or refuse.",
+    fields: {
+      ...onVolume,
+      as: nameSchema.describe("The name of the new volume."),
+      time: z.int().describe(
+        "The time since 1970, or with `tick` since `reset`. Unit: milliseconds.",
+      ),
+    },
+  },
+  archiver: {
+    summary: "Stops or starts the archiver of a volume. Transactions continue while it is stopped.",
+    fields: { ...onVolume, runs: z.boolean().describe("False to stop it, and true to start it.") },
+    needs: ["restore"],
+  },
+  "hide-object": {
+    summary:
+      "Takes one object out of the continuous backup, or puts that back. The reply may have " +
+      "`object`. The testbed answers this request for a `bucket`, or a `folder` in `archive`.",
+    fields: {
+      volume,
+      number: z.int().optional().describe(
+        "Counts the objects, and starts again after the last. Without it, put the object back.",
+      ),
+    },
+    needs: ["restore"],
+  },
+  begin: {
+    summary:
+      "Runs operations in a transaction that stays open until `finish`. One is held at a time.",
+    fields: { ...onVolume, operations: heldOperations },
+    needs: ["finish"],
+  },
+  prepare: {
+    summary: "Like `begin`, and prepares the transaction, so that it outlasts any fault.",
+    fields: { ...onVolume, operations: heldOperations },
+    needs: ["begin"],
+  },
+  finish: {
+    summary: "Ends the held transaction. Another request may be waiting for its locks.",
+    fields: {
+      ...onVolume,
+      commits: z.boolean().describe("True to commit, and false to roll back."),
+    },
+    needs: ["begin"],
   },
   changes: {
     summary:

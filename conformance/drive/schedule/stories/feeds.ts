@@ -5,16 +5,14 @@
  * @module
  */
 import { triggering } from "../evidence.ts";
-import { MECHANISMS, type Scenario, story } from "../scenario.ts";
-import { parseSchedule } from "../step_grammar.ts";
-import { supportedSteps } from "../support.ts";
+import { fittedStory, MECHANISMS, type Scenario, story } from "../scenario.ts";
 
 const [QUORUM, ORDER, FAILOVER, BACKTRACK] = MECHANISMS;
 
 const READS = { needs: [triggering("feed-skips-nothing")] };
 
 /** The kinds of commit. The delete finds the keys that each round inserts first. */
-const COMMITS = ["commit 1", "bulk-insert 8", "bulk-delete"];
+const COMMITS = ["commit 1", "bulk-insert 8", "bulk-delete?"];
 
 /** The last commit gives every node the time to carry the maintenance out. */
 const roundOf = (commit: string, maintenance: string) =>
@@ -24,14 +22,6 @@ const roundOf = (commit: string, maintenance: string) =>
 const catchUpOf = (node: string, maintenance = "") =>
   `resume-readers ${node}; clients 2; commit 5; isolate ${node}; commit 10; clients 0; ` +
   `outgrow-log?; ${maintenance}; heal all; commit 5; read; stop-readers`;
-
-const RESUMES = story(
-  "readers-resume",
-  [ORDER],
-  "A reader stops, and resumes after each kind of commit and each maintenance.",
-  `clients 0; ${roundOf("commit 1", "")}`,
-  READS,
-);
 
 /** The steps after a backtrack. The new history outgrows the old, so that old positions exist again. */
 const AFTER_A_BACKTRACK = "backtrack v1 m1; commit 12; resume-readers; commit 2; stop-readers; " +
@@ -46,18 +36,17 @@ const AROUND_A_MARK = {
 
 /** The scenarios that need a change feed. */
 export const OF_FEEDS: readonly Scenario[] = [
-  {
-    ...RESUMES,
-    script: undefined,
-    plans(store, budget) {
-      const plans = RESUMES.plans(store, budget);
-      if (typeof plans === "string") return plans;
-      const operations = ["", ...store.maintenance.map((name) => `maintain v1 ${name}`)];
+  fittedStory(
+    "readers-resume",
+    [ORDER],
+    "A reader stops, and resumes after each kind of commit and each maintenance.",
+    ({ maintenance }) => {
+      const operations = ["", ...maintenance.map((name) => `maintain v1 ${name}?`)];
       const rounds = operations.flatMap((one) => COMMITS.map((commit) => roundOf(commit, one)));
-      const steps = supportedSteps(parseSchedule(`clients 0; ${rounds.join("; ")}`), store);
-      return plans.map((plan) => ({ ...plan, steps }));
+      return `clients 0; ${rounds.join("; ")}`;
     },
-  },
+    READS,
+  ),
   story(
     "readers-on-a-member-that-catches-up",
     [QUORUM],

@@ -69,6 +69,7 @@ export function referenceCluster(mutant?: string): StoreDefinition {
     expire: ({ state }, request) => state.ask("expire", request),
     backtrack: ({ state }, request) => state.backtrack(request),
     clone: ({ state }, request) => state.clone(request),
+    restore: ({ state }, request) => state.restore(request),
     delete: ({ state }, request) => state.delete(request),
     maintenance: { gc: ({ state }, request) => state.collect(request) },
     events: ({ state }) => state.traces(),

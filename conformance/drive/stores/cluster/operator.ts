@@ -26,6 +26,8 @@ export const CLUSTER_DECLARATIONS = {
   reusesNames: true,
   // A segment's log has no limit, and its garbage collection trims all that it may.
   trimsLogAfter: { commits: 5 },
+  // A restore goes to the last mark before its time, and the control plane sets one each second.
+  archive: { lagSeconds: 2, folder: "bucket" },
 } as const;
 
 /** An instance in each AZ. */
@@ -50,6 +52,9 @@ const COLLECT_MS = 1200;
 
 /** The node that takes the segments of a removed node: `a1` has `a1-stand-in`. */
 export const standInOf = (node: string): string => `${node}-stand-in`;
+
+const refusalOf = ({ reason }: { readonly reason: string }) =>
+  new Rejected(`the restore is refused, with the reason "${reason}"`);
 
 /** How an operator reaches the control plane. */
 export interface ControlAccess {
@@ -141,16 +146,25 @@ export class ControlClient {
     const time = moments.find(({ name }) => mark !== undefined && name === mark)?.time;
     if (mark === undefined) await this.ask("snapshot", { volume, snapshot });
     else if (time === undefined) return false;
-    const to = time === undefined ? { snapshot } : { time };
-    const id = await this.ask("restore", { from: volume, as, to }) as string;
+    const end = await this.#fromBucket(volume, as, time === undefined ? { snapshot } : { time });
+    if (end?.type !== "refused") return true;
+    if (end.reason === "target" && time !== undefined) return false;
+    throw refusalOf(end);
+  }
+
+  async restore({ volume, as, time }: Requests["restore"]): Promise<void> {
+    const end = await this.#fromBucket(volume, as, { time });
+    if (end?.type === "refused") throw refusalOf(end);
+  }
+
+  /** Restores a volume, and returns how that has ended. */
+  async #fromBucket(from: string, as: string, to: OperatorRequests["restore"]["to"]) {
+    const id = await this.ask("restore", { from, as, to }) as string;
     await this.until(
       "the restored volume is not open",
       (all) => all.every((one) => one.id !== id || one.writer),
     );
-    const { end } = await this.ask("restoreStatus", { id }) as RestoreProgress;
-    if (end?.type !== "refused") return true;
-    if (end.reason === "target" && time !== undefined) return false;
-    throw new Rejected(`the restore is refused, with the reason "${end.reason}"`);
+    return (await this.ask("restoreStatus", { id }) as RestoreProgress).end;
   }
 
   async delete(request: Requests["delete"]): Promise<void> {

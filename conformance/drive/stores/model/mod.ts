@@ -10,7 +10,7 @@ import { rulesWith } from "../../../cluster/mutants.ts";
 import { VirtualCluster } from "../../../cluster/simulation/cluster.ts";
 import { drawParameters } from "../../../cluster/simulation/parameters.ts";
 import type { Adapter, Hello, Reply, Requests } from "../../api/adapter.ts";
-import { CLUSTER_DECLARATIONS, CLUSTER_INSTANCES } from "../cluster/operator.ts";
+import { CLUSTER_DECLARATIONS, CLUSTER_INSTANCES, LONG_WINDOW } from "../cluster/operator.ts";
 import { VirtualStore } from "./store.ts";
 
 /** The options of the suite that cost a simulation little, and that `drive model` therefore has. */
@@ -31,11 +31,16 @@ const HELLO: Omit<Hello, "name"> = {
 };
 
 /** Starts a run. `rulesFor` gets the LSN Allocation Limit that the seed has drawn. */
-async function start({ volume, seed }: Requests["reset"], rulesFor: (lal: Lsn) => HostRules) {
+async function start(
+  { volume, seed, faults }: Requests["reset"],
+  rulesFor: (lal: Lsn) => HostRules,
+) {
   const random = new Random(seed);
   const parameters = drawParameters(random);
   const rules = rulesFor(parameters.limits.lal);
-  const options = { ...parameters, ...rules, seed: random.next(), firstVolume: volume };
+  // The retention that the seed has drawn may let go of the moments.
+  const retention = faults.includes("restore") ? LONG_WINDOW : parameters.retention;
+  const options = { ...parameters, retention, ...rules, seed: random.next(), firstVolume: volume };
   const store = new VirtualStore(await VirtualCluster.create(options), random);
   await store.start();
   return store;
@@ -98,6 +103,12 @@ export function open({ mutant }: { readonly mutant?: string | undefined } = {}):
     expire: (request) => store.act(() => store.operator.ask("expire", request)),
     backtrack: (request) => store.act(() => store.operator.backtrack(request)),
     clone: (request) => store.act(() => store.operator.clone(request)),
+    restore: (request) => store.act(() => store.restoreToTime(request)),
+    archiver({ runs }) {
+      store.cluster.bucket.isDown = !runs;
+      return OK;
+    },
+    "hide-object": (request) => store.hideObject(request),
     delete: (request) => store.act(() => store.operator.delete(request)),
     maintain: (request) => store.act(() => store.operator.collect(request)),
   };

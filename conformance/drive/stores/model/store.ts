@@ -70,6 +70,9 @@ export class VirtualStore implements Arena {
   /** The instance that was last seen as the writer of the first volume. */
   #lastWriter: string | undefined;
   #turn = 0;
+  /** The time of day at which the time of `drive` has begun. Unit: milliseconds. */
+  #start = 0;
+  #hidden: [name: string, contents: Uint8Array] | undefined;
   #replies: (() => void)[] = [];
 
   constructor(cluster: VirtualCluster, random: Random) {
@@ -95,6 +98,7 @@ export class VirtualStore implements Arena {
     });
     const adversary = new Adversary(this, new Random(this.#random.next()));
     cluster.network.tamper = (way, bytes) => adversary.tamper(way, bytes);
+    this.#start = cluster.outside.wallTime();
     this.#beginStorm();
   }
 
@@ -126,6 +130,21 @@ export class VirtualStore implements Arena {
   async mark(request: Requests["mark"]): Promise<void> {
     this.cluster.settings.window = LONG_WINDOW;
     await this.operator.ask("mark", request);
+  }
+
+  restoreToTime(request: Requests["restore"]): Promise<void> {
+    return this.operator.restore({ ...request, time: this.#start + request.time });
+  }
+
+  hideObject({ number }: Requests["hide-object"]): Reply {
+    const { objects } = this.cluster.bucket;
+    if (number === undefined) {
+      objects.set(...this.#hidden!);
+      return { outcome: "ok" };
+    }
+    this.#hidden = [...objects][number % objects.size]!;
+    objects.delete(this.#hidden[0]);
+    return { outcome: "ok", object: this.#hidden[0] };
   }
 
   // Clients.

@@ -419,7 +419,8 @@ const WITHOUT_FAULTS: Readonly<Record<string, string>> = {
     "`transact` must use the `volume` in its third argument, and any `clone` must have ended " +
     "when it returns",
   "backtrack-restores-mark":
-    "`mark` and `backtrack` must use their `volume` and `mark`, and must have ended when they return",
+    "`mark`, `backtrack` and `restore` must use their `volume` and their `mark` or `time`, and must " +
+    "have ended when they return",
 };
 
 const OF_LEADERS = "A store that does not elect a new writer by itself needs `failover`, or must " +

@@ -38,7 +38,7 @@ const COUNTED: Readonly<
     RESTORED_MARK,
     "restored mark",
     "restored marks",
-  ]],
+  ], ["restore", "restored time", "restored times"]],
   clones: [["clone", "clone", "clones"]],
 };
 
@@ -94,7 +94,9 @@ function troubleText(verdict: ScenarioVerdict, results: readonly ScenarioResult[
 /** Why a store has no such mechanism, if its declarations show that. */
 function whyAbsent(mechanism: Mechanism, store: Store): string | undefined {
   if (mechanism === "clones") return whyUnavailable("clone", store);
-  if (mechanism === "backtrack") return whyUnavailable("mark", store);
+  if (mechanism === "backtrack") {
+    return whyUnavailable("restore", store) && whyUnavailable("mark", store);
+  }
   if (hasMechanism(store, mechanism)) return undefined;
   if (store.nodes.length === 1) return "the store has one node";
   return mechanism === "failover" && store.fixedLeader

@@ -17,7 +17,8 @@ import { gistOf } from "../../run/answers.ts";
 import { DISKS } from "../../run/folder.ts";
 import { HISTORY_FILE } from "../../run/run.ts";
 import { Values } from "../../run/workload/values.ts";
-import { actionSequenceOf, kindOf } from "../../schedule/known_failures.ts";
+import { kindOf } from "../../schedule/known_failures.ts";
+import { actionsIn } from "../../schedule/step.ts";
 import { parseStep } from "../../schedule/step_grammar.ts";
 import type { CallHit } from "../../schedule/sample.ts";
 import type { StoreModule } from "../../api/import_store.ts";
@@ -38,11 +39,14 @@ const TEST_RUN_MS = 90_000;
 /** The faults that a script can make. */
 const KILLS = ["crash", "close"];
 
+/** The actions for which a script has no calls. */
+const WITHOUT_CALLS = ["restore", "hide-object", "begin", "prepare"];
+
 /** Could a script show a failure? A script injects only kills and errors, and expects no stale reads. */
 export function mayHaveScript(failure: Failure, { bucket, consistency }: Store): boolean {
-  const needsOnlyKills = actionSequenceOf(failure.steps.map(parseStep)).every((action) =>
-    !faultNamed(action) || KILLS.includes(action)
-  );
+  const actions = actionsIn(failure.steps.map(parseStep));
+  if (actions.some((action) => WITHOUT_CALLS.includes(action))) return false;
+  const needsOnlyKills = actions.every((action) => !faultNamed(action) || KILLS.includes(action));
   const isShort = failure.failedCall && !callFaultNamed(failure.failedCall.fault)!.error;
   return failure.nodes.length === 1 && !bucket && !isShort && !isOfFeed(failure.rules[0]!) &&
     consistency === "strict-serializable" &&

@@ -83,8 +83,12 @@ export class S3Server {
     return server;
   }
 
-  async #request(method: string, path: string, headers = {}, body?: string) {
-    const url = `http://${this.place.host}:${this.place.port}/${path}`;
+  #urlOf(path: string): string {
+    return `http://${this.place.host}:${this.place.port}/${path}`;
+  }
+
+  async #request(method: string, path: string, headers = {}, body?: string | ArrayBuffer) {
+    const url = this.#urlOf(path);
     const response = await this.#client.fetch(url, { method, headers, ...body && { body } });
     await response.arrayBuffer();
     return response;
@@ -121,6 +125,22 @@ export class S3Server {
       "accepts If-Match on a missing key": await takes("PUT", "missing", ifOther),
       "ignores If-Match on DELETE": await takes("DELETE", "old", ifOther),
     });
+  }
+
+  /** The keys of the first thousand objects of a bucket. */
+  async keysIn(bucket: string): Promise<string[]> {
+    const listing = await (await this.#client.fetch(this.#urlOf(`${bucket}?list-type=2`))).text();
+    return [...listing.matchAll(/<Key>([^<&]+)<\/Key>/g)].map(([, key]) => key!);
+  }
+
+  /** Deletes an object, and returns the function that writes it again, with its metadata. */
+  async remove(bucket: string, key: string): Promise<() => Promise<unknown>> {
+    const path = `${bucket}/${key.split("/").map(encodeURIComponent).join("/")}`;
+    const response = await this.#client.fetch(this.#urlOf(path));
+    const body = await response.arrayBuffer();
+    const metadata = [...response.headers].filter(([name]) => name.startsWith("x-amz-meta-"));
+    await this.#request("DELETE", path);
+    return () => this.#request("PUT", path, Object.fromEntries(metadata), body);
   }
 
   /** @throws {AdapterError} If the server refuses. */

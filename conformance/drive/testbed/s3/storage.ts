@@ -82,6 +82,12 @@ export class RunBucket {
     return { name, url: `s3://${name}`, endpoint, variables };
   }
 
+  /** The objects of the bucket. `hide` deletes one, and returns the function that puts it back. */
+  async objects(): Promise<{ name: string; hide(): Promise<() => unknown> }[]> {
+    const keys = await this.#server.keysIn(this.#name);
+    return keys.map((name) => ({ name, hide: () => this.#server.remove(this.#name, name) }));
+  }
+
   /** Notes that a commit begins. What a store writes before its first commit is not evidence. */
   noteCommit(): void {
     this.#creation ??= this.#writes.length;

@@ -66,7 +66,21 @@ export type Bug =
   /** The changes of one answer come in reverse order. */
   | "feed-reverses-changes"
   /** A reader also gets the writes that found no quorum. */
-  | "feed-shows-rejected-writes";
+  | "feed-shows-rejected-writes"
+  /** An archived state gets a time just after that of the state before it. */
+  | "archive-stamps-early"
+  /** The archive lags by more than the store declares. */
+  | "archive-lags-more"
+  /** The commits from a time at which the archiver was stopped never reach the archive. */
+  | "archiver-skips-its-stop"
+  /** A restore ends at a gap in the archive, and succeeds. */
+  | "restore-stops-at-a-gap"
+  /** Any maintenance commits the held transaction. */
+  | "maintenance-commits-held"
+  /** After a clean restart, a prepared transaction has only its first write. */
+  | "restart-forgets-savepoints"
+  /** A failover drops a prepared transaction. */
+  | "failover-drops-prepared";
 
 /** What a correct store may do. The last two habits need a weaker consistency level. */
 export type Habit =

@@ -5,10 +5,12 @@
  */
 import { BYSTANDER, FIRST_VOLUME } from "../../../../spec/history/mod.ts";
 import type { Adapter, Handler, Hello, Reply, Requests } from "../../api/adapter.ts";
+import { MemoryArchive } from "./archive.ts";
 import type { Behaviour, SlowOperation } from "./behaviour.ts";
 import { MemoryCluster, OK_REPLY, rejection } from "./cluster.ts";
 import { MemoryFeeds } from "./feeds.ts";
 import { EMPTY_VOLUME, losing, NO_FILES, withEach, withoutWrites } from "./files.ts";
+import { MemoryHeld } from "./held.ts";
 import { MemoryVolumes } from "./volumes.ts";
 
 /** The optional requests that the store in memory can answer. */
@@ -30,6 +32,8 @@ class MemoryRun {
   readonly cluster: MemoryCluster;
   readonly volumes: MemoryVolumes;
   readonly feeds: MemoryFeeds;
+  readonly archive: MemoryArchive;
+  readonly held: MemoryHeld;
   readonly #behaviour: Behaviour;
   readonly #open = new Set<OpenRequest>();
   /** For each sequence of `losesAfter`, the requests that have not come yet. */
@@ -41,11 +45,15 @@ class MemoryRun {
     this.cluster = new MemoryCluster(hello, behaviour, { ...NO_FILES, volumes });
     this.volumes = new MemoryVolumes(this.cluster, hello, behaviour);
     this.feeds = new MemoryFeeds(this.cluster, this.volumes, hello);
+    this.archive = new MemoryArchive(this.cluster, volume, hello);
+    this.held = new MemoryHeld(this.cluster, this.volumes);
     this.#behaviour = behaviour;
     this.#awaited = behaviour.losesAfter?.map((sequence) => sequence.split(" ")) ?? [];
   }
 
   noteRequest(name: string): void {
+    this.held.noteRequest(name);
+    this.archive.follow(this.volumes.now);
     for (const sequence of this.#awaited.filter(([next]) => next === name)) {
       sequence.shift();
       if (sequence.length === 0) this.#loseAllData();
@@ -132,6 +140,12 @@ function handlersOf(run: MemoryRun) {
     clone: (request) => run.slowly("clone", () => volumes.clone(request)),
     maintain: (request) => run.slowly("maintenance", () => volumes.maintain(request)),
     changes: (request) => run.feeds.changes(request),
+    restore: (request) => run.archive.restore(request),
+    archiver: (request) => run.archive.archiver(request, volumes.now),
+    "hide-object": (request) => run.archive.hide(request),
+    begin: (request) => run.held.begin(request, false),
+    prepare: (request) => run.held.begin(request, true),
+    finish: (request) => run.held.finish(request),
     expire: (request) => volumes.expire(request),
     delete: (request) => volumes.delete(request),
     crash: kill("crash"),

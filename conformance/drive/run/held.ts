@@ -1,0 +1,132 @@
+/**
+ * The transaction that stays open, or prepared, while other steps are taken. It appends to keys that no
+ * client uses. The history has it from the request that ends it, because it must have no effect before.
+ *
+ * @module
+ */
+import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
+import type { ListOperation, Reply } from "../api/adapter.ts";
+import { impossible, type Miss, missOf } from "../schedule/miss.ts";
+import type { HoldStep, Step } from "../schedule/step.ts";
+import { awaitCommits } from "./commits.ts";
+import type { Nodes } from "./nodes.ts";
+import type { OperatorSession } from "./session.ts";
+
+/** A store may put its writes into a transaction, a released savepoint and an open one. */
+const WRITES = 3;
+
+/** The first read after a restart often meets a broken connection. */
+const READ_TRIES = 3;
+
+/** How long a step may wait for the locks of the held transaction. Unit: the store's time to recover. */
+const LONGEST_WAIT = 0.25;
+
+/** The steps that cannot wait for a lock, however long they take. */
+const WITHOUT_LOCKS: readonly Step["do"][] = [
+  "inject",
+  "heal",
+  "failover",
+  "wait",
+  "moment",
+  "read-held",
+];
+
+/** The steps before which the transaction commits, because they may end its volume or its branch. */
+const ENDING: readonly Step["do"][] = ["backtrack", "delete", "during", "watch"];
+
+/** The held transaction of one run, on the first volume. */
+export class HeldTransaction {
+  readonly #session: OperatorSession;
+  readonly #nodes: Nodes;
+  #held: { readonly operations: ListOperation[]; readonly isPrepared: boolean } | undefined;
+
+  constructor(session: OperatorSession, nodes: Nodes) {
+    this.#session = session;
+    this.#nodes = nodes;
+  }
+
+  get isHeld(): boolean {
+    return this.#held !== undefined;
+  }
+
+  /** Takes a step, and returns the reason if it did not happen. An earlier step may have ended the transaction. */
+  async take({ do: verb }: HoldStep): Promise<Miss | undefined> {
+    if (verb === "commit-held" || verb === "roll-back-held") {
+      return await this.finish(verb === "commit-held");
+    }
+    if (verb === "read-held") return await this.#read();
+    const { clients, connection } = this.#session;
+    if (this.isHeld) return impossible("a transaction is held already");
+    if (!clients.volumes.includes(FIRST_VOLUME)) return impossible(`there is no ${FIRST_VOLUME}`);
+    // The commit shows which node is the writer.
+    await awaitCommits(this.#session, this.#nodes, 1);
+    const length = Math.min(WRITES, connection.store.transactionSize);
+    const operations = Array.from({ length }, () => clients.workload.writeTo(FIRST_VOLUME));
+    const ask = () =>
+      this.#session.actAs(verb, this.#fields, verb, { ...this.#fields, operations });
+    const miss = missOf(await this.#nodes.insist(ask));
+    // A transaction that may be prepared must be rolled back, to free its locks.
+    if (miss?.kind !== "failed") this.#held = { operations, isPrepared: verb === "prepare" };
+    if (miss === undefined) this.#session.count(verb);
+    else await this.finish(false);
+    return miss;
+  }
+
+  /** Reads the held keys on the writer and on each node. A store may reject that, or let it wait. */
+  async #read(): Promise<undefined> {
+    const session = this.#session;
+    const { clients, health, connection: { store } } = session;
+    const operations = this.#held?.operations.map(([, key]) => ["read", key] as const);
+    if (operations === undefined) return;
+    const nodes = store.readsOnEveryNode ? health.inService : [];
+    const places = [{}, ...nodes.map((node) => ({ node, replica: true }) as const)];
+    let open = places.length;
+    const send = (place: object, triesLeft: number) => {
+      const request = { volume: FIRST_VOLUME, operations, ...place, ...clients.connections.next() };
+      clients.run(request, (read) => {
+        if (read === undefined && triesLeft > 1 && this.isHeld) send(place, triesLeft - 1);
+        else open--;
+      });
+    };
+    for (const place of places) send(place, READ_TRIES);
+    await session.work(session.timeout, () => open === 0);
+  }
+
+  get #fields() {
+    const { connections } = this.#session.connection.store;
+    return { volume: FIRST_VOLUME, ...connections && { connection: "held" } };
+  }
+
+  /** Takes another step. If that seems to wait for the held transaction, the transaction commits. */
+  async beside(step: Step, take: () => Promise<Miss | undefined>): Promise<Miss | undefined> {
+    if (ENDING.includes(step.do)) await this.finish(true);
+    if (!this.isHeld || WITHOUT_LOCKS.includes(step.do)) return await take();
+    const session = this.#session;
+    let isDone = false;
+    const giveWay = async () => {
+      if (await session.work(LONGEST_WAIT * session.recovery, () => isDone)) return;
+      await this.finish(true);
+    };
+    const [miss] = await Promise.all([take().finally(() => isDone = true), giveWay()]);
+    return miss;
+  }
+
+  /** Commits the transaction or rolls it back, if one is held. */
+  async finish(commits: boolean): Promise<Miss | undefined> {
+    if (this.#held === undefined) return undefined;
+    const session = this.#session;
+    const { operations, isPrepared } = this.#held;
+    this.#held = undefined;
+    const end = session.clients.recordInvocation({ volume: FIRST_VOLUME, operations });
+    const request = { ...this.#fields, commits, overlaps: true } as const;
+    const ask = () =>
+      session.actAs(commits ? "commit-held" : "roll-back-held", this.#fields, "finish", request);
+    const reply: Reply = isPrepared ? await this.#nodes.insist(ask) : await ask();
+    end(commits ? reply : { outcome: "failed", error: "rolled back" });
+    // Only a prepared transaction must outlast a fault.
+    if (isPrepared && commits && reply.outcome === "failed") {
+      await session.giveUp({ awaited: "prepared", error: reply.error });
+    }
+    return undefined;
+  }
+}

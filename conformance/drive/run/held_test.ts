@@ -1,0 +1,51 @@
+import { assertEquals } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import type { Adapter, Reply } from "../api/adapter.ts";
+import { selectScenarios } from "../schedule/select.ts";
+import { Suite } from "../suite/suite.ts";
+import type { Bug } from "../testing/memory/behaviour.ts";
+import { diskStore, resultOf, rulesOf, runOf } from "../testing/stores.ts";
+
+function holdingStore(bug?: Bug): Adapter {
+  const requests = ["begin", "prepare", "finish", "shut-down", "changes"] as const;
+  return diskStore({ quirks: bug ? [bug] : [] }, {}, requests);
+}
+
+describe("the stories of a held transaction", () => {
+  it("a correct store passes every story", async () => {
+    await using suite = await Suite.open(holdingStore(), { seed: 1 });
+    for (const story of selectScenarios(["held-transactions"])) {
+      const { verdict, reason } = await suite.test(story);
+      assertEquals(verdict, "passed", `${story.name}: ${reason}`);
+    }
+  });
+
+  const bugs = [
+    ["maintenance-commits-held", "open-transaction-across-maintenance", "failed-never-appears"],
+    ["restart-forgets-savepoints", "prepared-transaction-across-restarts", "commit-is-never-lost"],
+    ["failover-drops-prepared", "prepared-transaction-across-a-failover", "store-makes-progress"],
+  ] as const;
+  for (const [bug, story, rule] of bugs) {
+    it(`the story ${story} finds the bug ${bug}`, async () => {
+      assertEquals((await resultOf(holdingStore(bug), story)).failure?.rules[0], rule);
+    });
+  }
+
+  it("a held transaction commits if maintenance waits for its locks", async () => {
+    const store = holdingStore();
+    const { promise: unlocked, resolve: unlock } = Promise.withResolvers<Reply>();
+    const finish: Adapter["finish"] = (request) => {
+      unlock({ outcome: "ok" });
+      return store.finish!(request);
+    };
+    const steps = "begin; maintain v1 nothing; roll-back-held";
+    const run = await runOf({ ...store, maintain: () => unlocked, finish }, steps);
+    const ends = run.history.actions.filter(({ type, f }) => type === "ok" && f!.endsWith("-held"));
+    assertEquals([rulesOf(run), run.misses, ends.map(({ f }) => f)], [[], [], ["commit-held"]]);
+  });
+
+  it("a transaction that is still held at the end of a run commits", async () => {
+    const run = await runOf(holdingStore("restart-forgets-savepoints"), "prepare; close node2");
+    assertEquals(rulesOf(run)[0], "commit-is-never-lost");
+  });
+});

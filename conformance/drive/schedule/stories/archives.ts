@@ -1,0 +1,92 @@
+/**
+ * The stories of a continuous backup. Every run ends by restoring each of its moments, so most schedules
+ * omit that.
+ *
+ * @module
+ */
+import type { Random } from "../../../../checker/mod.ts";
+import { happening, type Need } from "../evidence.ts";
+import { fittedStory, MECHANISMS, type Scenario, story } from "../scenario.ts";
+
+const [, , , BACKTRACK] = MECHANISMS;
+
+const RESTORES = { needs: [happening("restore")] };
+
+const aSlowCommit: Need = ({ happened }) =>
+  happened.has("slow-sync") || happened.has("begin")
+    ? undefined
+    : { verdict: "skipped", reason: "the store has neither slow disks nor `begin`" };
+
+/** How many restores of a run lack an object. */
+const GAPS = 6;
+
+/** The most commits in a stretch of the log around a stop of the archiver. */
+const LONGEST_STRETCH = 8;
+
+/**
+ * The archiver is away while the log grows, is trimmed and grows again. A long stretch comes first, so that
+ * the trimmed log need not reach the archiver's position. Deletes make room, so that no file need grow.
+ */
+function stopsAround(trims: readonly string[], random: Random): string {
+  const stretch = () => `commit ${1 + random.next() % LONGEST_STRETCH}`;
+  const rounds = trims.map((trim, nth) =>
+    `commit 40; moment t${2 * nth + 1}; stop-archiver; ${stretch()}; ${trim}; commit 1; ` +
+    `start-archiver; commit 1; moment t${2 * nth + 2}`
+  );
+  return `clients 0; bulk-insert 128; bulk-delete?; ${rounds.join("; ")}`;
+}
+
+/** The scenarios that need a restore to a time. */
+export const OF_ARCHIVES: readonly Scenario[] = [
+  story(
+    "restore-to-a-time",
+    [BACKTRACK],
+    "A restore to a time under load, or at rest, has the commits up to that time, and no later one.",
+    "commit 10; moment t1; commit 5; moment t2; restore t2; maintain v1 all?; bulk-insert 32; " +
+      "moment t3; clients 0; commit 2; moment t4; commit 2",
+    RESTORES,
+  ),
+  story(
+    "restore-to-a-time-in-a-slow-commit",
+    [BACKTRACK],
+    "A restore to a time inside a slow commit has nothing that a later read still lacked.",
+    "commit 10; clients 0; begin?; moment t1; commit-held?; clients 4; commit 5; begin-moment t2; " +
+      "slow-sync all?; wait 50; moment t2; wait 100; heal all; commit 5",
+    { needs: [happening("restore"), aSlowCommit] },
+  ),
+  story(
+    "restore-to-a-time-across-histories",
+    [BACKTRACK],
+    "Times before and after a crash, a failover and a backtrack each restore their own history.",
+    "clients 0; commit 5; mark v1 m1?; commit 5; moment t1; crash all; heal all; commit 5; moment t2; " +
+      "failover?; commit 5; moment t3; backtrack v1 m1?; commit 5; moment t4; commit 2",
+    RESTORES,
+  ),
+  fittedStory(
+    "restore-after-the-archiver-was-stopped",
+    [BACKTRACK],
+    "The log moves on and is trimmed while the archiver is stopped. A later restore is exact or refused.",
+    ({ maintenance }, random) =>
+      stopsAround([...maintenance.map((name) => `maintain v1 ${name}`), "outgrow-log?"], random),
+    RESTORES,
+  ),
+  story(
+    "restore-to-a-time-without-an-archiver",
+    [BACKTRACK],
+    "A restore to a time at which the archiver was stopped is exact or refused.",
+    "clients 0; commit 5; moment t1; stop-archiver; commit 5; moment t2; commit 5; start-archiver; " +
+      "commit 5; moment t3",
+    RESTORES,
+  ),
+  fittedStory(
+    "restore-without-an-object",
+    [BACKTRACK],
+    "One archived object after another is missing. A restore is then exact or refused.",
+    (_, random) => {
+      const gaps = Array.from({ length: GAPS }, () => `restore t2 without ${random.next() % 1000}`);
+      return `commit 10; moment t1; bulk-insert 64; commit 10; moment t2; commit 10; moment t3; ` +
+        `clients 0; restore t2; ${gaps.join("; ")}`;
+    },
+    RESTORES,
+  ),
+];
