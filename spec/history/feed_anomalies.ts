@@ -152,7 +152,10 @@ export class Explainer {
     const last = changes.slice(0, next).findLast(({ writes }, i) => i === 0 || writes.length > 0);
     const proof = later
       ? [`${writeText(later.write)} later`, this.#wayText(last ?? later.change, later.change)]
-      : ["the operator has waited for it for the store's whole recoverySeconds"];
+      : [
+        "the operator has waited for it for the store's whole recoverySeconds",
+        ...timeout?.error ? [`the feed's last error: ${timeout.error}`] : [],
+      ];
     return this.#anomaly({
       rule: "feed-skips-nothing",
       name: "skipped change",

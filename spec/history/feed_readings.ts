@@ -41,7 +41,10 @@ export interface Reading {
   /** The refusal of the reader's position. */
   gone?: ReaderEvent & { readonly error: string | undefined };
   /** The first wait of the operator for this reader that was in vain, and the volume's branch then. */
-  timeout?: Pick<ReaderEvent, "line" | "time"> & { readonly branch: Branch };
+  timeout?: Pick<ReaderEvent, "line" | "time"> & {
+    readonly branch: Branch;
+    readonly error: string | undefined;
+  };
 }
 
 /** A request of the operator, by the line on which it began. */
@@ -88,7 +91,7 @@ export class Readings {
 
   /** Notes that the operator has waited in vain for the changes of a reader. */
   addTimeout(event: HistoryEvent, line: number, time: number, branch: Branch): void {
-    this.#readingOf(event, line).timeout ??= { line, time, branch };
+    this.#readingOf(event, line).timeout ??= { line, time, branch, error: event.error };
   }
 
   #readingOf({ type, reader, volume = FIRST_VOLUME }: HistoryEvent, line: number): Reading {

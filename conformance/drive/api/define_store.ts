@@ -113,7 +113,8 @@ export interface FeedOptions {
   readonly reader: string;
   /** The volume whose commits are wanted. */
   readonly volume: string;
-  /** The position of the reader's last change. Without one, begin at the present or earlier. */
+  /** The position of the reader's last change. Without one, begin at the present or earlier. Only
+   * this position may be acknowledged to the store, because the reader may leave before it gets a change. */
   readonly from: FeedPosition | undefined;
   /** Aborted when the reader leaves. */
   readonly signal: AbortSignal;

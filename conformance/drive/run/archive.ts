@@ -106,6 +106,7 @@ export class Archive {
     const session = this.#session;
     if (!this.#times.has(moment)) return impossible(`there is no moment ${moment}`);
     if (without === undefined) this.#restored.add(moment);
+    this.#restores++;
     const retried = this.#wasStopped ? [] : ["failed", "unknown"] as const;
     const reply = without === undefined
       ? await this.#nodes.insist(() => this.#attempt(moment), retried)
@@ -128,10 +129,9 @@ export class Archive {
     return reply;
   }
 
-  /** Requests a restore under a new name. A restored volume is read at once, and is not used again. */
+  /** Requests the present restore. A restored volume is read at once, and is not used again. */
   async #attempt(moment: string): Promise<Reply> {
     const session = this.#session;
-    this.#restores++;
     const as = `v${RESTORED_NAMES + this.#restores}`;
     const request = { ...ON_FIRST, as, time: this.#times.get(moment)! };
     const reply = await session.actAs("clone", { ...markOf(moment), as }, "restore", request);

@@ -44,6 +44,16 @@ describe("the stories of a held transaction", () => {
     assertEquals([rulesOf(run), run.misses, ends.map(({ f }) => f)], [[], [], ["commit-held"]]);
   });
 
+  it("maintenance that has failed beside a held transaction is repeated only after that", async () => {
+    const store = holdingStore();
+    const replies = [{ outcome: "unknown" }, { outcome: "ok" }] as const;
+    const maintain = replies.values();
+    const steps = "crash node2; heal all; begin; maintain v1 nothing; commit-held";
+    const run = await runOf({ ...store, maintain: () => maintain.next().value! }, steps);
+    const done = run.history.actions.filter(({ type, node }) => type === "ok" && !node);
+    assertEquals(done.map(({ f }) => f), ["begin", "commit-held", "maintain"]);
+  });
+
   it("a transaction that is still held at the end of a run commits", async () => {
     const run = await runOf(holdingStore("restart-forgets-savepoints"), "prepare; close node2");
     assertEquals(rulesOf(run)[0], "commit-is-never-lost");

@@ -292,11 +292,11 @@ export class Operator {
     if (!isRemoval(operation)) this.#interrupted.push(operation);
   }
 
-  /** Repeats the interrupted operations as an operator would, if all faults have ended. */
+  /** Repeats the interrupted operations as an operator would, once no fault and no held transaction is left. */
   async #repeatInterrupted(): Promise<void> {
     const { session } = this;
     while (this.#interrupted.length > 0 && session.health.faulty.size === 0) {
-      if (session.hasStalled) return;
+      if (session.hasStalled || this.#held.isHeld) return;
       // No other operation can run on a volume whose backtrack has not ended.
       const index = Math.max(0, this.#interrupted.findIndex((one) => one.do === "backtrack"));
       const [operation] = this.#interrupted.splice(index, 1);

@@ -76,7 +76,7 @@ class Arrears {
 export class FeedReader {
   /** When the reader sends its next request. Unit: milliseconds. */
   due = -Infinity;
-  /** The last error of its feed. */
+  /** The last error of its feed, unless a change has come since. */
   error: string | undefined;
   /** Present from the reader's first change until it begins anew. */
   arrears: Arrears | undefined;
@@ -131,6 +131,7 @@ export class FeedReader {
       const pace = reply.outcome === "ok" ? PACE.asking : PACE.afterError;
       this.due = connection.now + pace * connection.store.timeoutSeconds * 1000;
       if (reply.outcome !== "ok") return this.#fail(reply);
+      if (reply.changes!.length > 0) this.error = undefined;
       for (const change of reply.changes!) this.#receive(change);
       onAnswer();
     });

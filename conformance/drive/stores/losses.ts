@@ -63,6 +63,16 @@ export const PUBLIC_BUGS: readonly PublicBug[] = [
     options: "--only readers-on-a-replaced-writer",
     rules: ["feed-repeats-nothing"],
   },
+  {
+    system: "PostgreSQL",
+    version: "15.7",
+    fixedIn: "15.18",
+    title: "a restarted standby lacks the rows that a prepared transaction wrote after a savepoint",
+    known: "[the notes on 15.8](https://www.postgresql.org/docs/release/15.8/)",
+    store: "postgresql_standbys.ts",
+    options: "--only prepared-transaction-across-restarts",
+    rules: ["replica-shows-a-prefix", "commit-is-never-lost"],
+  },
 ];
 
 const LOST = ["commit-is-never-lost"];
@@ -83,6 +93,15 @@ const AFTER_A_FAILED_SYNC = {
   error: FAILED_SYNC,
   options: "--only sync-fails-then-restart-and-power-cut",
   rules: LOST,
+} as const;
+
+/** What the losses of Litestream have in common. */
+const OF_LITESTREAM = {
+  system: "Litestream",
+  version: "0.5.10",
+  settings: "the defaults, with a folder as the replica",
+  breaks: "expectation",
+  store: "litestream.ts",
 } as const;
 
 /** What the losses after a failed call in a recovery have in common. */
@@ -465,6 +484,34 @@ export const LOSSES: readonly Loss[] = [
     store: "leveldb.ts",
   },
   {
+    ...OF_LITESTREAM,
+    title: "the commits from a stop are missing from every later restore",
+    cause:
+      "SQLite has checkpointed during the stop, and its new log is shorter than the old one. " +
+      "Litestream finds its last frame in place, and goes on with the new log. The restored " +
+      "file has pages of different times.",
+    options: "--only restore-after-the-archiver-was-stopped",
+    rules: [...WRONG_BACKUP, ...UNREADABLE, "values-appear-once"],
+    known: "[752](https://github.com/benbjohnson/litestream/issues/752) is closed, with cases left",
+  },
+  {
+    ...OF_LITESTREAM,
+    title: "a restore to a time stops at a missing file, and succeeds",
+    cause: "A restore to the latest state fails at the same gap.",
+    options: "--only restore-without-an-object",
+    rules: WRONG_BACKUP,
+  },
+  {
+    ...OF_LITESTREAM,
+    title: "a restore to a time at which it was stopped gives an older state",
+    cause:
+      "A commit gets the time at which Litestream copies it, and the backup does not record the" +
+      " stop.",
+    options: "--only restore-to-a-time-without-an-archiver",
+    rules: WRONG_BACKUP,
+    script: "litestream_restores_an_old_state_for_a_time_at_which_it_was_stopped",
+  },
+  {
     system: "LMDB",
     version: "0.9.35 (lmdb-js 3.5.9)",
     title: "a finished backup is lost in a power cut",
@@ -654,6 +701,31 @@ export const LOSSES: readonly Loss[] = [
       "After EIO, the server cannot recreate the stream at its start. It logs one warning, and removes the stream's folder.",
     store: "nats_alone.ts",
     rules: UNREADABLE,
+  },
+  {
+    system: "NATS",
+    version: "2.15.1",
+    title: "a source copies a restored stream again and again",
+    settings: "a stream with one entry in `sources`, and the origin's own backup and restore",
+    breaks: "expectation",
+    cause:
+      "A restored origin counts as a new stream, so all its messages are copied again. That can " +
+      "recur whenever another replica leads the origin. Only the server's log has a warning.",
+    store: "nats_copy.ts",
+    options: "--only readers-at-a-mark --variant copy=source",
+    rules: ["feed-repeats-nothing"],
+  },
+  {
+    system: "NATS",
+    version: "2.15.1",
+    title: "a mirror skips the first messages after its origin is restored",
+    settings: "a stream with a `mirror`, and the origin's own backup and restore",
+    breaks: "expectation",
+    cause: "The mirror keeps the undone messages, and goes on at its own sequence number. It " +
+      "reports no error and no lag.",
+    store: "nats_copy.ts",
+    options: "--only readers-ahead-of-a-mark --variant copy=mirror",
+    rules: ["feed-skips-nothing"],
   },
   {
     system: "NeDB",

@@ -118,6 +118,7 @@ function mariaDb(kinds: string[]) {
       text: "LONGTEXT",
       upsert: "ON DUPLICATE KEY UPDATE v = VALUES(v)",
       replace: "REPLACE",
+      twoPhase: "xa",
     },
     async install(node) {
       await install(node);

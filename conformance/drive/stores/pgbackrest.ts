@@ -1,6 +1,7 @@
 // One server of Debian's PostgreSQL, with backups by Debian's pgBackRest on the same disk.
 // PostgreSQL's programs must be on the path: /usr/lib/postgresql/15/bin.
-import { cpSync, rmSync, writeFileSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { rmSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Cluster, defineSqlStore, type Node, Rejected } from "@redoubt/redoubt/drive";
 import { connectToPostgres } from "./postgresql.ts";
@@ -56,8 +57,10 @@ async function restoreTo(time: number, source: Node, spare: Node) {
   await psql(source, "SELECT pg_current_xact_id()");
   const last = (await psql(source, "SELECT pg_walfile_name(pg_switch_wal())")).trim();
   await until(source, `SELECT last_archived_wal >= '${last}' FROM pg_stat_archiver`);
-  rmSync(`${spare.dir}/db`, { recursive: true });
-  cpSync(`${source.dir}/repo`, `${spare.dir}/repo`, { recursive: true });
+  await spare.run(["rm", "-rf", "db", "repo"]);
+  // No node can read the disk of another.
+  execFileSync("cp", ["-R", `${source.dir}/repo`, spare.dir]);
+  execFileSync("chown", ["-R", `--reference=${spare.dir}`, `${spare.dir}/repo`]);
   writeFileSync(`${spare.dir}/backrest.conf`, configuration(spare));
   const target = new Date(time).toISOString().replace("T", " ").replace("Z", "+00");
   await pgbackrest(

@@ -1,7 +1,12 @@
 // One server of Debian's PostgreSQL, whose programs must be on the path: /usr/lib/postgresql/15/bin.
 import { rmSync } from "node:fs";
 import pg from "pg";
-import { defineSqlStore, type Node, type SqlSession } from "@redoubt/redoubt/drive";
+import {
+  defineSqlStore,
+  type Node,
+  type ServerSqlStore,
+  type SqlSession,
+} from "@redoubt/redoubt/drive";
 
 /** Connects to the PostgreSQL of a node. */
 export async function connectToPostgres({ host, port }: Node): Promise<SqlSession> {
@@ -18,7 +23,8 @@ const SETTINGS = [
   "--shared_buffers=1MB",
 ];
 
-export default defineSqlStore({
+/** The store, on which other examples build. */
+export const POSTGRESQL = {
   name: "PostgreSQL of one node",
   consistency: "serializable",
   scratch: ["postmaster.pid"],
@@ -35,4 +41,6 @@ export default defineSqlStore({
   dialect: { twoPhase: "postgresql" },
   close: (node) => node.signal("SIGINT"),
   maintenance: { checkpoint: "CHECKPOINT", "vacuum-full": "VACUUM FULL lists" },
-});
+} satisfies ServerSqlStore;
+
+export default defineSqlStore(POSTGRESQL);

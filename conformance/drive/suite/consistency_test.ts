@@ -31,7 +31,7 @@ describe("scenarios check a store at the consistency level that it declares", ()
     const others = results.filter(({ verdict, reason }) =>
       verdict !== "passed" && reason !== "the store is not on the testbed" &&
       reason !== "the store does not declare `trimsLogAfter`" && reason !== TOO_LATE &&
-      reason !== "the store has no changes"
+      !/^the store has no (changes|restore|begin)$/.test(reason!)
     );
     assertEquals(
       others.map(({ name, reason, failure }) => [name, reason ?? failure?.rules]).sort(),

@@ -54,6 +54,7 @@ describe("`drive model` passes the correct cluster, and catches mutants", () => 
           "overlaps",
           "late-messages",
           "feeds",
+          "held-transactions",
           "backtrack-to-an-inherited-mark",
         ],
         ...[

@@ -56,6 +56,8 @@ function nats(misconfig?: "default-sync" | "memory-stream"): StoreDefinition {
     transactionSize: 1,
     padding: true,
     deletes: true,
+    // A delete removes messages that a reader may not have had.
+    feed: { expires: true },
     // A stream's Raft log is compacted at 8 MiB, and no setting changes that.
     trimsLogAfter: { bytes: 9 * 2 ** 20 },
     // An election begins after 4 to 9 s without a leader, and no setting shortens that.
@@ -66,6 +68,7 @@ function nats(misconfig?: "default-sync" | "memory-stream"): StoreDefinition {
     state: () => new Client(),
     create: (node, { state }) => state.createStream(node, storage),
     transact: (node, [operation], { cluster }) => cluster.state.transact(node, operation!),
+    changes: (node, { cluster, ...options }) => cluster.state.changes(node, options),
     writer: (node, { state }) =>
       state.leaderOf(node).catch(async (error) => {
         // Create a lost stream again, as an application would. Reads then show what was lost.

@@ -8,6 +8,9 @@
 export interface StoredMessage {
   readonly seq: number;
   readonly data: string;
+  readonly subject?: string;
+  /** The headers, in Base64. */
+  readonly hdrs?: string;
 }
 
 /**

@@ -76,7 +76,7 @@ function testedText(mechanism: Mechanism, results: readonly ScenarioResult[]): s
     const count = sumOf(results, ({ faults }) => faults[event]);
     return count === 0 ? [] : countOf(count, one, many);
   });
-  const subject = events.join(" and ") ||
+  const subject = [events.slice(0, -1).join(", "), events.at(-1)].filter(Boolean).join(" and ") ||
     countOf(sumOf(results, ({ commits }) => commits), "commit");
   const where = mechanism === "quorum writes" ? " on some nodes" : "";
   const runs = countOf(sumOf(results, ({ runs }) => runs), "run");

@@ -63,6 +63,8 @@ describe("the report of `drive` says which faults were injected, and why the oth
       "            stale connection: the store does not declare `connections`",
       "            outgrown log: the store does not declare `trimsLogAfter`",
       "            resumed reader: the store has no changes",
+      "            restore to a time, stopped archiver, missing object: the store has no restore",
+      "            open transaction, prepared transaction: the store has no begin",
     ]);
   });
 
