@@ -137,7 +137,10 @@ export function story(
 }
 
 /** Returns the steps of a story for a store. */
-export type StepsFor = (store: Pick<Store, "maintenance" | "nodes">, random: Random) => string;
+export type StepsFor = (
+  store: Pick<Store, "maintenance" | "nodes" | "feed">,
+  random: Random,
+) => string;
 
 /** Like {@link story}, with steps that depend on the store and on the seed. */
 export function fittedStory(
@@ -150,7 +153,7 @@ export function fittedStory(
   const on = (store: Parameters<StepsFor>[0], seed: number) =>
     story(name, mechanisms, summary, stepsFor(store, new Random(seed)), options);
   return {
-    ...on({ maintenance: [], nodes: [] }, 1),
+    ...on({ maintenance: [], nodes: [], feed: {} }, 1),
     script: undefined,
     plans: (store, budget) => on(store, budget.seed).plans(store, budget),
   };

@@ -68,7 +68,7 @@ export const PUBLIC_BUGS: readonly PublicBug[] = [
     version: "15.7",
     fixedIn: "15.18",
     title: "a restarted standby lacks the rows that a prepared transaction wrote after a savepoint",
-    known: "[the notes on 15.8](https://www.postgresql.org/docs/release/15.8/)",
+    known: "[its fix](https://postgr.es/c/b5b418b68)",
     store: "postgresql_standbys.ts",
     options: "--only prepared-transaction-across-restarts",
     rules: ["replica-shows-a-prefix", "commit-is-never-lost"],

@@ -24,7 +24,7 @@ const catchUpOf = (node: string, maintenance = "") =>
   `outgrow-log?; ${maintenance}; heal all; commit 5; read; stop-readers`;
 
 /** The steps after a backtrack. The new history outgrows the old, so that old positions exist again. */
-const AFTER_A_BACKTRACK = "backtrack v1 m1; commit 12; resume-readers; commit 2; stop-readers; " +
+const AFTER_A_BACKTRACK = "commit 12; resume-readers; commit 2; stop-readers; " +
   "failover?; resume-readers; commit 2; stop-readers; failover?; resume-readers; commit 2";
 
 /** Where the readers stop, relative to a mark. */
@@ -68,15 +68,17 @@ export const OF_FEEDS: readonly Scenario[] = [
     "commit 2; stop-readers; commit 100; bulk-insert 256; commit 2; resume-readers",
     READS,
   ),
-  ...Object.entries(AROUND_A_MARK).map(([place, steps]) =>
-    story(
+  ...Object.entries(AROUND_A_MARK).map(([place, steps]) => {
+    const readers = `Readers that are ${place.replace("-", " ")} a mark`;
+    return fittedStory(
       `readers-${place}-a-mark`,
       [BACKTRACK],
-      `Readers that are ${
-        place.replace("-", " ")
-      } a mark resume after a backtrack, and after failovers.`,
-      `clients 0; commit 2; stop-readers; resume-readers; ${steps}; ${AFTER_A_BACKTRACK}`,
-      READS,
-    )
-  ),
+      `${readers} resume after a backtrack, and after failovers.`,
+      // Readers that must begin anew do so at once, so that they are owed all of the new history.
+      ({ feed }) =>
+        `clients 0; commit 2; stop-readers; resume-readers; ${steps}; backtrack v1 m1; ` +
+        `${feed.hidesBacktracks ? "start-readers;" : ""} ${AFTER_A_BACKTRACK}`,
+      { ...READS, triesEachVariant: true },
+    );
+  }),
 ];
