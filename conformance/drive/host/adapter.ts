@@ -29,7 +29,7 @@ import { NoAnswer, withTimeout } from "./timeout.ts";
 import { FIRST_CONNECTION } from "../embedded/calls.ts";
 import { declareFaults } from "./declare_faults.ts";
 import { FirstRequests, WrongRequest } from "./first_requests.ts";
-import { filesIn, type HiddenObject, hideOneOf } from "./hidden_object.ts";
+import { type HiddenObject, hideOneOf, objectsIn } from "./hidden_object.ts";
 import { jobsFor, memoryFor } from "./resources.ts";
 import { messageWithCauses, operationsText, withAdviceOnFiles } from "../protocol/errors.ts";
 import type { TestbedNode } from "./node.ts";
@@ -519,7 +519,7 @@ class Driver {
     const reply = await replyTo(async () => {
       const objects = folder === undefined
         ? await cluster.nodes[0]!.record.bucket!.objects()
-        : filesIn(folder, await cluster.allNodes());
+        : objectsIn(folder, await cluster.allNodes());
       this.#hidden.set(slot, await hideOneOf(objects, number));
     });
     return reply.outcome === "ok" ? { ...reply, object: this.#hidden.get(slot)!.name } : reply;

@@ -14,7 +14,7 @@ export interface ArchivedObject {
 }
 
 /** The files in a folder of some nodes. A hidden file stays on its disk, outside that folder. */
-export function filesIn(folder: string, nodes: readonly Pick<Node, "dir">[]): ArchivedObject[] {
+export function objectsIn(folder: string, nodes: readonly Pick<Node, "dir">[]): ArchivedObject[] {
   return nodes.filter(({ dir }) => existsSync(join(dir, folder))).flatMap(({ dir }) =>
     readdirSync(join(dir, folder), { recursive: true, withFileTypes: true })
       .filter((entry) => entry.isFile())

@@ -3,14 +3,14 @@ import { it } from "@std/testing/bdd";
 import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { inTempFolder } from "../../cli/testing/commands.ts";
 import { Rejected } from "../api/define_store.ts";
-import { filesIn, hideOneOf } from "./hidden_object.ts";
+import { hideOneOf, objectsIn } from "./hidden_object.ts";
 
 it("a hidden object leaves the archive's folder, and returns to it", () =>
   inTempFolder(async (dir) => {
     mkdirSync(`${dir}/archive/log`, { recursive: true });
     for (const name of ["log/2", "log/1", "base"]) writeFileSync(`${dir}/archive/${name}`, name);
     const nodes = [{ dir }, { dir: `${dir}/without-an-archive` }];
-    const hidden = await hideOneOf(filesIn("archive", nodes), 4);
+    const hidden = await hideOneOf(objectsIn("archive", nodes), 4);
     assertEquals([hidden.name, readdirSync(`${dir}/archive/log`)], ["archive/log/1", ["2"]]);
     await hidden.putBack();
     assertEquals(readdirSync(`${dir}/archive/log`).sort(), ["1", "2"]);

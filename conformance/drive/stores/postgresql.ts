@@ -24,7 +24,7 @@ const SETTINGS = [
 ];
 
 /** The store, on which other examples build. */
-export const POSTGRESQL = {
+export const ONE_SERVER = {
   name: "PostgreSQL of one node",
   consistency: "serializable",
   scratch: ["postmaster.pid"],
@@ -43,4 +43,4 @@ export const POSTGRESQL = {
   maintenance: { checkpoint: "CHECKPOINT", "vacuum-full": "VACUUM FULL lists" },
 } satisfies ServerSqlStore;
 
-export default defineSqlStore(POSTGRESQL);
+export default defineSqlStore(ONE_SERVER);

@@ -1,7 +1,7 @@
 // One server of PostgreSQL, as in `postgresql.ts`. Each reader subscribes through a logical slot of its own.
 import { defineSqlStore, type FeedChange, type SqlSession } from "@redoubt/redoubt/drive";
 import { type ChangedRow, writesOf } from "./helpers/changed_rows.ts";
-import { connectToPostgres, POSTGRESQL } from "./postgresql.ts";
+import { connectToPostgres, ONE_SERVER } from "./postgresql.ts";
 
 type Lines = { lsn: string; data: string }[];
 
@@ -34,10 +34,10 @@ async function subscribe(session: SqlSession, slot: string): Promise<string> {
 }
 
 export default defineSqlStore({
-  ...POSTGRESQL,
+  ...ONE_SERVER,
   name: "PostgreSQL with logical subscribers",
   variants: { layout: ["rows"] },
-  start: (node) => [...POSTGRESQL.start(node), "--wal_level=logical"],
+  start: (node) => [...ONE_SERVER.start(node), "--wal_level=logical"],
   // The slot moves only to `from`, because the reader may not have got what was yielded since.
   async *changes(node, { reader, from, signal }) {
     const session = await connectToPostgres(node);

@@ -51,7 +51,7 @@ export class Client {
   readonly #connections = new Map<Node, Promise<NatsConnection>>();
 
   /** Returns the connection to a server. It never moves to another server, and resends nothing. */
-  connectionTo(node: Node): Promise<NatsConnection> {
+  #connectionTo(node: Node): Promise<NatsConnection> {
     const open = this.#connections.get(node);
     if (open !== undefined) return open;
     const servers = `${node.host}:${node.port}`;
@@ -68,8 +68,8 @@ export class Client {
   }
 
   /** Sends a message through a server, and returns JetStream's answer. Rejects if that is an error. */
-  async ask<Answer>(node: Node, subject: string, body = "{}", head?: MsgHdrs): Promise<Answer> {
-    const connection = await this.connectionTo(node);
+  async #ask<Answer>(node: Node, subject: string, body = "{}", head?: MsgHdrs): Promise<Answer> {
+    const connection = await this.#connectionTo(node);
     const reply = await connection.request(subject, body, {
       timeout: REQUEST_MS,
       ...head && { headers: head },
@@ -88,12 +88,12 @@ export class Client {
       storage,
       allow_rollup_hdrs: true,
     };
-    await this.ask(node, `$JS.API.STREAM.CREATE.${STREAM}`, JSON.stringify(stream));
+    await this.#ask(node, `$JS.API.STREAM.CREATE.${STREAM}`, JSON.stringify(stream));
   }
 
   /** Returns the name of the stream's leader, if it has one. */
   async leaderOf(node: Node): Promise<string | undefined> {
-    return (await this.ask<Answers["info"]>(node, `$JS.API.STREAM.INFO.${STREAM}`)).cluster
+    return (await this.#ask<Answers["info"]>(node, `$JS.API.STREAM.INFO.${STREAM}`)).cluster
       ?.leader;
   }
 
@@ -101,7 +101,7 @@ export class Client {
   async stepDown(node: Node, successor?: Node): Promise<void> {
     if (successor !== undefined && await this.leaderOf(node) === successor.name) return;
     const request = successor && JSON.stringify({ placement: { preferred: successor.name } });
-    await this.ask(node, `$JS.API.STREAM.LEADER.STEPDOWN.${STREAM}`, request);
+    await this.#ask(node, `$JS.API.STREAM.LEADER.STEPDOWN.${STREAM}`, request);
   }
 
   /** Runs one operation. */
@@ -111,26 +111,24 @@ export class Client {
     if (kind === "delete") {
       const rollup = headers();
       rollup.set("Nats-Rollup", "sub");
-      await this.ask(node, subject, "[]".padEnd(MESSAGE_BYTES), rollup);
+      await this.#ask(node, subject, "[]".padEnd(MESSAGE_BYTES), rollup);
       return [];
     }
     // A deposed leader would answer a plain read with stale data. So a read first publishes an empty
     // list, and then reads up to that message.
     const values = JSON.stringify(kind === "append" ? [padded ?? value] : []).padEnd(MESSAGE_BYTES);
-    const { seq: end } = await this.ask<Answers["publish"]>(node, subject, values);
+    const { seq: end } = await this.#ask<Answers["publish"]>(node, subject, values);
     if (kind === "append") return [];
     return [await valuesUpTo(end, (seq) => this.#firstFrom(node, subject, seq))];
   }
 
-  /** Yields the messages of a stream as they come, one request for each. A position is a sequence number. */
-  async *changes(node: Node, { from, signal }: Omit<FeedOptions, "volume">, stream = STREAM) {
-    const info = () => this.ask<Answers["info"]>(node, `$JS.API.STREAM.INFO.${stream}`);
+  /** Yields the messages of the stream as they come, one request for each. A position is a sequence number. */
+  async *changes(node: Node, { from, signal }: FeedOptions) {
+    const info = () => this.#ask<Answers["info"]>(node, `$JS.API.STREAM.INFO.${STREAM}`);
     let position = Number(from ?? (await info()).state.last_seq);
     yield { position };
     while (!signal.aborted) {
-      const message = await this.#firstFrom(node, "list.*", position + 1, stream).catch(
-        unlessMissing,
-      );
+      const message = await this.#firstFrom(node, "list.*", position + 1).catch(unlessMissing);
       if (message === undefined) {
         await sleep(POLL_MS);
         continue;
@@ -142,14 +140,9 @@ export class Client {
   }
 
   /** Returns the first message of a subject at or after a sequence number. */
-  async #firstFrom(
-    node: Node,
-    subject: string,
-    seq: number,
-    stream = STREAM,
-  ): Promise<StoredMessage> {
+  async #firstFrom(node: Node, subject: string, seq: number): Promise<StoredMessage> {
     const query = JSON.stringify({ seq, next_by_subj: subject });
-    const request = `$JS.API.STREAM.MSG.GET.${stream}`;
-    return (await this.ask<Answers["get"]>(node, request, query)).message;
+    const request = `$JS.API.STREAM.MSG.GET.${STREAM}`;
+    return (await this.#ask<Answers["get"]>(node, request, query)).message;
   }
 }

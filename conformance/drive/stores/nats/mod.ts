@@ -68,7 +68,7 @@ function nats(misconfig?: "default-sync" | "memory-stream"): StoreDefinition {
     state: () => new Client(),
     create: (node, { state }) => state.createStream(node, storage),
     transact: (node, [operation], { cluster }) => cluster.state.transact(node, operation!),
-    changes: (node, { cluster, ...options }) => cluster.state.changes(node, options),
+    changes: (node, options) => options.cluster.state.changes(node, options),
     writer: (node, { state }) =>
       state.leaderOf(node).catch(async (error) => {
         // Create a lost stream again, as an application would. Reads then show what was lost.
