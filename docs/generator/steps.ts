@@ -57,7 +57,7 @@ const OF_DRIVE: Examples<Step["do"]> = {
   ],
   "stop-archiver": ["stop-archiver", "stops the continuous backup alone"],
   "start-archiver": ["start-archiver", "starts it again"],
-  begin: ["begin", "holds a transaction open; it commits if a later step seems to wait for it"],
+  begin: ["begin", "holds a transaction open; it ends early if a later step seems to wait for it"],
   prepare: ["prepare", "like `begin`, and prepares the transaction"],
   "read-held": ["read-held", "reads the keys of the held transaction once on each node"],
   "commit-held": ["commit-held", "commits the held transaction"],

@@ -194,7 +194,10 @@ export interface StoreBasics<Target> extends
   begin?(target: Target, request: Requests["begin"]): unknown;
   /** Like `begin`, and prepares the transaction, so that it outlasts any fault. */
   prepare?(target: Target, request: Requests["prepare"]): unknown;
-  /** Commits the held transaction, or rolls it back. Another call may be waiting for its locks. */
+  /**
+   * Commits the held transaction, or rolls it back. Another call may be waiting for its locks. Throws a
+   * {@link Rejected} if the store no longer has the transaction.
+   */
   finish?(target: Target, request: Requests["finish"]): unknown;
   /**
    * The operations that must not change what clients read, nor what a mark restores, by name:

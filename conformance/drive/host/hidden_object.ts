@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { existsSync, readdirSync, renameSync } from "node:fs";
-import { join, relative } from "node:path";
+import { existsSync, mkdirSync, readdirSync, renameSync } from "node:fs";
+import { dirname, join, relative } from "node:path";
 import { type Node, Rejected } from "../api/define_store.ts";
 
 /** An object of an archive. `hide` returns the function that puts it back. */
@@ -28,7 +28,12 @@ function fileAt(path: string, dir: string): ArchivedObject {
     name: relative(dir, path),
     hide() {
       renameSync(path, aside);
-      return Promise.resolve(() => renameSync(aside, path));
+      return Promise.resolve(() => {
+        // The archiver may have written the file again, or pruned its folder.
+        if (existsSync(path)) return;
+        mkdirSync(dirname(path), { recursive: true });
+        renameSync(aside, path);
+      });
     },
   };
 }

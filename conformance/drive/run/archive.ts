@@ -8,6 +8,7 @@
  */
 import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
 import type { Reply } from "../api/adapter.ts";
+import { REFUSED_RESTORE } from "../schedule/actions.ts";
 import { impossible, isRefusal, type Miss, missOf } from "../schedule/miss.ts";
 import type { ArchiveStep } from "../schedule/step.ts";
 import { readAll } from "./final_reads.ts";
@@ -41,8 +42,8 @@ export class Archive {
   /** The moments that the schedule has restored from a whole archive. */
   readonly #restored = new Set<string>();
   #restores = 0;
-  /** True once the archiver has been stopped. The archive may then have a gap. */
-  #wasStopped = false;
+  /** True once the archiver has been stopped, or an object could not be put back. */
+  #mayHaveGap = false;
 
   constructor(session: OperatorSession, nodes: Nodes) {
     this.#session = session;
@@ -91,7 +92,7 @@ export class Archive {
   async #switchArchiver(verb: "stop-archiver" | "start-archiver"): Promise<Miss | undefined> {
     const stops = verb === "stop-archiver";
     if (stops === this.isStopped) return undefined;
-    this.#wasStopped = true;
+    this.#mayHaveGap = true;
     const ask = () =>
       this.#session.actAs(verb, ON_FIRST, "archiver", { ...ON_FIRST, runs: !stops });
     const miss = missOf(await this.#nodes.insist(ask));
@@ -107,14 +108,17 @@ export class Archive {
     if (!this.#times.has(moment)) return impossible(`there is no moment ${moment}`);
     if (without === undefined) this.#restored.add(moment);
     this.#restores++;
-    const retried = this.#wasStopped ? [] : ["failed", "unknown"] as const;
+    const retried = this.#mayHaveGap ? [] : ["failed", "unknown"] as const;
     const reply = without === undefined
       ? await this.#nodes.insist(() => this.#attempt(moment), retried)
       : await this.#attemptWithout(moment, without);
     const miss = missOf(reply);
     if (!isRefusal(miss)) return miss;
     // An archive with a gap is exact, or refuses.
-    if (without !== undefined || this.#wasStopped) return undefined;
+    if (without !== undefined || this.#mayHaveGap) {
+      session.count(REFUSED_RESTORE);
+      return undefined;
+    }
     await session.giveUp({ awaited: "restore", mark: moment, error: reply.error });
     return miss;
   }
@@ -125,7 +129,8 @@ export class Archive {
     if (hidden.outcome !== "ok") return { ...hidden, outcome: "unsupported" };
     session.count("hide-object");
     const reply = await this.#attempt(moment);
-    await session.actAs("return-object", ON_FIRST, "hide-object", ON_FIRST);
+    const returned = await session.actAs("return-object", ON_FIRST, "hide-object", ON_FIRST);
+    this.#mayHaveGap ||= returned.outcome !== "ok";
     return reply;
   }
 

@@ -7,7 +7,7 @@
 import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
 import type { ListOperation, Reply } from "../api/adapter.ts";
 import { impossible, type Miss, missOf } from "../schedule/miss.ts";
-import type { HoldStep, Step } from "../schedule/step.ts";
+import type { HoldStep, Schedule, Step } from "../schedule/step.ts";
 import { awaitCommits } from "./commits.ts";
 import type { Nodes } from "./nodes.ts";
 import type { OperatorSession } from "./session.ts";
@@ -21,17 +21,18 @@ const READ_TRIES = 3;
 /** How long a step may wait for the locks of the held transaction. Unit: the store's time to recover. */
 const LONGEST_WAIT = 0.25;
 
-/** The steps that cannot wait for a lock, however long they take. */
-const WITHOUT_LOCKS: readonly Step["do"][] = [
-  "inject",
-  "heal",
-  "failover",
-  "wait",
-  "moment",
-  "read-held",
-];
+/** May a step wait for a held transaction? A failover and a clean close wait at most for its session. */
+function mayWait(step: Step, isPrepared: boolean): boolean {
+  if (step.do === "failover" || step.do === "inject" && step.fault.isClean) return !isPrepared;
+  return !["inject", "heal", "wait", "moment", "read-held"].includes(step.do);
+}
 
-/** The steps before which the transaction commits, because they may end its volume or its branch. */
+/** Does the held transaction commit, by the steps that are still to come? */
+function commitsIn(later: Schedule): boolean {
+  return later.find((step) => /^(commit|roll-back)-held$/.test(step.do))?.do !== "roll-back-held";
+}
+
+/** The steps before which the transaction ends, because they may end its volume or its branch. */
 const ENDING: readonly Step["do"][] = ["backtrack", "delete", "during", "watch"];
 
 /** The held transaction of one run, on the first volume. */
@@ -97,36 +98,51 @@ export class HeldTransaction {
     return { volume: FIRST_VOLUME, ...connections && { connection: "held" } };
   }
 
-  /** Takes another step. If that seems to wait for the held transaction, the transaction commits. */
-  async beside(step: Step, take: () => Promise<Miss | undefined>): Promise<Miss | undefined> {
-    if (ENDING.includes(step.do)) await this.finish(true);
-    if (!this.isHeld || WITHOUT_LOCKS.includes(step.do)) return await take();
+  /** Takes another step. If that seems to wait for the held transaction, the transaction ends early. */
+  async beside(
+    step: Step,
+    later: Schedule,
+    take: () => Promise<Miss | undefined>,
+  ): Promise<Miss | undefined> {
+    if (ENDING.includes(step.do)) await this.finish(commitsIn(later));
+    if (this.#held === undefined || !mayWait(step, this.#held.isPrepared)) return await take();
     const session = this.#session;
     let isDone = false;
     const giveWay = async () => {
       if (await session.work(LONGEST_WAIT * session.recovery, () => isDone)) return;
-      await this.finish(true);
+      await this.finish(commitsIn(later));
     };
     const [miss] = await Promise.all([take().finally(() => isDone = true), giveWay()]);
     return miss;
   }
 
-  /** Commits the transaction or rolls it back, if one is held. */
+  /** Commits the transaction or rolls it back, if one is held. Only a prepared one must outlast a fault. */
   async finish(commits: boolean): Promise<Miss | undefined> {
     if (this.#held === undefined) return undefined;
     const session = this.#session;
     const { operations, isPrepared } = this.#held;
     this.#held = undefined;
     const end = session.clients.recordInvocation({ volume: FIRST_VOLUME, operations });
-    const request = { ...this.#fields, commits, overlaps: true } as const;
-    const ask = () =>
-      session.actAs(commits ? "commit-held" : "roll-back-held", this.#fields, "finish", request);
-    const reply: Reply = isPrepared ? await this.#nodes.insist(ask) : await ask();
+    const reply = isPrepared ? await this.#finishPrepared(commits) : await this.#ask(commits);
     end(commits ? reply : { outcome: "failed", error: "rolled back" });
-    // Only a prepared transaction must outlast a fault.
+    if (reply.outcome === "ok") session.count("finish");
     if (isPrepared && commits && reply.outcome === "failed") {
       await session.giveUp({ awaited: "prepared", error: reply.error });
     }
     return undefined;
+  }
+
+  /** Insists on the end of a prepared transaction. After an unknown outcome, a refusal may mean that it has ended. */
+  async #finishPrepared(commits: boolean): Promise<Reply> {
+    const first = await this.#nodes.insist(() => this.#ask(commits));
+    if (first.outcome !== "unknown") return first;
+    const last = await this.#nodes.insist(() => this.#ask(commits), ["unknown"]);
+    return last.outcome === "ok" ? last : first;
+  }
+
+  #ask(commits: boolean): Promise<Reply> {
+    const verb = commits ? "commit-held" : "roll-back-held";
+    const request = { ...this.#fields, commits, overlaps: true } as const;
+    return this.#session.actAs(verb, this.#fields, "finish", request);
   }
 }

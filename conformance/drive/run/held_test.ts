@@ -31,7 +31,21 @@ describe("the stories of a held transaction", () => {
     });
   }
 
-  it("a held transaction commits if maintenance waits for its locks", async () => {
+  it("the end of a prepared transaction is requested again after an unknown outcome", async () => {
+    const store = holdingStore();
+    const replies = [{ outcome: "unknown" } as const].values();
+    const finish: Adapter["finish"] = (request) => replies.next().value ?? store.finish!(request);
+    const run = await runOf({ ...store, finish }, "prepare; commit-held");
+    assertEquals([rulesOf(run), run.happened.get("finish")], [[], 1]);
+  });
+
+  it("a story is unknown if none of its transactions could be ended", async () => {
+    const store = { ...holdingStore(), finish: () => ({ outcome: "unknown" }) as const };
+    const { verdict, reason } = await resultOf(store, "open-transaction-across-marks");
+    assertEquals([verdict, reason!.split(";")[0]], ["unknown", "no finish has succeeded"]);
+  });
+
+  it("a held transaction ends early if maintenance waits for its locks", async () => {
     const store = holdingStore();
     const { promise: unlocked, resolve: unlock } = Promise.withResolvers<Reply>();
     const finish: Adapter["finish"] = (request) => {
@@ -41,7 +55,7 @@ describe("the stories of a held transaction", () => {
     const steps = "begin; maintain v1 nothing; roll-back-held";
     const run = await runOf({ ...store, maintain: () => unlocked, finish }, steps);
     const ends = run.history.actions.filter(({ type, f }) => type === "ok" && f!.endsWith("-held"));
-    assertEquals([rulesOf(run), run.misses, ends.map(({ f }) => f)], [[], [], ["commit-held"]]);
+    assertEquals([rulesOf(run), run.misses, ends.map(({ f }) => f)], [[], [], ["roll-back-held"]]);
   });
 
   it("maintenance that has failed beside a held transaction is repeated only after that", async () => {

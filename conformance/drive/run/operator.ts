@@ -116,7 +116,9 @@ export class Operator {
     await this.#note(
       step,
       () =>
-        reason === undefined ? this.#held.beside(step, take) : Promise.resolve(unsupported(reason)),
+        reason === undefined
+          ? this.#held.beside(step, later, take)
+          : Promise.resolve(unsupported(reason)),
     );
     await this.#repeatInterrupted();
   }
@@ -134,7 +136,9 @@ export class Operator {
     const wasPromised = isRefusal(noted) && wasHealthy && isHealthy();
     this.misses.push({ ...noted, step, wasPromised });
     // A store that has died would make each later step wait for its whole time to recover.
-    if (wasPromised && !this.session.hasStalled) await awaitCommits(this.session, this.nodes, 1);
+    if (!wasPromised || this.session.hasStalled) return;
+    await this.#held.finish(true);
+    await awaitCommits(this.session, this.nodes, 1);
   }
 
   /** Why the store's declarations do not promise that a step is possible under the present faults. */

@@ -4,11 +4,14 @@
  * @module
  */
 import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
+import { DELIVERY_AFTER_RESUME } from "../schedule/actions.ts";
 import { impossible, type Miss } from "../schedule/miss.ts";
 import type { ReaderStep } from "../schedule/step.ts";
 import type { Nodes } from "./nodes.ts";
 import type { FeedReader } from "./readers.ts";
 import { type OperatorSession, TIMEOUTS_BEFORE_REVIVAL } from "./session.ts";
+
+const FIRST_POSITION = "without `from`, a feed must yield a position or stay open";
 
 /** Takes the step `start-readers`, `stop-readers` or `resume-readers`. */
 export async function takeReaderStep(
@@ -30,7 +33,12 @@ export async function takeReaderStep(
   if (!readers.all.every(hasStarted)) {
     using _ = clients.atLeastOne();
     const [late] = await awaitReaders(session, (reader) => Number(!hasStarted(reader)));
-    if (late) return { kind: "failed", reason: `no change came: ${late.error ?? "no error"}` };
+    if (late) {
+      return {
+        kind: "failed",
+        reason: `no change came (${late.error ?? "no error"}); ${FIRST_POSITION}`,
+      };
+    }
   }
   if (step.do !== "stop-readers") return undefined;
   using _ = clients.resting();
@@ -47,6 +55,7 @@ export async function awaitChanges(session: OperatorSession): Promise<void> {
   readers.areStopped = false;
   const lacking = ({ arrears }: FeedReader) => arrears?.awaited(!session.mayReadStale) ?? 0;
   const behind = await awaitReaders(session, lacking);
+  if (readers.all.some(({ hasResumed }) => hasResumed)) session.count(DELIVERY_AFTER_RESUME);
   // During a fault, a store does not promise that a reader gets its changes.
   if (health.outOfService.size > 0 || !clients.volumes.includes(FIRST_VOLUME)) return;
   for (const { name: reader, error } of behind) {

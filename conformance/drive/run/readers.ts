@@ -81,6 +81,8 @@ export class FeedReader {
   /** Present from the reader's first change until it begins anew. */
   arrears: Arrears | undefined;
   node: string | undefined;
+  /** True once the reader has got a commit after it has resumed from a position. */
+  hasResumed = false;
   readonly #site: ReaderSite;
   #position: Scalar | undefined;
   #stream = 1;
@@ -149,6 +151,7 @@ export class FeedReader {
     const writes = received.map((write) => this.#site.values.stepOfFeed(write));
     this.#position = position;
     if (writes.length === 0 && this.arrears !== undefined) return;
+    this.hasResumed ||= this.#resume?.position !== undefined;
     const line = this.#record({ type: "change", ...this.#fields, position, writes });
     this.arrears ??= new Arrears(line);
     for (const step of new Map(writes.map((one) => [nameOf(one), one])).values()) {

@@ -47,6 +47,19 @@ describe("the stories of readers", () => {
     assert(![...(await runOf(logStore(), "commit 5")).history].some(({ reader }) => reader));
   });
 
+  it("a feed that refuses every resume leaves the story of resumes unknown", async () => {
+    const store = feedStore(undefined, { feed: { expires: true } });
+    const fromNowhere = new Map<string, number>();
+    const changes: Adapter["changes"] = (request) => {
+      const { reader, stream, from } = request;
+      if (from === undefined) fromNowhere.set(reader, stream);
+      const isResumed = fromNowhere.get(reader) !== stream;
+      return isResumed ? { outcome: "failed", isGone: true } : store.changes!(request);
+    };
+    const { reason } = await resultOf({ ...store, changes }, "readers-resume");
+    assertMatch(reason!, /^no delivery after a resume has succeeded/);
+  });
+
   it("a feed that always fails leaves a story unknown, with its error", async () => {
     const store: Adapter = {
       ...feedStore(),
@@ -54,7 +67,7 @@ describe("the stories of readers", () => {
     };
     const { verdict, reason } = await resultOf(store, "readers-stall-under-large-writes");
     assertEquals(verdict, "unknown");
-    assertMatch(reason!, /no change came: no slot/);
+    assertMatch(reason!, /no change came \(no slot\)/);
   });
 });
 

@@ -11,7 +11,7 @@ import { HistoryCheck } from "../../check/check_history.ts";
 import { type FileReport, type InvariantReport, violatedIn } from "../../check/report/report.ts";
 import { requestOf } from "../faults/of_nodes.ts";
 import { AdapterError, type BucketReport, type NodeReport } from "../api/adapter.ts";
-import { RESTORED_MARK } from "../schedule/actions.ts";
+import { REFUSED_RESTORE, RESTORED_MARK } from "../schedule/actions.ts";
 import type { RunFacts } from "../schedule/evidence.ts";
 import type { MissedStep } from "../schedule/miss.ts";
 import type { Plan } from "../schedule/plan.ts";
@@ -330,7 +330,7 @@ export class Run {
     if (this.#operator.hasRestored) {
       this.exercised = [...new Set([...this.exercised, "backtrack" as const])];
     }
-    for (const event of [RESTORED_MARK, "restore"]) {
+    for (const event of [RESTORED_MARK, "restore", REFUSED_RESTORE]) {
       const count = this.#operator.session.happened.get(event);
       if (count) this.happened = new Map(this.happened).set(event, count);
     }

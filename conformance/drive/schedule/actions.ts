@@ -60,6 +60,10 @@ export const ACTIONS: readonly Action[] = [
 export const NEW_WRITER = "new-writer";
 export const RESTORED_MARK = "restored-mark";
 
+/** A run also counts each restore that a gap excuses, and that a resumed reader has got a commit. */
+export const REFUSED_RESTORE = "refused-restore";
+export const DELIVERY_AFTER_RESUME = "delivery after a resume";
+
 /** The groups of some actions, in the order of {@link ACTIONS}. */
 export function groupsOf(actions: readonly string[]): string[] {
   return ACTIONS.filter(({ name }) => actions.includes(name)).map(({ group }) => group);

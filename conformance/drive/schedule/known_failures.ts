@@ -50,7 +50,7 @@ const ANY_FAULT = "fault";
 
 const OPERATIONS =
   "mark expire backtrack clone delete maintain failover remove-member add-member use overlap " +
-  "outgrow-log stop-archiver hide-object begin prepare";
+  "outgrow-log resume-readers restore stop-archiver hide-object begin prepare";
 
 /** The steps that `after` can name. A name such as `maintain:compact` or `mark:full` means one kind. */
 function stepNamesFor({ maintenance, kinds }: Pick<Store, "maintenance" | "kinds">): string[] {

@@ -151,6 +151,8 @@ function maintenanceOf<Target>(
 }
 
 class Databases implements SqlDatabases {
+  /** The session on which this connection has last held a transaction. */
+  held: SqlSession | undefined;
   readonly #connect: (path: string) => Promise<Lists>;
   readonly #open = new Map<string, Lists>();
 
@@ -210,10 +212,15 @@ function asEmbedded(
     close: (databases) => databases.closeAll(),
     // The held transaction has a connection of its own.
     ...store.connections && {
-      begin: async (databases, { volume, operations }) =>
-        await (await databases.listsOn(volume)).hold(operations),
-      finish: async (databases, { volume, commits }) =>
-        await finishOpen(await databases.on(volume), commits),
+      async begin(databases, { volume, operations }) {
+        const lists = await databases.listsOn(volume);
+        await lists.hold(operations);
+        databases.held = lists.session;
+      },
+      finish({ held }, { commits }) {
+        if (held === undefined) throw new Rejected("the transaction has ended with its process");
+        return finishOpen(held, commits);
+      },
     },
     transact: async (databases, operations, { volume }) =>
       volume === BYSTANDER

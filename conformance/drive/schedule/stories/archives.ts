@@ -12,10 +12,12 @@ const [, , , BACKTRACK] = MECHANISMS;
 
 const RESTORES = { needs: [happening("restore")] };
 
-const aSlowCommit: Need = ({ happened }) =>
-  happened.has("slow-sync") || happened.has("begin")
-    ? undefined
-    : { verdict: "skipped", reason: "the store has neither slow disks nor `begin`" };
+/** Needs a restore, and one of some actions, without which the story is skipped for a reason. */
+function restoresAfter(actions: readonly string[], reason: string) {
+  const oneOf: Need = ({ happened }) =>
+    actions.some((action) => happened.has(action)) ? undefined : { verdict: "skipped", reason };
+  return { needs: [happening("restore"), oneOf] };
+}
 
 /** How many restores of a run lack an object. */
 const GAPS = 6;
@@ -52,7 +54,7 @@ export const OF_ARCHIVES: readonly Scenario[] = [
     "A restore to a time inside a slow commit has nothing that a later read still lacked.",
     "commit 10; clients 0; begin?; moment t1; commit-held?; clients 4; commit 5; begin-moment t2; " +
       "slow-sync all?; wait 50; moment t2; wait 100; heal all; commit 5",
-    { needs: [happening("restore"), aSlowCommit] },
+    restoresAfter(["slow-sync", "begin"], "the store has neither slow disks nor `begin`"),
   ),
   story(
     "restore-to-a-time-across-histories",
@@ -68,7 +70,7 @@ export const OF_ARCHIVES: readonly Scenario[] = [
     "The log moves on and is trimmed while the archiver is stopped. A later restore is exact or refused.",
     ({ maintenance }, random) =>
       stopsAround([...maintenance.map((name) => `maintain v1 ${name}`), "outgrow-log?"], random),
-    RESTORES,
+    restoresAfter(["maintain", "outgrow-log"], "nothing has trimmed the log during a stop"),
   ),
   story(
     "restore-to-a-time-without-an-archiver",

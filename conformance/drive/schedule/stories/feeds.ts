@@ -4,7 +4,8 @@
  *
  * @module
  */
-import { triggering } from "../evidence.ts";
+import { DELIVERY_AFTER_RESUME } from "../actions.ts";
+import { happening, triggering } from "../evidence.ts";
 import { fittedStory, MECHANISMS, type Scenario, story } from "../scenario.ts";
 
 const [QUORUM, ORDER, FAILOVER, BACKTRACK] = MECHANISMS;
@@ -45,7 +46,7 @@ export const OF_FEEDS: readonly Scenario[] = [
       const rounds = operations.flatMap((one) => COMMITS.map((commit) => roundOf(commit, one)));
       return `clients 0; ${rounds.join("; ")}`;
     },
-    READS,
+    { needs: [...READS.needs, happening(DELIVERY_AFTER_RESUME)] },
   ),
   story(
     "readers-on-a-member-that-catches-up",

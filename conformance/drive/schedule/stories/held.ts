@@ -5,6 +5,7 @@
  * @module
  */
 import type { Store } from "../../api/adapter.ts";
+import { happening } from "../evidence.ts";
 import { fittedStory, MECHANISMS, type Scenario, story } from "../scenario.ts";
 
 const [QUORUM, ORDER, FAILOVER, BACKTRACK] = MECHANISMS;
@@ -33,6 +34,9 @@ function storiesOf(kind: "open" | "prepared"): Scenario[] {
     `A transaction that stays ${kind} has no effect before its commit, and all after it,`;
   const rounds = (middles: readonly string[]) =>
     middles.flatMap((middle) => ENDS.map((end) => roundOf(begin, middle, end))).join("; ");
+  const ends = { needs: [happening("finish")] };
+  // An open transaction need not outlast its session.
+  const afterFaults = kind === "prepared" ? ends : {};
   const marks = ENDS.map((end, nth) =>
     `${roundOf(begin, `mark v1 m${2 * nth + 2}`, end)}; mark v1 m${2 * nth + 3}`
   );
@@ -42,13 +46,14 @@ function storiesOf(kind: "open" | "prepared"): Scenario[] {
       [ORDER, QUORUM],
       `${subject} across clean restarts of each role.`,
       (store) => `clients 0; ${rounds(restartsOf(store))}`,
+      afterFaults,
     ),
     story(
       `${kind}-transaction-across-marks`,
       [BACKTRACK],
       `${subject} also in the marks.`,
       `clients 0; commit 5; mark v1 m1; ${marks.join("; ")}`,
-      { triesEachVariant: true },
+      { ...ends, triesEachVariant: true },
     ),
     fittedStory(
       `${kind}-transaction-across-maintenance`,
@@ -58,18 +63,21 @@ function storiesOf(kind: "open" | "prepared"): Scenario[] {
         const each = maintenance.map((name) => `maintain v1 ${name}`);
         return `clients 0; ${rounds([...each, "maintain v1 next; crash all; heal all"])}`;
       },
+      ends,
     ),
     story(
       `${kind}-transaction-across-a-failover`,
       [FAILOVER],
       `${subject} across a failover.`,
       `clients 0; ${rounds(["failover"])}`,
+      afterFaults,
     ),
     story(
       `${kind}-transaction-across-a-new-reader`,
       [ORDER],
       `${subject} also for a reader that begins meanwhile.`,
       `clients 0; ${rounds(["start-readers"])}; stop-readers`,
+      ends,
     ),
   ];
 }

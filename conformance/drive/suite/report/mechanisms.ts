@@ -5,7 +5,7 @@
  */
 import { countOf, printable } from "../../../cli/terminal.ts";
 import type { Store } from "../../api/adapter.ts";
-import { ACTIONS, NEW_WRITER, RESTORED_MARK } from "../../schedule/actions.ts";
+import { ACTIONS, NEW_WRITER, REFUSED_RESTORE, RESTORED_MARK } from "../../schedule/actions.ts";
 import {
   hasMechanism,
   type Mechanism,
@@ -34,11 +34,12 @@ const COUNTED: Readonly<
   "quorum writes": [],
   "ordered commit": [],
   failover: [[NEW_WRITER, "change of writer", "changes of writer"]],
-  backtrack: [["backtrack", "backtrack", "backtracks"], [
-    RESTORED_MARK,
-    "restored mark",
-    "restored marks",
-  ], ["restore", "restored time", "restored times"]],
+  backtrack: [
+    ["backtrack", "backtrack", "backtracks"],
+    [RESTORED_MARK, "restored mark", "restored marks"],
+    ["restore", "restored time", "restored times"],
+    [REFUSED_RESTORE, "refusal at a gap", "refusals at a gap"],
+  ],
   clones: [["clone", "clone", "clones"]],
 };
 
