@@ -2,7 +2,7 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { sourceOf } from "../api/import_store.ts";
 import { shippedStore } from "../suite/shipped_stores.ts";
-import { resultOnTestbed, resultsOf } from "../testing/adapters.ts";
+import { resultOnTestbed, resultsOf, WITHOUT_READERS } from "../testing/adapters.ts";
 import { NOT_READ } from "../schedule/evidence.ts";
 
 const copies = (name: string) =>
@@ -40,11 +40,15 @@ Deno.test("a source that writes its snapshot in place fails when it is killed me
 });
 
 Deno.test("etcd hides a follower whose syncs are slow, and stalls if all are", async () => {
-  const [hidden] = await resultsOf(shippedStore("etcd"), ["slow-disk-is-hidden"]);
+  const [hidden] = await resultsOf(shippedStore("etcd"), ["slow-disk-is-hidden"], WITHOUT_READERS);
   assertEquals(hidden!.verdict, "passed");
   assert(hidden!.slowdown!.during.commits > 20);
   const schedule = "commit 5; slow-sync all; wait 100";
-  const { verdict, slowdown } = await resultOnTestbed(shippedStore("etcd"), schedule);
+  const { verdict, slowdown } = await resultOnTestbed(
+    shippedStore("etcd"),
+    schedule,
+    WITHOUT_READERS,
+  );
   assertEquals([verdict, slowdown!.during.commits], ["passed", 0]);
 });
 

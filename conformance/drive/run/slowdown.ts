@@ -23,6 +23,8 @@ export interface Slowdown {
   readonly node: string;
   /** False if the node is known not to have been the writer. */
   readonly mayBeWriter: boolean;
+  /** True if another node was slow at the same time. */
+  readonly isOneOfSeveral: boolean;
   readonly before: CommitTimes;
   readonly during: CommitTimes;
 }
@@ -53,11 +55,11 @@ function latenciesIn(history: Journal, from: number, to: number): CommitTimes {
   };
 }
 
-/** Measures the one slow node of a history. Returns undefined if there is none or several, or it was killed. */
+/** Measures the first slow node of a history. Returns undefined if no node was slow, or that node was killed. */
 export function slowdownIn(history: Journal): Slowdown | undefined {
   const faults = history.actions.filter(({ type, f }) => type === "ok" && f === slowSync.name);
   const [start] = faults;
-  if (start === undefined || faults.some(({ node }) => node !== start.node)) return undefined;
+  if (start === undefined) return undefined;
   const end = history.actions.find(({ line, f, node }) =>
     line > start.line && node === start.node && REMEDIES.includes(f!)
   );
@@ -66,6 +68,9 @@ export function slowdownIn(history: Journal): Slowdown | undefined {
     node: start.node!,
     mayBeWriter: faults.some(({ node, effect }) =>
       node === start.node && effect === slowSync.effectOnWriter
+    ),
+    isOneOfSeveral: faults.some(({ node, line }) =>
+      node !== start.node && line < (end?.line ?? Infinity)
     ),
     before: latenciesIn(history, 0, start.line),
     during: latenciesIn(history, start.line, end?.line ?? Infinity),
@@ -81,8 +86,10 @@ function latenciesText({ commits, median, unacknowledged }: CommitTimes): string
 }
 
 /** A slowdown as a note of the report. */
-export function slowdownText({ node, mayBeWriter, before, during }: Slowdown): string {
+export function slowdownText(
+  { node, mayBeWriter, isOneOfSeveral, before, during }: Slowdown,
+): string {
   const role = mayBeWriter ? "which may be the writer" : "which is not the writer";
-  return `with slow syncs on ${printable(node)}, ${role}, ${latenciesText(during)}; ` +
-    `before, ${latenciesText(before)}`;
+  const where = isOneOfSeveral ? "several nodes" : `${printable(node)}, ${role}`;
+  return `with slow syncs on ${where}, ${latenciesText(during)}; before, ${latenciesText(before)}`;
 }

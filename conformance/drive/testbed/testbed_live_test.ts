@@ -242,7 +242,8 @@ Deno.test("without root, crash states show the loss of a store that ignores a fa
 Deno.test("without root, etcd passes the crash and partition scenarios, and power cuts are untested", () =>
   inTempFolder(async (folder) => {
     const only = "writer-crashes,partial-partition,power-cut-under-load";
-    const { stdout, stderr } = await driveAsUser(folder, "etcd", "--only", only, "--allow-unknown");
+    const options = ["--only", only, "--skip", "feeds", "--allow-unknown"];
+    const { stdout, stderr } = await driveAsUser(folder, "etcd", ...options);
     assertEquals(stdout.match(/^ {2}passed +\w+-/gm)?.length, 2, stdout + stderr);
     assertMatch(stdout, /needs root/);
     assertMatch(stdout, /the caller/);

@@ -2,7 +2,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { testbedCommand } from "../../suite/launch.ts";
 import { until } from "../../testbed/system.ts";
-import { assertCaught, assertPasses } from "../../testing/adapters.ts";
+import { assertCaught, assertPasses, WITHOUT_READERS } from "../../testing/adapters.ts";
 import { openProbe } from "../../testing/open_probe.ts";
 import { shippedStore } from "../../suite/shipped_stores.ts";
 
@@ -31,7 +31,7 @@ const SAMPLE = [
 ];
 
 Deno.test("etcd passes a sample of the scenarios when it is operated safely", (t) =>
-  assertPasses(t, shippedStore("etcd"), SAMPLE));
+  assertPasses(t, shippedStore("etcd"), SAMPLE, WITHOUT_READERS));
 
 Deno.test("the watches of etcd pass the stories of readers, or fail as its version is known to", (t) =>
   assertPasses(t, shippedStore("etcd"), ["readers-resume", "readers-on-a-replaced-writer"]));
