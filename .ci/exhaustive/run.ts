@@ -81,7 +81,7 @@ if (Deno.build.os === "linux") {
   }
 
   Deno.test("the CI script fails if a check or a background installation fails", async () => {
-    const gates = ["task lint", "apt-get update -qq", "14.49.07", "github_campaign.yml"];
+    const gates = ["task lint", "apt-get update -qq", "litestream=0.5.10", "github_campaign.yml"];
     for (const gate of gates) {
       await assertEnds(gate, "echo no luck; exit 1", "35 passed, 1 failed", "no luck");
     }

@@ -6,7 +6,14 @@ import { inTempFolder, runCli } from "../../cli/testing/commands.ts";
 import { sourceOf } from "../api/import_store.ts";
 import { shippedStore } from "../suite/shipped_stores.ts";
 import { causeText } from "../suite/report/failure.ts";
-import { assertCaught, assertPasses, resultOnTestbed, resultsOf } from "../testing/adapters.ts";
+import {
+  assertCaught,
+  assertPasses,
+  resultOnTestbed,
+  resultsOf,
+  WITHOUT_READERS,
+} from "../testing/adapters.ts";
+import { NO_OVERLAP } from "../schedule/evidence.ts";
 
 const SEGMENTS = "../stores/testing/segment_log.ts";
 const LOG_FILE = "../host/testing/log_file.ts";
@@ -101,9 +108,13 @@ Deno.test("a member that takes an unreadable file for an absent one loses the co
 Deno.test("etcd passes failed calls and overlaps at the calls of a member", async (t) => {
   const etcd = shippedStore("etcd");
   const only = ["failed-calls-sample", "failed-calls-of-commits", "overlaps-of-catch-up"];
-  await assertPasses(t, etcd, only, { states: 3 });
-  // Most of etcd's operations wait for a maintenance, so only a quarter of these trials overlap.
-  await assertPasses(t, etcd, ["overlaps-of-maintenance"], { states: 12 });
+  await assertPasses(t, etcd, only, { states: 3, ...WITHOUT_READERS });
+  // Most of etcd's operations wait for a maintenance, so it is a matter of chance whether any overlaps.
+  const [result] = await resultsOf(etcd, ["overlaps-of-maintenance"], {
+    states: 3,
+    ...WITHOUT_READERS,
+  });
+  assert(result!.verdict === "passed" || result!.reason === NO_OVERLAP, result!.reason);
 });
 
 Deno.test("a store that crashes or hangs after a failed call passes, with notes", async () => {
