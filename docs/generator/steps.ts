@@ -53,7 +53,7 @@ const OF_DRIVE: Examples<Step["do"]> = {
   ],
   restore: [
     "restore t1 without 3",
-    "restores `v1` to a moment, optionally while the third archived object is missing, and reads it",
+    "restores `v1` to a moment, optionally while the fourth newest archived object is missing, and reads it",
   ],
   "stop-archiver": ["stop-archiver", "stops the continuous backup alone"],
   "start-archiver": ["start-archiver", "starts it again"],

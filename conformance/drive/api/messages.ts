@@ -659,7 +659,10 @@ export interface Requests {
   readonly "hide-object": {
     /** The name of the volume. */
     readonly volume: string;
-    /** Counts the objects, and starts again after the last. Without it, put the object back. */
+    /**
+     * Counts the objects from the newest, which is 0, and starts again after the last. Without
+     * it, put the object back.
+     */
     readonly number?: number;
   };
   /** Runs operations in a transaction that stays open until `finish`. One is held at a time. */

@@ -3,13 +3,15 @@
  *
  * @module
  */
-import { existsSync, mkdirSync, readdirSync, renameSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, renameSync, statSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { type Node, Rejected } from "../api/define_store.ts";
 
 /** An object of an archive. `hide` returns the function that puts it back. */
 export interface ArchivedObject {
   readonly name: string;
+  /** When the object was written. Unit: milliseconds since 1970. */
+  readonly time: number;
   hide(): Promise<() => unknown>;
 }
 
@@ -26,6 +28,7 @@ function fileAt(path: string, dir: string): ArchivedObject {
   const aside = join(dir, ".hidden-object");
   return {
     name: relative(dir, path),
+    time: statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0,
     hide() {
       renameSync(path, aside);
       return Promise.resolve(() => {
@@ -44,13 +47,13 @@ export interface HiddenObject {
   putBack(): unknown;
 }
 
-/** @param number Counts the objects in the order of their names, and starts again after the last. */
+/** @param number Counts the objects from the newest, which is 0, and starts again after the last. */
 export async function hideOneOf(
   objects: readonly ArchivedObject[],
   number: number,
 ): Promise<HiddenObject> {
   if (objects.length === 0) throw new Rejected("the archive has no object");
-  const sorted = objects.toSorted((a, b) => a.name < b.name ? -1 : 1);
+  const sorted = objects.toSorted((a, b) => b.time - a.time);
   const { name, hide } = sorted[number % sorted.length]!;
   return { name, putBack: await hide() };
 }

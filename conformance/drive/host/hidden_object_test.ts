@@ -1,6 +1,6 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { it } from "@std/testing/bdd";
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, utimesSync, writeFileSync } from "node:fs";
 import { inTempFolder } from "../../cli/testing/commands.ts";
 import { Rejected } from "../api/define_store.ts";
 import { hideOneOf, objectsIn } from "./hidden_object.ts";
@@ -8,7 +8,10 @@ import { hideOneOf, objectsIn } from "./hidden_object.ts";
 it("a hidden object leaves the archive's folder, and returns to it", () =>
   inTempFolder(async (dir) => {
     mkdirSync(`${dir}/archive/log`, { recursive: true });
-    for (const name of ["log/2", "log/1", "base"]) writeFileSync(`${dir}/archive/${name}`, name);
+    for (const [time, name] of ["base", "log/1", "log/2"].entries()) {
+      writeFileSync(`${dir}/archive/${name}`, name);
+      utimesSync(`${dir}/archive/${name}`, time, time);
+    }
     const nodes = [{ dir }, { dir: `${dir}/without-an-archive` }];
     const hidden = await hideOneOf(objectsIn("archive", nodes), 4);
     assertEquals([hidden.name, readdirSync(`${dir}/archive/log`)], ["archive/log/1", ["2"]]);

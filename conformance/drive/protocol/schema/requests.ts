@@ -197,7 +197,7 @@ const OPERATIONS: RequestKinds = {
     fields: {
       volume,
       number: z.int().optional().describe(
-        "Counts the objects, and starts again after the last. Without it, put the object back.",
+        "Counts the objects from the newest, which is 0, and starts again after the last. Without it, put the object back.",
       ),
     },
     needs: ["restore"],

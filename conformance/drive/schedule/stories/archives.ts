@@ -19,8 +19,18 @@ function restoresAfter(actions: readonly string[], reason: string) {
   return { needs: [happening("restore"), oneOf] };
 }
 
-/** How many restores of a run lack an object. */
-const GAPS = 6;
+/** The ages of the objects that are missing in turn. A compaction makes older objects redundant. */
+const YOUNG_OBJECTS = [5, 4, 3, 2, 1];
+
+/** Restores a new moment without each of the young objects, and without any one object. */
+function gapsAfter(moment: number, random: Random): string {
+  const restores = [...YOUNG_OBJECTS, random.next() % 1000]
+    .map((number) => `restore t${moment} without ${number}`);
+  return `commit 10; bulk-insert 32; moment t${moment}; commit 10; moment t${
+    moment + 1
+  }; clients 0; ` +
+    restores.join("; ");
+}
 
 /** The most commits in a stretch of the log around a stop of the archiver. */
 const LONGEST_STRETCH = 8;
@@ -84,11 +94,7 @@ export const OF_ARCHIVES: readonly Scenario[] = [
     "restore-without-an-object",
     [BACKTRACK],
     "One archived object after another is missing. A restore is then exact or refused.",
-    (_, random) => {
-      const gaps = Array.from({ length: GAPS }, () => `restore t2 without ${random.next() % 1000}`);
-      return `commit 10; moment t1; bulk-insert 64; commit 10; moment t2; commit 10; moment t3; ` +
-        `clients 0; restore t2; ${gaps.join("; ")}`;
-    },
+    (_, random) => `${gapsAfter(1, random)}; clients 4; ${gapsAfter(3, random)}`,
     RESTORES,
   ),
 ];

@@ -142,7 +142,7 @@ export class VirtualStore implements Arena {
       objects.set(...this.#hidden!);
       return { outcome: "ok" };
     }
-    this.#hidden = [...objects][number % objects.size]!;
+    this.#hidden = [...objects].reverse()[number % objects.size]!;
     objects.delete(this.#hidden[0]);
     return { outcome: "ok", object: this.#hidden[0] };
   }

@@ -127,10 +127,11 @@ export class S3Server {
     });
   }
 
-  /** The keys of the first thousand objects of a bucket. */
-  async keysIn(bucket: string): Promise<string[]> {
+  /** The first thousand objects of a bucket. Unit of `time`: milliseconds since 1970. */
+  async list(bucket: string): Promise<{ name: string; time: number }[]> {
     const listing = await (await this.#client.fetch(this.#urlOf(`${bucket}?list-type=2`))).text();
-    return [...listing.matchAll(/<Key>([^<&]+)<\/Key>/g)].map(([, key]) => key!);
+    const entries = listing.matchAll(/<Key>([^<&]+)<\/Key>.*?<LastModified>([^<]+)/gs);
+    return [...entries].map(([, name, time]) => ({ name: name!, time: Date.parse(time!) }));
   }
 
   /** Deletes an object, and returns the function that writes it again, with its metadata. */

@@ -83,9 +83,9 @@ export class RunBucket {
   }
 
   /** The objects of the bucket. `hide` deletes one, and returns the function that puts it back. */
-  async objects(): Promise<{ name: string; hide(): Promise<() => unknown> }[]> {
-    const keys = await this.#server.keysIn(this.#name);
-    return keys.map((name) => ({ name, hide: () => this.#server.remove(this.#name, name) }));
+  async objects(): Promise<{ name: string; time: number; hide(): Promise<() => unknown> }[]> {
+    const all = await this.#server.list(this.#name);
+    return all.map((one) => ({ ...one, hide: () => this.#server.remove(this.#name, one.name) }));
   }
 
   /** Notes that a commit begins. What a store writes before its first commit is not evidence. */

@@ -51,7 +51,7 @@ export class MemoryArchive {
   hide({ number }: Requests["hide-object"]): Reply {
     this.#hidden = number === undefined
       ? undefined
-      : this.#objects.at(number % this.#objects.length);
+      : this.#objects.at(-1 - number % this.#objects.length);
     return OK_REPLY;
   }
 
