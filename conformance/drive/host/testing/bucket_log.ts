@@ -14,6 +14,8 @@ const OF_THE_LOG = {
   "doubled-backtrack": "A bug: a backtrack whose answer was lost is repeated.",
   "ignores-status": "A bug: every write counts as done.",
   "unconditional": "A bug: an entry is written without a condition.",
+  "restores": "No bug: the store has one connection, and restores to a time from its log.",
+  "restores-up-to-a-gap": "A bug: a restore takes a missing entry for the end of the log.",
   "writes-when-it-opens": "No bug: the store has one connection, which saves two marks first.",
 } as const;
 
@@ -32,6 +34,7 @@ const READ_RETRIES = 2;
 /** The whole state after one entry. `id` tells a writer's own entry from that of another. */
 interface Entry {
   readonly id: string;
+  readonly time?: number;
   readonly lists: Readonly<Record<number, readonly number[]>>;
 }
 
@@ -45,6 +48,8 @@ function clientOf({ variables }: Bucket, retries = 0): AwsClient {
 class Log {
   readonly #client: AwsClient;
   readonly #url: string;
+  /** The lists of each restored volume. */
+  readonly #restored = new Map<string, Entry["lists"]>();
   #length = 0;
   #last: Entry = { id: "", lists: {} };
 
@@ -83,15 +88,31 @@ class Log {
   /** Adds an entry. After an error, only the entry in the bucket shows whether the write was applied. */
   async #commit(change: (lists: Entry["lists"]) => Entry["lists"], looks: boolean): Promise<void> {
     for (;;) {
-      const entry = { id: crypto.randomUUID(), lists: change((await this.#latest()).lists) };
+      const lists = change((await this.#latest()).lists);
+      const entry = { id: crypto.randomUUID(), time: Date.now(), lists };
       const key = `log/${this.#length}`;
       if (await this.#put(key, entry, this.quirk !== "unconditional")) return;
       if (looks && (await this.#get(key))?.id === entry.id) return;
     }
   }
 
-  async transact([operation]: readonly ListOperation[]): Promise<(readonly number[])[]> {
+  async restore(as: string, time: number): Promise<void> {
+    this.#restored.set(as, {});
+    await this.#latest();
+    for (let index = 0; index < this.#length; index++) {
+      const entry = await this.#get(`log/${index}`);
+      if (entry === undefined && this.quirk === "restores") throw new Error("the log has a gap");
+      if (entry === undefined || entry.time! > time) return;
+      this.#restored.set(as, entry.lists);
+    }
+  }
+
+  async transact(
+    [operation]: readonly ListOperation[],
+    volume: string,
+  ): Promise<(readonly number[])[]> {
     const [kind, key, value] = operation!;
+    if (this.#restored.has(volume)) return [this.#restored.get(volume)![key] ?? []];
     if (kind === "read") return [(await this.#latest()).lists[key] ?? []];
     const looks = this.quirk !== "doubled-commit";
     await this.#commit((lists) => ({ ...lists, [key]: [...lists[key] ?? [], value!] }), looks);
@@ -111,6 +132,7 @@ class Log {
 }
 
 function inBucket(quirk?: Quirk): StoreDefinition {
+  const restores = quirk?.startsWith("restores") ?? false;
   return defineStore<Log>({
     name: `a log in a bucket${quirk ? `: ${quirk}` : ""}`,
     bucket: true,
@@ -122,8 +144,9 @@ function inBucket(quirk?: Quirk): StoreDefinition {
       }
       return log;
     },
-    transact: (log, operations) => log.transact(operations),
-    ...quirk !== "writes-when-it-opens" && {
+    transact: (log, operations, { volume }) => log.transact(operations, volume),
+    ...restores && { restore: (log, { as, time }) => log.restore(as, time) },
+    ...quirk !== "writes-when-it-opens" && !restores && {
       connections: "one-process",
       mark: (log, { mark }) => log.mark(mark),
       backtrack: (log, { mark }) => log.backtrack(mark),

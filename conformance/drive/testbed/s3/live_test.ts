@@ -126,3 +126,11 @@ Deno.test("an archive that no run writes to leaves the suite unknown", async () 
   assertMatch(out, /Untested +the bucket: the store never wrote to it/);
   assertEquals(code, 2);
 });
+
+Deno.test("an object leaves the bucket for one restore, which must not stop at that gap", async () => {
+  const schedule = "clients 0; commit 5; moment t1; restore t1 without 2";
+  const { verdict, faults } = await resultOnTestbed(storeNamed("restores"), schedule);
+  assertEquals([verdict, faults["refused-restore"], faults["restore"]], ["passed", 1, 1]);
+  const { failure } = await resultOnTestbed(storeNamed("restores-up-to-a-gap"), schedule);
+  assertEquals(failure?.rules[0], "backtrack-restores-mark");
+});
