@@ -6,6 +6,7 @@ import { connect } from "node:net";
 import process from "node:process";
 import { DatabaseSync } from "node:sqlite";
 import { text } from "node:stream/consumers";
+import { fileURLToPath } from "node:url";
 import { temporaryFolder } from "../cli/file_system.ts";
 import { sleep } from "../cli/processes.ts";
 import { seededRandom } from "../cli/random.ts";
@@ -309,4 +310,19 @@ Deno.test("a cluster on one machine", WITH_PROCESSES, async (t) => {
     await cluster.stop();
     await assertTracesPass(dir);
   });
+});
+
+Deno.test("`cluster start` exits if it is stopped before the cluster is ready", async () => {
+  await using folder = await temporaryFolder();
+  const cli = fileURLToPath(new URL("../cli.ts", import.meta.url));
+  const args = ["run", "-A", cli, "cluster", "start", folder.path];
+  const child = new Deno.Command(Deno.execPath(), { args, stdout: "null", stderr: "null" }).spawn();
+  const deadline = setTimeout(() => child.kill("SIGKILL"), 60_000);
+  while (new ClusterFolder(folder.path).supervisor === undefined) await sleep(20);
+  // The command listens for signals once it has spawned its processes.
+  await sleep(300);
+  child.kill("SIGTERM");
+  const { signal } = await child.status;
+  clearTimeout(deadline);
+  assertNotEquals(signal, "SIGKILL");
 });

@@ -459,11 +459,11 @@ async function restore(dir: string, values: Values, io: Io): Promise<number> {
 }
 
 /** A cluster that is slow to start keeps running, because it may only be waiting for space on a disk. */
-async function untilReady(cluster: LocalCluster, io: Io): Promise<LocalStatus> {
-  for (;;) {
+async function untilReady(cluster: LocalCluster, io: Io): Promise<LocalStatus | undefined> {
+  while (!cluster.isStopped) {
     const status = await cluster.ready().catch((error) => {
       if (error instanceof Refusal) throw error;
-      io.err(`${error.message}; still waiting\n`);
+      if (!cluster.isStopped) io.err(`${error.message}; still waiting\n`);
     });
     if (status) return status;
   }

@@ -4,6 +4,7 @@
  * @module
  */
 import { rmSync } from "node:fs";
+import { randomInt } from "node:crypto";
 import { createServer } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { OPERATION_MS, type OperatorRequest } from "../control/requests.ts";
@@ -82,6 +83,23 @@ export interface LocalStatus {
 const LOOPBACK = "127.0.0.1";
 const ANY_PORT: Endpoint = { host: LOOPBACK, port: 0 };
 
+/** Ports below those that the kernel gives to connections, and to listeners on any port. */
+const UNASSIGNED_PORTS = { from: 10_000, to: 32_768 };
+
+/** A free endpoint that no other socket gets by chance while the control plane starts, or is down. */
+async function lastingEndpoint(): Promise<Endpoint> {
+  const probe = createServer();
+  const port = randomInt(UNASSIGNED_PORTS.from, UNASSIGNED_PORTS.to);
+  try {
+    return await listen(probe, { host: LOOPBACK, port });
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "EADDRINUSE") throw error;
+    return await lastingEndpoint();
+  } finally {
+    probe.close();
+  }
+}
+
 /** Throws a {@link Refusal} if the location is malformed, or its keys are not set. */
 function openBucket(location: string): ObjectStore {
   try {
@@ -157,9 +175,7 @@ export class LocalCluster {
 
   async #start(): Promise<void> {
     await fillCaches(this.#options.mutant);
-    const probe = createServer();
-    this.#control = await listen(probe, ANY_PORT);
-    probe.close();
+    this.#control = await lastingEndpoint();
     const verbs = [
       "status",
       "ask",
@@ -212,6 +228,11 @@ export class LocalCluster {
     );
     this.#children.set(name, child);
     child.start();
+  }
+
+  /** True from the beginning of {@link stop}. */
+  get isStopped(): boolean {
+    return this.#isStopped;
   }
 
   /** Waits until every process has reported. */

@@ -81,7 +81,7 @@ function* inBlocks(lines: Iterable<string>): Iterable<string> {
 export async function readPlan(place: string): Promise<Plan & { readonly scenario?: string }> {
   const path = place.endsWith(".json") ? place : join(place, PLAN_FILE);
   const text = await readable(path, readFile(path, "utf8"));
-  const { scenario, seed, steps, workload, variant, lacksRestart, isRecorded } =
+  const { scenario, seed, steps, workload, variant, lacksRestart, lacksReaders, isRecorded } =
     await Promise.resolve(text).then(JSON.parse).catch(() => ({})) ?? {};
   if (!Number.isSafeInteger(seed) || seed < 0 || !Array.isArray(steps)) {
     throw new UsageError(`${path} is not a run: expected JSON with "seed" and "steps"`);
@@ -99,6 +99,7 @@ export async function readPlan(place: string): Promise<Plan & { readonly scenari
     ...workload && { workload },
     ...variant && { variant },
     ...lacksRestart === true && { lacksRestart },
+    ...lacksReaders === true && { lacksReaders },
     ...isRecorded === true && { isRecorded },
   };
 }

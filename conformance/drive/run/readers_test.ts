@@ -47,6 +47,12 @@ describe("the stories of readers", () => {
     assert(![...(await runOf(logStore(), "commit 5")).history].some(({ reader }) => reader));
   });
 
+  it("`--skip feeds` leaves the readers out of the other scenarios", async () => {
+    const store = { ...feedStore(), changes: () => assert(false, "a reader has run") as never };
+    const { verdict } = await resultOf(store, "concurrent-commits", { skip: ["feeds"] });
+    assertEquals(verdict, "passed");
+  });
+
   it("a feed that refuses every resume leaves the story of resumes unknown", async () => {
     const store = feedStore(undefined, { feed: { expires: true } });
     const fromNowhere = new Map<string, number>();

@@ -15,6 +15,8 @@ export interface Plan {
   readonly variant?: Variant;
   /** True to end the run without its restart of all nodes, to see whether a failure needs a crash. */
   readonly lacksRestart?: boolean;
+  /** True to leave out the readers of the store's change feed. */
+  readonly lacksReaders?: boolean;
   /** True to record the store's system calls, and to try the states that a crash can leave. */
   readonly isRecorded?: boolean;
   /** True to open only a small sample of the crash states. */

@@ -157,7 +157,9 @@ function whyNoReadersOn(set: NodeSet, store: Store): string | undefined {
  * points of a trial, and enter a recording. A run that is limited by time ends at its first violation,
  * which must not be a known failure of the feed.
  */
-export function hasReaders({ steps, isRecorded, seconds }: Plan, store: Store): boolean {
+export function hasReaders(plan: Plan, store: Store): boolean {
+  const { steps, isRecorded, seconds, lacksReaders } = plan;
+  if (lacksReaders) return false;
   const hasPoints = steps.some((step) =>
     step.do === "watch" || step.do === "during" && ["call", "request"].includes(step.at.kind)
   );

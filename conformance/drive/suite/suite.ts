@@ -111,7 +111,10 @@ export class Suite implements AsyncDisposable {
     const budget = { ...this.#options, seed };
     const plans = scenario.plans(this.store, budget);
     if (typeof plans === "string") return plans;
-    const all = varied(scenario.name, plans, this.store, budget);
+    const lacksReaders = this.#runner.connection.can("changes") &&
+      !this.store.capabilities.includes("changes");
+    const all = varied(scenario.name, plans, this.store, budget)
+      .map((plan) => lacksReaders ? { ...plan, lacksReaders } : plan);
     const { run, name } = scenario;
     if (run !== undefined && run > all.length) {
       throw new UsageError(`${name} has ${countOf(all.length, "run")}, and no run ${run}`);
