@@ -78,7 +78,8 @@ Deno.test("SQLite's known loss is expected in a replayed schedule, and is blamed
     "cut-power all; heal all; mark v1 m2; backtrack v1 m2";
   const plan = { scenario: "random-maintenance", seed: 1, steps: steps.split("; ") };
   Deno.writeTextFileSync(`${folder.path}/run.json`, JSON.stringify(plan));
-  const options = ["--replay", folder.path, "--runs", "1", "--out", folder.path, "--json"];
+  // The loss depends on the kernel's cache, so a run may miss it.
+  const options = ["--replay", folder.path, "--runs", "3", "--out", folder.path, "--json"];
   const { code, out } = await runCli("drive", ...options, "sqlite");
   const [{ verdict, mechanisms }] = JSON.parse(out).scenarios;
   assertEquals([code, verdict, mechanisms], [0, "expected", ["ordered commit"]]);
