@@ -21,7 +21,10 @@ const READ_TRIES = 3;
 /** How long a step may wait for the locks of the held transaction. Unit: the store's time to recover. */
 const LONGEST_WAIT = 0.25;
 
-/** May a step wait for a held transaction? A failover and a clean close wait at most for its session. */
+/**
+ * Can the held transaction block a step? A failover and a clean close wait only for open sessions, and a
+ * prepared transaction has none.
+ */
 function mayWait(step: Step, isPrepared: boolean): boolean {
   if (step.do === "failover" || step.do === "inject" && step.fault.isClean) return !isPrepared;
   return !["inject", "heal", "wait", "moment", "read-held"].includes(step.do);
@@ -59,7 +62,7 @@ export class HeldTransaction {
     const { clients, connection } = this.#session;
     if (this.isHeld) return impossible("a transaction is held already");
     if (!clients.volumes.includes(FIRST_VOLUME)) return impossible(`there is no ${FIRST_VOLUME}`);
-    // The commit shows which node is the writer.
+    // An ordinary commit comes first, so that the adapter knows the present writer.
     await awaitCommits(this.#session, this.#nodes, 1);
     const length = Math.min(WRITES, connection.store.transactionSize);
     const operations = Array.from({ length }, () => clients.workload.writeTo(FIRST_VOLUME));
@@ -132,7 +135,10 @@ export class HeldTransaction {
     return undefined;
   }
 
-  /** Insists on the end of a prepared transaction. After an unknown outcome, a refusal may mean that it has ended. */
+  /**
+   * Retries the commit or rollback of a prepared transaction. A rejection after an unknown outcome leaves
+   * the outcome unknown, because the earlier attempt may have ended the transaction.
+   */
   async #finishPrepared(commits: boolean): Promise<Reply> {
     const first = await this.#nodes.insist(() => this.#ask(commits));
     if (first.outcome !== "unknown") return first;

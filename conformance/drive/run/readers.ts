@@ -41,7 +41,7 @@ function nameOf(step: Step): Scalar {
 class Arrears {
   /** For each write, how often it was acknowledged less how often it arrived, with its last commit. */
   readonly #balances = new Map<Scalar, { count: number; began: number; ended: number }>();
-  /** The line on which the newest commit began that has arrived. */
+  /** The history line of the invocation of the newest commit that the reader has received. */
   #newest = 0;
 
   /** @param since The line of the reader's first change. */

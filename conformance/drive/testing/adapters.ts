@@ -16,7 +16,7 @@ import { emptyTempFolder, leftovers } from "../../cli/testing/commands.ts";
 /** A store for the testbed, or an adapter program. */
 type Subject = StoreSource | readonly string[];
 
-/** For a store with a known failure of its feed, which would make the verdict of any fault vary. */
+/** Options that leave the readers out, so that a known bug of a feed cannot turn `passed` into `expected`. */
 export const WITHOUT_READERS = { skip: ["feeds"] } as const;
 
 /** Runs scenarios side by side, each random one once, and asserts that nothing is left behind. */

@@ -17,7 +17,7 @@ export interface StoredMessage {
  * Returns the values of a subject's messages, up to and including the sequence number `end`.
  *
  * @param firstFrom Returns the subject's first message at or after a sequence number.
- * @throws If a purge has removed messages meanwhile, since the values may then have a gap.
+ * @throws If a delete has removed messages meanwhile, since the values may then have a gap.
  */
 export async function valuesUpTo(
   end: number,
@@ -26,8 +26,7 @@ export async function valuesUpTo(
   const oldest = await firstFrom(1);
   const messages = [oldest];
   while (messages.at(-1)!.seq < end) messages.push(await firstFrom(messages.at(-1)!.seq + 1));
-  // Reaching the last message does not rule out a purge, which spares messages in replication: see
-  // `findings/nats_purge_keeps_a_message_that_was_committed_before_it.sh`.
+  // The messages are fetched one by one, so a delete may have removed some that were not fetched yet.
   const isPurged = messages.at(-1)!.seq > end || (await firstFrom(1)).seq !== oldest.seq;
   if (isPurged) throw new Error("the list was deleted during the read");
   return messages.flatMap(({ data }) => JSON.parse(atob(data)));
