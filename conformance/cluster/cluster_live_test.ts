@@ -1,16 +1,23 @@
 /** Runs real clusters on loopback. Needs the network, so only `deno task test:live` runs it. */
-import { assert, assertEquals, assertMatch, assertNotEquals, assertRejects } from "@std/assert";
+import {
+  assert,
+  assertEquals,
+  assertMatch,
+  assertNotEquals,
+  assertRejects,
+  fail,
+} from "@std/assert";
 import { Buffer } from "node:buffer";
 import { cpSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import process from "node:process";
 import { DatabaseSync } from "node:sqlite";
 import { text } from "node:stream/consumers";
-import { fileURLToPath } from "node:url";
 import { temporaryFolder } from "../cli/file_system.ts";
 import { sleep } from "../cli/processes.ts";
 import { seededRandom } from "../cli/random.ts";
 import { runCli } from "../cli/testing/commands.ts";
+import { untilServing } from "./command.ts";
 import { LEASE_MS } from "./directory.ts";
 import { ClusterFolder } from "./local/folder.ts";
 import { FIRST_VOLUME as volume, LocalCluster, type LocalStatus } from "./local/local_cluster.ts";
@@ -312,17 +319,10 @@ Deno.test("a cluster on one machine", WITH_PROCESSES, async (t) => {
   });
 });
 
-Deno.test("`cluster start` exits if it is stopped before the cluster is ready", async () => {
+Deno.test("`cluster start` stops waiting for a cluster that is stopped before it is ready", async () => {
   await using folder = await temporaryFolder();
-  const cli = fileURLToPath(new URL("../cli.ts", import.meta.url));
-  const args = ["run", "-A", cli, "cluster", "start", folder.path];
-  const child = new Deno.Command(Deno.execPath(), { args, stdout: "null", stderr: "null" }).spawn();
-  const deadline = setTimeout(() => child.kill("SIGKILL"), 60_000);
-  while (new ClusterFolder(folder.path).supervisor === undefined) await sleep(20);
-  // The command listens for signals once it has spawned its processes.
-  await sleep(300);
-  child.kill("SIGTERM");
-  const { signal } = await child.status;
-  clearTimeout(deadline);
-  assertNotEquals(signal, "SIGKILL");
+  const cluster = await LocalCluster.start(folder.path);
+  const waiting = untilServing(cluster, { err: (text) => fail(text) });
+  const [status] = await Promise.all([waiting, cluster.stop()]);
+  assertEquals(status, undefined);
 });

@@ -416,7 +416,7 @@ async function start(dir: string, values: Values, io: Io): Promise<number> {
   });
   return await untilInterrupted(io, "", async (signal) => {
     const ended = Promise.race([once(signal, "abort"), cluster.stopped]).then(() => undefined);
-    const status = await Promise.race([untilReady(cluster, io), ended]);
+    const status = await Promise.race([untilServing(cluster, io), ended]);
     if (status !== undefined) {
       print(io, values, [status, ...greeting(status, dir, pageFor(io).style)]);
     }
@@ -458,8 +458,14 @@ async function restore(dir: string, values: Values, io: Io): Promise<number> {
   });
 }
 
-/** A cluster that is slow to start keeps running, because it may only be waiting for space on a disk. */
-async function untilReady(cluster: LocalCluster, io: Io): Promise<LocalStatus | undefined> {
+/**
+ * Waits until a cluster is ready, or returns undefined once it is stopped. A cluster that is slow to start
+ * keeps running, because it may only be waiting for space on a disk.
+ */
+export async function untilServing(
+  cluster: LocalCluster,
+  io: Pick<Io, "err">,
+): Promise<LocalStatus | undefined> {
   while (!cluster.isStopped) {
     const status = await cluster.ready().catch((error) => {
       if (error instanceof Refusal) throw error;
