@@ -82,6 +82,12 @@ interface Subject {
 
 const RECOVERY: Subject = { operation: "heal all", before: "crash all" };
 
+/** A member that has caught up by a snapshot cannot make up for a lost file by replaying its whole log. */
+function catchUpOf(member: string, store: Store): string {
+  const trimsLog = whyUnavailable("outgrow-log", store) === undefined;
+  return trimsLog ? `crash ${member}; outgrow-log; heal ${member}; read` : "";
+}
+
 /**
  * The schedules that watch an operation, after the start. In a cluster, the member with the failed call
  * is then the sole source of the latest commits. It first loses what it has not synced.
@@ -100,7 +106,8 @@ function watchesOf(subject: Subject, store: Store): string[] {
       : `${before}; watch ${operation} on ${member}; ${leave}; ${
         canCut ? "cut-power" : "crash"
       } ${member}`;
-    return `${lag}; commit 3; ${trial}; ${takeOver}; heal all; commit 1; read`;
+    const past = subject === RECOVERY && lag !== "" ? catchUpOf(member, store) : "";
+    return `${past}; ${lag}; commit 3; ${trial}; ${takeOver}; heal all; commit 1; read`;
   });
 }
 

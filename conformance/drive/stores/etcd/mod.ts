@@ -57,6 +57,16 @@ const AFTER_FAILED_SYNC =
   "After a failed sync, a restarted member reads its log from the kernel's cache, and appends after " +
   "entries that never reach the disk. After a power cut it lacks writes that it has acknowledged.";
 
+/** `findings/etcd_sets_a_snapshot_aside_after_one_failed_read.sh` shows this stall. */
+const AFTER_FAILED_READ =
+  "A member renames a snapshot that it could not read. If the leader had sent that snapshot, the " +
+  "member's log has a gap, and it never starts again.";
+
+/** `findings/etcd_deletes_its_database_after_one_failed_stat.sh` shows this stall. */
+const AFTER_FAILED_STAT =
+  "A member takes the error for a missing database, and deletes that file. Once it has taken a " +
+  "snapshot, it never starts again.";
+
 const KNOWN_FAILURES = [
   { kind: "loss", after: ["fail-sync", "cut-power"], cause: AFTER_FAILED_SYNC },
   {
@@ -64,6 +74,9 @@ const KNOWN_FAILURES = [
     after: ["fail-sync", "cut-power"],
     cause: `${AFTER_FAILED_SYNC} The members may then commit two histories, and stop answering.`,
   },
+  { kind: "stall", after: ["failed-call:stat(member/snap/db)"], cause: AFTER_FAILED_STAT },
+  { kind: "stall", after: ["failed-call:open(member/snap/*.snap)"], cause: AFTER_FAILED_READ },
+  { kind: "stall", after: ["failed-call:read(member/snap/*.snap)"], cause: AFTER_FAILED_READ },
 ] as const;
 
 /** The bugs of watches that etcd 3.4.23 has, and 3.5.30 has not. */
