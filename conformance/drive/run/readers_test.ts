@@ -133,6 +133,14 @@ describe("the known failures of a feed", () => {
     assert(!hasReaders(plan, await declarationsOf(feedStore(undefined, { knownFailures }))));
   });
 
+  it("a run without readers does not report a known failure of the feed as not seen", async () => {
+    const knownFailures = [{ kind: "repeat", after: ["fault"], cause: "" }] as const;
+    const store = feedStore(undefined, { knownFailures });
+    const notSeen = async (options = {}) =>
+      (await resultOf(store, "writer-crashes", options)).expected?.length ?? 0;
+    assertEquals([await notSeen(), await notSeen({ skip: ["feeds"] })], [1, 0]);
+  });
+
   it("a known skip does not excuse a repeat", async () => {
     assertEquals(await verdictWith({ kind: "skip", after: ["fault"] }), "failed");
   });

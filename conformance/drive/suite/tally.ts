@@ -7,11 +7,11 @@ import type { KnownFailure, Store } from "../api/adapter.ts";
 import type { ScenarioResult } from "./result.ts";
 import type { Run } from "../run/run.ts";
 import { hasMetNoSync, type Slowdown, slowdownIn } from "../run/slowdown.ts";
-import { hasStepsOf } from "../schedule/known_failures.ts";
+import { hasStepsOf, isKnownOfFeed } from "../schedule/known_failures.ts";
 import type { Plan } from "../schedule/plan.ts";
 import type { CallHit } from "../schedule/sample.ts";
 import type { Mechanism, Scenario } from "../schedule/scenario.ts";
-import { hasCrashStates, lackFor, untestableIn } from "../schedule/support.ts";
+import { hasCrashStates, hasReaders, lackFor, untestableIn } from "../schedule/support.ts";
 import { variantText } from "../schedule/variants.ts";
 import { type RunVerdict, testable } from "./verdict.ts";
 
@@ -127,7 +127,8 @@ export class Tally {
     }
     for (const mechanism of run.exercised) this.#exercised.add(mechanism);
     for (const known of this.#store.knownFailures) {
-      if (hasStepsOf(run.taken, known)) this.#tried.add(known);
+      const couldShow = !isKnownOfFeed(known) || hasReaders(run.plan, this.#store);
+      if (couldShow && hasStepsOf(run.taken, known)) this.#tried.add(known);
     }
   }
 
