@@ -20,8 +20,12 @@ const MAPPING = new URL(
 const CLASS_PATH = "/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar";
 const JAVA = `java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx256m -cp ${CLASS_PATH}`;
 
-/** Prints all logs, and names the snapshots, as the mapping expects. */
-const DUMP = `for log in version-2/log.*; do
+/**
+ * Prints all logs in order, and names the snapshots, as the mapping expects. A log is named after a
+ * hexadecimal number without padding, so shorter names come first.
+ */
+const DUMP =
+  `for log in $(ls version-2/log.* | awk '{ print length, $0 }' | sort -n | cut -d' ' -f2); do
   ${JAVA} org.apache.zookeeper.server.persistence.TxnLogToolkit -d $log | cut -c-200
 done; ls version-2/snapshot.*`;
 
