@@ -14,6 +14,7 @@ async function run({ on }: SqlDatabases, branch: string, ...statements: string[]
 /** A volume is a branch of one file, and a mark is a tag. */
 export default withSerializedCalls(defineSqlStore({
   name: "DoltLite 0.50.12",
+  connections: "one-process",
   inheritsMarks: true,
   connect(path) {
     const db = new DatabaseSync(`${dirname(path)}/lists.db`);

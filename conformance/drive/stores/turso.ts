@@ -11,6 +11,7 @@ async function copy({ dir, on }: SqlDatabases, from: string, to: string) {
 /** Each volume and each mark is a database file. `VACUUM INTO` makes the copies. */
 export default withSerializedCalls(defineSqlStore({
   name: "Turso 0.8.4",
+  connections: "one-process",
   async connect(path) {
     const db = await connect(`${path}.db`);
     await db.exec("PRAGMA synchronous = FULL");

@@ -8,21 +8,21 @@ import { Rejected } from "../define_store.ts";
 import type { Lists } from "./lists.ts";
 import { attempt, type SqlDialect, type SqlSession } from "./session.ts";
 
-/** The statements of a two-phase commit. One transaction is held at a time, so one name is enough. */
+/** The statements of a two-phase commit, for the quoted name of a transaction. */
 const TWO_PHASE = {
-  postgresql: {
+  postgresql: (name: string) => ({
     begin: ["BEGIN"],
-    prepare: ["PREPARE TRANSACTION 'held'"],
-    commit: "COMMIT PREPARED 'held'",
-    rollBack: "ROLLBACK PREPARED 'held'",
-  },
-  xa: {
-    begin: ["XA START 'held'"],
-    prepare: ["XA END 'held'", "XA PREPARE 'held'"],
-    commit: "XA COMMIT 'held'",
-    rollBack: "XA ROLLBACK 'held'",
-  },
-} as const;
+    prepare: [`PREPARE TRANSACTION ${name}`],
+    commit: `COMMIT PREPARED ${name}`,
+    rollBack: `ROLLBACK PREPARED ${name}`,
+  }),
+  xa: (name: string) => ({
+    begin: [`XA START ${name}`],
+    prepare: [`XA END ${name}`, `XA PREPARE ${name}`],
+    commit: `XA COMMIT ${name}`,
+    rollBack: `XA ROLLBACK ${name}`,
+  }),
+};
 
 /** The values of a dialect's `twoPhase`. */
 export const TWO_PHASE_NAMES: readonly string[] = Object.keys(TWO_PHASE);
@@ -37,31 +37,50 @@ export async function finishOpen(session: SqlSession, commits: boolean): Promise
   }
 }
 
-/** Runs operations in a transaction, and prepares it. */
-export async function prepare(
-  lists: Lists,
-  operations: readonly ListOperation[],
-  { twoPhase }: SqlDialect,
-): Promise<void> {
-  const statements = TWO_PHASE[twoPhase!];
-  await lists.hold(operations, statements.begin);
-  for (const sql of statements.prepare) await lists.session.query(sql);
-}
+/** The coordinator of the prepared transactions of one run, of which one is pending at a time. */
+export class Coordinator {
+  readonly #dialect: SqlDialect;
+  /** The number of transactions whose commit or rollback has succeeded. It names the pending one. */
+  #ended = 0;
 
-/**
- * Commits the prepared transaction, or rolls it back.
- *
- * @throws {Rejected} If the store answers with an error, and the session goes on.
- */
-export async function finishPrepared(
-  session: SqlSession,
-  commits: boolean,
-  { twoPhase }: SqlDialect,
-): Promise<void> {
-  const { commit, rollBack } = TWO_PHASE[twoPhase!];
-  try {
-    await session.query(commits ? commit : rollBack);
-  } catch (error) {
-    throw await attempt(session, "SELECT 1") ? new Rejected((error as Error).message) : error;
+  constructor(dialect: SqlDialect) {
+    this.#dialect = dialect;
+  }
+
+  #statementsOf(number: number) {
+    return TWO_PHASE[this.#dialect.twoPhase!](`'held${number}'`);
+  }
+
+  /** Runs operations in a transaction, and prepares it. */
+  async prepare(lists: Lists, operations: readonly ListOperation[]): Promise<void> {
+    const statements = this.#statementsOf(this.#ended);
+    await lists.hold(operations, statements.begin);
+    for (const sql of statements.prepare) await lists.session.query(sql);
+  }
+
+  /**
+   * Commits the pending transaction, or rolls it back.
+   *
+   * @throws {Rejected} If the store answers with an error, and the session goes on.
+   */
+  async finish(session: SqlSession, commits: boolean): Promise<void> {
+    const { commit, rollBack } = this.#statementsOf(this.#ended);
+    try {
+      await session.query(commits ? commit : rollBack);
+    } catch (error) {
+      throw await attempt(session, "SELECT 1") ? new Rejected((error as Error).message) : error;
+    }
+    this.#ended++;
+  }
+
+  /**
+   * Rolls back each ended transaction that is prepared again, and so holds its locks: in a restored backup,
+   * or because a rollback need not be durable. Source: Mohan et al., "Transaction Management in the R*
+   * Distributed Database Management System", TODS 1986, section 3 (presumed abort).
+   */
+  async recover(session: SqlSession): Promise<void> {
+    for (let number = 0; number < this.#ended; number++) {
+      await attempt(session, this.#statementsOf(number).rollBack);
+    }
   }
 }

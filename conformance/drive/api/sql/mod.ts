@@ -19,7 +19,7 @@ import {
   type StoreDefinition,
   type TransactionOptions,
 } from "../define_store.ts";
-import { finishOpen, finishPrepared, prepare, TWO_PHASE_NAMES } from "./held.ts";
+import { Coordinator, finishOpen, TWO_PHASE_NAMES } from "./held.ts";
 import { type LayoutName, LAYOUTS } from "./layouts.ts";
 import { Lists, undoneWorkOf } from "./lists.ts";
 import { attempt, SMALL_CACHE, type SqlDialect, type SqlSession } from "./session.ts";
@@ -264,11 +264,20 @@ class Sessions {
   readonly writers = new Map<string, Node>();
   /** The session of the transaction that stays open, if one does. */
   held: SqlSession | undefined;
-  readonly #connect: (node: Node, volume: string) => Promise<Lists>;
+  readonly coordinator: Coordinator;
+  readonly #open: (node: Node, volume: string) => Promise<Lists>;
   readonly #idle = new Map<string, Lists[]>();
 
-  constructor(connect: (node: Node, volume: string) => Promise<Lists>) {
-    this.#connect = connect;
+  constructor(open: (node: Node, volume: string) => Promise<Lists>, dialect: SqlDialect) {
+    this.#open = open;
+    this.coordinator = new Coordinator(dialect);
+  }
+
+  /** Every restart and every restore needs a new session, so the coordinator recovers with each. */
+  async #connect(node: Node, volume: string): Promise<Lists> {
+    const lists = await this.#open(node, volume);
+    await this.coordinator.recover(lists.session);
+    return lists;
   }
 
   /**
@@ -350,13 +359,17 @@ function holdingOn(
       }),
     ...dialect.twoPhase && {
       prepare: (cluster, { volume, operations }) =>
-        onWriter(cluster, volume, (lists) => prepare(lists, operations, dialect)),
+        onWriter(
+          cluster,
+          volume,
+          (lists) => sessionsOf(cluster).coordinator.prepare(lists, operations),
+        ),
     },
     finish(cluster, { volume, commits }) {
-      const session = sessionsOf(cluster).held;
+      const { held: session, coordinator } = sessionsOf(cluster);
       sessionsOf(cluster).held = undefined;
       return session === undefined
-        ? onWriter(cluster, volume, (lists) => finishPrepared(lists.session, commits, dialect))
+        ? onWriter(cluster, volume, (lists) => coordinator.finish(lists.session, commits))
         : finishOpen(session, commits).finally(() => discard({ session }));
     },
   };
@@ -371,7 +384,7 @@ function asServer(
   const sessionsOf = (cluster: Cluster) => {
     const open = async (node: Node, volume: string) =>
       await listsOn(await connect(node, volume, cluster), cluster.variant, dialect);
-    if (!runs.has(cluster)) runs.set(cluster, new Sessions(open));
+    if (!runs.has(cluster)) runs.set(cluster, new Sessions(open, dialect));
     return runs.get(cluster)!;
   };
   const writerOf = async (cluster: Cluster, volume: string) => {

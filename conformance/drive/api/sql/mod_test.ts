@@ -59,6 +59,33 @@ describe("the sessions on a SQL server are used again until they break", () => {
   });
 });
 
+it("a new session rolls back the prepared transactions that have ended, and not the pending one", async () => {
+  const statements: string[] = [];
+  const query = (sql: string) => {
+    statements.push(sql);
+    return [];
+  };
+  const store = defineSqlStore({
+    name: "server",
+    start: () => ["true"],
+    dialect: { twoPhase: "xa" },
+    connect: () => ({ query, close() {} }),
+  }) as unknown as ServerStore;
+  const node = { name: "n1" } as Node;
+  const cluster = {
+    nodes: [node],
+    variant: { layout: "rows" },
+    findSpare() {},
+  } as unknown as Cluster;
+  const request = { cluster, volume: "v1", operations: [], commits: true } as never;
+  await store.prepare!(cluster, request);
+  await store.finish!(cluster, request);
+  await store.prepare!(cluster, request);
+  statements.length = 0;
+  await store.transact(node, [["read", 0]], request);
+  assertEquals(statements.filter((sql) => sql.startsWith("XA")), ["XA ROLLBACK 'held0'"]);
+});
+
 it("maintenance on a SQL server follows a failover, although nothing was committed since", async () => {
   const nodes = ["n1", "n2"].map((name) => ({ name } as Node));
   let writer = "n1";
