@@ -39,6 +39,8 @@ export const QUICK: readonly string[] = [
   "storm-of-elections",
   "slow-syncs-then-power-cuts",
   "readers-resume",
+  "restore-to-a-time-before-drawn-steps",
+  "prepared-transaction-across-drawn-steps",
   "catch-up-sample",
   "power-cut-under-load",
   "power-cut-after-creation",

@@ -6,7 +6,8 @@
  */
 import type { Random } from "../../../../checker/mod.ts";
 import { happening, type Need } from "../evidence.ts";
-import { fittedStory, MECHANISMS, type Scenario, story } from "../scenario.ts";
+import { fittedStory, MECHANISMS, type Scenario, story, times } from "../scenario.ts";
+import { drawSteps, inRounds } from "./drawn_steps.ts";
 
 const [, , , BACKTRACK] = MECHANISMS;
 
@@ -22,14 +23,21 @@ function restoresAfter(actions: readonly string[], reason: string) {
 /** The ages of the objects that are missing in turn. A compaction makes older objects redundant. */
 const YOUNG_OBJECTS = [5, 4, 3, 2, 1];
 
-/** Restores a new moment without each of the young objects, and without any one object. */
-function gapsAfter(moment: number, random: Random): string {
+/** Restores a moment without each of the young objects, and without any one object. */
+function gapsBefore(moment: string, random: Random): string {
   const restores = [...YOUNG_OBJECTS, random.next() % 1000]
-    .map((number) => `restore t${moment} without ${number}`);
-  return `commit 10; bulk-insert 32; moment t${moment}; commit 10; moment t${
-    moment + 1
-  }; clients 0; ` +
-    restores.join("; ");
+    .map((number) => `restore ${moment} without ${number}`);
+  return restores.join("; ");
+}
+
+/**
+ * An archive may begin a new object by time or by size. Under load, time passes between its objects. At
+ * rest, no object follows the moment but for one commit, so the restore needs the young objects.
+ */
+function gapsUnderLoadAndAtRest(random: Random): string {
+  const underLoad = "commit 10; bulk-insert 32; moment t1; commit 10; moment t2; clients 0";
+  const atRest = `${times(4, "commit 10; bulk-insert 32")}; moment t3; commit 1; moment t4`;
+  return [underLoad, gapsBefore("t1", random), atRest, gapsBefore("t3", random)].join("; ");
 }
 
 /** The most commits in a stretch of the log around a stop of the archiver. */
@@ -48,6 +56,9 @@ function stopsAround(trims: readonly string[], random: Random): string {
   return `clients 0; bulk-insert 128; bulk-delete?; ${rounds.join("; ")}`;
 }
 
+/** The number of moments in the drawn story. Each costs the store's lag, and a restore. */
+const DRAWN_MOMENTS = 6;
+
 /** The scenarios that need a restore to a time. */
 export const OF_ARCHIVES: readonly Scenario[] = [
   story(
@@ -56,6 +67,19 @@ export const OF_ARCHIVES: readonly Scenario[] = [
     "A restore to a time under load, or at rest, has the commits up to that time, and no later one.",
     "commit 10; moment t1; commit 5; moment t2; restore t2; maintain v1 all?; bulk-insert 32; " +
       "moment t3; clients 0; commit 2; moment t4; commit 2",
+    RESTORES,
+  ),
+  fittedStory(
+    "restore-to-a-time-before-drawn-steps",
+    [BACKTRACK],
+    "A drawn mix of commits, maintenance, restarts, failovers and backtracks leaves earlier times restorable.",
+    (store, random) => {
+      const round = (nth: number) =>
+        `mark v1 m${nth}?; commit 3; moment t${nth}; commit 2; ${
+          drawSteps(store, random, `m${nth}`)
+        }`;
+      return `clients 0; ${inRounds(DRAWN_MOMENTS, round)}; commit 2`;
+    },
     RESTORES,
   ),
   story(
@@ -94,7 +118,7 @@ export const OF_ARCHIVES: readonly Scenario[] = [
     "restore-without-an-object",
     [BACKTRACK],
     "One archived object after another is missing. A restore is then exact or refused.",
-    (_, random) => `${gapsAfter(1, random)}; clients 4; ${gapsAfter(3, random)}`,
+    (_, random) => gapsUnderLoadAndAtRest(random),
     RESTORES,
   ),
 ];

@@ -7,6 +7,7 @@
 import { DELIVERY_AFTER_RESUME } from "../actions.ts";
 import { happening, triggering } from "../evidence.ts";
 import { fittedStory, MECHANISMS, type Scenario, story } from "../scenario.ts";
+import { drawSteps, inRounds } from "./drawn_steps.ts";
 
 const [QUORUM, ORDER, FAILOVER, BACKTRACK] = MECHANISMS;
 
@@ -28,6 +29,9 @@ const catchUpOf = (node: string, maintenance = "") =>
 const AFTER_A_BACKTRACK = "commit 12; resume-readers; commit 2; stop-readers; " +
   "failover?; resume-readers; commit 2; stop-readers; failover?; resume-readers; commit 2";
 
+/** The number of stops in the drawn story. */
+const DRAWN_STOPS = 12;
+
 /** Where the readers stop, relative to a mark. */
 const AROUND_A_MARK = {
   "behind": "stop-readers; commit 3; mark v1 m1; commit 5",
@@ -48,6 +52,18 @@ export const OF_FEEDS: readonly Scenario[] = [
     },
     { needs: [...READS.needs, happening(DELIVERY_AFTER_RESUME)] },
   ),
+  fittedStory(
+    "readers-resume-after-drawn-steps",
+    [ORDER],
+    "Readers stop, and resume after a drawn mix of commits, maintenance, restarts, failovers and backtracks.",
+    (store, random) => {
+      const round = (nth: number) =>
+        `mark v1 m${nth}?; bulk-insert 4; commit 2; stop-readers; ` +
+        `${drawSteps(store, random, `m${nth}`)}; commit 5; resume-readers`;
+      return `clients 0; ${inRounds(DRAWN_STOPS, round)}`;
+    },
+    READS,
+  ),
   story(
     "readers-on-a-member-that-catches-up",
     [QUORUM],
@@ -66,7 +82,7 @@ export const OF_FEEDS: readonly Scenario[] = [
     "readers-stall-under-large-writes",
     [ORDER],
     "Readers stop reading during many commits and large ones, and then get them all.",
-    "commit 2; stop-readers; commit 100; bulk-insert 256; commit 2; resume-readers",
+    "commit 2; stop-readers; commit 1100; bulk-insert 256; commit 2; resume-readers",
     READS,
   ),
   ...Object.entries(AROUND_A_MARK).map(([place, steps]) => {

@@ -7,10 +7,14 @@
 import type { Store } from "../../api/adapter.ts";
 import { happening } from "../evidence.ts";
 import { fittedStory, MECHANISMS, type Scenario, story } from "../scenario.ts";
+import { drawSteps } from "./drawn_steps.ts";
 
 const [QUORUM, ORDER, FAILOVER, BACKTRACK] = MECHANISMS;
 
 const ENDS = ["commit-held", "roll-back-held"];
+
+/** The number of drawn mixes of steps. Each comes once before each end. */
+const DRAWN_MIXES = 4;
 
 /**
  * The log moves on if the store lets it, and nothing waits for that. The read during the transaction lets
@@ -64,6 +68,16 @@ function storiesOf(kind: "open" | "prepared"): Scenario[] {
         return `clients 0; ${rounds([...each, "maintain v1 next; crash all; heal all"])}`;
       },
       ends,
+    ),
+    fittedStory(
+      `${kind}-transaction-across-drawn-steps`,
+      [ORDER],
+      `${subject} across a drawn mix of commits, maintenance, restarts and failovers.`,
+      (store, random) => {
+        const mixes = Array.from({ length: DRAWN_MIXES }, () => drawSteps(store, random));
+        return `clients 0; ${rounds(mixes)}`;
+      },
+      afterFaults,
     ),
     story(
       `${kind}-transaction-across-a-failover`,
