@@ -219,8 +219,8 @@ export interface ArchiveDeclaration {
    */
   readonly lagSeconds?: number;
   /**
-   * The folder with the archived objects, in a node's folder. Default: the store's bucket, if
-   * any.
+   * The folder with the archived objects, in the folder of a node, or of a spare node that
+   * holds no volume. Default: the store's bucket, if any.
    */
   readonly folder?: string;
 }

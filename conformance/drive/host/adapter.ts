@@ -519,7 +519,7 @@ class Driver {
     const reply = await replyTo(async () => {
       const objects = folder === undefined
         ? await cluster.nodes[0]!.record.bucket!.objects()
-        : objectsIn(folder, await cluster.allNodes());
+        : objectsIn(folder, await cluster.archiveNodes());
       this.#hidden.set(slot, await hideOneOf(objects, number));
     });
     return reply.outcome === "ok" ? { ...reply, object: this.#hidden.get(slot)!.name } : reply;

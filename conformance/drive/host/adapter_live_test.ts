@@ -1,6 +1,6 @@
 /** Tests roles and the operator's calls with real processes, which needs Python and the network. */
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
-import { existsSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { sleep } from "../../cli/processes.ts";
 import { AdapterError } from "../api/adapter.ts";
 import {
@@ -227,4 +227,21 @@ Deno.test("the reply to a transaction has the way that `wayFor` has chosen for e
     operations: [["append", 0, 1], ["read", 0]],
   });
   assertEquals(ways, [{ value: 1, number: 2, of: 2, name: "upsert" }]);
+});
+
+Deno.test("an object is hidden in the archive, and not in its copy on the node of a restored volume", async () => {
+  const archiveOn = ({ dir }: Node, name: string) => {
+    mkdirSync(`${dir}/archive`);
+    writeFileSync(`${dir}/archive/${name}`, "");
+  };
+  await using bed = await openStore({
+    archive: { folder: "archive" },
+    restore: async (cluster, { as }) => archiveOn(await cluster.spare(as), "copy"),
+  });
+  archiveOn(bed.n1, "original");
+  await bed.restore({ volume: "v1", as: "v2001", time: 0 });
+  for (const number of [0, 1]) {
+    assertEquals((await bed["hide-object"]({ volume: "v1", number })).object, "archive/original");
+    await bed["hide-object"]({ volume: "v1" });
+  }
 });

@@ -32,6 +32,9 @@ import {
 } from "../api/define_store.ts";
 import { missingFeatures, type Testbed } from "../testbed/testbed.ts";
 
+/** The form of the names that `drive` gives to volumes. */
+const VOLUME_NAME = /^v\d+$/;
+
 /** The saved copy of a disk as the store's `setUp` has left it. */
 const SET_UP = "set-up";
 
@@ -212,6 +215,12 @@ export class TestbedCluster implements Cluster {
   /** The declared nodes, and the spare nodes so far. */
   async allNodes(): Promise<TestbedNode[]> {
     return [...this.nodes, ...await Promise.all(this.#spares.values())];
+  }
+
+  /** The nodes that may hold the first volume's archive. A restored volume's node may have a copy of it. */
+  async archiveNodes(): Promise<TestbedNode[]> {
+    const spares = [...this.#spares].filter(([name]) => !VOLUME_NAME.test(name));
+    return [...this.nodes, ...await Promise.all(spares.map(([, node]) => node))];
   }
 
   /** The declared node of this name. */

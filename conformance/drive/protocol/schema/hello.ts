@@ -55,7 +55,7 @@ const archiveSchema = only({
     "A restore to a time may lack the commits of this long before it. Unit: seconds. Default: 0.",
   ),
   folder: z.string().min(1).optional().describe(
-    "The folder with the archived objects, in a node's folder. Default: the store's bucket, if any.",
+    "The folder with the archived objects, in the folder of a node, or of a spare node that holds no volume. Default: the store's bucket, if any.",
   ),
 }).meta({ id: "ArchiveDeclaration", description: "A store's continuous backup." });
 
