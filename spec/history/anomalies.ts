@@ -175,9 +175,10 @@ export function foreign(sighting: Sighting): Finding {
   const { volume } = list.branch;
   const { by } = list.writers.get(value)!;
   const origin = undoing(list.branch, by);
+  const fate = origin?.kind === "restore" ? "lies beyond the target of" : "was undone by";
   const source = origin === undefined
     ? `belongs to ${by.branch.volume}`
-    : `was undone by the ${origin.kind} at line ${origin.line}`;
+    : `${fate} the ${origin.kind} at line ${origin.line}`;
   return ofValue(sighting, origin ? "backtrack-restores-mark" : "clones-are-isolated", () => ({
     name: origin ? "undone commit" : "leak between volumes",
     why: `${volume} shows ${valueText(value)}, which ${source}`,

@@ -27,6 +27,12 @@ function lackOf({ awaited, volume, mark, operation, nodes = [] }: HistoryEvent):
   return `${nodes.join(", ")} did not return`;
 }
 
+/** The loss that would explain a stall. The text completes "the store ...". */
+function lossOf({ awaited }: HistoryEvent): string {
+  if (awaited === "restore") return "has lost a part of its backup";
+  return awaited === "prepared" ? "has lost the prepared transaction" : "no longer opens";
+}
+
 /** The violations of the claims so far. Only the first violation of a rule is kept. */
 export class ClaimCheck {
   readonly anomalies: Map<ClaimedRule, Anomaly> = new Map();
@@ -108,7 +114,7 @@ export class ClaimCheck {
         ...ended,
         ...error ? `the last error: ${error}`.split("\n").map((line) => line.trim()) : [],
       ],
-      so: ["the store no longer opens, is stuck, or needs a higher recoverySeconds"],
+      so: [`the store ${lossOf(event)}, is stuck, or needs a higher recoverySeconds`],
     });
   }
 

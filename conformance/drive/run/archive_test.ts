@@ -1,8 +1,10 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { LEVELS } from "../../../spec/history/mod.ts";
+import { PLAIN_PAGE } from "../../cli/terminal.ts";
 import type { Hello } from "../api/adapter.ts";
 import { selectScenarios } from "../schedule/select.ts";
+import { failureLines } from "../suite/report/failure.ts";
 import { Suite } from "../suite/suite.ts";
 import type { Bug } from "../testing/memory/behaviour.ts";
 import { diskStore, resultOf, rulesOf, runOf } from "../testing/stores.ts";
@@ -40,6 +42,21 @@ describe("the stories of a restore to a time", () => {
       });
     }
   }
+
+  it("the report of a restore at a gap does not say that no fault came before", async () => {
+    const store = {
+      ...archivingStore("restore-stops-at-a-gap"),
+      inspect: () => ({ outcome: "ok", nodes: [{ name: "a", hasWritten: true }] }) as const,
+    };
+    const text = failureLines(await resultOf(store, "restore-without-an-object"), PLAIN_PAGE)
+      .join();
+    assert(!text.includes("No fault came before"), text);
+  });
+
+  it("the report of a commit from after a moment does not call it undone by the restore", async () => {
+    const { failure } = await resultOf(archivingStore("archive-stamps-early"), "restore-to-a-time");
+    assertMatch(JSON.stringify(failure!.values), /which lies beyond the target of the restore/);
+  });
 
   it("a store hears of a moment only by its restore", async () => {
     const store = archivingStore();

@@ -1,4 +1,4 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import type { Adapter, Reply } from "../api/adapter.ts";
 import { selectScenarios } from "../schedule/select.ts";
@@ -30,6 +30,14 @@ describe("the stories of a held transaction", () => {
       assertEquals((await resultOf(holdingStore(bug), story)).failure?.rules[0], rule);
     });
   }
+
+  it("the report of a prepared transaction that cannot be committed calls it lost", async () => {
+    const run = await runOf(
+      holdingStore("failover-drops-prepared"),
+      "prepare; failover; commit-held",
+    );
+    assertMatch(run.violated[0]!.violation!.so[0]!, /has lost the prepared transaction/);
+  });
 
   it("the end of a prepared transaction is requested again after an unknown outcome", async () => {
     const store = holdingStore();

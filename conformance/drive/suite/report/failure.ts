@@ -423,6 +423,9 @@ const WITHOUT_FAULTS: Readonly<Record<string, string>> = {
     "have ended when they return",
 };
 
+/** The actions that leave a gap in an archive, and so are faults for a restore. */
+const GAPS = ["stop-archiver", "hide-object"];
+
 const OF_LEADERS = "A store that does not elect a new writer by itself needs `failover`, or must " +
   "declare its `fixedLeader`.";
 
@@ -451,7 +454,9 @@ function storeFileHints(failure: Failure): string[] {
   }
   if (isOfFeed(rule!)) return [OF_FEEDS];
   const hints: string[] = [];
-  const hasNoFault = !actions.some((action) => faultNamed(action) ?? requestFaultNamed(action));
+  const hasNoFault = !actions.some((action) =>
+    faultNamed(action) ?? requestFaultNamed(action) ?? GAPS.includes(action)
+  );
   if ((hasNoFault || unprovoked.includes(rule!)) && !isAfterRestart(failure)) {
     hints.push(`No fault came before the violation. ${WITHOUT_FAULTS[rule!] ?? OF_TRANSACTIONS}.`);
   }
