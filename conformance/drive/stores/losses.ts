@@ -264,6 +264,33 @@ export const LOSSES: readonly Loss[] = [
     script: "etcd_loses_writes_acknowledged_after_a_failed_sync",
   },
   {
+    ...AFTER_A_FAILED_CALL,
+    system: "etcd",
+    version: "3.4.23",
+    title: "a failed `stat` deletes a member's database",
+    settings: "the defaults, once a member has taken a snapshot",
+    cause: "A member takes EIO for a missing file `db`, opens that file all the same, and then " +
+      "deletes it as one that it has just created. The other members keep their data.",
+    store: "etcd",
+    options: "--only failed-calls-sample --states 60",
+    rules: UNREADABLE,
+    script: "etcd_deletes_its_database_after_one_failed_stat",
+  },
+  {
+    ...AFTER_A_FAILED_CALL,
+    system: "etcd",
+    version: "3.4.23",
+    title: "a member never starts again after one failed read of a snapshot",
+    settings: "the defaults, once a member has caught up by a snapshot",
+    cause:
+      "A member renames the intact snapshot to `.broken`, and starts from an older one, from " +
+      "which its log does not continue. Renaming the file back repairs it.",
+    store: "etcd",
+    options: "--only failed-calls-sample --states 60",
+    rules: UNREADABLE,
+    script: "etcd_sets_a_snapshot_aside_after_one_failed_read",
+  },
+  {
     system: "Galera",
     version: "for MariaDB 10.11.19",
     title: "the other nodes apply a statement that has failed",
@@ -303,6 +330,21 @@ export const LOSSES: readonly Loss[] = [
     options: "--only power-cut-under-load",
     rules: LOST,
     script: "garage_loses_acknowledged_writes_in_a_power_cut_despite_fsync",
+  },
+  {
+    ...AFTER_A_FAILED_CALL,
+    system: "Garage",
+    version: "2.2.0",
+    title: "a failed `stat` destroys a node's identity",
+    settings: "`metadata_fsync` and `data_fsync` on SQLite",
+    cause:
+      "Garage takes EIO for a missing `node_key`, and writes a new key over it. The node then " +
+      "has no role, and serves none of its data until an operator changes the layout. The " +
+      "other nodes keep their data.",
+    store: "garage.ts",
+    options: "--only failed-calls-sample --states 60",
+    rules: UNREADABLE,
+    script: "garage_replaces_its_node_key_after_one_failed_stat",
   },
   {
     system: "Icechunk",
@@ -554,6 +596,19 @@ export const LOSSES: readonly Loss[] = [
     options: "--only flushed-marks-across-a-backtrack",
     rules: WRONG_BACKUP,
     script: "mariadb_incremental_backup_after_a_restore_mixes_two_histories",
+  },
+  {
+    system: "MariaDB",
+    version: "10.11.19",
+    title: "a table from a backup has the rows of a transaction that was only prepared",
+    settings: "`mariadb-backup --prepare --export` and `IMPORT TABLESPACE`, as in the manual",
+    breaks: "expectation",
+    cause: "The backup keeps an XA transaction prepared, and the export neither ends nor refuses " +
+      "it. The import shows its rows as committed, even if it was rolled back. No fault is needed.",
+    store: "mariadb.ts#table",
+    options: "--only prepared-transaction-across-marks",
+    rules: [...WRONG_BACKUP, "failed-never-appears"],
+    script: "mariadb_exports_the_rows_of_a_prepared_transaction",
   },
   {
     system: "MariaDB",
@@ -922,6 +977,20 @@ export const LOSSES: readonly Loss[] = [
       "Recovery takes a read that returns only some pages for the end of the log, and the next commit overwrites the rest.",
     store: "turso.ts",
     script: "turso_drops_the_end_of_its_log_after_a_short_read",
+  },
+  {
+    ...AFTER_A_FAILED_CALL,
+    system: "Turso",
+    version: "0.8.4",
+    title: "a checkpoint whose sync has failed gives up the log",
+    settings: "`synchronous = FULL`",
+    cause:
+      "The checkpoint answers that it is busy, but counts its pages as copied. The next commit " +
+      "truncates the log, although the database is not synced. A power cut then loses the " +
+      "earlier commits. No restart of the process is needed.",
+    store: "turso.ts",
+    options: "--only failed-calls-of-maintenance",
+    script: "turso_checkpoint_hides_a_failed_sync_and_drops_its_log",
   },
   {
     system: "Valkey",

@@ -48,8 +48,8 @@ function start(file: URL) {
 
 /** A request that calls the method of this name, with the request's fields as its arguments. */
 export const method = (name: string) => (call: Call, request: object) => {
-  const { volume, mark, as: clone } = request as Record<string, string>;
-  return call(name, { volume, mark, clone });
+  const { volume, mark, as: clone, time, runs } = request as Record<string, unknown>;
+  return call(name, { volume, mark, clone, time, runs });
 };
 
 /** The fields of a store that every Python file supports. All connections share one process. */
