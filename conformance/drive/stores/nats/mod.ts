@@ -25,10 +25,16 @@ const AFTER_FULL_DISK =
 const WITHOUT_LEADER =
   "After a server has had a full disk, two of three servers may elect no leader.";
 
+/** `docs/real_bugs.md` has the figures of this stall without Redoubt. */
+const WITH_A_TAIL =
+  "A replaced leader takes seconds to discard each entry that it could not commit. Until it has " +
+  "discarded them all, it does not count towards a quorum.";
+
 const KNOWN_FAILURES = [
   { kind: "loss", after: ["fail-sync", "cut-power"], cause: AFTER_FAILED_SYNC },
   { kind: "loss", after: ["fill-disk"], cause: AFTER_FULL_DISK },
   { kind: "stall", after: ["fill-disk"], cause: WITHOUT_LEADER },
+  { kind: "stall", after: ["isolate", "fault"], cause: WITH_A_TAIL },
 ] as const;
 
 const VERSION = await serverVersion();
