@@ -819,6 +819,22 @@ export const LOSSES: readonly Loss[] = [
     store: "nedb.ts",
   },
   {
+    system: "Patroni",
+    version: "3.0.2",
+    title: "a paused primary takes the lead back, and its successor's commits are rewound",
+    settings:
+      "`synchronous_mode_strict` on etcd's third API, in which no acknowledged commit is lost",
+    breaks: "promise",
+    cause:
+      "The old primary wakes up, still leads by its cache of etcd, and writes the leader key " +
+      "without a condition. The new primary then follows it. Some runs show this.",
+    known: "[fixed](https://github.com/patroni/patroni/pull/2689)",
+    store: "patroni.ts",
+    options: "--only storm-of-elections",
+    rules: LOST,
+    script: "patroni_paused_primary_takes_the_leader_key_back",
+  },
+  {
     system: "PGlite",
     version: "0.6.4",
     title: "commits are lost in a power cut",

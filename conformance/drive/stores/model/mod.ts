@@ -30,6 +30,12 @@ const HELLO: Omit<Hello, "name"> = {
   transactionSize: 8,
 };
 
+/**
+ * The backups of a run with restores to a time. A short retention would let go of the moments. Each failed
+ * request costs the archiver a timeout, which is longer than the declared lag.
+ */
+const RESTORABLE = { retention: LONG_WINDOW, bucketFailures: 0 };
+
 /** Starts a run. `rulesFor` gets the LSN Allocation Limit that the seed has drawn. */
 async function start(
   { volume, seed, faults }: Requests["reset"],
@@ -38,9 +44,8 @@ async function start(
   const random = new Random(seed);
   const parameters = drawParameters(random);
   const rules = rulesFor(parameters.limits.lal);
-  // The retention that the seed has drawn may let go of the moments.
-  const retention = faults.includes("restore") ? LONG_WINDOW : parameters.retention;
-  const options = { ...parameters, retention, ...rules, seed: random.next(), firstVolume: volume };
+  const backups = faults.includes("restore") && RESTORABLE;
+  const options = { ...parameters, ...backups, ...rules, seed: random.next(), firstVolume: volume };
   const store = new VirtualStore(await VirtualCluster.create(options), random);
   await store.start();
   return store;

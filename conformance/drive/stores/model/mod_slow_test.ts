@@ -102,6 +102,13 @@ describe("`drive model` passes the correct cluster, and catches mutants", () => 
     assert(collected[0] === collected[1] && collected[1]! < collected[2]!, `${collected}`);
   });
 
+  it("a restore under load is no stall for a seed that draws a failing bucket", async () => {
+    const steps = "commit 10; moment t1; commit 5; moment t2; restore t2; clients 0";
+    const scenario = story("own", ["backtrack"], "", steps);
+    await using suite = await Suite.open(open(), { seed: 8002, ...MODEL_DEFAULTS });
+    assertEquals((await suite.test(scenario)).verdict, "passed");
+  });
+
   it("a partition in virtual time stops a writer's commits, in either direction", async () => {
     for (const fault of ["block-in", "block-out"]) {
       const { failover: _, ...withoutFailover } = open();

@@ -30,11 +30,21 @@ const WITH_A_TAIL =
   "A replaced leader takes seconds to discard each entry that it could not commit. Until it has " +
   "discarded them all, it does not count towards a quorum.";
 
+/** `docs/reference/losses.md` has this loss for a single server. */
+const AFTER_FAILED_STAT =
+  "A server takes the error for a missing stream, and deletes the stream's files. Until it has " +
+  "fetched them again, it helps to elect no leader.";
+
 const KNOWN_FAILURES = [
   { kind: "loss", after: ["fail-sync", "cut-power"], cause: AFTER_FAILED_SYNC },
   { kind: "loss", after: ["fill-disk"], cause: AFTER_FULL_DISK },
   { kind: "stall", after: ["fill-disk"], cause: WITHOUT_LEADER },
   { kind: "stall", after: ["isolate", "fault"], cause: WITH_A_TAIL },
+  {
+    kind: "stall",
+    after: ["failed-call:stat(jetstream/$G/streams/lists)"],
+    cause: AFTER_FAILED_STAT,
+  },
 ] as const;
 
 const VERSION = await serverVersion();
