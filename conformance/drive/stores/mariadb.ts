@@ -87,7 +87,8 @@ const KINDS: Record<string, Kind> = {
   },
   table: {
     async save(node, mark) {
-      await sh(node, `mariadb-dump ${CLIENT} --no-data --result-file=marks/${mark}.sql test`);
+      const dump = `mariadb-dump ${CLIENT} --no-data --skip-lock-tables`;
+      await sh(node, `${dump} --result-file=marks/${mark}.sql test`);
       await backUp(node, mark);
     },
     async restore(node, mark) {
