@@ -1,6 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { inTempFolder } from "../../../cli/testing/commands.ts";
 import { traceOfLogs } from "../../api/trace_of_logs.ts";
+import { logsAmong } from "./log_names.ts";
 
 const MAPPING = new URL(
   "../../../../docs/examples/zookeeper_ensemble/mapping.sql",
@@ -16,3 +17,8 @@ Deno.test("the mapping of ZooKeeper links a transaction that was logged twice to
     const links = trace.flatMap((line) => /^write .* prev=(\S+)/.exec(line)?.[1] ?? []);
     assertEquals(links.slice(1), ["1/1", "1/2", "1/3"]);
   }));
+
+Deno.test("the logs of ZooKeeper are read in order beyond the fifteenth epoch", () => {
+  const logs = ["log.100000001", "log.f00000001", "log.1000000001"];
+  assertEquals(logsAmong(["snapshot.0", ...logs].sort()), logs);
+});

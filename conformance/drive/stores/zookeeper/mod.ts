@@ -11,6 +11,7 @@ import {
   traceOfLogs,
 } from "@redoubt/redoubt/drive";
 import { modeOf, Sessions } from "./client.ts";
+import { logsAmong } from "./log_names.ts";
 
 const MAPPING = new URL(
   "../../../../docs/examples/zookeeper_ensemble/mapping.sql",
@@ -20,14 +21,13 @@ const MAPPING = new URL(
 const CLASS_PATH = "/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-simple.jar";
 const JAVA = `java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx256m -cp ${CLASS_PATH}`;
 
-/**
- * Prints all logs in order, and names the snapshots, as the mapping expects. A log is named after a
- * hexadecimal number without padding, so shorter names come first.
- */
-const DUMP =
-  `for log in $(ls version-2/log.* | awk '{ print length, $0 }' | sort -n | cut -d' ' -f2); do
-  ${JAVA} org.apache.zookeeper.server.persistence.TxnLogToolkit -d $log | cut -c-200
-done; ls version-2/snapshot.*`;
+/** Prints all logs of a node, and names its snapshots, as the mapping expects. */
+function dump(node: Node): Promise<string> {
+  const logs = logsAmong(readdirSync(`${node.dir}/version-2`));
+  const toolkit = `${JAVA} org.apache.zookeeper.server.persistence.TxnLogToolkit`;
+  const script = `for log in ${logs.join(" ")}; do ${toolkit} -d version-2/$log | cut -c-200; done`;
+  return node.run(["sh", "-c", `${script}; ls version-2/snapshot.*`]);
+}
 
 /** `findings/zookeeper_replays_its_logs_across_a_hole.sh` shows this loss. */
 const AFTER_FAILED_SYNC = {
@@ -80,7 +80,7 @@ async function assertFormed({ nodes }: Cluster): Promise<void> {
 
 async function events({ nodes }: Cluster): Promise<string[]> {
   const logs = await Promise.all(nodes.map(async (node) => {
-    writeFileSync(`${node.logs}/${node.name}.txt`, await node.run(["sh", "-c", DUMP]));
+    writeFileSync(`${node.logs}/${node.name}.txt`, await dump(node));
     return `${node.logs}/${node.name}.txt`;
   }));
   const rows = nodes.map(({ logs }) => readFileSync(`${logs}/acknowledged.csv`, { flag: "a+" }));
