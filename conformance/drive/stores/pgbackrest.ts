@@ -51,12 +51,23 @@ async function until(node: Node, sql: string) {
 /** Waits until the server has ended its recovery. */
 const untilWritable = (node: Node) => until(node, "SELECT NOT pg_is_in_recovery()");
 
+/** Archives the log up to a new commit, because a recovery ends only at the first commit after its time. */
+async function archiveAll(node: Node) {
+  await psql(node, "SELECT pg_current_xact_id()");
+  const last = (await psql(node, "SELECT pg_walfile_name(pg_switch_wal())")).trim();
+  await until(node, `SELECT last_archived_wal >= '${last}' FROM pg_stat_archiver`);
+}
+
+/**
+ * The timelines that backtracks have begun, each with its time and the options that restore it. By default
+ * a recovery follows the latest timeline, and silently ends at its fork for a time on an earlier one.
+ */
+type Timelines = { readonly since: number; readonly options: readonly string[] }[];
+
 /** Restores the volume on the first node to a time, on a spare node. */
-async function restoreTo(time: number, source: Node, spare: Node) {
-  // A recovery ends at the first commit after its time, so the archive needs one.
-  await psql(source, "SELECT pg_current_xact_id()");
-  const last = (await psql(source, "SELECT pg_walfile_name(pg_switch_wal())")).trim();
-  await until(source, `SELECT last_archived_wal >= '${last}' FROM pg_stat_archiver`);
+async function restoreTo(time: number, { nodes, state }: Cluster<Timelines>, spare: Node) {
+  const source = nodes[0]!;
+  await archiveAll(source);
   await spare.run(["rm", "-rf", "db", "repo"]);
   // No node can read the disk of another.
   execFileSync("cp", ["-R", `${source.dir}/repo`, spare.dir]);
@@ -66,6 +77,7 @@ async function restoreTo(time: number, source: Node, spare: Node) {
   await pgbackrest(
     spare,
     "restore",
+    ...state.findLast(({ since }) => since <= time)?.options ?? ["--target-timeline=1"],
     "--type=time",
     `--target=${target}`,
     "--target-action=promote",
@@ -78,16 +90,22 @@ const markBy = (type: string) => ({ nodes }: Cluster, { mark }: { mark: string }
   pgbackrest(nodes[0]!, "backup", `--type=${type}`, `--annotation=mark=${mark}`);
 
 const backtrackBy =
-  (way: "delta" | "copy") => async ({ nodes }: Cluster, { mark }: { mark: string }) => {
+  (way: "delta" | "copy") =>
+  async ({ nodes, state }: Cluster<Timelines>, { mark }: { mark: string }) => {
     const node = nodes[0]!;
     const backup = (await backupsOn(node)).findLast(({ annotation }) => annotation.mark === mark);
     if (backup === undefined) throw new Rejected(`there is no backup of ${mark}`);
+    // After an interrupted backtrack, the server may not run.
+    await archiveAll(node).catch(() => {});
     await node.stop();
     await node.run(["rm", "-rf", way === "delta" ? "db/postmaster.pid" : "db"]);
     const target = [`--set=${backup.label}`, "--type=immediate", "--target-action=promote"];
     await pgbackrest(node, "restore", ...target, ...way === "delta" ? ["--delta"] : []);
     await node.start();
     await untilWritable(node);
+    const file = await psql(node, "SELECT pg_walfile_name(pg_current_wal_lsn())");
+    const timeline = `--target-timeline=${parseInt(file.slice(0, 8), 16)}`;
+    state.push({ since: Date.now(), options: [`--set=${backup.label}`, timeline] });
   };
 
 export default defineSqlStore({
@@ -96,6 +114,7 @@ export default defineSqlStore({
   scratch: ["postmaster.pid"],
   // A restore copies and syncs some thousand files, which takes long on a busy machine.
   recoverySeconds: 60,
+  state: (): Timelines => [],
   async install(node) {
     await node.run(["initdb", "-D", "db", "-U", "redoubt", "--wal-segsize=1", "--no-sync"]);
     await node.run(["sh", "-c", "echo host all all all trust >> db/pg_hba.conf"]);
@@ -125,7 +144,7 @@ export default defineSqlStore({
   archive: { folder: "repo/archive" },
   async restore(cluster, { as, time }) {
     const spare = await cluster.spare(as);
-    await restoreTo(time, cluster.nodes[0]!, spare).catch(async (error) => {
+    await restoreTo(time, cluster, spare).catch(async (error) => {
       await spare.stop();
       throw error;
     });
