@@ -97,7 +97,7 @@ describe("a session", () => {
 
   it("survives a spilled rollback and a VACUUM when no page is cached", async () => {
     const { storage, a, b } = await start();
-    storage.slowness = Promise.resolve();
+    storage.slowness = () => Promise.resolve();
     const fill = `${NUMBERS} insert into t select i, randomblob(3000) from n limit 200`;
     await run(a, `pragma cache_size = 10; begin; ${fill}; rollback`);
     assertEquals(storage.writes, 1);
@@ -245,8 +245,13 @@ describe("an engine", () => {
   it("serves other sessions while one waits for a page", async () => {
     const { storage, a, b } = await start();
     const page = Promise.withResolvers<void>();
-    storage.slowness = page.promise;
+    const request = Promise.withResolvers<void>();
+    storage.slowness = () => {
+      request.resolve();
+      return page.promise;
+    };
     const slow = keys(a);
+    await request.promise;
     assert(await isPending(slow));
     storage.slowness = undefined;
     await run(b, "insert into t (k) values (1)");

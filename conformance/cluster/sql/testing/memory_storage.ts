@@ -13,8 +13,8 @@ export class MemoryStorage implements Storage {
   readonly #closing = new AbortController();
   readonly closed: AbortSignal = this.#closing.signal;
   #held: PromiseWithResolvers<void> | undefined;
-  /** If present, every page comes after this promise, as on a miss in a cache. */
-  slowness: Promise<unknown> | undefined;
+  /** If present, every page comes after a call of this function has ended, as on a miss in a cache. */
+  slowness: (() => Promise<unknown>) | undefined;
   writes = 0;
   openViews = 0;
 
@@ -49,7 +49,7 @@ export class MemoryStorage implements Storage {
     return {
       page: (number) => {
         const page = pages.get(number) ?? EMPTY_PAGE;
-        return this.slowness?.then(() => page) ?? page;
+        return this.slowness?.().then(() => page) ?? page;
       },
       isLatest: () => this.writes === writes,
       write: (changed) => {
