@@ -136,6 +136,8 @@ export default defineSqlStore({
   async create(node) {
     await pgbackrest(node, "stanza-create");
     await pgbackrest(node, "backup", "--type=full", "--annotation=mark=none");
+    // pgBackRest compares whole seconds, and refuses a time in the second in which its first backup ended.
+    await sleep(1000);
   },
   connect: connectToPostgres,
   close: (node) => node.signal("SIGINT"),
