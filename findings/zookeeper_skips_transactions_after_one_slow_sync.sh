@@ -3,10 +3,12 @@
 # on a follower leaves a hole in its log. No call fails, and no power is cut. The leader drops the
 # follower, whose thread for the log then ends by an error, with transactions still in its queue. The
 # follower has applied those in memory, so it asks the leader only for later ones. After its next
-# restart it serves a tree without them.
+# restart it serves a tree without them. A healthy disk is no protection: a follower that was paused
+# reads a burst of transactions just before it learns that it was dropped, with the same result.
 # Guess: a follower that was dropped logs what it has applied, or fetches it again.
 # Seen: "before the restart: [after, first, queued, zookeeper]", and
-# "after the restart: [after, first, zookeeper]", also after `sync`.
+# "after the restart: [after, first, zookeeper]", also after `sync`. After six pauses, a restart took
+# between 11 and 102 of 240 new entries from the follower's tree.
 # Needs user namespaces, and Debian's zookeeper, strace and iproute2.
 set -eu
 if [ $$ != 1 ]; then
@@ -22,6 +24,7 @@ run() { exec java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC "$@"; }
 start() { run org.apache.zookeeper.server.quorum.QuorumPeerMain $1.cfg >>$1.log 2>&1 & pids[$1]=$!; }
 serves() { (exec 3<>/dev/tcp/127.0.0.1/218$1; echo srvr >&3; grep -q ^Mode <&3) 2>/dev/null; }
 await() { until serves $1; do sleep 0.3; done; }
+restart() { { kill -9 "${pids[1]}"; wait "${pids[1]}" || true; } 2>/dev/null; start 1; await 1; }
 client() { (run org.apache.zookeeper.ZooKeeperMain -server 127.0.0.1:218$1 -waitforconnection 2>>client.log); }
 list() { printf 'sync /\nls /\n' | client 1 | grep -o '\[.*zookeeper\]'; }
 
@@ -45,8 +48,23 @@ sleep 2; await 1
 echo "create /after" | client 3 >/dev/null
 
 echo "before the restart: $(list)" | tee seen
-{ kill -9 "${pids[1]}"; wait "${pids[1]}" || true; } 2>/dev/null
-start 1; await 1
+restart
 echo "after the restart: $(list)" | tee -a seen
 printf '%s\n' 'before the restart: [after, first, queued, zookeeper]' \
   'after the restart: [after, first, zookeeper]' | cmp -s - seen || { echo "this has changed"; exit 1; }
+
+# The pause is a race, and is therefore repeated.
+for round in 1 2 3 4 5 6; do
+  drops=$(grep -c GOODBYE 3.log)
+  kill -STOP "${pids[1]}"
+  seq -f "create /$round-%g" 40 | client 3 >/dev/null
+  until [ "$(grep -c GOODBYE 3.log)" -gt "$drops" ]; do sleep 0.3; done
+  kill -CONT "${pids[1]}"
+  sleep 2; await 1
+done
+echo "create /last" | client 3 >/dev/null
+before=$(list | wc -w)
+restart
+after=$(list | wc -w)
+echo "after the pauses: $before entries before the restart, and $after after it"
+((0 < after && after < before)) || { echo "this has changed"; exit 1; }

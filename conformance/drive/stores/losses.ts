@@ -1110,7 +1110,7 @@ export const LOSSES: readonly Loss[] = [
     breaks: "promise",
     cause: "The leader drops the follower, whose thread for the log then ends with transactions " +
       "in its queue. The follower has them in memory and fetches only later ones, so its next " +
-      "restart loses them.",
+      "restart loses them. A pause of the follower or late messages can do the same.",
     known: "[in part](https://github.com/apache/zookeeper/pull/2163)",
     store: "zookeeper/mod.ts",
     options: "--only slow-disk-is-hidden",

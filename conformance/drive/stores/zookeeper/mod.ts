@@ -39,13 +39,12 @@ const AFTER_FAILED_SYNC = {
 } as const;
 
 /** `findings/zookeeper_skips_transactions_after_one_slow_sync.sh` shows this loss. */
-const AFTER_SLOW_SYNC = {
-  kind: "loss",
-  after: ["slow-sync"],
-  cause:
-    "A follower that is dropped during a slow sync never logs the transactions in its queue. " +
-    "After its next restart it lacks them.",
-} as const;
+const AFTER_A_BACKLOG = ["slow-sync", "pause", "delay-traffic"].map((fault) => ({
+  kind: "loss" as const,
+  after: [fault],
+  cause: "A follower that loses its leader never logs the transactions in its queue, where a " +
+    "slow sync or a burst of messages has left some. After its next restart it lacks them.",
+}));
 
 interface State {
   readonly sessions: Sessions;
@@ -121,7 +120,7 @@ function zookeeper(more: Partial<ServerStore<State>>, forceSync = "yes") {
 }
 
 /** The servers' own logs are checked against the invariants of the protocol too. */
-export default zookeeper({ events, knownFailures: [AFTER_FAILED_SYNC, AFTER_SLOW_SYNC] });
+export default zookeeper({ events, knownFailures: [AFTER_FAILED_SYNC, ...AFTER_A_BACKLOG] });
 
 /** The ensemble is used as soon as it has formed. */
 export const justFormed = zookeeper({ create: (_, cluster) => assertFormed(cluster) });
