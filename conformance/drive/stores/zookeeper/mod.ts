@@ -38,7 +38,10 @@ const AFTER_FAILED_SYNC = {
     "never reaches the disk. After a power cut it replays its logs across that hole.",
 } as const;
 
-/** `findings/zookeeper_skips_transactions_after_one_slow_sync.sh` shows this loss. */
+/**
+ * The hole in a follower's log that `findings/zookeeper_skips_transactions_after_one_slow_sync.sh` shows.
+ * A declaration matches by faults alone, so this one also excuses any other loss after these faults.
+ */
 const AFTER_A_BACKLOG = ["slow-sync", "pause", "delay-traffic"].map((fault) => ({
   kind: "loss" as const,
   after: [fault],
