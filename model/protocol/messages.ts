@@ -703,7 +703,10 @@ export type VolumeEvent =
     readonly epoch: Epoch;
     readonly groupEnds?: GroupEnds;
     readonly label?: string;
-    /** In a volume with backups, a host adds a time that is not before any commit up to `point`. */
+    /**
+     * In a volume with backups, a host adds a time that is not before any commit up to `point`. For
+     * `sealed` it is the present time, because the backtrack's target takes effect right after it.
+     */
     readonly time?: Time;
   }
   /** The archiver needs no marks before a time, and asks for the others. */

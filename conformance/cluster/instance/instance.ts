@@ -234,9 +234,9 @@ class Instance extends Worker {
   protected override pack(from: ActorId, event: Message): PackedMessage | undefined {
     const storage = this.#tenantOf(from)?.service?.storage as WriterStorage | undefined;
     if (event.type === "stream") return { event, pieces: storage?.pagesOf(event.records) ?? [] };
-    if (event.type === "mark" || event.type === "sealed") {
-      return { event: { ...event, time: storage!.timeAt(event.point) } };
-    }
+    if (event.type === "mark") return { event: { ...event, time: storage!.timeAt(event.point) } };
+    // A backtrack annuls the commits in flight, so the sealed log has ended at VDL until now.
+    if (event.type === "sealed") return { event: { ...event, time: storage!.now() } };
     if (event.type !== "store" && event.type !== "receive") return { event };
     const pieces = storage?.redoOf(event.record.lsn);
     return pieces && { event, pieces };

@@ -244,7 +244,11 @@ export class WriterStorage implements Storage {
   /** The latest time at which the log has ended at VDL: just before the next commit, or else now. */
   timeAt(vdl: Lsn): Time {
     const next = this.#inFlight.find(({ stamp }) => stamp!.lsn > vdl);
-    if (next !== undefined) return next.stamp!.time - 1;
+    return next === undefined ? this.now() : next.stamp!.time - 1;
+  }
+
+  /** The present time, which is not before any commit so far, and is before the next commit. */
+  now(): Time {
     this.#lastTime = Math.max(this.#lastTime, Math.floor(this.#clock.wallTime()));
     return this.#lastTime;
   }

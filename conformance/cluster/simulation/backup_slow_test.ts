@@ -10,7 +10,7 @@ import { runCli } from "../../cli/testing/commands.ts";
 import type { RestoreProgress } from "../control/backups.ts";
 import type { OperatorRequest } from "../control/requests.ts";
 import type { ClusterStatus } from "../control/status.ts";
-import type { BackupPlace } from "../directory.ts";
+import { type BackupPlace, FIRST_NODES } from "../directory.ts";
 import { VIRTUAL_CONTROL, type VirtualCluster, type VirtualOptions } from "./cluster.ts";
 import { runOn, statusOfVolume, valueOn, withCluster } from "./testing/operator.ts";
 
@@ -107,6 +107,25 @@ it("the traces of a cluster trigger T1 to T4, and violate T1 if a restore goes p
   const [first] = await verdictsOnRestores({ mutate });
   assertEquals(first, "T1 violated");
 });
+
+it("a time before a backtrack has the undone commits, also if a commit was waiting for its quorum", () =>
+  withCluster(async (cluster, writer) => {
+    await insertRows(cluster, writer, 1);
+    await ask(cluster, { verb: "mark", volume, mark: "good" });
+    await insertRows(cluster, writer, 2);
+    for (const node of FIRST_NODES) cluster.slowSyncs.set(node, 500);
+    const waiting = assertRejects(() => runOn(cluster, writer, "insert into t values (1)"));
+    await cluster.outside.sleep(200);
+    const before = cluster.outside.wallTime();
+    cluster.slowSyncs.clear();
+    await ask(cluster, { verb: "backtrack", volume, to: { mark: "good" } });
+    await waiting;
+    const after = cluster.outside.wallTime();
+    await ask(cluster, { verb: "archive", volume });
+    const from = await backupOf(cluster);
+    assertEquals(await restored(cluster, from, { time: before }), 3n);
+    assertEquals(await restored(cluster, from, { time: after }), 1n);
+  }));
 
 it("while the bucket is down, commits go on and the status says why, and the backup then catches up", () =>
   withCluster(async (cluster, writer) => {
