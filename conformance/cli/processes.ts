@@ -44,3 +44,14 @@ export class Interrupted extends Error {
 export function sleep(ms: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, ms));
 }
+
+const WAKE_MS = 250;
+
+/**
+ * Wakes the event loop at intervals, until the result is disposed of. Deno 2.9 can, very rarely, miss the
+ * end of a native addon's work, and then sleeps until any other event comes.
+ */
+export function wakeEventLoop(): Disposable {
+  const timer = setInterval(() => {}, WAKE_MS);
+  return { [Symbol.dispose]: () => clearInterval(timer) };
+}

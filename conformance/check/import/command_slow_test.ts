@@ -1,5 +1,6 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
+import { wakeEventLoop } from "../../cli/processes.ts";
 import { inTempFolder, runCli } from "../../cli/testing/commands.ts";
 
 /** Tests of `import`. DuckDB needs `--allow-ffi`. */
@@ -62,6 +63,7 @@ async function gzipped(text: string): Promise<Uint8Array> {
 
 /** Converts CSV to Parquet. */
 async function parquet(csv: string): Promise<Uint8Array> {
+  using _ = wakeEventLoop();
   const { DuckDBInstance } = await import("@duckdb/node-api");
   const connection = await (await DuckDBInstance.create()).connect();
   let held = new Uint8Array();

@@ -11,6 +11,7 @@ import { thrownMessage, UsageError } from "../../cli/command.ts";
 import { temporaryFolder } from "../../cli/file_system.ts";
 import { beginningOf, readable, STDIN_NAMES } from "../../cli/files.ts";
 import { installing } from "../../cli/installation.ts";
+import { wakeEventLoop } from "../../cli/processes.ts";
 import { MAX_JSON_DEPTH, tooDeepLine, withLineFeeds } from "./screening.ts";
 import { countOf, printable } from "../../cli/terminal.ts";
 
@@ -40,6 +41,7 @@ export async function openLogs(
 ): Promise<LogDatabase> {
   const temporary = await temporaryFolder();
   const folder = temporary.path;
+  const waking = wakeEventLoop();
   let connection: DuckDBConnection | undefined;
   let isInterrupted = false;
   const interrupt = () => {
@@ -48,6 +50,7 @@ export async function openLogs(
   };
   const close = async () => {
     await using _ = temporary;
+    waking[Symbol.dispose]();
     for (const signal of ENDING_SIGNALS) process.off(signal, interrupt);
     connection?.closeSync();
   };
