@@ -120,6 +120,15 @@ describe("`import` reads logs in each supported file format", () => {
     assertStringIncludes(out, "\nstore seg=a lsn=7\nstore seg=a lsn=7\n");
   });
 
+  it("`import` reads the CSV logs of 20 nodes within its memory limit", async () => {
+    const mapping = `${HEADER}-- store\nSELECT file, row, seg, lsn FROM log;`;
+    const nodes = Array.from({ length: 20 }, (_, nth) => `n${nth}`);
+    const logs = Object.fromEntries(nodes.map((node) => [`${node}.csv`, `seg,lsn\n${node},7\n`]));
+    const { out, err } = await imported(mapping, logs);
+    assertEquals(err, "");
+    assertStringIncludes(out, nodes.map((node) => `store seg=${node} lsn=7\n`).join(""));
+  });
+
   it("`import` reads a text value that follows 30,000 numbers in a CSV column", async () => {
     const mapping = `${HEADER}-- x-seen\nSELECT row, id::VARCHAR AS "x-id" FROM log;`;
     const numbers = Array.from({ length: 30_000 }, (_, i) => `${i}\n`).join("");

@@ -133,15 +133,22 @@ async function screened(file: string, format: Log["format"], copy: string): Prom
   return { file, format, path: hasLines ? await readable(file, withLineFeeds(file, copy)) : file };
 }
 
+/** A statement holds 32 MB for each CSV file that it reads, so the logs are read one at a time. */
 async function load(connection: DuckDBConnection, logs: readonly Log[]): Promise<void> {
-  const create = (sample?: number) => {
-    const parts = logs.map((log) => {
-      const place = `${quoted(log.file)} AS file, row_number() OVER () AS row`;
-      // The outer SELECT renames a log's own `file` and `row` columns to `file_1` and `row_1`.
-      return `SELECT * FROM (SELECT ${place}, * FROM ${reader(log, sample)})`;
-    });
-    return connection.run(`CREATE TABLE log AS ${parts.join(" UNION ALL BY NAME ")}`);
-  };
+  const tables = logs.map((_, nth) => `log_${nth}`);
+  for (const [nth, log] of logs.entries()) await loadInto(connection, tables[nth]!, log);
+  const parts = tables.map((table) => `FROM ${table}`);
+  await connection.run(`CREATE TABLE log AS ${parts.join(" UNION ALL BY NAME ")}`);
+  for (const table of tables) await connection.run(`DROP TABLE ${table}`);
+}
+
+async function loadInto(connection: DuckDBConnection, table: string, log: Log): Promise<void> {
+  const place = `${quoted(log.file)} AS file, row_number() OVER () AS row`;
+  // The outer SELECT renames a log's own `file` and `row` columns to `file_1` and `row_1`.
+  const create = (sample?: number) =>
+    connection.run(
+      `CREATE TABLE ${table} AS SELECT * FROM (SELECT ${place}, * FROM ${reader(log, sample)})`,
+    );
   try {
     await create();
   } catch (error) {
