@@ -48,8 +48,8 @@ export function sleep(ms: number): Promise<void> {
 const WAKE_MS = 250;
 
 /**
- * Wakes the event loop at intervals, until the result is disposed of. Deno 2.9 can, very rarely, miss the
- * end of a native addon's work, and then sleeps until any other event comes.
+ * Wakes the event loop every 250 ms, until the result is disposed of. On Deno 2.9, a process that waited for
+ * DuckDB was seen to sleep until a signal came. The likely cause is a missed wake-up from the native addon.
  */
 export function wakeEventLoop(): Disposable {
   const timer = setInterval(() => {}, WAKE_MS);

@@ -133,7 +133,10 @@ async function screened(file: string, format: Log["format"], copy: string): Prom
   return { file, format, path: hasLines ? await readable(file, withLineFeeds(file, copy)) : file };
 }
 
-/** A statement holds 32 MB for each CSV file that it reads, so the logs are read one at a time. */
+/**
+ * Creates the table `log` with the rows of all logs. DuckDB holds 32 MB for each CSV file that a statement
+ * reads, so each log is first read into a table of its own.
+ */
 async function load(connection: DuckDBConnection, logs: readonly Log[]): Promise<void> {
   const tables = logs.map((_, nth) => `log_${nth}`);
   for (const [nth, log] of logs.entries()) await loadInto(connection, tables[nth]!, log);
