@@ -1,94 +1,15 @@
 /**
- * The reference page of steps. Every verb needs an entry here, and every example must parse.
+ * The reference page of steps. Every verb of the simulator needs an entry here, and every example must parse.
  *
  * @module
  */
-import { type Step, stepText } from "../../conformance/drive/schedule/step.ts";
-import { parseStep } from "../../conformance/drive/schedule/step_grammar.ts";
-import * as simulation from "../../model/simulation/mod.ts";
+import { stepText } from "../../conformance/drive/schedule/step.ts";
+import { parseStep, STEPS } from "../../conformance/drive/steps/mod.ts";
 import { page, table } from "./markdown.ts";
+import { StepTable } from "../../conformance/drive/steps/table.ts";
+import * as simulation from "../../model/simulation/mod.ts";
 
 type Examples<Verb extends string> = Readonly<Record<Verb, [example: string, meaning: string]>>;
-
-const OF_DRIVE: Examples<Step["do"]> = {
-  commit: ["commit 10", "waits for ten commits, and replaces a faulty writer"],
-  outlast: ["outlast", "waits for a commit for `recoverySeconds`, even without a quorum"],
-  wait: ["wait 50", "waits for 50% of `timeoutSeconds`"],
-  linger: ["linger 50", "waits for 50% of the time that the run's first `takeover` took"],
-  takeover: [
-    "takeover",
-    "waits a while for a commit, and replaces a faulty writer; it never stalls",
-  ],
-  roam: [
-    "roam",
-    "from now on, each node has a client, and no client waits for its last transaction",
-  ],
-  clients: ["clients 0", "sets the number of clients"],
-  idle: ["idle v2", "stops transactions on a volume"],
-  "bulk-insert": ["bulk-insert 64", "writes 64 new keys"],
-  "bulk-delete": ["bulk-delete", "deletes many keys"],
-  "outgrow-log": [
-    "outgrow-log",
-    "commits as much as the store's `trimsLogAfter` says; after `clients 0`, with small writes",
-  ],
-  read: ["read", "reads every key of `v1`"],
-  "fill-bystander": [
-    "fill-bystander",
-    "writes the bystander, which every run then reads at its end",
-  ],
-  "client-on": ["client-on node2", "one more client sends its transactions to this node"],
-  "stay-reading": ["stay-reading", "from now on, the client that stays with a node only reads"],
-  "cross-reads": ["cross-reads", "from now on, transactions provoke write skew"],
-  "full-load": [
-    "full-load",
-    "from now on, clients are not held to 100 transactions in each `timeoutSeconds`",
-  ],
-  "begin-moment": [
-    "begin-moment t1",
-    "waits for the archive's lag; the commits after that may be missing from the moment",
-  ],
-  moment: [
-    "moment t1",
-    "waits for the archive's lag, unless the moment has begun, and notes the time",
-  ],
-  restore: [
-    "restore t1 without 3",
-    "restores `v1` to a moment, optionally while the fourth newest archived object is missing, and reads it",
-  ],
-  "stop-archiver": ["stop-archiver", "stops the continuous backup alone"],
-  "start-archiver": ["start-archiver", "starts it again"],
-  begin: ["begin", "holds a transaction open; it ends early if a later step seems to wait for it"],
-  prepare: ["prepare", "like `begin`, and prepares the transaction"],
-  "read-held": ["read-held", "reads the keys of the held transaction once on each node"],
-  "commit-held": ["commit-held", "commits the held transaction"],
-  "roll-back-held": ["roll-back-held", "rolls the held transaction back"],
-  "start-readers": ["start-readers", "the readers of a change feed begin anew, without a position"],
-  "stop-readers": ["stop-readers", "the readers of a change feed catch up, and then stop reading"],
-  "resume-readers": [
-    "resume-readers node2",
-    "both readers resume on this node, and stay; without a node, one resumes anywhere and one reads on",
-  ],
-  use: ["use c1", "the next requests go to this connection: `c1`, `c2` or `any`"],
-  inject: ["crash az2", "a [fault](faults.md) begins on a set of nodes"],
-  heal: ["heal all", "the faults of a set end"],
-  failover: ["failover node2", "the writer is replaced, by the optional node if it is eligible"],
-  "remove-member": ["remove-member node2", "a set leaves the members"],
-  "add-member": ["add-member all", "the removed nodes of a set join again"],
-  mark: ["mark v1 m1 by dump", "names a state; `by` selects a kind, also in the next two steps"],
-  backtrack: ["backtrack v1 m1", "returns a volume to a mark"],
-  clone: ["clone v1 v2 m1", "clones a volume as of a mark, or without a mark as it is"],
-  expire: ["expire v1 m1", "removes a mark"],
-  delete: ["delete v1", "deletes a volume"],
-  maintain: ["maintain v1 compact", "runs one maintenance operation, `all`, or the `next` in turn"],
-  during: [
-    "during mark v1 m1 at 30% crash all",
-    "something happens [inside an operation](#inside-an-operation)",
-  ],
-  watch: [
-    "watch heal all",
-    "records the system calls of an operation; `on node2` those of that node, and `on bucket` its requests",
-  ],
-};
 
 const INSIDE_OPERATIONS: Examples<string> = {
   time: [
@@ -180,18 +101,41 @@ function stepsTable<Verb extends string>(
   return table(["Step", "What happens"], rows);
 }
 
+/** The verbs and episodes of each subject of `drive`. */
+function subjectSections({ subjects, parseStep }: StepTable): string[] {
+  return subjects.flatMap(({ name, summary, verbs, episodes = [] }) => [
+    `### \`${name}\`: ${summary}`,
+    table(
+      ["Step", "What happens"],
+      verbs.map((
+        { name, example = name, meaning },
+      ) => [`\`${stepText(parseStep(example))}\``, meaning]),
+    ),
+    ...episodes.length === 0
+      ? []
+      : [table(["Episode", "What happens"], episodes.map(({ name, summary }) => [name, summary]))],
+  ]);
+}
+
 /** The text of `steps.md`. */
-export function stepsPage(): string {
+export function stepsPage(ofDrive: StepTable = STEPS): string {
   return page(
     "Steps",
     "The steps of a [schedule of `drive`](../drive.md#replay-it), and of a " +
       "[simulation](../simulate.md#steps).",
     "## The steps of `drive`",
-    stepsTable(OF_DRIVE, (example) => stepText(parseStep(example))),
-    "A set is `writer`, `caller`, `callee`, `all`, `node2`, `az2`, `az2+3` (an availability zone and " +
-      "the third node after it), `losable2` or `revertible2` (the second of the largest sets that " +
-      "may be wiped, or reverted). All sets but `all` take the prefix `all-but-`. Nodes and zones are " +
-      "numbered starting at the first writer.",
+    "Each subject has its verbs, and the episodes that [drawn runs](../how_drive_works.md#drawn-runs) " +
+      "mix with them. The sentence of a fault is about each node of its set.",
+    ...subjectSections(ofDrive),
+    "### Sets of nodes",
+    "A set is `all`, `node2`, `az2`, `az2+3` (an availability zone and the third node after it), " +
+      "`losable2` or `revertible2` (the second of the largest sets that may be wiped, or reverted). " +
+      "Nodes and zones are numbered starting at the first writer.",
+    "A set can also name nodes by the role that they have when the step runs: `writer`, " +
+      "`former-writer`, `follower2` (the second of the other nodes in service), `faulty1` (the node " +
+      "with the oldest fault), `caller` and `callee`. A `+` joins roles, as in `writer+follower1`. In " +
+      "`heal`, `writer` is the node that was the writer at its fault. All sets but `all` take the " +
+      "prefix `all-but-`.",
     "### Inside an operation",
     "`during OPERATION at POINT` is followed by an error, by some steps with commas between them, or " +
       "by both, as `ERROR while STEPS`. A point is a time, a system call, a message or a request to object " +

@@ -24,7 +24,7 @@ interface OpenRequest {
 
 /** The health of the nodes. Pass each fault, remedy and removal of a member to {@link begin}. */
 export class Health {
-  /** The nodes that have a fault. */
+  /** The nodes that have a fault, in the order in which their last faults began. */
   readonly faulty: Map<string, PresentFault> = new Map();
   /** The nodes that are certainly dead, each with the history line at which it died. */
   readonly dead: Map<string, number> = new Map();
@@ -78,6 +78,7 @@ export class Health {
 
   #harm(node: string, fault: PresentFault): void {
     const { effect } = fault;
+    this.faulty.delete(node);
     this.faulty.set(node, fault);
     if (effect === "damage" || effect === "rollback") this.impaired.set(node, effect);
     if (effect === "disk") this.shaken.add(node);

@@ -7,9 +7,9 @@
  *
  * @module
  */
-import { kindOf } from "../schedule/known_failures.ts";
+import { kindOf } from "../scenarios/known_failures.ts";
 import { shapeOf } from "./interpreter.ts";
-import { type CheckedState, type CrashTester } from "./tester.ts";
+import type { CheckedState, CrashTester } from "./tester.ts";
 import { isBinding } from "./persistence.ts";
 import type { CrashState, Recording } from "./recording.ts";
 

@@ -3,7 +3,7 @@ import { describe, it } from "@std/testing/bdd";
 import { LEVELS } from "../../../spec/history/mod.ts";
 import { PLAIN_PAGE } from "../../cli/terminal.ts";
 import type { Hello } from "../api/adapter.ts";
-import { selectScenarios } from "../schedule/select.ts";
+import { selectScenarios } from "../scenarios/select.ts";
 import { failureLines } from "../suite/report/failure.ts";
 import { Suite } from "../suite/suite.ts";
 import type { Bug } from "../testing/memory/behaviour.ts";

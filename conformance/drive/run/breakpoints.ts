@@ -5,9 +5,9 @@
  */
 import type { FileCall, Reply, Requests } from "../api/adapter.ts";
 import type { Miss } from "../schedule/miss.ts";
-import type { OuterOperation } from "../schedule/step.ts";
 import { onFirstRequest } from "./durations.ts";
 import type { OperatorSession } from "./session.ts";
+import type { Step } from "../schedule/step.ts";
 
 /** The longest time for which a system call is held for a step that may be waiting for that call. */
 const HOLD_MS = 200;
@@ -52,7 +52,7 @@ export class Alarm implements Breakpoint {
    * @param delay Unit: milliseconds.
    * @param operation Absent if the operation's request is sent at once.
    */
-  constructor(session: OperatorSession, delay: number, operation?: OuterOperation) {
+  constructor(session: OperatorSession, delay: number, operation?: Step) {
     const begin = () => {
       session.alarm = session.connection.now + delay;
       this.#begun.resolve(true);

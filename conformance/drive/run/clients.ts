@@ -43,6 +43,13 @@ const ROAMING_READS = 0.3;
 /** How many commits in a row a store must have time for, between two transactions of a roaming client. */
 const COMMITS_PER_PACE = 4;
 
+/** A period in which each node gets reads in quick succession. Unit of its times: milliseconds. */
+interface Burst {
+  readonly clients: readonly Client[];
+  readonly gap: number;
+  readonly end: number;
+}
+
 /** A client, which begins a transaction when its previous one has ended or timed out. */
 interface Client {
   readonly volume: string;
@@ -125,6 +132,7 @@ export class Clients {
   #pinned: Client | undefined;
   /** One client for each node, once the clients roam. */
   #roaming: readonly Client[] | undefined;
+  #burst: Burst | undefined;
   /** The shortest time that the commit of a roaming client has taken. Unit: milliseconds. */
   #fastestCommit: number;
   readonly #random: Random;
@@ -277,6 +285,27 @@ export class Clients {
     this.workload.drawsDeletes = false;
   }
 
+  /** Sends each of some nodes one read after another, at least `gap` apart. Unit: milliseconds. */
+  beginBurst(nodes: readonly string[], duration: number, gap: number): void {
+    const clients = nodes.map((node) => ({ volume: FIRST_VOLUME, node, due: -Infinity }));
+    this.#burst = { clients, gap, end: this.#connection.now + duration };
+  }
+
+  /** The longest time for which {@link work} may go uncalled, if a burst needs it sooner than a tick. */
+  get longestRest(): number {
+    return this.#burst && this.#connection.now < this.#burst.end ? this.#burst.gap : Infinity;
+  }
+
+  #readInBurst({ clients, gap, end }: Burst, now: number): void {
+    for (const client of now < end ? clients : []) {
+      if (client.due > now) continue;
+      client.due = Infinity;
+      const { volume, node } = client;
+      const request = { volume, node: node!, operations: this.workload.reads(volume) };
+      this.run({ ...request, ...this.connections.next() }, () => client.due = now + gap);
+    }
+  }
+
   /** Is a transaction open on `volume`, or on any volume if none is given? */
   isBusy(volume?: string): boolean {
     return this.#open.values().some(({ request }) => (volume ?? request.volume) === request.volume);
@@ -295,6 +324,7 @@ export class Clients {
     this.readers?.work();
     const isUsed = this.active > 0 && this.#clients.get(FIRST_VOLUME)?.length;
     if (!isUsed) return;
+    if (this.#burst) this.#readInBurst(this.#burst, now);
     if (this.#pinned) this.#offer(this.#pinned, now);
     for (const client of this.#roaming ?? []) this.#offer(client, now);
   }

@@ -37,7 +37,7 @@ export async function awaitCommits(
     isLive = await awaitProgress(session, nodes, () => total() > old);
   }
   if (isLive) return undefined;
-  await nodes.reassessWriter();
+  await nodes.reassessFaults();
   if (!health.hasQuorum) return undefined;
   const volume = volumes.find((one) => made(one) < count)!;
   await session.giveUp({ awaited: "commit", volume, error: clients.answers.errorOf("write") });

@@ -5,8 +5,8 @@
  * @module
  */
 import type { Miss } from "../schedule/miss.ts";
-import type { OuterOperation } from "../schedule/step.ts";
 import type { OperatorSession } from "./session.ts";
+import type { Step } from "../schedule/step.ts";
 
 /** The duration that is assumed for an operation that has not run yet. Unit: timeouts. */
 const ASSUMED_DURATION = 0.02;
@@ -15,14 +15,14 @@ const ASSUMED_DURATION = 0.02;
 const REQUESTS_OF_HEAL = ["restart", "heal", "add-member"];
 
 /** Does the work of an operation outlast its request? A new writer and a restarted node go on recovering. */
-export function outlastsRequest(operation: OuterOperation): boolean {
+export function outlastsRequest(operation: Step): boolean {
   return ["failover", "takeover", "heal"].includes(operation.do);
 }
 
 /** Calls `listener` once, as the first request of an operation is sent. */
 export function onFirstRequest(
   session: OperatorSession,
-  operation: OuterOperation,
+  operation: Step,
   listener: () => void,
 ): Disposable {
   const requests = operation.do === "heal" ? REQUESTS_OF_HEAL : [operation.do];
@@ -46,7 +46,7 @@ export class Durations {
     this.#session = session;
   }
 
-  #kindOf(operation: OuterOperation): string {
+  #kindOf(operation: Step): string {
     if (operation.do === "maintain") return `maintain ${operation.operation}`;
     if (operation.do !== "heal") return operation.do;
     return this.#session.health.erased.size > 0 ? "repair" : "recovery";
@@ -54,7 +54,7 @@ export class Durations {
 
   /** Performs an operation without a fault, and notes how long it takes. */
   async measure(
-    operation: OuterOperation,
+    operation: Step,
     perform: () => Promise<Miss | undefined>,
   ): Promise<Miss | undefined> {
     const { connection, clients } = this.#session;
@@ -77,7 +77,7 @@ export class Durations {
   }
 
   /** The time from the start of an operation to a percentage of its duration. Unit: milliseconds. */
-  delayOf(operation: OuterOperation, percent: number): number {
+  delayOf(operation: Step, percent: number): number {
     const duration = this.#durations.get(this.#kindOf(operation)) ??
       ASSUMED_DURATION * this.#session.timeout;
     return Math.round(duration * percent / 100);

@@ -11,18 +11,21 @@ import { NO_OVERLAP, TOO_LATE } from "../schedule/evidence.ts";
 import { isRefusal, type Miss, unsupported } from "../schedule/miss.ts";
 import type { CallHit, TrialOutcome } from "../schedule/sample.ts";
 import {
-  actionOf,
   type CompoundStep,
   type During,
+  faultOf,
+  faultsInside,
   healsItsFaults,
-  type InnerStep,
   innerStepsOf,
+  isDuring,
+  isInjection,
+  isOnVolume,
+  isWatch,
   needsBucket,
   needsInterceptor,
   nodesAtPoint,
   operationsInside,
-  type OuterOperation,
-  type StepOperation,
+  type Step,
   type Watch,
 } from "../schedule/step.ts";
 import {
@@ -50,12 +53,12 @@ export interface OperatorParts extends Hands {
   readonly durations: Durations;
   readonly sightings: Sightings;
   /** Receives an operation that the store did not carry out. */
-  repeatLater(operation: StepOperation): void;
+  repeatLater(operation: Step): void;
 }
 
 /** A step at a point, once it has been taken. */
 interface Taken {
-  readonly step: InnerStep;
+  readonly step: Step;
   readonly miss: Miss | undefined;
   /** True if the outer operation was under way: when a fault was requested, or after an operation's end. */
   readonly wasOpen: boolean;
@@ -71,7 +74,7 @@ const NOT_COME = "the operation did not reach that point";
 /** How long a member has to react to an error, if no request waits for that member. Unit: timeouts. */
 const REACTION = 0.2;
 
-const isTransaction = (step: OuterOperation) => step.do === "commit" || step.do === "read";
+const isTransaction = (step: Step) => step.do === "commit" || step.do === "read";
 
 /**
  * Are the clients paused during a step, and is each of its requests made only once? Calls and requests
@@ -79,9 +82,15 @@ const isTransaction = (step: OuterOperation) => step.do === "commit" || step.do 
  * only injects node faults into an operation of the operator.
  */
 function isQuiet(step: CompoundStep): boolean {
-  if (isTransaction(step.operation)) return true;
-  if (nodesAtPoint(step) !== undefined && outlastsRequest(step.operation)) return false;
-  return step.do === "watch" || step.error !== undefined || operationsInside(step).length > 0;
+  if (isTransaction(step.outer)) return true;
+  if (nodesAtPoint(step) !== undefined && outlastsRequest(step.outer)) return false;
+  return isWatch(step) || step.error !== undefined || operationsInside(step).length > 0;
+}
+
+/** The name by which reports count a step `during`. */
+export function actionAtPoint(step: During): string {
+  if (step.at.kind === "message") return "at-message";
+  return step.error?.name ?? (faultsInside(step).length > 0 ? "interrupt" : "overlap");
 }
 
 /** Takes a step `during` or `watch`. Returns why the step did not happen, if it did not. */
@@ -93,7 +102,7 @@ export async function takeCompound(
   using _ = isQuiet(step) ? session.clients.resting() : undefined;
   if (isQuiet(step)) await session.drain();
   const scene = new Scene(step, stage);
-  if (step.do === "watch") return await scene.watch(step);
+  if (isWatch(step)) return await scene.watch(step);
   const miss = await scene.act(step);
   stage.sightings.trials.push({ hasHappened: miss === undefined, hit: scene.hit });
   return miss;
@@ -112,15 +121,15 @@ class Scene {
   readonly #inner: OnConnection;
   /** True if the operation is still under way after its request has been answered. */
   readonly #lingers: boolean;
-  readonly #operations: readonly OuterOperation[];
+  readonly #operations: readonly Step[];
 
   constructor(step: CompoundStep, stage: OperatorParts) {
     this.#step = step;
     this.#stage = stage;
     this.#attempts = new SingleAttempts(stage, () => this.#drawWrite());
     [this.#outer, this.#inner] = stage.session.clients.connections.both();
-    this.#lingers = !isQuiet(step) && outlastsRequest(step.operation);
-    this.#operations = [step.operation, ...step.do === "during" ? operationsInside(step) : []];
+    this.#lingers = !isQuiet(step) && outlastsRequest(step.outer);
+    this.#operations = [step.outer, ...isDuring(step) ? operationsInside(step) : []];
   }
 
   async watch(step: Watch): Promise<Miss | undefined> {
@@ -136,16 +145,16 @@ class Scene {
     const { calls = [], requests = [] } = await interception.release();
     sightings.watched = { calls, requests };
     session.count("watch");
-    return this.#settle(step.operation, miss);
+    return this.#settle(step.outer, miss);
   }
 
   async act(step: During): Promise<Miss | undefined> {
     const { session, nodes, durations } = this.#stage;
-    const targets = new Map<InnerStep, readonly string[]>();
+    const targets = new Map<Step, readonly string[]>();
     const inner = innerStepsOf(step);
     const selectTargets = async () => {
       for (const one of inner) {
-        if (one.do === "inject") targets.set(one, await nodes.select(one.on));
+        if (isInjection(one)) targets.set(one, await nodes.select(one.on));
       }
     };
     // The ends of an exchange are known only at its message.
@@ -173,7 +182,7 @@ class Scene {
     const ofOperation = await operation.result;
     const miss = this.#conclude(step, ofOperation, taken) ?? ofHealing ??
       (hasCome ? this.#whyOutside(step, operation, ofOperation, taken) : unsupported(NOT_COME));
-    if (miss === undefined) session.count(actionOf(step));
+    if (miss === undefined) session.count(actionAtPoint(step));
     if (step.error === undefined || point.call === undefined) return miss;
     const isLasting = "lasts" in step.error;
     const aftermath = {
@@ -190,7 +199,7 @@ class Scene {
 
   /** The connection whose requests are intercepted. A store opens its first connection when it starts. */
   get #intercepted(): OnConnection {
-    return this.#step.operation.do === "heal" ? {} : this.#outer;
+    return this.#step.outer.do === "heal" ? {} : this.#outer;
   }
 
   /** Two commits write one key if the store allows that, so that they conflict. */
@@ -210,7 +219,7 @@ class Scene {
   /** @param node The node whose calls are intercepted, if the step names a node. */
   #setBreakpoint(step: During, node: string | undefined): Breakpoint {
     const { session, nodes, durations } = this.#stage;
-    const { operation, at, error } = step;
+    const { outer: operation, at, error } = step;
     if (at.kind === "time") {
       const delay = durations.delayOf(operation, at.percent);
       // Without a pause, a second request could overtake the first on its way to the store.
@@ -242,15 +251,15 @@ class Scene {
   #begin(): Running {
     const step = this.#step;
     const { session } = this.#stage;
-    const { operation } = step;
+    const { outer: operation } = step;
     if (!isQuiet(step)) {
       // A member need not start while its calls fail, so the operator does not insist.
-      const work = step.do === "during" && step.error !== undefined && operation.do === "heal"
-        ? this.#attempts.restart(operation.on)
-        : this.#stage.perform(operation as StepOperation);
+      const work = isDuring(step) && step.error !== undefined && operation.do === "heal"
+        ? this.#attempts.restart(operation.on!)
+        : this.#stage.perform(operation);
       return new Running(session, work);
     }
-    const isAlone = step.do === "watch" || innerStepsOf(step).length === 0;
+    const isAlone = isWatch(step) || innerStepsOf(step).length === 0;
     // A member's silence may only mean that the store has no quorum.
     const attempt = isAlone && nodesAtPoint(step) === undefined
       ? this.#attempts.performPatiently(operation, this.#outer)
@@ -262,25 +271,25 @@ class Scene {
   async #takeAt(
     point: Breakpoint,
     outer: Running,
-    step: InnerStep,
+    step: Step,
     targets: readonly string[] = [],
   ): Promise<Taken> {
     const { session, nodes } = this.#stage;
     const wasOpen = this.#isOpen(outer);
     const work = step.do === "wait"
-      ? session.work(step.count / 100 * session.timeout).then(() => undefined)
-      : step.do === "inject"
+      ? session.work(step.count! / 100 * session.timeout).then(() => undefined)
+      : isInjection(step)
       // A node whose call is held runs, even if its restart has not been answered.
-      ? nodes.harm(step.fault, targets, point.call && targets[0])
+      ? nodes.harm(faultOf(step)!, targets, point.call && targets[0])
       : this.#attempts.perform(step, { ...this.#inner, overlaps: true });
     const running = new Running(session, work);
-    const mayWaitForPoint = step.do === "inject" ? step.fault.isClean : step.do !== "wait";
+    const mayWaitForPoint = isInjection(step) ? faultOf(step)!.isClean : step.do !== "wait";
     if (mayWaitForPoint && !await session.work(point.patience, running.hasEnded)) {
       await point.release();
     }
     const miss = await running.result;
     const endedOn = running.endedOn!;
-    if (step.do === "inject" || step.do === "wait") return { step, miss, wasOpen, endedOn };
+    if (isInjection(step) || step.do === "wait") return { step, miss, wasOpen, endedOn };
     // Two answers that arrive together may be seen in either order.
     await session.pause(1);
     return { step, miss, wasOpen: this.#isOpen(outer), endedOn };
@@ -313,23 +322,25 @@ class Scene {
     taken: readonly Taken[],
   ): Miss | undefined {
     const { clients } = this.#stage.session;
-    const miss = this.#settle(step.operation, ofOperation);
-    for (const one of taken) if ("volume" in one.step) this.#settle(one.step, one.miss);
+    const miss = this.#settle(step.outer, ofOperation);
+    for (const one of taken) if (isOnVolume(one.step)) this.#settle(one.step, one.miss);
     // The clients cannot know on which side of a backtrack a clone was made, so they only read the clone.
     for (const one of this.#hasBacktrack ? this.#operations : []) {
-      if (one.do === "clone" && clients.hasVolume(one.as)) clients.leaveIdle(one.as);
+      if (one.do === "clone" && clients.hasVolume(one.as!)) clients.leaveIdle(one.as!);
     }
-    return miss ?? taken.find((one) => one.step.do === "inject" && one.miss)?.miss;
+    return miss ?? taken.find((one) => isInjection(one.step) && one.miss)?.miss;
   }
 
   /** Lets the operator repeat an operation that the store has rejected. Returns any other miss. */
-  #settle(operation: OuterOperation, miss: Miss | undefined): Miss | undefined {
+  #settle(operation: Step, miss: Miss | undefined): Miss | undefined {
     if (!isRefusal(miss)) return miss;
     if (operation.do === "commit" || operation.do === "read") return undefined;
     // An operation may lose a conflict, but a volume is unusable until its backtrack has ended.
     const { volumes } = this.#stage.session.clients;
-    const isHalfDone = operation.do === "backtrack" && !volumes.includes(operation.volume);
-    if (isHalfDone || actionOf(this.#step) !== "overlap") this.#stage.repeatLater(operation);
+    const isHalfDone = operation.do === "backtrack" && !volumes.includes(operation.volume!);
+    if (isHalfDone || !isDuring(this.#step) || actionAtPoint(this.#step) !== "overlap") {
+      this.#stage.repeatLater(operation);
+    }
     return undefined;
   }
 
@@ -340,14 +351,14 @@ class Scene {
     ofOperation: Miss | undefined,
     taken: readonly Taken[],
   ): Miss | undefined {
-    if (actionOf(step) === "overlap") {
+    if (actionAtPoint(step) === "overlap") {
       const { miss, wasOpen } = taken.at(-1)!;
       return miss === undefined && wasOpen ? undefined : unsupported(NO_OVERLAP);
     }
     // An operation that has succeeded before a fault was confirmed may have ended before the fault began.
     const isInside = (fault: Taken) =>
       fault.wasOpen && (this.#lingers || ofOperation !== undefined || endedOn! > fault.endedOn);
-    const faults = taken.filter((one) => one.step.do === "inject");
+    const faults = taken.filter((one) => isInjection(one.step));
     return faults.every(isInside) ? undefined : unsupported(TOO_LATE);
   }
 }

@@ -11,7 +11,7 @@ import {
   withOneRun,
 } from "../testing/stores.ts";
 import { type Adapter, HELLO_DEFAULTS } from "../api/adapter.ts";
-import { selectScenarios } from "../schedule/select.ts";
+import { selectScenarios } from "../scenarios/select.ts";
 import { Suite } from "../suite/suite.ts";
 import type { Run } from "./run.ts";
 

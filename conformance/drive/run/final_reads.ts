@@ -4,7 +4,7 @@
  * @module
  */
 import type { Scalar } from "../../../spec/history/mod.ts";
-import { isCompound, type Schedule, type Step } from "../schedule/step.ts";
+import { faultOf, isCompound, type Schedule, type Step } from "../schedule/step.ts";
 import { acknowledgedOn, isBehind } from "./acknowledged.ts";
 import type { Completion } from "./clients.ts";
 import { NodeReads } from "./node_reads.ts";
@@ -127,15 +127,15 @@ export function discardedDuring(first: Step, later: Schedule): string[] {
   const volumes: string[] = [];
   const remedies = new Set<string>();
   for (const step of [first, ...later]) {
-    if (step.do === "inject" && step.fault.effect !== "none") remedies.add("heal");
+    if ((faultOf(step)?.effect ?? "none") !== "none") remedies.add("heal");
     // A node that has a fault can also be removed, and then stays out when the fault ends.
     if (step.do === "remove-member") remedies.add("add-member");
-    if ((step.do === "heal" || step.do === "add-member") && step.on.kind === "all") {
+    if ((step.do === "heal" || step.do === "add-member") && step.on!.kind === "all") {
       remedies.delete(step.do);
     }
     if (remedies.size === 0) break;
-    const operation = isCompound(step) ? step.operation : step;
-    if (operation.do === "backtrack" || operation.do === "delete") volumes.push(operation.volume);
+    const operation = isCompound(step) ? step.outer : step;
+    if (operation.do === "backtrack" || operation.do === "delete") volumes.push(operation.volume!);
   }
   return volumes;
 }

@@ -3,18 +3,15 @@
  *
  * @module
  */
-import { cp, mkdir, readFile, rm, writeFile } from "node:fs/promises";
+import { cp, mkdir, rm, writeFile } from "node:fs/promises";
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { type HistoryEvent, toJepsen } from "../../../spec/history/mod.ts";
-import { UsageError } from "../../cli/command.ts";
-import { readable } from "../../cli/files.ts";
-import { type Plan, WORKLOAD_LIMITS, type WorkloadSettings } from "../schedule/plan.ts";
-import { type Step, stepText } from "../schedule/step.ts";
-import { parseStep } from "../schedule/step_grammar.ts";
+import { stepText } from "../schedule/step.ts";
 import { HISTORY_FILE, type Run, TRACE_FILE } from "./run.ts";
 
-const PLAN_FILE = "run.json";
+/** The file of a saved run that has its plan. */
+export const PLAN_FILE = "run.json";
 
 /** The folder beside a run's logs, and in a saved run, that has the contents of the disks. */
 export const DISKS = "disks";
@@ -71,44 +68,4 @@ function* inBlocks(lines: Iterable<string>): Iterable<string> {
     block = "";
   }
   yield block;
-}
-
-/**
- * Reads the plan of a saved run from its folder or its `run.json`.
- *
- * @throws {UsageError} If the plan is missing or malformed.
- */
-export async function readPlan(place: string): Promise<Plan & { readonly scenario?: string }> {
-  const path = place.endsWith(".json") ? place : join(place, PLAN_FILE);
-  const text = await readable(path, readFile(path, "utf8"));
-  const { scenario, seed, steps, workload, variant, lacksRestart, lacksReaders, isRecorded } =
-    await Promise.resolve(text).then(JSON.parse).catch(() => ({})) ?? {};
-  if (!Number.isSafeInteger(seed) || seed < 0 || !Array.isArray(steps)) {
-    throw new UsageError(`${path} is not a run: expected JSON with "seed" and "steps"`);
-  }
-  for (const [name, value] of Object.entries<number>(workload ?? {})) {
-    const limits = WORKLOAD_LIMITS[name as keyof WorkloadSettings];
-    if (Number.isInteger(value) && value >= limits?.from && value <= limits?.to) continue;
-    throw new UsageError(`${path}: a workload cannot have "${name}": ${JSON.stringify(value)}`);
-  }
-  const parsed = steps.map((text, i) => stepAt(`${path}: step ${i + 1}`, text));
-  return {
-    scenario,
-    seed,
-    steps: parsed,
-    ...workload && { workload },
-    ...variant && { variant },
-    ...lacksRestart === true && { lacksRestart },
-    ...lacksReaders === true && { lacksReaders },
-    ...isRecorded === true && { isRecorded },
-  };
-}
-
-function stepAt(place: string, text: unknown): Step {
-  try {
-    return parseStep(String(text));
-  } catch (error) {
-    if (!(error instanceof SyntaxError)) throw error;
-    throw new UsageError(`${place}, ${JSON.stringify(text)}, is not a step: ${error.message}`);
-  }
 }

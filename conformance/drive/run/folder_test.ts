@@ -10,7 +10,7 @@ import {
   resultOf,
 } from "../testing/stores.ts";
 import type { Adapter } from "../api/adapter.ts";
-import { readPlan } from "./folder.ts";
+import { readPlan } from "../scenarios/replay.ts";
 
 const ignoringCrashes: Adapter = { ...majorityStore(), crash: () => ({ outcome: "ok" }) };
 const neverRestarting: Adapter = { ...diskStore(), restart: () => ({ outcome: "failed" }) };

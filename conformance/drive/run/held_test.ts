@@ -1,7 +1,7 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import type { Adapter, Reply } from "../api/adapter.ts";
-import { selectScenarios } from "../schedule/select.ts";
+import { selectScenarios } from "../scenarios/select.ts";
 import { Suite } from "../suite/suite.ts";
 import type { Bug } from "../testing/memory/behaviour.ts";
 import { diskStore, resultOf, rulesOf, runOf } from "../testing/stores.ts";

@@ -4,7 +4,7 @@ import { HistoryCheck } from "../../check/check_history.ts";
 import { violatedIn } from "../../check/report/report.ts";
 import { type Adapter, AdapterError, type ListOperation, type Reply } from "../api/adapter.ts";
 import { AdapterConnection } from "../protocol/connection.ts";
-import { parseSchedule } from "../schedule/step_grammar.ts";
+import { parseSchedule, STEPS } from "../steps/mod.ts";
 import { majorityStore, rulesOf, runOf } from "../testing/stores.ts";
 import { Run } from "./run.ts";
 
@@ -60,11 +60,11 @@ it("an adapter that always returns one list for two reads of a key gets advice, 
 it("the right answers of one instance of an adapter count for another instance", async () => {
   const plan = { seed: 1, steps: parseSchedule("commit 20") };
   await using first = await AdapterConnection.open(majorityStore());
-  await new Run(plan, "").execute(first);
+  await new Run(STEPS, plan, "").execute(first);
   const store = answering((reads) => reads.map((list) => list.map(() => null)));
   const { rightAnswers } = first;
   await using second = await AdapterConnection.open(store, undefined, { rightAnswers });
-  const run = new Run(plan, "");
+  const run = new Run(STEPS, plan, "");
   await run.execute(second);
   assertEquals(rulesOf(run)[0], "answer-fits-transaction");
 });

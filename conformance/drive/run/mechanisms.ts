@@ -3,9 +3,14 @@
  *
  * @module
  */
-import { hasMechanism, type Mechanism, MECHANISMS } from "../schedule/scenario.ts";
-import { KIND_OF_MOMENTS } from "./archive.ts";
+import { hasMechanism, type Mechanism, MECHANISMS } from "../schedule/mechanisms.ts";
 import type { Operator } from "./operator.ts";
+
+/** The kind that a moment and its restores have in the history. */
+export const KIND_OF_MOMENTS = "time";
+
+/** What a run counts besides its actions: each restore that a gap in the archive excuses. */
+export const REFUSED_RESTORE = "refused-restore";
 
 /** What counts as evidence of a mechanism. */
 export interface Evidence {

@@ -10,10 +10,10 @@ import {
   runOfPlan,
 } from "../testing/stores.ts";
 import { type Adapter, type Hello, HELLO_DEFAULTS, type Requests } from "../api/adapter.ts";
-import { SCENARIOS } from "../schedule/select.ts";
+import { SCENARIOS } from "../scenarios/select.ts";
 import type { Plan } from "../schedule/plan.ts";
 import { stepText } from "../schedule/step.ts";
-import { parseSchedule } from "../schedule/step_grammar.ts";
+import { parseSchedule } from "../steps/mod.ts";
 
 const EVERY_FEATURE = { connections: true, inheritsMarks: true, reusesNames: true };
 const LEVELS = [HELLO_DEFAULTS.consistency, "read-committed"] as const;

@@ -13,9 +13,7 @@ import {
   wipe,
 } from "../faults/of_nodes.ts";
 import type { Reply } from "../api/adapter.ts";
-import { NEW_WRITER } from "../schedule/actions.ts";
-import { isRole, NodeLayout, type NodeSet, nodeSetText } from "../schedule/node_sets.ts";
-import { admits } from "../schedule/state.ts";
+import { hasRole, isRole, NodeLayout, type NodeSet, nodeSetText } from "../schedule/node_sets.ts";
 import { impossible, type Miss, missOf, missOfNodes, unsupported } from "../schedule/miss.ts";
 import { isCompound, nodesAtPoint, partsOf, type Step } from "../schedule/step.ts";
 import { type OperatorSession, TIMEOUTS_BEFORE_REVIVAL } from "./session.ts";
@@ -23,11 +21,20 @@ import { type OperatorSession, TIMEOUTS_BEFORE_REVIVAL } from "./session.ts";
 /** A late message can outlast several elections. It may also outlast its fault, but not by much. */
 const LONGEST_DELAY = { takeovers: 3, ofRecovery: 0.2 };
 
+/** What a run counts besides its actions: each change of the writer. */
+export const NEW_WRITER = "new-writer";
+
+/** Can a node get a fault now? It has one fault at a time, unless the new fault `follows` the old. */
+export function admits({ faulty }: Health, node: string, { name, follows = [] }: Fault): boolean {
+  const present = faulty.get(node);
+  if (present === undefined) return true;
+  const isMild = faultNamed(present.name)?.isMild ?? false;
+  return present.name !== name && (isMild || follows.includes(present.effect));
+}
+
 /** The nodes that a step names itself, and not in its parts. */
 function setIn(step: Step): NodeSet | undefined {
-  if (isCompound(step)) return nodesAtPoint(step);
-  if (step.do === "failover") return step.to;
-  return "on" in step ? step.on : undefined;
+  return isCompound(step) ? nodesAtPoint(step) : step.on;
 }
 
 /** The nodes of one run. */
@@ -44,12 +51,15 @@ export class Nodes {
   /** The last history line at which the first writer was seen, before any other writer. */
   #firstWriterSeenAt = 0;
   #lastWriter: string | undefined;
+  #formerWriter: string | undefined;
   /** The history line at which a second writer was first seen. */
   #newWriterSeenAt = Infinity;
-  /** The nodes that `writer` and `all-but-writer` have last stood for. */
+  /** The nodes that each set of roles has last stood for, by its text. */
   readonly #meant = new Map<string, readonly string[]>();
   /** The node that was the writer at the last fault on `writer` or `all-but-writer`. */
   #harmedWriter: string | undefined;
+  /** For each node in a partition, the nodes from which it is cut off. */
+  readonly #cutOffFrom = new Map<string, readonly string[]>();
   readonly #session: OperatorSession;
   readonly #health: Health;
   readonly #seed: number;
@@ -98,6 +108,7 @@ export class Nodes {
     if (outcome !== "ok") return false;
     if (this.#lastWriter !== undefined && node !== this.#lastWriter) {
       this.#session.count(NEW_WRITER);
+      this.#formerWriter = this.#lastWriter;
     }
     this.#lastWriter = node;
     this.writers.add(node!);
@@ -145,10 +156,18 @@ export class Nodes {
     return removed.has(writer) || fault !== undefined && !faultNamed(fault.name)?.isMild;
   }
 
-  /** Records the effect that a fault has on the writer, if a faulty node may have become the writer. */
-  async reassessWriter(): Promise<void> {
-    for (const [node, { name, effect }] of this.#health.faulty) {
-      const { effectOnWriter = effect } = faultNamed(name) ?? {};
+  /**
+   * Records the effects that have changed since their faults began: a faulty node may have become the
+   * writer, and a partition is only partial once another node of its side has returned.
+   */
+  async reassessFaults(): Promise<void> {
+    const { faulty, inService } = this.#health;
+    for (const [node, { name, effect }] of [...faulty]) {
+      const { effectOnWriter = effect, drops } = faultNamed(name) ?? {};
+      const peers = drops && effect === "absence" ? this.#cutOffFrom.get(node) : undefined;
+      if (peers && inService.some((other) => !peers.includes(other))) {
+        this.#session.noteFault(name, node, "network");
+      }
       if (effectOnWriter === effect) continue;
       const writer = await this.writer();
       if (!writer || writer === node) this.#session.noteFault(name, node, effectOnWriter);
@@ -164,19 +183,22 @@ export class Nodes {
       return [...new Set([...this.layout.all, ...this.#health.faulty.keys()])];
     }
     if (!isRole(set)) return this.layout.select(set);
-    if (set.kind !== "writer") {
-      const end = this.exchange[set.kind];
-      const nodes = this.layout.all.filter((node) => (node === end) !== Boolean(set.isInverted));
-      this.#meant.set(nodeSetText(set), nodes);
-      return nodes;
+    if (hasRole(set, "writer")) {
+      if (!session.clients.hasVolume(FIRST_VOLUME)) return [];
+      const writer = await session.retry(() => session.patience, () => this.writer());
+      if (writer === undefined) return [];
+      this.#harmedWriter = writer;
+      if (!set.isInverted) session.clients.stayWith(writer);
+    } else if (hasRole(set, "follower") && session.clients.hasVolume(FIRST_VOLUME)) {
+      await this.writer();
     }
-    if (!session.clients.hasVolume(FIRST_VOLUME)) return [];
-    const writer = await session.retry(() => session.patience, () => this.writer());
-    if (writer === undefined) return [];
-    const nodes = set.isInverted ? this.layout.storage.filter((node) => node !== writer) : [writer];
+    const { caller, callee } = this.exchange;
+    const nodes = this.layout.selectByRole(set, {
+      ...this.layout.holdersOf(this.#health, this.#lastWriter),
+      ...this.#formerWriter && { "former-writer": [this.#formerWriter] },
+      ...caller && callee && { caller: [caller], callee: [callee] },
+    });
     this.#meant.set(nodeSetText(set), nodes);
-    this.#harmedWriter = writer;
-    if (!set.isInverted) session.clients.stayWith(writer);
     return nodes;
   }
 
@@ -195,7 +217,9 @@ export class Nodes {
 
   /** The nodes of a set that is to be healed. `writer` is the node that was the writer at its fault. */
   async selectToHeal(set: NodeSet): Promise<readonly string[]> {
-    if (set.kind !== "writer") return await this.select(set);
+    if (!isRole(set) || set.roles.length > 1 || !hasRole(set, "writer")) {
+      return await this.select(set);
+    }
     if (this.#harmedWriter === undefined) return [];
     const others = this.layout.all.filter((node) => node !== this.#harmedWriter);
     const nodes = set.isInverted ? others : [this.#harmedWriter];
@@ -249,6 +273,7 @@ export class Nodes {
     const effectOn = (node: string) =>
       writer && writer !== node ? effect : effectOnWriter ?? effect;
     this.faultCount += nodes.length;
+    for (const node of fault.drops ? nodes : []) this.#cutOffFrom.set(node, others);
     const replies = await this.#session.actAtOnce(nodes.map((node) => (
       { f: requestOf(fault), fields: { node, ...details }, effect: effectOn(node) }
     )));

@@ -6,89 +6,119 @@
 import { BYSTANDER, FIRST_VOLUME } from "../../../spec/history/mod.ts";
 import { crash } from "../faults/of_nodes.ts";
 import type { Plan } from "../schedule/plan.ts";
-import { RESTORED_MARK } from "../schedule/actions.ts";
 import {
-  type LoadStep,
+  duringsIn,
+  isOnVolume,
   operationsInside,
   type Schedule,
   type Step,
-  type StepOperation,
 } from "../schedule/step.ts";
-import { whyUnsupported } from "../schedule/support.ts";
+import { whyUnsupported } from "../steps/mod.ts";
 import type { AdapterConnection } from "../protocol/connection.ts";
-import { Archive } from "./archive.ts";
-import { fillBystander, sendInBulk } from "./bulk.ts";
-import { outgrowLog } from "./catch_up.ts";
 import { Clients } from "./clients.ts";
-import { awaitCommits, NO_INSTANCE, outlast } from "./commits.ts";
+import { awaitCommits } from "./commits.ts";
 import type { CpuShare } from "./concurrent_runs.ts";
 import { assertEmpty, type BrokenShape, findBrokenShape } from "./sanity_checks.ts";
 import { Durations } from "./durations.ts";
-import { type OperatorParts, type Sightings, takeCompound } from "./during.ts";
+import type { Sightings } from "./during.ts";
 import { discardedDuring, readAll } from "./final_reads.ts";
-import { HeldTransaction } from "./held.ts";
 import type { Journal } from "./journal.ts";
-import { Members } from "./members.ts";
 import {
   impossible,
   isRefusal,
   type Miss,
   type MissedStep,
-  missOf,
-  REJECTED_BESIDE,
   unsupported,
 } from "../schedule/miss.ts";
 import { Nodes } from "./nodes.ts";
-import { awaitChanges, takeReaderStep } from "./reader_steps.ts";
+import { awaitChanges } from "./await_changes.ts";
 import { OperatorSession } from "./session.ts";
-import { awaitTakeover } from "./takeover.ts";
 import { Volumes } from "./volumes.ts";
+import type { Store } from "../api/adapter.ts";
+
+/** What a run counts besides its actions: each mark that it restores at its end. */
+export const RESTORED_MARK = "restored-mark";
+
+/** How the steps of one verb are taken. */
+export interface VerbExecution {
+  /** True if the store is asked for something that takes time, so that `during` can act inside it. */
+  readonly isOperation?: boolean;
+  /** Takes a step. Returns the reason if it did not happen. */
+  take(step: Step, operator: Operator): Promise<Miss | void> | Miss | void;
+}
+
+/** What a subject does in a run, besides its steps. */
+export interface SubjectExecution {
+  /** Why the store may reject a step now, although it declares the step. */
+  whyMayReject?(step: Step, operator: Operator): string | undefined;
+  /** Undoes what the subject's steps have left. All faults have ended, and the final reads follow. */
+  finish?(operator: Operator): Promise<unknown>;
+  /** The steps that are taken after the closing restart. */
+  closingSteps?(operator: Operator): Schedule;
+}
+
+/** What a run needs of the table of steps. */
+export interface StepExecutions {
+  readonly subjects: readonly SubjectExecution[];
+  verbOf(step: Step): VerbExecution;
+  whyUnsupported(steps: Schedule, store: Store): string | undefined;
+  actionsIn(steps: Schedule): string[];
+}
+
+/** Work that stays open across steps, and for whose locks other steps may wait. */
+export interface OpenWork {
+  /** Takes another step by calling `take`, and ends the work early if that step needs it. */
+  beside(
+    step: Step,
+    later: Schedule,
+    take: () => Promise<Miss | undefined>,
+  ): Promise<Miss | undefined>;
+  end(): Promise<unknown>;
+}
 
 /** A removal is not repeated, because nothing is promised of its volume or mark once it has begun. */
-const isRemoval = (operation: StepOperation) =>
-  operation.do === "delete" || operation.do === "expire";
+const isRemoval = (operation: Step) => operation.do === "delete" || operation.do === "expire";
 
 /** Drives a store that was just reset. */
 export class Operator {
   readonly session: OperatorSession;
   readonly nodes: Nodes;
+  readonly volumes: Volumes;
   readonly misses: MissedStep[] = [];
   readonly sightings: Sightings = { trials: [] };
   /** A shape of transaction that the store fails even alone, while it commits others. */
   brokenShape: BrokenShape | undefined;
+  openWork: OpenWork | undefined;
+  /** True once the bystander is filled, so that the final reads include it. */
+  hasBystander = false;
+  readonly durations: Durations;
+  readonly #table: StepExecutions;
   readonly #clients: Clients;
-  readonly #volumes: Volumes;
-  readonly #members: Members;
-  readonly #archive: Archive;
-  readonly #held: HeldTransaction;
-  readonly #durations: Durations;
-  readonly #stage: OperatorParts;
+  readonly #states = new Map<unknown, unknown>();
   /** The operations that a fault has interrupted. They are repeated once all faults have ended. */
-  #interrupted: StepOperation[] = [];
-  #hasBystander = false;
+  #interrupted: Step[] = [];
 
-  constructor(connection: AdapterConnection, plan: Plan, history: Journal, cpuShare: CpuShare) {
-    const onCommit = (line: number) => this.#durations.noteCommit(line);
+  constructor(
+    table: StepExecutions,
+    connection: AdapterConnection,
+    plan: Plan,
+    history: Journal,
+    cpuShare: CpuShare,
+  ) {
+    this.#table = table;
+    const onCommit = (line: number) => this.durations.noteCommit(line);
     this.#clients = new Clients(connection, history, plan, onCommit);
-    const hasOverlaps = plan.steps.some((step) =>
-      step.do === "during" && operationsInside(step).length > 0
-    );
+    const hasOverlaps = duringsIn(plan.steps).some((step) => operationsInside(step).length > 0);
     this.session = new OperatorSession(connection, this.#clients, cpuShare, hasOverlaps);
-    this.nodes = new Nodes(this.session, plan.seed, () => this.#volumes.finishBacktracks());
-    this.#volumes = new Volumes(this.session, this.nodes);
-    this.#members = new Members(this.session, this.nodes);
-    this.#archive = new Archive(this.session, this.nodes);
-    this.#held = new HeldTransaction(this.session, this.nodes);
-    this.#durations = new Durations(this.session);
-    this.#stage = {
-      session: this.session,
-      nodes: this.nodes,
-      volumes: this.#volumes,
-      durations: this.#durations,
-      sightings: this.sightings,
-      perform: (operation) => this.#perform(operation),
-      repeatLater: (operation) => this.#repeatLater(operation),
-    };
+    this.nodes = new Nodes(this.session, plan.seed, () => this.volumes.finishBacktracks());
+    this.volumes = new Volumes(this.session, this.nodes);
+    this.durations = new Durations(this.session);
+  }
+
+  /** The one instance of a class in this run, in which a subject keeps its state. */
+  stateOf<State>(Class: new (operator: Operator) => State): State {
+    if (!this.#states.has(Class)) this.#states.set(Class, new Class(this));
+    return this.#states.get(Class) as State;
   }
 
   /**
@@ -111,15 +141,12 @@ export class Operator {
   async take(step: Step, later: Schedule): Promise<void> {
     const { store } = this.session.connection;
     const toRead = store.readsOnEveryNode ? discardedDuring(step, later) : [];
-    const reason = whyUnsupported([step], store);
-    const take = () => this.#volumes.readBefore(toRead, () => this.#take(step));
-    await this.#note(
-      step,
-      () =>
-        reason === undefined
-          ? this.#held.beside(step, later, take)
-          : Promise.resolve(unsupported(reason)),
-    );
+    const reason = this.#table.whyUnsupported([step], store);
+    const take = () => this.volumes.readBefore(toRead, () => this.#take(step));
+    await this.#note(step, async () => {
+      if (reason !== undefined) return unsupported(reason);
+      return await (this.openWork?.beside(step, later, take) ?? take());
+    });
     await this.#repeatInterrupted();
   }
 
@@ -128,179 +155,52 @@ export class Operator {
     const { health } = this.session;
     const isHealthy = () => health.outOfService.size + health.impaired.size === 0;
     const wasHealthy = isHealthy();
-    const excuse = this.#whyMayMiss(step);
+    const excuse = this.#table.subjects.map((one) => one.whyMayReject?.(step, this)).find(Boolean);
     const miss = await run();
     if (miss === undefined) return;
     const isExcused = excuse !== undefined && miss.kind !== "unsupported";
     const noted = isExcused ? unsupported(`${excuse} (${miss.reason})`) : miss;
     const wasPromised = isRefusal(noted) && wasHealthy && isHealthy();
-    this.misses.push({ ...noted, step, wasPromised });
+    this.misses.push({ ...noted, step, actions: this.#table.actionsIn([step]), wasPromised });
     // A store that has died would make each later step wait for its whole time to recover.
     if (!wasPromised || this.session.hasStalled) return;
-    await this.#held.finish(true);
+    await this.openWork?.end();
     await awaitCommits(this.session, this.nodes, 1);
   }
 
-  /** Why the store's declarations do not promise that a step is possible under the present faults. */
-  #whyMayMiss(step: Step): string | undefined {
-    const { faulty, outOfService, removed, isTolerated, hasWriterLeft } = this.session.health;
-    if (this.#held.isHeld && "volume" in step) return `${REJECTED_BESIDE} an open transaction`;
-    if (this.#archive.isStopped && "volume" in step) return `${REJECTED_BESIDE} a stopped archiver`;
-    if (outOfService.size === 0) return undefined;
-    if (step.do === "failover") return "the store rejects a failover during a fault";
-    if (step.do === "maintain") return "the store rejects maintenance during a fault";
-    const hasFault = step.do === "add-member"
-      ? faulty.keys().some((node) => !removed.has(node))
-      : step.do === "remove-member" && faulty.size > 0;
-    if (hasFault) return "the store rejects a change of members during a fault";
-    if (step.do !== "inject" || step.on.kind !== "writer" || isTolerated) return undefined;
-    return hasWriterLeft ? "the store has no writer without a quorum" : NO_INSTANCE;
-  }
-
   async #take(step: Step): Promise<Miss | undefined> {
-    switch (step.do) {
-      case "commit":
-      case "outlast":
-      case "wait":
-      case "linger":
-      case "roam":
-      case "clients":
-      case "cross-reads":
-      case "stay-reading":
-      case "full-load":
-      case "bulk-insert":
-      case "bulk-delete":
-      case "client-on":
-      case "idle":
-        return await this.#changeLoad(step);
-      case "use":
-        if (step.connection === this.#clients.connections.inUse) return undefined;
-        this.session.count("use");
-        this.#clients.workload.wake();
-        this.#clients.connections.inUse = step.connection;
-        return undefined;
-      case "inject":
-        return await this.nodes.harm(step.fault, await this.nodes.select(step.on));
-      case "read": {
-        await this.session.drain();
-        const since = this.session.connection.now;
-        const revive = () => this.nodes.revive(since);
-        await readAll(this.session, FIRST_VOLUME, this.session.patience, revive);
-        return undefined;
-      }
-      case "begin-moment":
-      case "moment":
-      case "restore":
-      case "stop-archiver":
-      case "start-archiver":
-        return await this.#archive.take(step);
-      case "begin":
-      case "prepare":
-      case "read-held":
-      case "commit-held":
-      case "roll-back-held":
-        return await this.#held.take(step);
-      case "start-readers":
-      case "stop-readers":
-      case "resume-readers":
-        return await takeReaderStep(step, this.session, this.nodes);
-      case "outgrow-log":
-        return await outgrowLog(this.session, this.nodes);
-      case "fill-bystander":
-        if (this.#hasBystander) return impossible("the bystander is already filled");
-        this.#hasBystander = true;
-        return await fillBystander(this.session);
-      case "during":
-      case "watch":
-        return await takeCompound(step, this.#stage);
-      default: {
-        const miss = await this.#durations.measure(step, () => this.#perform(step));
-        // A volume is of no use until its backtrack has ended, whatever has interrupted that.
-        const isInterrupted = miss?.kind === "unknown" &&
-          (this.nodes.faultCount > 0 || step.do === "backtrack") && "volume" in step &&
-          !isRemoval(step);
-        if (!isInterrupted) return miss;
-        this.#interrupted.push(step);
-        return undefined;
-      }
-    }
-  }
-
-  async #changeLoad(step: LoadStep): Promise<Miss | undefined> {
-    const { session, nodes } = this;
-    const clients = this.#clients;
-    if (step.do === "commit") return await awaitCommits(session, nodes, step.count);
-    if (step.do === "bulk-insert") {
-      const draw = (volume: string, done: number) =>
-        clients.workload.bulkInsert(volume, step.count - done);
-      return await sendInBulk(session, nodes, draw);
-    }
-    if (step.do === "bulk-delete") {
-      return await sendInBulk(session, nodes, (volume) => clients.workload.bulkDelete(volume));
-    }
-    if (step.do === "client-on") {
-      const [node] = nodes.layout.frontendsAmong(await nodes.select(step.on));
-      if (node !== undefined) clients.stayWith(node);
-    }
-    if (step.do === "outlast") await outlast(session, nodes);
-    if (step.do === "wait") await session.work(step.count / 100 * session.timeout);
-    if (step.do === "linger") await session.pause(step.count / 100 * session.takeover);
-    if (step.do === "roam") clients.roam(nodes.layout.frontendsAmong(nodes.layout.all));
-    if (step.do === "clients") clients.active = step.count;
-    if (step.do === "cross-reads") clients.hasCrossReads = true;
-    if (step.do === "stay-reading") clients.isPinnedReadOnly = true;
-    if (step.do === "full-load") clients.isFullLoad = true;
-    if (step.do !== "idle") return undefined;
-    if (!clients.volumes.includes(step.volume)) return impossible(`there is no ${step.volume}`);
-    clients.leaveIdle(step.volume);
+    if (!this.#table.verbOf(step).isOperation) return await this.perform(step);
+    const miss = await this.durations.measure(step, () => this.perform(step));
+    // A volume is of no use until its backtrack has ended, whatever has interrupted that.
+    const isInterrupted = miss?.kind === "unknown" && isOnVolume(step) && !isRemoval(step) &&
+      (this.nodes.faultCount > 0 || step.do === "backtrack");
+    if (!isInterrupted) return miss;
+    this.#interrupted.push(step);
     return undefined;
   }
 
-  async #perform(operation: StepOperation): Promise<Miss | undefined> {
-    const { nodes } = this;
-    switch (operation.do) {
-      case "heal":
-        return await nodes.heal(await nodes.selectToHeal(operation.on));
-      case "remove-member":
-        return await this.#members.remove(await nodes.select(operation.on));
-      case "add-member":
-        return await this.#members.add(await nodes.select(operation.on));
-      case "takeover":
-        await awaitTakeover(this.session, nodes);
-        return undefined;
-      case "failover": {
-        if (!this.#clients.hasVolume(FIRST_VOLUME)) {
-          return impossible(`there is no ${FIRST_VOLUME}`);
-        }
-        const [to] = operation.to
-          ? nodes.layout.frontendsAmong(await nodes.select(operation.to))
-          : [];
-        // During an election nobody may answer, and a second failover does no harm.
-        const miss = missOf(await nodes.insist(() => nodes.failOver(to), ["failed", "unknown"]));
-        if (miss === undefined) this.session.count("failover");
-        return miss;
-      }
-      case "backtrack":
-      case "delete":
-        // A mark or a clone that is repeated after this step would capture another state.
-        this.#interrupted = this.#interrupted.filter((one) =>
-          one.do === "backtrack" || !("volume" in one) || one.volume !== operation.volume
-        );
-        return await this.#volumes.perform(operation);
-      default:
-        return await this.#volumes.perform(operation);
-    }
+  /** Carries out a step, and returns the reason if it did not happen. */
+  async perform(step: Step): Promise<Miss | undefined> {
+    return await this.#table.verbOf(step).take(step, this) ?? undefined;
   }
 
-  #repeatLater(operation: StepOperation): void {
+  /** Notes an operation that the store did not carry out. */
+  repeatLater(operation: Step): void {
     if (!isRemoval(operation)) this.#interrupted.push(operation);
   }
 
-  /** Repeats the interrupted operations as an operator would, once no fault and no held transaction is left. */
+  /** Repeats no mark and no clone of a volume whose state is discarded, because it would capture another. */
+  forgetInterruptedOn(volume: string): void {
+    this.#interrupted = this.#interrupted.filter((one) =>
+      one.do === "backtrack" || one.volume !== volume
+    );
+  }
+
+  /** Repeats the interrupted operations as an operator would, once no fault and no open work is left. */
   async #repeatInterrupted(): Promise<void> {
     const { session } = this;
     while (this.#interrupted.length > 0 && session.health.faulty.size === 0) {
-      if (session.hasStalled || this.#held.isHeld) return;
+      if (session.hasStalled || this.openWork) return;
       // No other operation can run on a volume whose backtrack has not ended.
       const index = Math.max(0, this.#interrupted.findIndex((one) => one.do === "backtrack"));
       const [operation] = this.#interrupted.splice(index, 1);
@@ -308,23 +208,23 @@ export class Operator {
     }
   }
 
-  async #repeat(operation: StepOperation): Promise<Miss | undefined> {
-    if (!("volume" in operation)) return await this.#perform(operation);
+  async #repeat(operation: Step): Promise<Miss | undefined> {
+    if (!isOnVolume(operation)) return await this.perform(operation);
     const isUsable = this.#clients.volumes.includes(operation.volume);
     if (operation.do === "backtrack") {
-      return await (isUsable ? this.#volumes.perform(operation) : this.#volumes.repeat(operation));
+      return await (isUsable ? this.volumes.perform(operation) : this.volumes.repeat(operation));
     }
     if (!isUsable) return impossible(`there is no volume ${operation.volume}`);
     await awaitCommits(this.session, this.nodes, 1);
-    return this.session.hasStalled ? undefined : await this.#volumes.repeat(operation);
+    return this.session.hasStalled ? undefined : await this.volumes.repeat(operation);
   }
 
-  /** Heals and adds every node, commits on every volume, and reads everything. */
+  /** Heals every node, ends what is open, commits on every volume, and reads everything. */
   async finish(): Promise<void> {
     const { session, nodes } = this;
     await nodes.heal([...session.health.faulty.keys()]);
-    if (!session.hasStalled) await this.#members.add(nodes.layout.storage);
-    await this.#held.finish(true);
+    for (const subject of this.#table.subjects) await subject.finish?.(this);
+    await this.openWork?.end();
     await this.#repeatInterrupted();
     if (!session.hasStalled) await awaitCommits(session, nodes, 1);
     this.#clients.active = 0;
@@ -352,17 +252,17 @@ export class Operator {
     let declined: MissedStep | undefined;
     // No commit follows these restores, so they would show nothing of a feed.
     this.#clients.readers?.end();
-    for (const step of this.#archive.closingSteps) {
+    for (const step of this.#table.subjects.flatMap((one) => one.closingSteps?.(this) ?? [])) {
       if (!session.hasStalled) await this.take(step, []);
     }
-    for (const step of this.#volumes.restores()) {
+    for (const step of this.volumes.restores()) {
       if (session.hasStalled) return undefined;
       const volume = step.do === "clone" ? step.as : step.volume;
-      const miss = await this.#volumes.restore(step);
+      const miss = await this.volumes.restore(step);
       if (isRefusal(miss)) {
         return `the mark ${step.mark} was not restored at the end: ${miss!.reason}`;
       }
-      if (miss !== undefined) declined = { ...miss, step, wasPromised: false };
+      if (miss !== undefined) declined = { ...miss, step, actions: [step.do], wasPromised: false };
       else if (await readAll(session, volume, session.recovery)) session.count(RESTORED_MARK);
       else {
         const error = this.#clients.answers.errorOf("read");
@@ -387,7 +287,7 @@ export class Operator {
     const hasFirst = this.#clients.hasVolume(FIRST_VOLUME);
     if (hasFirst) await nodes.writer();
     // A store may keep the bystander in the files of the first volume.
-    const bystanders = this.#hasBystander && hasFirst ? [BYSTANDER] : [];
+    const bystanders = this.hasBystander && hasFirst ? [BYSTANDER] : [];
     for (const volume of [...this.#clients.volumes, ...bystanders]) {
       const since = session.connection.now;
       const patience = session.hasStalled ? session.timeout : session.recovery;

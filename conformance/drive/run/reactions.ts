@@ -6,8 +6,8 @@
 import type { FileCall, OnConnection } from "../api/adapter.ts";
 import { crash } from "../faults/of_nodes.ts";
 import type { CallHit } from "../schedule/sample.ts";
-import type { OuterOperation } from "../schedule/step.ts";
 import type { SingleAttempts } from "./single_attempts.ts";
+import type { Step } from "../schedule/step.ts";
 
 /** An operation that has had a failed call. */
 export interface Aftermath {
@@ -17,8 +17,8 @@ export interface Aftermath {
   readonly hasSucceeded: boolean;
 }
 
-const COMMIT: OuterOperation = { do: "commit", count: 1 };
-const READ: OuterOperation = { do: "read" };
+const COMMIT: Step = { do: "commit", count: 1 };
+const READ: Step = { do: "read" };
 
 function isIgnoredSync({ call, later, hasSucceeded }: Aftermath): boolean {
   return hasSucceeded && call.name === "sync" &&

@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import type { Adapter, KnownFailure } from "../api/adapter.ts";
-import { selectScenarios } from "../schedule/select.ts";
+import { selectScenarios } from "../scenarios/select.ts";
 import { hasReaders } from "../schedule/support.ts";
 import { Suite } from "../suite/suite.ts";
 import {

@@ -11,13 +11,13 @@ import { HistoryCheck } from "../../check/check_history.ts";
 import { type FileReport, type InvariantReport, violatedIn } from "../../check/report/report.ts";
 import { requestOf } from "../faults/of_nodes.ts";
 import { AdapterError, type BucketReport, type NodeReport } from "../api/adapter.ts";
-import { REFUSED_RESTORE, RESTORED_MARK } from "../schedule/actions.ts";
+import { mechanismsOf, REFUSED_RESTORE } from "./mechanisms.ts";
+import { Operator, RESTORED_MARK, type StepExecutions } from "./operator.ts";
 import type { RunFacts } from "../schedule/evidence.ts";
 import type { MissedStep } from "../schedule/miss.ts";
 import type { Plan } from "../schedule/plan.ts";
-import type { Mechanism } from "../schedule/scenario.ts";
+import type { Mechanism } from "../schedule/mechanisms.ts";
 import {
-  actionsIn,
   beginsIntercepted,
   beginsPart,
   faultsIn,
@@ -34,8 +34,6 @@ import type { Sightings } from "./during.ts";
 import { Journal } from "./journal.ts";
 import { LogPositions } from "./log_positions.ts";
 import { ResetError } from "./starts.ts";
-import { mechanismsOf } from "./mechanisms.ts";
-import { Operator } from "./operator.ts";
 import { isReadAfterReturn } from "./returns.ts";
 import { hasMetNoSync, slowdownIn } from "./slowdown.ts";
 
@@ -72,6 +70,8 @@ export interface TakenStep {
   readonly line: number;
   /** The nodes that each of its sets has stood for: `{ writer: ["n2"] }`. */
   readonly nodes: Readonly<Record<string, readonly string[]>>;
+  /** Why the step did not happen, if it did not. */
+  readonly missed?: string;
 }
 
 /** A run of a plan. Its history can be read even if one of its parts throws. */
@@ -139,7 +139,12 @@ export class Run {
    * `seconds` leave no time.
    * @param logs A folder for the logs of the store.
    */
-  constructor(public plan: Plan, readonly logs: string, readonly history = new Journal()) {}
+  constructor(
+    readonly table: StepExecutions,
+    public plan: Plan,
+    readonly logs: string,
+    readonly history = new Journal(),
+  ) {}
 
   /** The part of the plan that was carried out. A stall ends a run, without its closing restart. */
   get taken(): Plan {
@@ -170,6 +175,8 @@ export class Run {
     const isSilent = protocol?.report.triggered === false;
     return {
       store,
+      steps: this.taken.steps,
+      commits: this.commits,
       misses,
       happened,
       doubt: this.commits === 0
@@ -216,7 +223,7 @@ export class Run {
     connection.reserveMachine = () => cpuShare.reserve();
     await this.#reset(connection);
     options.onStart?.();
-    const operator = new Operator(connection, this.plan, this.history, cpuShare);
+    const operator = new Operator(this.table, connection, this.plan, this.history, cpuShare);
     const { session, nodes } = operator;
     this.#operator = operator;
     if (options.lastingErrors) session.lastingErrors = options.lastingErrors;
@@ -251,7 +258,7 @@ export class Run {
       faults: [
         ...new Set(faultsIn(steps).map(requestOf)),
         ...beginsIntercepted(steps) ? [INTERCEPT_CALL] : [],
-        ...actionsIn(steps).filter((action) => action === "restore"),
+        ...this.table.actionsIn(steps).filter((action) => action === "restore"),
       ],
       ...isRecorded && { record: folder },
       ...variant && { variant },
@@ -292,8 +299,11 @@ export class Run {
       this.#options.onPlace?.(place);
       taken.push(step);
       const line = this.history.length + 1;
+      const earlierMisses = this.misses.length;
       await this.#operator.take(step, plan.steps.slice(i + 1));
-      this.takenSteps.push({ line, nodes: this.#operator.nodes.namesIn(step) });
+      const missed = this.misses.slice(earlierMisses).find((miss) => miss.step === step)?.reason;
+      const nodes = this.#operator.nodes.namesIn(step);
+      this.takenSteps.push({ line, nodes, ...missed && { missed } });
       if (seconds !== undefined && await this.#hasFailedSoFar()) break;
     }
     if (beginsPart(plan.steps, plan.steps.length)) yield;

@@ -20,6 +20,7 @@ import { CANNOT_START_INTERCEPTED } from "../schedule/support.ts";
 import { MAX_VALUE_SIZE, type Plan } from "../schedule/plan.ts";
 import { AdapterConnection, type Target } from "../protocol/connection.ts";
 import type { RightAnswers } from "../protocol/right_answers.ts";
+import type { StepExecutions } from "./operator.ts";
 
 /** How runs are carried out and saved. */
 export interface RunnerOptions {
@@ -37,6 +38,7 @@ export interface RunnerOptions {
 
 /** The state that concurrent runners share. */
 export interface Group {
+  readonly table: StepExecutions;
   readonly concurrentRuns: ConcurrentRuns;
   readonly starts: Starts;
   readonly rightAnswers: RightAnswers;
@@ -114,7 +116,12 @@ export class Runner implements AsyncDisposable {
 
   #newRun(plan: Plan): Run {
     const folder = this.newFolder();
-    const run = new Run(plan, join(folder, "logs"), new Journal(join(folder, "history")));
+    const run = new Run(
+      this.#group.table,
+      plan,
+      join(folder, "logs"),
+      new Journal(join(folder, "history")),
+    );
     mkdirSync(run.logs);
     this.#runs.push(run);
     return run;

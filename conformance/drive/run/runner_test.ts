@@ -5,8 +5,8 @@ import type { Quirk } from "../testing/memory/behaviour.ts";
 import { diskStore, resultOf, versionedStore } from "../testing/stores.ts";
 import { runScenarios } from "../suite/jobs.ts";
 import type { Adapter } from "../api/adapter.ts";
-import { type Scenario, story } from "../schedule/scenario.ts";
-import { selectScenarios } from "../schedule/select.ts";
+import { type Scenario, story } from "../scenarios/scenario.ts";
+import { selectScenarios } from "../scenarios/select.ts";
 
 /**
  * A store that takes runs in batches. `slots` gets the slot of each run, or -1 for a run on its own.

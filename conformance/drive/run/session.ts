@@ -145,7 +145,8 @@ export class OperatorSession {
       const { now } = connection;
       if (now >= deadline) return false;
       this.clients.work();
-      this.#waiting ??= connection.wait(this.alarm > now ? this.alarm - now : Infinity)
+      const untilAlarm = this.alarm > now ? this.alarm - now : Infinity;
+      this.#waiting ??= connection.wait(Math.min(untilAlarm, this.clients.longestRest))
         .finally(() => this.#waiting = undefined);
       await this.#waiting;
     }

@@ -7,10 +7,10 @@ import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
 import type { ListOperation, OnConnection } from "../api/adapter.ts";
 import { impossible, type Miss } from "../schedule/miss.ts";
 import type { NodeSet } from "../schedule/node_sets.ts";
-import type { OuterOperation, StepOperation } from "../schedule/step.ts";
 import type { Nodes } from "./nodes.ts";
 import type { OperatorSession } from "./session.ts";
 import type { Sending, Volumes } from "./volumes.ts";
+import { isOnVolume, type Step } from "../schedule/step.ts";
 
 /** The parts of the operator that make requests. */
 export interface Hands {
@@ -18,7 +18,7 @@ export interface Hands {
   readonly nodes: Nodes;
   readonly volumes: Volumes;
   /** Performs an operation as a step of its own would, with retries. */
-  perform(operation: StepOperation): Promise<Miss | undefined>;
+  perform(operation: Step): Promise<Miss | undefined>;
 }
 
 const FAILED: Miss = { kind: "failed", reason: "the transaction has failed" };
@@ -32,17 +32,17 @@ export class SingleAttempts {
 
   /** Makes one attempt. A restart includes reads, because a store may recover only at its first request. */
   async perform(
-    operation: OuterOperation,
+    operation: Step,
     { overlaps, ...where }: Sending,
   ): Promise<Miss | undefined> {
     const { volumes } = this.hands;
     if (operation.do === "read") return await this.#readAll(where);
     if (operation.do === "commit") return await this.#transact([this.drawWrite()], where);
-    if ("volume" in operation) {
+    if (isOnVolume(operation)) {
       return await volumes.performOnce(operation, { ...where, ...overlaps && { overlaps } });
     }
     if (operation.do !== "heal") return await this.hands.perform(operation);
-    return await this.restart(operation.on) ?? await this.#readAll(where);
+    return await this.restart(operation.on!) ?? await this.#readAll(where);
   }
 
   /** Asks once for the return of some nodes. */
@@ -54,7 +54,7 @@ export class SingleAttempts {
 
   /** Like {@link perform}, but waits for a store that has missed a client's timeout, and may only be slow. */
   async performPatiently(
-    operation: OuterOperation,
+    operation: Step,
     where: OnConnection,
   ): Promise<Miss | undefined> {
     const { session } = this.hands;

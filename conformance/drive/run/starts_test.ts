@@ -1,7 +1,7 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { it } from "@std/testing/bdd";
 import { type Adapter, AdapterError } from "../api/adapter.ts";
-import { selectScenarios } from "../schedule/select.ts";
+import { selectScenarios } from "../scenarios/select.ts";
 import { runScenarios } from "../suite/jobs.ts";
 import { driveReport } from "../suite/report/report.ts";
 import { majorityStore } from "../testing/stores.ts";

@@ -8,11 +8,15 @@ import { RULE_OF_LEVEL, type RuleName } from "../../../spec/history/mod.ts";
 import type { Store } from "../api/adapter.ts";
 import { type MissedStep, missText, REJECTED_BESIDE } from "./miss.ts";
 import type { NumberedSet } from "./node_sets.ts";
-import { actionsIn, isCompound } from "./step.ts";
+import { isCompound, isInjection, type Schedule } from "./step.ts";
 
 /** What has happened in a checked run. */
 export interface RunFacts {
   readonly store: Store;
+  /** The steps that the run has tried to take. */
+  readonly steps: Schedule;
+  /** How many transactions with a write were acknowledged. */
+  readonly commits: number;
   /** The steps that did not happen. */
   readonly misses: readonly MissedStep[];
   /** How often each fault and each operation has happened. */
@@ -50,9 +54,28 @@ export type Need = (run: RunFacts) => Lack | undefined;
 const unknown = (reason: string): Lack => ({ verdict: "unknown", reason });
 const skipped = (reason: string): Lack => ({ verdict: "skipped", reason });
 
+/** Needs each of some things, and that a run commits and shows that no commit is lost. */
+function needingAll(first: Need, ...others: readonly Need[]): Need {
+  const certainty: Need = ({ doubt }) => doubt === undefined ? undefined : unknown(doubt);
+  const all = [first, certainty, triggering("commit-is-never-lost"), ...others];
+  return (run) => all.values().map((need) => need(run)).find(Boolean);
+}
+
+/** Needs the steps to have happened that `isNeeded` selects. */
+function taking(isNeeded: (miss: MissedStep, run: RunFacts) => boolean): Need {
+  return (run) => {
+    const misses = run.misses.filter((miss) => isNeeded(miss, run));
+    const undeclared = misses.find(({ kind }) => kind === "unsupported");
+    // Many `during` steps of a sweep miss for the same reason, so naming one step would mislead.
+    if (undeclared && isCompound(undeclared.step)) return skipped(undeclared.reason);
+    if (undeclared) return skipped(missText(undeclared));
+    return misses[0] && unknown(missText(misses[0]));
+  };
+}
+
 /**
- * The function `lacks` of a scenario. Every run must take the steps that the store's declarations
- * promise, commit, and show that no commit is lost.
+ * The function `lacks` of a scenario with a fixed schedule. Every run must take the steps that the
+ * store's declarations promise.
  *
  * @param isNeeded Selects the further steps that must happen.
  */
@@ -60,17 +83,41 @@ export function needing(
   isNeeded: (miss: MissedStep, run: RunFacts) => boolean = () => false,
   ...others: readonly Need[]
 ): Need {
-  const steps: Need = (run) => {
-    const misses = run.misses.filter((miss) => miss.wasPromised || isNeeded(miss, run));
-    const undeclared = misses.find(({ kind }) => kind === "unsupported");
-    // Many `during` steps of a sweep miss for the same reason, so naming one step would mislead.
-    if (undeclared && isCompound(undeclared.step)) return skipped(undeclared.reason);
-    if (undeclared) return skipped(missText(undeclared));
-    return misses[0] && unknown(missText(misses[0]));
-  };
-  const certainty: Need = ({ doubt }) => doubt === undefined ? undefined : unknown(doubt);
-  const all = [steps, certainty, triggering("commit-is-never-lost"), ...others];
-  return (run) => all.values().map((need) => need(run)).find(Boolean);
+  return needingAll(taking((miss, run) => miss.wasPromised || isNeeded(miss, run)), ...others);
+}
+
+/** A drawn run needs a commit for each so many faults, and this share of its faults must happen. */
+const ENOUGH = { faultsPerCommit: 4, shareOfFaults: 0.5 };
+
+const enoughFaultsAndCommits: Need = ({ steps, misses, commits }) => {
+  const missed = misses.filter(({ step }) => isInjection(step));
+  const drawn = steps.filter(isInjection).length;
+  const happened = drawn - missed.length;
+  if (happened < ENOUGH.shareOfFaults * drawn) {
+    return unknown(`only ${happened} of ${drawn} drawn faults happened; ${missText(missed[0]!)}`);
+  }
+  if (commits * ENOUGH.faultsPerCommit >= happened) return undefined;
+  return unknown(`the store committed too little to be tested: ${commits} in ${happened} faults`);
+};
+
+/**
+ * The function `lacks` of a scenario with drawn schedules. Any one step may be rejected, or may no longer
+ * apply, but enough faults and commits must happen.
+ *
+ * @param actions The faults or operations of which one must happen, if the scenario is about some.
+ */
+export function needingEnough(actions: readonly string[], ...others: readonly Need[]): Need {
+  const isIdle = ({ happened }: RunFacts) =>
+    actions.length > 0 && !actions.some((action) => happened.has(action));
+  const explainsIdleness = (miss: MissedStep, run: RunFacts) =>
+    isIdle(run) && miss.actions.some((one) => actions.includes(one));
+  const idle: Lack = { verdict: "idle", reason: `no run had any of: ${actions.join(", ")}` };
+  return needingAll(
+    taking(explainsIdleness),
+    enoughFaultsAndCommits,
+    ...others,
+    (run) => isIdle(run) ? idle : undefined,
+  );
 }
 
 /** The function `lacks` of a scenario whose runs must take all their steps. */
@@ -84,8 +131,8 @@ export function needingEveryStep(...others: readonly Need[]): Need {
 /** The function `lacks` of a scenario whose runs must have one of some faults or operations. */
 export function needingOneOf(actions: readonly string[], ...others: readonly Need[]): Need {
   const isIdle = ({ happened }: RunFacts) => !actions.some((action) => happened.has(action));
-  const explainsIdleness = ({ kind, step }: MissedStep, run: RunFacts) =>
-    isIdle(run) && kind === "unsupported" && actionsIn([step]).some((one) => actions.includes(one));
+  const explainsIdleness = ({ kind, actions: missed }: MissedStep, run: RunFacts) =>
+    isIdle(run) && kind === "unsupported" && missed.some((one) => actions.includes(one));
   const idle: Lack = { verdict: "idle", reason: `no run had any of: ${actions.join(", ")}` };
   return needing(explainsIdleness, ...others, (run) => isIdle(run) ? idle : undefined);
 }

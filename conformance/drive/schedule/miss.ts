@@ -20,6 +20,8 @@ export interface Miss {
 /** A step of a run that did not happen. */
 export interface MissedStep extends Miss {
   readonly step: Step;
+  /** The faults and operations of the step, as reports count them. */
+  readonly actions: readonly string[];
   /** True if the store was asked for the step while no node had a fault. */
   readonly wasPromised: boolean;
 }

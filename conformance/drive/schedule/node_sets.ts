@@ -6,10 +6,12 @@
 import {
   type Claims,
   covers,
+  type Health,
   namedInstances,
   type Placement,
   type Tolerance,
 } from "../../../spec/history/mod.ts";
+import { faultNamed } from "../faults/of_nodes.ts";
 
 /** A set of nodes whose members follow from the store's declarations and its first writer. */
 export interface NumberedSet {
@@ -31,23 +33,63 @@ export function nthNode(number: number): NumberedSet {
 /** The target of a step. */
 export type NodeSet = NumberedSet | { readonly kind: "all" } | RoleSet;
 
-/** A node that is known only in the run: the writer, or one end of the last intercepted exchange. */
+/** One node, by the role that it has when a step runs. */
+export interface NodeRole {
+  /**
+   * A `follower` is in service and is not the writer. `faulty` counts from the node whose fault is the
+   * oldest. `caller` and `callee` are the ends of the last intercepted exchange of messages.
+   */
+  readonly kind: "writer" | "former-writer" | "follower" | "faulty" | "caller" | "callee";
+  /** For `follower` and `faulty`: counts from 1, and wraps around. */
+  readonly number?: number;
+}
+
+/** A set of nodes whose members are known only when its step runs. */
 export interface RoleSet {
-  readonly kind: "writer" | "caller" | "callee";
-  /** True for all storage nodes but that node. */
+  readonly kind: "roles";
+  readonly roles: readonly NodeRole[];
+  /** True to select all other nodes instead. */
   readonly isInverted?: boolean;
+}
+
+/** The nodes that have the roles at one moment. A role may have no node. */
+export type RoleHolders = { readonly [Kind in NodeRole["kind"]]?: readonly string[] };
+
+/** The set of the nodes that have some roles. */
+export function nodesIn(...roles: readonly NodeRole[]): RoleSet {
+  return { kind: "roles", roles };
+}
+
+export const ALL: NodeSet = { kind: "all" };
+export const WRITER: RoleSet = nodesIn({ kind: "writer" });
+
+/** The nodes that are not in a set. */
+export function allBut<Set extends NumberedSet | RoleSet>(set: Set): Set {
+  return { ...set, isInverted: true };
 }
 
 /** Are the members of a set known only in the run? */
 export function isRole(set: NodeSet): set is RoleSet {
-  return set.kind !== "all" && !("number" in set);
+  return set.kind === "roles";
 }
 
-/** The text of a set, such as `all-but-az2+1`. */
+/** Does a set name a role? */
+export function hasRole(set: NodeSet | undefined, kind: NodeRole["kind"]): boolean {
+  return set !== undefined && isRole(set) && set.roles.some((role) => role.kind === kind);
+}
+
+/** The text of a set, such as `all-but-az2+1` or `writer+follower2`. */
 export function nodeSetText(set: NodeSet): string {
   if (set.kind === "all") return set.kind;
-  const name = `${set.isInverted ? "all-but-" : ""}${set.kind}`;
-  return isRole(set) ? name : `${name}${set.number}${set.plus ? `+${set.plus}` : ""}`;
+  const names = isRole(set)
+    ? set.roles.map(({ kind, number = "" }) => `${kind}${number}`)
+    : [`${set.kind}${set.number}`, ...set.plus ? [set.plus] : []];
+  return `${set.isInverted ? "all-but-" : ""}${names.join("+")}`;
+}
+
+/** The nodes that have a fault which takes them out of their role, the oldest fault first. */
+export function faultyNodes({ faulty }: Health): string[] {
+  return [...faulty].filter(([, { name }]) => !faultNamed(name)?.isMild).map(([node]) => node);
 }
 
 function nth<T>(items: readonly T[], number: number): T[] {
@@ -106,6 +148,21 @@ export class NodeLayout {
     const named = this.#named(set);
     const pool = set.kind === "az" ? this.all : this.storage;
     return pool.filter((name) => named.includes(name) !== (set.isInverted ?? false));
+  }
+
+  /** The nodes that have the roles which follow from the writer and the faults. */
+  holdersOf(health: Health, writer: string | undefined): RoleHolders {
+    const faulty = faultyNodes(health);
+    const isFollower = (node: string) =>
+      node !== writer && !faulty.includes(node) && !health.removed.has(node);
+    return { writer: writer ? [writer] : [], follower: this.all.filter(isFollower), faulty };
+  }
+
+  /** The nodes of a set of roles. `all-but-writer` has only storage nodes, so an instance can take over. */
+  selectByRole(set: RoleSet, holders: RoleHolders): readonly string[] {
+    const named = set.roles.flatMap(({ kind, number = 1 }) => nth(holders[kind] ?? [], number));
+    if (!set.isInverted) return [...new Set(named)];
+    return (hasRole(set, "writer") ? this.storage : this.all).filter((one) => !named.includes(one));
   }
 
   /** The given nodes that can take transactions: the named instances, if there are any. */

@@ -4,7 +4,7 @@ import { type Claims, covers, type Tolerance } from "../../../spec/history/mod.t
 import { diskStore, majorityStore, resultOf, runOf } from "../testing/stores.ts";
 import { NodeLayout, type NumberedSet } from "./node_sets.ts";
 import type { Injection } from "./step.ts";
-import { parseStep } from "./step_grammar.ts";
+import { parseStep } from "../steps/mod.ts";
 
 /** Nodes whose availability zone (AZ) is the first letter of their name. */
 const placed = (names: string) => names.split(" ").map((name) => ({ name, az: name[0]! }));

@@ -10,6 +10,8 @@ import type { Schedule } from "./step.ts";
 export interface Plan {
   readonly seed: number;
   readonly steps: Schedule;
+  /** For a drawn schedule: the subjects that it was drawn from. */
+  readonly subjects?: readonly string[];
   readonly workload?: WorkloadSettings;
   /** Present if the store has `variants`. */
   readonly variant?: Variant;

@@ -3,7 +3,7 @@ import { describe, it } from "@std/testing/bdd";
 import { losingStore, resultOfSchedule } from "../testing/stores.ts";
 import { shrunk } from "./shrink.ts";
 import { stepText } from "./step.ts";
-import { parseSchedule } from "./step_grammar.ts";
+import { parseSchedule } from "../steps/mod.ts";
 
 const PLAN = {
   seed: 1,

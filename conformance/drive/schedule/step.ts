@@ -1,41 +1,40 @@
 /**
- * The steps of a schedule: what an operator does while clients run. `docs/reference/steps.md` lists
- * them, and `step_grammar.ts` parses their text.
+ * The steps of a schedule, as data: what an operator does while clients run. `../steps/` defines their
+ * verbs.
  *
  * @module
  */
-import { crash, type Fault } from "../faults/of_nodes.ts";
+import { crash, type Fault, faultNamed } from "../faults/of_nodes.ts";
 import type { CallFault } from "../faults/of_calls.ts";
 import type { RequestFault } from "../faults/of_requests.ts";
 import type { CallPoint } from "../api/adapter.ts";
-import { isRole, type NodeSet, nodeSetText } from "./node_sets.ts";
+import { ALL, isRole, type NodeSet, nodeSetText } from "./node_sets.ts";
 
-/** A step that only the clients take. */
-export type LoadStep =
-  | {
-    readonly do: "commit" | "wait" | "linger" | "clients" | "bulk-insert";
-    readonly count: number;
-  }
-  | { readonly do: "outlast" | "cross-reads" | "stay-reading" | "full-load" | "bulk-delete" }
-  | { readonly do: "read" | "roam" | "fill-bystander" | "outgrow-log" }
-  | { readonly do: "client-on"; readonly on: NodeSet }
-  | { readonly do: "idle"; readonly volume: string };
-
-/** A step that only the readers of a change feed take. */
-export type ReaderStep =
-  | { readonly do: "start-readers" | "stop-readers" }
-  | { readonly do: "resume-readers"; readonly on?: NodeSet };
-
-/** A step on the continuous backup of the first volume. `without` is the number of a missing object. */
-export type ArchiveStep =
-  | { readonly do: "begin-moment" | "moment"; readonly moment: string }
-  | { readonly do: "restore"; readonly moment: string; readonly without?: number }
-  | { readonly do: "stop-archiver" | "start-archiver" };
-
-/** A step on the held transaction. */
-export interface HoldStep {
-  readonly do: "begin" | "prepare" | "read-held" | "commit-held" | "roll-back-held";
+/** The arguments that a verb can take. The text of a step has them in this order. */
+export interface StepArguments {
+  readonly count?: number;
+  readonly volume?: string;
+  /** The name of a new volume. */
+  readonly as?: string;
+  readonly mark?: string;
+  readonly moment?: string;
+  /** The name of a maintenance operation. */
+  readonly operation?: string;
+  readonly connection?: string;
+  readonly on?: NodeSet;
+  /** The number of an archived object that is missing. */
+  readonly without?: number;
+  /** One of the store's kinds of mark, backtrack or clone. */
+  readonly kind?: string;
 }
+
+/** One step of a schedule: a verb and its arguments. */
+export interface Step extends StepArguments {
+  readonly do: string;
+}
+
+/** The steps of one run. */
+export type Schedule = readonly Step[];
 
 /** An operation of which a store may have several kinds. */
 export type KindedOperation =
@@ -52,25 +51,10 @@ export type VolumeOperation =
   | { readonly do: "delete"; readonly volume: string }
   | { readonly do: "maintain"; readonly volume: string; readonly operation: string };
 
-/** Something that the operator asks of the store, and that takes time. */
-export type StepOperation =
-  | VolumeOperation
-  | { readonly do: "failover"; readonly to?: NodeSet }
-  | { readonly do: "takeover" }
-  | { readonly do: "heal" | "remove-member" | "add-member"; readonly on: NodeSet };
-
-/** The beginning of a fault, which lasts until a `heal`. */
-export interface Injection {
-  readonly do: "inject";
-  readonly fault: Fault;
+/** The beginning of a fault, which lasts until a `heal`. The verb is the name of the fault. */
+export interface Injection extends Step {
   readonly on: NodeSet;
 }
-
-/** What one connection does in one request. */
-export type ConnectionStep = { readonly do: "commit"; readonly count: 1 } | VolumeOperation;
-
-/** An operation that can have points. A `heal` stands for a recovery, a repair or a catch-up. */
-export type OuterOperation = StepOperation | ConnectionStep | { readonly do: "read" };
 
 /** A place inside an operation. A system call or a request waits there until the step lets it go on. */
 export type OperationPoint =
@@ -83,105 +67,68 @@ export type OperationPoint =
   /** A request to object storage, by its number among the requests that the error applies to. */
   | { readonly kind: "request"; readonly access: "read" | "write"; readonly number: number };
 
-/** A step that can happen at a point. An operation runs on a second connection, if the store has several. */
-export type InnerStep =
-  | Injection
-  | ConnectionStep
-  | { readonly do: "read" }
-  | { readonly do: "wait"; readonly count: number };
-
 /**
  * An operation with an error, faults or other operations at one of its points. The faults are then
  * healed, and the operation is repeated if a fault or the error made it fail.
  */
-export interface During {
+export interface During extends Step {
   readonly do: "during";
-  readonly operation: OuterOperation;
+  /** The operation that has the point. A `heal` stands for a recovery, a repair or a catch-up. */
+  readonly outer: Step;
   readonly at: OperationPoint;
   /** The answer that the system call or the request gets. */
   readonly error?: CallFault | RequestFault;
-  /** The steps at the point, one after another. */
-  readonly meanwhile: readonly InnerStep[];
+  /** The steps at the point, in order. An operation runs on a second connection, if the store has one. */
+  readonly meanwhile: Schedule;
 }
 
 /** An operation whose points are recorded, so that later runs can act at them. */
-export interface Watch {
+export interface Watch extends Step {
   readonly do: "watch";
-  readonly operation: OuterOperation;
-  /** Whose system calls are recorded, or `bucket` for requests. Default: the calls of the only node. */
-  readonly on?: NodeSet | "bucket";
+  readonly outer: Step;
+  /** True to record requests to object storage, and not the system calls of `on` or of the only node. */
+  readonly isOnBucket?: true;
 }
 
 /** A step that has an operation in it. */
 export type CompoundStep = During | Watch;
 
-/** One step of a schedule. */
-export type Step =
-  | LoadStep
-  | ReaderStep
-  | ArchiveStep
-  | HoldStep
-  | StepOperation
-  | Injection
-  | CompoundStep
-  | { readonly do: "use"; readonly connection: string };
+/** Does a step act at a point of an operation? */
+export const isDuring = (step: Step): step is During => step.do === "during";
 
-/** The steps of one run. */
-export type Schedule = readonly Step[];
+/** Does a step record the points of an operation? */
+export const isWatch = (step: Step): step is Watch => step.do === "watch";
+
+/** Does a step contain an operation? */
+export const isCompound = (step: Step): step is CompoundStep => isDuring(step) || isWatch(step);
+
+/** The fault that a step begins, if it begins one. */
+export const faultOf = (step: Step): Fault | undefined => faultNamed(step.do);
+
+/** Does a step begin a fault? */
+export const isInjection = (step: Step): step is Injection => faultOf(step) !== undefined;
+
+/** Is a step an operation that the store carries out on a volume? */
+export function isOnVolume(step: Step): step is VolumeOperation {
+  return step.volume !== undefined && step.do !== "idle";
+}
 
 /** The text of a step, such as `crash az1` or `during mark v1 m1 at 30% crash all`. */
 export function stepText(step: Step): string {
-  switch (step.do) {
-    case "inject":
-      return `${step.fault.name} ${nodeSetText(step.on)}`;
-    case "during": {
-      const parts = [step.error?.name, step.meanwhile.map(stepText).join(", ")].filter(Boolean);
-      return `during ${stepText(step.operation)} at ${pointText(step.at)} ${parts.join(" while ")}`;
-    }
-    case "watch": {
-      const place = typeof step.on === "object" ? nodeSetText(step.on) : step.on;
-      return `watch ${stepText(step.operation)}${place ? ` on ${place}` : ""}`;
-    }
-    case "commit":
-    case "wait":
-    case "linger":
-    case "clients":
-    case "bulk-insert":
-      return `${step.do} ${step.count}`;
-    case "heal":
-    case "remove-member":
-    case "add-member":
-    case "client-on":
-      return `${step.do} ${nodeSetText(step.on)}`;
-    case "failover":
-      return step.to ? `failover ${nodeSetText(step.to)}` : step.do;
-    case "resume-readers":
-      return step.on ? `${step.do} ${nodeSetText(step.on)}` : step.do;
-    case "begin-moment":
-    case "moment":
-      return `${step.do} ${step.moment}`;
-    case "restore":
-      return `restore ${step.moment}${
-        step.without === undefined ? "" : ` without ${step.without}`
-      }`;
-    case "expire":
-      return `${step.do} ${step.volume} ${step.mark}`;
-    case "mark":
-    case "backtrack":
-    case "clone": {
-      const words = [step.do, step.volume, step.do === "clone" && step.as, step.mark];
-      return [...words, step.kind && `by ${step.kind}`].filter(Boolean).join(" ");
-    }
-    case "maintain":
-      return `maintain ${step.volume} ${step.operation}`;
-    case "delete":
-    case "idle":
-      return `${step.do} ${step.volume}`;
-    case "use":
-      return `use ${step.connection}`;
-    default:
-      return step.do;
+  if (isDuring(step)) {
+    const parts = [step.error?.name, step.meanwhile.map(stepText).join(", ")].filter(Boolean);
+    return `during ${stepText(step.outer)} at ${pointText(step.at)} ${parts.join(" while ")}`;
   }
+  const { count, volume, as, mark, moment, operation, connection, without, kind } = step;
+  const on = step.on && nodeSetText(step.on);
+  if (isWatch(step)) {
+    const place = step.isOnBucket ? "bucket" : on;
+    return `watch ${stepText(step.outer)}${place ? ` on ${place}` : ""}`;
+  }
+  const words = [step.do, count, volume, as, mark, moment, operation, connection, on];
+  if (without !== undefined) words.push("without", without);
+  if (kind !== undefined) words.push("by", kind);
+  return words.filter((word) => word !== undefined).join(" ");
 }
 
 function pointText(at: OperationPoint): string {
@@ -196,47 +143,38 @@ export function callKindOf({ name, path }: Omit<CallPoint, "number">): string {
   return `${name}(${path})`;
 }
 
-/** Does a step contain an operation? */
-export function isCompound(step: Step): step is CompoundStep {
-  return step.do === "during" || step.do === "watch";
-}
-
 /** The steps at the point of a `during`, with the kill that its error may bring. */
-export function innerStepsOf({ error, meanwhile }: During): readonly InnerStep[] {
+export function innerStepsOf({ error, meanwhile }: During): Schedule {
   const kills = error !== undefined && "kills" in error;
-  return kills ? [...meanwhile, { do: "inject", fault: crash, on: { kind: "all" } }] : meanwhile;
+  return kills ? [...meanwhile, { do: crash.name, on: ALL }] : meanwhile;
 }
 
 /** The faults that begin at the point of a `during`. */
 export function faultsInside(step: During): Injection[] {
-  return innerStepsOf(step).filter((inner) => inner.do === "inject");
+  return innerStepsOf(step).filter(isInjection);
 }
 
 /** The operations that run at the point of a `during`. */
-export function operationsInside({ meanwhile }: During): OuterOperation[] {
-  return meanwhile.filter((inner) =>
-    inner.do !== "inject" && inner.do !== "wait"
-  ) as OuterOperation[];
+export function operationsInside({ meanwhile }: During): Schedule {
+  return meanwhile.filter((inner) => !faultOf(inner) && inner.do !== "wait");
 }
 
 /** The nodes whose system calls a step needs, if the step names nodes. */
 export function nodesAtPoint(step: CompoundStep): NodeSet | undefined {
-  if (step.do === "watch") return step.on === "bucket" ? undefined : step.on;
+  if (isWatch(step)) return step.on;
   return step.at.kind === "call" && step.at.on || faultsInside(step)[0]?.on;
 }
 
 /** Does a step need the store's system calls to be intercepted? */
 export function needsInterceptor(step: Step): boolean {
-  if (step.do === "inject") return step.fault.needs === "interceptor";
-  if (step.do === "watch") return step.on !== "bucket";
-  return step.do === "during" && (step.at.kind === "call" || step.meanwhile.some(needsInterceptor));
+  if (isWatch(step)) return !step.isOnBucket;
+  if (isDuring(step)) return step.at.kind === "call" || step.meanwhile.some(needsInterceptor);
+  return faultOf(step)?.needs === "interceptor";
 }
 
 /** Does a step act at the store's requests to object storage? */
 export function needsBucket(step: Step): boolean {
-  return step.do === "watch"
-    ? step.on === "bucket"
-    : step.do === "during" && step.at.kind === "request";
+  return isWatch(step) ? step.isOnBucket === true : isDuring(step) && step.at.kind === "request";
 }
 
 /**
@@ -250,11 +188,11 @@ export function beginsIntercepted(steps: Schedule): boolean {
 
 /** Is the point of a step a call of a node that is still dead from the last fault before the step? */
 function holdsRestart(step: Step, before: Schedule): boolean {
-  if (step.do !== "during" || step.at.kind !== "call") return false;
-  const on: NodeSet = nodesAtPoint(step) ?? { kind: "all" };
+  if (!isDuring(step) || step.at.kind !== "call") return false;
+  const on = nodesAtPoint(step) ?? ALL;
   if (isRole(on)) return false;
   const last = before.flatMap(partsOf).findLast((one) => "on" in one);
-  return last?.do === "inject" && last.fault === crash && nodeSetText(last.on) === nodeSetText(on);
+  return last?.do === crash.name && nodeSetText(last.on!) === nodeSetText(on);
 }
 
 /**
@@ -263,7 +201,7 @@ function holdsRestart(step: Step, before: Schedule): boolean {
  */
 export function beginsPart(steps: Schedule, index: number): boolean {
   return [steps[index - 1], steps[index]].some((step) =>
-    step?.do === "inject" || step?.do === "during" && step.meanwhile.length > 0
+    step !== undefined && (isDuring(step) ? step.meanwhile.length > 0 : isInjection(step))
   );
 }
 
@@ -273,42 +211,34 @@ export function hasKinds(step: Step): step is KindedOperation {
 }
 
 /** An operation that the operator has requested must be able to end. A takeover is left to the store. */
-export function healsItsFaults({ operation }: During): boolean {
-  return operation.do !== "takeover";
+export function healsItsFaults({ outer }: During): boolean {
+  return outer.do !== "takeover";
 }
 
 /** The steps that a step consists of, in order. A compound step among them stands for its point. */
 export function partsOf(step: Step): Step[] {
   if (!isCompound(step)) return [step];
-  if (step.do === "watch") return [step.operation, step];
+  if (isWatch(step)) return [step.outer, step];
   const remedies = (healsItsFaults(step) ? faultsInside(step) : []).map(({ on }): Step => ({
     do: "heal",
     on,
   }));
-  return [step.operation, step, ...innerStepsOf(step), ...remedies];
+  return [step.outer, step, ...innerStepsOf(step), ...remedies];
 }
 
 /** Replaces a plain step, or each step inside a compound step, by a step with the same verb. */
 export function withOperations(step: Step, replace: (step: Step) => Step): Step {
   if (!isCompound(step)) return replace(step);
-  const operation = replace(step.operation) as OuterOperation;
-  if (step.do === "watch") return { ...step, operation };
-  return { ...step, operation, meanwhile: step.meanwhile.map(replace) as InnerStep[] };
-}
-
-/** The name by which reports count a step: that of its fault or its error, or else its verb. */
-export function actionOf(step: Step): string {
-  if (step.do === "inject") return step.fault.name;
-  if (step.do === "moment") return "restore";
-  if (step.do === "restore" && step.without !== undefined) return "hide-object";
-  if (step.do !== "during") return step.do;
-  if (step.at.kind === "message") return "at-message";
-  return step.error?.name ?? (faultsInside(step).length > 0 ? "interrupt" : "overlap");
+  const outer = replace(step.outer);
+  const replaced: CompoundStep = isWatch(step)
+    ? { ...step, outer }
+    : { ...step, outer, meanwhile: step.meanwhile.map(replace) };
+  return replaced;
 }
 
 /** The steps of a schedule that act inside an operation. */
 export function duringsIn(steps: Schedule): During[] {
-  return steps.filter((step) => step.do === "during");
+  return steps.filter(isDuring);
 }
 
 /** The last step of a schedule that acts inside an operation. */
@@ -323,24 +253,18 @@ export function lastDuringIn(steps: Schedule): During | undefined {
 export function siteOf(steps: Schedule): string | undefined {
   const step = lastDuringIn(steps);
   if (step === undefined) return undefined;
-  const { operation, at, error } = step;
-  const nameOf = (one: Step) => one.do === "maintain" ? one.operation : actionOf(one);
+  const { outer, at, error } = step;
+  const nameOf = (one: Step) => one.operation ?? one.do;
   if (at.kind === "call" && error !== undefined) {
     return `${callKindOf(at)} ${"error" in error ? "fails" : "is short"}`;
   }
-  if (error !== undefined) return `${error.name} in ${nameOf(operation)}`;
+  if (error !== undefined) return `${error.name} in ${nameOf(outer)}`;
   const [fault] = faultsInside(step);
-  if (fault === undefined) return `${nameOf(step.meanwhile.at(-1)!)} in ${nameOf(operation)}`;
-  return at.kind === "call" ? `${fault.fault.name} at ${at.path}` : undefined;
-}
-
-/** The actions of a schedule, each once. */
-export function actionsIn(steps: Schedule): string[] {
-  return [...new Set(steps.flatMap(partsOf).map(actionOf))];
+  if (fault === undefined) return `${nameOf(step.meanwhile.at(-1)!)} in ${nameOf(outer)}`;
+  return at.kind === "call" ? `${fault.do} at ${at.path}` : undefined;
 }
 
 /** The faults of a schedule, each once. */
 export function faultsIn(steps: Schedule): Fault[] {
-  const parts = steps.flatMap(partsOf);
-  return [...new Set(parts.flatMap((step) => step.do === "inject" ? [step.fault] : []))];
+  return [...new Set(steps.flatMap(partsOf).flatMap((step) => faultOf(step) ?? []))];
 }

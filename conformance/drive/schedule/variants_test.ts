@@ -4,8 +4,8 @@ import { applicationStore, resultOf, resultOfSchedule } from "../testing/stores.
 import type { Adapter, Kinds } from "../api/adapter.ts";
 import { Suite } from "../suite/suite.ts";
 import type { Plan } from "./plan.ts";
-import { selectScenarios } from "./select.ts";
-import { soak } from "./soak.ts";
+import { selectScenarios } from "../scenarios/select.ts";
+import { soak } from "../scenarios/drawn.ts";
 import { hasKinds } from "./step.ts";
 import { varied } from "./variants.ts";
 

@@ -7,7 +7,7 @@
 import type { Run } from "../run/run.ts";
 import type { Runner } from "../run/runner.ts";
 import type { Plan } from "../schedule/plan.ts";
-import type { Scenario } from "../schedule/scenario.ts";
+import type { Scenario } from "../scenarios/scenario.ts";
 import { violatedOfKind } from "./failures.ts";
 import { type RunVerdict, verdictOf } from "./verdict.ts";
 

@@ -15,7 +15,7 @@ import {
   hasInOrder,
   kindOf,
   knownFailureText,
-} from "../schedule/known_failures.ts";
+} from "../scenarios/known_failures.ts";
 
 /** What the decision needs of a checked run. */
 export interface CheckedRun {

@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { NEEDS_ROOT } from "../api/adapter.ts";
 import { inTempFolder, runCli } from "../../cli/testing/commands.ts";
-import { QUICK } from "../schedule/select.ts";
+import { QUICK } from "../scenarios/select.ts";
 import type { DriveReport } from "./report/report.ts";
 import { shellStore } from "../testing/shell_store.ts";
 

@@ -18,7 +18,7 @@ import { runScenarios } from "./jobs.ts";
 import type { Adapter, Reply } from "../api/adapter.ts";
 import { failureLines } from "./report/failure.ts";
 import { NOT_READ, TOO_LATE } from "../schedule/evidence.ts";
-import { SCENARIOS } from "../schedule/select.ts";
+import { SCENARIOS } from "../scenarios/select.ts";
 
 const NO_OLDER_DISKS = "the store does not declare that it survives a disk with older contents";
 

@@ -30,7 +30,7 @@ import {
   type FailureKind,
   kindOf,
   plansWithoutEachStep,
-} from "../schedule/known_failures.ts";
+} from "../scenarios/known_failures.ts";
 import type { Plan } from "../schedule/plan.ts";
 import { stepText } from "../schedule/step.ts";
 import { whyNoControl } from "./verdict.ts";

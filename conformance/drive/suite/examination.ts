@@ -16,14 +16,14 @@ import {
   kindOf,
   plansWithoutEachStep,
   stepNamesIn,
-} from "../schedule/known_failures.ts";
+} from "../scenarios/known_failures.ts";
 import type { Plan } from "../schedule/plan.ts";
 import type { Sample, TrialOutcome } from "../schedule/sample.ts";
-import type { Budget, Scenario, Watched } from "../schedule/scenario.ts";
+import type { Budget, Scenario, Watched } from "../scenarios/scenario.ts";
 import { duringsIn } from "../schedule/step.ts";
 import { untestableIn } from "../schedule/support.ts";
-import { stepsInOneRun } from "../schedule/catch_up.ts";
-import { sharingRun } from "../schedule/sweep.ts";
+import { stepsInOneRun } from "../scenarios/sweeps/catch_up.ts";
+import { sharingRun } from "../scenarios/sweeps/sweep.ts";
 import { varied } from "../schedule/variants.ts";
 import { type Attempt, ATTEMPTS, Attempts } from "./attempts.ts";
 import { causeOf, type Control, type Experiment } from "./cause.ts";

@@ -3,19 +3,20 @@
  *
  * @module
  */
+import { availableParallelism } from "node:os";
 import type { StoreSource } from "../host/task.ts";
 import type { Store, Target } from "../protocol/connection.ts";
 import type { ScenarioResult } from "./result.ts";
-import type { Scenario } from "../schedule/scenario.ts";
+import type { Scenario } from "../scenarios/scenario.ts";
 import { Suite, type SuiteOptions } from "./suite.ts";
-import { inGroups, runnableIn, type Task, tasksOf } from "./tasks.ts";
+import { runnableIn, type Task, tasksOf } from "./tasks.ts";
+import { Agenda, type TaskResults } from "./agenda.ts";
+import { Headroom } from "./headroom.ts";
 
 /** How a list of scenarios is run. */
 export interface JobOptions extends SuiteOptions {
-  /** How many scenarios run at once. Default: what the adapter's hello says. */
+  /** How many scenarios run at once. Default: as many as the machine has room for, up to the hello's `jobs`. */
   readonly jobs?: number | undefined;
-  /** The time after which the suite ends. Until then it repeats with new seeds. Unit: seconds. */
-  readonly seconds?: number | undefined;
   /** Receives the store's declarations, and the number of scenarios that will run. */
   readonly onStart?: (store: Store, applicable: number) => void;
   /** Receives each result once, as soon as it is final, or when an error ends the suite. */
@@ -32,7 +33,7 @@ export interface SuiteResults {
 }
 
 /** The results so far, by their tasks. */
-class Results {
+class Results implements TaskResults {
   readonly #all = new Map<Task, ScenarioResult | undefined>();
   readonly #handedOver = new Set<Task>();
   readonly #onResult: JobOptions["onResult"];
@@ -90,8 +91,15 @@ const TIME_IS_UP = Symbol("time is up");
 /** The longest time for which the first instance works alone, so that the first verdict comes early. */
 const HEAD_START_MS = 2000;
 
-/** The distance between the seeds of the suite's rounds. The seeds of a campaign lie between them. */
-const ROUND_STRIDE = 100_000;
+/** The share of an adapter's `jobs` that run on a busy machine too. */
+const SHARE_WITHOUT_ROOM = 1 / 3;
+
+/** How many instances work in any case, and how many at most if the machine has room. */
+function instancesFor(store: Store, jobs: number | undefined): { least: number; most: number } {
+  if (jobs !== undefined) return { least: jobs, most: jobs };
+  const least = Math.max(availableParallelism(), Math.ceil(SHARE_WITHOUT_ROOM * store.jobs));
+  return { least, most: store.jobs };
+}
 
 /**
  * Starts the adapter, runs the scenarios, and stops it. An adapter object has only one instance.
@@ -112,33 +120,47 @@ export async function runScenarios(
   const tasks = await tasksOn(first, scenarios);
   const applicable = tasks.filter((task) => runnableIn(task, store).length > 0);
   options.onStart?.(store, applicable.length);
-  const queue = groupsInTurn(first, tasks, results, options);
+  const isTimed = options.seconds !== undefined;
+  const agenda = new Agenda(first, tasks, results, isTimed);
+  const headroom = new Headroom();
   const headStart = Promise.withResolvers<void>();
   signal.addEventListener("abort", () => headStart.resolve());
-  const work = async (opening: Suite | Promise<Suite>) => {
-    await using suite = await opening;
-    // A loop over the generator itself would close it for all when this instance leaves the loop.
-    for (const group of Iterator.from({ next: () => queue.next() })) {
-      for (const [i, task] of group.entries()) {
-        const later = group.slice(i + 1).flatMap((one) => runnableIn(one, store));
-        const onPartial = (result: ScenarioResult) => results.note(task, result);
-        results.add(task, await suite.test(task.scenario, { ...task, later, onPartial }));
-        if (applicable.includes(task)) headStart.resolve();
-        if (!options.failFast || results.failed.length === 0) continue;
-        if (!results.isShrinking) stop.abort(FAILED_FAST);
-        return;
-      }
+  const hasFailedFast = () => options.failFast === true && results.failed.length > 0;
+  const isOver = () => signal.aborted || agenda.isEmpty || hasFailedFast();
+  const take = async (suite: Suite, group: readonly Task[]) => {
+    for (const [i, task] of group.entries()) {
+      const later = group.slice(i + 1).flatMap((one) => runnableIn(one, store));
+      const onPartial = (result: ScenarioResult) => results.note(task, result);
+      results.add(task, await suite.test(task.scenario, { ...task, later, onPartial }));
+      if (applicable.includes(task)) headStart.resolve();
+      if (hasFailedFast()) break;
+    }
+    if (hasFailedFast() && !results.isShrinking) stop.abort(FAILED_FAST);
+  };
+  const { least, most } = instancesFor(store, "hello" in subject ? 1 : options.jobs);
+  const work = async (nth: number) => {
+    const awaitRoom = () => nth < least ? undefined : headroom.admit(isOver);
+    if (nth > 0) await headStart.promise.then(awaitRoom);
+    if (nth >= least && isOver()) return;
+    await using suite = nth === 0 ? first : await first.openAnother();
+    while (!hasFailedFast()) {
+      const turn = agenda.next();
+      if (turn === undefined) return;
+      await take(suite, turn.tasks).finally(turn.end);
+      await awaitRoom();
     }
   };
-  const jobs = "hello" in subject ? 1 : Math.min(options.jobs ?? store.jobs, applicable.length);
-  const others = Array.from(
-    { length: jobs - 1 },
-    () => headStart.promise.then(() => first.openAnother()),
+  // Under `--time`, one scenario can run with several seeds at once.
+  const length = Math.max(
+    1,
+    Math.min(most, isTimed && applicable.length > 0 ? most : applicable.length),
   );
   const headStartTimer = setTimeout(headStart.resolve, HEAD_START_MS);
   const timer = options.seconds &&
     setTimeout(() => stop.abort(TIME_IS_UP), began + 1000 * options.seconds - performance.now());
-  await Promise.all([first, ...others].map((one) => work(one).catch((error) => stop.abort(error))));
+  await Promise.all(
+    Array.from({ length }, (_, nth) => work(nth).catch((error) => stop.abort(error))),
+  );
   clearTimeout(timer);
   clearTimeout(headStartTimer);
   const all = results.close();
@@ -154,26 +176,5 @@ async function tasksOn(suite: Suite, scenarios: readonly Scenario[]): Promise<Ta
   } catch (error) {
     await suite[Symbol.asyncDispose]();
     throw error;
-  }
-}
-
-/** The groups of some tasks. With `seconds`, the runnable tasks that have not failed are repeated. */
-function* groupsInTurn(
-  suite: Suite,
-  first: readonly Task[],
-  results: Results,
-  options: JobOptions,
-) {
-  const isRunnable = (task: Task) => runnableIn(task, suite.store).length > 0;
-  let tasks = first;
-  for (let round = 1; tasks.length > 0; round++) {
-    results.expect(tasks);
-    // Tasks that cannot run come first, so that a suite that ends early does not count them as not run.
-    yield* tasks.filter((task) => !isRunnable(task)).map((task) => [task]);
-    yield* inGroups(tasks.filter(isRunnable), suite.store);
-    if (options.seconds === undefined) return;
-    const again = tasks.filter(isRunnable).map(({ scenario }) => scenario)
-      .filter(({ name }) => !results.failed.includes(name));
-    tasks = tasksOf(suite, again, options.seed + ROUND_STRIDE * round);
   }
 }

@@ -7,8 +7,8 @@ import { declarationsOf, diskStore, majorityStore } from "../testing/stores.ts";
 import { runScenarios } from "./jobs.ts";
 import { printedProgress } from "./report/progress.ts";
 import { AdapterError } from "../api/adapter.ts";
-import { story } from "../schedule/scenario.ts";
-import { selectScenarios } from "../schedule/select.ts";
+import { story } from "../scenarios/scenario.ts";
+import { selectScenarios } from "../scenarios/select.ts";
 
 const OPTIONS = { seed: 1 };
 

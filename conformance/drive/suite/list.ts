@@ -8,7 +8,7 @@ import { type Io, pageFor } from "../../cli/terminal.ts";
 import type { StoreSource } from "../host/task.ts";
 import type { Target } from "../protocol/connection.ts";
 import type { Plan } from "../schedule/plan.ts";
-import type { Scenario } from "../schedule/scenario.ts";
+import type { Scenario } from "../scenarios/scenario.ts";
 import { stepText } from "../schedule/step.ts";
 import { scenarioText } from "./report/text.ts";
 import { Suite, type SuiteOptions } from "./suite.ts";

@@ -5,7 +5,7 @@
  */
 import type { NodeReport } from "../api/adapter.ts";
 import type { Run } from "../run/run.ts";
-import { actionSequenceOf, kindOf } from "../schedule/known_failures.ts";
+import { actionSequenceOf, kindOf } from "../scenarios/known_failures.ts";
 import { duringsIn, type Schedule } from "../schedule/step.ts";
 import type { Failure } from "./result.ts";
 

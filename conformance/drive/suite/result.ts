@@ -10,7 +10,7 @@ import type { TakenStep } from "../run/run.ts";
 import type { Slowdown } from "../run/slowdown.ts";
 import type { Plan } from "../schedule/plan.ts";
 import type { CallHit, TrialCounts } from "../schedule/sample.ts";
-import type { Mechanism } from "../schedule/scenario.ts";
+import type { Mechanism } from "../schedule/mechanisms.ts";
 import type { Recurrence, ShrunkSchedule } from "../schedule/shrink.ts";
 import type { Difference } from "./differences.ts";
 

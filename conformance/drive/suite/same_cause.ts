@@ -4,10 +4,10 @@
  * @module
  */
 import { siteKeyOf } from "../crash_states/cause.ts";
-import { kindOf } from "../schedule/known_failures.ts";
+import { kindOf } from "../scenarios/known_failures.ts";
 import { faultNamed } from "../faults/of_nodes.ts";
 import { siteOf } from "../schedule/step.ts";
-import { parseStep } from "../schedule/step_grammar.ts";
+import { parseStep } from "../steps/mod.ts";
 import type { Failure, ScenarioResult } from "./result.ts";
 
 /** The faults and operations that a failure may need. A crash state needs only those at its crash. */

@@ -10,8 +10,8 @@ import { failureLines } from "./report/failure.ts";
 import type { DriveReport } from "./report/report.ts";
 import { scenarioLine, unusedText } from "./report/text.ts";
 import type { ScenarioResult } from "./result.ts";
-import { ACTIONS } from "../schedule/actions.ts";
-import { type Scenario, SEED_STRIDE } from "../schedule/scenario.ts";
+import { type Scenario, SEED_STRIDE } from "../scenarios/scenario.ts";
+import { STEPS } from "../steps/mod.ts";
 
 /** The part of the work that this process does. Without `--shard`, it is the whole suite. */
 export interface Part {
@@ -80,7 +80,7 @@ function resultOf(scenario: ScenarioResult, replayOf: ReplayOf, allowUnknown = f
   const why = failure ? failureLines(scenario, PLAIN_PAGE, replayOf) : [];
   const text = [scenarioLine(scenario, PLAIN_PAGE), ...why].join("\n");
   const counts: Record<string, number> = { runs, commits };
-  for (const { name, title } of ACTIONS) {
+  for (const { name, title } of STEPS.actions) {
     if (name in faults) counts[title] = (counts[title] ?? 0) + faults[name]!;
   }
   const isAllowed = allowUnknown && JOB_VERDICTS[verdict] === "unknown";

@@ -12,21 +12,23 @@ import { ConcurrentRuns } from "../run/concurrent_runs.ts";
 import { Runner, type RunnerOptions } from "../run/runner.ts";
 import { RightAnswers } from "../protocol/right_answers.ts";
 import { Starts } from "../run/starts.ts";
-import { withoutGroups } from "../schedule/actions.ts";
-import { mistakeInKnownFailures } from "../schedule/known_failures.ts";
+import { mistakeInKnownFailures } from "../scenarios/known_failures.ts";
 import type { Plan, WorkloadSettings } from "../schedule/plan.ts";
-import type { Scenario } from "../schedule/scenario.ts";
+import type { Scenario } from "../scenarios/scenario.ts";
 import { assertListed, varied } from "../schedule/variants.ts";
 import type { FileSystem } from "../testbed/disk.ts";
 import { Examination, type ExaminationOptions, type Team } from "./examination.ts";
 import { testbedCommand } from "./launch.ts";
 import type { ScenarioResult } from "./result.ts";
+import { STEPS } from "../steps/mod.ts";
 
 /** The default time for shrinking a failure. Unit: seconds. */
 export const SHRINK_SECONDS = 30;
 
 /** How scenarios are run. */
 export interface SuiteOptions extends RunnerOptions, ExaminationOptions {
+  /** The time after which the suite ends. Until then it repeats with new seeds. Unit: seconds. */
+  readonly seconds?: number | undefined;
   /** The settings that replace those of each scenario's workload. */
   readonly workload?: WorkloadSettings | undefined;
   /** The failures that the user knows of, besides the store's `knownFailures`. */
@@ -59,9 +61,9 @@ export class Suite implements AsyncDisposable {
 
   private constructor(runner: Runner, options: SuiteOptions, team: Team) {
     const { skip = [], damageFiles, expected = [] } = options;
-    const chosen = withoutGroups(runner.connection.store, skip, "left out by --skip");
+    const chosen = STEPS.withoutGroups(runner.connection.store, skip, "left out by --skip");
     const off = damageFiles ? [] : ["damaged-files"];
-    const store = withoutGroups(chosen, off, "off unless --damage-files is given");
+    const store = STEPS.withoutGroups(chosen, off, "off unless --damage-files is given");
     this.store = { ...store, knownFailures: [...expected, ...store.knownFailures] };
     this.#runner = runner;
     this.#options = options;
@@ -76,6 +78,7 @@ export class Suite implements AsyncDisposable {
       : subject as Target;
     const lastingErrors = new Set<string>();
     const team = {
+      table: STEPS,
       concurrentRuns: new ConcurrentRuns(),
       starts: new Starts(),
       rightAnswers: new RightAnswers(),
@@ -98,6 +101,11 @@ export class Suite implements AsyncDisposable {
     return new Suite(await Runner.open(this.#team, this.#options), this.#options, this.#team);
   }
 
+  /** The seed of the suite's first round. */
+  get seed(): number {
+    return this.#options.seed;
+  }
+
   [Symbol.asyncDispose](): Promise<void> {
     return this.#runner[Symbol.asyncDispose]();
   }
@@ -108,7 +116,9 @@ export class Suite implements AsyncDisposable {
    * @throws {UsageError} If the options or a saved plan name a variant or a run that the store lacks.
    */
   plansOf(scenario: Scenario, seed = this.#options.seed): readonly Plan[] | string {
-    const budget = { ...this.#options, seed };
+    // Under `--time` the drawn scenarios take turns, with one run each.
+    const takesTurns = scenario.isDrawn && this.#options.seconds !== undefined && !scenario.run;
+    const budget = { ...this.#options, ...takesTurns && { runs: this.#options.runs ?? 1 }, seed };
     const plans = scenario.plans(this.store, budget);
     if (typeof plans === "string") return plans;
     const lacksReaders = this.#runner.connection.can("changes") &&

@@ -2,7 +2,7 @@ import { assert } from "@std/assert";
 import { diskStore } from "../testing/stores.ts";
 import type { Adapter } from "../api/adapter.ts";
 import type { Plan } from "../schedule/plan.ts";
-import { soak } from "../schedule/soak.ts";
+import { soak } from "../scenarios/drawn.ts";
 import { Suite } from "./suite.ts";
 
 Deno.test("a soak is checked while it runs, and ends early at a violation", async () => {

@@ -9,8 +9,8 @@ import {
   versionedStore,
 } from "../testing/stores.ts";
 import { type Adapter, AdapterError } from "../api/adapter.ts";
-import { OF_MECHANISMS } from "../schedule/stories/mechanisms.ts";
-import { MECHANISMS } from "../schedule/scenario.ts";
+import { OF_MECHANISMS } from "../scenarios/stories/mechanisms.ts";
+import { MECHANISMS } from "../schedule/mechanisms.ts";
 import { Suite } from "./suite.ts";
 
 const failing = () => ({ outcome: "failed" }) as const;

@@ -7,11 +7,18 @@ import type { KnownFailure, Store } from "../api/adapter.ts";
 import type { ScenarioResult } from "./result.ts";
 import type { Run } from "../run/run.ts";
 import { hasMetNoSync, type Slowdown, slowdownIn } from "../run/slowdown.ts";
-import { hasStepsOf, isKnownOfFeed } from "../schedule/known_failures.ts";
+import { hasStepsOf } from "../scenarios/known_failures.ts";
+import {
+  hasCrashStates,
+  hasReaders,
+  isKnownOfFeed,
+  lackFor,
+  untestableIn,
+} from "../schedule/support.ts";
 import type { Plan } from "../schedule/plan.ts";
 import type { CallHit } from "../schedule/sample.ts";
-import type { Mechanism, Scenario } from "../schedule/scenario.ts";
-import { hasCrashStates, hasReaders, lackFor, untestableIn } from "../schedule/support.ts";
+import type { Mechanism } from "../schedule/mechanisms.ts";
+import type { Scenario } from "../scenarios/scenario.ts";
 import { variantText } from "../schedule/variants.ts";
 import { type RunVerdict, testable } from "./verdict.ts";
 

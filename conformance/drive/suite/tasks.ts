@@ -6,8 +6,8 @@
 import type { Store } from "../api/adapter.ts";
 import { fitsInBatch } from "../run/batch.ts";
 import type { Plan } from "../schedule/plan.ts";
-import type { Scenario } from "../schedule/scenario.ts";
-import { QUICK } from "../schedule/select.ts";
+import type { Scenario } from "../scenarios/scenario.ts";
+import { QUICK } from "../scenarios/select.ts";
 import { untestableIn } from "../schedule/support.ts";
 import type { Suite } from "./suite.ts";
 

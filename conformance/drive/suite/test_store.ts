@@ -59,7 +59,7 @@ export async function scenarioSteps(
   // A store's file imports this module with `defineStore`, at every start of an embedded store.
   const { runScenarios } = await import("./jobs.ts");
   const { testCaseOf } = await import("./report/test_cases.ts");
-  const { selectScenarios } = await import("../schedule/select.ts");
+  const { selectScenarios } = await import("../scenarios/select.ts");
   const { SHRINK_SECONDS } = await import("./suite.ts");
   if ("isStoreDefinition" in adapter) {
     throw new TypeError('name the store by its file, as in new URL("./store.ts", import.meta.url)');

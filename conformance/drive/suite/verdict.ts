@@ -7,10 +7,12 @@
 import type { KnownFailure, Store } from "../api/adapter.ts";
 import type { Run } from "../run/run.ts";
 import type { Lack } from "../schedule/evidence.ts";
-import { type FailureKind, hasStepsOf, kindOf } from "../schedule/known_failures.ts";
+import { type FailureKind, hasStepsOf, kindOf } from "../scenarios/known_failures.ts";
 import { isRefusal, missText } from "../schedule/miss.ts";
-import { hasMechanism, type Mechanism, MECHANISMS, type Scenario } from "../schedule/scenario.ts";
+import { hasMechanism, type Mechanism, MECHANISMS } from "../schedule/mechanisms.ts";
+import type { Scenario } from "../scenarios/scenario.ts";
 import { stepText } from "../schedule/step.ts";
+import { STEPS } from "../steps/mod.ts";
 
 /** The verdict on a run. */
 export type RunVerdict =
@@ -42,22 +44,10 @@ export function blamed(
   return orOrderedCommit(needed.filter((one) => isShrunk || scenario.mechanisms.includes(one)));
 }
 
-/** The mechanism of each operation that can be a step of a known failure. */
-const MECHANISM_OF: Readonly<Record<string, Mechanism>> = {
-  "remove-member": "quorum writes",
-  "add-member": "quorum writes",
-  failover: "failover",
-  mark: "backtrack",
-  expire: "backtrack",
-  backtrack: "backtrack",
-  clone: "clones",
-  delete: "clones",
-};
-
 /** The mechanisms that known failures count against: those of their steps, whatever else a run did. */
 export function blamedFor(all: Iterable<KnownFailure>): readonly Mechanism[] {
   const mechanisms = [...all].flatMap(({ after }) => after).map((step) =>
-    MECHANISM_OF[step.split(":")[0]!]
+    STEPS.verbs.find(({ name }) => name === step.split(":")[0])?.mechanism
   );
   return orOrderedCommit(MECHANISMS.filter((one) => mechanisms.includes(one)));
 }

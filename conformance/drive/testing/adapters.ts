@@ -8,9 +8,9 @@ import { assert, assertEquals } from "@std/assert";
 import type { StoreSource } from "../host/task.ts";
 import { type JobOptions, runScenarios } from "../suite/jobs.ts";
 import type { ScenarioResult } from "../suite/result.ts";
-import { replayScenario } from "../schedule/replay.ts";
-import { parseSchedule } from "../schedule/step_grammar.ts";
-import { selectScenarios } from "../schedule/select.ts";
+import { replayScenario } from "../scenarios/replay.ts";
+import { parseSchedule } from "../steps/mod.ts";
+import { selectScenarios } from "../scenarios/select.ts";
 import { emptyTempFolder, leftovers } from "../../cli/testing/commands.ts";
 
 /** A store for the testbed, or an adapter program. */

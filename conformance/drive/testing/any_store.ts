@@ -11,7 +11,7 @@ import fc from "fast-check";
 import { toJunit } from "../../check/report/junit.ts";
 import { resultsAsJson } from "../../cli/command.ts";
 import { PLAIN_PAGE } from "../../cli/terminal.ts";
-import { selectScenarios } from "../schedule/select.ts";
+import { selectScenarios } from "../scenarios/select.ts";
 import { runScenarios } from "../suite/jobs.ts";
 import { type DriveReport, driveReport } from "../suite/report/report.ts";
 import { scenarioCasesOf } from "../suite/report/test_cases.ts";

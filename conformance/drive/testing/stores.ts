@@ -8,9 +8,10 @@ import type { Adapter, Hello } from "../api/adapter.ts";
 import type { CpuShare } from "../run/concurrent_runs.ts";
 import { Run } from "../run/run.ts";
 import type { Plan } from "../schedule/plan.ts";
-import { MECHANISMS, type Scenario, story } from "../schedule/scenario.ts";
-import { selectScenarios } from "../schedule/select.ts";
-import { parseSchedule } from "../schedule/step_grammar.ts";
+import { MECHANISMS } from "../schedule/mechanisms.ts";
+import { type Scenario, story } from "../scenarios/scenario.ts";
+import { selectScenarios } from "../scenarios/select.ts";
+import { parseSchedule, STEPS } from "../steps/mod.ts";
 import { Suite, type SuiteOptions } from "../suite/suite.ts";
 import type { Behaviour, Bug, Follower, Quirk, SlowOperation } from "./memory/behaviour.ts";
 import { KEPT_ENTRIES } from "./memory/cluster.ts";
@@ -19,7 +20,7 @@ import { type MemoryRequest, memoryStore } from "./memory/mod.ts";
 /** Carries out a plan on an adapter. */
 export async function runOfPlan(adapter: Adapter, plan: Plan, cpuShare?: CpuShare): Promise<Run> {
   await using connection = await AdapterConnection.open(adapter);
-  const run = new Run(plan, "");
+  const run = new Run(STEPS, plan, "");
   await run.execute(connection, { cpuShare });
   return run;
 }

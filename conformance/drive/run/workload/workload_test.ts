@@ -17,9 +17,9 @@ import type { Adapter, Hello, ListOperation } from "../../api/adapter.ts";
 import { failureLines } from "../../suite/report/failure.ts";
 import { driveReport } from "../../suite/report/report.ts";
 import { variantsText } from "../../suite/report/text.ts";
-import { readPlan } from "../folder.ts";
-import { SCENARIOS } from "../../schedule/select.ts";
-import { parseSchedule } from "../../schedule/step_grammar.ts";
+import { readPlan } from "../../scenarios/replay.ts";
+import { SCENARIOS } from "../../scenarios/select.ts";
+import { parseSchedule } from "../../steps/mod.ts";
 import { Workload } from "./workload.ts";
 
 const OVERWRITING = { overwrites: true, transactionSize: 1 };

@@ -6,15 +6,15 @@ import { runToEnd } from "../../../cli/processes.ts";
 import { runCli } from "../../../cli/testing/commands.ts";
 import { HOST_MUTANTS } from "../../../cluster/mutants.ts";
 import type { Adapter } from "../../api/adapter.ts";
-import schema from "../../protocol/adapter.schema.json" with { type: "json" };
-import { readPlan } from "../../run/folder.ts";
-import { story } from "../../schedule/scenario.ts";
-import { selectScenarios } from "../../schedule/select.ts";
+import { readPlan } from "../../scenarios/replay.ts";
+import { story } from "../../scenarios/scenario.ts";
+import { selectScenarios } from "../../scenarios/select.ts";
 import { Suite } from "../../suite/suite.ts";
 import { resultOf, runOf, withOneRun } from "../../testing/stores.ts";
 import { CATCHES } from "./catches.ts";
 import { MODEL_DEFAULTS, open } from "./mod.ts";
 import { TEN_SCENARIOS } from "./testing/sample.ts";
+import schema from "../../protocol/adapter.schema.json" with { type: "json" };
 
 /** The stories of a lease, a stale read, an empty disk, a damaged disk and a power cut. */
 const OF_HOSTS = [

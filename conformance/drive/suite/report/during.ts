@@ -8,7 +8,7 @@ import { callFaultNamed } from "../../faults/of_calls.ts";
 import { cutPower } from "../../faults/of_nodes.ts";
 import type { CallHit } from "../../schedule/sample.ts";
 import { callKindOf, type During, lastDuringIn, type Step, stepText } from "../../schedule/step.ts";
-import { parseStep } from "../../schedule/step_grammar.ts";
+import { parseStep } from "../../steps/mod.ts";
 import type { Failure, ScenarioResult } from "../result.ts";
 
 const REACTIONS: Readonly<Record<CallHit["reaction"], string>> = {
@@ -35,8 +35,8 @@ export function hitText({ call: { name, file }, member, fault }: CallHit): strin
 
 /** The cause of a failure with a failed call. */
 export function failedCallText({ steps, stepsBefore, failedCall }: Failure): string {
-  const { operation } = lastDuringIn(steps.slice(0, stepsBefore).map(parseStep))!;
-  return printable(`during ${nounFor(operation)}, ${hitText(failedCall!)}`);
+  const { outer } = lastDuringIn(steps.slice(0, stepsBefore).map(parseStep))!;
+  return printable(`during ${nounFor(outer)}, ${hitText(failedCall!)}`);
 }
 
 /** An operation for a reader who does not know the steps. */
@@ -47,9 +47,9 @@ function nounFor(operation: Step): string {
 }
 
 /** An overlap as a cause: `a commit inside the maintenance compact, just before its sync(log.tmp)`. */
-export function overlapText({ operation, at, meanwhile }: During): string {
+export function overlapText({ outer, at, meanwhile }: During): string {
   const moment = at.kind === "call" ? `, just before its ${callKindOf(at)}` : "";
-  return `${nounFor(meanwhile.at(-1)!)} inside ${nounFor(operation)}${moment}`;
+  return `${nounFor(meanwhile.at(-1)!)} inside ${nounFor(outer)}${moment}`;
 }
 
 /** The usual fix for a failure after an overlap. */

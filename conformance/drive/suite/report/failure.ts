@@ -34,9 +34,9 @@ import {
   kindOf,
   knownFailureText,
   nameOfFailedCall,
-} from "../../schedule/known_failures.ts";
-import { actionOf, type Step, stepText } from "../../schedule/step.ts";
-import { parseStep } from "../../schedule/step_grammar.ts";
+} from "../../scenarios/known_failures.ts";
+import { actionOf, parseStep } from "../../steps/mod.ts";
+import { isDuring, type Step, stepText } from "../../schedule/step.ts";
 import { variantText } from "../../schedule/variants.ts";
 import { namedSteps, namesInStep, withNames } from "./node_names.ts";
 import { causeRows } from "./crash_states.ts";
@@ -236,7 +236,8 @@ export function causeText(failure: Failure, textOf: (step: Step) => string = ste
   const causes = withRepeatsCounted(
     steps.map(parseStep).flatMap((step, i) => {
       if (actionSequenceOf([step]).length === 0 || step.do === "use") return [];
-      const text = step.do === "during" && actionOf(step) === "overlap"
+      if (failure.takenSteps?.[i]?.missed && !isDuring(step)) return [];
+      const text = isDuring(step) && actionOf(step) === "overlap"
         ? overlapText(step)
         : textOf(step);
       return withNames(text, namesInStep(failure, i));

@@ -10,7 +10,7 @@ import { reportMarkdown } from "./markdown.ts";
 import { driveReport } from "./report.ts";
 import { driveReportText } from "./text.ts";
 import { runScenarios } from "../jobs.ts";
-import { selectScenarios } from "../../schedule/select.ts";
+import { selectScenarios } from "../../scenarios/select.ts";
 
 /** A node that has exited after a power cut, and whose disk has one file. */
 const inspect: Adapter["inspect"] = ({ keep }) => {

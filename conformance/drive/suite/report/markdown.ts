@@ -7,18 +7,19 @@ import process from "node:process";
 import { VERSION } from "../../../cli/installation.ts";
 import { countOf, formatCount, PLAIN_PAGE } from "../../../cli/terminal.ts";
 import { type Violation, violationLines } from "../../../check/report/violation.ts";
-import { actionSequenceOf } from "../../schedule/known_failures.ts";
+import { actionSequenceOf } from "../../scenarios/known_failures.ts";
 import { nodeSetText } from "../../schedule/node_sets.ts";
 import {
   type During,
   faultsInside,
   healsItsFaults,
   innerStepsOf,
+  isDuring,
   type OperationPoint,
   type Step,
   stepText,
 } from "../../schedule/step.ts";
-import { parseStep } from "../../schedule/step_grammar.ts";
+import { parseStep, STEPS } from "../../steps/mod.ts";
 import { variantText } from "../../schedule/variants.ts";
 import type { Failure, ScenarioResult } from "../result.ts";
 import { causeText, explanationOf, lossText, recurrenceText, SCRIPT_FOLDER } from "./failure.ts";
@@ -52,67 +53,14 @@ const PARENT_FOLDERS = /(?<![\w.:/-])(?:file:\/\/)?(?:\/[\w.@+-]+){2,}(?=\/[\w.@
 
 /** A fault or an operation in the title, for a reader who does not know Redoubt. */
 function nameOf(step: Step): string {
-  if (step.do === "inject") return `${step.fault.title} on ${nodeSetText(step.on)}`;
-  if (step.do === "maintain") return `maintenance (${step.operation})`;
-  const names: Record<string, string> = { mark: "backup", backtrack: "restore", clone: "copy" };
-  return names[step.do] ?? stepText(step);
+  return STEPS.verbOf(step).asCause?.(step) ?? stepText(step);
 }
 
 /** A step for a reader who does not know Redoubt. */
 function stepInWords(step: Step, nameOfSet: NameOfSet): string {
-  switch (step.do) {
-    case "commit":
-      return `Commit ${countOf(step.count, "transaction")}.`;
-    case "clients":
-      return step.count === 0
-        ? "From now on, no client works in the background."
-        : `From now on, ${countOf(step.count, "client")} work continuously.`;
-    case "bulk-insert":
-      return `Write ${countOf(step.count, "new key")}.`;
-    case "use":
-      return `Use ${
-        step.connection === "any" ? "both connections" : `the connection ${step.connection}`
-      }.`;
-    case "inject": {
-      const set = nodeSetText(step.on);
-      const client = set === "writer" ? " One client keeps sending to that node." : "";
-      return `Fault: ${step.fault.title}, on ${nameOfSet(set)}. ${step.fault.summary}${client}`;
-    }
-    case "takeover":
-      return "Wait until a new writer has committed.";
-    case "linger":
-      return `Let the clients work for ${step.count}% of the time that a change of writer takes.`;
-    case "wait":
-      return `Let the clients work for ${step.count}% of their timeout.`;
-    case "roam":
-      return "From now on, every node gets transactions.";
-    case "stay-reading":
-      return "From now on, a client that stays with a former writer only reads.";
-    case "heal":
-      return `End the faults of ${nameOfSet(nodeSetText(step.on))}, and start what is down.`;
-    case "mark":
-      return `Back up the database ${step.volume} as ${step.mark}.`;
-    case "backtrack":
-      return `Restore the database ${step.volume} from ${step.mark}.`;
-    case "clone":
-      return `Make the database ${step.as} as a copy of ${step.mark ?? step.volume}.`;
-    case "maintain":
-      return `Run the maintenance \`${step.operation}\` on the database ${step.volume}.`;
-    case "during":
-      return duringInWords(step, nameOfSet);
-    case "stop-readers":
-      return "Let the readers of the change feed catch up, and stop them.";
-    case "resume-readers":
-      return `Resume ${
-        step.on ? `the readers on ${nodeSetText(step.on)}` : "a reader"
-      } from the last position.`;
-    case "outgrow-log":
-      return "Commit until the store has trimmed its log.";
-    case "read":
-      return "Read every key.";
-    default:
-      return `\`${withNames(stepText(step), nameOfSet)}\``;
-  }
+  if (isDuring(step)) return duringInWords(step, nameOfSet);
+  const nodes = step.on ? nameOfSet(nodeSetText(step.on)) : "";
+  return STEPS.verbOf(step).inWords?.(step, nodes) ?? `\`${withNames(stepText(step), nameOfSet)}\``;
 }
 
 function pointInWords(at: OperationPoint): string {
@@ -123,7 +71,7 @@ function pointInWords(at: OperationPoint): string {
 }
 
 function duringInWords(step: During, nameOfSet: NameOfSet): string {
-  const { operation, at, error } = step;
+  const { outer: operation, at, error } = step;
   const member = at.kind === "call" && at.on && nameOfSet(nodeSetText(at.on));
   const isHealed = faultsInside(step).length > 0 && healsItsFaults(step);
   return [
@@ -159,10 +107,12 @@ function stepLines(failure: Failure): string[] {
       ...lacksRestart ? [] : [FINAL_RESTART],
       ...actionSequenceOf(steps).includes("mark") ? [FINAL_RESTORES] : [],
     ];
-  return [...steps.map((step, i) => stepInWords(step, namesInStep(failure, i))), ...ending].map((
-    text,
-    i,
-  ) => `${i + 1}. ${text}`);
+  const taken = steps.map((step, i) => {
+    const missed = takenSteps?.[i]?.missed?.split("\n")[0];
+    const text = stepInWords(step, namesInStep(failure, i));
+    return missed ? `${text} (This did not happen: ${missed}.)` : text;
+  });
+  return [...taken, ...ending].map((text, i) => `${i + 1}. ${text}`);
 }
 
 function settingLines(

@@ -5,14 +5,12 @@
  */
 import { countOf, printable } from "../../../cli/terminal.ts";
 import type { Store } from "../../api/adapter.ts";
-import { ACTIONS, NEW_WRITER, REFUSED_RESTORE, RESTORED_MARK } from "../../schedule/actions.ts";
-import {
-  hasMechanism,
-  type Mechanism,
-  MECHANISMS,
-  type Scenario,
-} from "../../schedule/scenario.ts";
-import { whyUnavailable } from "../../schedule/support.ts";
+import { NEW_WRITER } from "../../run/nodes.ts";
+import { REFUSED_RESTORE } from "../../run/mechanisms.ts";
+import { RESTORED_MARK } from "../../run/operator.ts";
+import { hasMechanism, type Mechanism, MECHANISMS } from "../../schedule/mechanisms.ts";
+import type { Scenario } from "../../scenarios/scenario.ts";
+import { STEPS, whyUnavailable } from "../../steps/mod.ts";
 import { type ScenarioResult, type ScenarioVerdict, worstVerdictOf } from "../result.ts";
 
 /** What a suite has shown of one mechanism. */
@@ -58,7 +56,9 @@ function sumOf(
 
 /** The faults of some results, the most frequent first: `crash, power cut and 2 more`. */
 function faultsText(results: readonly ScenarioResult[]): string {
-  const titles = [...Map.groupBy(ACTIONS.filter(({ isFault }) => isFault), ({ title }) => title)]
+  const titles = [
+    ...Map.groupBy(STEPS.actions.filter(({ isFault }) => isFault), ({ title }) => title),
+  ]
     .map(([title, all]) => ({
       title,
       count: sumOf(

@@ -13,8 +13,7 @@ import {
   worstVerdictOf,
 } from "../result.ts";
 import { byCause } from "../same_cause.ts";
-import { ACTIONS } from "../../schedule/actions.ts";
-import type { Scenario } from "../../schedule/scenario.ts";
+import type { Scenario } from "../../scenarios/scenario.ts";
 import {
   NO_KNOWN_WRITER,
   NO_OVERLAP,
@@ -22,12 +21,8 @@ import {
   NOT_READ,
   TOO_LATE,
 } from "../../schedule/evidence.ts";
-import {
-  CANNOT_START_INTERCEPTED,
-  lackFor,
-  whyNoWatch,
-  whyUnavailable,
-} from "../../schedule/support.ts";
+import { CANNOT_START_INTERCEPTED, lackFor, whyNoWatch } from "../../schedule/support.ts";
+import { STEPS, whyUnavailable } from "../../steps/mod.ts";
 import { slowdownText } from "../../run/slowdown.ts";
 import { notesOnCalls } from "./during.ts";
 import { type MechanismReport, mechanismReports } from "./mechanisms.ts";
@@ -211,7 +206,7 @@ function unreadVariantsOf(scenarios: readonly ScenarioResult[], store: Store): s
 }
 
 function faultsOf(scenarios: readonly ScenarioResult[], store: Store): ReportedFault[] {
-  return [...Map.groupBy(ACTIONS, ({ title }) => title)].map(([name, actions]) => {
+  return [...Map.groupBy(STEPS.actions, ({ title }) => title)].map(([name, actions]) => {
     const counts = scenarios.flatMap(({ faults }) => actions.map((one) => faults[one.name] ?? 0));
     const count = counts.reduce((sum, one) => sum + one, 0);
     if (count > 0) return { name, count };
@@ -222,7 +217,7 @@ function faultsOf(scenarios: readonly ScenarioResult[], store: Store): ReportedF
 
 function untestedFaults(scenarios: readonly ScenarioResult[], store: Store, command: string) {
   const names = scenarios.flatMap(({ untested = [] }) => untested);
-  const actions = ACTIONS.filter(({ name }) => names.includes(name));
+  const actions = STEPS.actions.filter(({ name }) => names.includes(name));
   return [...Map.groupBy(actions, ({ name }) => lackFor(name, store)!)].map(([lack, all]) => ({
     faults: [...new Set(all.map(({ title }) => title))],
     reason: lack === NEEDS_ROOT ? `${lack}; run: sudo env "PATH=$PATH" ${command}` : lack,

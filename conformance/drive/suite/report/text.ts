@@ -16,9 +16,9 @@ import {
 } from "../../../cli/terminal.ts";
 import type { ScenarioResult } from "../result.ts";
 import { byCause, siteOfFailure } from "../same_cause.ts";
-import { knownFailureText } from "../../schedule/known_failures.ts";
+import { knownFailureText } from "../../scenarios/known_failures.ts";
 import type { Plan } from "../../schedule/plan.ts";
-import type { Scenario } from "../../schedule/scenario.ts";
+import type { Scenario } from "../../scenarios/scenario.ts";
 import { stepText } from "../../schedule/step.ts";
 import { crashStateRows, extentText } from "./crash_states.ts";
 import { UNSEEN } from "./during.ts";

@@ -7,7 +7,7 @@
 import fc from "fast-check";
 import { LEVELS } from "../../../../spec/history/mod.ts";
 import type { Hello, Kinds, StorageNode, Tolerance } from "../../api/adapter.ts";
-import { SCENARIOS } from "../../schedule/select.ts";
+import { SCENARIOS } from "../../scenarios/select.ts";
 import type { JobOptions } from "../../suite/jobs.ts";
 import type { Behaviour, Habit } from "./behaviour.ts";
 import type { MemoryRequest } from "./mod.ts";

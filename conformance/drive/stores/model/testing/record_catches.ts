@@ -12,7 +12,7 @@ import { parseArgs } from "node:util";
 import { mutantsOfFiveMechanisms } from "../../../../../spec/verification.ts";
 import { CLUSTER_MUTANTS, HOST_MUTANTS } from "../../../../cluster/mutants.ts";
 import { AdapterError } from "../../../api/adapter.ts";
-import { SCENARIOS } from "../../../schedule/select.ts";
+import { SCENARIOS } from "../../../scenarios/select.ts";
 import { Suite } from "../../../suite/suite.ts";
 import { type Catch, CATCHES, HARMLESS } from "../catches.ts";
 import { MODEL_DEFAULTS, open } from "../mod.ts";

@@ -1,0 +1,197 @@
+/**
+ * The profiles of the generator: how dense the faults of a run are, and how its clients work.
+ *
+ * @module
+ */
+import type { Profile } from "./generator.ts";
+import { Draft } from "../steps/draft.ts";
+import { HEAL_ALL } from "../steps/walk.ts";
+import { STEPS } from "../steps/mod.ts";
+import { CUT_ALL } from "../steps/power_cuts.ts";
+import { WRITER } from "../schedule/node_sets.ts";
+import type { Plan } from "../schedule/plan.ts";
+import { hasMechanism } from "../schedule/mechanisms.ts";
+import type { Store } from "../api/adapter.ts";
+import { hasVirtualTime } from "../schedule/support.ts";
+
+/** A profile, and what the plans with its schedules have besides their steps. */
+export interface RunProfile extends Profile {
+  readonly plan: Pick<Plan, "workload" | "seconds" | "isSoak">;
+}
+
+/** The interceptor slows a whole run, and some stores do not start with it. */
+const WITHOUT_SLOW_DISKS = { "slow-disks": 0 };
+
+/** Commits come between the moves, and values have all sizes. */
+export const CALM: RunProfile = {
+  others: [1, 3],
+  weights: { ...WITHOUT_SLOW_DISKS, "node-faults": 2, maintenance: 2 },
+  walks: 0.5,
+  pace: {
+    faults: 0.3,
+    operations: 0.9,
+    pauses: [
+      { do: "commit", between: [1, 12], weight: 4 },
+      { do: "wait", between: [1, 60], weight: 1 },
+    ],
+  },
+  rests: [{ do: "commit", between: [1, 8], weight: 1 }],
+  rounds: 5,
+  plan: {},
+  open(draft) {
+    // Without clients, nothing comes between two steps that could refresh a cache or repair a file.
+    if (draft.chance(0.4)) draft.add({ do: "clients", count: 0 });
+    draft.add({ do: "commit", count: 3 });
+  },
+};
+
+/** The time after which a storm takes no further step. Unit: timeouts of a client. */
+const STORM_TIMEOUTS = 20;
+
+function roam(draft: Draft): void {
+  draft.add({ do: "roam" }, { do: "stay-reading" }, { do: "commit", count: 3 });
+}
+
+/** The first takeovers of a storm must succeed, and show how long the later ones should take. */
+function timeTakeovers(draft: Draft): void {
+  const linger = { do: "linger", count: 50 };
+  for (const fault of hasMechanism(draft.store, "failover") ? ["isolate", "pause"] : []) {
+    if (!draft.add({ do: fault, on: WRITER })) continue;
+    draft.add({ do: "takeover" }, { do: "commit", count: 1 }, linger, HEAL_ALL, linger);
+  }
+}
+
+/** A storm: short faults of a replicated store that follow each other, and seldom wait for a commit. */
+export function storm(store: Store): RunProfile {
+  return {
+    others: [1, 2],
+    weights: {
+      ...WITHOUT_SLOW_DISKS,
+      "node-faults": 3,
+      "late-messages": 3,
+      partitions: 2,
+      failovers: 2,
+      "disk-faults": 0.3,
+    },
+    walks: 0.5,
+    pace: {
+      faults: 0.9,
+      operations: 0.4,
+      pauses: [
+        { do: "takeover", weight: 1 },
+        { do: "linger", between: [20, 250], weight: 1 },
+      ],
+    },
+    rests: [{ do: "linger", between: [20, 150], weight: 1 }],
+    // In virtual time, waiting is free and only the transactions cost time, so a storm is shorter.
+    rounds: hasVirtualTime(store) ? 5 : 40,
+    // Storms are about the order of commits: values are small, and most reads have the key of the last write.
+    plan: {
+      workload: { maxValueSize: 100, keys: 2, clients: 1 },
+      seconds: STORM_TIMEOUTS * store.timeoutSeconds,
+    },
+    open(draft) {
+      roam(draft);
+      timeTakeovers(draft);
+    },
+  };
+}
+
+/** A storm of the outages that every replicated store must survive. */
+export function stormOfOutages(store: Store): RunProfile {
+  return {
+    ...storm(store),
+    subjects: ["node-faults", "partitions", "late-messages", "power-cuts", "catch-up"],
+    others: [0, 0],
+    weights: {
+      crash: 1,
+      close: 0,
+      wipe: 0,
+      bridge: 0.3,
+      partition: 0.7,
+      "interrupted-takeovers": 0,
+      "roll-call": 2,
+    },
+    walks: 0.15,
+  };
+}
+
+/** A storm in which each round interrupts takeovers. */
+export function stormOfElections(store: Store): RunProfile {
+  return {
+    ...storm(store),
+    subjects: ["node-faults", "late-messages", "power-cuts"],
+    others: [0, 0],
+    weights: { ...only("interrupted-takeovers"), "delay-traffic": 0.5, close: 0 },
+    walks: 0,
+  };
+}
+
+/** A few rounds in which slow syncs end in a power cut, and then walks with any subjects. */
+export function stormOfSlowDisks(store: Store): RunProfile {
+  return {
+    ...storm(store),
+    weights: { "slow-syncs-then-power-cut": 20 },
+    walks: 0.2,
+    rounds: 5,
+    open: roam,
+  };
+}
+
+/** The weights that leave out all episodes but one. */
+function only(name: string): Record<string, number> {
+  const episodes = STEPS.subjects.flatMap(({ episodes = [] }) => episodes);
+  return Object.fromEntries(episodes.map((one) => [one.name, Number(one.name === name)]));
+}
+
+/** Full load on many keys, with every subject, so that logs roll over and nodes fall behind snapshots. */
+function underFullLoad(store: Store): RunProfile {
+  // A step that begins a known failure is left out, because that failure would end the run.
+  const known = store.knownFailures.map(({ after }) => [after[0]!.split(":")[0], 0]);
+  return {
+    ...CALM,
+    subjects: STEPS.subjects.map(({ name }) => name).filter((name) =>
+      !(name in WITHOUT_SLOW_DISKS)
+    ),
+    others: [0, 0],
+    weights: { "delay-traffic": 0.1, ...Object.fromEntries(known) },
+    pace: { ...CALM.pace, faults: 0.8, operations: 0.5 },
+    open(draft) {
+      draft.add({ do: "full-load" }, { do: "use", connection: "any" }, {
+        do: "commit",
+        count: 100,
+      });
+      // A power cut of all nodes finds the most, so even the shortest run has one.
+      draft.add(CUT_ALL, HEAL_ALL);
+    },
+  };
+}
+
+/** A soak that counts commits, so that a seed gives the same steps however fast the machine is. */
+export function shortSoak(store: Store): RunProfile {
+  const profile = underFullLoad(store);
+  return {
+    ...profile,
+    subjects: ["node-faults", "maintenance"],
+    walks: 0,
+    rests: [{ do: "commit", between: [100, 100], weight: 1 }],
+    rounds: 2,
+    plan: { workload: { keys: 16 } },
+  };
+}
+
+/** The range of the rests of a soak. Unit: percent of a client's timeout. */
+const RESTS_OF_SOAK = [200, 800] as const;
+
+/** One run that lasts `seconds`. With this many keys, few transactions conflict. */
+export function longSoak(store: Store, seconds: number): RunProfile {
+  const profile = underFullLoad(store);
+  const longPause = { do: "wait", between: RESTS_OF_SOAK, weight: 1 };
+  return {
+    ...profile,
+    pace: { ...profile.pace, pauses: [...profile.pace.pauses, longPause] },
+    rests: [longPause],
+    rounds: Math.ceil(seconds / (RESTS_OF_SOAK[0] / 100 * store.timeoutSeconds)),
+    plan: { workload: { keys: 256 }, seconds, isSoak: true },
+  };
+}

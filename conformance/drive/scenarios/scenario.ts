@@ -1,0 +1,161 @@
+/**
+ * What a scenario is: a name for the plans of some runs. The plans follow from the store's
+ * declarations and the seed, so they are the same on every machine.
+ *
+ * @module
+ */
+import { Random } from "../../../checker/mod.ts";
+import type { Tolerance } from "../../../spec/history/mod.ts";
+import type { BucketRequest, FileCall, Store, Variant } from "../api/adapter.ts";
+import { type Lack, type Need, needingEveryStep, type RunFacts } from "../schedule/evidence.ts";
+import type { Plan } from "../schedule/plan.ts";
+import type { Sample } from "../schedule/sample.ts";
+import { actionsIn, parseSchedule, STEPS, supportedSteps, whyUnsupported } from "../steps/mod.ts";
+import { needsInterceptor, type Schedule } from "../schedule/step.ts";
+import { hasVirtualTime, whyNoWatch } from "../schedule/support.ts";
+import { inEachVariant } from "../schedule/variants.ts";
+import { hasMechanism, type Mechanism, whyNotTolerated } from "../schedule/mechanisms.ts";
+
+/** The distance between the seeds of a scenario's runs with the same schedule. */
+export const SEED_STRIDE = 1000;
+
+/** How much a scenario runs. */
+export interface Budget {
+  readonly seed: number;
+  /** The number of runs of a random scenario. Default: what the scenario chooses for the store. */
+  readonly runs?: number | undefined;
+  /** The limit on a scenario's crash states or a sweep's trials. Default: depends on the store. */
+  readonly states?: number | undefined;
+  /** The values of the store's variants that all runs have. The others are drawn. */
+  readonly variant?: Variant | undefined;
+}
+
+/** A run that has violated no rule, and the points that its step `watch` has seen. */
+export interface Watched {
+  readonly plan: Plan;
+  readonly calls: readonly FileCall[];
+  readonly requests: readonly BucketRequest[];
+}
+
+/** A test of a store. */
+export interface Scenario {
+  readonly name: string;
+  /** What the scenario tests, in one sentence. */
+  readonly summary: string;
+  readonly mechanisms: readonly Mechanism[];
+  /** The words that select the scenario besides its name and its mechanisms, such as `power-cuts`. */
+  readonly groups: readonly string[];
+  /** The schedule, if it is the same for every store. */
+  readonly script?: Schedule | undefined;
+  /** True if the generator draws the schedules, so that each seed gives others. */
+  readonly isDrawn?: boolean;
+  /** The number of the one run that is wanted, from 1. Default: all runs. */
+  readonly run?: number;
+  /**
+   * Present if all runs repeat one saved plan, and a failure does not end them. `opens` is the folder of a
+   * saved crash state, from which the store recovers in place of a run.
+   */
+  readonly replay?: { readonly opens?: string };
+  /** The plans of the runs, or the reason why the scenario does not apply to the store. */
+  plans(store: Store, budget: Budget): readonly Plan[] | string;
+  /** For a sweep: the trials at the points that the runs of `plans` have watched. */
+  sample?(watched: readonly Watched[], store: Store, budget: Budget): Sample;
+  /** What a run without a violation lacks to be evidence, if anything. */
+  lacks(run: RunFacts): Lack | undefined;
+}
+
+/** The declarations that a story may need, and why the story is skipped without each. */
+const WITHOUT = {
+  inheritsMarks: "the store does not declare `inheritsMarks`",
+  reusesNames: "the store does not declare `reusesNames`",
+  replicas: "the store has no replicas",
+} as const;
+
+/** The settings of a story. */
+export interface StoryOptions {
+  /** What a run needs besides its steps. */
+  readonly needs?: readonly Need[];
+  /** True to run often enough to try every kind of backup with every variant of the store. */
+  readonly triesEachVariant?: boolean;
+  /** What the store must declare. */
+  readonly declares?: keyof typeof WITHOUT;
+  /** The nodes that the store must tolerate being down. */
+  readonly down?: Tolerance;
+  /** The number of runs, each with its own seed. Default: 1. */
+  readonly runs?: number;
+  /** The number of runs on a store with virtual time. Default: `runs`. */
+  readonly seeds?: number;
+}
+
+/**
+ * Makes a scenario with a fixed schedule, whose steps are separated by semicolons. A step that ends with
+ * `?` is left out for a store that cannot take it.
+ */
+export function story(
+  name: string,
+  mechanisms: readonly Mechanism[],
+  summary: string,
+  steps: string,
+  options: StoryOptions = {},
+): Scenario {
+  const { needs = [], triesEachVariant, declares, down = "none", runs = 1, seeds = runs } = options;
+  const script = parseSchedule(steps.replaceAll("?", ""));
+  const required = parseSchedule(steps.replace(/[^;]*\?/g, ""));
+  return {
+    name,
+    summary,
+    mechanisms,
+    script,
+    groups: STEPS.groupsOf(actionsIn(required)).slice(-1),
+    lacks: needingEveryStep(...needs),
+    plans(store, budget) {
+      const undeclared = declares !== undefined && !store[declares] ? WITHOUT[declares] : undefined;
+      const reason = whyUnsupported(required, store) ?? undeclared ??
+        whyNoMechanism(store, mechanisms) ?? whyNotTolerated(store, down) ??
+        (script.some(needsInterceptor) ? whyNoWatch(store) : undefined);
+      if (reason !== undefined) return reason;
+      const length = hasVirtualTime(store) ? seeds : runs;
+      const steps = supportedSteps(script, store);
+      const plans = Array.from(
+        { length },
+        (_, nth) => ({ seed: budget.seed + SEED_STRIDE * nth, steps }),
+      );
+      return triesEachVariant ? inEachVariant(name, plans, store, budget) : plans;
+    },
+  };
+}
+
+/** Returns the steps of a story for a store. */
+export type StepsFor = (
+  store: Pick<Store, "maintenance" | "nodes" | "feed">,
+  random: Random,
+) => string;
+
+/** Like {@link story}, with steps that depend on the store and on the seed. */
+export function fittedStory(
+  name: string,
+  mechanisms: readonly Mechanism[],
+  summary: string,
+  stepsFor: StepsFor,
+  options: StoryOptions = {},
+): Scenario {
+  const on = (store: Parameters<StepsFor>[0], seed: number) =>
+    story(name, mechanisms, summary, stepsFor(store, new Random(seed)), options);
+  return {
+    ...on({ maintenance: [], nodes: [], feed: {} }, 1),
+    script: undefined,
+    plans: (store, budget) => on(store, budget.seed).plans(store, budget),
+  };
+}
+
+/** Repeats some steps. */
+export function times(count: number, steps: string): string {
+  return Array(count).fill(steps).join("; ");
+}
+
+/** Why a scenario that tests only failover does not apply to a store, or undefined. */
+export function whyNoMechanism(store: Store, mechanisms: readonly Mechanism[]): string | undefined {
+  const isAboutFailover = mechanisms.length === 1 && mechanisms[0] === "failover";
+  if (!isAboutFailover || hasMechanism(store, "failover")) return undefined;
+  return "the store has no failover";
+}

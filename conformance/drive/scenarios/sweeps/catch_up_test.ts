@@ -1,0 +1,275 @@
+import { assert, assertEquals, assertGreater, assertMatch } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { sleep } from "../../../cli/processes.ts";
+import type { Adapter, Store } from "../../api/adapter.ts";
+import { runScenarios } from "../../suite/jobs.ts";
+import { driveReport } from "../../suite/report/report.ts";
+import { verdictOf } from "../../suite/verdict.ts";
+import { SYNC_DELAY } from "../../faults/of_nodes.ts";
+import type { Bug } from "../../testing/memory/behaviour.ts";
+import {
+  declarationsOf,
+  logStore,
+  resultOf,
+  resultOfSchedule,
+  runOf,
+  runOfPlan,
+} from "../../testing/stores.ts";
+import { NO_KNOWN_WRITER, NOT_READ } from "../../schedule/evidence.ts";
+import { selectScenarios } from "../select.ts";
+import { beginsIntercepted } from "../../schedule/step.ts";
+import { parseSchedule, whyUnsupported } from "../../steps/mod.ts";
+import { AFTER_OVERTAKES } from "../stories/overtakes.ts";
+
+/** For each story, the bug that it catches. */
+const CATCHES: Readonly<Record<string, Bug>> = {
+  "catch-up-by-a-snapshot": "snapshot-is-old",
+  "catch-up-from-a-member-that-caught-up": "relays-no-snapshot",
+  "member-returns-after-an-overtake": "compares-positions",
+  "member-returns-after-a-term-is-reused": "reuses-terms",
+  "member-is-repaired-after-an-overtake": "keeps-undone-archive",
+  "member-is-added-after-an-overtake": "keeps-undone-archive",
+  "maintenance-after-an-overtake": "keeps-undone-archive",
+  "slow-disk-is-hidden": "waits-for-all",
+};
+
+async function reportOn(store: Adapter, ...only: string[]) {
+  const scenarios = selectScenarios(only);
+  return driveReport(scenarios, await runScenarios(store, scenarios, { seed: 1 }), "drive");
+}
+
+describe("the stories of members with a history", () => {
+  for (const [story, bug] of Object.entries(CATCHES)) {
+    it(`${story} passes a correct log, and fails one with the bug ${bug}`, async () => {
+      const [correct, buggy] = [
+        await resultOf(logStore(), story),
+        await resultOf(logStore(bug), story),
+      ];
+      assertEquals([correct.verdict, correct.reason, buggy.verdict], [
+        "passed",
+        undefined,
+        "failed",
+      ]);
+    });
+  }
+
+  it("two members that are away together are each read, where the store tolerates that", async () => {
+    const nodes = ["a", "a", "b", "b", "c"].map((az, i) => ({ name: `n${i + 1}`, az }));
+    const verdictOn = async (story: string, bug?: Bug) => {
+      const store = logStore(bug, { nodes, tolerates: { down: "az", wiped: "none" } });
+      return (await resultOf(store, story)).verdict;
+    };
+    assertEquals(await verdictOn("catch-up-of-two-members"), "passed");
+    assertEquals(await verdictOn("catch-up-of-two-members", "sends-snapshot-once"), "failed");
+    assertEquals(await verdictOn("catch-up-by-a-snapshot", "sends-snapshot-once"), "passed");
+    assertEquals((await resultOf(logStore(), "catch-up-of-two-members")).verdict, "skipped");
+  });
+
+  it("damage to a member's old data shows when that member leads", async () => {
+    const verdictOn = async (bug?: Bug) => {
+      const store = logStore(bug, {}, ["damage"]);
+      return (await resultOf(store, "damaged-member-leads", { damageFiles: true })).verdict;
+    };
+    assertEquals([await verdictOn(), await verdictOn("trusts-old-data")], ["passed", "failed"]);
+  });
+
+  it("an undone archive shows on every seed, even in a store that logs whole values", async () => {
+    const verdictOn = async (seed: number, bug?: Bug) => {
+      const store = logStore(bug, { overwrites: true, transactionSize: 1 });
+      return (await resultOf(store, "maintenance-after-an-overtake", { seed })).verdict;
+    };
+    assertEquals(await verdictOn(1), "passed");
+    for (let seed = 1; seed <= 12; seed++) {
+      assertEquals(await verdictOn(seed, "keeps-undone-archive"), "failed", `seed ${seed}`);
+    }
+  });
+
+  it("the word overtakes selects the stories in which a new history overtakes an undone one", () => {
+    assertEquals(selectScenarios(["overtakes"]), AFTER_OVERTAKES);
+  });
+
+  it("no member leads after its catch-up in a store with a fixed leader", async () => {
+    const store = logStore(undefined, { fixedLeader: "a" });
+    const { verdict, reason } = await resultOf(store, "catch-up-from-a-member-that-caught-up");
+    assertEquals([verdict, reason], ["skipped", "the store has no failover"]);
+  });
+
+  it("a story finds its member if the first writer is not the store's first node", async () => {
+    const store = logStore();
+    const withOtherWriter: Adapter = {
+      ...store,
+      async reset(request) {
+        await store.reset(request);
+        return await store.failover!({ volume: request.volume, to: "b" });
+      },
+    };
+    assertEquals((await resultOf(withOtherWriter, "catch-up-by-a-snapshot")).verdict, "passed");
+  });
+
+  it("a story is skipped if the member that has returned is never read", async () => {
+    const { failover: _, ...store } = logStore("snapshot-is-old");
+    const { verdict, reason } = await resultOf(store, "catch-up-by-a-snapshot");
+    assertEquals([verdict, reason], ["skipped", NOT_READ]);
+  });
+
+  it("a run of requests-of-repairs is skipped if the repaired member is never read", async () => {
+    const run = await runOf(logStore(), "commit 3; wipe losable2; heal all; commit 3");
+    const [scenario] = selectScenarios(["requests-of-repairs"]);
+    assertEquals(verdictOf(scenario!, run).reason, NOT_READ);
+  });
+
+  it("a scenario at calls does not pass if the maintenance that trims the log is refused", async () => {
+    const store: Adapter = { ...logStore(), maintain: () => ({ outcome: "unsupported" }) };
+    const run = await runOf(
+      store,
+      "crash node2; maintain v1 all; heal all; failover node2; commit 9",
+    );
+    const [scenario] = selectScenarios(["catch-up-at-calls-of-the-member"]);
+    assertMatch(
+      verdictOf(scenario!, run).reason!,
+      /"maintain v1 archive" did not/,
+    );
+  });
+
+  it("the calls of a source are not watched if the writer is unknown, or holds no data", async () => {
+    const store = await declarationsOf(logStore());
+    const watch = parseSchedule("watch heal node2 on writer");
+    const whyNot = (fields: Partial<Store>) => whyUnsupported(watch, { ...store, ...fields })!;
+    assertMatch(whyNot({ capabilities: ["intercept-call"] }), /has no `writer`/);
+    const instances = [{ name: "i1", az: "a" }];
+    assertMatch(whyNot({ capabilities: ["intercept-call", "writer"], instances }), /holds no data/);
+  });
+
+  it("a run begins without the interceptor only if its held call is of a node that is killed by then", () => {
+    const held = (node: string) => `during heal node2 at write(log) 1 slow-sync ${node}`;
+    const wanted = {
+      [`crash node2; outgrow-log; ${held("node2")}`]: false,
+      [`crash node2; ${held("writer")}`]: true,
+      [`crash writer; ${held("writer")}`]: true,
+      [`crash node2; ${held("node3")}`]: true,
+      [`isolate node2; ${held("node2")}`]: true,
+      [`crash node2; heal all; ${held("node2")}`]: true,
+      "crash node2; during heal node2 at read(log) 1 on node2 error-once": false,
+      "crash all; during heal all at read(log) 1 error-once": false,
+      "crash node2; watch heal node2 on node2": true,
+    };
+    for (const [schedule, isIntercepted] of Object.entries(wanted)) {
+      assertEquals(beginsIntercepted(parseSchedule(schedule)), isIntercepted, schedule);
+    }
+  });
+
+  it("a member that returns is watched for longer if the commits are slow", async () => {
+    const { tick: _, ...store } = logStore();
+    const slow: Adapter = {
+      ...store,
+      transact: (request) => sleep(30).then(() => store.transact(request)),
+      "intercept-call": () => ({ outcome: "failed" }),
+      release: () => ({ outcome: "ok", calls: [] }),
+    };
+    const { commits } = await runOf(slow, "clients 1; crash node2; watch heal node2 on node2");
+    assertGreater(commits, 29);
+  });
+
+  it("only a failover between two marks shows that a term is reused", async () => {
+    const { verdict } = await resultOf(
+      logStore("reuses-terms"),
+      "member-returns-after-an-overtake",
+    );
+    assertEquals(verdict, "passed");
+  });
+});
+
+describe("the step outgrow-log", () => {
+  it("outgrow-log commits as many transactions as the store declares", async () => {
+    const run = await runOf(logStore(undefined, { trimsLogAfter: { commits: 90 } }), "outgrow-log");
+    assert(run.commits >= 90 && run.commits < 100, `${run.commits} commits`);
+  });
+
+  it("outgrow-log writes as many bytes as the store declares", async () => {
+    const store = logStore(undefined, { trimsLogAfter: { bytes: 20_000 } });
+    const plan = { seed: 1, steps: parseSchedule("outgrow-log"), workload: { maxValueSize: 100 } };
+    const { history } = await runOfPlan(store, plan);
+    const appends = [...history].filter(({ type }) => type === "ok")
+      .flatMap(({ value = [] }) => value.filter(([kind]) => kind === "append"));
+    assert(appends.length >= 200 && appends.length < 2000, `${appends.length} appends`);
+  });
+
+  it("outgrow-log writes no bytes to a store that takes no padding, and says what to declare", async () => {
+    const store = logStore(undefined, { trimsLogAfter: { bytes: 2 ** 20 } });
+    const { verdict, reason } = await resultOf(store, "catch-up-by-a-snapshot");
+    assertEquals(verdict, "skipped");
+    assertMatch(reason!, /declare `trimsLogAfter` in commits/);
+  });
+
+  it("the report says that no run has crossed the threshold, and why", async () => {
+    const whyNotTrimmed = async (store: Adapter) =>
+      (await reportOn(store, "node-down")).faults.find(({ name }) => name === "outgrown log")!
+        .untested;
+    assertEquals(await whyNotTrimmed(logStore()), "not in any scenario that ran");
+    const silent = logStore(undefined, { trimsLogAfter: {} });
+    assertEquals(await whyNotTrimmed(silent), "the store does not declare `trimsLogAfter`");
+  });
+});
+
+describe("a slow disk", () => {
+  it("the report compares the commits beside a slow node with those before", async () => {
+    const { notes: [note] } = await reportOn(logStore(), "slow-disk-is-hidden");
+    assertMatch(
+      note!,
+      /on b, which is not the writer, the median of \d+ commits .*; before, the median of 3\d /,
+    );
+  });
+
+  it("a disk stays slow until a delayed sync has completed, however fast the commits are", async () => {
+    const [story] = selectScenarios(["slow-disk-is-hidden"]);
+    const { history } = await runOfPlan(logStore(), { seed: 1, steps: story!.script! });
+    const { timeoutSeconds } = await declarationsOf(logStore());
+    const secondsAt = (action: string) =>
+      history.actions.find(({ f }) => f === action)!.time! / 1e9;
+    assertGreater(secondsAt("heal") - secondsAt("slow-sync"), SYNC_DELAY * timeoutSeconds);
+  });
+
+  it("a stall behind a slow writer is a note, and no failure", async () => {
+    const store = { ...logStore(), failover: undefined } as unknown as Adapter;
+    const { verdict, slowdown } = await resultOfSchedule(
+      store,
+      "commit 3; slow-sync writer; commit 3",
+    );
+    assertEquals([verdict, slowdown!.mayBeWriter, slowdown!.during.commits], ["passed", true, 0]);
+    assert(slowdown!.during.unacknowledged! > 0);
+  });
+
+  it("a stall is neither a failure nor a pass if the store has made the slow node its writer", async () => {
+    const { failover, ...store } = logStore();
+    const electingTheSlowNode: Adapter = {
+      ...store,
+      async "slow-sync"(request) {
+        await failover!({ volume: "v1", to: request.node });
+        return await store["slow-sync"]!(request);
+      },
+    };
+    const { verdict, reason } = await resultOf(electingTheSlowNode, "slow-disk-is-hidden");
+    assertEquals([verdict, reason], ["skipped", NO_KNOWN_WRITER]);
+  });
+
+  it("a stall is neither a failure nor a pass if `writer` gets no answer beside the slow node", async () => {
+    const store = logStore("waits-for-all");
+    let isSlow = false;
+    const silentWhileSlow: Adapter = {
+      ...store,
+      "slow-sync"(request) {
+        isSlow = true;
+        return store["slow-sync"]!(request);
+      },
+      writer: (request) => isSlow ? { outcome: "unknown" } : store.writer!(request),
+    };
+    const { verdict, reason } = await resultOf(silentWhileSlow, "slow-disk-is-hidden");
+    assertEquals([verdict, reason], ["skipped", NO_KNOWN_WRITER]);
+  });
+
+  it("a stall beside a slow node is no pass if the store does not say which node is the writer", async () => {
+    const { writer: _writer, failover: _failover, ...store } = logStore("waits-for-all");
+    const { verdict, reason } = await resultOf(store, "slow-disk-is-hidden");
+    assertEquals([verdict, reason], ["skipped", NO_KNOWN_WRITER]);
+  });
+});

@@ -1,0 +1,35 @@
+/**
+ * The five mechanisms, and which of them a store has by its declarations.
+ *
+ * @module
+ */
+import type { Tolerance } from "../../../spec/history/mod.ts";
+import type { Store } from "../api/adapter.ts";
+import { NodeLayout } from "./node_sets.ts";
+
+/** The five mechanisms, as the report lists them. */
+export const MECHANISMS = [
+  "quorum writes",
+  "ordered commit",
+  "failover",
+  "backtrack",
+  "clones",
+] as const;
+
+/** One of the {@link MECHANISMS}. */
+export type Mechanism = typeof MECHANISMS[number];
+
+/** Do a store's declarations allow a mechanism? The requests that it lacks are not considered. */
+export function hasMechanism(store: Store, mechanism: Mechanism): boolean {
+  const { nodes, tolerates: { down, wiped }, capabilities, fixedLeader } = store;
+  if (mechanism === "failover") {
+    return fixedLeader === undefined && (down !== "none" || capabilities.includes("failover"));
+  }
+  return mechanism !== "quorum writes" || nodes.length > 1 && (down !== "none" || wiped !== "none");
+}
+
+/** The reason to skip a story if a store does not tolerate some nodes being down. */
+export function whyNotTolerated(store: Store, down: Tolerance): string | undefined {
+  if (new NodeLayout(store).toleratesDown(down)) return undefined;
+  return `the store does not declare that it commits with "${down}" down`;
+}
