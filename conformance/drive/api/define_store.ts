@@ -145,7 +145,6 @@ export interface StoreBasics<Target> extends
     | "consistency"
     | "commitsTo"
     | "survivesPowerCuts"
-    | "survivesFailedCalls"
     | "backgroundMaintenance"
     | "bystander"
     | "scratch"

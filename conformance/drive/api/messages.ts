@@ -32,11 +32,6 @@ export interface Hello {
    */
   readonly survivesPowerCuts?: boolean;
   /**
-   * False if the store may lose commits when a system call on its files fails. Default:
-   * `true`.
-   */
-  readonly survivesFailedCalls?: boolean;
-  /**
    * The files in a node's folder that hold no data, such as `*-shm` or `logs/*`. Crash states
    * leave them out. A pattern without a slash matches in every folder.
    */
@@ -984,7 +979,6 @@ export const HELLO_DEFAULTS: Required<Omit<Hello, "name" | "nodes" | "fixedLeade
   roles: {},
   consistency: "strict-serializable",
   survivesPowerCuts: true,
-  survivesFailedCalls: true,
   scratch: [],
   knownFailures: [],
   unavailable: {},

@@ -6,7 +6,7 @@
 import type { Store } from "../api/adapter.ts";
 import { CALL_FAULTS } from "../faults/of_calls.ts";
 import { readAfterReturn } from "./evidence.ts";
-import { NodeLayout, nodeSetText, nthNode, type NumberedSet } from "./node_sets.ts";
+import { nodeSetText, nthNode, type NumberedSet } from "./node_sets.ts";
 import type { Plan } from "./plan.ts";
 import { type Budget, MECHANISMS, type Scenario, story } from "./scenario.ts";
 import { soleSource } from "./sole_source.ts";
@@ -15,46 +15,15 @@ import { parseSchedule } from "./step_grammar.ts";
 import { whyUnavailable } from "./support.ts";
 import { type PointAction, type Sweep, sweep } from "./sweep.ts";
 
-const [QUORUM, , FAILOVER] = MECHANISMS;
+const [QUORUM] = MECHANISMS;
 
 /** Some stores trim their log only in their maintenance. */
 const TRIM = "outgrow-log; maintain v1 all?";
-
-const AWAY = `commit 5; crash node2; ${TRIM}`;
-
-/** A store may read only on its writer, so a member's data shows only once it becomes the writer. */
-const RETURNED = "heal all; commit 5; failover node2?; commit 5";
 
 /** The plans of a schedule that depends on the store. */
 function plansOf(steps: string, store: Store, budget: Budget) {
   return story("", [QUORUM], "", steps, { down: "node" }).plans(store, budget);
 }
-
-// Two members that catch up at once.
-
-const TWO_AWAY: Scenario = {
-  ...story(
-    "catch-up-of-two-members",
-    [QUORUM],
-    "Two or more members return to a trimmed log together. Each has every commit when it is the writer.",
-    `${AWAY}; ${RETURNED}`,
-  ),
-  script: undefined,
-  plans(store, budget) {
-    const layout = new NodeLayout(store);
-    const numbersIn = (names: readonly string[]) =>
-      layout.storage.flatMap((name, i) => names.includes(name) ? i + 1 : []);
-    const set = layout.setsOf(store.tolerates.down).find((one) => {
-      const numbers = numbersIn(layout.select(one));
-      return numbers.length >= 2 && !numbers.includes(1);
-    });
-    if (set === undefined) return "the store does not declare that it commits with two nodes down";
-    const leads = numbersIn(layout.select(set)).map((nth) => `failover node${nth}?; commit 5`);
-    const steps = `commit 5; crash ${nodeSetText(set)}; ${TRIM}; heal all; commit 5; ` +
-      `${leads.join("; ")}; crash node1; commit 5`;
-    return plansOf(steps, store, budget);
-  },
-};
 
 // The system calls of a catch-up.
 
@@ -206,16 +175,13 @@ export const CATCH_UP: readonly Scenario[] = [
     "catch-up-by-a-snapshot",
     [QUORUM],
     "A member returns to a trimmed log. It catches up, and has every commit when it is the writer.",
-    `${AWAY}; ${RETURNED}`,
-    { down: "node", needs: [readAfterReturn(nthNode(2))] },
-  ),
-  story(
-    "catch-up-from-a-member-that-caught-up",
-    [FAILOVER],
-    "Two members are down. The first catches up by a snapshot, and leads while the second catches up.",
-    `${AWAY}; ${RETURNED}; crash node3; ${TRIM}; crash node1; heal node3; ` +
-      "commit 5; heal all; commit 1; failover node3?; commit 5",
-    { down: "node", needs: [readAfterReturn(nthNode(3))] },
+    // A store may read only on its writer, so a member's data shows only once it becomes the writer.
+    `commit 5; crash node2; ${TRIM}; heal all; commit 5; failover node2?; commit 5`,
+    {
+      down: "node",
+      needs: [readAfterReturn(nthNode(2))],
+      earnedBy: ["plain outgrow-log", "bug snapshot-is-old"],
+    },
   ),
   story(
     "catch-up-after-deletes",
@@ -223,8 +189,7 @@ export const CATCH_UP: readonly Scenario[] = [
     "The members of an AZ miss many deletes, and catch up. Nothing of the deleted data returns.",
     `clients 0; bulk-insert 64; crash az2; bulk-delete; ${TRIM}; heal all; commit 5; ` +
       "bulk-insert 64; crash az1; commit 5; heal all; crash az3; commit 5",
-    { down: "az", seeds: 6 },
+    { down: "az", seeds: 6, earnedBy: ["mutant baseline-keeps-old-pages"] },
   ),
-  TWO_AWAY,
   ...SWEEPS.map(sweep),
 ];

@@ -111,6 +111,10 @@ function watchesOf(subject: Subject, store: Store): string[] {
   });
 }
 
+const summaryOf = (subject: string) =>
+  `Each system call of the store's ${subject} fails in turn. No answer is wrong, and a ` +
+  "healthy restart has every commit.";
+
 function failedCallsOf(
   subject: string,
   mechanism: Mechanism,
@@ -119,9 +123,7 @@ function failedCallsOf(
 ): Sweep {
   return {
     name: `failed-calls-of-${subject}`,
-    summary:
-      `Each system call of the store's ${subject} fails in turn. No answer is wrong, and a ` +
-      "healthy restart has every commit.",
+    summary: summaryOf(subject),
     mechanisms: [mechanism],
     groups: ["failed-calls"],
     watches(store, { seed }) {
@@ -161,17 +163,23 @@ const SAMPLE: Sweep = {
   },
 };
 
+/** The read follows a maintenance, which may have moved the data from memory to files. */
+function recoveryAndRead({ maintenance: [first] }: Store): Subject[] {
+  return [RECOVERY, { operation: "read", before: first ? `maintain v1 ${first}` : "" }];
+}
+
+function markAndBacktrack(store: Store): Subject[] {
+  const mark = { operation: "mark v1 m1" };
+  if (whyUnavailable("backtrack", store) !== undefined) return [mark];
+  return [mark, { operation: "backtrack v1 m1", before: "mark v1 m1; commit 1" }];
+}
+
 export const FAILED_CALLS: readonly Scenario[] = [
   SAMPLE,
-  ofEachVariant(failedCallsOf("recovery", "ordered commit", LIMITS.recovery, () => [RECOVERY])),
-  failedCallsOf(
-    "reads",
-    "ordered commit",
-    LIMITS.other,
-    (
-      { maintenance: [first] },
-    ) => [{ operation: "read", before: first ? `maintain v1 ${first}` : "" }],
-  ),
+  ofEachVariant({
+    ...failedCallsOf("recovery", "ordered commit", LIMITS.recovery + LIMITS.other, recoveryAndRead),
+    summary: summaryOf("recovery and reads"),
+  }),
   ofEachVariant(
     failedCallsOf("commits", "ordered commit", LIMITS.other, () => [{ operation: "commit 1" }]),
   ),
@@ -181,12 +189,9 @@ export const FAILED_CALLS: readonly Scenario[] = [
     LIMITS.maintenance,
     ({ maintenance }) => maintenance.map((name) => ({ operation: `maintain v1 ${name}` })),
   ),
-  failedCallsOf("marks", "backtrack", LIMITS.other, () => [{ operation: "mark v1 m1" }]),
-  failedCallsOf(
-    "backtracks",
-    "backtrack",
-    LIMITS.other,
-    () => [{ operation: "backtrack v1 m1", before: "mark v1 m1; commit 1" }],
-  ),
+  {
+    ...failedCallsOf("marks", "backtrack", 2 * LIMITS.other, markAndBacktrack),
+    summary: summaryOf("marks and backtracks"),
+  },
   failedCallsOf("clones", "clones", LIMITS.other, () => [{ operation: "clone v1 v2" }]),
 ].map(sweep);

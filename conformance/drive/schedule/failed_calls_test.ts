@@ -30,10 +30,4 @@ describe("the scenarios with failed calls say when they have not run", () => {
     assertEquals(verdict, "passed");
     assertMatch(notes.join(), /^failed-calls-sample: not tested, because .* it needs Linux$/);
   });
-
-  it("a store that declares `survivesFailedCalls: false` gets no note", async () => {
-    const { scenarios: [first], notes } = await reportOn({ survivesFailedCalls: false });
-    assertEquals([first!.verdict, notes], ["skipped", []]);
-    assertMatch(first!.reason!, /does not declare that it survives a failed system call/);
-  });
 });

@@ -79,10 +79,17 @@ const operationsAt: Sweep["actionsAt"] = (point, { operation }, store) => {
   });
 };
 
-function overlapsOf(subject: string, verb: Step["do"], mechanism: Mechanism, limit: number) {
+/** @param verbs The operations inside which the others run. */
+function overlapsOf(
+  subject: string,
+  verbs: readonly Step["do"][],
+  mechanism: Mechanism,
+  limit: number,
+) {
+  const operations = verbs.map((verb) => `\`${verb}\``).join(" or ");
   return sweep({
     name: `overlaps-of-${subject}`,
-    summary: `Each operation runs inside the store's ${subject}: at its start, and while one of ` +
+    summary: `Each operation runs inside a step ${operations}: at its start, and while one of ` +
       "its writes is paused.",
     mechanisms: [mechanism],
     groups: ["overlaps"],
@@ -90,8 +97,10 @@ function overlapsOf(subject: string, verb: Step["do"], mechanism: Mechanism, lim
       const canOverlap = ({ step }: Operation) =>
         operationsOf(store, 2).some((second) => !whyNoOverlap(step, second.step, store));
       const firsts = operationsOf(store, 1).filter((one) =>
-        one.step.do === verb && canOverlap(one)
+        verbs.includes(one.step.do) && canOverlap(one)
       );
+      // A store that lacks the first verb lacks the others too.
+      const verb = verbs[0]!;
       const reason = whyUnavailable(INTERCEPT_CALL, store) ?? whyUnavailable("overlap", store) ??
         (verb === "commit" ? undefined : whyUnavailable(verb, store)) ?? whyNoWatch(store);
       if (reason !== undefined || firsts.length === 0) return reason ?? TAKES_TURNS;
@@ -105,11 +114,8 @@ function overlapsOf(subject: string, verb: Step["do"], mechanism: Mechanism, lim
 }
 
 export const OVERLAPS: readonly Scenario[] = [
-  overlapsOf("maintenance", "maintain", "ordered commit", 72),
-  overlapsOf("commits", "commit", "ordered commit", 12),
-  overlapsOf("marks", "mark", "backtrack", 12),
-  overlapsOf("backtracks", "backtrack", "backtrack", 12),
-  overlapsOf("expiry", "expire", "backtrack", 6),
-  overlapsOf("clones", "clone", "clones", 12),
-  overlapsOf("deletions", "delete", "clones", 6),
+  overlapsOf("maintenance", ["maintain"], "ordered commit", 72),
+  overlapsOf("commits", ["commit"], "ordered commit", 12),
+  overlapsOf("marks", ["mark", "backtrack", "expire"], "backtrack", 30),
+  overlapsOf("clones", ["clone", "delete"], "clones", 18),
 ];

@@ -50,6 +50,12 @@ export interface Watched {
   readonly requests: readonly BucketRequest[];
 }
 
+/**
+ * Why a fixed schedule is kept: it is the plain scenario of a fault or an operation, or it finds a row of
+ * `stores/losses.ts`, a mutant of `stores/model/catches.json`, or a planted bug or misconfiguration.
+ */
+export type Justification = `${"plain" | "loss in" | "mutant" | "bug"} ${string}`;
+
 /** A test of a store. */
 export interface Scenario {
   readonly name: string;
@@ -60,6 +66,8 @@ export interface Scenario {
   readonly groups: readonly string[];
   /** The schedule, if it is the same for every store. */
   readonly script?: Schedule | undefined;
+  /** Why the suite has the scenario, if it is a story. */
+  readonly earnedBy?: readonly Justification[] | undefined;
   /** The number of the one run that is wanted, from 1. Default: all runs. */
   readonly run?: number;
   /**
@@ -77,13 +85,12 @@ export interface Scenario {
 
 /** The declarations that a story may need, and why the story is skipped without each. */
 const WITHOUT = {
-  inheritsMarks: "the store does not declare `inheritsMarks`",
   reusesNames: "the store does not declare `reusesNames`",
   replicas: "the store has no replicas",
 } as const;
 
 /** The settings of a story. */
-export interface StoryOptions {
+export interface StoryOptions extends Pick<Scenario, "earnedBy"> {
   /** What a run needs besides its steps. */
   readonly needs?: readonly Need[];
   /** True to run often enough to try every kind of backup with every variant of the store. */
@@ -92,9 +99,7 @@ export interface StoryOptions {
   readonly declares?: keyof typeof WITHOUT;
   /** The nodes that the store must tolerate being down. */
   readonly down?: Tolerance;
-  /** The number of runs, each with its own seed. Default: 1. */
-  readonly runs?: number;
-  /** The number of runs on a store with virtual time. Default: `runs`. */
+  /** The number of runs on a store with virtual time, each with its own seed. Default: 1. */
   readonly seeds?: number;
 }
 
@@ -109,7 +114,7 @@ export function story(
   steps: string,
   options: StoryOptions = {},
 ): Scenario {
-  const { needs = [], triesEachVariant, declares, down = "none", runs = 1, seeds = runs } = options;
+  const { needs = [], triesEachVariant, declares, down = "none", seeds = 1, earnedBy } = options;
   const script = parseSchedule(steps.replaceAll("?", ""));
   const required = parseSchedule(steps.replace(/[^;]*\?/g, ""));
   return {
@@ -117,6 +122,7 @@ export function story(
     summary,
     mechanisms,
     script,
+    earnedBy,
     groups: groupsOf(actionsIn(required)).slice(-1),
     lacks: needingEveryStep(...needs),
     plans(store, budget) {
@@ -125,7 +131,7 @@ export function story(
         whyNoMechanism(store, mechanisms) ?? whyNotTolerated(store, down) ??
         (script.some(needsInterceptor) ? whyNoWatch(store) : undefined);
       if (reason !== undefined) return reason;
-      const length = hasVirtualTime(store) ? seeds : runs;
+      const length = hasVirtualTime(store) ? seeds : 1;
       const steps = supportedSteps(script, store);
       const plans = Array.from(
         { length },

@@ -18,7 +18,6 @@ import { SHORT_SEQUENCES } from "./sequences.ts";
 import { SHORT_SOAK } from "./soak.ts";
 import { getsStorms, STORMS } from "./storms.ts";
 import { lackFor } from "./support.ts";
-import { AGEING } from "./stories/ageing.ts";
 import { OF_ARCHIVES } from "./stories/archives.ts";
 import { OF_BACKUPS } from "./stories/backups.ts";
 import { ON_DISKS } from "./stories/disks.ts";
@@ -46,7 +45,6 @@ export const QUICK: readonly string[] = [
   "power-cut-after-creation",
   "stale-commit-after-commits",
   "stale-maintenance-after-commits",
-  "stale-mark-after-commits",
   "stale-maintenance-after-a-restore",
   "stale-commit-after-a-name-is-reused",
   "maintenance-of-a-source",
@@ -102,7 +100,6 @@ const FAMILIES: readonly Scenario[] = [
   ...OF_RACES,
   ...AFTER_OVERTAKES,
   ...CATCH_UP,
-  ...AGEING,
   ...CRASH_STATES,
   ...OVERLAPS,
   ...REQUEST_SCENARIOS,

@@ -31,7 +31,6 @@ import {
 } from "./step.ts";
 
 const TOO_FEW_NODES = "the store has too few nodes";
-const FAILED_CALLS_UNDECLARED = "the store does not declare that it survives a failed system call";
 const NO_NODE = "the store has several nodes, so a system call needs its node, as in `on node2`";
 const NO_WRITER = "the store has no `writer`, so no fault can target its writer";
 
@@ -83,8 +82,7 @@ export function whyUnavailable(action: string, store: Store): string | undefined
   }
   if (requestFaultNamed(action) !== undefined) return whyNoRequest("intercept", store);
   if (callFaultNamed(action) !== undefined) {
-    const undeclared = store.survivesFailedCalls ? undefined : FAILED_CALLS_UNDECLARED;
-    return store.unavailable[action] ?? undeclared ?? whyNoRequest(INTERCEPT_CALL, store);
+    return store.unavailable[action] ?? whyNoRequest(INTERCEPT_CALL, store);
   }
   if (action === "overlap") return store.unavailable[action];
   if (action === "interrupt") return undefined;

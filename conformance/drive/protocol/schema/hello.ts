@@ -147,9 +147,6 @@ export const helloSchema = only({
   survivesPowerCuts: z.boolean().default(true).describe(
     "False if the store may lose commits in a power cut or after a failed sync.",
   ),
-  survivesFailedCalls: z.boolean().default(true).describe(
-    "False if the store may lose commits when a system call on its files fails.",
-  ),
   scratch: z.array(z.string().min(1)).default([]).describe(
     "The files in a node's folder that hold no data, such as `*-shm` or `logs/*`. Crash states " +
       "leave them out. A pattern without a slash matches in every folder.",

@@ -67,7 +67,7 @@ export const OF_ARCHIVES: readonly Scenario[] = [
     "A restore to a time under load, or at rest, has the commits up to that time, and no later one.",
     "commit 10; moment t1; commit 5; moment t2; restore t2; maintain v1 all?; bulk-insert 32; " +
       "moment t3; clients 0; commit 2; moment t4; commit 2",
-    RESTORES,
+    { ...RESTORES, earnedBy: ["plain restore", "bug archive-lags-more"] },
   ),
   fittedStory(
     "restore-to-a-time-before-drawn-steps",
@@ -88,15 +88,10 @@ export const OF_ARCHIVES: readonly Scenario[] = [
     "A restore to a time inside a slow commit has nothing that a later read still lacked.",
     "commit 10; clients 0; begin?; moment t1; commit-held?; clients 4; commit 5; begin-moment t2; " +
       "slow-sync all?; wait 50; moment t2; wait 100; heal all; commit 5",
-    restoresAfter(["slow-sync", "begin"], "the store has neither slow disks nor `begin`"),
-  ),
-  story(
-    "restore-to-a-time-across-histories",
-    [BACKTRACK],
-    "Times before and after a crash, a failover and a backtrack each restore their own history.",
-    "clients 0; commit 5; mark v1 m1?; commit 5; moment t1; crash all; heal all; commit 5; moment t2; " +
-      "failover?; commit 5; moment t3; backtrack v1 m1?; commit 5; moment t4; commit 2",
-    RESTORES,
+    {
+      ...restoresAfter(["slow-sync", "begin"], "the store has neither slow disks nor `begin`"),
+      earnedBy: ["plain begin-moment"],
+    },
   ),
   fittedStory(
     "restore-after-the-archiver-was-stopped",
@@ -104,7 +99,10 @@ export const OF_ARCHIVES: readonly Scenario[] = [
     "The log moves on and is trimmed while the archiver is stopped. A later restore is exact or refused.",
     ({ maintenance }, random) =>
       stopsAround([...maintenance.map((name) => `maintain v1 ${name}`), "outgrow-log?"], random),
-    restoresAfter(["maintain", "outgrow-log"], "nothing has trimmed the log during a stop"),
+    {
+      ...restoresAfter(["maintain", "outgrow-log"], "nothing has trimmed the log during a stop"),
+      earnedBy: ["loss in Litestream"],
+    },
   ),
   story(
     "restore-to-a-time-without-an-archiver",
@@ -112,13 +110,13 @@ export const OF_ARCHIVES: readonly Scenario[] = [
     "A restore to a time at which the archiver was stopped is exact or refused.",
     "clients 0; commit 5; moment t1; stop-archiver; commit 5; moment t2; commit 5; start-archiver; " +
       "commit 5; moment t3",
-    RESTORES,
+    { ...RESTORES, earnedBy: ["plain stop-archiver", "loss in Litestream"] },
   ),
   fittedStory(
     "restore-without-an-object",
     [BACKTRACK],
     "One archived object after another is missing. A restore is then exact or refused.",
     (_, random) => gapsUnderLoadAndAtRest(random),
-    RESTORES,
+    { ...RESTORES, earnedBy: ["plain hide-object", "loss in Litestream"] },
   ),
 ];

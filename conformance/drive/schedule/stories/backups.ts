@@ -7,7 +7,7 @@
 import { MECHANISMS, type Scenario, story } from "../scenario.ts";
 import { parseSchedule } from "../step_grammar.ts";
 
-const [, ORDER, , BACKTRACK, CLONES] = MECHANISMS;
+const [, ORDER, , BACKTRACK] = MECHANISMS;
 
 const EACH = { triesEachVariant: true };
 
@@ -20,18 +20,10 @@ const MAINTENANCE_OF_MUCH_DATA = story(
   [ORDER],
   "Maintenance and rolled-back work change nothing, even if the data exceeds the store's cache.",
   "maintain v1 all; commit 2",
-  EACH,
+  { ...EACH, earnedBy: ["loss in Galera"] },
 );
 
 export const OF_BACKUPS: readonly Scenario[] = [
-  story(
-    "marks-across-a-backtrack",
-    [BACKTRACK],
-    "Marks are set on two histories that differ only by their values, and each mark restores its own history.",
-    "clients 0; bulk-insert 48; commit 5; mark v1 m1; commit 8; bulk-insert 16; mark v1 m2; " +
-      "backtrack v1 m1; commit 8; bulk-insert 16; mark v1 m3; commit 3",
-    EACH,
-  ),
   // A backup that finds all changes still in the log copies that log, and compares no pages or files.
   // Both histories begin with a backtrack, so that a store gives their files the same numbers.
   story(
@@ -41,14 +33,7 @@ export const OF_BACKUPS: readonly Scenario[] = [
     "clients 0; bulk-insert 48; commit 5; close all; heal all; mark v1 m1; backtrack v1 m1; " +
       "commit 8; bulk-insert 16; close all; heal all; mark v1 m2; backtrack v1 m1; " +
       "commit 8; bulk-insert 16; close all; heal all; mark v1 m3; commit 3",
-    EACH,
-  ),
-  story(
-    "marks-across-a-bulk-delete",
-    [BACKTRACK],
-    "Keys are deleted in bulk between two marks. The first mark keeps them, and the second does not.",
-    "clients 0; bulk-insert 64; mark v1 m1; bulk-delete; mark v1 m2; bulk-insert 16; mark v1 m3",
-    EACH,
+    { ...EACH, earnedBy: ["loss in MariaDB"] },
   ),
   story(
     "marks-outlive-expiry",
@@ -56,43 +41,21 @@ export const OF_BACKUPS: readonly Scenario[] = [
     "The expiry of an older or a newer mark leaves the other marks intact.",
     "clients 0; bulk-insert 32; mark v1 m1; commit 5; mark v1 m2; bulk-insert 16; mark v1 m3; " +
       "expire v1 m1; expire v1 m3; commit 5; mark v1 m4",
-    EACH,
-  ),
-  story(
-    "marks-of-a-detached-clone",
-    [BACKTRACK, CLONES],
-    "A mark of a clone keeps the source's data through maintenance, and the deletion of the source.",
-    "clients 0; bulk-insert 32; clone v1 v2; mark v2 m1; commit 5; maintain v2 all; delete v1; " +
-      "commit 2",
-    EACH,
+    { ...EACH, earnedBy: ["plain expire", "bug expiry-takes-later-marks"] },
   ),
   story(
     "commits-after-a-backtrack-crash",
     [BACKTRACK],
     "The commits after a backtrack survive a crash, with no clean restart before it.",
     "clients 0; bulk-insert 32; mark v1 m1; commit 5; backtrack v1 m1; commit 5; crash all",
-    EACH,
-  ),
-  story(
-    "bulk-delete-then-crash",
-    [ORDER],
-    "Keys that are deleted in bulk stay deleted through a crash, and can be written again.",
-    "bulk-insert 64; commit 5; bulk-delete; crash all; heal all; commit 20",
-    EACH,
+    { ...EACH, earnedBy: ["loss in MariaDB"] },
   ),
   story(
     "close-after-recovery",
     [ORDER],
     "A store that has recovered from a crash is closed before anything reads or writes it.",
     "clients 0; commit 8; close all; heal all; commit 8; crash all; heal all; close all; heal all",
-    EACH,
-  ),
-  story(
-    "close-then-power-cut",
-    [ORDER],
-    "All nodes lose power as soon as the store has closed under load, and nothing is lost.",
-    "commit 10; close all; cut-power all",
-    EACH,
+    { ...EACH, earnedBy: ["plain close", "loss in DuckDB"] },
   ),
   {
     ...MAINTENANCE_OF_MUCH_DATA,

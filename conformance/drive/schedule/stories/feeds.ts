@@ -9,7 +9,7 @@ import { happening, triggering } from "../evidence.ts";
 import { fittedStory, MECHANISMS, type Scenario, story } from "../scenario.ts";
 import { drawSteps, inRounds } from "./drawn_steps.ts";
 
-const [QUORUM, ORDER, FAILOVER, BACKTRACK] = MECHANISMS;
+const [, ORDER, FAILOVER, BACKTRACK] = MECHANISMS;
 
 const READS = { needs: [triggering("feed-skips-nothing")] };
 
@@ -20,11 +20,6 @@ const COMMITS = ["commit 1", "bulk-insert 8", "bulk-delete?"];
 const roundOf = (commit: string, maintenance: string) =>
   `bulk-insert 4; stop-readers; ${commit}; ${maintenance}; commit 2; resume-readers`;
 
-/** Some stores trim their log only in their maintenance, and others then refuse every old position. */
-const catchUpOf = (node: string, maintenance = "") =>
-  `resume-readers ${node}; clients 2; commit 5; isolate ${node}; commit 10; clients 0; ` +
-  `outgrow-log?; ${maintenance}; heal all; commit 5; read; stop-readers`;
-
 /** The steps after a backtrack. The new history outgrows the old, so that old positions exist again. */
 const AFTER_A_BACKTRACK = "commit 12; resume-readers; commit 2; stop-readers; " +
   "failover?; resume-readers; commit 2; stop-readers; failover?; resume-readers; commit 2";
@@ -34,7 +29,6 @@ const DRAWN_STOPS = 12;
 
 /** Where the readers stop, relative to a mark. */
 const AROUND_A_MARK = {
-  "behind": "stop-readers; commit 3; mark v1 m1; commit 5",
   "at": "commit 3; stop-readers; mark v1 m1; commit 5",
   "ahead-of": "commit 3; mark v1 m1; commit 5; stop-readers",
 };
@@ -50,7 +44,10 @@ export const OF_FEEDS: readonly Scenario[] = [
       const rounds = operations.flatMap((one) => COMMITS.map((commit) => roundOf(commit, one)));
       return `clients 0; ${rounds.join("; ")}`;
     },
-    { needs: [...READS.needs, happening(DELIVERY_AFTER_RESUME)] },
+    {
+      needs: [...READS.needs, happening(DELIVERY_AFTER_RESUME)],
+      earnedBy: ["plain resume-readers", "loss in etcd"],
+    },
   ),
   fittedStory(
     "readers-resume-after-drawn-steps",
@@ -65,25 +62,12 @@ export const OF_FEEDS: readonly Scenario[] = [
     READS,
   ),
   story(
-    "readers-on-a-member-that-catches-up",
-    [QUORUM],
-    "Readers stay on a member that is cut off, misses many commits, and catches up.",
-    `commit 2; ${catchUpOf("node2")}; ${catchUpOf("node2", "maintain v1 all?")}`,
-    { ...READS, down: "node" },
-  ),
-  story(
     "readers-on-a-replaced-writer",
     [FAILOVER],
     "Readers stay on a writer that is cut off and replaced. They get each commit once, and nothing else.",
-    `commit 2; ${catchUpOf("writer")}`,
-    { ...READS, down: "node" },
-  ),
-  story(
-    "readers-stall-under-large-writes",
-    [ORDER],
-    "Readers stop reading during many commits and large ones, and then get them all.",
-    "commit 2; stop-readers; commit 1100; bulk-insert 256; commit 2; resume-readers",
-    READS,
+    "commit 2; resume-readers writer; clients 2; commit 5; isolate writer; commit 10; clients 0; " +
+      "outgrow-log?; heal all; commit 5; read; stop-readers",
+    { ...READS, down: "node", earnedBy: ["loss in etcd"] },
   ),
   ...Object.entries(AROUND_A_MARK).map(([place, steps]) => {
     const readers = `Readers that are ${place.replace("-", " ")} a mark`;
@@ -95,7 +79,7 @@ export const OF_FEEDS: readonly Scenario[] = [
       ({ feed }) =>
         `clients 0; commit 2; stop-readers; resume-readers; ${steps}; backtrack v1 m1; ` +
         `${feed.hidesBacktracks ? "start-readers;" : ""} ${AFTER_A_BACKTRACK}`,
-      { ...READS, triesEachVariant: true },
+      { ...READS, triesEachVariant: true, earnedBy: ["loss in NATS"] },
     );
   }),
 ];

@@ -9,7 +9,7 @@ import { happening } from "../evidence.ts";
 import { fittedStory, MECHANISMS, type Scenario, story } from "../scenario.ts";
 import { drawSteps } from "./drawn_steps.ts";
 
-const [QUORUM, ORDER, FAILOVER, BACKTRACK] = MECHANISMS;
+const [QUORUM, ORDER, , BACKTRACK] = MECHANISMS;
 
 const ENDS = ["commit-held", "roll-back-held"];
 
@@ -32,72 +32,61 @@ function restartsOf({ nodes }: Pick<Store, "nodes">): string[] {
     : [replicas, `close writer; heal all; wait 20; ${replicas}`, all];
 }
 
-function storiesOf(kind: "open" | "prepared"): Scenario[] {
-  const begin = kind === "open" ? "begin" : "prepare";
-  const subject =
-    `A transaction that stays ${kind} has no effect before its commit, and all after it,`;
-  const rounds = (middles: readonly string[]) =>
-    middles.flatMap((middle) => ENDS.map((end) => roundOf(begin, middle, end))).join("; ");
-  const ends = { needs: [happening("finish")] };
-  // An open transaction need not outlast its session.
-  const afterFaults = kind === "prepared" ? ends : {};
-  const marks = ENDS.map((end, nth) =>
-    `${roundOf(begin, `mark v1 m${2 * nth + 2}`, end)}; mark v1 m${2 * nth + 3}`
+/** A round for each of some steps in the middle, with each end. */
+function roundsOf(begin: string, middles: readonly string[]): string {
+  const rounds = middles.flatMap((middle) => ENDS.map((end) => roundOf(begin, middle, end)));
+  return `clients 0; ${rounds.join("; ")}`;
+}
+
+const ROUNDS_WITH_MARKS = ENDS.map((end, nth) =>
+  `${roundOf("prepare", `mark v1 m${2 * nth + 2}`, end)}; mark v1 m${2 * nth + 3}`
+);
+
+const FINISHES = { needs: [happening("finish")] };
+
+const subjectOf = (kind: "open" | "prepared") =>
+  `A transaction that stays ${kind} has no effect before its commit, and all after it,`;
+
+function acrossDrawnSteps(kind: "open" | "prepared"): Scenario {
+  return fittedStory(
+    `${kind}-transaction-across-drawn-steps`,
+    [ORDER],
+    `${subjectOf(kind)} across a drawn mix of commits, maintenance, restarts and failovers.`,
+    (store, random) => {
+      const mixes = Array.from({ length: DRAWN_MIXES }, () => drawSteps(store, random));
+      return roundsOf(kind === "open" ? "begin" : "prepare", mixes);
+    },
+    // An open transaction need not outlast its session.
+    kind === "prepared" ? FINISHES : {},
   );
-  return [
-    fittedStory(
-      `${kind}-transaction-across-restarts`,
-      [ORDER, QUORUM],
-      `${subject} across clean restarts of each role.`,
-      (store) => `clients 0; ${rounds(restartsOf(store))}`,
-      afterFaults,
-    ),
-    story(
-      `${kind}-transaction-across-marks`,
-      [BACKTRACK],
-      `${subject} also in the marks.`,
-      `clients 0; commit 5; mark v1 m1; ${marks.join("; ")}`,
-      { ...ends, triesEachVariant: true },
-    ),
-    fittedStory(
-      `${kind}-transaction-across-maintenance`,
-      [ORDER],
-      `${subject} across maintenance, and across a crash after that.`,
-      ({ maintenance }) => {
-        const each = maintenance.map((name) => `maintain v1 ${name}`);
-        return `clients 0; ${rounds([...each, "maintain v1 next; crash all; heal all"])}`;
-      },
-      ends,
-    ),
-    fittedStory(
-      `${kind}-transaction-across-drawn-steps`,
-      [ORDER],
-      `${subject} across a drawn mix of commits, maintenance, restarts and failovers.`,
-      (store, random) => {
-        const mixes = Array.from({ length: DRAWN_MIXES }, () => drawSteps(store, random));
-        return `clients 0; ${rounds(mixes)}`;
-      },
-      afterFaults,
-    ),
-    story(
-      `${kind}-transaction-across-a-failover`,
-      [FAILOVER],
-      `${subject} across a failover.`,
-      `clients 0; ${rounds(["failover"])}`,
-      afterFaults,
-    ),
-    story(
-      `${kind}-transaction-across-a-new-reader`,
-      [ORDER],
-      `${subject} also for a reader that begins meanwhile.`,
-      `clients 0; ${rounds(["start-readers"])}; stop-readers`,
-      ends,
-    ),
-  ];
 }
 
 /** The scenarios that need `begin` or `prepare`. */
 export const OF_HELD_TRANSACTIONS: readonly Scenario[] = [
-  ...storiesOf("prepared"),
-  ...storiesOf("open"),
+  fittedStory(
+    "prepared-transaction-across-restarts",
+    [ORDER, QUORUM],
+    `${subjectOf("prepared")} across clean restarts of each role.`,
+    (store) => roundsOf("prepare", restartsOf(store)),
+    { ...FINISHES, earnedBy: ["loss in PostgreSQL"] },
+  ),
+  story(
+    "prepared-transaction-across-marks",
+    [BACKTRACK],
+    `${subjectOf("prepared")} also in the marks.`,
+    `clients 0; commit 5; mark v1 m1; ${ROUNDS_WITH_MARKS.join("; ")}`,
+    { ...FINISHES, triesEachVariant: true, earnedBy: ["plain prepare", "loss in MariaDB"] },
+  ),
+  fittedStory(
+    "open-transaction-across-maintenance",
+    [ORDER],
+    `${subjectOf("open")} across maintenance, and across a crash after that.`,
+    ({ maintenance }) => {
+      const each = maintenance.map((name) => `maintain v1 ${name}`);
+      return roundsOf("begin", [...each, "maintain v1 next; crash all; heal all"]);
+    },
+    { ...FINISHES, earnedBy: ["plain begin", "bug maintenance-commits-held"] },
+  ),
+  acrossDrawnSteps("prepared"),
+  acrossDrawnSteps("open"),
 ];
