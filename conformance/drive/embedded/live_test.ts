@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { runToEnd } from "../../cli/processes.ts";
 import { inTempFolder } from "../../cli/testing/commands.ts";
-import { assertCaught, assertPasses } from "../testing/adapters.ts";
+import { assertCaught, assertPasses, resultOnTestbed } from "../testing/adapters.ts";
 import { sourceOf } from "../api/import_store.ts";
 import { testbedCommand } from "../suite/launch.ts";
 import { AdapterError } from "../api/adapter.ts";
@@ -14,10 +14,12 @@ const storeNamed = (name: string) =>
   sourceOf(new URL(`../host/testing/log_file.ts#${name}`, import.meta.url));
 
 Deno.test("a store without a lock loses commits when two connections overlap", () =>
-  assertCaught(storeNamed("no-lock"), "two-connections", "commit-is-never-lost"));
+  assertCaught(storeNamed("no-lock"), "overlaps-of-commits", "commit-is-never-lost"));
 
-Deno.test("a store with a file lock keeps its commits when two connections overlap", (t) =>
-  assertPasses(t, storeNamed("locked"), ["two-connections"]));
+Deno.test("a store with a file lock keeps its commits when two connections overlap", async () => {
+  const { verdict, reason } = await resultOnTestbed(storeNamed("locked"), "use any; commit 100");
+  assertEquals(verdict, "passed", reason);
+});
 
 const withFeed = (name: string) =>
   sourceOf(new URL(`../host/testing/feed_log.ts#${name}`, import.meta.url));

@@ -199,6 +199,6 @@ Deno.test("a store that gives up its log when it starts on a full disk loses com
 Deno.test("a maintenance that empties the bystander loses its commits", () =>
   assertCaught(
     storeIn(`${LOG_FILE}#collects-bystander`),
-    "much-data-with-busy-clients",
+    "maintenance-under-load",
     "commit-is-never-lost",
   ));

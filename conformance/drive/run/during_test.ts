@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { SLOW_OPERATIONS } from "../testing/memory/behaviour.ts";
+import { SLOW_OPERATIONS, type SlowOperation } from "../testing/memory/behaviour.ts";
 import {
   diskStore,
   DURATION,
@@ -11,6 +11,8 @@ import {
   withOneRun,
 } from "../testing/stores.ts";
 import { type Adapter, HELLO_DEFAULTS } from "../api/adapter.ts";
+import { needingOneOf } from "../schedule/evidence.ts";
+import { story } from "../schedule/scenario.ts";
 import { selectScenarios } from "../schedule/select.ts";
 import { Suite } from "../suite/suite.ts";
 import type { Run } from "./run.ts";
@@ -21,15 +23,37 @@ async function firstResultOf(adapter: Adapter, name: string, seed = 1) {
   return await suite.test(withOneRun(selectScenarios([name])[0]!));
 }
 
+/** The steps of a round for each operation without a story. `hit` adds the crash to a step. */
+const ROUNDS: Partial<
+  Record<SlowOperation, (hit: (step: string) => string, nth: number) => string>
+> = {
+  mark: (hit, nth) => `commit 3; ${hit(`mark v1 m${nth}`)}; commit 2; backtrack v1 m${nth}`,
+  clone: (hit, nth) => `commit 3; ${hit(`clone v1 v${nth + 1}`)}; commit 1; idle v${nth + 1}`,
+  failover: (hit) => `commit 2; ${hit("failover")}`,
+  repair: (hit, nth) => `commit 5; wipe losable${nth + 1}; ${hit("heal all")}`,
+  recovery: (hit) => `commit 5; crash all; ${hit("heal all")}`,
+};
+
+/** The result of crashes inside an operation. A first round shows how long the operation takes. */
+async function resultOfCrashesIn(operation: SlowOperation, adapter: Adapter) {
+  const round = ROUNDS[operation];
+  if (round === undefined) return await firstResultOf(adapter, `crash-during-${operation}`);
+  const interrupted = [0, 10, 30, 50, 70, 90].map((percent, i) =>
+    round((step) => `during ${step} at ${percent}% crash all`, i + 2)
+  );
+  const steps = [round((step) => step, 1), ...interrupted].join("; ");
+  await using suite = await Suite.open(adapter, { seed: 1 });
+  return await suite.test({ ...story("own", [], "", steps), lacks: needingOneOf(["interrupt"]) });
+}
+
 const eventsOf = ({ history }: Run, verb: string) => history.actions.filter(({ f }) => f === verb);
 
 describe("a fault inside an operation finds the bugs that a fault between operations cannot", () => {
   for (const operation of SLOW_OPERATIONS) {
     it(`a store that loses data if it dies inside a ${operation} fails, and a correct store passes`, async () => {
-      const name = `crash-during-${operation}`;
-      const { failure } = await firstResultOf(slowStore(operation), name);
+      const { failure } = await resultOfCrashesIn(operation, slowStore(operation));
       assert(failure!.values.lost! > 0);
-      const { verdict, reason, faults } = await firstResultOf(slowStore(), name);
+      const { verdict, reason, faults } = await resultOfCrashesIn(operation, slowStore());
       assertEquals(verdict, "passed", reason);
       assert(faults.interrupt! >= 5, `${faults.interrupt} interruptions`);
     });
@@ -38,7 +62,7 @@ describe("a fault inside an operation finds the bugs that a fault between operat
   it("maintenance that is unsafe for a third of its time fails with ten seeds, but only if interrupted", async () => {
     const store = slowStore("maintenance");
     for (let seed = 1; seed <= 10; seed++) {
-      const { verdict } = await firstResultOf(store, "power-cut-during-maintenance", seed);
+      const { verdict } = await firstResultOf(store, "crash-during-maintenance", seed);
       assertEquals(verdict, "failed", `seed ${seed}`);
     }
     assertEquals((await resultOf(store, "power-cut-after-maintenance")).verdict, "passed");
@@ -68,7 +92,7 @@ describe("a fault inside an operation finds the bugs that a fault between operat
         [operation]: (request: never) =>
           hasCrashed ? { outcome: "unknown", error: "a stale lock" } : store[operation]!(request),
       };
-      const { verdict, reason } = await firstResultOf(broken, `crash-during-${operation}`);
+      const { verdict, reason } = await resultOfCrashesIn(operation, broken);
       assertEquals([verdict, reason?.includes("a stale lock")], ["unknown", true]);
     }
   });

@@ -23,7 +23,6 @@ describe("the stories of a held transaction", () => {
   const bugs = [
     ["maintenance-commits-held", "open-transaction-across-maintenance", "failed-never-appears"],
     ["restart-forgets-savepoints", "prepared-transaction-across-restarts", "commit-is-never-lost"],
-    ["failover-drops-prepared", "prepared-transaction-across-a-failover", "store-makes-progress"],
   ] as const;
   for (const [bug, story, rule] of bugs) {
     it(`the story ${story} finds the bug ${bug}`, async () => {
@@ -36,6 +35,7 @@ describe("the stories of a held transaction", () => {
       holdingStore("failover-drops-prepared"),
       "prepare; failover; commit-held",
     );
+    assertEquals(rulesOf(run)[0], "store-makes-progress");
     assertMatch(run.violated[0]!.violation!.so[0]!, /has lost the prepared transaction/);
   });
 
@@ -49,7 +49,7 @@ describe("the stories of a held transaction", () => {
 
   it("a story is unknown if none of its transactions could be ended", async () => {
     const store = { ...holdingStore(), finish: () => ({ outcome: "unknown" }) as const };
-    const { verdict, reason } = await resultOf(store, "open-transaction-across-marks");
+    const { verdict, reason } = await resultOf(store, "open-transaction-across-maintenance");
     assertEquals([verdict, reason!.split(";")[0]], ["unknown", "no finish has succeeded"]);
   });
 

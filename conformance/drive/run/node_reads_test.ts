@@ -146,7 +146,7 @@ describe("reads on every node tell a follower that has skipped a commit from one
 
   it("a follower that only lags by some commits passes", async () => {
     for (const lags of [1, 5]) {
-      for (const name of ["replica-reads", "source-backtracks", "clone-outlives-source"]) {
+      for (const name of ["replica-reads", "backtrack-forward", "clone-outlives-source"]) {
         assertEquals((await resultOf(followerStore({ lags }), name)).verdict, "passed", name);
       }
     }

@@ -30,9 +30,9 @@ describe("the stories of readers", () => {
 
   const bugs = [
     ["feed-loses-collected-deletes", "readers-resume", "feed-skips-nothing"],
-    ["feed-restarts-after-a-fault", "readers-on-a-member-that-catches-up", "feed-repeats-nothing"],
+    ["feed-restarts-after-a-fault", "readers-on-a-replaced-writer", "feed-repeats-nothing"],
     ["feed-reuses-positions", "readers-ahead-of-a-mark", "feed-shows-backtracks"],
-    ["feed-reverses-changes", "readers-stall-under-large-writes", "feed-keeps-order"],
+    ["feed-reverses-changes", "readers-resume", "feed-keeps-order"],
     ["feed-shows-rejected-writes", "readers-on-a-replaced-writer", "feed-invents-nothing"],
   ] as const;
   for (const [bug, story, rule] of bugs) {
@@ -71,7 +71,7 @@ describe("the stories of readers", () => {
       ...feedStore(),
       changes: () => ({ outcome: "failed", error: "no slot" }),
     };
-    const { verdict, reason } = await resultOf(store, "readers-stall-under-large-writes");
+    const { verdict, reason } = await resultOf(store, "readers-resume");
     assertEquals(verdict, "unknown");
     assertMatch(reason!, /no change came \(no slot\)/);
   });
@@ -118,7 +118,7 @@ describe("the known failures of a feed", () => {
   const verdictWith = async (known: Omit<KnownFailure, "cause">) => {
     const knownFailures = [{ ...known, cause: "" }];
     const store = feedStore("feed-restarts-after-a-fault", { knownFailures });
-    return (await resultOf(store, "readers-on-a-member-that-catches-up")).verdict;
+    return (await resultOf(store, "readers-on-a-replaced-writer")).verdict;
   };
 
   it("a repeat is known after any fault, or as the consequence of a known loss", async () => {

@@ -32,6 +32,11 @@ function batchingStore(slots: number[], quirkOf: (isInBatch: boolean) => Quirk |
   } satisfies Adapter;
 }
 
+const TWO_BACKTRACKS = [
+  ...selectScenarios(["backtrack-to-a-mark"]),
+  story("backtrack-at-once", [], "", "commit 5; mark v1 m1; backtrack v1 m1"),
+];
+
 const sequencesOn = (store: Adapter, runs: number) => resultOf(store, "short-sequences", { runs });
 
 describe("runs without faults share one start of the store, in batches", () => {
@@ -45,8 +50,9 @@ describe("runs without faults share one start of the store, in batches", () => {
   it("scenarios with one run each share a batch, and each gets its own verdict", async () => {
     const slots: number[] = [];
     const store = batchingStore(slots, () => "collects-marks");
-    const names = ["backtrack-twice", "backtrack-to-a-mark", "maintenance-keeps-marks"];
-    const { results } = await runScenarios(store, selectScenarios(names), { seed: 1 });
+    const collecting = story("own", [], "", "commit 5; mark v1 m1; commit 5; maintain v1 all");
+    const scenarios = [collecting, ...TWO_BACKTRACKS];
+    const { results } = await runScenarios(store, scenarios, { seed: 1 });
     assertEquals(results.map(({ verdict }) => verdict), ["failed", "passed", "passed"]);
     assertEquals(slots, [0, 1, 2, -1]);
   });
@@ -63,9 +69,8 @@ describe("runs without faults share one start of the store, in batches", () => {
 
   it("a batch reports its progress before any scenario has a verdict", async () => {
     const lines: string[] = [];
-    const scenarios = selectScenarios(["backtrack-to-a-mark", "backtrack-twice"]);
     const onProgress = (text: string) => lines.push(text);
-    await runScenarios(batchingStore([], () => undefined), scenarios, { seed: 1, onProgress });
+    await runScenarios(batchingStore([], () => undefined), TWO_BACKTRACKS, { seed: 1, onProgress });
     assert(lines.includes("backtrack-to-a-mark, in a batch, run 2, final reads"), `${lines}`);
   });
 

@@ -25,13 +25,36 @@ import { whyUnsupported } from "./support.ts";
 /** For each story, the bug that it catches. */
 const CATCHES: Readonly<Record<string, Bug>> = {
   "catch-up-by-a-snapshot": "snapshot-is-old",
-  "catch-up-from-a-member-that-caught-up": "relays-no-snapshot",
-  "member-returns-after-an-overtake": "compares-positions",
   "member-returns-after-a-term-is-reused": "reuses-terms",
-  "member-is-repaired-after-an-overtake": "keeps-undone-archive",
-  "member-is-added-after-an-overtake": "keeps-undone-archive",
   "maintenance-after-an-overtake": "keeps-undone-archive",
   "slow-disk-is-hidden": "waits-for-all",
+};
+
+const AWAY = "commit 5; crash node2; outgrow-log; maintain v1 all";
+const UNDONE = "clients 0; commit 5; maintain v1 all; mark v1 m1; bulk-insert 4; commit 10; " +
+  "maintain v1 all; mark v1 m2";
+const OVERTAKE = "backtrack v1 m1; bulk-insert 4; commit 40";
+
+/** A member misses a backtrack, and returns when the new history is longer than its own. */
+const RETURN_AFTER_OVERTAKE =
+  `${UNDONE}; crash node3; ${OVERTAKE}; heal all; commit 3; failover node3; commit 3`;
+
+/** The schedules that are no stories, each with the bug that it catches. */
+const SCHEDULES: Readonly<Record<string, readonly [Bug, steps: string]>> = {
+  "a catch-up from a member that has caught up": [
+    "relays-no-snapshot",
+    `${AWAY}; heal all; commit 5; failover node2; commit 5; crash node3; outgrow-log; ` +
+    "maintain v1 all; crash node1; heal node3; commit 5; heal all; commit 1; failover node3; commit 5",
+  ],
+  "a return after an overtake": ["compares-positions", RETURN_AFTER_OVERTAKE],
+  "a repair after an overtake": [
+    "keeps-undone-archive",
+    `${UNDONE}; ${OVERTAKE}; wipe node2; heal all; commit 3; failover node2; commit 3`,
+  ],
+  "a new member after an overtake": [
+    "keeps-undone-archive",
+    `${UNDONE}; ${OVERTAKE}; remove-member node2; add-member node2; commit 3; failover node2; commit 3`,
+  ],
 };
 
 async function reportOn(store: Adapter, ...only: string[]) {
@@ -54,23 +77,33 @@ describe("the stories of members with a history", () => {
     });
   }
 
-  it("two members that are away together are each read, where the store tolerates that", async () => {
+  for (const [title, [bug, steps]] of Object.entries(SCHEDULES)) {
+    it(`${title} passes a correct log, and fails one with the bug ${bug}`, async () => {
+      assertEquals((await resultOfSchedule(logStore(), steps)).verdict, "passed");
+      assertEquals((await resultOfSchedule(logStore(bug), steps)).verdict, "failed");
+    });
+  }
+
+  it("a source that sends its snapshot once fails only if two members are away together", async () => {
     const nodes = ["a", "a", "b", "b", "c"].map((az, i) => ({ name: `n${i + 1}`, az }));
-    const verdictOn = async (story: string, bug?: Bug) => {
-      const store = logStore(bug, { nodes, tolerates: { down: "az", wiped: "none" } });
-      return (await resultOf(store, story)).verdict;
-    };
-    assertEquals(await verdictOn("catch-up-of-two-members"), "passed");
-    assertEquals(await verdictOn("catch-up-of-two-members", "sends-snapshot-once"), "failed");
-    assertEquals(await verdictOn("catch-up-by-a-snapshot", "sends-snapshot-once"), "passed");
-    assertEquals((await resultOf(logStore(), "catch-up-of-two-members")).verdict, "skipped");
+    const storeWith = (bug?: Bug) =>
+      logStore(bug, { nodes, tolerates: { down: "az", wiped: "none" } });
+    const steps = "commit 5; crash az2; outgrow-log; maintain v1 all; heal all; commit 5; " +
+      "failover node3; commit 5; failover node4; commit 5; crash node1; commit 5";
+    const results = [
+      await resultOfSchedule(storeWith(), steps),
+      await resultOfSchedule(storeWith("sends-snapshot-once"), steps),
+      await resultOf(storeWith("sends-snapshot-once"), "catch-up-by-a-snapshot"),
+    ];
+    assertEquals(results.map(({ verdict }) => verdict), ["passed", "failed", "passed"]);
   });
 
   it("damage to a member's old data shows when that member leads", async () => {
-    const verdictOn = async (bug?: Bug) => {
-      const store = logStore(bug, {}, ["damage"]);
-      return (await resultOf(store, "damaged-member-leads", { damageFiles: true })).verdict;
-    };
+    const steps =
+      "bulk-insert 40; outgrow-log; maintain v1 all; commit 5; damage losable2; heal all; " +
+      "commit 5; crash node3; outlast; crash node1; heal node3; outlast";
+    const verdictOn = async (bug?: Bug) =>
+      (await resultOfSchedule(logStore(bug, {}, ["damage"]), steps, { damageFiles: true })).verdict;
     assertEquals([await verdictOn(), await verdictOn("trusts-old-data")], ["passed", "failed"]);
   });
 
@@ -89,9 +122,9 @@ describe("the stories of members with a history", () => {
     assertEquals(selectScenarios(["overtakes"]), AFTER_OVERTAKES);
   });
 
-  it("no member leads after its catch-up in a store with a fixed leader", async () => {
+  it("a story of failovers is skipped for a store with a fixed leader", async () => {
     const store = logStore(undefined, { fixedLeader: "a" });
-    const { verdict, reason } = await resultOf(store, "catch-up-from-a-member-that-caught-up");
+    const { verdict, reason } = await resultOf(store, "writer-crashes");
     assertEquals([verdict, reason], ["skipped", "the store has no failover"]);
   });
 
@@ -172,10 +205,7 @@ describe("the stories of members with a history", () => {
   });
 
   it("only a failover between two marks shows that a term is reused", async () => {
-    const { verdict } = await resultOf(
-      logStore("reuses-terms"),
-      "member-returns-after-an-overtake",
-    );
+    const { verdict } = await resultOfSchedule(logStore("reuses-terms"), RETURN_AFTER_OVERTAKE);
     assertEquals(verdict, "passed");
   });
 });

@@ -15,15 +15,15 @@ describe("`drive --only` selects scenarios by name, by mechanism or by kind of f
       namesOf("named", "random").filter((one) => pattern.test(one));
     assertEquals(
       namesOf("power-cuts"),
-      matching(/^(random-)?power-cut|^close-then|^slow-syncs|under-cut-power|^crash-states/),
+      matching(/^(random-)?power-cut|^slow-syncs|^crash-states/),
     );
     assertEquals(
       namesOf("disk-faults"),
-      matching(/^disk-full|^sync-fails|full-disk|failed-sync|disk-faults|fill-disk|fail-sync/),
+      matching(/^disk-full|^sync-fails|failed-sync|disk-faults/),
     );
     assertEquals(
       namesOf("interruptions"),
-      matching(/^(crash|power-cut)-during|interruptions|^catch-up-(at|sample)/),
+      matching(/^crash-during|interruptions|^catch-up-(at|sample)/),
     );
     assertEquals(namesOf("damaged-files"), matching(/damage/));
   });

@@ -4,7 +4,7 @@ import { applicationStore, resultOf, resultOfSchedule } from "../testing/stores.
 import type { Adapter, Kinds } from "../api/adapter.ts";
 import { Suite } from "../suite/suite.ts";
 import type { Plan } from "./plan.ts";
-import { selectScenarios } from "./select.ts";
+import { story } from "./scenario.ts";
 import { soak } from "./soak.ts";
 import { hasKinds } from "./step.ts";
 import { varied } from "./variants.ts";
@@ -30,7 +30,7 @@ const MARKS = ["full", "incremental"];
 describe("runs try the kinds of backup that a store declares", () => {
   it("a story on backups tries each kind with each variant, and then increments on a full backup", async () => {
     const marks: string[][] = [];
-    await resultOf(recordingStore({ mark: MARKS }, marks), "marks-across-a-bulk-delete");
+    await resultOf(recordingStore({ mark: MARKS }, marks), "flushed-marks-across-a-backtrack");
     const mixed = marks.pop()!;
     assertEquals(marks.map((run) => [...new Set(run)].join(" ")).sort(), [
       "careful full",
@@ -52,9 +52,9 @@ describe("runs try the kinds of backup that a store declares", () => {
     await using suite = await Suite.open({ ...store, clone: () => ({ outcome: "ok" }) }, {
       seed: 1,
     });
-    const [scenario] = selectScenarios(["restore-from-a-mark"]);
-    const plans = scenario!.plans(suite.store, { seed: 1 }) as Plan[];
-    const steps = varied(scenario!.name, Array(4).fill(plans[0]), suite.store, { seed: 1 })
+    const scenario = story("own", [], "", "commit 10; mark v1 m1; commit 10; clone v1 v2 m1");
+    const plans = scenario.plans(suite.store, { seed: 1 }) as Plan[];
+    const steps = varied(scenario.name, Array(4).fill(plans[0]), suite.store, { seed: 1 })
       .flatMap((plan) => plan.steps.filter(hasKinds));
     assertEquals(new Set(steps.map(({ kind }) => kind)), new Set(["full"]));
   });

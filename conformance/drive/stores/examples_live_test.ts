@@ -11,7 +11,10 @@ Deno.test("PostgreSQL keeps a prepared transaction through restarts, and its sub
   const { PATH } = process.env;
   process.env["PATH"] = `${PATH}:${dirname((await findBinaries()).path("initdb"))}`;
   try {
-    const scenarios = ["prepared-transaction-across-restarts", "open-transaction-across-restarts"];
+    const scenarios = [
+      "prepared-transaction-across-restarts",
+      "open-transaction-across-maintenance",
+    ];
     await assertPasses(t, example("postgresql_subscriber.ts"), scenarios);
   } finally {
     process.env["PATH"] = PATH;

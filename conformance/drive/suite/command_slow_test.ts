@@ -10,7 +10,7 @@ const childrenLeft = async () => (await runToEnd("pgrep", ["-fx", "sleep 7071"])
 
 /** A bug that clients see in only one of two scenarios, with any seed. */
 const MUTANT = ["model", "--mutant", "backtrack-cuts-nothing", "--values-only", "--shrink", "0"];
-const FAILING = "backtrack-to-a-quiet-mark";
+const FAILING = "backtrack-to-a-mark";
 const WITH_MUTANT = [...MUTANT, "--only", `${FAILING},az-down`];
 
 describe("`drive` saves failed runs, stops its processes and sets its exit code", () => {

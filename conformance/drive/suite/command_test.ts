@@ -68,7 +68,7 @@ Deno.test("`drive --time` goes on with new seeds, and a scenario that it stops i
       "--time",
       "5s",
       "--only",
-      "all-nodes-crash,operations-under-pause,random-node-faults",
+      "all-nodes-crash,writer-under-pause,random-node-faults",
     ];
     const { code, out } = await runCli("drive", ...options, "--", ...shellStore({}, hooks));
     return { code, ...JSON.parse(out) as DriveReport };
@@ -93,7 +93,7 @@ Deno.test("`drive --list` with a store shows the runs that it gets, and `NAME:2`
     );
     return JSON.parse(out).flatMap(({ runs }: { runs: string[][] }) => runs);
   };
-  const all = await runsOf("random-node-faults,clone-diverges");
+  const all = await runsOf("random-node-faults,clone-outlives-source");
   assertEquals([all.length, await runsOf("random-node-faults:2")], [4, [all[1]]]);
 });
 

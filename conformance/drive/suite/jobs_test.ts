@@ -82,7 +82,7 @@ describe("`drive` runs scenarios in parallel, each on its own instance of the ad
 it("a failed scenario is printed before it is shrunk, and `--fail-fast` then stops the run", async () => {
   const { io, written } = capturedIo();
   const progress = printedProgress(io, false);
-  const scenarios = selectScenarios(["power-cut-after-first-commit", "power-cut-after-restart"]);
+  const scenarios = selectScenarios(["power-cut-after-first-commit", "power-cut-after-mark"]);
   const { results } = await runScenarios(diskStore({ unsynced: ["first-commit"] }), scenarios, {
     ...OPTIONS,
     ...progress,

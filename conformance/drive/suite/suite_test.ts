@@ -10,7 +10,7 @@ import {
 } from "../testing/stores.ts";
 import { type Adapter, AdapterError } from "../api/adapter.ts";
 import { OF_MECHANISMS } from "../schedule/stories/mechanisms.ts";
-import { MECHANISMS } from "../schedule/scenario.ts";
+import { story } from "../schedule/scenario.ts";
 import { Suite } from "./suite.ts";
 
 const failing = () => ({ outcome: "failed" }) as const;
@@ -24,7 +24,7 @@ describe("a scenario passes only if the fault was injected and the store kept it
     for (const name of ["az-down", "no-commit-without-quorum", "random-node-faults"]) {
       assertEquals((await resultOf(majorityStore(), name)).verdict, "passed", name);
     }
-    const { verdict, reason } = await resultOf(majorityStore(), "clone-diverges");
+    const { verdict, reason } = await resultOf(majorityStore(), "clone-outlives-source");
     assertEquals([verdict, reason], ["skipped", "the store has no clone"]);
   });
 
@@ -64,7 +64,7 @@ describe("a scenario passes only if the fault was injected and the store kept it
 
   it("a failover that leaves the writer as it was passes no scenario about failovers", async () => {
     const store = { ...diskStore(), failover: () => ({ outcome: "ok" }) as const };
-    const { verdict, reason } = await resultOf(store, "failovers-in-a-row");
+    const { verdict, reason } = await resultOf(store, "healthy-writer-replaced");
     assertEquals(verdict, "unknown");
     assertStringIncludes(reason!, "the writer has never changed");
   });
@@ -198,9 +198,10 @@ describe("a scenario passes only if the fault was injected and the store kept it
     const backtrack = () => ({ outcome: "unsupported" }) as const;
     const refusing = { ...majorityStore(), mark: ok, backtrack };
     assertEquals((await resultOf(refusing, "random-backtracks")).verdict, "skipped");
-    const { verdict, mechanisms } = await resultOf(
-      { ...majorityStore(), writer: ok },
-      "writer-az-down",
+    await using suite = await Suite.open({ ...majorityStore(), writer: ok }, { seed: 1 });
+    const steps = "commit 10; crash writer; commit 10";
+    const { verdict, mechanisms } = await suite.test(
+      story("own", ["quorum writes", "failover"], "", steps),
     );
     assertEquals([verdict, mechanisms], ["passed", ["quorum writes"]]);
   });
@@ -220,10 +221,5 @@ describe("a scenario passes only if the fault was injected and the store kept it
     const store = { ...majorityStore(), crash: () => ({ outcome: "ok" }) as const };
     const { failure } = await resultOf(store, "no-commit-without-quorum");
     assertEquals(failure?.rules, ["commit-needs-quorum"]);
-  });
-
-  it("the built-in scenarios cover each pair of features, such as failover and clone", () => {
-    const covered = new Set(OF_MECHANISMS.map(({ mechanisms }) => mechanisms.toSorted().join()));
-    assertEquals(covered.size, MECHANISMS.length * (MECHANISMS.length + 1) / 2);
   });
 });

@@ -12,7 +12,7 @@ const lopsided = () =>
 describe("`scenarioSteps` turns scenarios into the steps of a test", () => {
   it("the steps of `scenarioSteps` pass, are ignored or fail as their scenarios do", async () => {
     await using out = await temporaryFolder();
-    const options = { only: ["az-down", "clone-diverges"], out: out.path };
+    const options = { only: ["az-down", "clone-outlives-source"], out: out.path };
     const [passing, skipped] = await scenarioSteps(majorityStore, options);
     await passing!.fn();
     assertEquals([passing!.ignore, skipped!.ignore], [false, true]);

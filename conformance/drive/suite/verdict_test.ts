@@ -39,7 +39,7 @@ describe("a verdict counts only for the features, such as failover or clones, th
     assertEquals((await resultOfSchedule(ignoring, steps, { shrinkSeconds: 60 })).mechanisms, [
       "backtrack",
     ]);
-    const { mechanisms } = await resultOf(snapshotStore({}, 1), "failovers-in-a-row", {
+    const { mechanisms } = await resultOf(snapshotStore({}, 1), "healthy-writer-replaced", {
       shrinkSeconds: 60,
     });
     assertEquals(mechanisms, ["ordered commit"]);

@@ -122,7 +122,7 @@ Deno.test("the safety check before a simulated power cut rejects a real folder o
 
 Deno.test("a store that checks its files for corruption passes the corruption scenarios in a user's own test", async (t) => {
   await using out = await emptyTempFolder();
-  const only = ["damaged-follower", "damaged-node-returns-first"];
+  const only = ["damaged-node-returns-first"];
   for (const step of await scenarioSteps(checked, { only, damageFiles: true, out: out.folder })) {
     assert(!step.ignore, step.name);
     await t.step({ ...step, name: `a store that detects corrupted files passes ${step.name}` });

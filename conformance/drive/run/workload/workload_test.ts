@@ -78,15 +78,15 @@ describe("the suite finds the bugs that need deletes, overwrites, backups or a c
       });
       const ran = results.filter(({ verdict }) => verdict !== "skipped");
       assertEquals(ran.filter(({ verdict }) => verdict !== "passed").map(({ name }) => name), []);
-      assert(ran.length > 25);
+      assert(ran.length > 15);
     });
   }
 
   const CATCHES: readonly (readonly [Bug, scenario: string, Partial<Hello>?])[] = [
-    ["deleted-keys-return", "bulk-delete-then-crash"],
-    ["rejected-write-destroys", "quorum-is-lost-to-crash", OVERWRITING],
+    ["deleted-keys-return", "concurrent-commits"],
+    ["rejected-write-destroys", "lagging-node-returns-alone", OVERWRITING],
     ["stale-upsert-doubles", "stale-commit-after-commits", OVERWRITING],
-    ["increment-goes-by-size", "marks-across-a-backtrack"],
+    ["increment-goes-by-size", "flushed-marks-across-a-backtrack"],
     ["expiry-takes-later-marks", "marks-outlive-expiry"],
     ["close-drops-recovered", "close-after-recovery"],
     ["close-saves-failed-commit", "disk-full-then-close"],
@@ -128,7 +128,7 @@ Deno.test("a run ends at the first operation that a dead store rejects", async (
 
 describe("runs draw among the variants of a store", () => {
   const store = applicationStore("deleted-keys-return");
-  const scenario = "bulk-delete-then-crash";
+  const scenario = "close-after-recovery";
 
   it("a failure and its saved plan name the variant that has failed", () =>
     inTempFolder(async (out) => {

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { type Behaviour, SYNCING } from "../../testing/memory/behaviour.ts";
-import { diskStore, replicatedStore, resultOf } from "../../testing/stores.ts";
+import { diskStore, replicatedStore, resultOf, resultOfSchedule } from "../../testing/stores.ts";
 import type { Adapter } from "../../api/adapter.ts";
 import { Suite } from "../../suite/suite.ts";
 import { selectScenarios } from "../select.ts";
@@ -43,16 +43,35 @@ describe("the power-cut scenarios catch a missing fsync, which process crashes d
 
   it("a store that fsyncs only when it is created fails the power-cut scenarios that test commits", async () => {
     const unsynced = SYNCING.filter((operation) => operation !== "creation");
-    const names = POWER_CUTS.filter((name) => !/creation|mark|clone|restore|delete/.test(name));
+    const names = POWER_CUTS.filter((name) => !/creation|mark|clone/.test(name));
     const results = await notPassed({ unsynced }, ...names);
     assertEquals(Object.keys(results), names);
     assertEquals(Object.values(results).filter((rule) => [STALL, "unknown"].includes(rule)), []);
   });
 
-  for (const operation of SYNCING.filter((one) => one !== "commit")) {
+  for (const operation of ["creation", "first-commit", "mark", "clone"] as const) {
     const name = `power-cut-after-${operation}`;
     it(`a store that omits the fsync of just one operation fails the scenario ${name} and no other`, async () => {
       assertEquals(Object.keys(await notPassed({ unsynced: [operation] }, "power-cuts")), [name]);
+    });
+  }
+
+  for (
+    const [operation, steps] of [
+      ["restart", "commit 3; crash all; heal all; commit 1"],
+      ["backtrack", "commit 3; mark v1 m1; commit 3; backtrack v1 m1"],
+      ["restore", "commit 3; mark v1 m1; commit 3; clone v1 v2 m1"],
+      ["delete", "commit 3; clone v1 v2; commit 2; delete v1"],
+    ] as const
+  ) {
+    it(`a store that omits the fsync of a ${operation} fails if a power cut follows directly`, async () => {
+      const schedule = `clients 0; ${steps}; cut-power all; heal all; commit 2`;
+      const verdictOn = async (behaviour: Behaviour) =>
+        (await resultOfSchedule(diskStore(behaviour), schedule)).verdict;
+      assertEquals([await verdictOn({}), await verdictOn({ unsynced: [operation] })], [
+        "passed",
+        "failed",
+      ]);
     });
   }
 
@@ -75,19 +94,19 @@ describe("under disk faults, a store may reject commits or stop, but must not lo
       Object.keys(await notPassed({ quirks: ["builds-on-failed-write"] }, "disk-faults")),
       [
         "sync-fails-then-restart-and-power-cut",
-        "disk-full-then-restart-and-power-cut",
         "sync-fails-in-an-az",
       ],
     );
   });
 
   it("a full disk lasts until a write fails, even if dozens of commits fit into the log's last block", async () => {
-    const name = "disk-full-then-restart-and-power-cut";
-    const results = await notPassed(
-      { quirks: ["builds-on-failed-write"], roomInLastBlock: 80 },
-      name,
+    const store = diskStore({ quirks: ["builds-on-failed-write"], roomInLastBlock: 80 });
+    const { failure } = await resultOfSchedule(
+      store,
+      "clients 0; commit 5; fill-disk all; clients 4; commit 100; crash all; heal all; commit 10; " +
+        "cut-power all",
     );
-    assertEquals(results, { [name]: "commit-is-never-lost" });
+    assertEquals(failure?.rules[0], "commit-is-never-lost");
   });
 
   it("a store passes the disk-fault scenarios if it rejects all commits from the fault until its restart", async () => {
@@ -110,8 +129,6 @@ describe("a node with a corrupted file may refuse to work, but must not serve wr
 
   it("a store that spreads one node's corrupted data fails every file-corruption scenario", async () => {
     assertEquals(await notPassed({ quirks: ["spreads-damage"] }, "damaged-files"), {
-      "damaged-follower": "commit-is-never-lost",
-      "damaged-member-leads": "commit-is-never-lost",
       "damaged-node-returns-first": "commit-is-never-lost",
     });
   });

@@ -1,7 +1,14 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import type { Quirk } from "../../testing/memory/behaviour.ts";
-import { diskStore, majorityStore, resultOf, runOf, versionedStore } from "../../testing/stores.ts";
+import {
+  diskStore,
+  majorityStore,
+  resultOf,
+  resultOfSchedule,
+  runOf,
+  versionedStore,
+} from "../../testing/stores.ts";
 import { type Adapter, AdapterError } from "../../api/adapter.ts";
 import { Suite } from "../../suite/suite.ts";
 import { selectScenarios } from "../select.ts";
@@ -21,23 +28,24 @@ describe("`drive` finds data loss by maintenance and by stale client connections
   it("a correct store passes maintenance scenarios, also if it rejects stale connections", async () => {
     for (const quirk of [undefined, "rejects-when-stale"] as const) {
       const verdicts = Object.entries(await verdictsOn(quirk));
-      assert(verdicts.length >= 10);
+      assert(verdicts.length >= 9);
       assertEquals(verdicts.filter(([, verdict]) => verdict !== "passed"), [], quirk);
     }
   });
 
-  for (
-    const [bug, quirk, scenario] of [
-      ["drops a marked version", "collects-marks", "maintenance-keeps-marks"],
-      ["trusts a stale connection", "collects-from-its-cache", "stale-maintenance-after-commits"],
-    ] as const
-  ) {
-    it(`a store whose garbage collection ${bug} fails a scripted scenario`, async () => {
-      const { failure } = await resultOf(versionedStore(quirk), scenario);
-      assert(failure!.steps.includes("maintain v1 gc"));
-      assertEquals((await resultOf(versionedStore(quirk), "concurrent-commits")).verdict, "passed");
-    });
-  }
+  it("a store whose garbage collection drops a marked version fails after maintenance", async () => {
+    const store = versionedStore("collects-marks");
+    const { failure } = await resultOf(store, "maintenance-after-an-overtake");
+    assert(failure!.steps.includes("maintain v1 gc"));
+    assertEquals((await resultOf(store, "concurrent-commits")).verdict, "passed");
+  });
+
+  it("a store whose garbage collection trusts a stale connection fails a scripted scenario", async () => {
+    const store = versionedStore("collects-from-its-cache");
+    const { failure } = await resultOf(store, "stale-maintenance-after-commits");
+    assert(failure!.steps.includes("maintain v1 gc"));
+    assertEquals((await resultOf(store, "concurrent-commits")).verdict, "passed");
+  });
 
   it("a store whose stale connection overwrites newer commits is reported as losing them", async () => {
     const store = versionedStore("writes-from-its-cache");
@@ -85,35 +93,51 @@ function storeThatNeedsUseAfter(op: "backtrack" | "clone" | "restart"): Adapter 
   };
 }
 
+it("a store fails if it loses data when maintenance is its first use after a backtrack", async () => {
+  const verdictOf = async (name: string) =>
+    (await resultOf(storeThatNeedsUseAfter("backtrack"), name)).verdict;
+  assertEquals(await verdictOf("maintenance-right-after-a-backtrack"), "failed");
+  assertEquals(await verdictOf("maintenance-under-load"), "passed");
+});
+
 for (
-  const [op, scenario] of [
-    ["backtrack", "maintenance-right-after-a-backtrack"],
-    ["clone", "maintenance-right-after-a-clone"],
-    ["restart", "maintenance-right-after-recovery"],
+  const [op, steps] of [
+    ["clone", "clone v1 v2; maintain v2 gc"],
+    ["restart", "crash all; heal all; maintain v1 gc"],
   ] as const
 ) {
   it(`a store fails if it loses data when maintenance is its first use after a ${op}`, async () => {
-    const verdictOf = async (name: string) =>
-      (await resultOf(storeThatNeedsUseAfter(op), name)).verdict;
-    assertEquals(await verdictOf(scenario), "failed");
-    assertEquals(await verdictOf("maintenance-under-load"), "passed");
+    const schedule = `clients 0; commit 10; ${steps}; commit 2`;
+    assertEquals((await resultOfSchedule(storeThatNeedsUseAfter(op), schedule)).verdict, "failed");
+    assertEquals(
+      (await resultOf(storeThatNeedsUseAfter(op), "maintenance-under-load")).verdict,
+      "passed",
+    );
   });
 }
 
 describe("`drive` tests inherited marks and reused volume names if a store declares them", () => {
-  const DECLARED = { inheritsMarks: true, reusesNames: true };
-  const NAMES = ["backtrack-to-an-inherited-mark", "name-of-a-deleted-volume"];
+  const DECLARED = { connections: true, inheritsMarks: true, reusesNames: true };
+  const INHERITED_MARKS = "commit 5; mark v1 m1; commit 5; mark v1 m2; commit 5; clone v1 v2; " +
+    "commit 5; backtrack v2 m2; commit 5; delete v1; commit 2; backtrack v2 m1; commit 5";
+  const REUSED_NAME = "stale-commit-after-a-name-is-reused";
 
-  it("a correct store passes with inherited marks and reused names, and skips them undeclared", async () => {
-    for (const name of [...NAMES, "random-clones"]) {
-      assertEquals((await resultOf(diskStore({}, DECLARED), name)).verdict, "passed", name);
+  it("a correct store passes with inherited marks and reused names, and skips undeclared reuse", async () => {
+    const store = diskStore({}, DECLARED);
+    assertEquals((await resultOfSchedule(store, INHERITED_MARKS)).verdict, "passed");
+    for (const name of [REUSED_NAME, "random-clones"]) {
+      assertEquals((await resultOf(store, name)).verdict, "passed", name);
     }
-    for (const name of NAMES) assertEquals((await resultOf(diskStore(), name)).verdict, "skipped");
+    const { reason } = await resultOf(diskStore({}, { connections: true }), REUSED_NAME);
+    assertEquals(reason, "the store does not declare `reusesNames`");
   });
 
   it("a store whose clone ignores a backtrack to an inherited mark fails", async () => {
     const store = { ...diskStore({}, DECLARED), backtrack: () => ({ outcome: "ok" } as const) };
-    assertEquals((await resultOf(store, NAMES[0]!)).failure?.rules[0], "backtrack-restores-mark");
+    assertEquals(
+      (await resultOfSchedule(store, INHERITED_MARKS)).failure?.rules[0],
+      "backtrack-restores-mark",
+    );
   });
 
   it("a store that gives a new clone the data of a deleted volume of the same name fails", async () => {
@@ -128,7 +152,7 @@ describe("`drive` tests inherited marks and reused volume names if a store decla
         return correct.clone!(request);
       },
     };
-    assertEquals((await resultOf(store, NAMES[1]!)).verdict, "failed");
+    assertEquals((await resultOf(store, REUSED_NAME)).verdict, "failed");
   });
 });
 

@@ -5,6 +5,7 @@ import {
   majorityStore,
   replicatedStore,
   resultOf,
+  resultOfSchedule,
   rulesOf,
   runOf,
   scheduledActions,
@@ -19,6 +20,19 @@ import { stepText } from "../step.ts";
 const actionsOf = (run: Run) =>
   scheduledActions(run).filter(({ type }) => type === "ok").map(({ f, node }) => `${f} ${node}`);
 
+const SHRINKING = { shrinkSeconds: 60 };
+
+const resultOfReplacements = (store: Adapter) =>
+  resultOf(store, "members-replaced-in-turn", SHRINKING);
+
+/** After a removal the writer is cut off, and at most one side of the remaining members may commit. */
+const resultOfSplit = (store: Adapter) =>
+  resultOfSchedule(
+    store,
+    "commit 5; remove-member node2; commit 5; isolate writer; commit 10; heal all; commit 5",
+    SHRINKING,
+  );
+
 describe("`drive` removes and adds members, and finds data loss by such changes", () => {
   it("a correct store passes changes of members, also with late removals or nodes that refuse to start", async () => {
     for (const quirk of [undefined, "removes-late", "removed-node-refuses"] as const) {
@@ -31,13 +45,13 @@ describe("`drive` removes and adds members, and finds data loss by such changes"
   });
 
   for (
-    const [bug, quirk, scenario] of [
-      ["whose new members lack old commits", "joins-without-data", "members-replaced-in-turn"],
-      ["that commits on one of two members", "half-is-a-quorum", "fewer-members-split"],
+    const [bug, quirk, resultOn] of [
+      ["whose new members lack old commits", "joins-without-data", resultOfReplacements],
+      ["that commits on one of two members", "half-is-a-quorum", resultOfSplit],
     ] as const
   ) {
     it(`a store ${bug} fails, and the shrunk schedule keeps a removal`, async () => {
-      const { failure } = await resultOf(replicatedStore(quirk), scenario, { shrinkSeconds: 60 });
+      const { failure } = await resultOn(replicatedStore(quirk));
       assert(failure!.rules.includes("commit-is-never-lost"), `${failure!.rules}`);
       assert(failure!.steps.length < failure!.shrunk!.from);
       assertStringIncludes(failure!.steps.join(), "remove-member");

@@ -7,7 +7,8 @@ import { shippedStore } from "../../suite/shipped_stores.ts";
 const SAMPLE = [
   "replaced-writer-is-read",
   "backtrack-forward",
-  "clone-then-disks-wiped",
+  "clone-outlives-source",
+  "disks-wiped",
   "sync-fails-then-restart-and-power-cut",
 ];
 

@@ -20,8 +20,8 @@ import { TEN_SCENARIOS } from "./testing/sample.ts";
 const OF_HOSTS = [
   "replica-misses-a-backtrack",
   "replaced-writer-is-read",
-  "empty-disks-return-at-a-failover",
-  "damaged-follower",
+  "recovered-tail-is-wiped",
+  "damaged-node-returns-first",
   "power-cut-under-load",
 ];
 
@@ -55,28 +55,36 @@ describe("`drive model` passes the correct cluster, and catches mutants", () => 
           "late-messages",
           "feeds",
           "held-transactions",
-          "backtrack-to-an-inherited-mark",
         ],
         ...[
           "catch-up-sample",
           "catch-up-at-calls-of-the-member",
           "catch-up-at-calls-of-the-source",
         ],
-        ...["node-is-used-right-after-crash", "node-is-used-right-after-isolation"],
-        ...["flushed-marks-across-a-backtrack", "close-after-recovery", "close-then-power-cut"],
+        "node-is-used-right-after-crash",
+        ...["flushed-marks-across-a-backtrack", "close-after-recovery"],
       ]).map(({ name }) => name),
     );
   });
 
   it("the same seed gives `drive model` the same trace and history in two processes", async () => {
     await using out = await temporaryFolder();
-    const args = ["drive", "model", "--only", "backtrack-across-a-failover", "--keep", "--out"];
+    const args = [
+      "drive",
+      "model",
+      "--only",
+      "failovers-after-a-forward-backtrack",
+      "--keep",
+      "--out",
+    ];
     assertEquals((await runCli(...args, `${out.path}/here`)).code, 0);
     const other = ["run", "-A", "--no-check", "conformance/cli.ts", ...args, `${out.path}/there`];
     assert((await runToEnd(Deno.execPath(), other)).success);
     for (const file of ["events.trace", "history.jsonl"]) {
       const [here, there] = ["here", "there"].map((place) =>
-        Deno.readTextFileSync(`${out.path}/${place}/model-backtrack-across-a-failover-1/${file}`)
+        Deno.readTextFileSync(
+          `${out.path}/${place}/model-failovers-after-a-forward-backtrack-1/${file}`,
+        )
       );
       assert(here!.length > 10_000 && here === there, file);
     }

@@ -3,7 +3,7 @@ import { assertCaught, assertPasses } from "../../testing/adapters.ts";
 import { shippedStore } from "../../suite/shipped_stores.ts";
 
 /** A NATS election takes several seconds, so only a few scenarios run. */
-const SCENARIOS = ["power-cut-under-load", "power-cut-after-failover", "writer-crashes"];
+const SCENARIOS = ["power-cut-under-load", "lagging-node2-is-promoted", "writer-crashes"];
 
 Deno.test("NATS with sync_interval: always survives power cuts and the crash of its leader", (t) =>
   assertPasses(t, shippedStore("nats"), SCENARIOS));

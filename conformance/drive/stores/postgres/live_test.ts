@@ -14,9 +14,9 @@ const SAMPLE = [
   "writer-in-the-minority",
   "partial-partition",
   "power-cut-after-mark",
-  "maintenance-keeps-marks",
-  "power-cut-after-restore",
-  "power-cut-after-repair",
+  "maintenance-right-after-a-backtrack",
+  "power-cut-after-clone",
+  "disks-wiped",
   "disk-full",
   "sync-fails-then-restart-and-power-cut",
 ];

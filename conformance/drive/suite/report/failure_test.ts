@@ -120,8 +120,8 @@ describe("a failure explains itself", () => {
   it("the failures of one cause are one entry with a count, and another cause has its own", async () => {
     const scenarios = selectScenarios([
       "power-cut-under-load",
-      "power-cut-after-restart",
-      "power-cut-after-failover",
+      "power-cut-after-first-commit",
+      "power-cut-after-maintenance",
       "disk-full",
     ]);
     const store = losingStore(["cut-power", "fill-disk"]);

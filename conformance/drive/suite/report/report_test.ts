@@ -34,11 +34,11 @@ describe("the report of `drive` says which faults were injected, and why the oth
   it("the report of `drive` counts faults by kind, with one-way partitions in either direction as one", async () => {
     const names = [
       "power-cut-under-load",
-      "operations-under-block-in",
-      "operations-under-block-out",
+      "writer-under-block-in",
+      "writer-under-block-out",
     ];
     const { text } = await reportOn(diskStore(), ...names);
-    assertMatch(text, /^ {2}Faults .* one-way partition 2, power cut 2,/m);
+    assertMatch(text, /^ {2}Faults +one-way partition 2, power cut 2$/m);
   });
 
   it("the report of `drive` gives the reason for each kind of fault that was not tested", async () => {
@@ -90,7 +90,7 @@ describe("the report of `drive` says which faults were injected, and why the oth
     const lines = text.split("\n").filter((line) => line.startsWith("  skipped"));
     const reasons = lines.map((line) => line.split(/ {2,}/).at(-1));
     assertEquals(reasons, [...new Set(reasons)]);
-    assertMatch(lines[0]!, /^ {2}skipped +\d\d scenarios +the store has no clone$/);
+    assertMatch(lines[0]!, /^ {2}skipped +\d+ scenarios +the store has no clone$/);
     assertMatch(text, /^ {2}skipped +replica-reads +the store has no replicas$/m);
   });
 

@@ -14,6 +14,6 @@ export const TEN_SCENARIOS: readonly string[] = [
   "replaced-writer-is-read",
   "backtrack-to-a-mark",
   "backtrack-forward",
-  "clone-diverges",
-  "clone-then-disks-wiped",
+  "clone-outlives-source",
+  "maintenance-of-a-source",
 ];
