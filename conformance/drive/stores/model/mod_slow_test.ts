@@ -73,7 +73,7 @@ describe("`drive model` passes the correct cluster, and catches mutants", () => 
       "drive",
       "model",
       "--only",
-      "failovers-after-a-forward-backtrack",
+      "lagging-node2-is-promoted",
       "--keep",
       "--out",
     ];
@@ -83,7 +83,7 @@ describe("`drive model` passes the correct cluster, and catches mutants", () => 
     for (const file of ["events.trace", "history.jsonl"]) {
       const [here, there] = ["here", "there"].map((place) =>
         Deno.readTextFileSync(
-          `${out.path}/${place}/model-failovers-after-a-forward-backtrack-1/${file}`,
+          `${out.path}/${place}/model-lagging-node2-is-promoted-1/${file}`,
         )
       );
       assert(here!.length > 10_000 && here === there, file);
