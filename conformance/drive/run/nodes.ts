@@ -238,7 +238,9 @@ export class Nodes {
     // A node that is being restarted counts as faulty, and may be killed again.
     const mayBeRunning = (node: string) =>
       node === running || fault.effect === "death" && !health.dead.has(node);
-    const nodes = named.filter((node) =>
+    const hit = storage.filter((node) => named.includes(node));
+    // A role may fall on an instance, which has no data to lose.
+    const nodes = (losesData(fault.effect) ? hit : named).filter((node) =>
       admits(health, node, fault) || mayBeRunning(node) && health.isBusy(node)
     );
     // The writer may be the only node of its AZ, so two steps may name the same node.
@@ -248,7 +250,6 @@ export class Nodes {
     if (losesData(fault.effect) && !health.canLose(nodes, fault.effect)) {
       return unsupported("the store does not declare that it survives this fault");
     }
-    const hit = storage.filter((node) => named.includes(node));
     if (storage.length - hit.length < (fault.spares ?? 0)) {
       return unsupported("the store has too few nodes");
     }

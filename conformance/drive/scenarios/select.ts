@@ -8,14 +8,13 @@ import type { Store } from "../api/adapter.ts";
 import { CATCH_UP } from "./sweeps/catch_up.ts";
 import { CRASH_STATES } from "./sweeps/crash_states.ts";
 import { FAILED_CALLS } from "./sweeps/failed_calls.ts";
-import { MATRIX } from "./matrix.ts";
+import { WITH_OPERATIONS } from "./stories/operations.ts";
 import { OVERLAPS } from "./sweeps/overlaps.ts";
 import { REQUEST_SCENARIOS } from "./sweeps/requests.ts";
 import { MECHANISMS } from "../schedule/mechanisms.ts";
 import type { Scenario } from "./scenario.ts";
 import { SHORT_SEQUENCES } from "./sweeps/sequences.ts";
 import { lackFor } from "../schedule/support.ts";
-import { AGEING } from "./stories/ageing.ts";
 import { OF_ARCHIVES } from "./stories/archives.ts";
 import { OF_BACKUPS } from "./stories/backups.ts";
 import { ON_DISKS } from "./stories/disks.ts";
@@ -48,7 +47,6 @@ export const QUICK: readonly string[] = [
   "power-cut-after-creation",
   "stale-commit-after-commits",
   "stale-maintenance-after-commits",
-  "stale-mark-after-commits",
   "stale-maintenance-after-a-restore",
   "stale-commit-after-a-name-is-reused",
   "maintenance-of-a-source",
@@ -111,12 +109,11 @@ const FAMILIES: readonly Scenario[] = [
   ...OF_RACES,
   ...AFTER_OVERTAKES,
   ...CATCH_UP,
-  ...AGEING,
   ...CRASH_STATES,
   ...OVERLAPS,
   ...REQUEST_SCENARIOS,
   SHORT_SEQUENCES,
-  ...MATRIX,
+  ...WITH_OPERATIONS,
   ...WITH_MEMBER_CHANGES,
 ];
 

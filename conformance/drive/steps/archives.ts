@@ -14,7 +14,7 @@ import { readAll } from "../run/final_reads.ts";
 import type { Nodes } from "../run/nodes.ts";
 import type { OperatorSession } from "../run/session.ts";
 import { type Episode, type Subject, verb } from "./subject.ts";
-import { Draft } from "./draft.ts";
+import { Draft, type Move } from "./draft.ts";
 import { HEAL_ALL, walk } from "./walk.ts";
 import { Operator } from "../run/operator.ts";
 import { whyNoRequest } from "../schedule/support.ts";
@@ -161,6 +161,14 @@ const momentsIn = (draft: Draft) => Number(draft.lastOf("moment")?.moment?.slice
 const isStoppedIn = (draft: Draft) =>
   draft.lastOf("stop-archiver", "start-archiver")?.do === "stop-archiver";
 
+/** A store declares the lag of its archive only for a time in which it commits without faults. */
+function drawMoment(draft: Draft): StepArguments | undefined {
+  const isCommitting = draft.health.outOfService.size === 0 &&
+    ["commit", "begin", "prepare"].includes(draft.steps.at(-1)?.do ?? "");
+  const number = momentsIn(draft) + 1;
+  return isCommitting && number <= MOST_MOMENTS ? { moment: `t${number}` } : undefined;
+}
+
 function drawRestore(draft: Draft): StepArguments | undefined {
   if (momentsIn(draft) === 0 || !draft.isTolerated) return undefined;
   const moment = `t${draft.upTo(momentsIn(draft))}`;
@@ -190,6 +198,7 @@ const verbs = [
     example: "moment t1",
     meaning: "waits for the archive's lag, unless the moment has begun, and notes the time",
     request: "restore",
+    move: { kind: "operation", draw: drawMoment },
     // Every run restores its moments at its end.
     actionOf: () => "restore",
     inWords: ({ moment }) => `Note the time as ${moment}.`,
@@ -227,13 +236,18 @@ const verbs = [
 
 const NOTED_TIME: Episode = {
   name: "noted-time",
-  summary: "A time is noted between commits, and must still be restorable after some moves.",
+  summary:
+    "A time is noted between commits or around an operation, and must be restorable after some moves.",
   weight: 3,
   draw(draft) {
-    if (momentsIn(draft) >= MOST_MOMENTS) return;
-    // A store declares the lag of its archive only for a time without faults.
-    const moment = { do: "moment", moment: `t${momentsIn(draft) + 1}` };
-    draft.add(HEAL_ALL, { do: "commit", count: 3 }, moment, { do: "commit", count: 2 });
+    draft.add(HEAL_ALL, { do: "commit", count: 3 });
+    const moment = drawMoment(draft);
+    if (moment === undefined) return;
+    if (draft.chance(0.3)) {
+      const isOfStore = ({ name }: Move) => verbs.every((own) => own.name !== name);
+      draft.add({ do: "begin-moment", ...moment }, draft.propose("operation", isOfStore));
+    }
+    draft.add({ do: "moment", ...moment }, { do: "commit", count: 2 });
     walk(draft, draft.upTo(3));
   },
 };

@@ -212,7 +212,11 @@ export class Draft {
       ? layout.selectByRole(set, { ...holders, ...guesses }).filter(Boolean)
       : [...layout.select(set), ...set.kind === "all" ? health.faulty.keys() : []];
     const fault = faultOf(step);
-    return fault ? named.filter((node) => admits(health, node, fault)) : named;
+    if (step.do === "heal") return named;
+    const isOfData = fault === undefined || losesData(fault.effect);
+    return named.filter((node) =>
+      (!isOfData || layout.storage.includes(node)) && (!fault || admits(health, node, fault))
+    );
   }
 
   #note(step: Step): void {
