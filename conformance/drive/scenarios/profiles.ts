@@ -10,9 +10,9 @@ import { STEPS } from "../steps/mod.ts";
 import { CUT_ALL } from "../steps/power_cuts.ts";
 import { WRITER } from "../schedule/node_sets.ts";
 import type { Plan } from "../schedule/plan.ts";
-import { hasMechanism } from "../schedule/mechanisms.ts";
 import type { Store } from "../api/adapter.ts";
 import { hasVirtualTime } from "../schedule/support.ts";
+import { replacesWriter } from "../schedule/mechanisms.ts";
 
 /** A profile, and what the plans with its schedules have besides their steps. */
 export interface RunProfile extends Profile {
@@ -55,7 +55,7 @@ function roam(draft: Draft): void {
 /** The first takeovers of a storm must succeed, and show how long the later ones should take. */
 function timeTakeovers(draft: Draft): void {
   const linger = { do: "linger", count: 50 };
-  for (const fault of hasMechanism(draft.store, "failover") ? ["isolate", "pause"] : []) {
+  for (const fault of replacesWriter(draft.store) ? ["isolate", "pause"] : []) {
     if (!draft.add({ do: fault, on: WRITER })) continue;
     draft.add({ do: "takeover" }, { do: "commit", count: 1 }, linger, HEAL_ALL, linger);
   }
@@ -110,7 +110,7 @@ export function stormOfOutages(store: Store): RunProfile {
       bridge: 0.3,
       partition: 0.7,
       "interrupted-takeovers": 0,
-      "roll-call": 2,
+      "roll-call": 1.5,
     },
     walks: 0.15,
   };

@@ -28,6 +28,12 @@ export function hasMechanism(store: Store, mechanism: Mechanism): boolean {
   return mechanism !== "quorum writes" || nodes.length > 1 && (down !== "none" || wiped !== "none");
 }
 
+/** Must a store go on while its writer has a fault? */
+export function replacesWriter(store: Store): boolean {
+  const hasOneInstance = Array.isArray(store.instances) && store.instances.length === 1;
+  return hasMechanism(store, "failover") && store.tolerates.down !== "none" && !hasOneInstance;
+}
+
 /** The reason to skip a story if a store does not tolerate some nodes being down. */
 export function whyNotTolerated(store: Store, down: Tolerance): string | undefined {
   if (new NodeLayout(store).toleratesDown(down)) return undefined;

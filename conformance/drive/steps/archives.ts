@@ -98,6 +98,7 @@ class Archive {
   async restore(moment: string, without: number | undefined): Promise<Miss | undefined> {
     const session = this.#session;
     if (!this.#times.has(moment)) return impossible(`there is no moment ${moment}`);
+    if (!session.health.isTolerated) return impossible("no restored volume could be read now");
     if (without === undefined) this.#restored.add(moment);
     this.#restores++;
     const retried = this.#mayHaveGap ? [] : ["failed", "unknown"] as const;
@@ -170,7 +171,7 @@ function drawMoment(draft: Draft): StepArguments | undefined {
 }
 
 function drawRestore(draft: Draft): StepArguments | undefined {
-  if (momentsIn(draft) === 0 || !draft.isTolerated) return undefined;
+  if (momentsIn(draft) === 0 || !draft.health.isTolerated) return undefined;
   const moment = `t${draft.upTo(momentsIn(draft))}`;
   return draft.chance(0.5) ? { moment } : { moment, without: draft.between(1, 50) };
 }
@@ -244,7 +245,9 @@ const NOTED_TIME: Episode = {
     const moment = drawMoment(draft);
     if (moment === undefined) return;
     if (draft.chance(0.3)) {
-      const isOfStore = ({ name }: Move) => verbs.every((own) => own.name !== name);
+      // The history has a moment as a mark, and no mark may overlap a backtrack.
+      const isOfStore = ({ name }: Move) =>
+        name !== "backtrack" && verbs.every((own) => own.name !== name);
       draft.add({ do: "begin-moment", ...moment }, draft.propose("operation", isOfStore));
     }
     draft.add({ do: "moment", ...moment }, { do: "commit", count: 2 });

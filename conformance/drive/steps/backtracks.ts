@@ -5,7 +5,7 @@
  */
 import { type Episode, type Subject, verb } from "./subject.ts";
 import { repairAll, walk } from "./walk.ts";
-import { DrawnVolumes, ON_A_VOLUME, whyNoKind } from "./drawn_volumes.ts";
+import { DrawnVolumes, mayDiscard, ON_A_VOLUME, whyNoKind } from "./drawn_volumes.ts";
 import type { StepArguments } from "../schedule/step.ts";
 import { Draft } from "./draft.ts";
 
@@ -43,7 +43,11 @@ const verbs = [
     mechanism: "backtrack",
     group: "backtrack",
     request: "backtrack",
-    move: { kind: "operation", weight: 2, draw: drawExisting },
+    move: {
+      kind: "operation",
+      weight: 2,
+      draw: (draft) => mayDiscard(draft) ? drawExisting(draft) : undefined,
+    },
     whyUnsupported: whyNoKind,
     asCause: () => "restore",
     inWords: ({ volume, mark }) => `Restore the database ${volume} from ${mark}.`,
@@ -68,7 +72,7 @@ const UNDONE_HISTORY: Episode = {
     if (!mark || !draft.add({ do: "mark", ...mark })) return;
     draft.pause();
     walk(draft, draft.upTo(3) - 1);
-    if (!draft.isTolerated) repairAll(draft);
+    if (!draft.isTolerated || !mayDiscard(draft)) repairAll(draft);
     const hasMark = DrawnVolumes.of(draft).all.some(({ name, marks }) =>
       name === mark.volume && marks.includes(mark.mark!)
     );

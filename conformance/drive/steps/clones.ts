@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { DrawnVolumes, ON_A_VOLUME, whyNoKind } from "./drawn_volumes.ts";
+import { DrawnVolumes, mayDiscard, ON_A_VOLUME, whyNoKind } from "./drawn_volumes.ts";
 import { Draft } from "./draft.ts";
 import { type Subject, verb } from "./subject.ts";
 import type { StepArguments } from "../schedule/step.ts";
@@ -50,7 +50,7 @@ const verbs = [
     mechanism: "clones",
     group: "clones",
     request: "delete",
-    move: { kind: "operation", draw: drawOther },
+    move: { kind: "operation", draw: (draft) => mayDiscard(draft) ? drawOther(draft) : undefined },
   }),
   verb({
     name: "idle",

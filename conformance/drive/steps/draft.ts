@@ -147,11 +147,8 @@ export class Draft {
   withoutClients(draw: () => void): void {
     const { count = this.store.clients } = this.lastOf("clients") ?? {};
     if (count > 0) this.add({ do: "clients", count: 0 });
-    const before = this.steps.length;
     draw();
-    if (count === 0) return;
-    if (this.steps.length === before) this.steps.pop();
-    else this.add({ do: "clients", count });
+    if (count > 0) this.add({ do: "clients", count });
   }
 
   // What the steps so far have done.
@@ -188,7 +185,7 @@ export class Draft {
   #canDoWithout(nodes: readonly string[]): boolean {
     const { tolerates: { down }, nodes: placed, fixedLeader = "" } = this.store;
     if (down === "none") return nodes.length === 0;
-    return !nodes.includes(fixedLeader) && covers(down, placed, nodes);
+    return this.health.hasWriterLeft && !nodes.includes(fixedLeader) && covers(down, placed, nodes);
   }
 
   /** Does the store support a step, and do the nodes so far allow it? */

@@ -98,6 +98,11 @@ export class DrawnVolumes {
   }
 }
 
+/** Can a volume's last commits be confirmed before a step discards them? A stale read may never catch up. */
+export function mayDiscard({ store, health }: Draft): boolean {
+  return store.consistency === "strict-serializable" || health.isTolerated;
+}
+
 /** Why a store does not have the kind that a step names. */
 export function whyNoKind({ do: verb, kind }: Step, { kinds }: Store): string | undefined {
   if (kind === undefined || kinds[verb as keyof typeof kinds]?.includes(kind)) return undefined;

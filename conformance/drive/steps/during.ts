@@ -19,7 +19,7 @@ import type { Store } from "../api/adapter.ts";
 import type { Action, Episode, Subject, Verb } from "./subject.ts";
 import { Draft, type Move } from "./draft.ts";
 import { HEAL_ALL } from "./walk.ts";
-import { proposeFault, whyNoTarget } from "./faults.ts";
+import { drawFaulty, proposeFault, whyNoTarget } from "./faults.ts";
 import { actionAtPoint, takeCompound } from "../run/during.ts";
 import { crash } from "../faults/of_nodes.ts";
 import { ALL, hasRole } from "../schedule/node_sets.ts";
@@ -79,12 +79,19 @@ const watch: Verb<Watch> = {
 const hasPoints = ({ name }: Move) =>
   ["mark", "backtrack", "clone", "maintain", "failover"].includes(name);
 
-/** Draws an operation of the store, or takes nodes away so that their return is the operation. */
-function drawOuter(draft: Draft): Step {
-  const operation = draft.chance(0.75) ? draft.propose("operation", hasPoints) : undefined;
-  if (operation !== undefined) return operation;
-  draft.add(proposeFault(draft, "death", "erasure") ?? { do: crash.name, on: ALL });
-  return HEAL_ALL;
+const CRASH_ALL = { do: crash.name, on: ALL };
+
+/** Draws an operation and a fault for it, or else takes nodes away and kills them as they return. */
+function drawInterruption(draft: Draft): Pick<During, "outer" | "meanwhile"> {
+  const outer = draft.chance(0.75) ? draft.propose("operation", hasPoints) : undefined;
+  const fault = proposeFault(draft, "death", "absence", "network", "disk") ?? CRASH_ALL;
+  if (outer !== undefined) return { outer, meanwhile: [fault] };
+  draft.add(proposeFault(draft, "death", "erasure") ?? CRASH_ALL);
+  const death = proposeFault(draft, "death") ?? CRASH_ALL;
+  return {
+    outer: HEAL_ALL,
+    meanwhile: [{ ...death, on: draft.chance(0.5) ? ALL : drawFaulty(draft) }],
+  };
 }
 
 const INTERRUPTED_OPERATIONS: Episode = {
@@ -94,11 +101,11 @@ const INTERRUPTED_OPERATIONS: Episode = {
   weight: 3,
   draw(draft) {
     for (const percent of [0, draft.upTo(99), draft.upTo(99)]) {
-      const fault = proposeFault(draft, "death", "absence", "network", "disk") ??
-        { do: crash.name, on: ALL };
-      if (!draft.isPossible(fault)) return;
-      const at = { kind: "time", percent } as const;
-      const step: During = { do: "during", outer: drawOuter(draft), at, meanwhile: [fault] };
+      const step: During = {
+        do: "during",
+        at: { kind: "time", percent },
+        ...drawInterruption(draft),
+      };
       draft.add(step, HEAL_ALL);
       draft.pause();
     }

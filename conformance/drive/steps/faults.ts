@@ -200,6 +200,7 @@ export const ROLL_CALL: Episode = {
   name: "roll-call",
   summary:
     "The store must commit without each of some nodes, because a quorum hides a stuck member.",
+  weight: 0.5,
   draw(draft) {
     const fault = proposeFault(draft, "absence") ?? proposeFault(draft, "death");
     if (fault === undefined || whyNotTolerated(draft.store, "node")) return;

@@ -15,7 +15,7 @@ import { ALL, allBut, nodesIn, WRITER } from "../schedule/node_sets.ts";
 import type { Episode, Subject } from "./subject.ts";
 import { Draft } from "./draft.ts";
 import type { During } from "../schedule/step.ts";
-import { hasMechanism } from "../schedule/mechanisms.ts";
+import { replacesWriter } from "../schedule/mechanisms.ts";
 
 const CALLER = nodesIn({ kind: "caller" });
 const CALLEE = nodesIn({ kind: "callee" });
@@ -39,7 +39,7 @@ const INTERRUPTED_TAKEOVERS: Episode = {
     "The writer leaves, and each node that tries to take over is stopped at one of its first messages.",
   weight: 2,
   draw(draft) {
-    if (whyNoRequest(INTERCEPT_MESSAGE, draft.store) || !hasMechanism(draft.store, "failover")) {
+    if (whyNoRequest(INTERCEPT_MESSAGE, draft.store) || !replacesWriter(draft.store)) {
       return;
     }
     // A rare sequence needs the same kind of fault at each step, so an episode keeps to one kind.

@@ -9,11 +9,11 @@ import { Operator } from "../run/operator.ts";
 import { HEAL_ALL } from "./walk.ts";
 import { WRITER } from "../schedule/node_sets.ts";
 import { Draft } from "./draft.ts";
-import { hasMechanism } from "../schedule/mechanisms.ts";
 import { awaitCommits } from "../run/commits.ts";
 import { sendInBulk } from "./bulk.ts";
 import { type Episode, type Subject, verb } from "./subject.ts";
 import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
+import { replacesWriter } from "../schedule/mechanisms.ts";
 
 /** The number of keys in each bulk insert, until enough bytes are written. */
 const BULK_KEYS = 64;
@@ -65,7 +65,7 @@ const LONG_ABSENCE: Episode = {
   draw(draft) {
     if (!hasTimeToOutgrow(draft)) return;
     const fault = proposeFault(draft, "absence", "death");
-    const isOnWriter = draft.chance(0.5) && hasMechanism(draft.store, "failover");
+    const isOnWriter = draft.chance(0.5) && replacesWriter(draft.store);
     draft.add(fault && { ...fault, on: isOnWriter ? WRITER : drawToleratedSet(draft) });
     if (!draft.isTolerated) draft.add(HEAL_ALL);
     if (draft.chance(0.3)) draft.add({ do: "bulk-delete" });

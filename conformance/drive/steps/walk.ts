@@ -29,9 +29,9 @@ function changeFaults(draft: Draft): void {
 }
 
 function operate(draft: Draft): void {
-  const add = () => draft.add(draft.propose("operation"));
-  if (draft.chance(0.25)) draft.withoutClients(add);
-  else add();
+  const operation = draft.propose("operation");
+  if (operation && draft.chance(0.25)) draft.withoutClients(() => draft.add(operation));
+  else draft.add(operation);
 }
 
 /** Adds some moves. Each changes the faults, may have an operation, and mostly lets the clients work. */
