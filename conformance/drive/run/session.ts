@@ -42,8 +42,8 @@ export class OperatorSession {
   readonly happened = new Map<string, number>();
   /** True once the store has missed a deadline that it declares. */
   hasStalled = false;
-  /** How long the first takeovers of the run took. */
-  readonly takeovers: number[] = [];
+  /** How long the store takes to replace its writer, once the run has shown that. */
+  measuredTakeover: number | undefined;
   /** Called whenever a recorded request is sent. */
   onAction: ((action: RecordedRequest) => void) | undefined;
   /** A time at which the present wait must end, if it is in the future. */
@@ -88,11 +88,6 @@ export class OperatorSession {
   /** How long the store may take to recover. */
   get recovery(): number {
     return this.connection.store.recoverySeconds * 1000;
-  }
-
-  /** How long the store takes to replace its writer, once the run has shown that. */
-  get measuredTakeover(): number | undefined {
-    return this.takeovers.length === 0 ? undefined : Math.min(...this.takeovers);
   }
 
   /** How long the store takes to replace its writer, or a guess. */

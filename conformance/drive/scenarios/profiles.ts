@@ -52,12 +52,17 @@ function roam(draft: Draft): void {
   draft.add({ do: "roam" }, { do: "stay-reading" }, { do: "commit", count: 3 });
 }
 
-/** The first takeovers of a storm must succeed, and show how long the later ones should take. */
-function timeTakeovers(draft: Draft): void {
-  const linger = { do: "linger", count: 50 };
-  for (const fault of replacesWriter(draft.store) ? ["isolate", "pause"] : []) {
-    if (!draft.add({ do: fault, on: WRITER })) continue;
-    draft.add({ do: "takeover" }, { do: "commit", count: 1 }, linger, HEAL_ALL, linger);
+/** The first takeover of a storm must succeed, and shows how long the later ones should take. */
+function timeTakeover(draft: Draft): void {
+  const isAway = replacesWriter(draft.store) &&
+    ["isolate", "pause", "crash"].some((fault) => draft.add({ do: fault, on: WRITER }));
+  if (isAway) {
+    draft.add(
+      { do: "takeover" },
+      { do: "commit", count: 1 },
+      { do: "linger", count: 50 },
+      HEAL_ALL,
+    );
   }
 }
 
@@ -69,7 +74,7 @@ export function storm(store: Store): RunProfile {
       ...WITHOUT_SLOW_DISKS,
       "node-faults": 3,
       "late-messages": 3,
-      partitions: 2,
+      partitions: 4,
       failovers: 2,
       "disk-faults": 0.3,
     },
@@ -92,7 +97,7 @@ export function storm(store: Store): RunProfile {
     },
     open(draft) {
       roam(draft);
-      timeTakeovers(draft);
+      timeTakeover(draft);
     },
   };
 }

@@ -138,7 +138,7 @@ export class Draft {
   /** Lets the clients work, in one of the ways of the pace. No commit is awaited that need not come. */
   pause(pauses = this.pace.pauses): void {
     if (this.health.areAllDead) return;
-    if (!this.isTolerated) return this.linger(80, 300);
+    if (!this.isTolerated) return this.linger(100, 300);
     const { do: verb, between } = this.pickByWeight(pauses)!;
     this.add(...this.background, { do: verb, ...between && { count: this.between(...between) } });
   }
@@ -168,6 +168,11 @@ export class Draft {
   /** The nodes that are faulty or removed. */
   get away(): string[] {
     return [...new Set([...faultyNodes(this.health), ...this.health.removed.keys()])];
+  }
+
+  /** Has the writer left, and have the clients had no time to find another? */
+  get isWriterAway(): boolean {
+    return this.away.includes(this.#writer);
   }
 
   /** Can the store commit without the nodes that are away? */
@@ -229,7 +234,7 @@ export class Draft {
       }
     }
     // The writer keeps its role until the clients have had time to find another.
-    if (step.on !== undefined || isCompound(step) || !this.away.includes(this.#writer)) return;
+    if (step.on !== undefined || isCompound(step) || !this.isWriterAway) return;
     const frontends = this.layout.frontendsAmong(this.layout.all);
     const successor = frontends.find((node) => !this.away.includes(node));
     if (this.isTolerated) this.#writer = successor ?? this.#writer;

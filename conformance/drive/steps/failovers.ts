@@ -11,7 +11,7 @@ import { impossible, type Miss, missOf } from "../schedule/miss.ts";
 import { isInjection, type Step, type StepArguments } from "../schedule/step.ts";
 import { Operator } from "../run/operator.ts";
 import { proposeOutage } from "./faults.ts";
-import { exchangeFault } from "./walk.ts";
+import { exchangeFault, HEAL_ALL } from "./walk.ts";
 import { type Episode, type Subject, verb } from "./subject.ts";
 import { hasMechanism } from "../schedule/mechanisms.ts";
 import { NO_INSTANCE } from "../run/commits.ts";
@@ -20,9 +20,6 @@ import { whyNoClientOn } from "./load.ts";
 
 /** The least unit of time, for a store that takes over at once. Unit: timeouts of a client. */
 const LEAST_UNIT = 0.1;
-
-/** The number of takeovers that are timed. A split vote or a busy machine only adds, so the least counts. */
-const TIMED_TAKEOVERS = 2;
 
 /** How long a takeover is awaited once its duration is known. Unit: takeovers. */
 const PATIENCE = 5;
@@ -50,8 +47,8 @@ async function awaitTakeover({ session, nodes }: Operator): Promise<void> {
     await session.work(Math.min(timeout / 2, end - connection.now), isOver);
   }
   if (!clients.hasCommittedAfter(line) || nodes.faultCount > faultCount) return;
-  if (session.takeovers.length < TIMED_TAKEOVERS && isWriterAway) {
-    session.takeovers.push(Math.max(LEAST_UNIT * timeout, connection.now - began));
+  if (measuredTakeover === undefined && isWriterAway) {
+    session.measuredTakeover = Math.max(LEAST_UNIT * timeout, connection.now - began);
     clients.pace = PACE * session.takeover;
   }
   await nodes.writer();
@@ -67,10 +64,17 @@ async function failOver({ on }: Step, { session, nodes }: Operator): Promise<Mis
 }
 
 /** Draws any new writer, or a certain one: a follower, or the writer before the present one. */
-function drawSuccessor(draft: Draft): StepArguments {
+function drawSuccessor(draft: Draft): StepArguments | undefined {
+  // Without a quorum, each attempt would only wait for its timeout.
+  if (!draft.isTolerated) return undefined;
   if (draft.chance(0.5)) return {};
   const follower = { kind: "follower", number: draft.upTo(draft.layout.all.length) } as const;
   return { on: nodesIn(draft.chance(0.3) ? { kind: "former-writer" } : follower) };
+}
+
+/** A burst is worth its many reads while the writer changes. */
+function drawBurst(draft: Draft): StepArguments | undefined {
+  return draft.isWriterAway ? { count: draft.between(100, 200) } : undefined;
 }
 
 const verbs = [
@@ -96,6 +100,7 @@ const verbs = [
     name: "burst",
     takes: ["count"],
     example: "burst 150",
+    move: { kind: "load", weight: 3, draw: drawBurst },
     meaning:
       "for 150% of a takeover, each node gets one read after another; the next steps do not wait",
     whyUnavailable: (store) => whyNoClientOn(ALL, store),
@@ -118,6 +123,7 @@ const CHANGES_OF_WRITER: Episode = {
     for (let left = draft.upTo(3); left > 0; left--) {
       const fault = draft.chance(0.8) ? proposeOutage(draft) : undefined;
       exchangeFault(draft, fault && { ...fault, on: WRITER });
+      if (!draft.isTolerated) draft.add(HEAL_ALL);
       if (draft.chance(0.4)) draft.add({ do: "burst", count: draft.between(100, 200) });
       const failover = draft.propose("operation", ({ name }) => name === "failover");
       draft.add(...draft.background, draft.chance(0.6) && failover || { do: "takeover" });

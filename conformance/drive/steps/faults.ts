@@ -172,10 +172,14 @@ export function proposeOutage(draft: Draft): Step | undefined {
   return proposeFault(draft, "absence", "network", "death");
 }
 
-/** Waits until the store has had time to replace its writer, and brings back a quorum if none runs. */
+/** Brings back a quorum if none runs, and gives the store time to replace its writer. */
 function outlastFault(draft: Draft): void {
   if (draft.isSilent) draft.add({ do: "heal", on: allBut(drawFaulty(draft)) });
-  draft.linger(80, 300);
+  if (draft.isWriterAway && draft.isTolerated && draft.chance(0.4)) {
+    if (draft.chance(0.3)) draft.add(draft.propose("load"));
+    draft.add(...draft.background, { do: "takeover" });
+    draft.linger(20, 100);
+  } else draft.linger(draft.isTolerated ? 80 : 150, 300);
 }
 
 /** Adds faults that take turns. The first fault may be there already. */
