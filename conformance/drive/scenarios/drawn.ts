@@ -4,7 +4,7 @@
  * @module
  */
 import { crc32 } from "node:zlib";
-import { actionsIn, STEPS, whyUnavailable } from "../steps/mod.ts";
+import { STEPS, whyUnavailable } from "../steps/mod.ts";
 import type { Subject } from "../steps/subject.ts";
 import { hasVirtualTime, untestableIn, whyNoWatch } from "../schedule/support.ts";
 import { aDelayedSync, type Need, needingEnough } from "../schedule/evidence.ts";
@@ -28,6 +28,7 @@ import { TOO_FEW_NODES } from "../steps/faults.ts";
 import type { Store } from "../api/adapter.ts";
 import { LATE_MESSAGES } from "../steps/messages.ts";
 import type { Plan } from "../schedule/plan.ts";
+import { StepTable } from "../steps/table.ts";
 
 /** The definition of a scenario with drawn schedules. */
 interface Drawn extends Pick<Scenario, "name" | "summary" | "mechanisms" | "groups"> {
@@ -43,11 +44,11 @@ interface Drawn extends Pick<Scenario, "name" | "summary" | "mechanisms" | "grou
 }
 
 /** Leaves out the steps that this machine cannot carry out, unless the run is about nothing else. */
-function asTestable(plan: Plan, about: readonly string[], store: Store): Plan {
+function asTestable(plan: Plan, about: readonly string[], store: Store, table: StepTable): Plan {
   const steps = plan.steps.filter((step) =>
     untestableIn({ ...plan, steps: [step] }, store).length === 0
   );
-  const keepsLead = about.length === 0 || actionsIn(steps).some((one) => about.includes(one));
+  const keepsLead = about.length === 0 || table.actionsIn(steps).some((one) => about.includes(one));
   return keepsLead ? { ...plan, steps } : plan;
 }
 
@@ -68,11 +69,16 @@ function drawnScenario(definition: Drawn, table = STEPS): Scenario {
       if (reason !== undefined) return reason;
       // The seeds depend on the name, so that a new scenario does not change the other schedules.
       const seeds = new Random(new Random(seed).next() + crc32(name));
-      const plans = Array.from({ length: runs }, () => {
+      const seedOfSeries = seeds.next();
+      const plans = Array.from({ length: runs }, (_, nth) => {
         const seed = seeds.next() >>> 1;
         const profile = profileFor(store, seeds.fraction());
-        const drawn = drawSchedule({ table, profile, ...lead && { lead } }, store, seed);
-        return drawn ? asTestable({ seed, ...drawn, ...profile.plan }, about, store) : [];
+        const drawn = drawSchedule(
+          { table, profile, series: { seed: seedOfSeries, nth }, ...lead && { lead } },
+          store,
+          seed,
+        );
+        return drawn ? asTestable({ seed, ...drawn, ...profile.plan }, about, store, table) : [];
       }).flat();
       return plans.length > 0 ? withDrawnKinds(plans, store) : TOO_FEW_NODES;
     },

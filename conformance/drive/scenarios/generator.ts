@@ -37,6 +37,8 @@ export interface Profile {
 export interface Recipe {
   readonly table: StepTable;
   readonly profile: Profile;
+  /** The runs with one seed take the further subjects in turn, so that a few runs have them all. */
+  readonly series: { readonly seed: number; readonly nth: number };
   /** The subject that the run is about, and the actions of which its first round has one. */
   readonly lead?: { readonly subject: Subject; readonly about: readonly string[] };
 }
@@ -62,7 +64,8 @@ const TRIES_OF_LEAD = 12;
 const hasFaults = ({ verbs }: Subject) => verbs.some(({ move }) => move?.kind === "fault");
 
 /** Draws the subjects of a run. One of them has faults, if the store takes any. */
-function drawSubjects({ table, profile, lead }: Recipe, store: Store, random: Random): Subject[] {
+function drawSubjects(recipe: Recipe, store: Store, random: Random): Subject[] {
+  const { table, profile, lead, series } = recipe;
   const { subjects: fixed = [], others: [least, most], weights } = profile;
   const isAvailable = ({ about, mechanism }: Subject) =>
     about.some((action) => table.whyUnavailable(action, store) === undefined) &&
@@ -72,7 +75,11 @@ function drawSubjects({ table, profile, lead }: Recipe, store: Store, random: Ra
   );
   const candidates = table.subjects.filter((one) => !given.includes(one) && isAvailable(one))
     .map((subject) => ({ subject, weight: weights[subject.name] ?? 1 }));
-  const others = inWeightedOrder(candidates, random).map(({ subject }) => subject);
+  // Each pass through the subjects has its own order, so that they meet in other groups.
+  const taken = series.nth * least;
+  const pass = Math.floor(taken / Math.max(1, candidates.length));
+  const order = inWeightedOrder(candidates, new Random(series.seed + pass));
+  const others = order.map((_, i) => order[(taken + i) % order.length]!.subject);
   const drawn = [...given, ...others.slice(0, least + random.next() % (most - least + 1))];
   return drawn.some(hasFaults) ? drawn : [...drawn, ...others.filter(hasFaults).slice(0, 1)];
 }
@@ -134,8 +141,7 @@ function addRound(
 /** Adds an episode of the leading subject, or one of its faults or operations alone. */
 function addLead(draft: Draft, recipe: Recipe, isByEpisode: boolean): void {
   const { subject, about } = recipe.lead!;
-  const episode = isByEpisode ? draft.pickByWeight(episodesOf([subject], recipe)) : undefined;
-  if (episode !== undefined) return episode.draw(draft);
+  if (isByEpisode && draft.addEpisode(episodesOf([subject], recipe))) return;
   const isWanted = ({ name }: Move) => about.includes(name);
   if (draft.add(draft.propose("operation", isWanted) ?? draft.propose("fault", isWanted))) {
     draft.pause();
@@ -156,7 +162,7 @@ export function drawSchedule(
   const isSupported = (step: Step) =>
     table.whyUnsupported([step], store) === undefined &&
     partsOf(step).every((part) => profile.weights[part.do] !== 0);
-  const draft = new Draft(store, random, { moves, pace: profile.pace, isSupported });
+  const draft = new Draft(store, random, { moves, episodes, pace: profile.pace, isSupported });
   profile.open(draft);
   const opening = draft.steps.length;
   const hasLead = () =>
@@ -168,9 +174,8 @@ export function drawSchedule(
   }
   for (; rounds < profile.rounds; rounds++) {
     addRound(draft, profile, moves, () => {
-      const before = draft.steps.length;
-      if (!draft.chance(profile.walks)) draft.pickByWeight(episodes)?.draw(draft);
-      if (draft.steps.length === before) walk(draft, 1 + draft.upTo(LONGEST_WALK - 1));
+      const isEpisode = !draft.chance(profile.walks) && draft.addEpisode();
+      if (!isEpisode) walk(draft, 1 + draft.upTo(LONGEST_WALK - 1));
     });
   }
   const names = subjects.filter(({ about }) => about.length > 0).map(({ name }) => name);

@@ -24,8 +24,15 @@ const WITHOUT_SLOW_DISKS = { "slow-disks": 0 };
 
 /** Commits come between the moves, and values have all sizes. */
 export const CALM: RunProfile = {
-  others: [1, 3],
-  weights: { ...WITHOUT_SLOW_DISKS, "node-faults": 2, maintenance: 2 },
+  others: [3, 4],
+  weights: {
+    ...WITHOUT_SLOW_DISKS,
+    "node-faults": 2,
+    maintenance: 2,
+    backtracks: 2,
+    failovers: 2,
+    clones: 2,
+  },
   walks: 0.5,
   pace: {
     faults: 0.3,
@@ -36,7 +43,7 @@ export const CALM: RunProfile = {
     ],
   },
   rests: [{ do: "commit", between: [1, 8], weight: 1 }],
-  rounds: 5,
+  rounds: 4,
   plan: {},
   open(draft) {
     // Without clients, nothing comes between two steps that could refresh a cache or repair a file.
@@ -69,7 +76,7 @@ function timeTakeover(draft: Draft): void {
 /** A storm: short faults of a replicated store that follow each other, and seldom wait for a commit. */
 export function storm(store: Store): RunProfile {
   return {
-    others: [1, 2],
+    others: [2, 2],
     weights: {
       ...WITHOUT_SLOW_DISKS,
       "node-faults": 3,
@@ -77,6 +84,9 @@ export function storm(store: Store): RunProfile {
       partitions: 4,
       failovers: 2,
       "disk-faults": 0.3,
+      // These episodes wait for commits, so calm runs have most of them.
+      "power-cuts-after-operations": 0.3,
+      "interrupted-returns": 0.5,
     },
     walks: 0.5,
     pace: {
@@ -115,6 +125,7 @@ export function stormOfOutages(store: Store): RunProfile {
       bridge: 0.3,
       partition: 0.7,
       "interrupted-takeovers": 0,
+      "power-cuts-after-operations": 0,
       "roll-call": 1.5,
     },
     walks: 0.15,

@@ -62,7 +62,7 @@ describe("the storms of a replicated store", () => {
 
   it("a store that is slow at takeovers gets longer storms, and fewer of them", async () => {
     const runsWith = async (takeover: number) =>
-      (await resultOf(storeWithTakeovers(takeover), "more-storms", { runs: 4 })).runs;
+      (await resultOf(storeWithTakeovers(takeover), "storm", { runs: 4 })).runs;
     assertEquals([await runsWith(0), await runsWith(2500)], [4, 2]);
   });
 });

@@ -13,9 +13,9 @@ import { impossible, isRefusal, type Miss, missOf, REJECTED_BESIDE } from "../sc
 import { readAll } from "../run/final_reads.ts";
 import type { Nodes } from "../run/nodes.ts";
 import type { OperatorSession } from "../run/session.ts";
-import { type Episode, type Subject, verb } from "./subject.ts";
-import { Draft, type Move } from "./draft.ts";
-import { HEAL_ALL, walk } from "./walk.ts";
+import { Draft, type Episode, type Move } from "./draft.ts";
+import { type Subject, verb } from "./subject.ts";
+import { HEAL_ALL, meanwhile } from "./walk.ts";
 import { Operator } from "../run/operator.ts";
 import { whyNoRequest } from "../schedule/support.ts";
 import type { Schedule, Step, StepArguments } from "../schedule/step.ts";
@@ -251,7 +251,7 @@ const NOTED_TIME: Episode = {
       draft.add({ do: "begin-moment", ...moment }, draft.propose("operation", isOfStore));
     }
     draft.add({ do: "moment", ...moment }, { do: "commit", count: 2 });
-    walk(draft, draft.upTo(3));
+    meanwhile(draft);
   },
 };
 

@@ -3,14 +3,14 @@
  *
  * @module
  */
-import { type Episode, type Subject, verb } from "./subject.ts";
-import { repairAll, walk } from "./walk.ts";
+import { Draft, type Episode } from "./draft.ts";
+import { type Subject, verb } from "./subject.ts";
+import { meanwhile, repairAll } from "./walk.ts";
 import { DrawnVolumes, mayDiscard, ON_A_VOLUME, whyNoKind } from "./drawn_volumes.ts";
 import type { StepArguments } from "../schedule/step.ts";
-import { Draft } from "./draft.ts";
 
 /** The most marks that a drawn run keeps, because its end restores each. */
-const MOST_MARKS = 4;
+const MOST_MARKS = 8;
 
 function drawMark(draft: Draft): StepArguments | undefined {
   const volumes = DrawnVolumes.of(draft);
@@ -71,7 +71,7 @@ const UNDONE_HISTORY: Episode = {
     const mark = drawMark(draft);
     if (!mark || !draft.add({ do: "mark", ...mark })) return;
     draft.pause();
-    walk(draft, draft.upTo(3) - 1);
+    if (draft.chance(0.7)) meanwhile(draft);
     if (!draft.isTolerated || !mayDiscard(draft)) repairAll(draft);
     const hasMark = DrawnVolumes.of(draft).all.some(({ name, marks }) =>
       name === mark.volume && marks.includes(mark.mark!)

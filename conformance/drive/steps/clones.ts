@@ -11,12 +11,12 @@ import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
 import { impossible } from "../schedule/miss.ts";
 
 /** The most volumes that a drawn run has at once. */
-const MOST_VOLUMES = 4;
+const MOST_VOLUMES = 6;
 
 function drawClone(draft: Draft): StepArguments | undefined {
   const volumes = DrawnVolumes.of(draft);
   if (volumes.all.length >= MOST_VOLUMES) return undefined;
-  const source = draft.chance(0.4) && volumes.pickMark() || { volume: volumes.pick().name };
+  const source = draft.chance(0.5) && volumes.pickMark() || { volume: volumes.pick().name };
   return { ...source, as: volumes.newVolume };
 }
 

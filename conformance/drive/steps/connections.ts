@@ -3,7 +3,8 @@
  *
  * @module
  */
-import { type Episode, type Subject, verb } from "./subject.ts";
+import type { Episode } from "./draft.ts";
+import { type Subject, verb } from "./subject.ts";
 
 const use = verb({
   name: "use",

@@ -5,11 +5,11 @@
  */
 import type { StepArguments } from "../schedule/step.ts";
 import { HEAL_ALL, walk } from "./walk.ts";
-import type { Episode, Subject } from "./subject.ts";
+import { Draft, type Episode } from "./draft.ts";
+import type { Subject } from "./subject.ts";
 import { drawFaulty, proposeFault, verbsOfFaults } from "./faults.ts";
 import { CUT_ALL } from "./power_cuts.ts";
 import { ALL } from "../schedule/node_sets.ts";
-import { Draft } from "./draft.ts";
 
 /** Do a draft's last faults include one of a disk? */
 const hasDiskFault = ({ health }: Draft) =>

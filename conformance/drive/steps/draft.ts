@@ -28,6 +28,17 @@ export interface Move {
   draw(draft: Draft): Step | undefined;
 }
 
+/** A few steps that aim at one kind of moment. All else about them is drawn. */
+export interface Episode {
+  readonly name: string;
+  /** What happens, in one sentence. */
+  readonly summary: string;
+  /** How often the episode is drawn, relative to the others. Default: 1. */
+  readonly weight?: number;
+  /** Adds the steps to a schedule in which no node has a fault. The generator ends their faults. */
+  draw(draft: Draft): void;
+}
+
 /** A step in which the clients work, with the range of its count if it has one. */
 export interface Pause {
   readonly do: string;
@@ -48,6 +59,7 @@ export interface Pace {
 /** What a draft draws from. */
 export interface Vocabulary {
   readonly moves: readonly Move[];
+  readonly episodes: readonly Required<Episode>[];
   readonly pace: Pace;
   isSupported(step: Step): boolean;
 }
@@ -69,6 +81,8 @@ export class Draft {
   readonly #random: Random;
   readonly #lastByVerb = new Map<string, number>();
   readonly #states = new Map<unknown, unknown>();
+  /** The names of the episodes that have begun, and not ended. */
+  readonly #open = new Set<string>();
   #writer: string;
 
   constructor(readonly store: Store, random: Random, vocabulary: Vocabulary) {
@@ -128,6 +142,23 @@ export class Draft {
       }
     }
     return undefined;
+  }
+
+  /** The names of the run's operations, in a drawn order. */
+  drawOperations(): string[] {
+    const operations = this.#vocabulary.moves.filter(({ kind }) => kind === "operation");
+    return inWeightedOrder(operations, this.#random).map(({ name }) => name);
+  }
+
+  /** Adds one of some episodes, but not inside itself. Returns true if that has added a step. */
+  addEpisode(episodes = this.#vocabulary.episodes): boolean {
+    const episode = this.pickByWeight(episodes.filter(({ name }) => !this.#open.has(name)));
+    if (episode === undefined) return false;
+    const before = this.steps.length;
+    this.#open.add(episode.name);
+    episode.draw(this);
+    this.#open.delete(episode.name);
+    return this.steps.length > before;
   }
 
   /** Lets the clients work for a percentage of a takeover. */

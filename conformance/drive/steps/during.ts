@@ -16,12 +16,12 @@ import {
   type Watch,
 } from "../schedule/step.ts";
 import type { Store } from "../api/adapter.ts";
-import type { Action, Episode, Subject, Verb } from "./subject.ts";
-import { Draft, type Move } from "./draft.ts";
-import { HEAL_ALL } from "./walk.ts";
-import { drawFaulty, proposeFault, whyNoTarget } from "./faults.ts";
+import type { Action, Subject, Verb } from "./subject.ts";
+import { Draft, type Episode } from "./draft.ts";
+import { HEAL_ALL, proposeOperation } from "./walk.ts";
+import { drawFaulty, drawTargets, proposeFault, whyNoTarget } from "./faults.ts";
 import { actionAtPoint, takeCompound } from "../run/during.ts";
-import { crash } from "../faults/of_nodes.ts";
+import { crash, wipe } from "../faults/of_nodes.ts";
 import { ALL, hasRole } from "../schedule/node_sets.ts";
 import { REQUEST_FAULTS } from "../faults/of_requests.ts";
 import { CALL_FAULTS } from "../faults/of_calls.ts";
@@ -75,40 +75,58 @@ const watch: Verb<Watch> = {
   take: takeCompound,
 };
 
-/** The operations whose duration a run measures, so that a point in time means something in them. */
-const hasPoints = ({ name }: Move) =>
-  ["mark", "backtrack", "clone", "maintain", "failover"].includes(name);
+/** The operations that a store is asked for in one request, so that a point in time means something. */
+const INTERRUPTIBLE = ["mark", "backtrack", "clone", "maintain", "failover"];
 
 const CRASH_ALL = { do: crash.name, on: ALL };
 
-/** Draws an operation and a fault for it, or else takes nodes away and kills them as they return. */
-function drawInterruption(draft: Draft): Pick<During, "outer" | "meanwhile"> {
-  const outer = draft.chance(0.75) ? draft.propose("operation", hasPoints) : undefined;
-  const fault = proposeFault(draft, "death", "absence", "network", "disk") ?? CRASH_ALL;
-  if (outer !== undefined) return { outer, meanwhile: [fault] };
-  draft.add(proposeFault(draft, "death", "erasure") ?? CRASH_ALL);
+/** The equal parts of an operation. Each gets one fault, and so does the operation's start. */
+const PARTS = 3;
+
+/**
+ * Repeats an operation, with a fault at a later point each time. The first time has no fault, and shows how
+ * long the operation takes.
+ */
+function interruptInTurn(draft: Draft, drawOuter: () => Step | undefined): void {
+  if (!draft.add(drawOuter())) return;
+  const later = Array.from({ length: PARTS }, (_, nth) => (100 * nth + draft.upTo(99)) / PARTS);
+  for (const percent of [...later.map(Math.floor), 0]) {
+    draft.add({ do: "commit", count: draft.upTo(5) });
+    const outer = drawOuter();
+    if (outer === undefined) return;
+    const at = { kind: "time", percent } as const;
+    const step: During = { do: "during", outer, at, meanwhile: [drawFaultInside(draft, outer)] };
+    draft.add(step, HEAL_ALL);
+  }
+}
+
+/** Mostly a kill, which leaves an operation half done. Only a kill can hit a node that is still starting. */
+function drawFaultInside(draft: Draft, outer: Step): Step {
   const death = proposeFault(draft, "death") ?? CRASH_ALL;
-  return {
-    outer: HEAL_ALL,
-    meanwhile: [{ ...death, on: draft.chance(0.5) ? ALL : drawFaulty(draft) }],
-  };
+  if (outer.do === "heal") return { ...death, on: draft.chance(0.5) ? ALL : drawFaulty(draft) };
+  return draft.chance(0.3) && proposeFault(draft, "absence", "network", "disk") || death;
 }
 
 const INTERRUPTED_OPERATIONS: Episode = {
   name: "interrupted-operations",
-  summary:
-    "Faults come inside operations, recoveries and repairs, at the start and at drawn moments.",
+  summary: "An operation is repeated, and a fault comes in each third of it, and at its start.",
   weight: 3,
   draw(draft) {
-    for (const percent of [0, draft.upTo(99), draft.upTo(99)]) {
-      const step: During = {
-        do: "during",
-        at: { kind: "time", percent },
-        ...drawInterruption(draft),
-      };
-      draft.add(step, HEAL_ALL);
-      draft.pause();
+    for (const verb of draft.drawOperations().filter((one) => INTERRUPTIBLE.includes(one))) {
+      interruptInTurn(draft, () => proposeOperation(draft, verb));
+      if (draft.chance(0.5)) return;
     }
+  },
+};
+
+const INTERRUPTED_RETURNS: Episode = {
+  name: "interrupted-returns",
+  summary: "Nodes are killed while they recover from a crash, or are repaired after a wipe.",
+  weight: 2,
+  draw(draft) {
+    const wipes = draft.chance(0.5) ? { do: "wipe", on: drawTargets(draft, wipe) } : undefined;
+    const fault = wipes && draft.isPossible(wipes) ? wipes : proposeFault(draft, "death");
+    interruptInTurn(draft, () => draft.add(fault ?? CRASH_ALL) ? HEAL_ALL : undefined);
   },
 };
 
@@ -140,5 +158,5 @@ export const INTERRUPTIONS: Subject = {
     { name: "overlap", title: "overlap", group: "overlaps" },
     { name: "interrupt", title: "interrupted operation", isCause: false },
   ],
-  episodes: [INTERRUPTED_OPERATIONS],
+  episodes: [INTERRUPTED_OPERATIONS, INTERRUPTED_RETURNS],
 };

@@ -11,11 +11,11 @@ import { impossible, type Miss, missOf } from "../schedule/miss.ts";
 import { isInjection, type Step, type StepArguments } from "../schedule/step.ts";
 import { Operator } from "../run/operator.ts";
 import { proposeOutage } from "./faults.ts";
-import { exchangeFault, HEAL_ALL } from "./walk.ts";
-import { type Episode, type Subject, verb } from "./subject.ts";
+import { exchangeFault, HEAL_ALL, proposeOperation } from "./walk.ts";
+import { Draft, type Episode } from "./draft.ts";
+import { type Subject, verb } from "./subject.ts";
 import { hasMechanism } from "../schedule/mechanisms.ts";
 import { NO_INSTANCE } from "../run/commits.ts";
-import { Draft } from "./draft.ts";
 import { whyNoClientOn } from "./load.ts";
 
 /** The least unit of time, for a store that takes over at once. Unit: timeouts of a client. */
@@ -125,7 +125,7 @@ const CHANGES_OF_WRITER: Episode = {
       exchangeFault(draft, fault && { ...fault, on: WRITER });
       if (!draft.isTolerated) draft.add(HEAL_ALL);
       if (draft.chance(0.4)) draft.add({ do: "burst", count: draft.between(100, 200) });
-      const failover = draft.propose("operation", ({ name }) => name === "failover");
+      const failover = proposeOperation(draft, "failover");
       draft.add(...draft.background, draft.chance(0.6) && failover || { do: "takeover" });
       if (draft.chance(0.7)) draft.pause();
     }

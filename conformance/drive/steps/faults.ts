@@ -5,7 +5,8 @@
  * @module
  */
 import type { Effect } from "../../../spec/history/effects.ts";
-import { type Episode, type Verb, verb } from "./subject.ts";
+import { Draft, type Episode } from "./draft.ts";
+import { type Verb, verb } from "./subject.ts";
 import {
   ALL,
   allBut,
@@ -27,7 +28,6 @@ import { exchangeFault, HEAL_ALL } from "./walk.ts";
 import { Health, losesData } from "../../../spec/history/mod.ts";
 import type { Step } from "../schedule/step.ts";
 import type { Store } from "../api/adapter.ts";
-import { Draft } from "./draft.ts";
 import { whyNotTolerated } from "../schedule/mechanisms.ts";
 
 export const TOO_FEW_NODES = "the store has too few nodes";
@@ -151,7 +151,7 @@ export function drawTargets(draft: Draft, { effect, follows, drops }: Fault): No
     [WRITER, splits ? 2 : 10],
     [nodesIn({ kind: "writer" }, ...followers), splits ? 10 : 2],
     [nodesIn(...followers), 3],
-    [losesData(effect) ? losable : drawToleratedSet(draft), 2],
+    losesData(effect) ? [losable, 8] : [drawToleratedSet(draft), 2],
     [nodesIn({ kind: "former-writer" }), 1],
     [allBut(WRITER), 0.5],
     [ALL, effect === "death" || effect === "disk" ? 5 : 0.5],

@@ -7,8 +7,9 @@ import { impossible, type Miss } from "../schedule/miss.ts";
 import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
 import { isRole, NodeLayout, type NodeSet, nthNode } from "../schedule/node_sets.ts";
 import { Operator } from "../run/operator.ts";
-import { repairAll, walk } from "./walk.ts";
-import { type Episode, type Subject, verb } from "./subject.ts";
+import { meanwhile, repairAll } from "./walk.ts";
+import type { Episode } from "./draft.ts";
+import { type Subject, verb } from "./subject.ts";
 import type { Store } from "../api/adapter.ts";
 import { FeedReader } from "../run/readers.ts";
 import { awaitChanges, awaitReaders } from "../run/await_changes.ts";
@@ -100,7 +101,7 @@ const STOPPED_READERS: Episode = {
   draw(draft) {
     draft.add({ do: "bulk-insert", count: 4 }, { do: "stop-readers" });
     if (draft.chance(0.3)) draft.add({ do: "bulk-delete" });
-    walk(draft, draft.upTo(3));
+    meanwhile(draft);
     if (!draft.isTolerated) repairAll(draft);
     draft.add({ do: "commit", count: draft.upTo(5) }, { do: "resume-readers" });
   },

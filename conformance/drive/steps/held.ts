@@ -11,10 +11,11 @@ import { faultOf, isInjection, type Schedule, type Step } from "../schedule/step
 import { awaitCommits } from "../run/commits.ts";
 import type { Nodes } from "../run/nodes.ts";
 import type { OperatorSession } from "../run/session.ts";
-import { type Episode, type Subject, verb } from "./subject.ts";
+import type { Episode } from "./draft.ts";
+import { type Subject, verb } from "./subject.ts";
 import { whyNoRequest } from "../schedule/support.ts";
 import { type OpenWork, Operator } from "../run/operator.ts";
-import { HEAL_ALL, repairAll, walk } from "./walk.ts";
+import { HEAL_ALL, meanwhile, repairAll } from "./walk.ts";
 
 /** A store may put its writes into a transaction, a released savepoint and an open one. */
 const WRITES = 3;
@@ -215,7 +216,7 @@ const HELD_ACROSS_MOVES: Episode = {
     draft.add(HEAL_ALL);
     const isHeld = draft.chance(0.6) && draft.add({ do: "prepare" }) || draft.add({ do: "begin" });
     if (!isHeld) return;
-    walk(draft, draft.upTo(3));
+    meanwhile(draft);
     repairAll(draft);
     draft.add({ do: "read-held" }, { do: draft.chance(0.5) ? "commit-held" : "roll-back-held" });
     // The next write to a key could hide what a node has made of the transaction.

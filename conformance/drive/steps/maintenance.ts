@@ -3,9 +3,10 @@
  *
  * @module
  */
-import { type Episode, type Subject, verb } from "./subject.ts";
+import type { Episode } from "./draft.ts";
+import { type Subject, verb } from "./subject.ts";
 import { DrawnVolumes, ON_A_VOLUME } from "./drawn_volumes.ts";
-import { HEAL_ALL } from "./walk.ts";
+import { HEAL_ALL, proposeOperation } from "./walk.ts";
 
 const maintain = verb({
   ...ON_A_VOLUME,
@@ -39,7 +40,7 @@ const MAINTENANCE_OF_MUCH_DATA: Episode = {
     if (!draft.lastOf("fill-bystander")) draft.add(HEAL_ALL, { do: "fill-bystander" });
     draft.add({ do: "bulk-insert", count: draft.between(16, 256) });
     for (let left = draft.upTo(3); left > 0; left--) {
-      draft.add(draft.propose("operation", ({ name }) => name === maintain.name));
+      draft.add(proposeOperation(draft, maintain.name));
     }
   },
 };

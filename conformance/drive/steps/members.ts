@@ -7,13 +7,14 @@
 import { impossible, type Miss, missOf, unsupported } from "../schedule/miss.ts";
 import type { Nodes } from "../run/nodes.ts";
 import type { OperatorSession } from "../run/session.ts";
-import { type Episode, type Subject, verb } from "./subject.ts";
+import type { Episode } from "./draft.ts";
+import { type Subject, verb } from "./subject.ts";
 import { Operator } from "../run/operator.ts";
 import { drawTargets, whyNoTarget } from "./faults.ts";
 import { wipe } from "../faults/of_nodes.ts";
 import { whyNoRequest } from "../schedule/support.ts";
 import type { Step } from "../schedule/step.ts";
-import { repairAll, walk } from "./walk.ts";
+import { proposeOperation, repairAll, walk } from "./walk.ts";
 import { ALL } from "../schedule/node_sets.ts";
 
 /** The changes of members in one run. Each method returns the reason if its change did not happen. */
@@ -135,7 +136,7 @@ const REPLACED_MEMBER: Episode = {
   draw(draft) {
     walk(draft, draft.upTo(2) - 1);
     if (draft.isSilent) repairAll(draft);
-    draft.add(draft.propose("operation", ({ name }) => name === "remove-member"));
+    draft.add(proposeOperation(draft, "remove-member"));
     walk(draft, draft.upTo(4) - 1);
     draft.add(draft.propose("repair", ({ name }) => name === "add-member"));
     walk(draft, draft.upTo(3) - 1);

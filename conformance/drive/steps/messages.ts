@@ -12,8 +12,8 @@ import {
 } from "./faults.ts";
 import { INTERCEPT_MESSAGE, whyNoRequest } from "../schedule/support.ts";
 import { ALL, allBut, nodesIn, WRITER } from "../schedule/node_sets.ts";
-import type { Episode, Subject } from "./subject.ts";
-import { Draft } from "./draft.ts";
+import { Draft, type Episode } from "./draft.ts";
+import type { Subject } from "./subject.ts";
 import type { During } from "../schedule/step.ts";
 import { replacesWriter } from "../schedule/mechanisms.ts";
 

@@ -4,7 +4,8 @@
  * @module
  */
 import { drawFaulty, OUTAGES_IN_TURN, proposeFault, ROLL_CALL, verbsOfFaults } from "./faults.ts";
-import { type Episode, type Subject, verb } from "./subject.ts";
+import type { Episode } from "./draft.ts";
+import { type Subject, verb } from "./subject.ts";
 import { ALL, allBut, faultyNodes } from "../schedule/node_sets.ts";
 
 const heal = verb({

@@ -4,8 +4,9 @@
  * @module
  */
 import { INSTANT_RESTART } from "./node_faults.ts";
-import type { Episode, Subject } from "./subject.ts";
-import { HEAL_ALL } from "./walk.ts";
+import { Draft, type Episode } from "./draft.ts";
+import type { Subject } from "./subject.ts";
+import { HEAL_ALL, proposeOperation } from "./walk.ts";
 import { ALL } from "../schedule/node_sets.ts";
 import { OUTAGES_IN_TURN, verbsOfFaults } from "./faults.ts";
 import type { Step } from "../schedule/step.ts";
@@ -13,15 +14,22 @@ import { cutPower } from "../faults/of_nodes.ts";
 
 export const CUT_ALL: Step = { do: cutPower.name, on: ALL };
 
-const CUT_AFTER_AN_OPERATION: Episode = {
-  name: "power-cut-after-an-operation",
-  summary: "All nodes lose power as soon as an operation, a repair or a commit has succeeded.",
+/** Adds some steps and a power cut, sometimes with one commit between them. */
+function cutAfter(draft: Draft, ...steps: readonly (Step | undefined)[]): void {
+  if (!draft.add(...steps)) return;
+  if (draft.chance(0.2)) draft.add({ do: "commit", count: 1 });
+  draft.add(CUT_ALL, HEAL_ALL, { do: "commit", count: 2 });
+}
+
+const CUTS_AFTER_OPERATIONS: Episode = {
+  name: "power-cuts-after-operations",
+  summary:
+    "All nodes lose power as soon as a repair has succeeded, and then each of the run's operations.",
+  weight: 2,
   draw(draft) {
     draft.withoutClients(() => {
-      if (draft.chance(0.3)) draft.add(draft.propose("fault"), HEAL_ALL);
-      else draft.add(draft.propose("operation"));
-      if (draft.chance(0.3)) draft.add({ do: "commit", count: 1 });
-      draft.add(CUT_ALL, HEAL_ALL);
+      cutAfter(draft, draft.propose("fault") ?? CUT_ALL, HEAL_ALL, { do: "commit", count: 1 });
+      for (const verb of draft.drawOperations()) cutAfter(draft, proposeOperation(draft, verb));
     });
   },
 };
@@ -32,5 +40,5 @@ export const POWER_CUTS: Subject = {
   mechanism: "ordered commit",
   about: [cutPower.name],
   verbs: verbsOfFaults(["power-cuts"]),
-  episodes: [CUT_AFTER_AN_OPERATION, OUTAGES_IN_TURN, INSTANT_RESTART],
+  episodes: [CUTS_AFTER_OPERATIONS, OUTAGES_IN_TURN, INSTANT_RESTART],
 };

@@ -13,8 +13,8 @@ import {
 import { CUT_ALL } from "./power_cuts.ts";
 import { drawToleratedSet, verbsOfFaults } from "./faults.ts";
 import { HEAL_ALL } from "./walk.ts";
-import { Draft } from "./draft.ts";
-import type { Episode, Subject } from "./subject.ts";
+import { Draft, type Episode } from "./draft.ts";
+import type { Subject } from "./subject.ts";
 import { slowSync } from "../faults/of_nodes.ts";
 
 /** The sets that keep fast disks. The writer is slow in a run's first episode, and fast in its second. */

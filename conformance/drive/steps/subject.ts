@@ -7,7 +7,7 @@ import type { Step, StepArguments } from "../schedule/step.ts";
 import { Operator, type SubjectExecution } from "../run/operator.ts";
 import type { Store } from "../api/adapter.ts";
 import type { Miss } from "../schedule/miss.ts";
-import { Draft, type MoveKind } from "./draft.ts";
+import { Draft, type Episode, type MoveKind } from "./draft.ts";
 import type { Mechanism } from "../schedule/mechanisms.ts";
 
 /** A fault, or an operation that must do no harm. Reports count it, and options select it. */
@@ -70,17 +70,6 @@ export function verb<const Takes extends Parameter = never>(
   definition: Verb<StepWith<NoInfer<Takes>>> & { readonly takes?: readonly Takes[] },
 ): Verb {
   return definition;
-}
-
-/** A few steps that aim at one kind of moment. All else about them is drawn. */
-export interface Episode {
-  readonly name: string;
-  /** What happens, in one sentence. */
-  readonly summary: string;
-  /** How often the episode is drawn, relative to the others. Default: 1. */
-  readonly weight?: number;
-  /** Adds the steps to a schedule in which no node has a fault. The generator ends their faults. */
-  draw(draft: Draft): void;
 }
 
 /** Verbs that belong together, such as those of a change feed. */

@@ -8,10 +8,10 @@ import { drawToleratedSet, exchangeOutages, proposeFault } from "./faults.ts";
 import { Operator } from "../run/operator.ts";
 import { HEAL_ALL } from "./walk.ts";
 import { WRITER } from "../schedule/node_sets.ts";
-import { Draft } from "./draft.ts";
+import { Draft, type Episode } from "./draft.ts";
 import { awaitCommits } from "../run/commits.ts";
 import { sendInBulk } from "./bulk.ts";
-import { type Episode, type Subject, verb } from "./subject.ts";
+import { type Subject, verb } from "./subject.ts";
 import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
 import { replacesWriter } from "../schedule/mechanisms.ts";
 
@@ -53,6 +53,11 @@ const outgrow = verb({
   meaning:
     "commits as much as the store's `trimsLogAfter` says; after `clients 0`, with small writes",
   title: "outgrown log",
+  move: {
+    kind: "operation",
+    weight: 0.3,
+    draw: (draft) => draft.isTolerated && hasTimeToOutgrow(draft) ? {} : undefined,
+  },
   whyUnavailable: ({ trimsLogAfter: { commits, bytes } }) =>
     (commits ?? bytes) === undefined ? "the store does not declare `trimsLogAfter`" : undefined,
   inWords: () => "Commit until the store has trimmed its log.",
@@ -72,6 +77,7 @@ const LONG_ABSENCE: Episode = {
     draft.withoutClients(() => draft.add({ do: outgrow.name }));
     // Some stores trim their log only in their maintenance.
     if (draft.chance(0.5)) draft.add({ do: "maintain", volume: FIRST_VOLUME, operation: "next" });
+    if (draft.chance(0.4)) draft.add(draft.propose("operation"));
     if (draft.away.length > 0) exchangeOutages(draft);
   },
 };

@@ -49,6 +49,17 @@ export function walk(draft: Draft, moves: number): void {
   }
 }
 
+/** Adds what happens in the middle of an episode: a short walk, or another episode. */
+export function meanwhile(draft: Draft): void {
+  const isEpisode = draft.away.length === 0 && draft.chance(0.35) && draft.addEpisode();
+  if (!isEpisode) walk(draft, draft.upTo(3));
+}
+
+/** Draws a step of one of the run's operations, if that is possible now. */
+export function proposeOperation(draft: Draft, verb: string): Step | undefined {
+  return draft.propose("operation", ({ name }) => name === verb);
+}
+
 /** Ends every fault, and all else that has a repair. */
 export function repairAll(draft: Draft): void {
   draft.add(HEAL_ALL);

@@ -79,7 +79,7 @@ const options = {
     value: "N",
     to: 1_000_000,
     summary:
-      "The number of runs of each random scenario or of a replay (default: depends on the store)",
+      "The number of runs of each drawn scenario or of a replay (default: depends on the store)",
   },
   shrink: {
     type: "number",
@@ -143,7 +143,7 @@ const options = {
     type: "number",
     value: "N",
     to: 256,
-    summary: "Runs N scenarios at once (default: several on the testbed, otherwise 1)",
+    summary: "Runs N scenarios at once (default: on the testbed as many as fit, otherwise 1)",
   },
   "values-only": { type: "boolean", summary: "Ignores the store's protocol events" },
   "fail-fast": { type: "boolean", summary: "Stops after the first unexpected failure" },

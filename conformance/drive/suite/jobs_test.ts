@@ -6,6 +6,7 @@ import { shellStore } from "../testing/shell_store.ts";
 import { declarationsOf, diskStore, majorityStore } from "../testing/stores.ts";
 import { runScenarios } from "./jobs.ts";
 import { printedProgress } from "./report/progress.ts";
+import type { ScenarioResult } from "./result.ts";
 import { AdapterError } from "../api/adapter.ts";
 import { story } from "../scenarios/scenario.ts";
 import { selectScenarios } from "../scenarios/select.ts";
@@ -132,4 +133,26 @@ it("a pipe gets a line of progress while one scenario runs for long", () => {
     progress.onProgress(`soak, step ${step}`);
   }
   assertEquals(written.err, "1/1  soak, step 3\n");
+});
+
+it("`--time` begins with a plain crash and a plain power cut, and then takes the subjects in turn", async () => {
+  const stop = new AbortController();
+  const subjects = ["random-node-faults", "random-backtracks"];
+  const scenarios = selectScenarios([...subjects, "power-cut-under-load", "all-nodes-crash"]);
+  const finished: ScenarioResult[] = [];
+  const drawn = () => finished.filter(({ name }) => subjects.includes(name));
+  const onResult = (result: ScenarioResult) => {
+    finished.push(result);
+    if (drawn().length === 4) stop.abort();
+  };
+  const options = { ...OPTIONS, seconds: 600, signal: stop.signal, onResult };
+  await assertRejects(() => runScenarios(diskStore(), scenarios, options));
+  assertEquals(finished.slice(0, 2).map(({ name }) => name), [
+    "all-nodes-crash",
+    "power-cut-under-load",
+  ]);
+  assertEquals(
+    drawn().slice(0, 4).map(({ name, runs, seed }) => [name, runs, seed]),
+    [undefined, 100_001].flatMap((seed) => subjects.map((name) => [name, 1, seed])),
+  );
 });

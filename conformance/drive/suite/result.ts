@@ -131,6 +131,8 @@ export interface ScenarioResult {
   readonly commits: number;
   /** How often each fault and each operation happened in the counted runs. */
   readonly faults: Readonly<Record<string, number>>;
+  /** How many steps of each verb did not happen in the counted runs, if any did not. */
+  readonly missed?: Readonly<Record<string, number>>;
   /** How many counted runs had each variant and each kind: `{ "layout=index": 3, "mark:full": 1 }`. */
   readonly variants?: Readonly<Record<string, number>>;
   /** True if the store has kept no padding, so that no value spanned pages and few writes could tear. */

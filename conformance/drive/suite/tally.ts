@@ -50,6 +50,7 @@ export class Tally {
   readonly #scenario: Scenario;
   readonly #store: Store;
   readonly #faults: Record<string, number> = {};
+  readonly #missed: Record<string, number> = {};
   readonly #variants: Record<string, number> = {};
   readonly #exercised = new Set<Mechanism>();
   /** The known failures whose steps a run has taken. */
@@ -123,6 +124,7 @@ export class Tally {
     for (const [action, count] of run.happened) {
       this.#faults[action] = (this.#faults[action] ?? 0) + count;
     }
+    for (const { step } of run.misses) this.#missed[step.do] = (this.#missed[step.do] ?? 0) + 1;
     for (const [name, value] of Object.entries(run.plan.variant ?? {})) {
       this.#variants[variantText({ [name]: value })]!++;
     }
@@ -158,6 +160,7 @@ export class Tally {
       runs: this.runs,
       commits: this.#commits,
       faults: this.#faults,
+      ...Object.keys(this.#missed).length > 0 && { missed: this.#missed },
       ...Object.keys(this.#variants).length > 0 && { variants: this.#variants },
       ...lacksLargeValues && { lacksLargeValues },
       ...plan?.position && { reached: plan.position },

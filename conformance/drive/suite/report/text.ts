@@ -46,9 +46,11 @@ function verdictWord(verdict: MechanismReport["verdict"], style: Style): string 
   return style[look](word.padEnd(8));
 }
 
-/** How many of its possible runs a sweep or an enumeration has made. */
-function coverageText({ trials, reached }: ScenarioResult): string[] {
-  if (trials === undefined) return reached === undefined ? [] : [reached];
+/** How many of its possible runs a sweep or an enumeration has made, or how many steps other runs have missed. */
+function coverageText({ trials, reached, missed = {} }: ScenarioResult): string[] {
+  if (reached !== undefined) return [reached];
+  const steps = Object.values(missed).reduce((sum, count) => sum + count, 0);
+  if (trials === undefined) return steps > 0 ? [`${countOf(steps, "step")} did not happen`] : [];
   const { possible, tried, happened } = trials;
   const misses = happened < tried ? `; ${tried - happened} did not happen` : "";
   return [`tried ${tried} of ${countOf(possible, "possible trial")}${misses}`];
@@ -76,19 +78,38 @@ export function isSummedUp({ verdict, runs }: ScenarioResult): boolean {
   return verdict === "skipped" || verdict === "untested" && runs === 0;
 }
 
-/** Formats a scenario for `drive --list`, with the schedules of its runs if those are known. */
+/** The most steps that `--list` shows of a schedule, unless one run is selected. */
+const STEPS_LISTED = 24;
+
+/** The plan of a run in `--list`. Without a store, only the steps of a fixed schedule are known. */
+export type ListedPlan = Pick<Plan, "steps" | "subjects" | "seconds">;
+
+function scheduleText({ steps, seconds }: ListedPlan, isWhole: boolean): string {
+  const texts = withRepeatsFolded(steps.map(stepText));
+  if (isWhole || texts.length <= STEPS_LISTED) return texts.join("; ");
+  const rest = seconds === undefined
+    ? `${texts.length - STEPS_LISTED} more`
+    : `more, for about ${seconds} s`;
+  return `${texts.slice(0, STEPS_LISTED).join("; ")}; and ${rest}`;
+}
+
+/** Formats a scenario for `drive --list`: the schedule of its first run, and the subjects of drawn runs. */
 export function scenarioText(
   { name, mechanisms, summary, run }: Scenario,
-  plans: readonly Pick<Plan, "steps">[],
+  plans: readonly ListedPlan[],
   page: Page,
 ): string {
-  const labelOf = (i: number) => plans.length > 1 || run ? `Run ${run ?? i + 1}` : "Schedule";
+  const [first] = plans;
+  const size = plans.length > 1 ? `; ${countOf(plans.length, "run")}` : "";
+  const subjects = plans.flatMap(({ subjects }, i) =>
+    subjects ? `${plans.length > 1 ? `run ${i + 1}: ` : ""}${subjects.join(", ")}` : []
+  );
+  const label = size || run ? `Run ${run ?? 1}` : "Schedule";
   return textOf([
-    `${page.style.strong(name)}  ${page.style.faint(mechanisms.join(", "))}`,
+    `${page.style.strong(name)}  ${page.style.faint(mechanisms.join(", ") + size)}`,
     ...indented(summary, page),
-    ...plans.flatMap(({ steps }, i) =>
-      labelled(labelOf(i), withRepeatsFolded(steps.map(stepText)).join("; "), page, "faint")
-    ),
+    ...labelled("Subjects", subjects, page, "faint"),
+    ...first ? labelled(label, scheduleText(first, run !== undefined), page, "faint") : [],
   ]);
 }
 
