@@ -13,7 +13,6 @@ import {
   type Schedule,
   type Step,
 } from "../schedule/step.ts";
-import { whyUnsupported } from "../steps/mod.ts";
 import type { AdapterConnection } from "../protocol/connection.ts";
 import { Clients } from "./clients.ts";
 import { awaitCommits } from "./commits.ts";

@@ -14,7 +14,7 @@ async function reportIf(fails: (start: number) => boolean) {
     starts++;
     return fails(starts) ? { outcome: "failed", error: "no table" } : store.reset(request);
   };
-  const scenarios = selectScenarios(["concurrent-commits", "az-down", "all-nodes-crash"]);
+  const scenarios = selectScenarios(["concurrent-commits", "az-down", "node-down"]);
   const findings = await runScenarios({ ...store, reset }, scenarios, { seed: 1, runs: 1 });
   return driveReport(scenarios, findings, "");
 }

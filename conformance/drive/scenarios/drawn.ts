@@ -103,7 +103,7 @@ export function scenarioAbout(subject: Subject, table = STEPS): Scenario {
     name: `random-${name}`,
     summary: `Drawn runs about ${summary}, each with a few other subjects.`,
     mechanisms: [mechanism],
-    groups: ["random", ...new Set(table.groupsOf(mechanism === "failover" ? [] : about))],
+    groups: ["random", name],
     lead: { subject, about },
     runsFor: (store) =>
       Math.ceil(RUNS / (hasVirtualTime(store) ? 2 : Math.max(3, store.nodes.length))),
@@ -176,5 +176,11 @@ export function soak(seconds: number): Scenario {
     groups: [],
     profileFor: (store) => longSoak(store, seconds),
   });
-  return { ...scenario, plans: (store, budget) => scenario.plans(store, { ...budget, runs: 1 }) };
+  return {
+    ...scenario,
+    plans(store, { seed }) {
+      const plans = scenario.plans(store, { seed });
+      return typeof plans === "string" ? plans : plans.map((plan) => ({ ...plan, seed }));
+    },
+  };
 }

@@ -119,8 +119,7 @@ describe("the generator finds the planted bugs that have no story", () => {
   ];
   for (const [bug, scenario, store] of cases) {
     it(`${scenario} finds the bug ${bug}`, async () => {
-      const { verdict, runs } = await resultOf(store(), scenario, { runs: 60, damageFiles: true });
-      console.log(bug, runs);
+      const { verdict } = await resultOf(store(), scenario, { runs: 24, damageFiles: true });
       assertEquals(verdict, "failed");
     });
   }

@@ -78,11 +78,11 @@ describe("a soak is one long run of a store under full load and repeated faults"
   }
 
   it("a soak with an unknown verdict is not repeated, which would take longer than asked", async () => {
-    const store = diskStore({}, { maintenance: ["rewrite"] });
+    const store = diskStore();
     let runs = 0;
     const refusing: Adapter = {
       ...store,
-      maintain: () => ({ outcome: "failed" }),
+      crash: () => ({ outcome: "failed" }),
       reset(request) {
         runs++;
         return store.reset(request);

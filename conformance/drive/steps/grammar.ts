@@ -7,7 +7,7 @@ import { type ActionDict, grammar, type Node } from "ohm-js";
 import { faultNamed } from "../faults/of_nodes.ts";
 import { CALL_FAULTS, callFaultNamed } from "../faults/of_calls.ts";
 import { REQUEST_FAULTS, requestFaultNamed } from "../faults/of_requests.ts";
-import { isCompound, type Schedule, type Step, type StepArguments } from "../schedule/step.ts";
+import { isCompound, type Step, type StepArguments } from "../schedule/step.ts";
 import type { Verb } from "./subject.ts";
 import { nodesIn } from "../schedule/node_sets.ts";
 
