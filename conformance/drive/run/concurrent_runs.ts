@@ -1,9 +1,11 @@
 /**
  * Runs that share one machine. A store that is slow because other runs take the processor has not
- * stalled, so before a run reports a stall, it holds the others back and waits once more, alone.
+ * stalled. So a stall needs the store's whole time to recover, either while the processors have idle time,
+ * or alone, while the run holds the others back.
  *
  * @module
  */
+import { IdlePeriods } from "./processor_load.ts";
 
 /** One run's share of the processor. */
 export interface CpuShare extends Disposable {
@@ -12,6 +14,8 @@ export interface CpuShare extends Disposable {
    * time at which another run was working, which is now if one still works. Unit: milliseconds.
    */
   reserve(): number;
+  /** How long the processors have had idle time since a time. Unit: milliseconds. */
+  idleTimeSince(since: number): number;
   /** Ends the reservation, because the store has answered after all. */
   release(): void;
 }
@@ -19,6 +23,7 @@ export interface CpuShare extends Disposable {
 /** The share of a run that has the machine to itself. */
 export const WHOLE_CPU: CpuShare = {
   reserve: () => -Infinity,
+  idleTimeSince: () => 0,
   release() {},
   [Symbol.dispose]() {},
 };
@@ -35,8 +40,14 @@ export class ConcurrentRuns {
   readonly #runs = new Set<ActiveRun>();
   #change = Promise.withResolvers<void>();
 
-  /** @param now The clock of the runs. Unit: milliseconds. */
-  constructor(now = () => performance.now()) {
+  /**
+   * @param now The clock of the runs. Unit: milliseconds.
+   * @param watchLoad Begins to record when the processors have idle time, on that clock.
+   */
+  constructor(
+    now = () => performance.now(),
+    readonly watchLoad = (): Disposable & Pick<IdlePeriods, "lengthSince"> => new IdlePeriods(),
+  ) {
     this.#now = now;
   }
 
@@ -46,11 +57,16 @@ export class ConcurrentRuns {
       await this.#change.promise;
     }
     const self = { isWaiting: false, contendedUntil: -Infinity };
+    const idlePeriods = this.watchLoad();
     this.#runs.add(self);
     return {
+      idleTimeSince: (since) => idlePeriods.lengthSince(since),
       reserve: () => this.#reserve(self),
       release: () => this.#release(self),
-      [Symbol.dispose]: () => this.#leave(self),
+      [Symbol.dispose]: () => {
+        idlePeriods[Symbol.dispose]();
+        this.#leave(self);
+      },
     };
   }
 

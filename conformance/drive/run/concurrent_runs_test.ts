@@ -7,11 +7,18 @@ import { ConcurrentRuns } from "./concurrent_runs.ts";
 
 /**
  * The rules that a store violates if it commits nothing until `readyAt`, while another run is at work
- * until `aloneAt`. The store may take 2000 to recover. Unit: milliseconds.
+ * until `aloneAt`. The processors have idle time for `idleShare` of all time. The store may take 2000 to recover. Unit: milliseconds.
  */
-async function rulesOfSlowStore(readyAt: number, aloneAt: number): Promise<string[]> {
+async function rulesOfSlowStore(
+  readyAt: number,
+  aloneAt: number,
+  idleShare = 0,
+): Promise<string[]> {
   let now = 0;
-  const concurrentRuns = new ConcurrentRuns(() => now);
+  const concurrentRuns = new ConcurrentRuns(() => now, () => ({
+    lengthSince: (since) => idleShare * (now - since),
+    [Symbol.dispose]() {},
+  }));
   const other = await concurrentRuns.enter();
   using cpuShare = await concurrentRuns.enter();
   const store = majorityStore();
@@ -36,6 +43,11 @@ describe("a store that is slowed down by parallel runs is not reported as stalle
   it("a store is reported as stalled if it misses its recovery timeout with no other run under way", async () => {
     assertEquals(await rulesOfSlowStore(9000, 6000), ["store-makes-progress"]);
     assertEquals(await rulesOfSlowStore(3000, 0), ["store-makes-progress"]);
+  });
+
+  it("beside other runs, only the time in which the processors have idle time counts for a stall", async () => {
+    assertEquals(await rulesOfSlowStore(3000, 6000, 1), ["store-makes-progress"]);
+    assertEquals(await rulesOfSlowStore(3000, 6000, 0.5), []);
   });
 
   it("no new run starts while another waits to see whether its slow store recovers", async () => {

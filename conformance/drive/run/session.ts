@@ -112,13 +112,15 @@ export class OperatorSession {
   }
 
   /**
-   * Has `patience` passed since a time? The full time to recover counts only while no other run
-   * loads the machine, because a verdict depends on it.
+   * Has `patience` passed since a time? The full time to recover counts only while other runs
+   * leave the store enough processor time, because a verdict depends on it.
    */
   isOverdue(since: number, patience: number): boolean {
     const { now } = this.connection;
     if (now - since < this.#shortened(patience)) return false;
-    return this.#shortened(patience) < this.recovery || now - this.#cpuShare.reserve() >= patience;
+    if (this.#shortened(patience) < this.recovery) return true;
+    const alone = now - this.#cpuShare.reserve();
+    return Math.max(alone, this.#cpuShare.idleTimeSince(since)) >= patience;
   }
 
   /**

@@ -154,10 +154,10 @@ export function stormOfSlowDisks(store: Store): RunProfile {
   };
 }
 
-/** The weights that leave out all episodes but one. */
-function only(name: string): Record<string, number> {
+/** The weights that leave out all episodes but some. */
+function only(...names: readonly string[]): Record<string, number> {
   const episodes = STEPS.subjects.flatMap(({ episodes = [] }) => episodes);
-  return Object.fromEntries(episodes.map((one) => [one.name, Number(one.name === name)]));
+  return Object.fromEntries(episodes.map((one) => [one.name, Number(names.includes(one.name))]));
 }
 
 /** Full load on many keys, with every subject, so that logs roll over and nodes fall behind snapshots. */
@@ -189,6 +189,7 @@ export function shortSoak(store: Store): RunProfile {
   return {
     ...profile,
     subjects: ["node-faults", "maintenance"],
+    weights: { ...profile.weights, ...only("instant-restart", "maintenance-of-much-data") },
     walks: 0,
     rests: [{ do: "commit", between: [100, 100], weight: 1 }],
     rounds: 2,

@@ -215,7 +215,13 @@ export class Examination {
     }
     const begun = run.violated.map(({ id }) => duringsIn(stepsBeforeViolation(run, id)).length);
     const suspect = Math.max(0, Math.min(...begun) - 1);
-    const alone = await this.#attempts.settle([trials[suspect]!], `${place}, one alone`);
+    const alone = await this.#attempts.settle([trials[suspect]!], `${place}, one alone`).catch(
+      async (error) => {
+        // The violation counts even if the suite has no time left to shorten its report.
+        if (error instanceof Interrupted) await this.#record(shared);
+        throw error;
+      },
+    );
     const recurs = run.violated.every(({ id }) => violatedOfKind(alone.run, kindOf(id)).length > 0);
     if (recurs) this.#tally.add(run, verdict);
     const outcome = await this.#record(recurs ? alone : shared);

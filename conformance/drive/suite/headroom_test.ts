@@ -1,18 +1,17 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { Headroom, type MachineUse } from "./headroom.ts";
+import { Headroom } from "./headroom.ts";
 
 /** How many periods pass until a run is admitted, if each has some idle share and free memory. */
 async function periodsUntilRoom(periods: readonly (readonly [idle: number, freeMemory: number])[]) {
-  let calls = 0;
-  const measure = (): MachineUse => {
-    const [idle, freeMemory] = periods[Math.floor(calls / 2)]!;
-    const isEnd = calls % 2 === 1;
-    calls++;
-    return { idle: isEnd ? idle : 0, total: Number(isEnd), freeMemory };
+  let measured = 0;
+  const measure = () => {
+    const [processor, memory] = periods[measured]!;
+    measured++;
+    return Promise.resolve({ processor, memory });
   };
-  await new Headroom(measure, 1).admit(() => calls === 2 * periods.length);
-  return calls / 2;
+  await new Headroom(measure).admit(() => measured === periods.length);
+  return measured;
 }
 
 describe("a further run waits for room on the machine", () => {

@@ -1,0 +1,58 @@
+/**
+ * How busy the machine's processors are.
+ *
+ * @module
+ */
+import { availableParallelism, cpus } from "node:os";
+
+/** The length of one measurement. Unit: milliseconds. */
+const PERIOD_MS = 500;
+
+/** Below this idle share, a process may have had to wait for a processor. */
+const SATURATED = 0.1;
+
+/** Begins a measurement. The result gives the share of the processor time that has been idle since. */
+export function measureIdleShare(): () => number {
+  const read = () => {
+    const all = cpus().map(({ times }) => times);
+    const busy = all.reduce((sum, { user, sys, irq }) => sum + user + sys + irq, 0);
+    // A process of low priority gives way to a run.
+    return { busy, total: all.reduce((sum, { idle, nice }) => sum + idle + nice, busy) };
+  };
+  const before = read();
+  return () => {
+    const { busy, total } = read();
+    // A container may use only some of the processors, and sees the load of all.
+    const usable = (total - before.total) * availableParallelism() / cpus().length;
+    return usable > 0 ? Math.max(0, 1 - (busy - before.busy) / usable) : 0;
+  };
+}
+
+/** The periods in which a process had a processor whenever it needed one. */
+export class IdlePeriods implements Disposable {
+  readonly #periods: { readonly began: number; readonly ended: number }[] = [];
+  readonly #timer: ReturnType<typeof setInterval>;
+
+  constructor() {
+    let [began, idleShare] = [performance.now(), measureIdleShare()];
+    this.#timer = setInterval(() => {
+      const ended = performance.now();
+      // A late timer shows that this process, and so every client, was blocked.
+      const hadRoom = idleShare() >= SATURATED && ended - began < 2 * PERIOD_MS;
+      if (hadRoom) this.#periods.push({ began, ended });
+      [began, idleShare] = [ended, measureIdleShare()];
+    }, PERIOD_MS);
+  }
+
+  /** How long the processors have had idle time since a time of `performance.now()`. Unit: milliseconds. */
+  lengthSince(since: number): number {
+    const later = this.#periods.slice(
+      this.#periods.findLastIndex(({ began }) => began < since) + 1,
+    );
+    return later.reduce((sum, { began, ended }) => sum + ended - began, 0);
+  }
+
+  [Symbol.dispose](): void {
+    clearInterval(this.#timer);
+  }
+}
