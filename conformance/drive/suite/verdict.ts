@@ -8,7 +8,7 @@ import type { KnownFailure, Store } from "../api/adapter.ts";
 import type { Run } from "../run/run.ts";
 import type { Lack } from "../schedule/evidence.ts";
 import { type FailureKind, hasStepsOf, kindOf } from "../scenarios/known_failures.ts";
-import { isRefusal, missText } from "../schedule/miss.ts";
+import { isRefusal, type MissedStep, missText } from "../schedule/miss.ts";
 import { hasMechanism, type Mechanism, MECHANISMS } from "../schedule/mechanisms.ts";
 import type { Scenario } from "../scenarios/scenario.ts";
 import { stepText } from "../schedule/step.ts";
@@ -86,7 +86,13 @@ export function whyNoControl(
       : undefined;
   }
   const missed = first.misses.map(({ step }) => stepText(step));
-  const miss = control.misses.find((one) => isRefusal(one) && !missed.includes(stepText(one.step)));
+  // A store may reject any step of a drawn schedule, so only the steps of known failures matter there.
+  const causes = knownFailures.flatMap(({ after }) => after).map((name) => name.split(":")[0]);
+  const matters = ({ actions }: MissedStep) =>
+    control.plan.subjects === undefined || actions.some((action) => causes.includes(action));
+  const miss = control.misses.find((one) =>
+    isRefusal(one) && matters(one) && !missed.includes(stepText(one.step))
+  );
   if (miss !== undefined) return missText(miss);
   return control.doubt ?? control.values!.invariants.find(({ id }) => id === DURABILITY)?.undecided
     ?.reason;
