@@ -32,6 +32,7 @@ async function findIn(folder: string, args: readonly string[], bug: string, rule
   const drive = spawn(Deno.execPath(), ["task", "-q", "drive", ...args, ...options], {
     cwd: folder,
     env: { ...Deno.env.toObject(), BUG: bug, NO_COLOR: "1" },
+    detached: true,
     stdio: ["ignore", "ignore", "pipe"],
   });
   const ended = once(drive, "close");
@@ -41,7 +42,7 @@ async function findIn(folder: string, args: readonly string[], bug: string, rule
     const [, scenario, violated] = /^ +FAILED +(\S+) +([\w-]+)/.exec(line) ?? [];
     if (find || !violated?.startsWith(rule)) continue;
     find = `${scenario}: ${violated}`;
-    if (rule) drive.kill("SIGINT");
+    if (rule) Deno.kill(-drive.pid!, "SIGINT");
   }
   await ended;
   return find;

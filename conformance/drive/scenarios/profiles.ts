@@ -126,6 +126,8 @@ export function stormOfOutages(store: Store): RunProfile {
       partition: 0.7,
       "interrupted-takeovers": 0,
       "power-cuts-after-operations": 0,
+      "changes-of-writer": 0.7,
+      splits: 0.7,
       "roll-call": 1.5,
     },
     walks: 0.15,

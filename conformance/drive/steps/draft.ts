@@ -144,10 +144,10 @@ export class Draft {
     return undefined;
   }
 
-  /** The names of the run's operations, in a drawn order. */
-  drawOperations(): string[] {
-    const operations = this.#vocabulary.moves.filter(({ kind }) => kind === "operation");
-    return inWeightedOrder(operations, this.#random).map(({ name }) => name);
+  /** The names of the run's verbs of one kind, in a drawn order. */
+  drawVerbs(kind: MoveKind): string[] {
+    const moves = this.#vocabulary.moves.filter((move) => move.kind === kind);
+    return inWeightedOrder(moves, this.#random).map(({ name }) => name);
   }
 
   /** Adds one of some episodes, but not inside itself. Returns true if that has added a step. */

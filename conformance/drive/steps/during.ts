@@ -112,7 +112,7 @@ const INTERRUPTED_OPERATIONS: Episode = {
   summary: "An operation is repeated, and a fault comes in each third of it, and at its start.",
   weight: 3,
   draw(draft) {
-    for (const verb of draft.drawOperations().filter((one) => INTERRUPTIBLE.includes(one))) {
+    for (const verb of draft.drawVerbs("operation").filter((one) => INTERRUPTIBLE.includes(one))) {
       interruptInTurn(draft, () => proposeOperation(draft, verb));
       if (draft.chance(0.5)) return;
     }

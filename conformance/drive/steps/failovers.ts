@@ -6,17 +6,15 @@
  * @module
  */
 import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
-import { ALL, hasRole, nodesIn, WRITER } from "../schedule/node_sets.ts";
+import { ALL, hasRole, nodesIn } from "../schedule/node_sets.ts";
 import { impossible, type Miss, missOf } from "../schedule/miss.ts";
 import { isInjection, type Step, type StepArguments } from "../schedule/step.ts";
 import { Operator } from "../run/operator.ts";
-import { proposeOutage } from "./faults.ts";
-import { exchangeFault, HEAL_ALL, proposeOperation } from "./walk.ts";
-import { Draft, type Episode } from "./draft.ts";
+import { Draft } from "./draft.ts";
 import { type Subject, verb } from "./subject.ts";
-import { hasMechanism } from "../schedule/mechanisms.ts";
 import { NO_INSTANCE } from "../run/commits.ts";
 import { whyNoClientOn } from "./load.ts";
+import { CHANGES_OF_WRITER } from "./faults.ts";
 
 /** The least unit of time, for a store that takes over at once. Unit: timeouts of a client. */
 const LEAST_UNIT = 0.1;
@@ -112,25 +110,6 @@ const verbs = [
     },
   }),
 ];
-
-const CHANGES_OF_WRITER: Episode = {
-  name: "changes-of-writer",
-  summary:
-    "The writer is replaced, mostly while it has a fault, and sometimes under a burst of reads.",
-  weight: 3,
-  draw(draft) {
-    if (!hasMechanism(draft.store, "failover")) return;
-    for (let left = draft.upTo(3); left > 0; left--) {
-      const fault = draft.chance(0.8) ? proposeOutage(draft) : undefined;
-      exchangeFault(draft, fault && { ...fault, on: WRITER });
-      if (!draft.isTolerated) draft.add(HEAL_ALL);
-      if (draft.chance(0.4)) draft.add({ do: "burst", count: draft.between(100, 200) });
-      const failover = proposeOperation(draft, "failover");
-      draft.add(...draft.background, draft.chance(0.6) && failover || { do: "takeover" });
-      if (draft.chance(0.7)) draft.pause();
-    }
-  },
-};
 
 /** Why a step may find no writer, or why the store may keep its writer. */
 function whyMayReject(step: Step, { session: { health } }: Operator): string | undefined {

@@ -24,11 +24,11 @@ import {
 } from "../schedule/node_sets.ts";
 import { type Fault, faultNamed, FAULTS, requestOf } from "../faults/of_nodes.ts";
 import { INTERCEPT_MESSAGE, isAlone, whyNoRequest } from "../schedule/support.ts";
-import { exchangeFault, HEAL_ALL } from "./walk.ts";
+import { exchangeFault, HEAL_ALL, proposeOperation } from "./walk.ts";
 import { Health, losesData } from "../../../spec/history/mod.ts";
 import type { Step } from "../schedule/step.ts";
 import type { Store } from "../api/adapter.ts";
-import { whyNotTolerated } from "../schedule/mechanisms.ts";
+import { hasMechanism, whyNotTolerated } from "../schedule/mechanisms.ts";
 
 export const TOO_FEW_NODES = "the store has too few nodes";
 const NO_WRITER = "the store has no `writer`, so no fault can target its writer";
@@ -116,7 +116,7 @@ export function verbsOfFaults(
 // The nodes of a fault.
 
 /** Some followers, mostly few. At least one is left out if there are several. */
-function drawFollowers(draft: Draft): NodeRole[] {
+export function drawFollowers(draft: Draft): NodeRole[] {
   const count = Math.max(1, draft.layout.all.length - 1 - draft.away.length);
   const first = draft.upTo(count);
   const length = draft.between(1, Math.max(1, count - 1));
@@ -167,9 +167,12 @@ export function proposeFault(draft: Draft, ...effects: readonly Effect[]): Step 
   return draft.propose("fault", ({ name }) => effects.includes(faultNamed(name)!.effect));
 }
 
-/** Draws one of the run's faults after which a node returns with all its data. */
-export function proposeOutage(draft: Draft): Step | undefined {
-  return proposeFault(draft, "absence", "network", "death");
+/** The effects after which a node returns with all its data. */
+const OUTAGES: readonly Effect[] = ["absence", "network", "death"];
+
+/** Draws one of the run's faults that is an outage. */
+function proposeOutage(draft: Draft): Step | undefined {
+  return proposeFault(draft, ...OUTAGES);
 }
 
 /** Brings back a quorum if none runs, and gives the store time to replace its writer. */
@@ -197,6 +200,32 @@ export const OUTAGES_IN_TURN: Episode = {
   weight: 3,
   draw(draft) {
     if (!isAlone(draft.store) && draft.add(proposeOutage(draft))) exchangeOutages(draft);
+  },
+};
+
+/** The most faults that hit the writer in one episode. */
+const MOST_CHANGES = 5;
+
+export const CHANGES_OF_WRITER: Episode = {
+  name: "changes-of-writer",
+  summary:
+    "Each of the run's faults hits the writer in turn, which is then replaced, sometimes under a burst of reads.",
+  weight: 2,
+  draw(draft) {
+    if (!hasMechanism(draft.store, "failover")) return;
+    const outages = draft.drawVerbs("fault").filter((name) =>
+      OUTAGES.includes(faultNamed(name)!.effect)
+    );
+    for (const fault of outages.slice(0, MOST_CHANGES)) {
+      draft.add({ do: fault, on: WRITER });
+      if (!draft.isTolerated) draft.add(HEAL_ALL);
+      if (draft.chance(0.3)) draft.add({ do: "burst", count: draft.between(100, 200) });
+      const failover = draft.chance(0.5) ? proposeOperation(draft, "failover") : undefined;
+      draft.add(...draft.background, failover ?? { do: "takeover" });
+      draft.linger(20, 60);
+      draft.add(HEAL_ALL);
+      draft.linger(20, 80);
+    }
   },
 };
 

@@ -3,9 +3,34 @@
  *
  * @module
  */
-import { OUTAGES_IN_TURN, ROLL_CALL, verbsOfFaults } from "./faults.ts";
-import { WRITER } from "../schedule/node_sets.ts";
+import {
+  CHANGES_OF_WRITER,
+  drawFollowers,
+  OUTAGES_IN_TURN,
+  ROLL_CALL,
+  verbsOfFaults,
+} from "./faults.ts";
+import { nodesIn, WRITER } from "../schedule/node_sets.ts";
 import type { Subject } from "./subject.ts";
+import { HEAL_ALL } from "./walk.ts";
+import type { Episode } from "./draft.ts";
+
+const SPLITS: Episode = {
+  name: "splits",
+  summary:
+    "The writer is cut off together with some followers, and both sides have time to act. Then with others.",
+  weight: 2,
+  draw(draft) {
+    for (let left = 1 + draft.upTo(2); left > 0; left--) {
+      const on = nodesIn({ kind: "writer" }, ...drawFollowers(draft));
+      // With three nodes, the other side is one node, and such a split is only an isolation.
+      if (draft.layout.all.length <= 3 || !draft.add({ do: "partition", on })) return;
+      draft.linger(150, 300);
+      draft.add(HEAL_ALL);
+      draft.linger(20, 80);
+    }
+  },
+};
 
 export const PARTITIONS: Subject = {
   name: "partitions",
@@ -16,5 +41,5 @@ export const PARTITIONS: Subject = {
     partition: { kind: "fault", weight: 2 },
     "cut-from-storage": { kind: "fault", draw: () => ({ on: WRITER }) },
   }),
-  episodes: [OUTAGES_IN_TURN, ROLL_CALL],
+  episodes: [OUTAGES_IN_TURN, CHANGES_OF_WRITER, SPLITS, ROLL_CALL],
 };

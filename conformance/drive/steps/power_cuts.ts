@@ -29,7 +29,9 @@ const CUTS_AFTER_OPERATIONS: Episode = {
   draw(draft) {
     draft.withoutClients(() => {
       cutAfter(draft, draft.propose("fault") ?? CUT_ALL, HEAL_ALL, { do: "commit", count: 1 });
-      for (const verb of draft.drawOperations()) cutAfter(draft, proposeOperation(draft, verb));
+      for (const verb of draft.drawVerbs("operation")) {
+        cutAfter(draft, proposeOperation(draft, verb));
+      }
     });
   },
 };
