@@ -10,8 +10,6 @@ import { AdapterError } from "../api/adapter.ts";
 /** Runs wait most of the time, so each core can serve this many nodes, in at most two runs. */
 const NODES_PER_CORE = 9;
 const RUNS_PER_CORE = 2;
-/** `drive` starts up to this many times as many runs while the machine has room for them. */
-const WITH_ROOM = 3;
 /** More runs than this gain little, and each holds the images of its disks in memory. */
 const MAX_RUNS = 16;
 
@@ -23,13 +21,8 @@ function budgetMib(): number {
   return Math.min(totalmem(), process.constrainedMemory() || Infinity) / 2 / 2 ** 20;
 }
 
-/** The most runs side by side, for a store with a number of nodes. */
+/** The number of runs side by side, for a store with a number of nodes. */
 export function jobsFor(nodes: number): number {
-  return WITH_ROOM * runsWithoutRoom(nodes);
-}
-
-/** The number of runs side by side that any machine of this size serves. */
-function runsWithoutRoom(nodes: number): number {
   const byCores = Math.min(RUNS_PER_CORE, NODES_PER_CORE / nodes) * availableParallelism();
   const byMemory = Math.max(1, Math.floor(budgetMib() / (MIB_PER_NODE * nodes)));
   return Math.min(MAX_RUNS, Math.ceil(byCores), byMemory);
@@ -42,7 +35,7 @@ function runsWithoutRoom(nodes: number): number {
  */
 export function memoryFor(nodes: number): number {
   const given = process.env.REDOUBT_MEMORY_MIB;
-  if (given === undefined) return Math.floor(budgetMib() / runsWithoutRoom(nodes));
+  if (given === undefined) return Math.floor(budgetMib() / jobsFor(nodes));
   if (/^[1-9]\d*$/.test(given)) return Number(given);
   throw new AdapterError(`REDOUBT_MEMORY_MIB must be a whole number above 0, not "${given}"`);
 }

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { availableParallelism, cpus } from "node:os";
+import { availableParallelism, cpus, getPriority } from "node:os";
 
 /** The length of one measurement. Unit: milliseconds. */
 const PERIOD_MS = 500;
@@ -15,9 +15,11 @@ const SATURATED = 0.1;
 export function measureIdleShare(): () => number {
   const read = () => {
     const all = cpus().map(({ times }) => times);
-    const busy = all.reduce((sum, { user, sys, irq }) => sum + user + sys + irq, 0);
-    // A process of low priority gives way to a run.
-    return { busy, total: all.reduce((sum, { idle, nice }) => sum + idle + nice, busy) };
+    const sumOf = (...kinds: readonly (keyof typeof all[number])[]) =>
+      all.flatMap((times) => kinds.map((kind) => times[kind])).reduce((sum, time) => sum + time, 0);
+    // A process of low priority gives way to a run, unless the run has a low priority too.
+    const busy = sumOf("user", "sys", "irq") + (getPriority() > 0 ? sumOf("nice") : 0);
+    return { busy, total: sumOf("user", "sys", "irq", "nice", "idle") };
   };
   const before = read();
   return () => {

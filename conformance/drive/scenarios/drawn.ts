@@ -117,7 +117,8 @@ export function scenarioAbout(subject: Subject, table = STEPS): Scenario {
 const STORMS: readonly Drawn[] = [
   {
     name: "storm",
-    summary: "Short partitions, pauses and restarts follow each other, mostly on the writer. " +
+    summary:
+      "Short partitions, pauses, crashes and power cuts follow each other, mostly on the writer. " +
       "Messages come late, and clients also use the other nodes.",
     mechanisms: ["quorum writes", "failover"],
     groups: ["storms"],

@@ -9,6 +9,7 @@ import {
   logStore,
   replicatedStore,
   resultOf,
+  rulesOf,
   runOf,
   slowStore,
 } from "../testing/stores.ts";
@@ -23,15 +24,25 @@ async function resultAsDrawn(adapter: Adapter, steps: string) {
 describe("a drawn run goes on after a step that does not happen", () => {
   it("a rejected operation and a fault without a node are recorded, and the run passes", async () => {
     const store: Adapter = { ...diskStore(), mark: () => ({ outcome: "failed", error: "busy" }) };
-    const steps = "commit 3; mark v1 m1; crash former-writer; crash follower1; commit 3";
+    const steps = "commit 3; crash follower1; mark v1 m1; crash former-writer; commit 3";
     const { verdict, missed } = await resultAsDrawn(store, steps);
     assertEquals([verdict, missed], ["passed", { mark: 1, crash: 1 }]);
     const reasons = (await runOf(store, steps)).takenSteps.map(({ missed }) => missed);
-    assertEquals(reasons.slice(1, 4), [
+    assertEquals(reasons.slice(2, 5), [
       'the store answered "failed": busy',
       "no such node is in service",
       undefined,
     ]);
+  });
+
+  it("a run is unknown if a healthy store rejects every step of some verb", async () => {
+    const store: Adapter = {
+      ...diskStore(),
+      maintain: () => ({ outcome: "failed", error: "busy" }),
+    };
+    const { verdict, reason } = await resultAsDrawn(store, "commit 3; maintain v1 nothing");
+    assertEquals(verdict, "unknown");
+    assertMatch(reason!, /"maintain v1 nothing" did not happen/);
   });
 
   it("a run is unknown if most of its faults do not happen", async () => {
@@ -86,6 +97,12 @@ it("a partition counts as partial once a node of its side has returned", async (
     (await runOf(stalling, `commit 1; ${steps}; commit 1`)).hasStalled;
   assertEquals(await hasStalled("partition node3"), true);
   assertEquals(await hasStalled("partition all-but-node1; heal node2"), false);
+});
+
+it("the store in memory adds no member from a stale half of its members", async () => {
+  const steps = "clients 0; crash node1; commit 3; remove-member node3; isolate node2; " +
+    "heal all-but-node2; add-member all; takeover";
+  assertEquals(rulesOf(await runOf(replicatedStore(), steps)), []);
 });
 
 it("a burst sends every node many reads, without a pause in the schedule", async () => {

@@ -6,7 +6,7 @@
  * @module
  */
 import { Draft, inWeightedOrder, type Move, type Pace, type Pause } from "../steps/draft.ts";
-import { partsOf, type Schedule, type Step } from "../schedule/step.ts";
+import { partsOf, type Schedule, type Step, stepText } from "../schedule/step.ts";
 import { repairAll, walk } from "../steps/walk.ts";
 import type { Subject } from "../steps/subject.ts";
 import { Random } from "../../../checker/mod.ts";
@@ -118,6 +118,21 @@ function episodesOf(subjects: readonly Subject[], { profile, lead }: Recipe) {
   });
 }
 
+/** Returns the test whether the store supports a step, and the profile has not left it out. */
+function supportIn({ table, profile: { weights } }: Recipe, store: Store): (step: Step) => boolean {
+  const isLeftOut = ({ do: verb, operation }: Step) =>
+    weights[verb] === 0 || weights[`${verb}:${operation}`] === 0;
+  // A soak of hours asks about the same steps a million times.
+  const answers = new Map<string, boolean>();
+  return (step) => {
+    const text = stepText(step);
+    const isSupported = answers.get(text) ??
+      (table.whyUnsupported([step], store) === undefined && !partsOf(step).some(isLeftOut));
+    answers.set(text, isSupported);
+    return isSupported;
+  };
+}
+
 /** Adds the steps of `draw` as one round: after a rest, and with a repair of all nodes at its end. */
 function addRound(
   draft: Draft,
@@ -159,9 +174,7 @@ export function drawSchedule(
   const subjects = drawSubjects(recipe, store, random);
   const moves = drawMoves(subjects, recipe, store, random);
   const episodes = episodesOf(subjects, recipe);
-  const isSupported = (step: Step) =>
-    table.whyUnsupported([step], store) === undefined &&
-    partsOf(step).every((part) => profile.weights[part.do] !== 0);
+  const isSupported = supportIn(recipe, store);
   const draft = new Draft(store, random, { moves, episodes, pace: profile.pace, isSupported });
   profile.open(draft);
   const opening = draft.steps.length;

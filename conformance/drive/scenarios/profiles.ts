@@ -165,14 +165,16 @@ function only(...names: readonly string[]): Record<string, number> {
 /** Full load on many keys, with every subject, so that logs roll over and nodes fall behind snapshots. */
 function underFullLoad(store: Store): RunProfile {
   // A step that begins a known failure is left out, because that failure would end the run.
-  const known = store.knownFailures.map(({ after }) => [after[0]!.split(":")[0], 0]);
+  const known = store.knownFailures.map(({ after: [first] }) => // The kind of a mark, a backtrack or a clone is drawn later, so the whole verb is left out.
+  [first!.startsWith("maintain:") ? first : first!.split(":")[0], 0]);
   return {
     ...CALM,
     subjects: STEPS.subjects.map(({ name }) => name).filter((name) =>
       !(name in WITHOUT_SLOW_DISKS)
     ),
     others: [0, 0],
-    weights: { "delay-traffic": 0.1, ...Object.fromEntries(known) },
+    // A backtrack to an old mark would discard most of the history, so an episode sets a new one.
+    weights: { "delay-traffic": 0.1, backtrack: 0.01, ...Object.fromEntries(known) },
     pace: { ...CALM.pace, faults: 0.8, operations: 0.5 },
     open(draft) {
       draft.add({ do: "full-load" }, { do: "use", connection: "any" }, {
@@ -202,6 +204,12 @@ export function shortSoak(store: Store): RunProfile {
 /** The range of the rests of a soak. Unit: percent of a client's timeout. */
 const RESTS_OF_SOAK = [200, 800] as const;
 
+/** The rests alone make the mean round longer than this. Unit: timeouts of a client. */
+const LEAST_ROUND = 4;
+
+/** The rounds that keep a short soak from ending early, if its rests are short by chance. */
+const SPARE_ROUNDS = 10;
+
 /** One run that lasts `seconds`. With this many keys, few transactions conflict. */
 export function longSoak(store: Store, seconds: number): RunProfile {
   const profile = underFullLoad(store);
@@ -210,7 +218,7 @@ export function longSoak(store: Store, seconds: number): RunProfile {
     ...profile,
     pace: { ...profile.pace, pauses: [...profile.pace.pauses, longPause] },
     rests: [longPause],
-    rounds: Math.ceil(seconds / (RESTS_OF_SOAK[0] / 100 * store.timeoutSeconds)),
+    rounds: SPARE_ROUNDS + Math.ceil(seconds / (LEAST_ROUND * store.timeoutSeconds)),
     plan: { workload: { keys: 256 }, seconds, isSoak: true },
   };
 }

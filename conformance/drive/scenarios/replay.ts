@@ -23,7 +23,8 @@ const REPLAYS = 5;
 
 /** A replay needs the steps that the runs of its scenario need. */
 function stepsNeededIn(origin: Scenario | undefined, name: string): Need {
-  if (origin?.isDrawn || name === SOAK) return needingEnough([]);
+  // A soak has no scenario in the suite, and neither has a drawn run that an older version has saved.
+  if (origin?.isDrawn ?? (origin === undefined && name !== "replay")) return needingEnough([]);
   return origin && !origin.script && !origin.sample ? needing() : needingEveryStep();
 }
 

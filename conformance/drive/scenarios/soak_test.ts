@@ -7,6 +7,7 @@ import { type Adapter, AdapterError, type Reply } from "../api/adapter.ts";
 import { readPlan } from "./replay.ts";
 import { Suite } from "../suite/suite.ts";
 import { soak } from "./drawn.ts";
+import type { Plan } from "../schedule/plan.ts";
 
 /** A store whose maintenance lasts ten ticks, and ends with `onConflict` if a transaction comes. */
 function contendedStore(onConflict: Reply["outcome"]): Adapter {
@@ -91,6 +92,14 @@ describe("a soak is one long run of a store under full load and repeated faults"
     await using suite = await Suite.open(refusing, { seed: 1 });
     assertEquals((await suite.test(soak(30))).verdict, "unknown");
     assertEquals(runs, 1);
+  });
+
+  it("a soak leaves out only the maintenance with which a known failure begins", async () => {
+    const knownFailures = [{ kind: "loss", after: ["maintain:a", "wipe"], cause: "x" }] as const;
+    const store = diskStore({}, { maintenance: ["a", "b"], knownFailures });
+    await using suite = await Suite.open(store, { seed: 1 });
+    const [plan] = suite.plansOf(soak(600)) as Plan[];
+    assertEquals(new Set(plan!.steps.flatMap(({ operation }) => operation ?? [])), new Set(["b"]));
   });
 
   it("a soak of two seconds finds a store that does not sync its commits", async () => {

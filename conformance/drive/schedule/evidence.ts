@@ -100,9 +100,15 @@ const enoughFaultsAndCommits: Need = ({ steps, misses, commits }) => {
   return unknown(`the store committed too little to be tested: ${commits} in ${happened} faults`);
 };
 
+/** Has a healthy store rejected a step, and taken no other step of its verb? */
+function neverWorks({ step: { do: verb }, wasPromised }: MissedStep, { steps, misses }: RunFacts) {
+  const missed = misses.filter(({ step }) => step.do === verb).length;
+  return wasPromised && missed >= steps.filter((step) => step.do === verb).length;
+}
+
 /**
  * The function `lacks` of a scenario with drawn schedules. Any one step may be rejected, or may no longer
- * apply, but enough faults and commits must happen.
+ * apply. But enough faults and commits must happen, and each verb must work on a healthy store.
  *
  * @param actions The faults or operations of which one must happen, if the scenario is about some.
  */
@@ -113,7 +119,7 @@ export function needingEnough(actions: readonly string[], ...others: readonly Ne
     isIdle(run) && miss.actions.some((one) => actions.includes(one));
   const idle: Lack = { verdict: "idle", reason: `no run had any of: ${actions.join(", ")}` };
   return needingAll(
-    taking(explainsIdleness),
+    taking((miss, run) => explainsIdleness(miss, run) || neverWorks(miss, run)),
     enoughFaultsAndCommits,
     ...others,
     (run) => isIdle(run) ? idle : undefined,

@@ -11,7 +11,7 @@ import { drawFaulty, proposeFault, verbsOfFaults } from "./faults.ts";
 import { CUT_ALL } from "./power_cuts.ts";
 import { ALL } from "../schedule/node_sets.ts";
 
-/** Do a draft's last faults include one of a disk? */
+/** Has a node of a draft a full or failing disk? */
 const hasDiskFault = ({ health }: Draft) =>
   health.faulty.values().some(({ effect }) => effect === "disk");
 
@@ -51,7 +51,8 @@ const OLDER_DISKS: Episode = {
 
 export const DISK_FAULTS: Subject = {
   name: "disk-faults",
-  summary: "full disks, failed syncs, damaged files and older disks",
+  summary:
+    "full disks and failed syncs, and where they are turned on, damaged files and older disks",
   mechanism: "ordered commit",
   about: ["fill-disk", "fail-sync", "damage", "revert-disk"],
   verbs: verbsOfFaults(["disk-faults", "damaged-files", "older-disks"], {

@@ -63,7 +63,8 @@ const options = {
   time: {
     type: "string",
     value: "DURATION",
-    summary: "Runs the suite for this long (90s, 10m, 2h), repeating it with new seeds",
+    summary:
+      "Runs for this long (90s, 10m, 2h): the drawn scenarios take turns with new seeds, beside as many others as fit",
   },
   only: {
     type: "list",

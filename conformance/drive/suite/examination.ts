@@ -55,6 +55,7 @@ export interface ExaminationOptions extends Budget {
 export interface Team extends Group {
   /** The first failure of each cause. Only these are shrunk. */
   readonly causes: Failure[];
+  readonly isOnTestbed: boolean;
 }
 
 /** Where a scenario is tested. */

@@ -5,6 +5,7 @@
  * @module
  */
 import { freemem, totalmem } from "node:os";
+import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { measureIdleShare } from "../run/processor_load.ts";
 
@@ -17,13 +18,16 @@ export interface Spare {
   readonly memory: number;
 }
 
-/** On a machine without idle time, a store's own timeouts expire. */
-const NEEDED: Spare = { processor: 0.3, memory: 0.25 };
+/** Without idle time, a store's own timeouts expire. The runs under way may fill half of the memory. */
+const NEEDED: Spare = { processor: 0.3, memory: 0.5 };
 
 async function spareInOnePeriod(): Promise<Spare> {
   const idleShare = measureIdleShare();
   await sleep(PERIOD_MS);
-  return { processor: idleShare(), memory: freemem() / totalmem() };
+  // A container has a limit of its own.
+  const total = Math.min(totalmem(), process.constrainedMemory() || Infinity);
+  const free = Math.min(freemem(), process.availableMemory());
+  return { processor: idleShare(), memory: free / total };
 }
 
 /** The runs that wait for room on the machine. */

@@ -20,7 +20,7 @@ describe("a further run waits for room on the machine", () => {
   });
 
   it("a run is not admitted while memory is short", async () => {
-    assertEquals(await periodsUntilRoom([[1, 0.1], [1, 0.5], [1, 0.5]]), 2);
+    assertEquals(await periodsUntilRoom([[1, 0.1], [1, 0.6], [1, 0.6]]), 2);
   });
 
   it("the wait on a busy machine ends with the suite", async () => {

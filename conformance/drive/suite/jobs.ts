@@ -3,7 +3,6 @@
  *
  * @module
  */
-import { availableParallelism } from "node:os";
 import type { StoreSource } from "../host/task.ts";
 import type { Store, Target } from "../protocol/connection.ts";
 import type { ScenarioResult } from "./result.ts";
@@ -15,7 +14,7 @@ import { Headroom } from "./headroom.ts";
 
 /** How a list of scenarios is run. */
 export interface JobOptions extends SuiteOptions {
-  /** How many scenarios run at once. Default: as many as the machine has room for, up to the hello's `jobs`. */
+  /** How many scenarios run at once. Default: the hello's `jobs`, or on the testbed as many as fit. */
   readonly jobs?: number | undefined;
   /** Receives the store's declarations, and the number of scenarios that will run. */
   readonly onStart?: (store: Store, applicable: number) => void;
@@ -91,14 +90,14 @@ const TIME_IS_UP = Symbol("time is up");
 /** The longest time for which the first instance works alone, so that the first verdict comes early. */
 const HEAD_START_MS = 2000;
 
-/** The share of an adapter's `jobs` that run on a busy machine too. */
-const SHARE_WITHOUT_ROOM = 1 / 3;
+/** While the machine has room, a store on the testbed gets this many times its `jobs`, up to `most`. */
+const WITH_ROOM = { factor: 3, most: 32 };
 
 /** How many instances work in any case, and how many at most if the machine has room. */
-function instancesFor(store: Store, jobs: number | undefined): { least: number; most: number } {
-  if (jobs !== undefined) return { least: jobs, most: jobs };
-  const least = Math.max(availableParallelism(), Math.ceil(SHARE_WITHOUT_ROOM * store.jobs));
-  return { least, most: store.jobs };
+function instancesFor(suite: Suite, jobs: number | undefined): { least: number; most: number } {
+  const least = jobs ?? suite.store.jobs;
+  if (jobs !== undefined || !suite.isOnTestbed) return { least, most: least };
+  return { least, most: Math.min(WITH_ROOM.factor * least, WITH_ROOM.most) };
 }
 
 /**
@@ -137,7 +136,7 @@ export async function runScenarios(
     }
     if (hasFailedFast() && !results.isShrinking) stop.abort(FAILED_FAST);
   };
-  const { least, most } = instancesFor(store, "hello" in subject ? 1 : options.jobs);
+  const { least, most } = instancesFor(first, "hello" in subject ? 1 : options.jobs);
   const work = async (nth: number) => {
     const awaitRoom = () => nth < least ? undefined : headroom.admit(isOver);
     if (nth > 0) await headStart.promise.then(awaitRoom);

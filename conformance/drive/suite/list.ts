@@ -5,12 +5,22 @@
  */
 import { EXIT, resultsAsJson } from "../../cli/command.ts";
 import { shipped } from "../../cli/installation.ts";
-import { countOf, indented, type Io, pageFor, textOf } from "../../cli/terminal.ts";
+import {
+  countOf,
+  indented,
+  type Io,
+  labelledRows,
+  pageFor,
+  type Row,
+  textOf,
+} from "../../cli/terminal.ts";
 import type { StoreSource } from "../host/task.ts";
 import type { Target } from "../protocol/connection.ts";
 import type { Scenario } from "../scenarios/scenario.ts";
 import { stepText } from "../schedule/step.ts";
 import { type ListedPlan, scenarioText } from "./report/text.ts";
+import { PLAIN_FIRST } from "../scenarios/select.ts";
+import { actionsIn, STEPS } from "../steps/mod.ts";
 import { Suite, type SuiteOptions } from "./suite.ts";
 import { runnableIn, tasksOf } from "./tasks.ts";
 
@@ -29,38 +39,76 @@ async function entriesOn({ subject, options }: ListedStore, scenarios: readonly 
     .filter(([, plans]) => plans.length > 0);
 }
 
+/** The kinds of scenario, each with its noun in singular and plural. */
 const KINDS = {
-  drawn: ["drawn scenario", "Each seed gives other schedules."],
+  drawn: ["drawn scenario", "drawn scenarios", "Each seed gives other schedules."],
   sweep: [
     "sweep",
+    "sweeps",
     "Each records an operation, and then injects a fault at its calls, writes or requests.",
   ],
-  fixed: ["fixed scenario", "Each tests one fault or operation, or has found a known bug."],
+  story: [
+    "story",
+    "stories",
+    "Each has a fixed schedule: it tests one fault or operation, or finds a known bug.",
+  ],
 } as const;
 
 function kindOf({ isDrawn, earnedBy }: Scenario): keyof typeof KINDS {
   if (isDrawn) return "drawn";
-  return earnedBy ? "fixed" : "sweep";
+  return earnedBy ? "story" : "sweep";
 }
 
-const LEGEND = "Every run ends by healing all nodes, restarting them, and reading every key. " +
-  "Add --only NAME:1 for the whole schedule of a run. The steps are explained in";
+/** The faults and operations that a store gets in some runs, by their titles. */
+function contentRows(entries: readonly Entry[]): Row[] {
+  const steps = entries.flatMap(([, plans]) => plans.flatMap(({ steps }) => steps));
+  const names = actionsIn(steps);
+  const faults = STEPS.actions.filter(({ name, isFault }) => isFault && names.includes(name));
+  const others = STEPS.verbs.filter(({ name }) =>
+    STEPS.causes.includes(name) && names.includes(name)
+  )
+    .filter(({ isFault }) => !isFault);
+  return [
+    ["Faults", [...new Set(faults.map(({ title }) => title))].join(", ") || "none"],
+    ["Also", others.map(({ name }) => name).join(", ") || "none"],
+  ];
+}
 
-/** The scenarios by their kinds, each kind under a heading. */
-function listText(entries: readonly Entry[], io: Io): string {
+/** What a reader must know before the scenarios. */
+function introductionRows(entries: readonly Entry[]): Row[] {
+  const first = entries.map(([{ name }]) => name).filter((name) => PLAIN_FIRST.includes(name));
+  const order = first.length > 0 ? `${first.join(" and ")} first, then ` : "";
+  return [
+    [
+      "Order",
+      `${order}the scenarios of --quick, then all others. With --time, the drawn scenarios take turns and repeat, and some of the others may not be reached.`,
+    ],
+    [
+      "Each run",
+      "ends by healing all nodes, reading every key, restarting all nodes and reading again.",
+    ],
+    ["Steps", [
+      "`wait 50` lasts 50% of a client's timeout, and `linger 50` 50% of a change of writer.",
+      `All steps: ${shipped("docs/reference/steps.md")}`,
+    ]],
+    ["Shorter", "add --quick, or --only NAME. --only NAME:1 shows the whole schedule of a run."],
+  ];
+}
+
+/** The scenarios by their kinds, each kind under a heading. Each name is followed by its mechanisms. */
+function listText(entries: readonly Entry[], hasStore: boolean, io: Io): string {
   const page = pageFor(io);
   const byKind = Object.groupBy(entries, ([scenario]) => kindOf(scenario));
-  const sections = Object.entries(KINDS).flatMap(([kind, [noun, meaning]]) => {
+  const sections = Object.entries(KINDS).flatMap(([kind, [one, many, meaning]]) => {
     const all = byKind[kind as keyof typeof KINDS] ?? [];
     if (all.length === 0) return [];
-    const heading = textOf([
-      page.style.strong(`== ${countOf(all.length, noun)}`),
-      ...indented(meaning, page),
-    ]);
-    return [heading, ...all.map(([one, plans]) => scenarioText(one, plans, page))];
+    const title = page.style.strong(`== ${countOf(all.length, one, many)}`);
+    const texts = all.map(([scenario, plans]) => scenarioText(scenario, plans, page));
+    return [textOf([title, ...indented(meaning, page)]), ...texts];
   });
-  const legend = indented(`${LEGEND} ${shipped("docs/reference/steps.md")}`, page);
-  return [...sections, textOf(legend)].join("\n");
+  if (entries.length === 1) return sections.at(-1)!;
+  const rows = [...hasStore ? contentRows(entries) : [], ...introductionRows(entries)];
+  return [textOf(labelledRows(rows, page)), ...sections].join("\n");
 }
 
 /**
@@ -85,6 +133,6 @@ export async function listScenarios(
     ...store && { runs: plans.map(({ steps }) => steps.map(stepText)) },
   });
   if (isJson) io.out(resultsAsJson(entries.map(asJson)));
-  else io.out(listText(entries, io));
+  else io.out(listText(entries, store !== undefined, io));
   return EXIT.holds;
 }

@@ -85,6 +85,7 @@ export class Suite implements AsyncDisposable {
       target,
       lastingErrors,
       causes: [],
+      isOnTestbed: isSource,
     };
     const suite = new Suite(await Runner.open(team, options), options, team);
     const mistake = mistakeInKnownFailures(suite.store.knownFailures, suite.store);
@@ -99,6 +100,11 @@ export class Suite implements AsyncDisposable {
   /** Starts another instance of the adapter, which must be a program, to run concurrently. */
   async openAnother(): Promise<Suite> {
     return new Suite(await Runner.open(this.#team, this.#options), this.#options, this.#team);
+  }
+
+  /** Has the suite put the store on a testbed, of which it can make any number? */
+  get isOnTestbed(): boolean {
+    return this.#team.isOnTestbed;
   }
 
   /** The seed of the suite's first round. */

@@ -79,37 +79,43 @@ export function isSummedUp({ verdict, runs }: ScenarioResult): boolean {
 }
 
 /** The most steps that `--list` shows of a schedule, unless one run is selected. */
-const STEPS_LISTED = 24;
+const STEPS_LISTED = 16;
 
 /** The plan of a run in `--list`. Without a store, only the steps of a fixed schedule are known. */
 export type ListedPlan = Pick<Plan, "steps" | "subjects" | "seconds">;
 
-function scheduleText({ steps, seconds }: ListedPlan, isWhole: boolean): string {
-  const texts = withRepeatsFolded(steps.map(stepText));
-  if (isWhole || texts.length <= STEPS_LISTED) return texts.join("; ");
-  const rest = seconds === undefined
-    ? `${texts.length - STEPS_LISTED} more`
-    : `more, for about ${seconds} s`;
-  return `${texts.slice(0, STEPS_LISTED).join("; ")}; and ${rest}`;
+/** The start of a schedule. The first steps of a drawn one are alike in all runs, and are left out. */
+function startText({ steps, seconds, subjects }: ListedPlan): string {
+  const opening = subjects && seconds ? steps.map(stepText).indexOf("heal all") + 1 : 0;
+  const texts = withRepeatsFolded(steps.slice(opening).map(stepText));
+  const more = texts.length > STEPS_LISTED ? ["..."] : [];
+  return [...opening > 0 ? ["..."] : [], ...texts.slice(0, STEPS_LISTED), ...more].join("; ");
+}
+
+/** A whole schedule, with a line for each stretch that ends with all nodes healed. */
+function wholeText({ steps }: ListedPlan): string[] {
+  return withRepeatsFolded(steps.map(stepText)).join("; ").split(/(?<=heal all); (?![^(]*\))/);
+}
+
+/** What a drawn run is: `storm of 20 s: members, partitions`. */
+function drawnText({ subjects = [], seconds }: ListedPlan): string {
+  return `${seconds === undefined ? "calm" : `storm of ${seconds} s`}: ${subjects.join(", ")}`;
 }
 
 /** Formats a scenario for `drive --list`: the schedule of its first run, and the subjects of drawn runs. */
 export function scenarioText(
-  { name, mechanisms, summary, run }: Scenario,
+  { name, mechanisms, summary, run, isDrawn }: Scenario,
   plans: readonly ListedPlan[],
   page: Page,
 ): string {
   const [first] = plans;
   const size = plans.length > 1 ? `; ${countOf(plans.length, "run")}` : "";
-  const subjects = plans.flatMap(({ subjects }, i) =>
-    subjects ? `${plans.length > 1 ? `run ${i + 1}: ` : ""}${subjects.join(", ")}` : []
-  );
   const label = size || run ? `Run ${run ?? 1}` : "Schedule";
   return textOf([
-    `${page.style.strong(name)}  ${page.style.faint(mechanisms.join(", ") + size)}`,
+    `${page.style.strong(name)}  ${page.style.faint(`tests ${mechanisms.join(", ")}${size}`)}`,
     ...indented(summary, page),
-    ...labelled("Subjects", subjects, page, "faint"),
-    ...first ? labelled(label, scheduleText(first, run !== undefined), page, "faint") : [],
+    ...labelled("Runs", isDrawn ? plans.map(drawnText) : [], page, "faint"),
+    ...first ? labelled(label, run ? wholeText(first) : startText(first), page, "faint") : [],
   ]);
 }
 

@@ -279,6 +279,10 @@ export class MemoryCluster {
     const members = this.#members;
     const sources = members.filter((one) => one.isInService && !one.needsRepair);
     if (sources.length < members.length / 2) return false;
+    // After a removal, half of the members may all lack the latest commits.
+    const latest = latestOf([...sources, ...members.filter((one) => !one.needsRepair)]);
+    const isHalf = sources.length === members.length / 2;
+    if (isHalf && latest.files.version > latestOf(sources).files.version) return false;
     this.rebuild(node, latestOf(sources));
     node.needsRepair = false;
     return true;
