@@ -28,7 +28,7 @@ import { TOO_FEW_NODES } from "../steps/faults.ts";
 import type { Store } from "../api/adapter.ts";
 import { LATE_MESSAGES } from "../steps/messages.ts";
 import type { Plan } from "../schedule/plan.ts";
-import { StepTable } from "../steps/table.ts";
+import type { StepTable } from "../steps/table.ts";
 
 /** The definition of a scenario with drawn schedules. */
 interface Drawn extends Pick<Scenario, "name" | "summary" | "mechanisms" | "groups"> {

@@ -7,11 +7,11 @@
  */
 import { Draft, inWeightedOrder, type Move, type Pace, type Pause } from "../steps/draft.ts";
 import { partsOf, type Schedule, type Step, stepText } from "../schedule/step.ts";
-import { repairAll, walk } from "../steps/walk.ts";
+import { commitStep, repairAll, walk } from "../steps/walk.ts";
 import type { Subject } from "../steps/subject.ts";
 import { Random } from "../../../checker/mod.ts";
 import type { Store } from "../api/adapter.ts";
-import { StepTable } from "../steps/table.ts";
+import type { StepTable } from "../steps/table.ts";
 import { hasMechanism } from "../schedule/mechanisms.ts";
 
 /** The weights with which the generator draws one kind of schedule. */
@@ -147,7 +147,7 @@ function addRound(
   draft.pause(rests);
   // A fault often comes directly after an acknowledgement, of which only the writer knows.
   if (draft.steps.at(-1)?.do !== "commit" && draft.chance(0.5)) {
-    draft.add({ do: "commit", count: 1 });
+    draft.add(commitStep(1));
   }
   draw();
   repairAll(draft);

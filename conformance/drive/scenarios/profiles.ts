@@ -4,8 +4,8 @@
  * @module
  */
 import type { Profile } from "./generator.ts";
-import { Draft } from "../steps/draft.ts";
-import { HEAL_ALL } from "../steps/walk.ts";
+import type { Draft } from "../steps/draft.ts";
+import { commitStep, HEAL_ALL } from "../steps/walk.ts";
 import { STEPS } from "../steps/mod.ts";
 import { CUT_ALL } from "../steps/power_cuts.ts";
 import { WRITER } from "../schedule/node_sets.ts";
@@ -48,7 +48,7 @@ export const CALM: RunProfile = {
   open(draft) {
     // Without clients, nothing comes between two steps that could refresh a cache or repair a file.
     if (draft.chance(0.4)) draft.add({ do: "clients", count: 0 });
-    draft.add({ do: "commit", count: 3 });
+    draft.add(commitStep(3));
   },
 };
 
@@ -56,21 +56,14 @@ export const CALM: RunProfile = {
 const STORM_TIMEOUTS = 20;
 
 function roam(draft: Draft): void {
-  draft.add({ do: "roam" }, { do: "stay-reading" }, { do: "commit", count: 3 });
+  draft.add({ do: "roam" }, { do: "stay-reading" }, commitStep(3));
 }
 
 /** The first takeover of a storm must succeed, and shows how long the later ones should take. */
 function timeTakeover(draft: Draft): void {
   const isAway = replacesWriter(draft.store) &&
     ["isolate", "pause", "crash"].some((fault) => draft.add({ do: fault, on: WRITER }));
-  if (isAway) {
-    draft.add(
-      { do: "takeover" },
-      { do: "commit", count: 1 },
-      { do: "linger", count: 50 },
-      HEAL_ALL,
-    );
-  }
+  if (isAway) draft.add({ do: "takeover" }, commitStep(1), { do: "linger", count: 50 }, HEAL_ALL);
 }
 
 /** A storm: short faults of a replicated store that follow each other, and seldom wait for a commit. */
@@ -145,7 +138,7 @@ export function stormOfElections(store: Store): RunProfile {
   };
 }
 
-/** A few rounds in which slow syncs end in a power cut, and then walks with any subjects. */
+/** A few rounds, in most of which slow syncs end in a power cut. */
 export function stormOfSlowDisks(store: Store): RunProfile {
   return {
     ...storm(store),
@@ -164,23 +157,20 @@ function only(...names: readonly string[]): Record<string, number> {
 
 /** Full load on many keys, with every subject, so that logs roll over and nodes fall behind snapshots. */
 function underFullLoad(store: Store): RunProfile {
-  // A step that begins a known failure is left out, because that failure would end the run.
-  const known = store.knownFailures.map(({ after: [first] }) => // The kind of a mark, a backtrack or a clone is drawn later, so the whole verb is left out.
-  [first!.startsWith("maintain:") ? first : first!.split(":")[0], 0]);
+  // A step that begins a known failure is left out, because that failure would end the run. The kind of
+  // a mark, a backtrack or a clone is drawn later, so all its kinds are left out.
+  const known = store.knownFailures.map(({ after }) => after[0]!)
+    .map((name) => [name.startsWith("maintain:") ? name : name.split(":")[0], 0]);
+  const all = STEPS.subjects.map(({ name }) => name);
   return {
     ...CALM,
-    subjects: STEPS.subjects.map(({ name }) => name).filter((name) =>
-      !(name in WITHOUT_SLOW_DISKS)
-    ),
+    subjects: all.filter((name) => !(name in WITHOUT_SLOW_DISKS)),
     others: [0, 0],
     // A backtrack to an old mark would discard most of the history, so an episode sets a new one.
     weights: { "delay-traffic": 0.1, backtrack: 0.01, ...Object.fromEntries(known) },
     pace: { ...CALM.pace, faults: 0.8, operations: 0.5 },
     open(draft) {
-      draft.add({ do: "full-load" }, { do: "use", connection: "any" }, {
-        do: "commit",
-        count: 100,
-      });
+      draft.add({ do: "full-load" }, { do: "use", connection: "any" }, commitStep(100));
       // A power cut of all nodes finds the most, so even the shortest run has one.
       draft.add(CUT_ALL, HEAL_ALL);
     },

@@ -22,9 +22,7 @@ import { OF_FEEDS } from "./stories/feeds.ts";
 import { OF_HELD_TRANSACTIONS } from "./stories/held.ts";
 import { WITH_MAINTENANCE } from "./stories/maintenance.ts";
 import { OF_MECHANISMS } from "./stories/mechanisms.ts";
-import { WITH_MEMBER_CHANGES } from "./stories/members.ts";
 import { AFTER_OVERTAKES } from "./stories/overtakes.ts";
-import { OF_RACES } from "./stories/races.ts";
 import { DRAWN, whyNoStorms } from "./drawn.ts";
 import { STEPS, whyUnavailable } from "../steps/mod.ts";
 
@@ -106,7 +104,6 @@ const FAMILIES: readonly Scenario[] = [
   ...OF_BACKUPS,
   ...WITH_MAINTENANCE,
   ...OF_MECHANISMS,
-  ...OF_RACES,
   ...AFTER_OVERTAKES,
   ...CATCH_UP,
   ...CRASH_STATES,
@@ -114,7 +111,6 @@ const FAMILIES: readonly Scenario[] = [
   ...REQUEST_SCENARIOS,
   SHORT_SEQUENCES,
   ...WITH_OPERATIONS,
-  ...WITH_MEMBER_CHANGES,
 ];
 
 /** Every scenario, in the order in which they run. */

@@ -13,10 +13,10 @@ import { impossible, isRefusal, type Miss, missOf, REJECTED_BESIDE } from "../sc
 import { readAll } from "../run/final_reads.ts";
 import type { Nodes } from "../run/nodes.ts";
 import type { OperatorSession } from "../run/session.ts";
-import { Draft, type Episode, type Move } from "./draft.ts";
+import type { Draft, Episode, Move } from "./draft.ts";
 import { type Subject, verb } from "./subject.ts";
-import { HEAL_ALL, meanwhile } from "./walk.ts";
-import { Operator } from "../run/operator.ts";
+import { commitStep, HEAL_ALL, meanwhile } from "./walk.ts";
+import type { Operator } from "../run/operator.ts";
 import { whyNoRequest } from "../schedule/support.ts";
 import type { Schedule, Step, StepArguments } from "../schedule/step.ts";
 
@@ -241,7 +241,7 @@ const NOTED_TIME: Episode = {
     "A time is noted between commits or around an operation, and must be restorable after some moves.",
   weight: 3,
   draw(draft) {
-    draft.add(HEAL_ALL, { do: "commit", count: 3 });
+    draft.add(HEAL_ALL, commitStep(3));
     const moment = drawMoment(draft);
     if (moment === undefined) return;
     if (draft.chance(0.3)) {
@@ -250,7 +250,7 @@ const NOTED_TIME: Episode = {
         name !== "backtrack" && verbs.every((own) => own.name !== name);
       draft.add({ do: "begin-moment", ...moment }, draft.propose("operation", isOfStore));
     }
-    draft.add({ do: "moment", ...moment }, { do: "commit", count: 2 });
+    draft.add({ do: "moment", ...moment }, commitStep(2));
     meanwhile(draft);
   },
 };

@@ -3,9 +3,9 @@
  *
  * @module
  */
-import { Draft, type Episode } from "./draft.ts";
+import type { Draft, Episode } from "./draft.ts";
 import { type Subject, verb } from "./subject.ts";
-import { meanwhile, repairAll } from "./walk.ts";
+import { commitStep, meanwhile, repairAll } from "./walk.ts";
 import { DrawnVolumes, mayDiscard, ON_A_VOLUME, whyNoKind } from "./drawn_volumes.ts";
 import type { StepArguments } from "../schedule/step.ts";
 
@@ -77,7 +77,7 @@ const UNDONE_HISTORY: Episode = {
       name === mark.volume && marks.includes(mark.mark!)
     );
     if (hasMark) {
-      draft.add({ do: "backtrack", ...mark }, { do: "commit", count: draft.between(1, 40) });
+      draft.add({ do: "backtrack", ...mark }, commitStep(draft.between(1, 40)));
     }
   },
 };

@@ -4,7 +4,7 @@
  * @module
  */
 import { DrawnVolumes, mayDiscard, ON_A_VOLUME, whyNoKind } from "./drawn_volumes.ts";
-import { Draft } from "./draft.ts";
+import type { Draft } from "./draft.ts";
 import { type Subject, verb } from "./subject.ts";
 import type { StepArguments } from "../schedule/step.ts";
 import { FIRST_VOLUME } from "../../../spec/history/mod.ts";

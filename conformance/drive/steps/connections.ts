@@ -5,6 +5,7 @@
  */
 import type { Episode } from "./draft.ts";
 import { type Subject, verb } from "./subject.ts";
+import { commitStep } from "./walk.ts";
 
 const use = verb({
   name: "use",
@@ -35,7 +36,7 @@ const IDLE_CONNECTION: Episode = {
     "One connection sits idle while the other commits or runs an operation, and then acts itself.",
   weight: 3,
   draw(draft) {
-    const commit = () => ({ do: "commit", count: draft.upTo(3) });
+    const commit = () => commitStep(draft.upTo(3));
     const act = () => draft.add(draft.chance(0.6) && draft.propose("operation") || commit());
     // Without clients, the step alone decides what the stale connection does first.
     draft.withoutClients(() => {

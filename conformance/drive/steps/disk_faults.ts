@@ -4,8 +4,8 @@
  * @module
  */
 import type { StepArguments } from "../schedule/step.ts";
-import { HEAL_ALL, walk } from "./walk.ts";
-import { Draft, type Episode } from "./draft.ts";
+import { commitStep, HEAL_ALL, walk } from "./walk.ts";
+import type { Draft, Episode } from "./draft.ts";
 import type { Subject } from "./subject.ts";
 import { drawFaulty, proposeFault, verbsOfFaults } from "./faults.ts";
 import { CUT_ALL } from "./power_cuts.ts";
@@ -28,11 +28,11 @@ const FAILED_WRITES: Episode = {
   draw(draft) {
     if (!draft.add(proposeFault(draft, "disk"))) return;
     // On a full disk, dozens of small commits still fit into the last block of a log.
-    draft.add({ do: "commit", count: draft.between(1, 100) });
+    draft.add(commitStep(draft.between(1, 100)));
     if (draft.chance(0.5)) {
       draft.add(proposeFault(draft, "death", "none") ?? { do: "crash", on: ALL });
     }
-    draft.add(HEAL_ALL, { do: "commit", count: draft.between(1, 10) }, CUT_ALL);
+    draft.add(HEAL_ALL, commitStep(draft.between(1, 10)), CUT_ALL);
   },
 };
 

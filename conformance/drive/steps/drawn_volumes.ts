@@ -3,11 +3,11 @@
  *
  * @module
  */
-import { Operator } from "../run/operator.ts";
+import type { Operator } from "../run/operator.ts";
 import { isOnVolume, partsOf, type Step, type VolumeOperation } from "../schedule/step.ts";
 import type { Miss } from "../schedule/miss.ts";
 import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
-import { Draft } from "./draft.ts";
+import type { Draft } from "./draft.ts";
 import type { Store } from "../api/adapter.ts";
 
 /** A volume, if every step so far succeeds. */

@@ -17,8 +17,8 @@ import {
 } from "../schedule/step.ts";
 import type { Store } from "../api/adapter.ts";
 import type { Action, Subject, Verb } from "./subject.ts";
-import { Draft, type Episode } from "./draft.ts";
-import { HEAL_ALL, proposeOperation } from "./walk.ts";
+import type { Draft, Episode } from "./draft.ts";
+import { commitStep, HEAL_ALL, proposeOperation } from "./walk.ts";
 import { drawFaulty, drawTargets, proposeFault, whyNoTarget } from "./faults.ts";
 import { actionAtPoint, takeCompound } from "../run/during.ts";
 import { crash, wipe } from "../faults/of_nodes.ts";
@@ -91,7 +91,7 @@ function interruptInTurn(draft: Draft, drawOuter: () => Step | undefined): void 
   if (!draft.add(drawOuter())) return;
   const later = Array.from({ length: PARTS }, (_, nth) => (100 * nth + draft.upTo(99)) / PARTS);
   for (const percent of [...later.map(Math.floor), 0]) {
-    draft.add({ do: "commit", count: draft.upTo(5) });
+    draft.add(commitStep(draft.upTo(5)));
     const outer = drawOuter();
     if (outer === undefined) return;
     const at = { kind: "time", percent } as const;

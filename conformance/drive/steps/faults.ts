@@ -5,7 +5,7 @@
  * @module
  */
 import type { Effect } from "../../../spec/history/effects.ts";
-import { Draft, type Episode } from "./draft.ts";
+import type { Draft, Episode } from "./draft.ts";
 import { type Verb, verb } from "./subject.ts";
 import {
   ALL,
@@ -24,7 +24,7 @@ import {
 } from "../schedule/node_sets.ts";
 import { type Fault, faultNamed, FAULTS, requestOf } from "../faults/of_nodes.ts";
 import { INTERCEPT_MESSAGE, isAlone, whyNoRequest } from "../schedule/support.ts";
-import { exchangeFault, HEAL_ALL, proposeOperation } from "./walk.ts";
+import { commitStep, exchangeFault, HEAL_ALL, proposeOperation } from "./walk.ts";
 import { Health, losesData } from "../../../spec/history/mod.ts";
 import type { Step } from "../schedule/step.ts";
 import type { Store } from "../api/adapter.ts";
@@ -240,7 +240,7 @@ export const ROLL_CALL: Episode = {
     draft.linger(50, 200);
     const sets = Array.from({ length: 3 }, () => drawToleratedSet(draft));
     for (const on of new Map(sets.map((set) => [nodeSetText(set), set])).values()) {
-      draft.add(HEAL_ALL, { ...fault, on }, { do: "commit", count: 1 });
+      draft.add(HEAL_ALL, { ...fault, on }, commitStep(1));
     }
   },
 };

@@ -6,8 +6,8 @@
 import { impossible, type Miss } from "../schedule/miss.ts";
 import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
 import { isRole, NodeLayout, type NodeSet, nthNode } from "../schedule/node_sets.ts";
-import { Operator } from "../run/operator.ts";
-import { meanwhile, repairAll } from "./walk.ts";
+import type { Operator } from "../run/operator.ts";
+import { commitStep, meanwhile, repairAll } from "./walk.ts";
 import type { Episode } from "./draft.ts";
 import { type Subject, verb } from "./subject.ts";
 import type { Store } from "../api/adapter.ts";
@@ -103,7 +103,7 @@ const STOPPED_READERS: Episode = {
     if (draft.chance(0.3)) draft.add({ do: "bulk-delete" });
     meanwhile(draft);
     if (!draft.isTolerated) repairAll(draft);
-    draft.add({ do: "commit", count: draft.upTo(5) }, { do: "resume-readers" });
+    draft.add(commitStep(draft.upTo(5)), { do: "resume-readers" });
   },
 };
 

@@ -14,7 +14,7 @@ import type { OperatorSession } from "../run/session.ts";
 import type { Episode } from "./draft.ts";
 import { type Subject, verb } from "./subject.ts";
 import { whyNoRequest } from "../schedule/support.ts";
-import { type OpenWork, Operator } from "../run/operator.ts";
+import type { OpenWork, Operator } from "../run/operator.ts";
 import { HEAL_ALL, meanwhile, repairAll } from "./walk.ts";
 
 /** A store may put its writes into a transaction, a released savepoint and an open one. */

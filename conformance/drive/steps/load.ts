@@ -4,7 +4,7 @@
  * @module
  */
 import { fillBystander, sendInBulk } from "./bulk.ts";
-import { Draft } from "./draft.ts";
+import type { Draft } from "./draft.ts";
 import { countOf } from "../../cli/terminal.ts";
 import { type Subject, type Verb, verb } from "./subject.ts";
 import { ALL, isRole, NodeLayout, type NodeSet } from "../schedule/node_sets.ts";

@@ -9,7 +9,7 @@ import type { Nodes } from "../run/nodes.ts";
 import type { OperatorSession } from "../run/session.ts";
 import type { Episode } from "./draft.ts";
 import { type Subject, verb } from "./subject.ts";
-import { Operator } from "../run/operator.ts";
+import type { Operator } from "../run/operator.ts";
 import { drawTargets, whyNoTarget } from "./faults.ts";
 import { wipe } from "../faults/of_nodes.ts";
 import { whyNoRequest } from "../schedule/support.ts";

@@ -12,7 +12,7 @@ import {
 } from "./faults.ts";
 import { INTERCEPT_MESSAGE, whyNoRequest } from "../schedule/support.ts";
 import { ALL, allBut, nodesIn, WRITER } from "../schedule/node_sets.ts";
-import { Draft, type Episode } from "./draft.ts";
+import type { Draft, Episode } from "./draft.ts";
 import type { Subject } from "./subject.ts";
 import type { During } from "../schedule/step.ts";
 import { replacesWriter } from "../schedule/mechanisms.ts";

@@ -4,9 +4,9 @@
  * @module
  */
 import { INSTANT_RESTART } from "./node_faults.ts";
-import { Draft, type Episode } from "./draft.ts";
+import type { Draft, Episode } from "./draft.ts";
 import type { Subject } from "./subject.ts";
-import { HEAL_ALL, proposeOperation } from "./walk.ts";
+import { commitStep, HEAL_ALL, proposeOperation } from "./walk.ts";
 import { ALL } from "../schedule/node_sets.ts";
 import { OUTAGES_IN_TURN, verbsOfFaults } from "./faults.ts";
 import type { Step } from "../schedule/step.ts";
@@ -17,8 +17,8 @@ export const CUT_ALL: Step = { do: cutPower.name, on: ALL };
 /** Adds some steps and a power cut, sometimes with one commit between them. */
 function cutAfter(draft: Draft, ...steps: readonly (Step | undefined)[]): void {
   if (!draft.add(...steps)) return;
-  if (draft.chance(0.2)) draft.add({ do: "commit", count: 1 });
-  draft.add(CUT_ALL, HEAL_ALL, { do: "commit", count: 2 });
+  if (draft.chance(0.2)) draft.add(commitStep(1));
+  draft.add(CUT_ALL, HEAL_ALL, commitStep(2));
 }
 
 const CUTS_AFTER_OPERATIONS: Episode = {
@@ -28,7 +28,7 @@ const CUTS_AFTER_OPERATIONS: Episode = {
   weight: 2,
   draw(draft) {
     draft.withoutClients(() => {
-      cutAfter(draft, draft.propose("fault") ?? CUT_ALL, HEAL_ALL, { do: "commit", count: 1 });
+      cutAfter(draft, draft.propose("fault") ?? CUT_ALL, HEAL_ALL, commitStep(1));
       for (const verb of draft.drawVerbs("operation")) {
         cutAfter(draft, proposeOperation(draft, verb));
       }

@@ -12,8 +12,8 @@ import {
 } from "../schedule/node_sets.ts";
 import { CUT_ALL } from "./power_cuts.ts";
 import { drawToleratedSet, verbsOfFaults } from "./faults.ts";
-import { HEAL_ALL } from "./walk.ts";
-import { Draft, type Episode } from "./draft.ts";
+import { commitStep, HEAL_ALL } from "./walk.ts";
+import type { Draft, Episode } from "./draft.ts";
 import type { Subject } from "./subject.ts";
 import { slowSync } from "../faults/of_nodes.ts";
 
@@ -39,7 +39,7 @@ const SLOW_SYNCS_THEN_POWER_CUT: Episode = {
     if (!draft.add({ do: slowSync.name, on: slow })) return;
     // The wait outlasts a request from before the fault, and ends before the first slow sync does.
     draft.add({ do: "wait", count: 150 }, CUT_ALL, { do: "heal", on: slow }, { do: "takeover" });
-    draft.add(HEAL_ALL, { do: "commit", count: 1 });
+    draft.add(HEAL_ALL, commitStep(1));
   },
 };
 

@@ -4,10 +4,10 @@
  * @module
  */
 import type { Step, StepArguments } from "../schedule/step.ts";
-import { Operator, type SubjectExecution } from "../run/operator.ts";
+import type { Operator, SubjectExecution } from "../run/operator.ts";
 import type { Store } from "../api/adapter.ts";
 import type { Miss } from "../schedule/miss.ts";
-import { Draft, type Episode, type MoveKind } from "./draft.ts";
+import type { Draft, Episode, MoveKind } from "./draft.ts";
 import type { Mechanism } from "../schedule/mechanisms.ts";
 
 /** A fault, or an operation that must do no harm. Reports count it, and options select it. */

@@ -5,10 +5,10 @@
  */
 import { impossible, type Miss, unsupported } from "../schedule/miss.ts";
 import { drawToleratedSet, exchangeOutages, proposeFault } from "./faults.ts";
-import { Operator } from "../run/operator.ts";
+import type { Operator } from "../run/operator.ts";
 import { HEAL_ALL } from "./walk.ts";
 import { WRITER } from "../schedule/node_sets.ts";
-import { Draft, type Episode } from "./draft.ts";
+import type { Draft, Episode } from "./draft.ts";
 import { awaitCommits } from "../run/commits.ts";
 import { sendInBulk } from "./bulk.ts";
 import { type Subject, verb } from "./subject.ts";

@@ -6,9 +6,12 @@
  */
 import { ALL, allBut, WRITER } from "../schedule/node_sets.ts";
 import type { Step } from "../schedule/step.ts";
-import { Draft } from "./draft.ts";
+import type { Draft } from "./draft.ts";
 
 export const HEAL_ALL: Step = { do: "heal", on: ALL };
+
+/** The step that waits for some commits. */
+export const commitStep = (count: number): Step => ({ do: "commit", count });
 
 /** A fault comes, and the nodes that were away return at once. So the next quorum has a node that lags. */
 export function exchangeFault(draft: Draft, fault: Step | undefined): void {
