@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { IdlePeriods } from "./processor_load.ts";
+import type { IdlePeriods } from "./processor_load.ts";
 
 /** One run's share of the processor. */
 export interface CpuShare extends Disposable {
@@ -42,11 +42,12 @@ export class ConcurrentRuns {
 
   /**
    * @param now The clock of the runs. Unit: milliseconds.
-   * @param watchLoad Begins to record when the processors have idle time, on that clock.
+   * @param watchLoad Begins to record when the processors have idle time, on that clock. Without
+   * it, only the time alone counts.
    */
   constructor(
     now = () => performance.now(),
-    readonly watchLoad = (): Disposable & Pick<IdlePeriods, "lengthSince"> => new IdlePeriods(),
+    readonly watchLoad?: () => Disposable & Pick<IdlePeriods, "lengthSince">,
   ) {
     this.#now = now;
   }
@@ -57,14 +58,14 @@ export class ConcurrentRuns {
       await this.#change.promise;
     }
     const self = { isWaiting: false, contendedUntil: -Infinity };
-    const idlePeriods = this.watchLoad();
+    const idlePeriods = this.watchLoad?.();
     this.#runs.add(self);
     return {
-      idleTimeSince: (since) => idlePeriods.lengthSince(since),
+      idleTimeSince: (since) => idlePeriods?.lengthSince(since) ?? 0,
       reserve: () => this.#reserve(self),
       release: () => this.#release(self),
       [Symbol.dispose]: () => {
-        idlePeriods[Symbol.dispose]();
+        idlePeriods?.[Symbol.dispose]();
         this.#leave(self);
       },
     };

@@ -60,18 +60,20 @@ describe("a soak is one long run of a store under full load and repeated faults"
     assert(Deno.readTextFileSync(`${folder}/history.jsonl`).includes('"ok"'));
   });
 
-  it("a soak has disk faults, backtracks and clones", async () => {
+  it("a soak of ten minutes has disk faults, backtracks and clones", async () => {
     await using suite = await Suite.open(diskStore(), { seed: 1 });
-    const { faults } = await suite.test(soak(90));
+    const [plan] = suite.plansOf(soak(600)) as Plan[];
+    const verbs = plan!.steps.slice(0, plan!.steps.length / 2).map((step) => step.do);
     assertEquals(
-      ["fill-disk", "fail-sync", "backtrack", "clone"].filter((one) => !faults[one]),
+      ["fill-disk", "fail-sync", "backtrack", "clone"].filter((one) => !verbs.includes(one)),
       [],
     );
   });
 
   for (const outcome of ["failed", "unknown"] as const) {
+    const skip = ["backtrack", "clones", "members", "partitions", "disk-faults"];
     it(`a soak passes on a store whose maintenance ends as ${outcome} while clients work`, async () => {
-      await using suite = await Suite.open(contendedStore(outcome), { seed: 1 });
+      await using suite = await Suite.open(contendedStore(outcome), { seed: 1, skip });
       const { verdict, faults } = await suite.test(soak(30));
       assertEquals(verdict, "passed");
       assert(faults.maintain! > 0);

@@ -9,6 +9,7 @@ import { AdapterError, type KnownFailure, type Store } from "../api/adapter.ts";
 import type { StoreSource } from "../host/task.ts";
 import type { Target } from "../protocol/connection.ts";
 import { ConcurrentRuns } from "../run/concurrent_runs.ts";
+import { IdlePeriods } from "../run/processor_load.ts";
 import { Runner, type RunnerOptions } from "../run/runner.ts";
 import { RightAnswers } from "../protocol/right_answers.ts";
 import { Starts } from "../run/starts.ts";
@@ -79,7 +80,8 @@ export class Suite implements AsyncDisposable {
     const lastingErrors = new Set<string>();
     const team = {
       table: STEPS,
-      concurrentRuns: new ConcurrentRuns(),
+      // Only the testbed has the permission to measure the load.
+      concurrentRuns: new ConcurrentRuns(undefined, isSource ? () => new IdlePeriods() : undefined),
       starts: new Starts(),
       rightAnswers: new RightAnswers(),
       target,
