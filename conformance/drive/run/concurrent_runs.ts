@@ -62,10 +62,15 @@ export class ConcurrentRuns {
     return {
       idleTimeSince: (since) => idlePeriods.lengthSince(since),
       reserve: () => this.#reserve(self),
-      release: () => this.#release(self),
+      release: () => {
+        self.isWaiting = false;
+        this.#wakeWaiting();
+      },
       [Symbol.dispose]: () => {
         idlePeriods[Symbol.dispose]();
-        this.#leave(self);
+        this.#stopWorking(self);
+        this.#runs.delete(self);
+        this.#wakeWaiting();
       },
     };
   }
@@ -74,17 +79,6 @@ export class ConcurrentRuns {
     this.#stopWorking(self);
     const isContended = this.#runs.values().some(({ isWaiting }) => !isWaiting);
     return isContended ? this.#now() : self.contendedUntil;
-  }
-
-  #leave(self: ActiveRun): void {
-    this.#stopWorking(self);
-    this.#runs.delete(self);
-    this.#wakeWaiting();
-  }
-
-  #release(self: ActiveRun): void {
-    self.isWaiting = false;
-    this.#wakeWaiting();
   }
 
   #wakeWaiting(): void {

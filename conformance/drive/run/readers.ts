@@ -173,11 +173,12 @@ export class Readers {
   areStopped = false;
   /** False once the second reader stops only where the schedule says so. */
   stopsAtRandom = true;
+  /** True once the volume is deleted, or the run has ended. */
+  hasEnded = false;
   readonly #site: ReaderSite;
   readonly #random: Random;
   /** The line on which the open transaction of each process began. */
   readonly #began = new Map<unknown, number>();
-  #hasEnded = false;
   #isBacktracking = false;
 
   constructor(site: ReaderSite, seed: number) {
@@ -194,20 +195,15 @@ export class Readers {
     return nodes[Math.floor(this.#random.fraction() * nodes.length)];
   }
 
-  /** True once the volume is deleted, or the run has ended. */
-  get hasEnded(): boolean {
-    return this.#hasEnded;
-  }
-
   /** Ends the readers. The answers to their open requests are ignored. */
   end(): void {
-    this.#hasEnded = true;
+    this.hasEnded = true;
     for (const reader of this.all) reader.resume();
   }
 
   /** Sends the requests that are due. */
   work(): void {
-    if (this.#hasEnded || this.areStopped || this.#isBacktracking) return;
+    if (this.hasEnded || this.areStopped || this.#isBacktracking) return;
     const [steady, roaming] = this.all;
     steady.work(() => {});
     roaming.work(() => {

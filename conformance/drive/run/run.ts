@@ -6,7 +6,7 @@
  */
 import { mkdirSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { FIRST_VOLUME, namedInstances } from "../../../spec/history/mod.ts";
+import { FIRST_VOLUME, isWrite, namedInstances, REMEDIES } from "../../../spec/history/mod.ts";
 import { HistoryCheck } from "../../check/check_history.ts";
 import { type FileReport, type InvariantReport, violatedIn } from "../../check/report/report.ts";
 import { requestOf } from "../faults/of_nodes.ts";
@@ -34,7 +34,6 @@ import type { Sightings } from "./during.ts";
 import { Journal } from "./journal.ts";
 import { LogPositions } from "./log_positions.ts";
 import { ResetError } from "./starts.ts";
-import { isReadAfterReturn } from "./returns.ts";
 import { hasMetNoSync, slowdownIn } from "./slowdown.ts";
 
 /** The names of the files that the reports of a run refer to. */
@@ -204,17 +203,12 @@ export class Run {
    * to be tested.
    */
   async execute(connection: AdapterConnection, options: RunOptions = {}): Promise<void> {
-    await this.record(connection, options);
+    await Array.fromAsync(this.recordInParts(connection, options));
     await this.recover();
     this.check();
   }
 
-  /** Resets the store, takes the schedule, heals every node and reads everything. */
-  async record(connection: AdapterConnection, options: RunOptions = {}): Promise<void> {
-    await Array.fromAsync(this.recordInParts(connection, options));
-  }
-
-  /** Like {@link record}, with a pause between the parts of the schedule. */
+  /** Resets the store, takes the schedule with a pause between its parts, heals every node and reads everything. */
   async *recordInParts(connection: AdapterConnection, options: RunOptions): AsyncGenerator<void> {
     const { cpuShare = WHOLE_CPU } = options;
     const steps = withNamedMaintenance(this.plan.steps, connection.store);
@@ -405,6 +399,18 @@ export class Run {
       : isCited && rule.violation!.line > this.#endOfRestart;
     return isInRestore ? [...new Set([...suspects, "backtrack" as const])] : suspects;
   }
+}
+
+/** Has a member answered a read after its return? Returns after the line `until` are ignored. */
+export function isReadAfterReturn(history: Journal, member: string, until: number): boolean {
+  const returned = history.actions.findLast(({ line, type, f, node }) =>
+    line <= until && type === "ok" && node === member && REMEDIES.includes(f!)
+  );
+  return returned !== undefined &&
+    history.entries().some(([line, { type, f, node, value = [] }]) =>
+      line > returned.line && type === "ok" && f === "txn" && node === member &&
+      !value.every(isWrite)
+    );
 }
 
 /**

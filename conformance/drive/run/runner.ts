@@ -248,31 +248,25 @@ export class Runner implements AsyncDisposable {
     this.connection = await connect(this.#group, this.#options);
   }
 
-  async #attempt(run: Run, onPlace: OnPlace | undefined): Promise<void> {
-    // Load on the machine does not slow down virtual time.
-    using cpuShare = this.connection.can("tick")
-      ? WHOLE_CPU
-      : await this.#group.concurrentRuns.enter();
-    await run.execute(this.connection, {
-      wantsEvents: !this.#options.valuesOnly,
-      cpuShare,
-      lastingErrors: this.#group.lastingErrors,
-      onStart: () => this.#group.starts.noteSuccess(),
-      onPlace,
-    });
-  }
-
   async #execute(scenario: string, plan: Plan, onPlace?: OnPlace): Promise<Run> {
     let run!: Run;
     const attempt = async () => {
       run = this.#newRun(plan);
       run.plan = await this.#fitted(plan, run.logs);
-      await this.#attempt(run, onPlace);
+      // Load on the machine does not slow down virtual time.
+      using cpuShare = this.connection.can("tick")
+        ? WHOLE_CPU
+        : await this.#group.concurrentRuns.enter();
+      await run.execute(this.connection, {
+        wantsEvents: !this.#options.valuesOnly,
+        cpuShare,
+        lastingErrors: this.#group.lastingErrors,
+        onStart: () => this.#group.starts.noteSuccess(),
+        onPlace,
+      });
     };
-    const errors: string[] = [];
     try {
-      await this.#group.starts.persist(attempt, (error) => errors.push(error));
-      this.failedStarts.push(...errors);
+      this.failedStarts.push(...await this.#group.starts.persist(attempt));
       return run;
     } catch (error) {
       // A run that is limited by time may have hours of history, which `check` can still read.

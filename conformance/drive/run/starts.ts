@@ -35,19 +35,17 @@ export class Starts {
   }
 
   /**
-   * Makes attempts at a run until the store starts for one.
+   * Makes attempts at a run until the store starts for one. Returns the error of each failed start.
    *
-   * @param onRetry Receives the error of each failed start after which the run is begun again.
    * @throws {ResetError} If the store has never started, or no longer starts at all.
    * @throws {CannotStart} If the store has started for other runs.
    */
-  async persist<Result>(
-    attempt: () => Promise<Result>,
-    onRetry: (error: string) => void,
-  ): Promise<Result> {
+  async persist(attempt: () => Promise<void>): Promise<string[]> {
+    const errors: string[] = [];
     for (let count = 1;; count++) {
       try {
-        return await attempt();
+        await attempt();
+        return errors;
       } catch (error) {
         if (!(error instanceof ResetError)) throw error;
         this.#failuresInARow++;
@@ -56,7 +54,7 @@ export class Starts {
         if (count >= ATTEMPTS.hasStarted) {
           throw new CannotStart(`the store did not start in ${count} attempts: ${error.reason}`);
         }
-        onRetry(error.reason);
+        errors.push(error.reason);
       }
     }
   }
