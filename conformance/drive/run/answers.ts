@@ -9,8 +9,8 @@ import type { ListOperation, Reply } from "../api/adapter.ts";
 import { ORDINARY_SIZE, transactionShapeOf } from "../protocol/right_answers.ts";
 import type { MalformedAnswer } from "../protocol/schema/validate.ts";
 
-/** The last failure of a shape of transaction. */
-interface Failure {
+/** A shape of transaction that the store has failed each time: its last example, and the last error. */
+export interface BrokenShape {
   readonly operations: readonly ListOperation[];
   readonly error: string;
 }
@@ -24,7 +24,7 @@ export function gistOf(error: string): string {
 export class Answers {
   readonly #working = new Set<string>();
   readonly #errors = new Map<string, string>();
-  readonly #shapes = new Map<string, Failure | "works">();
+  readonly #shapes = new Map<string, BrokenShape | "works">();
   /** The last ordinary transaction that was `ok` on the writer. */
   lastWorking: readonly ListOperation[] | undefined;
   /** The last reply to a transaction on the writer, or to a request that the history records. */
@@ -71,7 +71,7 @@ export class Answers {
   }
 
   /** The shapes of transaction that were sent and never `ok`. */
-  get failingShapes(): Failure[] {
+  get failingShapes(): BrokenShape[] {
     return [...this.#shapes.values()].filter((one) => one !== "works");
   }
 }

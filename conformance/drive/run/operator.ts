@@ -14,10 +14,11 @@ import {
   type Step,
 } from "../schedule/step.ts";
 import type { AdapterConnection } from "../protocol/connection.ts";
+import type { BrokenShape } from "./answers.ts";
 import { Clients } from "./clients.ts";
 import { awaitCommits } from "./commits.ts";
 import type { CpuShare } from "./concurrent_runs.ts";
-import { assertEmpty, type BrokenShape, findBrokenShape } from "./sanity_checks.ts";
+import { assertEmpty, findBrokenShape } from "./sanity_checks.ts";
 import { Durations } from "./durations.ts";
 import type { Sightings } from "./during.ts";
 import { discardedDuring, readAll } from "./final_reads.ts";

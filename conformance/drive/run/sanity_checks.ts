@@ -9,6 +9,7 @@ import type { BucketReport, ListOperation, NodeReport } from "../api/adapter.ts"
 import { invocationOf } from "./workload/values.ts";
 import type { RightAnswers } from "../protocol/right_answers.ts";
 import { type MalformedAnswer, malformedText } from "../protocol/schema/validate.ts";
+import type { BrokenShape } from "./answers.ts";
 import type { Completion } from "./clients.ts";
 import { awaitCommits } from "./commits.ts";
 import type { Nodes } from "./nodes.ts";
@@ -22,12 +23,6 @@ const TRIES_ALONE = 3;
 
 /** How many operations of a broken shape the advice shows. */
 const SHOWN = 4;
-
-/** A transaction that the store has failed each time, and the last error. */
-export interface BrokenShape {
-  readonly operations: readonly ListOperation[];
-  readonly error: string;
-}
 
 async function runAlone(
   session: OperatorSession,

@@ -61,7 +61,7 @@ export class OperatorSession {
     readonly connection: AdapterConnection,
     readonly clients: Clients,
     cpuShare: CpuShare,
-    hasOverlaps = false,
+    hasOverlaps: boolean,
   ) {
     const { consistency, nodes, instances, fixedLeader, tolerates, recoverySeconds } =
       connection.store;
