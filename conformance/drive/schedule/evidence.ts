@@ -135,12 +135,12 @@ export function needingEveryStep(...others: readonly Need[]): Need {
 }
 
 /** The function `lacks` of a scenario whose runs must have one of some faults or operations. */
-export function needingOneOf(actions: readonly string[], ...others: readonly Need[]): Need {
+export function needingOneOf(actions: readonly string[]): Need {
   const isIdle = ({ happened }: RunFacts) => !actions.some((action) => happened.has(action));
   const explainsIdleness = ({ kind, actions: missed }: MissedStep, run: RunFacts) =>
     isIdle(run) && kind === "unsupported" && missed.some((one) => actions.includes(one));
   const idle: Lack = { verdict: "idle", reason: `no run had any of: ${actions.join(", ")}` };
-  return needing(explainsIdleness, ...others, (run) => isIdle(run) ? idle : undefined);
+  return needing(explainsIdleness, (run) => isIdle(run) ? idle : undefined);
 }
 
 /** One failover may elect the same node again, so the writer must change only after several. */

@@ -241,17 +241,12 @@ export function duringsIn(steps: Schedule): During[] {
   return steps.filter(isDuring);
 }
 
-/** The last step of a schedule that acts inside an operation. */
-export function lastDuringIn(steps: Schedule): During | undefined {
-  return duringsIn(steps).at(-1);
-}
-
 /**
  * The site of a trial. Failures at one site count as one loss: the same kind of call failed or was
  * short, the same error hit the same operation, or the same operations or faults overlapped.
  */
 export function siteOf(steps: Schedule): string | undefined {
-  const step = lastDuringIn(steps);
+  const step = steps.findLast(isDuring);
   if (step === undefined) return undefined;
   const { outer, at, error } = step;
   const nameOf = (one: Step) => one.operation ?? one.do;

@@ -279,8 +279,7 @@ function summaryOf(search: Search, saved: readonly SavedFailure[]): CrashStates 
   const { points, states, checked, isSampled, folders, recoveries, checkedInRecovery } = search;
   const notes = search.notes.map(crashCauseOf)
     .filter(({ fix }) => !saved.some(({ failure }) => failure.crash!.fix === fix));
-  const counts = { points, states, checked, isSampled, folders, recoveries, checkedInRecovery };
-  return { ...counts, notes };
+  return { points, states, checked, isSampled, folders, recoveries, checkedInRecovery, notes };
 }
 
 /** @param line The last line of the history before the recovery. */

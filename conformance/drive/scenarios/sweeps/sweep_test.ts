@@ -5,7 +5,7 @@ import { declarationsOf, diskStore } from "../../testing/stores.ts";
 import type { Plan } from "../../schedule/plan.ts";
 import type { Sample, TrialOutcome } from "../../schedule/sample.ts";
 import { selectScenarios } from "../select.ts";
-import { lastDuringIn, stepText } from "../../schedule/step.ts";
+import { isDuring, stepText } from "../../schedule/step.ts";
 
 const HAPPENED: TrialOutcome = { hasHappened: true, hasFailed: false };
 
@@ -29,7 +29,8 @@ async function sampleOf(name: string, calls: readonly FileCall[], states: number
 }
 
 /** The point of a trial, as `read(log) 2`. */
-const pointOf = ({ steps }: Plan) => stepText(lastDuringIn(steps)!).match(/ at (\S+( \d+)?)/)![1]!;
+const pointOf = ({ steps }: Plan) =>
+  stepText(steps.findLast(isDuring)!).match(/ at (\S+( \d+)?)/)![1]!;
 
 /** Draws a sample to its end. Returns the plans that are still wanted when their turn comes. */
 function tryAll(sample: Sample, outcomeOf: (plan: Plan) => TrialOutcome = () => HAPPENED): Plan[] {

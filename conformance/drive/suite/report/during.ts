@@ -7,7 +7,7 @@ import { countOf, printable, type Row } from "../../../cli/terminal.ts";
 import { callFaultNamed } from "../../faults/of_calls.ts";
 import { cutPower } from "../../faults/of_nodes.ts";
 import type { CallHit } from "../../schedule/sample.ts";
-import { callKindOf, type During, lastDuringIn, type Step, stepText } from "../../schedule/step.ts";
+import { callKindOf, type During, isDuring, type Step, stepText } from "../../schedule/step.ts";
 import { parseStep } from "../../steps/mod.ts";
 import type { Failure, ScenarioResult } from "../result.ts";
 
@@ -25,7 +25,7 @@ export const UNSEEN =
   "reads and writes of mapped memory are not seen, io_uring is refused with ENOSYS, and calls with several buffers are never short";
 
 /** A call and its answer: `read(db/000003.log) failed with EIO`. */
-export function hitText({ call: { name, file }, member, fault }: CallHit): string {
+function hitText({ call: { name, file }, member, fault }: CallHit): string {
   const { error, lasts } = callFaultNamed(fault)!;
   const call = `${member === undefined ? "" : `${member}'s `}${name}(${file})`;
   if (error === undefined) return `${call} transferred only part of its bytes`;
@@ -35,7 +35,7 @@ export function hitText({ call: { name, file }, member, fault }: CallHit): strin
 
 /** The cause of a failure with a failed call. */
 export function failedCallText({ steps, stepsBefore, failedCall }: Failure): string {
-  const { outer } = lastDuringIn(steps.slice(0, stepsBefore).map(parseStep))!;
+  const { outer } = steps.slice(0, stepsBefore).map(parseStep).findLast(isDuring)!;
   return printable(`during ${nounFor(outer)}, ${hitText(failedCall!)}`);
 }
 
