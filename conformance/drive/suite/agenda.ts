@@ -6,7 +6,7 @@
 import { whyNoStorms } from "../scenarios/drawn.ts";
 import { PLAIN_FIRST } from "../scenarios/select.ts";
 import type { Suite } from "./suite.ts";
-import { inGroups, runnableIn, type Task, tasksOf } from "./tasks.ts";
+import { inGroups, runnableIn, type Task, type TaskResults, tasksOf } from "./tasks.ts";
 
 /** The distance between the seeds of the suite's rounds. The seeds of a campaign lie between them. */
 const ROUND_STRIDE = 100_000;
@@ -16,14 +16,6 @@ const SHARE_OF_DRAWN = { replicated: 0.7, other: 0.3 };
 
 /** The least time that a group of tasks is assumed to take, while it runs. Unit: milliseconds. */
 const ASSUMED_MS = 20_000;
-
-/** What the agenda needs of the suite's results. */
-export interface TaskResults {
-  /** The names of the scenarios that have failed. */
-  readonly failed: readonly string[];
-  /** Gives some tasks their places among the results. */
-  expect(tasks: readonly Task[]): void;
-}
 
 /** Some tasks that one instance takes together. */
 export interface Turn {

@@ -234,11 +234,8 @@ async function run(args: string[], terminal: Io): Promise<number> {
   const adapter = await chosenAdapter(positionals, program, values);
   const scenarios = await chosenScenarios(values);
   if (values.list) {
-    const options = { ...suiteOptionsOf(values, adapter), seed: values.seed ?? 1 };
-    return await listScenarios(scenarios, values.json, io, {
-      subject: await adapter.open(),
-      options,
-    });
+    const store = { options: suiteOptionsOf(values, adapter), subject: await adapter.open() };
+    return await listScenarios(scenarios, values.json, io, store);
   }
   const seconds = values.time === undefined ? undefined : secondsIn("time", values.time);
   if (values.junit !== undefined) await tryOutput(values.junit, "JUnit report");
@@ -419,8 +416,9 @@ interface Driving {
   readonly signal: AbortSignal;
 }
 
-function suiteOptionsOf(values: Values, { defaults }: Chosen): Omit<SuiteOptions, "seed"> {
+function suiteOptionsOf(values: Values, { defaults }: Chosen): SuiteOptions {
   return {
+    seed: values.seed ?? 1,
     runs: values.runs,
     states: values.states,
     skip: values.skip,
@@ -448,9 +446,9 @@ async function driveAll(
   let store: Store | undefined;
   try {
     return await runScenarios(await adapter.open(), scenarios, {
+      ...suiteOptionsOf(values, adapter),
       ...driving,
       ...progress,
-      ...suiteOptionsOf(values, adapter),
       jobs: values.jobs,
       onStart(started, applicable) {
         store = started;

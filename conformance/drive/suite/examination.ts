@@ -138,7 +138,7 @@ export class Examination {
     for (const [i, { seconds = Infinity }] of plans.entries()) {
       if (this.#isOver || overtime >= seconds * (plans.length - i)) break;
       const place = plans.length > 1 ? `run ${i + 1} of ${plans.length}` : "";
-      await this.#take([...plans.slice(i), ...later], place);
+      await this.#record(await this.#attempts.settle([...plans.slice(i), ...later], place));
       overtime += this.#tally.last!.overtime;
     }
     if (this.#watched.length > 0) await this.#sweep(plans[0]!.seed);
@@ -190,7 +190,7 @@ export class Examination {
       const place = `trial ${range.join(" to ")} of ${last}`;
       const outcomes = trials.length > 1
         ? await this.#takeTogether(trials, place)
-        : [await this.#take([...waiting], place)];
+        : [await this.#record(await this.#attempts.settle([...waiting], place))];
       for (const [i, outcome] of outcomes.entries()) {
         sample.note(drawn[plans.indexOf(trials[i]!)]!, outcome);
         waiting.delete(trials[i]!);
@@ -227,11 +227,6 @@ export class Examination {
     if (recurs) this.#tally.add(run, verdict);
     const outcome = await this.#record(recurs ? alone : shared);
     return [...outcomes.slice(0, suspect), outcome];
-  }
-
-  /** Runs the first of some plans, and records its run. */
-  async #take(waiting: readonly Plan[], place: string): Promise<TrialOutcome> {
-    return await this.#record(await this.#attempts.settle(waiting, place));
   }
 
   async #record({ run, verdict }: Attempt): Promise<TrialOutcome> {

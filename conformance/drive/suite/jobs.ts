@@ -8,8 +8,8 @@ import type { Store, Target } from "../protocol/connection.ts";
 import type { ScenarioResult } from "./result.ts";
 import type { Scenario } from "../scenarios/scenario.ts";
 import { Suite, type SuiteOptions } from "./suite.ts";
-import { runnableIn, type Task, tasksOf } from "./tasks.ts";
-import { Agenda, type TaskResults } from "./agenda.ts";
+import { runnableIn, type Task, TaskResults, tasksOf } from "./tasks.ts";
+import { Agenda } from "./agenda.ts";
 import { Headroom } from "./headroom.ts";
 
 /** How a list of scenarios is run. */
@@ -29,58 +29,6 @@ export interface SuiteResults {
   readonly results: readonly ScenarioResult[];
   /** True if the option `seconds` has ended the suite. */
   readonly isTimeUp: boolean;
-}
-
-/** The results so far, by their tasks. */
-class Results implements TaskResults {
-  readonly #all = new Map<Task, ScenarioResult | undefined>();
-  readonly #handedOver = new Set<Task>();
-  readonly #onResult: JobOptions["onResult"];
-
-  constructor(onResult: JobOptions["onResult"]) {
-    this.#onResult = onResult;
-  }
-
-  /** Is a failure being shrunk? */
-  get isShrinking(): boolean {
-    return this.#all.entries()
-      .some(([task, one]) => one?.verdict === "failed" && !this.#handedOver.has(task));
-  }
-
-  /** The names of the scenarios that have failed. */
-  get failed(): string[] {
-    return [...this.#all.values()].flatMap((one) => one?.verdict === "failed" ? one.name : []);
-  }
-
-  /** Gives some tasks their places among the results. */
-  expect(tasks: readonly Task[]): void {
-    for (const task of tasks) this.#all.set(task, undefined);
-  }
-
-  /** Notes a provisional result, in case the task ends early. Only a shorter failure replaces a failure. */
-  note(task: Task, result: ScenarioResult): void {
-    if (this.#all.get(task)?.verdict === "failed" && result.verdict !== "failed") return;
-    this.#all.set(task, { ...result, ...task.seed !== undefined && { seed: task.seed } });
-  }
-
-  /** Takes a final result, and hands it over. */
-  add(task: Task, result: ScenarioResult): void {
-    this.note(task, result);
-    this.#handOver(task);
-  }
-
-  /** Hands over the remaining results, and returns all. */
-  close(): ScenarioResult[] {
-    for (const task of this.#all.keys()) this.#handOver(task);
-    return [...this.#all.values()].filter((one) => one !== undefined);
-  }
-
-  #handOver(task: Task): void {
-    const result = this.#all.get(task);
-    if (result === undefined || this.#handedOver.has(task)) return;
-    this.#handedOver.add(task);
-    this.#onResult?.(result);
-  }
 }
 
 /** The reasons for which the suite stops the scenarios that still run, without an error. */
@@ -113,7 +61,7 @@ export async function runScenarios(
   const began = performance.now();
   const stop = new AbortController();
   const signal = AbortSignal.any([stop.signal, ...options.signal ? [options.signal] : []]);
-  const results = new Results(options.onResult);
+  const results = new TaskResults(options.onResult);
   const first = await Suite.open(subject, { ...options, signal });
   const { store } = first;
   const tasks = await tasksOn(first, scenarios);

@@ -76,14 +76,13 @@ export class Suite implements AsyncDisposable {
     const target = isSource
       ? await testbedCommand(subject as StoreSource, options.fileSystem)
       : subject as Target;
-    const lastingErrors = new Set<string>();
     const team = {
       table: STEPS,
       concurrentRuns: new ConcurrentRuns(),
       starts: new Starts(),
       rightAnswers: new RightAnswers(),
       target,
-      lastingErrors,
+      lastingErrors: new Set<string>(),
       causes: [],
       isOnTestbed: isSource,
     };

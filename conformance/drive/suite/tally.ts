@@ -43,6 +43,8 @@ export class Tally {
   failures = 0;
   /** The run that leaves the verdict unknown: the first with a violation, or else the first unknown run. */
   inconclusive: Run | undefined;
+  /** The last run that was added. */
+  last: Run | undefined;
   /** The known failures that a run has shown. */
   readonly seen = new Set<KnownFailure>();
   /** The known failures that a run may have shown, if another failure had not hidden that. */
@@ -63,7 +65,6 @@ export class Tally {
   #hasUsedBucket = false;
   #slowdown: Slowdown | undefined;
   #commits = 0;
-  #last: Run | undefined;
   #verdict: { readonly verdict: Ranked; readonly reason: string } | undefined;
 
   constructor(scenario: Scenario, store: Store) {
@@ -75,11 +76,6 @@ export class Tally {
     for (const [verb, kinds] of Object.entries(store.kinds)) {
       for (const kind of kinds ?? []) this.#variants[`${verb}:${kind}`] = 0;
     }
-  }
-
-  /** The last run that was added. */
-  get last(): Run | undefined {
-    return this.#last;
   }
 
   /** Notes a plan that this machine cannot run. */
@@ -102,7 +98,7 @@ export class Tally {
 
   /** Adds a run with its verdict. */
   add(run: Run, { verdict, reason = "" }: RunVerdict): void {
-    this.#last = run;
+    this.last = run;
     if (verdict === "unknown") this.addDoubt(run, reason);
     else if (verdict === "violated") this.failures++;
     else if (outranks(verdict, this.#verdict?.verdict)) this.#verdict = { verdict, reason };
@@ -148,7 +144,7 @@ export class Tally {
       this.seen.has(one) || !this.undecided.has(one)
     ).map((one) => ({ ...one, happened: this.seen.has(one) }));
     const untested = hasCrashStates(this.#store) ? [] : [...this.#untested];
-    const { runsAs, plan, bucket, lacksLargeValues, variantsRead } = this.#last ?? {};
+    const { runsAs, plan, bucket, lacksLargeValues, variantsRead } = this.last ?? {};
     return {
       name: this.#scenario.name,
       store: this.#store.name,

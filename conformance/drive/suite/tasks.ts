@@ -1,5 +1,6 @@
 /**
- * Plans the scenarios of a suite for one seed, and gathers those that can share a batch.
+ * Plans the scenarios of a suite for one seed, gathers those that can share a batch, and keeps their
+ * results.
  *
  * @module
  */
@@ -9,6 +10,7 @@ import type { Plan } from "../schedule/plan.ts";
 import type { Scenario } from "../scenarios/scenario.ts";
 import { QUICK } from "../scenarios/select.ts";
 import { untestableIn } from "../schedule/support.ts";
+import type { ScenarioResult } from "./result.ts";
 import type { Suite } from "./suite.ts";
 
 /** A scenario, and its plans or the reason why it has none. */
@@ -35,6 +37,55 @@ export function tasksOf(suite: Suite, scenarios: readonly Scenario[], seed?: num
   return scenarios.map((scenario) => (
     { scenario, plans: suite.plansOf(scenario, seed), ...seed !== undefined && { seed } }
   ));
+}
+
+/** The results so far, by their tasks. */
+export class TaskResults {
+  readonly #all = new Map<Task, ScenarioResult | undefined>();
+  readonly #handedOver = new Set<Task>();
+
+  constructor(readonly onResult?: (result: ScenarioResult) => void) {}
+
+  /** Is a failure being shrunk? */
+  get isShrinking(): boolean {
+    return this.#all.entries()
+      .some(([task, one]) => one?.verdict === "failed" && !this.#handedOver.has(task));
+  }
+
+  /** The names of the scenarios that have failed. */
+  get failed(): string[] {
+    return [...this.#all.values()].flatMap((one) => one?.verdict === "failed" ? one.name : []);
+  }
+
+  /** Gives some tasks their places among the results. */
+  expect(tasks: readonly Task[]): void {
+    for (const task of tasks) this.#all.set(task, undefined);
+  }
+
+  /** Notes a provisional result, in case the task ends early. Only a shorter failure replaces a failure. */
+  note(task: Task, result: ScenarioResult): void {
+    if (this.#all.get(task)?.verdict === "failed" && result.verdict !== "failed") return;
+    this.#all.set(task, { ...result, ...task.seed !== undefined && { seed: task.seed } });
+  }
+
+  /** Takes a final result, and hands it over. */
+  add(task: Task, result: ScenarioResult): void {
+    this.note(task, result);
+    this.#handOver(task);
+  }
+
+  /** Hands over the remaining results, and returns all. */
+  close(): ScenarioResult[] {
+    for (const task of this.#all.keys()) this.#handOver(task);
+    return [...this.#all.values()].filter((one) => one !== undefined);
+  }
+
+  #handOver(task: Task): void {
+    const result = this.#all.get(task);
+    if (result === undefined || this.#handedOver.has(task)) return;
+    this.#handedOver.add(task);
+    this.onResult?.(result);
+  }
 }
 
 /** The most scenarios that share a batch. */
