@@ -173,6 +173,12 @@ export interface ScenarioResult {
   readonly folder?: string;
 }
 
+/** How often some faults or operations have happened in some results. */
+export function timesOf(actions: readonly string[], results: readonly ScenarioResult[]): number {
+  const counts = results.flatMap(({ faults }) => actions.map((action) => faults[action] ?? 0));
+  return counts.reduce((sum, count) => sum + count, 0);
+}
+
 /** The verdicts, worst first. */
 export const BY_SEVERITY: readonly ScenarioVerdict[] = [
   "failed",

@@ -9,7 +9,7 @@ import { cutPower } from "../../faults/of_nodes.ts";
 import type { CallHit } from "../../schedule/sample.ts";
 import { callKindOf, type During, isDuring, type Step, stepText } from "../../schedule/step.ts";
 import { parseStep } from "../../steps/mod.ts";
-import type { Failure, ScenarioResult } from "../result.ts";
+import { type Failure, type ScenarioResult, timesOf } from "../result.ts";
 
 const REACTIONS: Readonly<Record<CallHit["reaction"], string>> = {
   refused: "returned an error",
@@ -83,11 +83,11 @@ export function failedCallRows(failure: Failure): Row[] {
 }
 
 function riskOfIgnoredSyncs(scenarios: readonly ScenarioResult[]): string {
-  const sumOf = (action: string) =>
-    scenarios.filter(({ notedCalls }) => notedCalls)
-      .reduce((sum, { faults }) => sum + (faults[action] ?? 0), 0);
-  if (sumOf(cutPower.name) > 0) return `; ${countOf(sumOf(cutPower.name), "power cut")} followed`;
-  if (sumOf("load") > 0) return `; ${countOf(sumOf("load"), "crash state")} followed`;
+  const noted = scenarios.filter(({ notedCalls }) => notedCalls);
+  const cuts = timesOf([cutPower.name], noted);
+  if (cuts > 0) return `; ${countOf(cuts, "power cut")} followed`;
+  const states = timesOf(["load"], noted);
+  if (states > 0) return `; ${countOf(states, "crash state")} followed`;
   return "; only a power cut could show a resulting loss, and this suite has none";
 }
 

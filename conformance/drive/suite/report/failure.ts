@@ -66,7 +66,7 @@ export const SCRIPT_FOLDER = "reproduce";
 const MISTAKE_IN_FILE = "a mistake in the store's file, which would look the same:";
 
 /** The steps of a schedule in one line. */
-export function scheduleText(steps: readonly string[]): string {
+function scheduleText(steps: readonly string[]): string {
   const omitted = steps.length - STEPS_SHOWN;
   const shown = omitted > 1 ? [`(${omitted} earlier steps)`, ...steps.slice(omitted)] : steps;
   return shown.join("; ") || "no step";

@@ -11,7 +11,7 @@ import { RESTORED_MARK } from "../../run/operator.ts";
 import { hasMechanism, type Mechanism, MECHANISMS } from "../../schedule/mechanisms.ts";
 import type { Scenario } from "../../scenarios/scenario.ts";
 import { STEPS, whyUnavailable } from "../../steps/mod.ts";
-import { type ScenarioResult, type ScenarioVerdict, worstVerdictOf } from "../result.ts";
+import { type ScenarioResult, type ScenarioVerdict, timesOf, worstVerdictOf } from "../result.ts";
 
 /** What a suite has shown of one mechanism. */
 export interface MechanismReport {
@@ -47,25 +47,11 @@ const LEAST_NEW_WRITERS = 3;
 /** The most kinds of fault that a summary names. */
 const FAULTS_SHOWN = 3;
 
-function sumOf(
-  results: readonly ScenarioResult[],
-  countIn: (result: ScenarioResult) => number | undefined,
-): number {
-  return results.reduce((sum, result) => sum + (countIn(result) ?? 0), 0);
-}
-
 /** The faults of some results, the most frequent first: `crash, power cut and 2 more`. */
 function faultsText(results: readonly ScenarioResult[]): string {
-  const titles = [
-    ...Map.groupBy(STEPS.actions.filter(({ isFault }) => isFault), ({ title }) => title),
-  ]
-    .map(([title, all]) => ({
-      title,
-      count: sumOf(
-        results,
-        ({ faults }) => all.reduce((sum, { name }) => sum + (faults[name] ?? 0), 0),
-      ),
-    }))
+  const byTitle = Map.groupBy(STEPS.actions.filter(({ isFault }) => isFault), ({ title }) => title);
+  const titles = [...byTitle]
+    .map(([title, all]) => ({ title, count: timesOf(all.map(({ name }) => name), results) }))
     .filter(({ count }) => count > 0).sort((a, b) => b.count - a.count).map(({ title }) => title);
   const more = titles.length > FAULTS_SHOWN ? ` and ${titles.length - FAULTS_SHOWN} more` : "";
   return titles.length === 0 ? "none" : titles.slice(0, FAULTS_SHOWN).join(", ") + more;
@@ -74,13 +60,14 @@ function faultsText(results: readonly ScenarioResult[]): string {
 /** What a mechanism's runs have tested: `5 changes of writer in 3 runs; faults: crash, isolation`. */
 function testedText(mechanism: Mechanism, results: readonly ScenarioResult[]): string {
   const events = COUNTED[mechanism].flatMap(([event, one, many]) => {
-    const count = sumOf(results, ({ faults }) => faults[event]);
+    const count = timesOf([event], results);
     return count === 0 ? [] : countOf(count, one, many);
   });
+  const sum = (field: "runs" | "commits") => results.reduce((all, one) => all + one[field], 0);
   const subject = [events.slice(0, -1).join(", "), events.at(-1)].filter(Boolean).join(" and ") ||
-    countOf(sumOf(results, ({ commits }) => commits), "commit");
+    countOf(sum("commits"), "commit");
   const where = mechanism === "quorum writes" ? " on some nodes" : "";
-  const runs = countOf(sumOf(results, ({ runs }) => runs), "run");
+  const runs = countOf(sum("runs"), "run");
   return `${subject} in ${runs}; faults${where}: ${faultsText(results)}`;
 }
 
@@ -117,7 +104,7 @@ function reportOn(
   );
   const counted = own.filter(({ verdict }) => verdict !== "skipped");
   const verdict = worstVerdictOf(counted);
-  const writers = sumOf(counted, ({ faults }) => faults[NEW_WRITER]);
+  const writers = timesOf([NEW_WRITER], counted);
   if (verdict === "passed" && name === "failover" && writers < LEAST_NEW_WRITERS) {
     const summary = `${testedText(name, counted)}; a pass needs ${LEAST_NEW_WRITERS} changes`;
     return { name, verdict: "too few", summary };

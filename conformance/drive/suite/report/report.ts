@@ -10,6 +10,7 @@ import {
   decisiveRules,
   type ScenarioResult,
   type ScenarioVerdict,
+  timesOf,
   worstVerdictOf,
 } from "../result.ts";
 import { byCause } from "../same_cause.ts";
@@ -207,8 +208,7 @@ function unreadVariantsOf(scenarios: readonly ScenarioResult[], store: Store): s
 
 function faultsOf(scenarios: readonly ScenarioResult[], store: Store): ReportedFault[] {
   return [...Map.groupBy(STEPS.actions, ({ title }) => title)].map(([name, actions]) => {
-    const counts = scenarios.flatMap(({ faults }) => actions.map((one) => faults[one.name] ?? 0));
-    const count = counts.reduce((sum, one) => sum + one, 0);
+    const count = timesOf(actions.map((one) => one.name), scenarios);
     if (count > 0) return { name, count };
     const untested = whyUnavailable(actions[0]!.name, store) ?? lackFor(actions[0]!.name, store);
     return { name, count, untested: untested ?? "not in any scenario that ran" };

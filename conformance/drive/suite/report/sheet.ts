@@ -16,15 +16,12 @@ import { byCause } from "../same_cause.ts";
 import { explanationOf } from "./failure.ts";
 import type { DriveReport } from "./report.ts";
 import {
+  coverageRows,
   detailOf,
   isSummedUp,
-  omissionsText,
-  protocolText,
-  serverText,
   sizeText,
   summedUp,
   unusedText,
-  variantsText,
   whyNotRun,
 } from "./text.ts";
 
@@ -62,7 +59,7 @@ function failureOf(same: readonly ScenarioResult[], replayOf: ReplayOf): Failure
 }
 
 function notesOf(report: DriveReport): LabelledLines[] {
-  const { error, notRun, faults, untested, runsAs } = report;
+  const { error, notRun, faults, untested } = report;
   const happened = faults.filter(({ count }) => count > 0);
   return linesOf([
     ["Error", error?.split("\n") ?? []],
@@ -77,11 +74,7 @@ function notesOf(report: DriveReport): LabelledLines[] {
     ["Note", report.notes],
     ["Faults", happened.map(({ name, count }) => `${name} ${count}`).join(", ") || "none"],
     ...crashStateRows(report),
-    ["Protocol", protocolText(report)],
-    ["Variants", variantsText(report)],
-    ["Left out", omissionsText(report)],
-    ["S3 server", serverText(report)],
-    ["Ran as", runsAs ?? []],
+    ...coverageRows(report),
   ]);
 }
 

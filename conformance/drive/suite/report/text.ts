@@ -10,6 +10,7 @@ import {
   labelledRows,
   type Page,
   printable,
+  type Row,
   type Style,
   textOf,
   unwrappedRow,
@@ -273,7 +274,7 @@ const NO_LARGE_VALUES =
   'bytes, or does not keep the `padded` of an ["append", key, value, padded]';
 
 /** What was not tested: one line for each reason, except for faults that the machine lacks. */
-export function omissionsText({ faults, untested, scenarios }: DriveReport): string[] {
+function omissionsText({ faults, untested, scenarios }: DriveReport): string[] {
   const declared = untested.flatMap((one) => one.faults);
   const absent = faults.filter((one) => one.untested && !declared.includes(one.name));
   const lines = [...Map.groupBy(absent, (one) => one.untested!)].map(([why, all]) =>
@@ -283,7 +284,7 @@ export function omissionsText({ faults, untested, scenarios }: DriveReport): str
 }
 
 /** How many runs each of the store's variants and kinds has had: a line for each subject. */
-export function variantsText({ scenarios, unreadVariants }: DriveReport): string[] {
+function variantsText({ scenarios, unreadVariants }: DriveReport): string[] {
   const counts = scenarios.flatMap(({ variants = {} }) => Object.entries(variants))
     .filter(([variant]) => !unreadVariants.includes(variant.split("=")[0]!));
   const totals = [...Map.groupBy(counts, ([variant]) => variant)].map(([variant, all]) => {
@@ -299,7 +300,7 @@ export function variantsText({ scenarios, unreadVariants }: DriveReport): string
 }
 
 /** How many invariants of the protocol the store's `events` have triggered, and their names. */
-export function protocolText({ scenarios }: DriveReport): string[] {
+function protocolText({ scenarios }: DriveReport): string[] {
   const all = scenarios.flatMap(({ protocolChecks = {} }) => Object.entries(protocolChecks));
   if (all.length === 0) return [];
   const triggered = new Set(all.filter(([, checks]) => checks > 0).map(([id]) => id));
@@ -311,7 +312,7 @@ export function protocolText({ scenarios }: DriveReport): string[] {
 }
 
 /** What the probe of the S3 server has found, if the store has a bucket. */
-export function serverText({ serverFlaws }: DriveReport): string[] {
+function serverText({ serverFlaws }: DriveReport): string[] {
   if (serverFlaws === undefined) return [];
   if (serverFlaws.length === 0) return ["passed the check of its conditional writes"];
   return [
@@ -348,19 +349,22 @@ function briefFaultLines(report: DriveReport, page: Page): string[] {
 
 const isFailedCall = ({ name, count }: ReportedFault) => name === "failed call" && count > 0;
 
+/** The rows on what the runs have covered and left out, and on their circumstances. */
+export function coverageRows(report: DriveReport): Row[] {
+  return [
+    ["Protocol", protocolText(report)],
+    ["Variants", variantsText(report)],
+    ["Left out", omissionsText(report)],
+    ["S3 server", serverText(report)],
+    ["Ran as", report.runsAs === undefined ? [] : printable(report.runsAs)],
+  ];
+}
+
 /** Formats the faults that happened, and one line for each reason why others did not. */
 function faultLines(report: DriveReport, page: Page): string[] {
-  const { runsAs } = report;
-  return [
-    ...happenedLines(report, page),
-    ...labelledRows(crashStateRows(report), page),
-    ...labelled("Calls", report.faults.some(isFailedCall) ? UNSEEN : [], page),
-    ...labelled("Protocol", protocolText(report), page),
-    ...labelled("Variants", variantsText(report), page),
-    ...labelled("Left out", omissionsText(report), page),
-    ...labelled("S3 server", serverText(report), page),
-    ...labelled("Ran as", runsAs === undefined ? [] : printable(runsAs), page),
-  ];
+  const calls: Row = ["Calls", report.faults.some(isFailedCall) ? UNSEEN : []];
+  const rows = [...crashStateRows(report), calls, ...coverageRows(report)];
+  return [...happenedLines(report, page), ...labelledRows(rows, page)];
 }
 
 /** The lines on untested faults are not wrapped, because a line may end in a command. */
