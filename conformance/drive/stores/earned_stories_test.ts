@@ -5,7 +5,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { FAULTS } from "../faults/of_nodes.ts";
 import type { Scenario } from "../scenarios/scenario.ts";
 import { SCENARIOS } from "../scenarios/select.ts";
-import { actionsIn } from "../steps/mod.ts";
+import { actionsIn, STEPS } from "../steps/mod.ts";
 import { partsOf } from "../schedule/step.ts";
 import { declarationsOf, diskStore } from "../testing/stores.ts";
 import { LOSSES, PUBLIC_BUGS } from "./losses.ts";

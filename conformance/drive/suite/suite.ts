@@ -77,7 +77,6 @@ export class Suite implements AsyncDisposable {
     const target = isSource
       ? await testbedCommand(subject as StoreSource, options.fileSystem)
       : subject as Target;
-    const lastingErrors = new Set<string>();
     const team = {
       table: STEPS,
       // Only the testbed has the permission to measure the load.
@@ -85,7 +84,7 @@ export class Suite implements AsyncDisposable {
       starts: new Starts(),
       rightAnswers: new RightAnswers(),
       target,
-      lastingErrors,
+      lastingErrors: new Set<string>(),
       causes: [],
       isOnTestbed: isSource,
     };

@@ -7,9 +7,9 @@ import { countOf, printable, type Row } from "../../../cli/terminal.ts";
 import { callFaultNamed } from "../../faults/of_calls.ts";
 import { cutPower } from "../../faults/of_nodes.ts";
 import type { CallHit } from "../../schedule/sample.ts";
-import { callKindOf, type During, lastDuringIn, type Step, stepText } from "../../schedule/step.ts";
+import { callKindOf, type During, isDuring, type Step, stepText } from "../../schedule/step.ts";
 import { parseStep } from "../../steps/mod.ts";
-import type { Failure, ScenarioResult } from "../result.ts";
+import { type Failure, type ScenarioResult, timesOf } from "../result.ts";
 
 const REACTIONS: Readonly<Record<CallHit["reaction"], string>> = {
   refused: "returned an error",
@@ -25,7 +25,7 @@ export const UNSEEN =
   "reads and writes of mapped memory are not seen, io_uring is refused with ENOSYS, and calls with several buffers are never short";
 
 /** A call and its answer: `read(db/000003.log) failed with EIO`. */
-export function hitText({ call: { name, file }, member, fault }: CallHit): string {
+function hitText({ call: { name, file }, member, fault }: CallHit): string {
   const { error, lasts } = callFaultNamed(fault)!;
   const call = `${member === undefined ? "" : `${member}'s `}${name}(${file})`;
   if (error === undefined) return `${call} transferred only part of its bytes`;
@@ -35,7 +35,7 @@ export function hitText({ call: { name, file }, member, fault }: CallHit): strin
 
 /** The cause of a failure with a failed call. */
 export function failedCallText({ steps, stepsBefore, failedCall }: Failure): string {
-  const { outer } = lastDuringIn(steps.slice(0, stepsBefore).map(parseStep))!;
+  const { outer } = steps.slice(0, stepsBefore).map(parseStep).findLast(isDuring)!;
   return printable(`during ${nounFor(outer)}, ${hitText(failedCall!)}`);
 }
 
@@ -83,11 +83,11 @@ export function failedCallRows(failure: Failure): Row[] {
 }
 
 function riskOfIgnoredSyncs(scenarios: readonly ScenarioResult[]): string {
-  const sumOf = (action: string) =>
-    scenarios.filter(({ notedCalls }) => notedCalls)
-      .reduce((sum, { faults }) => sum + (faults[action] ?? 0), 0);
-  if (sumOf(cutPower.name) > 0) return `; ${countOf(sumOf(cutPower.name), "power cut")} followed`;
-  if (sumOf("load") > 0) return `; ${countOf(sumOf("load"), "crash state")} followed`;
+  const noted = scenarios.filter(({ notedCalls }) => notedCalls);
+  const cuts = timesOf([cutPower.name], noted);
+  if (cuts > 0) return `; ${countOf(cuts, "power cut")} followed`;
+  const states = timesOf(["load"], noted);
+  if (states > 0) return `; ${countOf(states, "crash state")} followed`;
   return "; only a power cut could show a resulting loss, and this suite has none";
 }
 
