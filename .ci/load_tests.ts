@@ -21,7 +21,12 @@ function testsIn(folder: string): string[] {
 }
 
 async function load(paths: readonly string[]): Promise<void> {
-  for (const path of paths) await import(new URL(`../${path}`, import.meta.url).href);
+  for (const path of paths) {
+    // Once `node:test` has tests, an error at the top level ends the loading without failing the run.
+    await import(new URL(`../${path}`, import.meta.url).href).catch((error) => {
+      Deno.test(`${path} loads`, () => Promise.reject(error));
+    });
+  }
 }
 
 /** Loads the quick tests below a folder, except those whose path matches `except`. */
