@@ -17,7 +17,7 @@ export interface Fault {
   readonly title: string;
   /** What happens to each node, in one sentence. */
   readonly summary: string;
-  /** The word that selects the fault's scenarios. A group of `DRAWN_FAULTS` has a random scenario. */
+  /** The word that selects the fault's scenarios. */
   readonly group: string;
   readonly effect: Effect;
   /** The effect on a node that may be the writer, if that differs from `effect`. */
@@ -258,14 +258,6 @@ export const FAULTS: readonly Fault[] = [
   },
   slowSync,
 ];
-
-/**
- * The faults of generated schedules, which any node can get. The interceptor and the relay slow a store, and
- * some machines refuse them.
- */
-export const DRAWN_FAULTS: readonly Fault[] = FAULTS.filter(({ needs, isFromStorage }) =>
-  needs !== "interceptor" && needs !== "relay" && !isFromStorage
-);
 
 /** The fault of this name, if there is one. */
 export function faultNamed(name: string): Fault | undefined {
