@@ -216,8 +216,8 @@ class Driver {
   #testbed: Promise<Testbed> | undefined;
   /** Present from the first run of a store with a bucket. */
   #objects: ObjectStorage | undefined;
-  /** The trap of the `intercept-call` that has not been released, and its interceptor. */
-  #trapped: { readonly trap: Trap; readonly interceptor: Interceptor } | undefined;
+  /** The interceptor of the `intercept-call` that has not been released. */
+  #trapped: Interceptor | undefined;
   /** The relay of the `intercept-message` that has not been released. */
   #trappedRelay: Promise<Relay> | undefined;
   /** The node that was last seen as the writer. */
@@ -375,10 +375,9 @@ class Driver {
   interceptCall({ node, call, fault = HOLD }: Requests["intercept-call"]): Promise<Reply> {
     const { cluster } = this;
     const target = node ? cluster.named(node) : cluster.nodes[0]!;
-    const interceptor = cluster.interceptorOf(target);
     const trap = new Trap(target.dir, call && { call, fault: callFaultNamed(fault) ?? HOLD });
-    this.#trapped = { trap, interceptor };
-    interceptor.handler = trap;
+    this.#trapped = cluster.interceptorOf(target);
+    this.#trapped.trap = trap;
     return trap.met;
   }
 
@@ -396,10 +395,10 @@ class Driver {
     this.#trappedRelay = undefined;
     const requests = this.#objects?.proxy.release();
     if (this.#trapped === undefined) return { outcome: "ok", ...requests && { requests } };
-    const { trap, interceptor } = this.#trapped;
+    const calls = this.#trapped.trap!.release();
+    this.#trapped.trap = undefined;
     this.#trapped = undefined;
-    interceptor.handler = undefined;
-    return { outcome: "ok", calls: trap.release() };
+    return { outcome: "ok", calls };
   }
 
   /** Creates the store's tables. */

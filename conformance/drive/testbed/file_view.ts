@@ -93,7 +93,8 @@ export class FileView {
     if (this.#shown.has(path) || !existsSync(path)) return;
     this.#shown.add(path);
     this.show(dirname(path));
-    const real = this.#follow(path);
+    // This resolves the links in all but the last part of the path.
+    const real = join(realpathSync(dirname(path)), basename(path));
     if (this.#covers.has(real)) return;
     const stats = lstatSync(real);
     if (stats.isSymbolicLink()) {
@@ -139,11 +140,6 @@ export class FileView {
     const options = { env: SYSTEM_ENV, encoding: "utf8" } as const;
     const { status, stderr } = spawnSync("mount", ["-n", "--all", "--fstab", table], options);
     if (status !== 0) throw new AdapterError(`the testbed cannot isolate a node: ${stderr.trim()}`);
-  }
-
-  /** Resolves the links in all but the last part of a path. */
-  #follow(path: string): string {
-    return join(realpathSync(dirname(path)), basename(path));
   }
 
   #cover(path: string): void {

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Feature } from "../faults/of_nodes.ts";
-import type { ChildProcess } from "node:child_process";
+import type { ChildProcess, StdioOptions } from "node:child_process";
 import {
   chmodSync,
   chownSync,
@@ -38,17 +38,6 @@ const MAX_KEPT = 2 ** 27;
 /** The largest contents that are copied after every power cut. Unit: bytes. */
 const MAX_AFTER_CUT = 2 ** 22;
 
-/** The parts of a machine. */
-export interface MachineParts {
-  readonly host: string;
-  readonly port: number;
-  readonly folders: MachineFolders;
-  readonly disk: Disk;
-  readonly processes: Processes;
-  readonly confinement: Confinement;
-  readonly network: TestbedNetwork | undefined;
-}
-
 /** Makes the folders of the machine with a number. Only its user, if it has one, may write there. */
 export function makeFolders(home: string, number: number, user?: number): MachineFolders {
   const own = `${home}/machines/${number}`;
@@ -70,13 +59,6 @@ export function makeFolders(home: string, number: number, user?: number): Machin
 
 /** A machine. It outlives the runs on it. */
 export class Machine {
-  readonly host: string;
-  readonly port: number;
-  readonly folders: MachineFolders;
-  readonly disk: Disk;
-  readonly processes: Processes;
-  /** Undefined without namespaces. */
-  readonly network: TestbedNetwork | undefined;
   /** For each power cut of this run, the files that it has changed. */
   cuts: ChangedFile[][] = [];
   /** When this run began. Unit: milliseconds since 1970. */
@@ -90,15 +72,18 @@ export class Machine {
   readonly #confinement: Confinement;
   readonly #afterCut: string;
 
-  constructor(parts: MachineParts) {
-    this.host = parts.host;
-    this.port = parts.port;
-    this.folders = parts.folders;
-    this.disk = parts.disk;
-    this.processes = parts.processes;
-    this.network = parts.network;
-    this.#confinement = parts.confinement;
-    this.#afterCut = `${parts.folders.own}/after-cut`;
+  /** @param network Undefined without namespaces. */
+  constructor(
+    readonly host: string,
+    readonly port: number,
+    readonly folders: MachineFolders,
+    readonly disk: Disk,
+    readonly processes: Processes,
+    readonly network: TestbedNetwork | undefined,
+    confinement: Confinement,
+  ) {
+    this.#confinement = confinement;
+    this.#afterCut = `${folders.own}/after-cut`;
   }
 
   /** The user of the machine's programs, if that is not the testbed's. */
@@ -122,20 +107,12 @@ export class Machine {
       recording ? straceCommand(interceptor !== undefined) : [],
     );
     const env = { ...confined.env, ...this.variables, ...intercepted?.variables };
-    const options = { ...confined, env };
-    if (recording === undefined) {
-      const child = this.processes.spawn(command, {
-        ...options,
-        stdio: ["ignore", output, output],
-      });
-      interceptor?.serve(child);
-      return child;
-    }
-    const before = `${recording}/${BEFORE}`;
-    if (!existsSync(before)) copyTree(this.disk.dir, before);
-    const calls = openOutput(recording, this.user);
-    const child = this.processes.spawn(command, { ...options, stdio: [calls, output, output] });
-    closeSync(calls);
+    const before = recording && `${recording}/${BEFORE}`;
+    if (before && !existsSync(before)) copyTree(this.disk.dir, before);
+    const calls = recording ? openOutput(recording, this.user) : "ignore";
+    const stdio: StdioOptions = [calls, output, output];
+    const child = this.processes.spawn(command, { ...confined, env, stdio });
+    if (calls !== "ignore") closeSync(calls);
     interceptor?.serve(child);
     return child;
   }

@@ -107,7 +107,6 @@ function parentFor({ isolation, isRoot }: TestbedOptions): string {
 
 /** The machines of one testbed, in a temporary folder. */
 export class Testbed {
-  readonly options: TestbedOptions;
   readonly #home: string;
   readonly #memoryMib: number;
   /** Undefined without namespaces. */
@@ -119,8 +118,7 @@ export class Testbed {
   /** Testbeds without namespaces share their ports, and those without root share `/tmp`. */
   readonly #firstPort = drawFirstPort();
 
-  private constructor(options: TestbedOptions, memoryMib: number) {
-    this.options = options;
+  private constructor(readonly options: TestbedOptions, memoryMib: number) {
     this.#memoryMib = memoryMib;
     this.#home = realpathSync(mkdtempSync(`${parentFor(options)}/redoubt-testbed-`));
   }
@@ -189,19 +187,14 @@ export class Testbed {
   async #build(number: number): Promise<Machine> {
     const user = this.options.isRoot ? FIRST_USER + number : undefined;
     const folders = makeFolders(this.#home, number, user);
-    const network = this.#network;
-    const link = await network?.plugIn(number);
+    const link = await this.#network?.plugIn(number);
     const confinement = await this.#confine(folders, user);
     const mirror = confinement.view && confinement.view.root + folders.disk;
-    return new Machine({
-      host: link?.host ?? "127.0.0.1",
-      port: this.#firstPort + PORTS * number,
-      folders,
-      disk: new Disk({ ...this.options, home: this.#home, mountPoint: folders.disk, mirror }),
-      processes: link ? new NamespaceProcesses(link.namespace) : new PlainProcesses(),
-      confinement,
-      network,
-    });
+    const host = link?.host ?? "127.0.0.1";
+    const port = this.#firstPort + PORTS * number;
+    const disk = new Disk({ ...this.options, home: this.#home, mountPoint: folders.disk, mirror });
+    const processes = link ? new NamespaceProcesses(link.namespace) : new PlainProcesses();
+    return new Machine(host, port, folders, disk, processes, this.#network, confinement);
   }
 
   #confine(folders: MachineFolders, user?: number): Confinement | Promise<Confinement> {

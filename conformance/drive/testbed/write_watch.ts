@@ -22,13 +22,15 @@ interface Fingerprint {
   readonly checksum: number;
 }
 
+const stampOf = ({ size, mtimeMs }: Stats) => `${size} ${mtimeMs}`;
+
 /** Watches one folder, in any number of periods. */
 export class WriteWatch {
   /** Some of the files that have changed during a period. */
   readonly changed = new Set<string>();
   readonly #folder: string;
   readonly #list: () => ReadonlyMap<string, Stats>;
-  #before: ReadonlyMap<string, Fingerprint> | undefined;
+  #before: Map<string, Fingerprint> | undefined;
 
   /** @param list Returns the files to watch, by their paths below `folder`. */
   constructor(folder: string, list: () => ReadonlyMap<string, Stats>) {
@@ -39,19 +41,20 @@ export class WriteWatch {
   /** Begins a period, unless a period is open or a change is known. Returns true if it began one. */
   begin(): boolean {
     if (this.#before !== undefined || this.changed.size > 0) return false;
-    this.#before = new Map(
-      this.#stamps().map(([path, stamp]) => [path, { stamp, checksum: this.#checksumOf(path) }]),
-    );
+    this.#before = new Map();
+    for (const [path, stats] of this.#list()) {
+      this.#before.set(path, { stamp: stampOf(stats), checksum: this.#checksumOf(path) });
+    }
     return true;
   }
 
   /** Adds the changes of the open period to {@link changed}. */
   update(): void {
     if (this.#before === undefined) return;
-    for (const [path, stamp] of this.#stamps()) {
+    for (const [path, stats] of this.#list()) {
       if (this.changed.size === MAX_CHANGED) return;
       const before = this.#before.get(path);
-      const isSame = before?.stamp === stamp && before.checksum === this.#checksumOf(path);
+      const isSame = before?.stamp === stampOf(stats) && before.checksum === this.#checksumOf(path);
       if (!isSame) this.changed.add(path);
     }
   }
@@ -59,13 +62,6 @@ export class WriteWatch {
   /** Ends the period. Its changes since the last {@link update} do not count. */
   end(): void {
     this.#before = undefined;
-  }
-
-  #stamps(): (readonly [path: string, stamp: string])[] {
-    return [...this.#list()].map(([path, { size, mtimeMs }]) => [
-      path,
-      `${size} ${mtimeMs}`,
-    ]);
   }
 
   #checksumOf(path: string): number {

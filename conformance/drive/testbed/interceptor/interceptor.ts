@@ -12,8 +12,9 @@ import { text } from "node:stream/consumers";
 import { setImmediate as yieldToEvents } from "node:timers/promises";
 import type { Command } from "../../api/adapter.ts";
 import { backOff, unlessThrows } from "../system.ts";
-import { Libc } from "./libc.ts";
+import { Libc, LONGEST_WAIT_MS, POLLIN } from "./libc.ts";
 import { FILE_SYSCALLS, type FileSyscall, OWN } from "./system_calls.ts";
+import type { Trap } from "./trap.ts";
 import { borrow, WaitingCall } from "./waiting_call.ts";
 import { INSTALLS_FILTER, IS_INTERCEPTED } from "./arguments.ts";
 
@@ -21,7 +22,6 @@ const RECEIVE = 0xc0502100;
 const SET_FLAGS = 0x40082104;
 /** Switches between caller and interceptor on one processor. Kernels before 6.6 ignore the request. */
 const SYNC_WAKE_UP = 1;
-const POLLIN = 1;
 const POLLHUP = 16;
 
 /** The number of words in a `struct seccomp_notif`. */
@@ -31,23 +31,15 @@ const NOTIFICATION_WORDS = 10;
 const MOMENT = new BigInt64Array([0n, 200_000n]);
 const BURST_MS = 2;
 
-/** Node.js does not exit while one of its threads waits. */
-const LONGEST_WAIT_MS = 100;
-
 const ADOPTION_POLL_MS = 10;
 
 /** The time in which the program of a probe must end. */
 const PROBE_MS = 10_000;
 
-/** Answers intercepted calls. */
-export interface CallHandler {
-  decide(call: WaitingCall): void;
-}
-
 /** The interceptor of one machine. */
 export class Interceptor {
-  /** Without a handler, every call passes. */
-  handler: CallHandler | undefined;
+  /** Answers the intercepted calls. Without a trap, every call passes. */
+  trap: Trap | undefined;
   /** How many syncs have been delayed. */
   slowSyncs = 0;
   readonly #libc: Libc;
@@ -62,12 +54,6 @@ export class Interceptor {
     this.#libc = libc;
     this.#launcher = launcher;
     this.#kinds = new Map(FILE_SYSCALLS.map((kind) => [kind.numbers[libc.architecture], kind]));
-  }
-
-  /** May this process copy descriptors at all? A container may refuse that. */
-  mayBorrow(): boolean {
-    const copy = borrow(this.#libc, process.pid, 1);
-    return this.#libc.syscall(OWN.close, copy) === 0;
   }
 
   /** Delays every later sync, and releases the syncs that are being delayed. Unit: milliseconds. */
@@ -130,8 +116,8 @@ export class Interceptor {
   #admit(call: WaitingCall): void {
     clearTimeout(this.#delayed.get(call));
     this.#delayed.delete(call);
-    if (this.handler === undefined) call.pass();
-    else this.handler.decide(call);
+    if (this.trap === undefined) call.pass();
+    else this.trap.decide(call);
   }
 }
 
@@ -148,8 +134,10 @@ export async function whyNoInterceptor(launcher: Command): Promise<string | unde
   if (process.platform !== "linux") return need;
   const libc = await Libc.load().catch(({ message }: Error) => `${need}: ${message}`);
   if (typeof libc === "string") return libc.split("\n")[0];
+  // A container may refuse to let this process copy descriptors at all.
+  const mayBorrow = libc.syscall(OWN.close, borrow(libc, process.pid, 1)) === 0;
+  if (!mayBorrow) return "needs pidfd_getfd (in Docker: --cap-add=SYS_PTRACE)";
   const interceptor = new Interceptor(libc, launcher);
-  if (!interceptor.mayBorrow()) return "needs pidfd_getfd (in Docker: --cap-add=SYS_PTRACE)";
   const [program, ...args] = interceptor.around(["true"]).command;
   const options = { timeout: PROBE_MS, killSignal: "SIGKILL" } as const;
   const child = spawn(program!, args, { ...options, stdio: ["ignore", "ignore", "pipe"] });

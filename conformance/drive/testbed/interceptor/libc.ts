@@ -18,6 +18,11 @@ interface Binding {
   addressOf(bytes: ArrayBufferView): bigint;
 }
 
+export const POLLIN = 1;
+
+/** The limit on one `poll`, because Node.js does not exit while one of its threads waits. */
+export const LONGEST_WAIT_MS = 100;
+
 const LIBRARY = "libc.so.6";
 
 /** A system call has a number and up to six arguments. */

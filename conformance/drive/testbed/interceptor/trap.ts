@@ -11,7 +11,6 @@ import { constants } from "node:os";
 import type { CallPoint, FileCall, Reply } from "../../api/adapter.ts";
 import { type CallFault, HOLD, isSameCall } from "../../faults/of_calls.ts";
 import { patternOf } from "../path_patterns.ts";
-import type { CallHandler } from "./interceptor.ts";
 import type { WaitingCall } from "./waiting_call.ts";
 
 /** The calls that need room on the disk, besides an `open` that creates its file. */
@@ -27,8 +26,8 @@ export interface Target {
   readonly fault: CallFault | typeof HOLD;
 }
 
-/** The handler of an interceptor during one step. */
-export class Trap implements CallHandler {
+/** Answers the calls of an interceptor during one step. */
+export class Trap {
   readonly #dir: string;
   readonly #target: Target | undefined;
   readonly #calls: FileCall[] = [];

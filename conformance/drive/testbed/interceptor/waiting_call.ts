@@ -134,11 +134,8 @@ export class WaitingCall {
   /** Makes the call on the same open file, so that the caller's position in the file moves too. */
   #inItsStead(...args: readonly SyscallArgument[]): number {
     const status = unlessThrows(() => readFileSync(`/proc/${this.#thread}/status`, "utf8")) ?? "";
-    const copy = borrow(
-      this.#libc,
-      Number(/Tgid:\s*(\d+)/.exec(status)?.[1] ?? 0),
-      this.#descriptor,
-    );
+    const pid = Number(/Tgid:\s*(\d+)/.exec(status)?.[1] ?? 0);
+    const copy = borrow(this.#libc, pid, this.#descriptor);
     const result = this.#libc.syscall(this.kind.numbers, copy, ...args);
     this.#libc.syscall(OWN.close, copy);
     return result;

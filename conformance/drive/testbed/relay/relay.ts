@@ -5,7 +5,7 @@
  * @module
  */
 import { closeSync, constants, openSync } from "node:fs";
-import { Libc } from "../interceptor/libc.ts";
+import { Libc, LONGEST_WAIT_MS, POLLIN } from "../interceptor/libc.ts";
 import { OWN } from "../interceptor/system_calls.ts";
 import { runTool, shell } from "../system.ts";
 import { Traffic } from "./traffic.ts";
@@ -14,16 +14,12 @@ const TUN = "/dev/net/tun";
 const TUNSETIFF = 0x400454ca;
 /** `IFF_TAP | IFF_NO_PI`: Ethernet frames, with no header of the device. */
 const PLAIN_FRAMES = 0x1002;
-const POLLIN = 1;
 
 /** Without offloads, the kernel gives the device no frame above the usual MTU. */
 const FRAME_BYTES = 2048;
 
 /** The most frames that are read before other work has its turn. */
 const BURST = 256;
-
-/** Node.js does not exit while one of its threads waits. */
-const LONGEST_WAIT_MS = 100;
 
 /** Makes a tap device, which lasts until the returned descriptor is closed. */
 function openTap(libc: Libc, name: string): number {

@@ -40,13 +40,11 @@ export function minio({ host, port, dir }: ServerPlace): Command {
 
 /** A running server. It ends with the processes of its machine. */
 export class S3Server {
-  readonly place: ServerPlace;
   /** Where the server differs from S3. Each text completes "the server ...". */
   flaws: readonly string[] = [];
   readonly #client: AwsClient;
 
-  private constructor(place: ServerPlace) {
-    this.place = place;
+  private constructor(readonly place: ServerPlace) {
     const { accessKey: accessKeyId, secretKey: secretAccessKey } = place;
     const scope = { service: "s3", region: REGION };
     this.#client = new AwsClient({ accessKeyId, secretAccessKey, ...scope, retries: 0 });
@@ -71,7 +69,7 @@ export class S3Server {
     Promise.all([text(child.stdout!), text(child.stderr!), once(child, "close")])
       .then(([output, errors]) => lastWords = (errors || output).trim().split("\n").at(-1));
     const began = performance.now();
-    while (!await server.#isReady()) {
+    while (!await server.#takesWrite().catch(() => false)) {
       if (lastWords !== undefined || performance.now() > began + START_MS) {
         throw new AdapterError(
           `the S3 server did not start: ${lastWords ?? `no answer in ${START_MS / 1000} s`}`,
@@ -94,12 +92,9 @@ export class S3Server {
     return response;
   }
 
-  async #isReady(): Promise<boolean> {
-    const write = async () => {
-      await this.#request("PUT", "probe");
-      return (await this.#request("PUT", "probe/old", {}, "old")).ok;
-    };
-    return await write().catch(() => false);
+  async #takesWrite(): Promise<boolean> {
+    await this.#request("PUT", "probe");
+    return (await this.#request("PUT", "probe/old", {}, "old")).ok;
   }
 
   async #probe(): Promise<void> {

@@ -14,13 +14,11 @@ const QUOTED = { before: 3, from: 12 };
 
 /** A server and its proxy. */
 export class ObjectStorage {
-  readonly proxy: Proxy;
   readonly #server: S3Server;
   #buckets = 0;
 
-  private constructor(server: S3Server, proxy: Proxy) {
+  private constructor(server: S3Server, readonly proxy: Proxy) {
     this.#server = server;
-    this.proxy = proxy;
   }
 
   /**
@@ -108,9 +106,8 @@ export class RunBucket {
   get #quoted(): string[] {
     const first = this.#writes.findIndex(({ fault }) => fault);
     const from = first < 0 ? -QUOTED.from : Math.max(0, first - QUOTED.before);
-    return this.#writes.slice(from, first < 0 ? undefined : first + QUOTED.from).map(textOf).map(
-      shortened,
-    );
+    const to = first < 0 ? undefined : first + QUOTED.from;
+    return this.#writes.slice(from, to).map(textOf).map(shortened);
   }
 }
 
