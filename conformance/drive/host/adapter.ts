@@ -60,10 +60,6 @@ const LOOKUP_MS = 100;
 /** The most lines of a trace in one reply. The whole trace of a soak exceeds a reply's size limit. */
 const EVENTS_PER_REPLY = 50_000;
 
-const NO_MAINTENANCE = { maintain: "the store has no `maintenance`" };
-
-const NO_FOLDER = { "hide-object": "the store has no `bucket`, and its `archive` no `folder`" };
-
 /** The subject of the operator's calls on volumes, which take turns. */
 const VOLUMES = "volumes";
 
@@ -141,19 +137,12 @@ function inSlots<Handlers extends object>(handlers: Handlers): Handlers {
 
 async function helloOf(store: ServerStore, options: TestbedOptions): Promise<Hello> {
   const nodes = nodesOf(store);
-  const declared = declarationsOf(store);
   const hasOneWriter = store.fixedLeader !== undefined || frontendsAmong(nodes).length === 1;
-  const faults = await declareFaults(nodes.length, {
-    canRepair: store.repair !== undefined,
-    toleratesWipes: declared.tolerates.wiped !== "none",
-    hasBucket: Boolean(store.bucket),
-    usesDisks: store.commitsTo !== "bucket",
-    canClose: store.close !== undefined,
-  }, options);
+  const faults = await declareFaults(store, options);
   const actions = ["writer", "failover", ...ON_VOLUMES, "events"] as const;
   const maintenance = Object.keys(store.maintenance ?? {});
   return {
-    ...declared,
+    ...declarationsOf(store),
     maintenance,
     kinds: kindsOf(store),
     capabilities: [
@@ -167,8 +156,8 @@ async function helloOf(store: ServerStore, options: TestbedOptions): Promise<Hel
     ],
     unavailable: {
       ...faults.unavailable,
-      ...maintenance.length === 0 && NO_MAINTENANCE,
-      ...NO_FOLDER,
+      ...maintenance.length === 0 && { maintain: "the store has no `maintenance`" },
+      "hide-object": "the store has no `bucket`, and its `archive` no `folder`",
     },
     untestable: faults.untestable,
     jobs: jobsFor(nodes.length),
@@ -294,10 +283,9 @@ class Driver {
   }
 
   async #reset(request: Requests["reset"]): Promise<Reply> {
-    const { volume } = request;
-    this.#firstVolume = volume;
+    this.#firstVolume = request.volume;
     return await this.#begin(request, async () => {
-      await this.#untilReady(volume);
+      await this.#untilReady(request.volume);
       await this.cluster.prepareFaults();
     });
   }
@@ -585,7 +573,7 @@ class Driver {
 
   async removeMember(name: string): Promise<Reply> {
     const node = this.cluster.named(name);
-    node.note("remove-member");
+    node.record.note("remove-member");
     const remove = (cluster: TestbedCluster) => this.#store.removeMember!(node, cluster);
     const reply = await this.act(`removal of ${name}`, remove);
     if (reply.outcome === "ok" || reply.outcome === "unknown") node.isRemoved = true;

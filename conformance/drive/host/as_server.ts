@@ -49,12 +49,8 @@ export function asServer(embedded: EmbeddedStore<unknown>, commandOf: CommandOf)
       [ASKS_FOR_CHANGES]: (_: Node, cluster: Cluster, request: Requests["changes"]) =>
         processes.changes(cluster, request),
     },
-    start: async (node, cluster) =>
-      commandOf({
-        host: node.host,
-        port: node.port,
-        site: await processes.siteOf(cluster, FIRST_CONNECTION),
-      }),
+    start: async ({ host, port }, cluster) =>
+      commandOf({ host, port, site: await processes.siteOf(cluster, FIRST_CONNECTION) }),
     transact: (_, operations, { cluster, volume, connection }) =>
       processes.call(cluster, ["transact", {
         volume,
@@ -69,25 +65,21 @@ type Links = Readonly<Record<"first" | "second", LinkKeeper>>;
 
 /** Takes each call to the process of its connection. */
 class StoreProcesses {
-  readonly #hasConnections: boolean;
-  readonly #hasSecond: boolean;
-  readonly #hasBucket: boolean;
+  readonly #store: EmbeddedStore<unknown>;
   readonly #commandOf: CommandOf;
   readonly #sharing: SharingCheck;
   readonly #links = new WeakMap<Node, Links>();
 
   constructor(store: EmbeddedStore<unknown>, commandOf: CommandOf) {
-    const { connections, recoverySeconds = HELLO_DEFAULTS.recoverySeconds } = store;
-    this.#hasConnections = Boolean(connections);
-    this.#hasSecond = connections === true;
-    this.#hasBucket = Boolean(store.bucket);
+    const { recoverySeconds = HELLO_DEFAULTS.recoverySeconds } = store;
+    this.#store = store;
     this.#commandOf = commandOf;
     // The check must end well before `drive` takes the failed calls for a stall.
     this.#sharing = new SharingCheck(1000 * recoverySeconds / 4);
   }
 
   async siteOf({ nodes: [node], variant }: Cluster, connection: string): Promise<Site> {
-    const bucket = this.#hasBucket && { bucket: await node!.bucket(connection) };
+    const bucket = this.#store.bucket && { bucket: await node!.bucket(connection) };
     return { dir: node!.dir, variant, ...bucket };
   }
 
@@ -107,7 +99,8 @@ class StoreProcesses {
     const { first, second } = this.#linksOf(node);
     const { volume, connection = FIRST_CONNECTION } = call[1];
     const site = await this.siteOf(cluster, connection);
-    if (!this.#hasSecond || !isInSecond(connection, second)) return await first.ask(site, call);
+    const hasSecond = this.#store.connections === true;
+    if (!hasSecond || !isInSecond(connection, second)) return await first.ask(site, call);
     const readOn = (link: LinkKeeper, name: string) => async () =>
       await link.ask(await this.siteOf(cluster, name), ["transact", {
         volume,
@@ -120,7 +113,7 @@ class StoreProcesses {
 
   /** The readers have a connection of their own, so that they refresh no connection of a client. */
   async changes(cluster: Cluster, request: Requests["changes"]): Promise<readonly FeedChange[]> {
-    const connection = this.#hasConnections ? READERS_CONNECTION : FIRST_CONNECTION;
+    const connection = this.#store.connections ? READERS_CONNECTION : FIRST_CONNECTION;
     const site = await this.siteOf(cluster, connection);
     const { first } = this.#linksOf(cluster.nodes[0]!);
     return await first.ask(site, ["changes", { ...request, connection }]);

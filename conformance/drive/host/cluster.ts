@@ -172,9 +172,8 @@ export class TestbedCluster implements Cluster {
   }
 
   get variant(): Variant {
-    const first = Object.entries(this.#store.variants ?? {}).map((
-      [name, [value]],
-    ) => [name, value]);
+    const declared = Object.entries(this.#store.variants ?? {});
+    const first = declared.map(([name, [value]]) => [name, value]);
     const variant = this.#variants.get(presentSlot.getStore() ?? 0) ?? Object.fromEntries(first);
     // The process of an embedded store gets a copy of all values, and watches that itself.
     return IS_EMBEDDED in this.#store ? variant : watched(variant);
@@ -305,7 +304,7 @@ export class TestbedCluster implements Cluster {
       kill: () => node.kill(),
       start: () => node.start(),
       close: () => node.close(this.#recoveryMs, () => this.#store.close!(node, this)),
-      note: (line) => node.note(line),
+      note: (line) => node.record.note(line),
     };
   }
 

@@ -12,28 +12,24 @@ import type { NodeRecord } from "./node_record.ts";
 /** A server has exited by itself. The message has its command and the end of its log. */
 export class ServerExited extends Error {
   override readonly name = "ServerExited";
-  /** A signal or an exit code, with the server's role if the node has several. */
-  readonly how: string;
-  /** The last lines of the server's log. */
-  readonly log: readonly string[];
-  /** The line of the log that says why the server has exited, if one does. */
-  readonly reason: string | undefined;
 
+  /**
+   * @param how A signal or an exit code, with the server's role if the node has several.
+   * @param log The last lines of the server's log.
+   * @param reason The line of the log that says why the server has exited, if one does.
+   */
   constructor(
     node: string,
-    how: string,
+    readonly how: string,
     command: Command,
-    log: readonly string[],
-    reason?: string,
+    readonly log: readonly string[],
+    readonly reason: string | undefined,
   ) {
     const advice = how.startsWith("exit code 0") ? "; a server must stay in the foreground" : "";
     super(
       `${node} ended with ${how}${advice}\n  its command: ${command.join(" ")}\n` +
         `  the end of its log:\n    ${[...new Set(log)].join("\n    ") || "(empty)"}`,
     );
-    this.how = how;
-    this.log = log;
-    this.reason = reason;
   }
 }
 
@@ -47,14 +43,12 @@ interface Site {
 
 /** A server that is watched from each launch until it exits or is disowned. */
 export class Daemon {
-  readonly role: string;
   /** Present while the server has exited by itself. */
   exit: ServerExited | undefined;
   readonly #site: Site;
   #process: ChildProcess | undefined;
 
-  constructor(role: string, site: Site) {
-    this.role = role;
+  constructor(readonly role: string, site: Site) {
     this.#site = site;
   }
 

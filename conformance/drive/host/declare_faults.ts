@@ -3,10 +3,12 @@
  *
  * @module
  */
+import type { ServerStore } from "../api/define_store.ts";
 import { type Fault, FAULTS, requestOf } from "../faults/of_nodes.ts";
 import { whyNoInterceptor } from "../testbed/interceptor/interceptor.ts";
 import { whyNoRelay } from "../testbed/relay/relay.ts";
 import { missingFeatures, type TestbedOptions } from "../testbed/testbed.ts";
+import { nodesOf, tolerancesOf } from "./roles.ts";
 
 /** The parts of a hello that concern faults, each by the name of the request. */
 export interface DeclaredFaults {
@@ -23,17 +25,15 @@ const IN_BUCKET = "the store commits to its bucket";
 const WIPES_WITHOUT_REPAIR =
   "the store declares `tolerates.wiped`, and needs `repair` to test that";
 
-/** What decides which faults a store can have. */
-type Traits = Readonly<
-  Record<"canRepair" | "toleratesWipes" | "hasBucket" | "usesDisks" | "canClose", boolean>
->;
-
-/** Sorts the faults into available, unavailable and untestable, for a store with a number of nodes. */
+/** Sorts the faults into available, unavailable and untestable, for a store. */
 export async function declareFaults(
-  nodes: number,
-  { canRepair, toleratesWipes, hasBucket, usesDisks, canClose }: Traits,
+  store: ServerStore,
   options: TestbedOptions,
 ): Promise<DeclaredFaults> {
+  const nodes = nodesOf(store).length;
+  const usesDisks = store.commitsTo !== "bucket";
+  const canRepair = store.repair !== undefined;
+  const survivesWipes = canRepair || tolerancesOf(store).wiped !== "none";
   const interceptor = usesDisks ? await whyNoInterceptor(options.launcher) : undefined;
   const features = missingFeatures(options);
   const relay = features.network ?? (nodes > 1 ? await whyNoRelay() : undefined);
@@ -43,18 +43,14 @@ export async function declareFaults(
   const untestable: Record<string, string> = {};
   for (const fault of FAULTS) {
     const request = requestOf(fault);
-    const ofStore = !usesDisks && fault.isOnDisk
-      ? IN_BUCKET
-      : fault.isClean && !canClose
-      ? "the store has no `close`"
-      : whyUnavailable(fault, nodes, canRepair || toleratesWipes);
+    const ofStore = whyUnavailable(fault, store, nodes, survivesWipes);
     const lacksRepair = needsRepair(fault) && !canRepair;
     const lack = lacksRepair ? WIPES_WITHOUT_REPAIR : fault.needs && missing[fault.needs];
     if (ofStore !== undefined) unavailable[request] = ofStore;
     else capabilities.add(request);
     if (ofStore === undefined && lack !== undefined) untestable[request] = lack;
   }
-  if (hasBucket) capabilities.add("intercept").add("release");
+  if (store.bucket) capabilities.add("intercept").add("release");
   else unavailable["intercept"] = "the store has no `bucket`";
   if (usesDisks) capabilities.add("intercept-call").add("release");
   else unavailable["intercept-call"] = IN_BUCKET;
@@ -63,7 +59,7 @@ export async function declareFaults(
   else unavailable["intercept-message"] = ONE_NODE;
   if (nodes > 1 && relay !== undefined) untestable["intercept-message"] = relay;
   if (nodes > 1) unavailable["load"] = "the store has several nodes";
-  else if (hasBucket) unavailable["load"] = "a crash state would lack the state of the bucket";
+  else if (store.bucket) unavailable["load"] = "a crash state would lack the state of the bucket";
   else {
     capabilities.add("load");
     if (options.whyNoStrace) untestable["load"] = options.whyNoStrace;
@@ -75,7 +71,9 @@ function needsRepair({ effect }: Fault): boolean {
   return effect === "erasure" || effect === "damage";
 }
 
-function whyUnavailable(fault: Fault, nodes: number, survivesWipes: boolean) {
+function whyUnavailable(fault: Fault, store: ServerStore, nodes: number, survivesWipes: boolean) {
+  if (fault.isOnDisk && store.commitsTo === "bucket") return IN_BUCKET;
+  if (fault.isClean && store.close === undefined) return "the store has no `close`";
   const needsPeers = ["network", "relay", "interceptor"].includes(fault.needs ?? "");
   if (nodes === 1 && (needsRepair(fault) || needsPeers)) return ONE_NODE;
   return needsRepair(fault) && !survivesWipes ? "the store has no `repair`" : undefined;

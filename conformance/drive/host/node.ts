@@ -37,33 +37,30 @@ export class TestbedNode implements Node, Placement {
   readonly holdsData: boolean;
   readonly host: string;
   readonly port: number;
-  readonly machine: Machine;
   readonly logs: string;
   readonly faults = new NodeFaults();
   readonly batch: Batch;
   /** True from a removal from the members that may have taken effect, until the node is added. */
   isRemoved = false;
+  /** True from {@link start} until {@link stop}, even if a server exits or loses power. */
+  shouldRun = false;
   readonly #daemons: readonly Daemon[];
   readonly #commandOf: CommandOf;
   #killing: Promise<void> | undefined;
-  /** True from {@link start} until {@link stop}, even if a server exits or loses power. */
-  #shouldRun = false;
   #isRetired = false;
 
   /** @param logs The folder for the logs of the node's servers. */
-  constructor(placement: Placement, machine: Machine, logs: string, commandOf: CommandOf) {
-    const { name, az, roles, holdsData } = placement;
-    this.name = name;
-    this.az = az;
-    this.roles = roles;
-    this.holdsData = holdsData;
+  constructor(placement: Placement, readonly machine: Machine, logs: string, commandOf: CommandOf) {
+    this.name = placement.name;
+    this.az = placement.az;
+    this.roles = placement.roles;
+    this.holdsData = placement.holdsData;
     this.host = machine.host;
     this.port = machine.port;
-    this.machine = machine;
     this.#commandOf = commandOf;
     this.logs = machine.folders.logs;
-    this.batch = new Batch(name, machine, logs);
-    this.#daemons = roles.map((role) => new Daemon(role, this));
+    this.batch = new Batch(this.name, machine, logs);
+    this.#daemons = this.roles.map((role) => new Daemon(role, this));
   }
 
   /** The log and the evidence of the run. */
@@ -92,15 +89,6 @@ export class TestbedNode implements Node, Placement {
     return this.faults.isWiped;
   }
 
-  get shouldRun(): boolean {
-    return this.#shouldRun;
-  }
-
-  /** Adds a line of the testbed to the node's log. */
-  note(line: string): void {
-    this.record.note(line);
-  }
-
   async start(given?: Command): Promise<void> {
     this.#assertUsable();
     // A server that has exited may have left processes behind. The node's other servers restart with it.
@@ -114,7 +102,7 @@ export class TestbedNode implements Node, Placement {
       await this.#killing;
       this.#assertUsable();
       if (!daemon.isRunning) daemon.launch(command);
-      this.#shouldRun = true;
+      this.shouldRun = true;
       hasLaunched = true;
     }
     if (hasLaunched) await this.#untilListening();
@@ -165,7 +153,7 @@ export class TestbedNode implements Node, Placement {
   async stop(): Promise<void> {
     if (this.#isRetired) return;
     this.#assertNotKilledDuringCall();
-    this.#shouldRun = false;
+    this.shouldRun = false;
     await this.kill();
   }
 
@@ -205,7 +193,7 @@ export class TestbedNode implements Node, Placement {
   async run(command: Command): Promise<string> {
     assertIsCommand(command);
     this.#assertUsable();
-    this.note(`run ${command.join(" ")}`);
+    this.record.note(`run ${command.join(" ")}`);
     const child = this.machine.spawn(command.map(String), "pipe");
     const [output, errors, [code]] = await Promise.all([
       text(child.stdout!),

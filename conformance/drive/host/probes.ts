@@ -18,10 +18,14 @@ export interface ProbeSite {
   readonly volume: string;
 }
 
-function answers(store: ServerStore, { cluster, node, volume }: ProbeSite, ms: number) {
-  const read = (signal: AbortSignal) =>
-    store.transact(node, [["read", 0]], { volume, replica: false, cluster, signal });
-  return withTimeout(ms, read).then(() => true, () => false);
+function transact(store: ServerStore, site: ProbeSite, operation: ListOperation, ms: number) {
+  const { cluster, node, volume } = site;
+  const options = { volume, replica: false, cluster };
+  return withTimeout(ms, (signal) => store.transact(node, [operation], { ...options, signal }));
+}
+
+function answers(store: ServerStore, site: ProbeSite, ms: number): Promise<boolean> {
+  return transact(store, site, ["read", 0], ms).then(() => true, () => false);
 }
 
 /**
@@ -48,19 +52,15 @@ export async function assertSilent(store: ServerStore, site: ProbeSite): Promise
  */
 export async function assertForgets(
   store: ServerStore,
-  { cluster, node, volume }: ProbeSite,
+  site: ProbeSite,
   emptyDisk: () => Promise<unknown>,
   ms: number,
 ): Promise<void> {
-  const transact = (operation: ListOperation) =>
-    withTimeout(
-      ms,
-      (signal) => store.transact(node, [operation], { volume, replica: false, cluster, signal }),
-    );
+  const write: ListOperation = store.overwrites ? ["overwrite", 0, 1, "[1]"] : ["append", 0, 1];
   const readAfterLoss = async () => {
-    await transact(store.overwrites ? ["overwrite", 0, 1, "[1]"] : ["append", 0, 1]);
+    await transact(store, site, write, ms);
     await emptyDisk();
-    return partsOfResult(await transact(["read", 0])).reads![0];
+    return partsOfResult(await transact(store, site, ["read", 0], ms)).reads![0];
   };
   if (!(await readAfterLoss().catch(() => []))?.length) return;
   throw new AdapterError(

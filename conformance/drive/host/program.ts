@@ -75,11 +75,8 @@ class Program {
     const request = { id: this.#ids, op, ...fields };
     let line = await this.#exchange(request, request);
     while ("call" in line) {
-      line = await this.#exchange(request, {
-        id: request.id,
-        op: "result",
-        ...await perform(line),
-      });
+      const result = await perform(line);
+      line = await this.#exchange(request, { id: request.id, op: "result", ...result });
     }
     return line;
   }

@@ -10,6 +10,7 @@ import { type Command, type Node, Rejected } from "../api/define_store.ts";
 import { messageWithCauses } from "../protocol/errors.ts";
 import type { ServingPlace } from "../embedded/calls.ts";
 import { ProcessLink } from "./link.ts";
+import { withTimeout } from "./timeout.ts";
 
 const POLL_MS = 20;
 const RETRY_MS = 50;
@@ -81,12 +82,6 @@ export class SharingCheck {
 }
 
 /** The message with which a call fails; null if it has not ended in time. */
-async function failureOf(call: Promise<unknown>, ms: number): Promise<string | null | undefined> {
-  const { promise: late, resolve } = Promise.withResolvers<null>();
-  const timer = setTimeout(() => resolve(null), ms);
-  try {
-    return await Promise.race([call.then(() => undefined, messageWithCauses), late]);
-  } finally {
-    clearTimeout(timer);
-  }
+function failureOf(call: Promise<unknown>, ms: number): Promise<string | null | undefined> {
+  return withTimeout(ms, () => call.then(() => undefined, messageWithCauses)).catch(() => null);
 }
