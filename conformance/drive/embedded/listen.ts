@@ -12,13 +12,11 @@ import type { ServingPlace } from "./calls.ts";
 type Answerer = (line: string) => Promise<string>;
 
 /** Resolves once the server listens. It serves until its process is killed. */
-export async function serveLines(place: ServingPlace, answer: Answerer): Promise<void> {
+export async function serveLines({ host, port }: ServingPlace, answer: Answerer): Promise<void> {
   if ("Deno" in globalThis) {
-    acceptOnDeno(Deno.listen({ hostname: place.host, port: place.port }), answer);
-  } else await listenOnNode(place, answer);
-}
-
-async function listenOnNode({ host, port }: ServingPlace, answer: Answerer): Promise<void> {
+    acceptOnDeno(Deno.listen({ hostname: host, port }), answer);
+    return;
+  }
   const { createServer } = await import("node:net");
   const server = createServer({ noDelay: true }, (socket) => {
     socket.on("error", () => socket.destroy());

@@ -62,15 +62,7 @@ class Connections {
       if (this.#isClosing) throw new Rejected("the store is closed");
       const result = call === "close"
         ? await this.#close()
-        : await this.#queueOf(connection, call).take(async () =>
-          await perform(
-            this.#store,
-            await this.open(site, connection),
-            call,
-            ways,
-            this.#feedsOf(site),
-          )
-        );
+        : await this.#queueOf(connection, call).take(() => this.#perform(site, call, ways));
       return stringifyWithBigints({ id, result, ways, variantsRead: [...variantsRead] });
     } catch (error) {
       const { name = "Error" } = Object(error);
@@ -80,6 +72,22 @@ class Connections {
       if (what !== "changes") console.error(`${what} on ${connection}: ${message}`);
       return JSON.stringify({ id, ways, error: { name, message } } satisfies CallReply);
     }
+  }
+
+  async #perform(site: Site, [name, request]: StoreCall, ways: ChosenWay[]) {
+    const store = this.#store;
+    const database = await this.open(site, request.connection ?? FIRST_CONNECTION);
+    if (name === "changes") {
+      return this.#feedsOf(site).take(request, (options) => store.changes!(database, options));
+    }
+    if (name === "transact") {
+      const { operations, volume } = request;
+      const transact = () => store.transact(database, operations, { volume });
+      return await notingWays(operations, ways, transact);
+    }
+    if (name === "maintain") await store.maintenance![request.operation]!(database, request);
+    else await performOn(store, name, database, request);
+    return undefined;
   }
 
   #feedsOf({ dir }: Site): OpenFeeds {
@@ -111,24 +119,4 @@ class Connections {
     this.#queues.set(key, queue);
     return queue;
   }
-}
-
-async function perform(
-  store: EmbeddedStore<unknown>,
-  database: unknown,
-  [name, request]: StoreCall,
-  ways: ChosenWay[],
-  feeds: OpenFeeds,
-) {
-  if (name === "changes") {
-    return feeds.take(request, (options) => store.changes!(database, options));
-  }
-  if (name === "transact") {
-    const { operations, volume } = request;
-    const transact = () => store.transact(database, operations, { volume });
-    return await notingWays(operations, ways, transact);
-  }
-  if (name === "maintain") await store.maintenance![request.operation]!(database, request);
-  else await performOn(store, name, database, request);
-  return undefined;
 }

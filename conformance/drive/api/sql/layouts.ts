@@ -136,11 +136,6 @@ export function queryOfList(layout: Layout, key: number): string {
 const isValue = (value: unknown): value is number | string =>
   Number.isInteger(value) || typeof value === "string" && !/^\d+$/.test(value);
 
-/** Reads a list. */
-export async function readList(session: SqlSession, layout: Layout, key: number) {
-  return valuesIn(await columnOf(session, queryOfList(layout, key)));
-}
-
 /** The values in some rows. A row without a value, such as a `NULL`, is kept, and counts as corrupt. */
 export function valuesIn(texts: readonly string[]): (number | string)[] {
   return texts.flatMap((text): (number | string)[] => {

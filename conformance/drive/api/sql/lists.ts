@@ -8,7 +8,7 @@
  */
 import type { ListOperation } from "../adapter.ts";
 import { type Reads, Rejected } from "../define_store.ts";
-import { createTable, type Layout, readList, valuesIn } from "./layouts.ts";
+import { createTable, type Layout, queryOfList, valuesIn } from "./layouts.ts";
 import { attempt, columnOf, type SqlDialect, type SqlSession } from "./session.ts";
 
 /** An expression that spoils nearly every value, and keeps its size. */
@@ -45,12 +45,10 @@ const SCHEMA_CHANGES = [
 
 /** The table of lists, on one connection. */
 export class Lists {
-  readonly session: SqlSession;
   readonly #layout: Layout;
   readonly #dialect: SqlDialect;
 
-  constructor(session: SqlSession, layout: Layout, dialect: SqlDialect) {
-    this.session = session;
+  constructor(readonly session: SqlSession, layout: Layout, dialect: SqlDialect) {
     this.#layout = layout;
     this.#dialect = dialect;
   }
@@ -117,7 +115,7 @@ export class Lists {
       const doomed = [];
       for (const operation of operations) {
         const [kind, key] = operation;
-        if (kind === "read") reads.push(await readList(session, layout, key));
+        if (kind === "read") reads.push(await this.#read(queryOfList(layout, key)));
         else if (kind === "delete") doomed.push(key);
         else await this.#append(operation);
       }
@@ -150,6 +148,10 @@ export class Lists {
     }
   }
 
+  async #read(query: string): Promise<(number | string)[]> {
+    return valuesIn(await columnOf(this.session, query));
+  }
+
   async #append([, key, value, padded]: ListOperation): Promise<void> {
     const append = { key, value: value!, text: JSON.stringify(padded ?? value) };
     await this.#runAll(await this.#layout.append(this.session, append, this.#dialect));
@@ -165,13 +167,10 @@ export class Lists {
     const work = async () => {
       const reads = [];
       for (const [kind, key, value, padded] of operations) {
+        const text = JSON.stringify(padded ?? value);
         if (kind === "read") {
-          reads.push(valuesIn(await columnOf(session, `SELECT v FROM bystander WHERE k = ${key}`)));
-        } else {
-          await session.query(
-            `INSERT INTO bystander VALUES (${key}, '${JSON.stringify(padded ?? value)}')`,
-          );
-        }
+          reads.push(await this.#read(`SELECT v FROM bystander WHERE k = ${key}`));
+        } else await session.query(`INSERT INTO bystander VALUES (${key}, '${text}')`);
       }
       return reads;
     };
@@ -198,12 +197,9 @@ export class Lists {
   async failStatements(): Promise<void> {
     const [last] = await columnOf(this.session, "SELECT coalesce(max(id), 0) AS v FROM lists");
     const spoiled = `CASE WHEN id = ${last} THEN NULL ELSE ${SPOILED} END`;
-    for (
-      const sql of [
-        `UPDATE lists SET v = ${spoiled}`,
-        `INSERT INTO lists (id, k, v) SELECT -1 - id, -1, ${spoiled} FROM lists`,
-      ]
-    ) {
+    const update = `UPDATE lists SET v = ${spoiled}`;
+    const insert = `INSERT INTO lists (id, k, v) SELECT -1 - id, -1, ${spoiled} FROM lists`;
+    for (const sql of [update, insert]) {
       await this.#begin();
       // The statement succeeds if another transaction has just deleted the last row.
       const end = await attempt(this.session, sql) ? "ROLLBACK" : "COMMIT";

@@ -113,10 +113,10 @@ export function defineSqlStore(store: EmbeddedSqlStore | ServerSqlStore): StoreD
     throw new TypeError(`defineSqlStore: \`twoPhase\` is one of ${TWO_PHASE_NAMES.join(", ")}`);
   }
   const variants = { ...smallCache && { cache: ["default", "small"] }, ...store.variants, layout };
-  const common = { deletes: true, bystander: true, variants };
+  const common = { deletes: true, bystander: true };
   return store.start !== undefined
-    ? defineStore({ ...common, ...asServer(store), variants: common.variants })
-    : defineStore({ ...common, ...asEmbedded(store), variants: common.variants });
+    ? defineStore({ ...common, ...asServer(store), variants })
+    : defineStore({ ...common, ...asEmbedded(store), variants });
 }
 
 /** Prepares a new session for a variant. If that fails, the session is closed. */
