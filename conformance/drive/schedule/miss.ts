@@ -4,7 +4,7 @@
  * @module
  */
 import type { Reply } from "../api/adapter.ts";
-import type { Step } from "./step.ts";
+import { type Step, stepText } from "./step.ts";
 
 /** Why a step did not happen. */
 export interface Miss {

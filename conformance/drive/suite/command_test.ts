@@ -68,7 +68,7 @@ Deno.test("`drive --time` goes on with new seeds, and a scenario that it stops i
       "--time",
       "5s",
       "--only",
-      "all-nodes-crash,writer-under-pause,random-node-faults",
+      "all-nodes-crash,random-node-faults",
     ];
     const { code, out } = await runCli("drive", ...options, "--", ...shellStore({}, hooks));
     return { code, ...JSON.parse(out) as DriveReport };

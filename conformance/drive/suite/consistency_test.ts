@@ -52,7 +52,6 @@ describe("scenarios check a store at the consistency level that it declares", ()
         ["slow-disk-is-hidden", "the store has no slow-sync"],
         ["member-returns-after-a-term-is-reused", NOT_READ],
         ["older-disk-meets-a-lagging-node", NO_OLDER_DISKS],
-        ["random-older-disks", NO_OLDER_DISKS],
       ].sort(),
     );
   });

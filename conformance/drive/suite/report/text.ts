@@ -274,7 +274,7 @@ const NO_LARGE_VALUES =
   'bytes, or does not keep the `padded` of an ["append", key, value, padded]';
 
 /** What was not tested: one line for each reason, except for faults that the machine lacks. */
-function omissionsText({ faults, untested, scenarios }: DriveReport): string[] {
+export function omissionsText({ faults, untested, scenarios }: DriveReport): string[] {
   const declared = untested.flatMap((one) => one.faults);
   const absent = faults.filter((one) => one.untested && !declared.includes(one.name));
   const lines = [...Map.groupBy(absent, (one) => one.untested!)].map(([why, all]) =>
@@ -284,7 +284,7 @@ function omissionsText({ faults, untested, scenarios }: DriveReport): string[] {
 }
 
 /** How many runs each of the store's variants and kinds has had: a line for each subject. */
-function variantsText({ scenarios, unreadVariants }: DriveReport): string[] {
+export function variantsText({ scenarios, unreadVariants }: DriveReport): string[] {
   const counts = scenarios.flatMap(({ variants = {} }) => Object.entries(variants))
     .filter(([variant]) => !unreadVariants.includes(variant.split("=")[0]!));
   const totals = [...Map.groupBy(counts, ([variant]) => variant)].map(([variant, all]) => {

@@ -23,7 +23,7 @@ import type { CallHit } from "../../schedule/sample.ts";
 import type { StoreModule } from "../../api/import_store.ts";
 import { faultNamed } from "../../faults/of_nodes.ts";
 import { callFaultNamed } from "../../faults/of_calls.ts";
-import { harmOf, SCRIPT_FOLDER } from "../report/failure.ts";
+import { causeText, harmOf, lossText, SCRIPT_FOLDER } from "../report/failure.ts";
 import type { Failure, ScenarioResult } from "../result.ts";
 import { type Calls, plainCalls, schemaOf, sqlCalls } from "./calls.ts";
 import { copyRuntime, runtimeFile } from "./runtime_files.ts";
