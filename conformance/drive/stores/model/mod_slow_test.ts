@@ -63,7 +63,8 @@ describe("`drive model` passes the correct cluster, and catches mutants", () => 
         ],
         "node-is-used-right-after-crash",
         ...["flushed-marks-across-a-backtrack", "close-after-recovery"],
-      ]).map(({ name }) => name),
+        // The drawn disk faults of the cluster are damaged files.
+      ]).map(({ name }) => name).filter((name) => name !== "random-disk-faults"),
     );
   });
 
