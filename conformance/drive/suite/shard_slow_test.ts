@@ -19,13 +19,13 @@ describe("the shards of `drive` merge into a report of every scenario and seed",
     inTempFolder(async (folder) => {
       const only = "--only az-down,random-node-faults --runs 1";
       for (const part of ["1/2", "2/2"]) {
-        await runShard(folder, part, `model --values-only ${only} --campaign --seed 7 --keep`);
+        await runShard(folder, part, `model --values-only ${only} --campaign --seed 3 --keep`);
       }
       assertEquals(await mergedJobs(folder), [
-        "az-down (seed 7): holds",
-        "random-node-faults (seed 7): holds",
-        "az-down (seed 8): holds",
-        "random-node-faults (seed 8): holds",
+        "random-node-faults (seed 3): holds",
+        "az-down (seed 3): holds",
+        "random-node-faults (seed 4): holds",
+        "az-down (seed 4): holds",
       ]);
       const seeds = [...Deno.readDirSync(`${folder}/runs`)].map(({ name }) =>
         JSON.parse(Deno.readTextFileSync(`${folder}/runs/${name}/run.json`)).seed
@@ -62,11 +62,11 @@ describe("the shards of `drive` merge into a report of every scenario and seed",
       await runShard(
         folder,
         "1/1",
-        `${mutant} --only backtrack-to-a-mark,random-clones --fail-fast`,
+        `${mutant} --only backtrack-to-a-mark,clone-outlives-source --fail-fast`,
       );
       assertEquals(await mergedJobs(folder), [
         "backtrack-to-a-mark (seed 2): violated",
-        "random-clones (seed 2): unknown",
+        "clone-outlives-source (seed 2): unknown",
       ]);
     }));
 
