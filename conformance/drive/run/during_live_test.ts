@@ -143,9 +143,9 @@ Deno.test("failed calls that are stopped after the watching run are unfinished, 
 });
 
 Deno.test("a store that does not start with the interceptor skips its failed calls, and the suite goes on", async () => {
-  const only = ["failed-calls-sample", "all-nodes-crash"];
-  const [calls, crash] = await resultsOf(storeIn(`${LOG_FILE}#no-interceptor`), only);
-  assertEquals([calls!.verdict, crash!.verdict], ["skipped", "passed"]);
+  const only = ["failed-calls-sample", "random-node-faults"];
+  const [calls, next] = await resultsOf(storeIn(`${LOG_FILE}#no-interceptor`), only);
+  assertEquals([calls!.verdict, next!.verdict], ["skipped", "passed"]);
   assertMatch(calls!.reason!, /may need io_uring/);
 });
 
