@@ -31,7 +31,7 @@ const WRITTEN = {
   [`explore ${POSTGRESQL} --out`]: [LIT, `✕ ${PROMOTION}`],
   "drive model --mutant ack-at-three --values-only --shrink 0 --only no-commit-without-quorum --html":
     [".failure", /crash b2\+c1\+c2.*commit-needs-quorum.*drive --replay/],
-  "drive model --only az-down,late-messages --html": [
+  "drive model --only az-down,feeds --html": [
     ".verdicts",
     /skipped\d+ scenarios.*1 scenario passed/,
   ],
