@@ -37,7 +37,10 @@ export interface Profile {
 export interface Recipe {
   readonly table: StepTable;
   readonly profile: Profile;
-  /** The runs with one seed take the further subjects in turn, so that a few runs have them all. */
+  /**
+   * The seed that a scenario's runs share, and the index of this run among them. Successive runs
+   * take the subjects in turn, so that a few runs cover all subjects.
+   */
   readonly series: { readonly seed: number; readonly nth: number };
   /** The subject that the run is about, and the actions of which its first round has one. */
   readonly lead?: { readonly subject: Subject; readonly about: readonly string[] };

@@ -138,7 +138,7 @@ export function stormOfElections(store: Store): RunProfile {
   };
 }
 
-/** A few rounds, in most of which slow syncs end in a power cut. */
+/** The profile of a short storm, most of whose rounds slow the syncs and then cut the power. */
 export function stormOfSlowDisks(store: Store): RunProfile {
   return {
     ...storm(store),

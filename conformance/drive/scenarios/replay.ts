@@ -21,7 +21,7 @@ import { PLAN_FILE } from "../run/folder.ts";
 /** How often a schedule is replayed on real servers by default, where a failure may be flaky. */
 const REPLAYS = 5;
 
-/** A replay needs the steps that the runs of its scenario need. */
+/** Returns which steps must happen for a replay to count: the same as in a run of its scenario. */
 function stepsNeededIn(origin: Scenario | undefined, name: string): Need {
   // A soak has no scenario in the suite, and neither has a drawn run that an older version has saved.
   if (origin?.isDrawn ?? (origin === undefined && name !== "replay")) return needingEnough([]);
