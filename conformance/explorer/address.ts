@@ -7,7 +7,6 @@
  * - `live/12,crash%20a1,30`: the live cluster. A number means that many ticks.
  * - `chart=failover`: the chart of a mechanism.
  * - `trace=NAME&EVENT`: an event of a trace.
- * - `report`: the report of `drive`.
  * - `compare`, `claims`, `claim=1-7`: the comparison, the claims, and one claim.
  * - `claim=1-7&1&PATH`: a walk that began at the evidence for the claim's first reading.
  *
@@ -76,12 +75,10 @@ export type PageLocation =
   | TracePlace
   | { readonly claim: string }
   | { readonly chart: string }
-  | { readonly report: true }
   | { readonly compare: true };
 
 export function addressOf(place: PageLocation): string {
   if ("compare" in place) return "compare";
-  if ("report" in place) return "report";
   if ("chart" in place) return `chart=${place.chart}`;
   if ("claim" in place) return place.claim ? `claim=${place.claim}` : "claims";
   if ("trace" in place) {
@@ -114,7 +111,6 @@ export function evidencePlace({ id, findings }: ClaimResult, nth: number): WalkP
 /** Parses an address. Throws a `URIError` if the address is invalid. */
 export function parseAddress(address: string): PageLocation {
   if (address === "compare") return { compare: true };
-  if (address === "report") return { report: true };
   if (address === "claims") return { claim: "" };
   const [, kind, name = "", rest] = /^(story|chart|trace|claim)=([^&]*)&?(.*)$/.exec(address) ?? [];
   if (kind === undefined) {

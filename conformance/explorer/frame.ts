@@ -7,7 +7,6 @@
 import type { Anomaly, Level } from "../../spec/history/mod.ts";
 import type { Column, Figures } from "../../spec/trial.ts";
 import type { Outcome, Verdict } from "../check/report/report.ts";
-import type { ReportSheet } from "./report_sheet.ts";
 import type { Beat, Stage } from "./stage.ts";
 
 /** The initial data that is embedded in a page. */
@@ -15,16 +14,9 @@ export interface Opening {
   /** The address, without `#`, of what is shown first. */
   readonly start?: string;
   /** The traces embedded in the page. Each consists of the log files of one run. */
-  readonly traces: readonly {
-    readonly name: string;
-    readonly files: readonly TextFile[];
-    /** For a file of a saved run: the run's folder, and the text of a link to the file. */
-    readonly run?: { readonly folder: string; readonly title: string } | undefined;
-  }[];
+  readonly traces: readonly { readonly name: string; readonly files: readonly TextFile[] }[];
   /** The command line that replays a path, without the path. */
   readonly replay: string;
-  /** The report of `drive`, if that has written the page. */
-  readonly report?: ReportSheet;
 }
 
 export interface TextFile {

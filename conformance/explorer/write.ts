@@ -93,10 +93,10 @@ export async function tracePage(
   return { traces, write };
 }
 
-/** The files of a `drive` run that a page shows, with titles. The trace needs adapter support. */
+/** The files of a `drive` run that a page shows. The trace needs adapter support. */
 const RUN_FILES = [
-  { file: "history.jsonl", whose: "Clients", title: "Timeline" },
-  { file: "events.trace", whose: "Protocol", title: "Protocol events" },
+  { file: "history.jsonl", whose: "Clients" },
+  { file: "events.trace", whose: "Protocol" },
 ];
 
 export const isRun = (path: string): boolean => existsSync(join(path, "history.jsonl"));
@@ -106,10 +106,9 @@ type Input = Omit<Opening["traces"][number], "files"> & { readonly path: string 
 /** The files of a run of `drive`, or else the path itself, each with its name in the page. */
 function inputsAt(path: string): Input[] {
   if (!isRun(path)) return [{ path, name: path }];
-  return RUN_FILES.map(({ file, whose, title }) => ({
+  return RUN_FILES.map(({ file, whose }) => ({
     path: join(path, file),
     name: `${whose} of ${basename(path)}`,
-    run: { folder: path, title },
   })).filter((one) => existsSync(one.path));
 }
 
@@ -129,7 +128,7 @@ export async function recordings(paths: readonly string[], io: Io): Promise<Page
   }
   const traces = files.map(({ name, text }) => {
     const input = inputs.find(({ path }) => path === name);
-    return { name: input?.name ?? name, files: [{ name, text }], run: input?.run };
+    return { name: input?.name ?? name, files: [{ name, text }] };
   });
   // A run may fail on its protocol events alone, before any client observes an anomaly.
   const isHarmless = isRun(paths[0]!) &&

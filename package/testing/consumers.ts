@@ -236,12 +236,14 @@ async function testHeavyCommands(t: Deno.TestContext, sh: Shell): Promise<void> 
         assertStringIncludes(await sh(line, 1), "commit-is-never-lost");
       },
     );
-    await t.step(`\`${redoubt} drive\` writes a script that shows a loss by itself`, async () => {
-      const line =
-        `${redoubt} drive src/store.mts --only crash-states-sample --shrink 0 --fail-fast`;
-      const [{ script }] = JSON.parse(await sh(`${line} --json 2> /dev/null`, 1)).scenarios;
-      assertStringIncludes(await sh(script, 1), "The bug: key");
-    });
+    await t.step(
+      `\`${redoubt} drive\` finds a loss in the crash states of a user's store`,
+      async () => {
+        const line =
+          `${redoubt} drive src/store.mts --only crash-states-sample --shrink 0 --fail-fast`;
+        assertStringIncludes(await sh(line, 1), "was not synced");
+      },
+    );
     await t.step(`\`${redoubt} drive\` finds the model in the package`, async () => {
       await sh(`${redoubt} drive model --only writer-crashes --runs 1`);
     });

@@ -282,8 +282,6 @@ export interface Reply {
   readonly caller?: string;
   /** For `intercept-message`: the node to which that message was sent. */
   readonly callee?: string;
-  /** For `inspect`: the user that the store runs as, such as `a user of its own on each node`. */
-  readonly runsAs?: string;
   /** For `inspect`: the names of the variants that the store has read in any run so far. */
   readonly variantsRead?: readonly string[];
   /** For a request with `record`: the path of the node's data folder, as the store sees it. */
@@ -377,8 +375,6 @@ export interface FileCall {
   readonly path: string;
   /** Its index among the calls with this name and path, from 1. */
   readonly number: number;
-  /** The system call, as `strace` names it. */
-  readonly syscall: string;
   /** The real path in the node's folder. */
   readonly file: string;
   /** True if the call changes or syncs a file or a folder. */
@@ -402,6 +398,39 @@ export interface BucketRequest {
 /** A program and its arguments. No shell reads them. */
 export type Command = readonly string[];
 
+/** The fields of a request that starts the store. */
+export interface StartOptions {
+  /** A folder for the store's logs. It is kept if the scenario fails. */
+  readonly logs: string;
+  /**
+   * Only with the capability `load`: a folder into which the system calls of the node's
+   * programs are recorded, with a copy of its data from before the first call. The reply has
+   * `dir`.
+   */
+  readonly record?: string;
+  /** The variant of the run, if the hello has `variants`. */
+  readonly variant?: Variant;
+}
+
+/** One value for each of the store's `variants`. */
+export type Variant = Readonly<Record<string, string>>;
+
+/** The fields of an operation on a volume. */
+export interface OnVolume {
+  /**
+   * The client connection, if the hello has `connections`. Open it when it is first named, and
+   * keep it open, with all that it has cached, until the process that holds it dies.
+   */
+  readonly connection?: string;
+  /** The name of the volume. */
+  readonly volume: string;
+  /**
+   * True if the request is meant to overlap another request on a volume, for which it may
+   * wait.
+   */
+  readonly overlaps?: true;
+}
+
 /** The field of a request that a client makes. */
 export interface OnConnection {
   /**
@@ -411,8 +440,11 @@ export interface OnConnection {
   readonly connection?: string;
 }
 
-/** One value for each of the store's `variants`. */
-export type Variant = Readonly<Record<string, string>>;
+/** The field of a request for one node. */
+export interface OnNode {
+  /** The name of the node. */
+  readonly node: string;
+}
 
 /**
  * One operation of a transaction: append a value to the list of a key, or read the whole
@@ -436,21 +468,11 @@ export interface CallPoint {
 /** The requests by name, each with its fields. */
 export interface Requests {
   /** Starts from nothing: all nodes run, and one empty volume can commit. */
-  readonly reset: {
+  readonly reset: StartOptions & {
     /** The name of the volume. */
     readonly volume: string;
     /** The source of all randomness in a store with virtual time. */
     readonly seed: number;
-    /** A folder for the store's logs. It is kept if the scenario fails. */
-    readonly logs: string;
-    /**
-     * Only with the capability `load`: a folder into which the system calls of the node's
-     * programs are recorded, with a copy of its data from before the first call. The reply has
-     * `dir`.
-     */
-    readonly record?: string;
-    /** The variant of the run, if the hello has `variants`. */
-    readonly variant?: Variant;
     /** True if `events` will be requested. */
     readonly events: boolean;
     /** The requests for faults that the run may make, and `restore` if it may make that. */
@@ -464,12 +486,7 @@ export interface Requests {
     readonly slot?: number;
   };
   /** Runs a transaction on the writer of a volume. The reply has `reads`. */
-  readonly transact: {
-    /**
-     * The client connection, if the hello has `connections`. Open it when it is first named, and
-     * keep it open, with all that it has cached, until the process that holds it dies.
-     */
-    readonly connection?: string;
+  readonly transact: OnConnection & {
     /** The name of the volume. */
     readonly volume: string;
     /** The operations, in order. */
@@ -498,38 +515,14 @@ export interface Requests {
     readonly to?: string;
   };
   /** Saves the current state of a volume under a name. Transactions continue meanwhile. */
-  readonly mark: {
-    /**
-     * The client connection, if the hello has `connections`. Open it when it is first named, and
-     * keep it open, with all that it has cached, until the process that holds it dies.
-     */
-    readonly connection?: string;
-    /** The name of the volume. */
-    readonly volume: string;
-    /**
-     * True if the request is meant to overlap another request on a volume, for which it may
-     * wait.
-     */
-    readonly overlaps?: true;
+  readonly mark: OnVolume & {
     /** The name of the mark. */
     readonly mark: string;
     /** One of the hello's `kinds` of this request, if it has any. */
     readonly kind?: string;
   };
   /** Removes a mark. All other marks stay, so keep what they need of it. */
-  readonly expire: {
-    /**
-     * The client connection, if the hello has `connections`. Open it when it is first named, and
-     * keep it open, with all that it has cached, until the process that holds it dies.
-     */
-    readonly connection?: string;
-    /** The name of the volume. */
-    readonly volume: string;
-    /**
-     * True if the request is meant to overlap another request on a volume, for which it may
-     * wait.
-     */
-    readonly overlaps?: true;
+  readonly expire: OnVolume & {
     /** The name of the mark. */
     readonly mark: string;
   };
@@ -537,38 +530,14 @@ export interface Requests {
    * Restores a volume to one of its marks. A transaction runs on it meanwhile only on another
    * named connection.
    */
-  readonly backtrack: {
-    /**
-     * The client connection, if the hello has `connections`. Open it when it is first named, and
-     * keep it open, with all that it has cached, until the process that holds it dies.
-     */
-    readonly connection?: string;
-    /** The name of the volume. */
-    readonly volume: string;
-    /**
-     * True if the request is meant to overlap another request on a volume, for which it may
-     * wait.
-     */
-    readonly overlaps?: true;
+  readonly backtrack: OnVolume & {
     /** The name of the mark. */
     readonly mark: string;
     /** One of the hello's `kinds` of this request, if it has any. */
     readonly kind?: string;
   };
   /** Makes a new volume from the current state of a volume, or from one of its marks. */
-  readonly clone: {
-    /**
-     * The client connection, if the hello has `connections`. Open it when it is first named, and
-     * keep it open, with all that it has cached, until the process that holds it dies.
-     */
-    readonly connection?: string;
-    /** The name of the volume. */
-    readonly volume: string;
-    /**
-     * True if the request is meant to overlap another request on a volume, for which it may
-     * wait.
-     */
-    readonly overlaps?: true;
+  readonly clone: OnVolume & {
     /** The name of the new volume. */
     readonly as: string;
     /** The mark to clone. Default: the current state. */
@@ -577,34 +546,9 @@ export interface Requests {
     readonly kind?: string;
   };
   /** Deletes a volume. Its clones stay. */
-  readonly delete: {
-    /**
-     * The client connection, if the hello has `connections`. Open it when it is first named, and
-     * keep it open, with all that it has cached, until the process that holds it dies.
-     */
-    readonly connection?: string;
-    /** The name of the volume. */
-    readonly volume: string;
-    /**
-     * True if the request is meant to overlap another request on a volume, for which it may
-     * wait.
-     */
-    readonly overlaps?: true;
-  };
+  readonly delete: OnVolume;
   /** Runs a maintenance operation, which must not change what reads and marks return. */
-  readonly maintain: {
-    /**
-     * The client connection, if the hello has `connections`. Open it when it is first named, and
-     * keep it open, with all that it has cached, until the process that holds it dies.
-     */
-    readonly connection?: string;
-    /** The name of the volume. */
-    readonly volume: string;
-    /**
-     * True if the request is meant to overlap another request on a volume, for which it may
-     * wait.
-     */
-    readonly overlaps?: true;
+  readonly maintain: OnVolume & {
     /** One of the hello's `maintenance`. */
     readonly operation: string;
   };
@@ -612,38 +556,14 @@ export interface Requests {
    * Makes a new volume from the continuous backup of a volume, with its state at a time. If
    * the backup has a gap, restore exactly or refuse.
    */
-  readonly restore: {
-    /**
-     * The client connection, if the hello has `connections`. Open it when it is first named, and
-     * keep it open, with all that it has cached, until the process that holds it dies.
-     */
-    readonly connection?: string;
-    /** The name of the volume. */
-    readonly volume: string;
-    /**
-     * True if the request is meant to overlap another request on a volume, for which it may
-     * wait.
-     */
-    readonly overlaps?: true;
+  readonly restore: OnVolume & {
     /** The name of the new volume. */
     readonly as: string;
     /** The time since 1970, or with `tick` since `reset`. Unit: milliseconds. */
     readonly time: number;
   };
   /** Stops or starts the archiver of a volume. Transactions continue while it is stopped. */
-  readonly archiver: {
-    /**
-     * The client connection, if the hello has `connections`. Open it when it is first named, and
-     * keep it open, with all that it has cached, until the process that holds it dies.
-     */
-    readonly connection?: string;
-    /** The name of the volume. */
-    readonly volume: string;
-    /**
-     * True if the request is meant to overlap another request on a volume, for which it may
-     * wait.
-     */
-    readonly overlaps?: true;
+  readonly archiver: OnVolume & {
     /** False to stop it, and true to start it. */
     readonly runs: boolean;
   };
@@ -661,53 +581,17 @@ export interface Requests {
     readonly number?: number;
   };
   /** Runs operations in a transaction that stays open until `finish`. One is held at a time. */
-  readonly begin: {
-    /**
-     * The client connection, if the hello has `connections`. Open it when it is first named, and
-     * keep it open, with all that it has cached, until the process that holds it dies.
-     */
-    readonly connection?: string;
-    /** The name of the volume. */
-    readonly volume: string;
-    /**
-     * True if the request is meant to overlap another request on a volume, for which it may
-     * wait.
-     */
-    readonly overlaps?: true;
+  readonly begin: OnVolume & {
     /** Writes to new keys. */
     readonly operations: readonly ListOperation[];
   };
   /** Like `begin`, and prepares the transaction, so that it outlasts any fault. */
-  readonly prepare: {
-    /**
-     * The client connection, if the hello has `connections`. Open it when it is first named, and
-     * keep it open, with all that it has cached, until the process that holds it dies.
-     */
-    readonly connection?: string;
-    /** The name of the volume. */
-    readonly volume: string;
-    /**
-     * True if the request is meant to overlap another request on a volume, for which it may
-     * wait.
-     */
-    readonly overlaps?: true;
+  readonly prepare: OnVolume & {
     /** Writes to new keys. */
     readonly operations: readonly ListOperation[];
   };
   /** Ends the held transaction. Another request may be waiting for its locks. */
-  readonly finish: {
-    /**
-     * The client connection, if the hello has `connections`. Open it when it is first named, and
-     * keep it open, with all that it has cached, until the process that holds it dies.
-     */
-    readonly connection?: string;
-    /** The name of the volume. */
-    readonly volume: string;
-    /**
-     * True if the request is meant to overlap another request on a volume, for which it may
-     * wait.
-     */
-    readonly overlaps?: true;
+  readonly finish: OnVolume & {
     /** True to commit, and false to roll back. */
     readonly commits: boolean;
   };
@@ -732,57 +616,34 @@ export interface Requests {
    * or be the writer. Its server is not stopped. Until it is added again, it counts as both
    * down and wiped.
    */
-  readonly "remove-member": {
-    /** The name of the node. */
-    readonly node: string;
-  };
+  readonly "remove-member": OnNode;
   /**
    * Like `restart`, for a node that was wiped after or during a removal that is `ok`. It is
    * `ok` once the node is a member with all data, and no earlier removal can still take
    * effect.
    */
-  readonly "add-member": {
-    /** The name of the node. */
-    readonly node: string;
-  };
+  readonly "add-member": OnNode;
   /**
    * A fault of a node: crash. Its processes are killed. The kernel keeps what they wrote,
    * synced or not.
    */
-  readonly crash: {
-    /** The name of the node. */
-    readonly node: string;
-  };
+  readonly crash: OnNode;
   /**
    * A fault of a node: clean close. The store is asked to close. Its processes are killed once
    * it has closed.
    */
-  readonly "shut-down": {
-    /** The name of the node. */
-    readonly node: string;
-  };
+  readonly "shut-down": OnNode;
   /** A fault of a node: wiped disk. It is killed, and its disk is replaced by an empty one. */
-  readonly wipe: {
-    /** The name of the node. */
-    readonly node: string;
-  };
+  readonly wipe: OnNode;
   /** A fault of a node: pause. Its processes are frozen. */
-  readonly pause: {
-    /** The name of the node. */
-    readonly node: string;
-  };
+  readonly pause: OnNode;
   /** A fault of a node: isolation. It reaches no other node. Clients may still reach it. */
-  readonly isolate: {
-    /** The name of the node. */
-    readonly node: string;
-  };
+  readonly isolate: OnNode;
   /**
    * A fault of a node: complete partition, partial partition, one-way partition, partition
    * from storage.
    */
-  readonly partition: {
-    /** The name of the node. */
-    readonly node: string;
+  readonly partition: OnNode & {
     /** The nodes whose packets are dropped. */
     readonly peers: readonly string[];
     /** The packets to drop: those from the peers (`in`), to them (`out`), or `both`. */
@@ -792,9 +653,7 @@ export interface Requests {
    * A fault of a node: late messages. Some messages between it and the other nodes are
    * delayed, by up to three takeovers.
    */
-  readonly "delay-traffic": {
-    /** The name of the node. */
-    readonly node: string;
+  readonly "delay-traffic": OnNode & {
     /** Decides which messages are delayed, and for how long. */
     readonly seed: number;
     /** The longest delay. Unit: milliseconds. */
@@ -804,87 +663,50 @@ export interface Requests {
    * A fault of a node: held messages. All messages between it and the other nodes wait, and
    * arrive when the fault ends.
    */
-  readonly "hold-traffic": {
-    /** The name of the node. */
-    readonly node: string;
-  };
+  readonly "hold-traffic": OnNode;
   /** A fault of a node: power cut. It is killed, and all that it has not synced is lost. */
-  readonly "cut-power": {
-    /** The name of the node. */
-    readonly node: string;
-  };
+  readonly "cut-power": OnNode;
   /** A fault of a node: full disk. Its disk has no free space. */
-  readonly "fill-disk": {
-    /** The name of the node. */
-    readonly node: string;
-  };
+  readonly "fill-disk": OnNode;
   /** A fault of a node: failed sync. Every write to its device fails, and so does a sync. */
-  readonly "fail-sync": {
-    /** The name of the node. */
-    readonly node: string;
-  };
+  readonly "fail-sync": OnNode;
   /**
    * A fault of a node: restart on a faulty disk. Its processes are killed and started again.
    * Its disk stays full, or failing.
    */
-  readonly relaunch: {
-    /** The name of the node. */
-    readonly node: string;
-  };
+  readonly relaunch: OnNode;
   /**
    * A fault of a node: damaged file. It is killed, and one of its files has a bit flipped or
    * its tail truncated.
    */
-  readonly damage: {
-    /** The name of the node. */
-    readonly node: string;
+  readonly damage: OnNode & {
     /** Decides which file is damaged, and how. */
     readonly seed: number;
   };
   /** A fault of a node: disk snapshot. The contents of its disk are saved. It stays in service. */
-  readonly "snapshot-disk": {
-    /** The name of the node. */
-    readonly node: string;
-  };
+  readonly "snapshot-disk": OnNode;
   /** A fault of a node: older disk. It is killed, and its disk returns to its last snapshot. */
-  readonly "revert-disk": {
-    /** The name of the node. */
-    readonly node: string;
-  };
+  readonly "revert-disk": OnNode;
   /**
    * A fault of a node: slow disk. Each sync takes three times a client's timeout, and
    * succeeds.
    */
-  readonly "slow-sync": {
-    /** The name of the node. */
-    readonly node: string;
-  };
+  readonly "slow-sync": OnNode;
   /**
    * Ends every fault of a killed node, and starts it. A wiped node is `ok` once the store has
    * repaired it. A node that already runs is `ok`.
    */
-  readonly restart: {
-    /** The name of the node. */
-    readonly node: string;
-  };
+  readonly restart: OnNode;
   /**
    * Ends the fault of a node that was not killed. Starts its server if the fault has stopped
    * it.
    */
-  readonly heal: {
-    /** The name of the node. */
-    readonly node: string;
-  };
+  readonly heal: OnNode;
   /**
    * Puts a fault at a later request to the store's bucket. It is `ok` once that request has
    * come, and `failed` if `release` comes first. The testbed answers this request.
    */
-  readonly intercept: {
-    /**
-     * The client connection, if the hello has `connections`. Open it when it is first named, and
-     * keep it open, with all that it has cached, until the process that holds it dies.
-     */
-    readonly connection?: string;
+  readonly intercept: OnConnection & {
     /**
      * The number of the request, among those that the fault applies to. Without a number, the
      * requests are only watched.
@@ -937,21 +759,11 @@ export interface Requests {
    * Like `reset`, for a store of one node, which starts on a given state of its disk. The
    * testbed answers this request, so that `drive` can try crash states.
    */
-  readonly load: {
+  readonly load: StartOptions & {
     /** The folder of which the node's data is to be a copy. */
     readonly image: string;
     /** True if the store's tables may not have been created yet. */
     readonly create: boolean;
-    /** A folder for the store's logs. It is kept if the scenario fails. */
-    readonly logs: string;
-    /**
-     * Only with the capability `load`: a folder into which the system calls of the node's
-     * programs are recorded, with a copy of its data from before the first call. The reply has
-     * `dir`.
-     */
-    readonly record?: string;
-    /** The variant of the run, if the hello has `variants`. */
-    readonly variant?: Variant;
   };
   /** Asks what has happened to each node since `reset`. The reply has `nodes`. */
   readonly inspect: {

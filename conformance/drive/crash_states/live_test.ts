@@ -125,18 +125,17 @@ Deno.test("the crash states of Valkey show that it forgets the commits after a t
   assertEquals([failure?.rules[0], failure?.crash?.kind], ["commit-is-never-lost", "torn"]);
 });
 
-Deno.test("a saved crash state is checked, opened and found again by the commands that its failure shows", () =>
+Deno.test("a saved crash state is checked and found again by the commands that its failure shows", () =>
   inTempFolder(async (out) => {
     const planted = new URL("../host/testing/log_file.ts", import.meta.url).pathname;
     const drive = (bug: string, ...args: string[]) =>
       runCli("drive", `${planted}#${bug}`, "--out", out, "--states", "20", ...args);
     const first = await drive("kept-tail", "--only", "crash-states-of-commits");
-    const folder = /Open +.* --open --replay (\S+)/.exec(first.out)![1]!;
+    const folder = /Replay +.* --replay (\S+)/.exec(first.out)![1]!;
     const codes = [
       await runCli("check", folder),
-      await drive("kept-tail", "--open", "--replay", folder),
-      await drive("default", "--open", "--replay", folder),
+      await drive("default", "--replay", folder),
       await drive("kept-tail", "--replay", folder),
     ].map(({ code }) => code);
-    assertEquals([first.code, ...codes], [1, 1, 1, 0, 1]);
+    assertEquals([first.code, ...codes], [1, 1, 0, 1]);
   }));

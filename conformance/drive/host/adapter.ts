@@ -50,7 +50,7 @@ import { notingWays } from "../api/ways.ts";
 import { copyTree } from "../testbed/files.ts";
 import { TEMPLATE } from "../testbed/machine.ts";
 import type { Relay } from "../testbed/relay/relay.ts";
-import { runsAs, Testbed, type TestbedOptions } from "../testbed/testbed.ts";
+import { Testbed, type TestbedOptions } from "../testbed/testbed.ts";
 
 const RETRY_MS = 25;
 
@@ -650,8 +650,7 @@ class Driver {
     const nodes = await this.cluster?.inspect(keep) ?? [];
     this.cluster?.assertDisksSuffice();
     const bucket = this.cluster?.nodes[0]?.record.bucket?.report();
-    const facts = { runsAs: runsAs(this.#options), variantsRead: [...variantsRead] };
-    return { outcome: "ok", nodes, ...facts, ...bucket && { bucket } };
+    return { outcome: "ok", nodes, variantsRead: [...variantsRead], ...bucket && { bucket } };
   }
 
   async events({ from = 0 }: Requests["events"]): Promise<Reply> {

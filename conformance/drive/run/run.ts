@@ -34,7 +34,7 @@ import type { Sightings } from "./during.ts";
 import { Journal } from "./journal.ts";
 import { LogPositions } from "./log_positions.ts";
 import { ResetError } from "./starts.ts";
-import { hasMetNoSync, slowdownIn } from "./slowdown.ts";
+import { commitsBesideSlowNodeIn } from "./slow_node.ts";
 
 /** The names of the files that the reports of a run refer to. */
 export const HISTORY_FILE = "history.jsonl";
@@ -109,8 +109,6 @@ export class Run {
   nodes: readonly NodeReport[] = [];
   /** What has happened in the run's bucket, if the store has one. */
   bucket: BucketReport | undefined;
-  /** The user that the store runs as, if the adapter can tell. */
-  runsAs: string | undefined;
   /** The names of the variants that the store's file has read so far, if the adapter can tell. */
   variantsRead: readonly string[] | undefined;
   /** The verdicts on what the clients saw. */
@@ -191,8 +189,9 @@ export class Run {
       },
       // A trace of the protocol shows a member that no client reads.
       isReadAfterReturn: (members) => protocol !== undefined || layout.select(members).some(isRead),
-      mayHaveDelayedSyncs: !hasMetNoSync(this.nodes),
-      commitsBesideSlowNode: slowdownIn(history)?.during.commits,
+      mayHaveDelayedSyncs: this.nodes.length === 0 ||
+        this.nodes.some(({ slowSyncs }) => slowSyncs !== 0),
+      commitsBesideSlowNode: commitsBesideSlowNodeIn(history),
     };
   }
 
@@ -347,9 +346,8 @@ export class Run {
       this.#errorOfEvents = error;
     }
     if (!connection.can("inspect")) return;
-    const { nodes = [], runsAs, bucket, variantsRead } = await connection.call("inspect", {});
+    const { nodes = [], bucket, variantsRead } = await connection.call("inspect", {});
     this.nodes = nodes;
-    this.runsAs = runsAs;
     this.variantsRead = variantsRead;
     this.bucket = bucket;
   }

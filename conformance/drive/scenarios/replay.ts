@@ -37,7 +37,7 @@ export function replayScenario(plan: Plan, name = "replay"): Scenario {
     mechanisms: origin?.mechanisms ?? MECHANISMS,
     groups: [],
     // The search through the crash states of one run finds a failure again, or shows that it is fixed.
-    ...!plan.isRecorded && { replay: {} },
+    replay: !plan.isRecorded,
     lacks: stepsNeededIn(origin, name),
     plans(store, { runs = hasVirtualTime(store) || name === SOAK ? 1 : REPLAYS }) {
       const reason = whyUnsupported(plan.steps, store);

@@ -59,11 +59,8 @@ export interface Scenario {
   readonly earnedBy?: readonly Justification[] | undefined;
   /** The number of the one run that is wanted, from 1. Default: all runs. */
   readonly run?: number;
-  /**
-   * Present if all runs repeat one saved plan, and a failure does not end them. `opens` is the folder of a
-   * saved crash state, from which the store recovers in place of a run.
-   */
-  readonly replay?: { readonly opens?: string };
+  /** True if all runs repeat one saved plan, and a failure does not end them. */
+  readonly replay?: boolean;
   /** The plans of the runs, or the reason why the scenario does not apply to the store. */
   plans(store: Store, budget: Budget): readonly Plan[] | string;
   /** For a sweep: the trials at the points that the runs of `plans` have watched. */
@@ -133,7 +130,7 @@ export function story(
 
 /** Returns the steps of a story for a store. */
 export type StepsFor = (
-  store: Pick<Store, "maintenance" | "nodes" | "feed">,
+  store: Pick<Store, "maintenance" | "nodes" | "feed" | "transactionSize">,
   random: Random,
 ) => string;
 
@@ -148,9 +145,29 @@ export function fittedStory(
   const on = (store: Parameters<StepsFor>[0], seed: number) =>
     story(name, mechanisms, summary, stepsFor(store, new Random(seed)), options);
   return {
-    ...on({ maintenance: [], nodes: [], feed: {} }, 1),
+    ...on({ maintenance: [], nodes: [], feed: {}, transactionSize: 1 }, 1),
     script: undefined,
     plans: (store, budget) => on(store, budget.seed).plans(store, budget),
+  };
+}
+
+/** Like {@link story}, with a run for each maintenance operation, because one could hide what the next shows. */
+export function storyOfEachMaintenance(
+  name: string,
+  mechanisms: readonly Mechanism[],
+  summary: string,
+  stepsFor: (operation: string) => string,
+  options: StoryOptions,
+): Scenario {
+  const of = (operation: string) => story(name, mechanisms, summary, stepsFor(operation), options);
+  const plansOfEach = (store: Store, budget: Budget) =>
+    store.maintenance.flatMap((operation) => of(operation).plans(store, budget) as Plan[]);
+  return {
+    ...of("next"),
+    plans(store, budget) {
+      const plans = of("next").plans(store, budget);
+      return typeof plans === "string" ? plans : plansOfEach(store, budget);
+    },
   };
 }
 

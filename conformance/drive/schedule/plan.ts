@@ -46,6 +46,9 @@ export interface WorkloadSettings {
 /** The default of `maxValueSize` in real time: five pages. Unit: bytes. */
 export const MAX_VALUE_SIZE = 20_000;
 
+/** The workload of a sweep. Its largest values span three pages, so that a write can tear or be short. */
+export const THREE_PAGES: WorkloadSettings = { maxValueSize: 9000 };
+
 /** The range of each of the {@link WorkloadSettings}. */
 export const WORKLOAD_LIMITS = {
   keys: { from: 1, to: 1_000_000 },

@@ -62,10 +62,7 @@ export function whyNoRoles(set: RoleSet, store: Store): string | undefined {
   return needsOthers && store.nodes.length <= 1 ? TOO_FEW_NODES : undefined;
 }
 
-function whyNoFault(
-  fault: Fault,
-  store: Store,
-): string | undefined {
+function whyNoFault(fault: Fault, store: Store): string | undefined {
   const { declaration, isFromStorage, spares } = fault;
   if (isFromStorage && !Array.isArray(store.instances)) return "the store has no role without data";
   const isDeclared = {

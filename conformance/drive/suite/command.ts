@@ -29,7 +29,6 @@ import { AdapterError, type Variant } from "../api/adapter.ts";
 import { completeFolders } from "./failure_folders.ts";
 import { listScenarios } from "./list.ts";
 import { type DriveReport, driveReport, type Findings } from "./report/report.ts";
-import { reportSheet } from "./report/sheet.ts";
 import { scenarioCasesOf } from "./report/test_cases.ts";
 import { driveReportText } from "./report/text.ts";
 import type { ScenarioResult } from "./result.ts";
@@ -41,8 +40,6 @@ import { soak } from "../scenarios/drawn.ts";
 import { openPart } from "./shard.ts";
 import { SHRINK_SECONDS, type SuiteOptions } from "./suite.ts";
 import { FILE_SYSTEMS, type FileSystem } from "../testbed/disk.ts";
-import { addressOf } from "../../explorer/address.ts";
-import { type PageContent, recordings, writePage } from "../../explorer/write.ts";
 import {
   readable,
   reportingBeside,
@@ -153,7 +150,6 @@ const options = {
     value: "DIR",
     summary: "Replays the schedule of a saved run several times, and says how often it failed",
     besides: [
-      "open",
       "variant",
       "runs",
       "states",
@@ -170,23 +166,13 @@ const options = {
       "verbose",
       "json",
       "junit",
-      "html",
     ],
-  },
-  open: {
-    type: "boolean",
-    summary: "With --replay: only starts the store on the saved crash state",
   },
   out: { type: "string", value: "DIR", summary: "Where runs are saved (default: counterexamples)" },
   keep: { type: "boolean", summary: "Also saves runs that pass, each with its history for Jepsen" },
   verbose: { type: "boolean", summary: "Also says what was skipped and why, as --only does" },
   json: { type: "boolean", summary: "Prints the report as JSON" },
   junit: { type: "string", value: "FILE", summary: "Also writes the report as JUnit XML" },
-  html: {
-    type: "string",
-    value: "FILE",
-    summary: "Also writes the report as a page, with timelines",
-  },
   list: {
     type: "boolean",
     summary: "Lists the scenarios; with a store, those that apply to it, and their schedules",
@@ -226,7 +212,7 @@ export const driveCommand: CommandModule = { options, names, run };
 async function run(args: string[], terminal: Io): Promise<number> {
   const { own, program } = splitAtDashes(args);
   const { values, positionals } = readArguments(own, options);
-  const io = reportingBeside([values.junit, values.html], terminal);
+  const io = reportingBeside([values.junit], terminal);
   const isWithoutStore = positionals.length + program.length === 0;
   if (values.list && isWithoutStore) {
     return await listScenarios(await chosenScenarios(values), values.json, io);
@@ -239,7 +225,6 @@ async function run(args: string[], terminal: Io): Promise<number> {
   }
   const seconds = values.time === undefined ? undefined : secondsIn("time", values.time);
   if (values.junit !== undefined) await tryOutput(values.junit, "JUnit report");
-  if (values.html !== undefined) await tryOutput(values.html, "page of the explorer");
   if (values.out !== undefined) await tryFolder(values.out);
   const part = await openPart(args, values, scenarios);
   const replayOf = (folder: string) => replayCommand(adapter, folder);
@@ -249,12 +234,11 @@ async function run(args: string[], terminal: Io): Promise<number> {
     async (signal) => {
       const driving = { values, seed: part.seed, seconds, replayOf, signal };
       const selected = part.scenarios;
-      const found = await driveAll(adapter, selected, driving, io);
-      const findings = { ...found, results: await withFolders(found, adapter, driving) };
+      const findings = await driveAll(adapter, selected, driving, io);
+      await writeFolders(findings, adapter, values);
       const again = redoubt(["drive", ...args].map(shellQuoted).join(" "));
       const report = driveReport(selected, findings, again);
       await printReport(report, findings.interruption, driving, io);
-      if (values.html !== undefined) await writeHtml(values.html, report, driving, io);
       const jobs = await part.finish(report, replayOf, io);
       if (findings.interruption !== undefined) throw findings.interruption;
       if (findings.error !== undefined) throw new AdapterError(findings.error);
@@ -295,13 +279,12 @@ function secondsIn(option: string, duration: string): number {
 const NOT_QUICK = SCENARIOS.map(({ name }) => name).filter((name) => !QUICK.includes(name));
 
 async function chosenScenarios(
-  { only, skip, quick, time, replay, open, soak: duration }: Values,
+  { only, skip, quick, time, replay, soak: duration }: Values,
 ): Promise<Scenario[]> {
   if (replay !== undefined) {
     const { scenario, ...plan } = await readPlan(replay);
-    return [{ ...replayScenario(plan, scenario), ...open && { replay: { opens: replay } } }];
+    return [replayScenario(plan, scenario)];
   }
-  if (open) throw new UsageError("--open needs the folder of a crash state: --open --replay DIR");
   const later = quick && only?.find((word) => NOT_QUICK.includes(word.split(":")[0]!));
   if (later) throw new UsageError(`--quick does not have the scenario ${later}`);
   const selected = quick ? quickAmong(selectScenarios(only, skip)) : selectScenarios(only, skip);
@@ -468,20 +451,15 @@ async function driveAll(
   }
 }
 
-/** Completes the folders of the failures, and returns the results with their scripts. */
-async function withFolders(
-  { store, results }: Findings,
-  adapter: Chosen,
-  { values, signal }: Driving,
-): Promise<readonly ScenarioResult[]> {
-  if (store === undefined) return results;
-  return await completeFolders(results, {
+/** Completes the folders of the failures. */
+async function writeFolders({ store, results }: Findings, adapter: Chosen, values: Values) {
+  if (store === undefined) return;
+  await completeFolders(results, {
     store,
     source: adapter.source,
     setting: values.mutant ?? adapter.source?.name,
     replayOf: (folder, copy) => replayCommand(adapter, folder, copy),
     fileSystem: values.disk ?? "ext4",
-    signal,
   });
 }
 
@@ -506,19 +484,4 @@ async function printReport(
     io.out(driveReportText(report, pageFor(io), { isBrief, replayOf }));
   }
   if (junit !== undefined) reportWritten([junit], io);
-}
-
-/** Writes an HTML page that opens at the report, and has the timelines of the saved runs. */
-async function writeHtml(path: string, report: DriveReport, { replayOf }: Driving, io: Io) {
-  const sheet = reportSheet(report, replayOf);
-  const folders = [...sheet.notPassed, ...sheet.passed].flatMap(({ folder }) => folder ?? []);
-  const withoutTimelines = (error: unknown): PageContent => {
-    if (!(error instanceof UsageError)) throw error;
-    io.err(`${path} has no timelines: ${error.message}\n`);
-    return {};
-  };
-  const { traces = [] } = folders.length > 0
-    ? await recordings(folders, io).catch(withoutTimelines)
-    : {};
-  await writePage(path, { start: addressOf({ report: true }), report: sheet, traces }, io);
 }

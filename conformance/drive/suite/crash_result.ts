@@ -3,15 +3,14 @@
  *
  * @module
  */
-import { readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { type HistoryEvent, isWrite } from "../../../spec/history/mod.ts";
 import { saveExpected } from "../../check/expected.ts";
 import { violatedIn } from "../../check/report/report.ts";
-import { UsageError } from "../../cli/command.ts";
 import { Interrupted } from "../../cli/processes.ts";
 import { type Cause, causeOf, type CheckedRun, type Experiment, suspectOf } from "./cause.ts";
-import { callsText, type CrashCause, crashCauseOf } from "../crash_states/cause.ts";
+import { callsText, crashCauseOf } from "../crash_states/cause.ts";
 import { PAGE } from "../crash_states/contents.ts";
 import type { Tree } from "../crash_states/disk.ts";
 import { type CheckedState, CrashTester, reportOn, treeOf } from "../crash_states/tester.ts";
@@ -20,10 +19,10 @@ import { type CrashState, readCalls, Recording } from "../crash_states/recording
 import type { RecoveryContext } from "../crash_states/recovery.ts";
 import { type Limits, Search } from "../crash_states/search.ts";
 import { expectedAfter } from "../crash_states/expected_state.ts";
-import type { NodeReport, Store } from "../api/adapter.ts";
+import type { Store } from "../api/adapter.ts";
 import type { CrashStates, Failure, SavedFailure, ScenarioResult } from "./result.ts";
 import { DISKS } from "../run/folder.ts";
-import { HISTORY_FILE, type Run } from "../run/run.ts";
+import type { Run } from "../run/run.ts";
 import type { Runner } from "../run/runner.ts";
 import {
   actionSequenceOf,
@@ -37,12 +36,8 @@ import { whyNoControl } from "./verdict.ts";
 import { BEFORE } from "../testbed/strace.ts";
 import { Values } from "../run/workload/values.ts";
 
-/** The files of a saved crash state: the calls that lead to it, and its {@link SavedCrash}. */
+/** The file of a saved crash state that has the calls which lead to it. */
 const CALLS_FILE = "calls.txt";
-const CRASH_FILE = "crash.json";
-
-/** The cause of a saved crash state, and the last line of its history before the recovery. */
-type SavedCrash = CrashCause & { readonly line: number };
 
 /** A folder with more data counts as large. Unit: bytes. */
 const LARGE = 2 ** 22;
@@ -246,9 +241,7 @@ async function resultOf(
   const saved: SavedFailure[] = [];
   for (const [i, found] of shown.entries()) {
     const label = `${passed.name}-${plan.seed}${i > 0 ? `-${i + 1}` : ""}`;
-    const { events, line, alone } = found;
-    const failure = failureOf(found.plan, events, line, alone!.node, crashCauseOf(found));
-    saved.push({ failure, ...await save(runner, passed.name, label, found) });
+    saved.push({ failure: failureOf(found), ...await save(runner, passed.name, label, found) });
   }
   const known = [...new Set(causes.flatMap(({ known }) => known))];
   const result = {
@@ -282,14 +275,8 @@ function summaryOf(search: Search, saved: readonly SavedFailure[]): CrashStates 
   return { points, states, checked, isSampled, folders, recoveries, checkedInRecovery, notes };
 }
 
-/** @param line The last line of the history before the recovery. */
-function failureOf(
-  plan: Plan,
-  events: readonly HistoryEvent[],
-  line: number,
-  node: NodeReport,
-  crash: CrashCause,
-): Failure {
+function failureOf(found: Found): Failure {
+  const { plan, events, line, alone } = found;
   const values = reportOn(events);
   const rules = violatedIn(values).map(({ id }) => id);
   const commits = events.filter(({ type, value }) => type === "ok" && value?.some(isWrite));
@@ -303,57 +290,16 @@ function failureOf(
     commits: commits.length,
     endOfSchedule: events.length,
     values,
-    nodes: [node],
-    crash,
+    nodes: [alone!.node],
+    crash: crashCauseOf(found),
   };
 }
 
 async function save(runner: Runner, scenario: string, label: string, opened: Found) {
-  const { events: history, state, line, alone, plan } = opened;
+  const { events: history, state, alone, plan } = opened;
   const folder = await runner.keep(scenario, { plan, history, logs: alone!.logs }, label);
   if (folder === undefined) return {};
   new StagingFolder(join(folder, DISKS, encodeURIComponent(alone!.node.name))).show(treeOf(state));
-  const crash: SavedCrash = { ...crashCauseOf(opened), line };
-  writeFileSync(join(folder, CRASH_FILE), `${JSON.stringify(crash, null, 2)}\n`);
   writeFileSync(join(folder, CALLS_FILE), callsText(state));
   return { folder };
-}
-
-/**
- * Lets a store recover from a crash state that was saved in a folder.
- *
- * @throws {UsageError} If the folder has no crash state.
- */
-export async function openSaved(
-  result: ScenarioResult,
-  folder: string,
-  plan: Plan,
-  { runner, store }: CrashOptions,
-): Promise<ScenarioResult> {
-  const { crash: { line, ...crash }, before, tree } = readSaved(folder, store);
-  const context = recoveryContextOf(before, plan);
-  const tester = new CrashTester(runner.connection, context, runner.newFolder(), false);
-  const { events, alone } = await runner.withCpuShare(() =>
-    tester.open(tree, expectedAfter(before))
-  );
-  const history = [...before, ...events];
-  const failure = failureOf(plan, history, line, alone.node, crash);
-  const opened = { ...result, runs: 1, commits: failure.commits, faults: { load: 1 } };
-  const mechanisms = ["ordered commit"] as const;
-  if (failure.rules.length === 0) return { ...opened, mechanisms };
-  const label = `${result.name}-opened-${plan.seed}`;
-  const kept = await runner.keep(result.name, { plan, history, logs: alone.logs }, label);
-  return { ...opened, mechanisms, verdict: "failed", failure, ...kept && { folder: kept } };
-}
-
-function readSaved(folder: string, { nodes }: Store) {
-  try {
-    const crash: SavedCrash = JSON.parse(readFileSync(join(folder, CRASH_FILE), "utf8"));
-    const lines = readFileSync(join(folder, HISTORY_FILE), "utf8").split("\n");
-    const before: HistoryEvent[] = lines.slice(0, crash.line).map((line) => JSON.parse(line));
-    const tree = readDisk(join(folder, DISKS, encodeURIComponent(nodes[0]!.name))).tree();
-    return { crash, before, tree };
-  } catch (error) {
-    throw new UsageError(`${folder} has no crash state to open: ${(error as Error).message}`);
-  }
 }

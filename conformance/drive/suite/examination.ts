@@ -27,7 +27,7 @@ import { sharingRun } from "../scenarios/sweeps/sweep.ts";
 import { varied } from "../schedule/variants.ts";
 import { type Attempt, ATTEMPTS, Attempts } from "./attempts.ts";
 import { causeOf, type Control, type Experiment } from "./cause.ts";
-import { type CrashOptions, openSaved, withCrashStates } from "./crash_result.ts";
+import { type CrashOptions, withCrashStates } from "./crash_result.ts";
 import { failureOfRun, ScenarioFailures, violatedOfKind } from "./failures.ts";
 import { stepsBeforeViolation } from "./moment.ts";
 import type { Failure, ScenarioResult } from "./result.ts";
@@ -129,10 +129,6 @@ export class Examination {
   }
 
   async #runAll(plans: readonly Plan[], later: readonly Plan[]): Promise<ScenarioResult> {
-    const opens = this.#scenario.replay?.opens;
-    if (opens !== undefined && plans.length > 0) {
-      return await openSaved(this.#tally.result, opens, plans[0]!, this.#crashOptions);
-    }
     // The runs of a storm share their time, so a store with longer runs gets fewer.
     let overtime = 0;
     for (const [i, { seconds = Infinity }] of plans.entries()) {

@@ -7,7 +7,6 @@ import type { FileReport } from "../../check/report/report.ts";
 import type { CrashCause } from "../crash_states/cause.ts";
 import type { BucketReport, KnownFailure, NodeReport } from "../api/adapter.ts";
 import type { TakenStep } from "../run/run.ts";
-import type { Slowdown } from "../run/slowdown.ts";
 import type { Plan } from "../schedule/plan.ts";
 import type { CallHit, TrialCounts } from "../schedule/sample.ts";
 import type { Mechanism } from "../schedule/mechanisms.ts";
@@ -161,14 +160,8 @@ export interface ScenarioResult {
   readonly hasUsedBucket?: true;
   /** If the store has `events`: the number of checks of each invariant of the protocol. */
   readonly protocolChecks?: Readonly<Record<string, number>>;
-  /** What a slow node has done to the commits, if a run has had one. */
-  readonly slowdown?: Slowdown;
-  /** The user that the store ran as, if the adapter can tell. */
-  readonly runsAs?: string;
   /** The names of the variants that the store's file has read so far, if the adapter can tell. */
   readonly variantsRead?: readonly string[];
-  /** The command of the script that shows the failure without Redoubt, if there is one. */
-  readonly script?: string;
   /** The folder in which the scenario's run is saved. */
   readonly folder?: string;
 }

@@ -7,7 +7,7 @@ import { siteOfFailure } from "./same_cause.ts";
 const FILES = [..."abcdefghijkl"];
 
 const callOn = (path: string): FileCall => ({
-  ...{ name: "write", path, number: 1, syscall: "write", file: path },
+  ...{ name: "write", path, number: 1, file: path },
   changes: true,
   needsRoom: false,
   spansPages: false,

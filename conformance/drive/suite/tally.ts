@@ -6,7 +6,6 @@
 import type { KnownFailure, Store } from "../api/adapter.ts";
 import type { ScenarioResult } from "./result.ts";
 import type { Run } from "../run/run.ts";
-import { hasMetNoSync, type Slowdown, slowdownIn } from "../run/slowdown.ts";
 import { hasStepsOf } from "../scenarios/known_failures.ts";
 import {
   hasCrashStates,
@@ -63,7 +62,6 @@ export class Tally {
   readonly #notedCalls: CallHit[] = [];
   #protocolChecks: Record<string, number> | undefined;
   #hasUsedBucket = false;
-  #slowdown: Slowdown | undefined;
   #commits = 0;
   #verdict: { readonly verdict: Ranked; readonly reason: string } | undefined;
 
@@ -115,7 +113,6 @@ export class Tally {
       this.#protocolChecks ??= {};
       this.#protocolChecks[id] = (this.#protocolChecks[id] ?? 0) + checks;
     }
-    if (!hasMetNoSync(run.nodes)) this.#slowdown ??= slowdownIn(run.history);
     this.#commits += run.commits;
     for (const [action, count] of run.happened) {
       this.#faults[action] = (this.#faults[action] ?? 0) + count;
@@ -144,7 +141,7 @@ export class Tally {
       this.seen.has(one) || !this.undecided.has(one)
     ).map((one) => ({ ...one, happened: this.seen.has(one) }));
     const untested = hasCrashStates(this.#store) ? [] : [...this.#untested];
-    const { runsAs, plan, bucket, lacksLargeValues, variantsRead } = this.last ?? {};
+    const { plan, bucket, lacksLargeValues, variantsRead } = this.last ?? {};
     return {
       name: this.#scenario.name,
       store: this.#store.name,
@@ -167,8 +164,6 @@ export class Tally {
       ...this.#maintenance.size > 0 && { maintenance: [...this.#maintenance] },
       ...this.#hasUsedBucket && { hasUsedBucket: true },
       ...this.#protocolChecks && { protocolChecks: this.#protocolChecks },
-      ...this.#slowdown && { slowdown: this.#slowdown },
-      ...runsAs && { runsAs },
       ...variantsRead && { variantsRead },
     };
   }

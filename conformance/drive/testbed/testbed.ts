@@ -90,14 +90,6 @@ export function missingFeatures(
   return { network: namespaces ?? missingTools(["nft"]), loop, strict };
 }
 
-/** The user that the programs of the nodes run as. */
-export function runsAs({ isolation, isRoot }: TestbedOptions): string {
-  if (!isRoot) return "the caller, with the caller's access to files";
-  return isolation === "root"
-    ? "a user of its own on each node"
-    : "a user of its own on each node, which can also write where all users can";
-}
-
 /** Without a view of their own, the nodes' users must be able to reach the testbed's folder. */
 function parentFor({ isolation, isRoot }: TestbedOptions): string {
   const isOpen = (folder: string): boolean =>

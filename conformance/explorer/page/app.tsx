@@ -11,7 +11,6 @@ import { useTraces } from "./files.tsx";
 import { engine, opening, useAddress, useAnswer } from "./hooks.ts";
 import { Mechanisms } from "./mechanisms.tsx";
 import { Problem, showTips } from "./parts.tsx";
-import { ReportPage } from "./report.tsx";
 import { TraceView } from "./trace.tsx";
 import { Walk } from "./walk.tsx";
 
@@ -25,10 +24,6 @@ const VIEWS = {
   Claims: "claims",
 };
 
-/** A page with the report of `drive` is about the user's store, and not about the model. */
-const TABS = opening.report ? { Report: "report", Traces: VIEWS.Traces } : VIEWS;
-const SUBJECT = opening.report?.suite.name ?? "a model of Amazon Aurora’s storage";
-
 function App() {
   const place = placeOrProblem(useAddress() || opening.start || VIEWS.Stories);
   const { value: catalogue = [] } = useAnswer("once", engine.catalogue);
@@ -37,10 +32,10 @@ function App() {
     <>
       <header class="top">
         <h1>
-          Redoubt <small>{SUBJECT}</small>
+          Redoubt <small>a model of Amazon Aurora’s storage</small>
         </h1>
         <nav>
-          {Object.entries(TABS).map(([name, address]) => (
+          {Object.entries(VIEWS).map(([name, address]) => (
             <a key={name} href={`#${address}`} aria-current={name === viewOf(place) && "page"}>
               {name}
             </a>
@@ -56,7 +51,6 @@ function App() {
         )}
         {"trace" in place && <TraceView place={place} traces={traces} open={open} />}
         {"chart" in place && <Mechanisms name={place.chart} />}
-        {"report" in place && <ReportPage sheet={opening.report} />}
         {"compare" in place && <Compare />}
         {"claim" in place && <Claims claim={place.claim} />}
         {"evidenceOf" in place && <ClaimAtStake {...place} />}
@@ -67,7 +61,6 @@ function App() {
 }
 
 function viewOf(place: PageLocation | { problem: string }): string {
-  if ("report" in place) return "Report";
   if ("trace" in place) return "Traces";
   if ("claim" in place || "evidenceOf" in place) return "Claims";
   if ("chart" in place) return "Charts";
@@ -84,7 +77,6 @@ function placeOrProblem(address: string): PageLocation | { problem: string } {
   }
 }
 
-if (opening.report) document.title = `Redoubt: ${SUBJECT}`;
 const app = document.getElementById("app")!;
 // Preact would leave the notice that the page is loading.
 app.replaceChildren();

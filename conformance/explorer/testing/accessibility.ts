@@ -29,12 +29,6 @@ const WRITTEN = {
   "explore --out": [".narration", stories[0]!.steps[0]![1]],
   [`check ${POSTGRESQL} --html`]: [LIT, `✕ ${PROMOTION}`],
   [`explore ${POSTGRESQL} --out`]: [LIT, `✕ ${PROMOTION}`],
-  "drive model --mutant ack-at-three --values-only --shrink 0 --only no-commit-without-quorum --html":
-    [".failure", /crash b2\+c1\+c2.*commit-needs-quorum.*drive --replay/],
-  "drive model --only az-down,feeds --html": [
-    ".verdicts",
-    /skipped\d+ scenarios.*1 scenario passed/,
-  ],
   "verify small --mutant ack-at-three --html": [".lamp.violated", "✕"],
 } as const;
 

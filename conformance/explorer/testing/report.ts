@@ -1,5 +1,5 @@
 /**
- * The test of the report of `drive`, which `browser.ts` runs.
+ * The test of a saved run of `drive`, which `browser.ts` runs.
  *
  * @module
  */
@@ -11,19 +11,16 @@ const STALLING = "drive model --mutant annulled-lsns-reused --values-only --only
   "--shrink 0";
 
 export const REPORTED: Tests = {
-  async "the report of `drive` fits a phone, and links a stall to its timeline and back"(
+  async "the timeline of a saved run fits a phone, and shows its stall"(
     _,
     { folderOf, open },
   ) {
     const folder = folderOf({ "page.html": "" });
     const file = `${folder}/page.html`;
-    await runCli(...STALLING.split(" "), "--out", folder, "--html", file);
+    const { out } = await runCli(...STALLING.split(" "), "--out", folder, "--json");
+    await runCli("explore", JSON.parse(out).scenarios[0].folder, "--out", file);
     await using page = await open("", { viewport: SIZES.phone }, file);
-    await sees(page, ".verdicts", /failedfailoverstore-makes-progress in 1 of 1/);
-    assert(await page.locator("html").evaluate((html) => html.scrollWidth <= html.clientWidth));
-    await page.locator(".failure").getByRole("link", { name: "Timeline" }).click();
     await sees(page, ".bar.stall", "v1 acknowledged no commit in 20 s");
-    await page.getByRole("link", { name: "Report" }).click();
-    await sees(page, ".failure", "store-makes-progress");
+    assert(await page.locator("html").evaluate((html) => html.scrollWidth <= html.clientWidth));
   },
 };

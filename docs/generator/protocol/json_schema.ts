@@ -17,6 +17,8 @@ export interface Schema {
   readonly default?: unknown;
   /** The type in TypeScript, where it is wider than the schema. */
   readonly typescript?: string;
+  /** The name of the type whose fields an object has besides its own. */
+  readonly extends?: string;
   readonly type?: string;
   readonly const?: unknown;
   readonly enum?: readonly unknown[];

@@ -11,7 +11,11 @@ import { commandSchema } from "../../../conformance/drive/protocol/schema/parts.
 import { replySchema } from "../../../conformance/drive/protocol/schema/reply.ts";
 import {
   onConnectionSchema,
+  onNodeSchema,
+  onVolumeSchema,
+  type RequestKind,
   REQUESTS,
+  startOptionsSchema,
 } from "../../../conformance/drive/protocol/schema/requests.ts";
 import { jsonSchemaOf, type Schema } from "./json_schema.ts";
 
@@ -22,12 +26,29 @@ const HEADER = `// deno-fmt-ignore-file
  * @module
  */`;
 
+/** The groups of fields that several requests share, the largest first. */
+const SHARED: readonly z.ZodObject[] = [
+  startOptionsSchema,
+  onVolumeSchema,
+  onConnectionSchema,
+  onNodeSchema,
+];
+
+/** The schema of a request, which names the group of fields that it shares with other requests. */
+function requestSchemaOf({ summary, fields }: RequestKind): z.ZodType {
+  const shared = SHARED.find(({ shape }) =>
+    Object.entries(shape).every(([name, field]) => fields[name] === field)
+  );
+  const own = Object.entries(fields).filter(([name]) => !(name in (shared?.shape ?? {})));
+  return z.object(Object.fromEntries(own))
+    .meta({ description: summary, ...shared && { extends: shared.meta()!.id } });
+}
+
 /** The text of `messages.ts`. */
 export function messagesModule(): string {
-  const requests = Object.entries(REQUESTS)
-    .map(([name, { summary, fields }]) => [name, z.object(fields).describe(summary)]);
+  const requests = Object.entries(REQUESTS).map(([name, kind]) => [name, requestSchemaOf(kind)]);
   const { definitions, properties } = jsonSchemaOf(z.object({
-    named: z.tuple([helloSchema, replySchema, commandSchema, onConnectionSchema]),
+    named: z.tuple([helloSchema, replySchema, commandSchema, ...SHARED]),
     Requests: z.object(Object.fromEntries(requests))
       .describe("The requests by name, each with its fields."),
   }));
@@ -96,13 +117,14 @@ function arrayOf({ items, minItems = 0 }: Schema): string {
   return element.includes(" ") ? `readonly (${element})[]` : `readonly ${element}[]`;
 }
 
-function objectOf({ properties, required = [], additionalProperties }: Schema): string {
+function objectOf(schema: Schema): string {
+  const { properties, required = [], additionalProperties, extends: base } = schema;
   if (!properties) return `Readonly<Record<string, ${typeOf(additionalProperties as Schema)}>>`;
   const fields = Object.entries(properties).map(([name, field]) => {
     const key = name.includes("-") ? `"${name}"` : name;
     const optional = required.includes(name) ? "" : "?";
     return `${docstringOf(field)}\nreadonly ${key}${optional}: ${typeOf(field)};`;
   });
-  if (fields.length === 0) return "Record<never, never>";
-  return `{\n${fields.join("\n").replace(/^/gm, "  ")}\n}`;
+  if (fields.length === 0) return base ?? "Record<never, never>";
+  return `${base ? `${base} & ` : ""}{\n${fields.join("\n").replace(/^/gm, "  ")}\n}`;
 }

@@ -59,7 +59,6 @@ export const callPointSchema = z.object({
 
 export const fileCallSchema = z.object({
   ...callPointSchema.shape,
-  syscall: z.string().describe("The system call, as `strace` names it."),
   file: z.string().describe("The real path in the node's folder."),
   changes: z.boolean().describe("True if the call changes or syncs a file or a folder."),
   needsRoom: z.boolean().describe("True if the call can fail on a full disk."),
@@ -166,9 +165,6 @@ export const replySchema = z.object({
   ),
   callee: nameSchema.optional().describe(
     "For `intercept-message`: the node to which that message was sent.",
-  ),
-  runsAs: z.string().optional().describe(
-    "For `inspect`: the user that the store runs as, such as `a user of its own on each node`.",
   ),
   variantsRead: z.array(z.string()).optional().describe(
     "For `inspect`: the names of the variants that the store has read in any run so far.",

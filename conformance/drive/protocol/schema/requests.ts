@@ -65,28 +65,33 @@ export const onConnectionSchema = z.object({
 const node = nameSchema.describe("The name of the node.");
 const volume = nameSchema.describe("The name of the volume.");
 const mark = nameSchema.describe("The name of the mark.");
-const onVolume = {
+
+export const onNodeSchema = z.object({ node })
+  .meta({ id: "OnNode", description: "The field of a request for one node." });
+
+export const onVolumeSchema = z.object({
   ...onConnectionSchema.shape,
   volume,
   overlaps: z.literal(true).optional().describe(
     "True if the request is meant to overlap another request on a volume, for which it may wait.",
   ),
-};
+}).meta({ id: "OnVolume", description: "The fields of an operation on a volume." });
+
+const onVolume = onVolumeSchema.shape;
 const kind = nameSchema.optional().describe(
   "One of the hello's `kinds` of this request, if it has any.",
 );
 const heldOperations = z.array(listOperationSchema).min(1).describe("Writes to new keys.");
-const variant = variantSchema.optional().describe(
-  "The variant of the run, if the hello has `variants`.",
-);
-
-const logs = z.string().describe(
-  "A folder for the store's logs. It is kept if the scenario fails.",
-);
-const record = z.string().optional().describe(
-  "Only with the capability `load`: a folder into which the system calls of the node's programs " +
-    "are recorded, with a copy of its data from before the first call. The reply has `dir`.",
-);
+export const startOptionsSchema = z.object({
+  logs: z.string().describe("A folder for the store's logs. It is kept if the scenario fails."),
+  record: z.string().optional().describe(
+    "Only with the capability `load`: a folder into which the system calls of the node's programs " +
+      "are recorded, with a copy of its data from before the first call. The reply has `dir`.",
+  ),
+  variant: variantSchema.optional().describe(
+    "The variant of the run, if the hello has `variants`.",
+  ),
+}).meta({ id: "StartOptions", description: "The fields of a request that starts the store." });
 
 /** The requests that every adapter answers. */
 export const REQUIRED_REQUESTS: RequestKinds = {
@@ -95,9 +100,7 @@ export const REQUIRED_REQUESTS: RequestKinds = {
     fields: {
       volume,
       seed: z.int().describe("The source of all randomness in a store with virtual time."),
-      logs,
-      record,
-      variant,
+      ...startOptionsSchema.shape,
       events: z.boolean().describe("True if `events` will be requested."),
       faults: z.array(z.string()).describe(
         "The requests for faults that the run may make, and `restore` if it may make that.",
@@ -323,9 +326,7 @@ const ABOUT_THE_RUN: RequestKinds = {
     fields: {
       image: z.string().describe("The folder of which the node's data is to be a copy."),
       create: z.boolean().describe("True if the store's tables may not have been created yet."),
-      logs,
-      record,
-      variant,
+      ...startOptionsSchema.shape,
     },
     needs: ["crash", "inspect"],
   },

@@ -54,11 +54,6 @@ export class Values {
     return padded === undefined ? ["append", key, value] : ["append", key, value, padded];
   }
 
-  /** The size of a value with its padding, if it has any. Unit: bytes. */
-  sizeOf(value: Scalar): number | undefined {
-    return this.#padded(value)?.length;
-  }
-
   /** Skips the values of another run's steps, and leaves room for ten times as many. */
   continueAfter(steps: readonly Step[]): void {
     for (const [, , value] of steps) {

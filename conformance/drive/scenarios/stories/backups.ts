@@ -5,8 +5,7 @@
  * @module
  */
 import { MECHANISMS } from "../../schedule/mechanisms.ts";
-import { type Scenario, story } from "../scenario.ts";
-import { parseSchedule } from "../../steps/mod.ts";
+import { fittedStory, type Scenario, story } from "../scenario.ts";
 
 const [, ORDER, , BACKTRACK] = MECHANISMS;
 
@@ -14,15 +13,6 @@ const EACH = { triesEachVariant: true };
 
 /** The number of bulk transactions whose data, about 11 MB, outgrows the default cache of most stores. */
 const OUTGROWING = 64;
-
-/** Work that is undone reaches the disk only if it does not fit into memory. */
-const MAINTENANCE_OF_MUCH_DATA = story(
-  "maintenance-of-much-data",
-  [ORDER],
-  "Maintenance and rolled-back work change nothing, even if the data exceeds the store's cache.",
-  "maintain v1 all; commit 2",
-  { ...EACH, earnedBy: ["loss in Galera"] },
-);
 
 export const OF_BACKUPS: readonly Scenario[] = [
   // A backup that finds all changes still in the log copies that log, and compares no pages or files.
@@ -58,13 +48,13 @@ export const OF_BACKUPS: readonly Scenario[] = [
     "clients 0; commit 8; close all; heal all; commit 8; crash all; heal all; close all; heal all",
     { ...EACH, earnedBy: ["plain close", "loss in DuckDB"] },
   ),
-  {
-    ...MAINTENANCE_OF_MUCH_DATA,
-    plans(store, budget) {
-      const plans = MAINTENANCE_OF_MUCH_DATA.plans(store, budget);
-      if (typeof plans === "string") return plans;
-      const start = parseSchedule(`clients 0; bulk-insert ${OUTGROWING * store.transactionSize}`);
-      return plans.map((plan) => ({ ...plan, steps: [...start, ...plan.steps] }));
-    },
-  },
+  // Work that is undone reaches the disk only if it does not fit into memory.
+  fittedStory(
+    "maintenance-of-much-data",
+    [ORDER],
+    "Maintenance and rolled-back work change nothing, even if the data exceeds the store's cache.",
+    ({ transactionSize }) =>
+      `clients 0; bulk-insert ${OUTGROWING * transactionSize}; maintain v1 all; commit 2`,
+    { ...EACH, earnedBy: ["loss in Galera"] },
+  ),
 ];

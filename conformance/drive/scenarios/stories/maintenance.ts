@@ -4,14 +4,23 @@
  *
  * @module
  */
-import { anOverlap, needingOneOf } from "../../schedule/evidence.ts";
+import { anOverlap } from "../../schedule/evidence.ts";
 import { MECHANISMS } from "../../schedule/mechanisms.ts";
-import { type Scenario, story, times } from "../scenario.ts";
-import { parseSchedule, whyUnsupported } from "../../steps/mod.ts";
+import { type Scenario, story, storyOfEachMaintenance, times } from "../scenario.ts";
 
 const [, ORDER, , BACKTRACK, CLONES] = MECHANISMS;
 
-const MAINTENANCE: readonly Scenario[] = [
+/** A connection is stale only until its first request, so each round can try one maintenance operation. */
+const ROUNDS = 3;
+
+/** A connection misses commits, and then takes a step. No client runs, so that step is its first request. */
+function afterMissedCommits(step: string): string {
+  const round = `use c2; commit 2; use c1; commit 5; use c2; ${step}`;
+  return `clients 0; commit 2; ${times(ROUNDS, round)}; use c1; commit 2`;
+}
+
+/** The scenarios with a fixed schedule that need maintenance or named connections. */
+export const WITH_MAINTENANCE: readonly Scenario[] = [
   story(
     "maintenance-under-load",
     [ORDER],
@@ -28,42 +37,15 @@ const MAINTENANCE: readonly Scenario[] = [
     "commit 10; clone v1 v2; commit 10; maintain v1 all; commit 5",
     { earnedBy: ["loss in LanceDB"] },
   ),
-];
-
-/**
- * Maintenance is the first use of a volume after a backtrack. Any other use can refresh what a store has
- * cached, so each maintenance operation has a run of its own, without clients.
- */
-const asFirstUse = (operation: string) =>
-  parseSchedule(
-    `clients 0; commit 10; mark v1 m1; commit 5; backtrack v1 m1; maintain v1 ${operation}; commit 2`,
-  );
-
-const AFTER_A_BACKTRACK: Scenario = {
-  name: "maintenance-right-after-a-backtrack",
-  summary: "Maintenance as the first use after a backtrack changes nothing.",
-  mechanisms: [BACKTRACK],
-  groups: ["maintenance"],
-  earnedBy: ["loss in DoltLite"],
-  lacks: needingOneOf(["maintain"]),
-  plans: (store, { seed }) =>
-    whyUnsupported(asFirstUse("all"), store) ??
-      store.maintenance.map((operation) => ({ seed, steps: asFirstUse(operation) })),
-};
-
-/** A connection is stale only until its first request, so each round can try one maintenance operation. */
-const ROUNDS = 3;
-
-/** A connection misses commits, and then takes a step. No client runs, so that step is its first request. */
-function afterMissedCommits(step: string): string {
-  const round = `use c2; commit 2; use c1; commit 5; use c2; ${step}`;
-  return `clients 0; commit 2; ${times(ROUNDS, round)}; use c1; commit 2`;
-}
-
-/** The scenarios with a fixed schedule that need maintenance or named connections. */
-export const WITH_MAINTENANCE: readonly Scenario[] = [
-  ...MAINTENANCE,
-  AFTER_A_BACKTRACK,
+  // Any other use of the volume could refresh what the store has cached, so no client works.
+  storyOfEachMaintenance(
+    "maintenance-right-after-a-backtrack",
+    [BACKTRACK],
+    "Maintenance as the first use after a backtrack changes nothing.",
+    (operation) =>
+      `clients 0; commit 10; mark v1 m1; commit 5; backtrack v1 m1; maintain v1 ${operation}; commit 2`,
+    { earnedBy: ["loss in DoltLite"] },
+  ),
   story(
     "stale-commit-after-commits",
     [ORDER],

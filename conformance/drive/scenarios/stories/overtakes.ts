@@ -8,7 +8,7 @@
 import { readAfterReturn } from "../../schedule/evidence.ts";
 import { nthNode } from "../../schedule/node_sets.ts";
 import { MECHANISMS } from "../../schedule/mechanisms.ts";
-import { type Scenario, story } from "../scenario.ts";
+import { type Scenario, story, storyOfEachMaintenance } from "../scenario.ts";
 
 const [, , FAILOVER, BACKTRACK] = MECHANISMS;
 
@@ -26,15 +26,6 @@ const ONCE = "bulk-insert 4";
 const UNDONE = `${ONCE}; commit 10; maintain v1 all?; mark v1 m2`;
 const OVERTAKE = `backtrack v1 m1; ${ONCE}; commit 40`;
 
-const maintainedAfterOvertake = (operation: string) =>
-  story(
-    "maintenance-after-an-overtake",
-    [BACKTRACK],
-    "After a backtrack, the new history outgrows the old. Maintenance then brings no undone commit back.",
-    `${MARK}; ${UNDONE}; ${OVERTAKE}; maintain v1 ${operation}; commit 3`,
-    { earnedBy: ["loss in Restate"] },
-  );
-
 const STORIES: readonly Scenario[] = [
   story(
     "member-returns-after-a-term-is-reused",
@@ -45,16 +36,13 @@ const STORIES: readonly Scenario[] = [
       "commit 3; failover node1?; commit 3",
     { down: "node", needs: [readAfterReturn(nthNode(1))], earnedBy: ["loss in ZooKeeper"] },
   ),
-  {
-    ...maintainedAfterOvertake("next"),
-    // Each operation has its own run, because one operation could repair what the next would show.
-    plans(store, budget) {
-      const operations = store.maintenance.length > 0 ? store.maintenance : ["next"];
-      const all = operations.map((one) => maintainedAfterOvertake(one).plans(store, budget));
-      return all.find((plans) => typeof plans === "string") ??
-        all.flatMap((plans) => typeof plans === "string" ? [] : plans);
-    },
-  },
+  storyOfEachMaintenance(
+    "maintenance-after-an-overtake",
+    [BACKTRACK],
+    "After a backtrack, the new history outgrows the old. Maintenance then brings no undone commit back.",
+    (operation) => `${MARK}; ${UNDONE}; ${OVERTAKE}; maintain v1 ${operation}; commit 3`,
+    { earnedBy: ["loss in Restate"] },
+  ),
 ];
 
 export const AFTER_OVERTAKES: readonly Scenario[] = STORIES

@@ -1,4 +1,4 @@
-import { assert, assertEquals, assertGreater, assertMatch } from "@std/assert";
+import { assert, assertEquals, assertGreater, assertLess, assertMatch } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { sleep } from "../../../cli/processes.ts";
 import type { Adapter, Store } from "../../api/adapter.ts";
@@ -242,12 +242,13 @@ describe("the step outgrow-log", () => {
 });
 
 describe("a slow disk", () => {
-  it("the report compares the commits beside a slow node with those before", async () => {
-    const { notes: [note] } = await reportOn(logStore(), "slow-disk-is-hidden");
-    assertMatch(
-      note!,
-      /on b, which is not the writer, the median of \d+ commits .*; before, the median of 3\d /,
+  it("a run counts the commits that begin and end beside a slow node", async () => {
+    const { facts } = await runOf(
+      logStore(),
+      "commit 9; slow-sync node2; commit 5; heal all; commit 9",
     );
+    assertGreater(facts.commitsBesideSlowNode!, 3);
+    assertLess(facts.commitsBesideSlowNode!, facts.commits - 18);
   });
 
   it("a disk stays slow until a delayed sync has completed, however fast the commits are", async () => {
@@ -259,14 +260,10 @@ describe("a slow disk", () => {
     assertGreater(secondsAt("heal") - secondsAt("slow-sync"), SYNC_DELAY * timeoutSeconds);
   });
 
-  it("a stall behind a slow writer is a note, and no failure", async () => {
+  it("a stall behind a slow writer is no failure", async () => {
     const store = { ...logStore(), failover: undefined } as unknown as Adapter;
-    const { verdict, slowdown } = await resultOfSchedule(
-      store,
-      "commit 3; slow-sync writer; commit 3",
-    );
-    assertEquals([verdict, slowdown!.mayBeWriter, slowdown!.during.commits], ["passed", true, 0]);
-    assert(slowdown!.during.unacknowledged! > 0);
+    const { violated, facts } = await runOf(store, "commit 3; slow-sync writer; commit 3");
+    assertEquals([violated, facts.commitsBesideSlowNode], [[], 0]);
   });
 
   it("a stall is neither a failure nor a pass if the store has made the slow node its writer", async () => {

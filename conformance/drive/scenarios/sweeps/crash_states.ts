@@ -8,11 +8,9 @@ import type { Store } from "../../api/adapter.ts";
 import { needing } from "../../schedule/evidence.ts";
 import type { Mechanism } from "../../schedule/mechanisms.ts";
 import type { Scenario } from "../scenario.ts";
+import { THREE_PAGES } from "../../schedule/plan.ts";
 import type { Step } from "../../schedule/step.ts";
 import { parseSchedule, supportedSteps, whyUnavailable, whyUnsupported } from "../../steps/mod.ts";
-
-/** The largest values span three pages, so that writes can tear. Unit: bytes. */
-const MAX_VALUE_SIZE = 9000;
 
 /**
  * @param needs The steps without which the scenario does not apply.
@@ -37,8 +35,13 @@ function crashStatesOf(
       const reason = whyUnavailable("load", store) ?? whyUnsupported(needed, store);
       if (reason !== undefined) return reason;
       const steps = supportedSteps(parseSchedule(stepsFor(store)), store);
-      const workload = { maxValueSize: MAX_VALUE_SIZE };
-      return [{ seed, steps, workload, isRecorded: true, ...isSample && { isSample } }];
+      return [{
+        seed,
+        steps,
+        workload: THREE_PAGES,
+        isRecorded: true,
+        ...isSample && { isSample },
+      }];
     },
   };
 }

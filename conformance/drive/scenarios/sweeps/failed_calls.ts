@@ -6,7 +6,7 @@
  */
 import type { Store } from "../../api/adapter.ts";
 import { CALL_FAULTS } from "../../faults/of_calls.ts";
-import type { Plan } from "../../schedule/plan.ts";
+import { type Plan, THREE_PAGES } from "../../schedule/plan.ts";
 import type { CallHit } from "../../schedule/sample.ts";
 import type { Mechanism } from "../../schedule/mechanisms.ts";
 import type { Scenario } from "../scenario.ts";
@@ -18,9 +18,6 @@ import { inEachVariant } from "../../schedule/variants.ts";
 
 /** Leaves some commits in the store's tables, and later ones only in its log. */
 const START = "clients 0; bulk-insert 6; maintain v1 next; bulk-insert 4";
-
-/** The largest values span three pages, so that a read or a write can be short. Unit: bytes. */
-const MAX_VALUE_SIZE = 9000;
 
 /** The calls whose error a store may mistake for "there is no such file" or "the file ends here". */
 const READING_CALLS = ["access", "stat", "open", "read", "list"];
@@ -125,8 +122,7 @@ function failedCallsOf(
       const reason = whyUnavailable(SINGLE_ERROR!.name, store) ??
         (endings.length === 0 ? whyUnavailable("maintain", store) : undefined) ??
         whyUnsupported(endings.flat(), store) ?? whyNoWatch(store);
-      const workload = { maxValueSize: MAX_VALUE_SIZE };
-      const settings = { seed, workload, ...isAlone(store) && { lacksRestart: true } };
+      const settings = { seed, workload: THREE_PAGES, ...isAlone(store) && { lacksRestart: true } };
       return reason ?? endings.map((steps) => ({ ...settings, steps: [...start, ...steps] }));
     },
     actionsAt: errorsAt,

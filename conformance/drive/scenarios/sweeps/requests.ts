@@ -26,11 +26,7 @@ const BACKTRACK = "backtrack v1 m1";
 const watching = (operation: string) => `use c2; watch ${operation} on bucket; heal all; use c1`;
 
 /** The steps of a second connection while a request waits. Only a read shows when an action took effect. */
-function stepsBeside(
-  { do: verb }: Step,
-  second: string,
-  store: Store,
-): Schedule {
+function stepsBeside({ do: verb }: Step, second: string, store: Store): Schedule {
   if (verb === "heal" || !store.connections) return [];
   const steps = `${verb === "backtrack" ? "read" : ""}; ${second}; read`;
   return parseSchedule(steps);

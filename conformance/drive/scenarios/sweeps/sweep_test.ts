@@ -12,7 +12,7 @@ const HAPPENED: TrialOutcome = { hasHappened: true, hasFailed: false };
 /** Some calls of one kind on one kind of file, in order. */
 function callsOf(name: string, path: string, count: number): FileCall[] {
   const changes = name === "write" || name === "sync";
-  const call = { name, path, syscall: name, file: path, needsRoom: false, spansPages: false };
+  const call = { name, path, file: path, needsRoom: false, spansPages: false };
   return Array.from({ length: count }, (_, i) => ({ ...call, changes, number: i + 1 }));
 }
 

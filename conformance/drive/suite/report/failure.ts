@@ -39,6 +39,7 @@ import { actionOf, parseStep } from "../../steps/mod.ts";
 import { isDuring, type Step, stepText } from "../../schedule/step.ts";
 import { variantText } from "../../schedule/variants.ts";
 import { namedSteps, namesInStep, withNames } from "./node_names.ts";
+import { firstOf, lastSteps, withRepeatsFolded } from "./lists.ts";
 import { causeRows } from "./crash_states.ts";
 import { failedCallRows, failedCallText, FIX_OF_RACES, overlapText } from "./during.ts";
 import { callFaultNamed } from "../../faults/of_calls.ts";
@@ -60,17 +61,7 @@ const SCENARIOS_SHOWN = 6;
 /** The name of a failure's report in its folder. */
 export const REPORT_FILE = "report.md";
 
-/** The folder of the script and of its copy of the store's files, in the folder of a failure. */
-export const SCRIPT_FOLDER = "reproduce";
-
 const MISTAKE_IN_FILE = "a mistake in the store's file, which would look the same:";
-
-/** The steps of a schedule in one line. */
-function scheduleText(steps: readonly string[]): string {
-  const omitted = steps.length - STEPS_SHOWN;
-  const shown = omitted > 1 ? [`(${omitted} earlier steps)`, ...steps.slice(omitted)] : steps;
-  return shown.join("; ") || "no step";
-}
 
 /** The steps that had begun at a failure's violation, and the number of the others. */
 function stepsUpToViolation(failure: Failure): string[] {
@@ -180,7 +171,7 @@ function evidenceRows(failure: Failure, isHarm: boolean): Row[] {
 
 type Failed = Pick<
   ScenarioResult,
-  "failure" | "folder" | "replays" | "crashStates" | "script" | "otherFailures"
+  "failure" | "folder" | "replays" | "otherFailures"
 >;
 
 /** The violation of a failure's first rule, if its clients have seen it. */
@@ -212,16 +203,6 @@ function isAfterRestart(failure: Failure): boolean {
   return (harmOf(failure)?.line ?? 0) > failure.endOfSchedule;
 }
 
-/** Replaces three or more equal texts in a row by one text with a count. */
-function withRepeatsCounted(texts: readonly string[]): string[] {
-  const runs: string[][] = [];
-  for (const text of texts) {
-    if (runs.at(-1)?.[0] === text) runs.at(-1)!.push(text);
-    else runs.push([text]);
-  }
-  return runs.flatMap((run) => run.length < 3 ? run : `${run[0]} ${run.length} times`);
-}
-
 /**
  * The faults and operations that have led to a failure.
  *
@@ -233,7 +214,7 @@ export function causeText(failure: Failure, textOf: (step: Step) => string = ste
   if (crash !== undefined) return printable(crash.cause);
   if (failure.failedCall !== undefined) return failedCallText(failure);
   const isUse = (step: string) => parseStep(step).do === "use";
-  const causes = withRepeatsCounted(
+  const causes = withRepeatsFolded(
     steps.map(parseStep).flatMap((step, i) => {
       if (actionSequenceOf([step]).length === 0 || step.do === "use") return [];
       if (failure.takenSteps?.[i]?.missed && !isDuring(step)) return [];
@@ -243,8 +224,7 @@ export function causeText(failure: Failure, textOf: (step: Step) => string = ste
       return withNames(text, namesInStep(failure, i));
     }),
   );
-  const omitted = causes.length - CAUSES_SHOWN;
-  const shown = omitted > 1 ? [`${omitted} earlier steps`, ...causes.slice(omitted)] : causes;
+  const shown = lastSteps(causes, CAUSES_SHOWN);
   const isOfMark = failure.rules[0] === "backtrack-restores-mark";
   const ending = isOfMark ? "the restore of each mark" : "the restart";
   if (isAfterRestart(failure)) shown.push(`${ending} that ends every run`);
@@ -323,9 +303,8 @@ function rerunText({ rerunOf }: Failure): string[] {
 }
 
 function seenText(all: readonly ScenarioResult[]): string[] {
-  const names = all.slice(0, SCENARIOS_SHOWN).map(({ name }) => name);
-  const rest = all.length > names.length ? `, and ${all.length - names.length} more` : "";
-  return all.length > 1 ? [`${countOf(all.length, "scenario")}: ${names.join(", ")}${rest}`] : [];
+  const names = firstOf(all.map(({ name }) => name), SCENARIOS_SHOWN);
+  return all.length > 1 ? [`${countOf(all.length, "scenario")}: ${names}`] : [];
 }
 
 /**
@@ -354,6 +333,7 @@ export function explanationOf(
   const ending = isAfterRestart(failure!)
     ? ", then the restart and the restores that end every run"
     : "";
+  const schedule = lastSteps(stepsUpToViolation(failure!), STEPS_SHOWN).join("; ") || "no step";
   const disks = nodes.some(({ hasWritten }) => hasWritten)
     ? `, with the contents of the disks in ${DISKS}/`
     : "";
@@ -371,7 +351,7 @@ export function explanationOf(
     ],
     argument: [...violation.argument, ...evidenceRows(failure!, isHarm)],
     steps: [
-      ["Schedule", `${scheduleText(stepsUpToViolation(failure!))}${ending} (seed ${seed})`],
+      ["Schedule", `${schedule}${ending} (seed ${seed})`],
       ["Rerun", rerunText(failure!)],
       ["Variant", variantLines(failure!)],
       ["Replayed", replays ? `it failed ${recurrenceText(replays)}` : []],
@@ -390,16 +370,12 @@ export function failureLines(
   sameCause?: readonly ScenarioResult[],
 ): string[] {
   const lines = violationLines(explanationOf(result, replayOf, sameCause), page);
-  const { folder, failure, crashStates, script, otherFailures = [] } = result;
+  const { folder, failure, otherFailures = [] } = result;
   const failures = [failure!, ...otherFailures.map((one) => one.failure)];
   if (folder === undefined || replayOf === undefined) return lines;
-  const open = replayOf(folder).replace("--replay", "--open --replay");
-  const hasState = failure!.crash !== undefined && crashStates !== undefined;
   return [
     ...lines,
-    ...hasState ? [unwrappedRow("Open", open, page)] : [],
     checkRow(folder, page),
-    ...script ? [unwrappedRow("Script", script, page)] : [],
     ...[...new Set(failures.flatMap(declarationText))].map((text) =>
       unwrappedRow("Declare", text, page)
     ),

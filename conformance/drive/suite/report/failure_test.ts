@@ -32,7 +32,7 @@ describe("a failure explains itself", () => {
   it("a cause counts a fault that is repeated", async () => {
     const schedule = `commit 3; ${"crash all; heal all; ".repeat(9)}cut-power all`;
     const { failure } = await resultOfSchedule(losingStore(["cut-power"]), schedule);
-    assertMatch(causeText(failure!), /^crash all 9 times, then cut-power all/);
+    assertMatch(causeText(failure!), /^9 times \(crash all\), then cut-power all/);
   });
 
   it("a loss says how much is lost, what the cut did to the files, and how each node ended", () =>

@@ -22,7 +22,7 @@ import {
 import { parseStep, STEPS } from "../../steps/mod.ts";
 import { variantText } from "../../schedule/variants.ts";
 import type { Failure, ScenarioResult } from "../result.ts";
-import { causeText, explanationOf, lossText, recurrenceText, SCRIPT_FOLDER } from "./failure.ts";
+import { causeText, explanationOf, lossText, recurrenceText } from "./failure.ts";
 import { type NameOfSet, namesInStep, withNames } from "./node_names.ts";
 
 /** What a report needs besides its failure. */
@@ -38,12 +38,6 @@ export interface ReportContext {
   /** The path of the copy of the store's file, relative to the report. */
   readonly storeFile: string | undefined;
 }
-
-const OF_SAVED_FILES = "It opens the files that this version has left in the crash. So it passes " +
-  "after a fix to the recovery, but a fix to how the files are written needs the replay below.";
-
-const WITHOUT_SCRIPT = "There is no script for this failure. A script can kill a single node and " +
-  "make a call fail, but cannot repeat other faults or a race.";
 
 /** The placeholder for the report's own folder in the replay command. */
 const FOLDER = "FOLDER";
@@ -147,27 +141,11 @@ function recurrenceLines(
   ];
 }
 
-function reproductionLines(
-  { folder, script, failure }: ScenarioResult,
-  context: ReportContext,
-): string[] {
-  const { storeFile, replayOf } = context;
-  const file = storeFile ? [`\`${storeFile}\` opens the store, and has all its settings.`] : [];
-  const replay = [
+function reproductionLines({ storeFile, replayOf }: ReportContext): string[] {
+  return [
+    ...storeFile ? [`\`${storeFile}\` opens the store, and has all its settings.`] : [],
     `With Redoubt, where \`${FOLDER}\` is the folder of this report:`,
     ...codeBlock("sh", [replayOf(FOLDER, storeFile && `${FOLDER}/${storeFile}`)]),
-  ];
-  if (script === undefined) return [...file, WITHOUT_SCRIPT, ...replay];
-  return [
-    ...file,
-    "This script needs only the store's packages. It exits with 1 while the bug is there, with 0 " +
-    "without it, and with 2 for any other error. It loads its own copy of the store's file, " +
-    `\`${SCRIPT_FOLDER}/${storeFile}\`, so try a fix there.`,
-    ...failure!.crash ? [OF_SAVED_FILES] : [],
-    ...failure!.failedCall ? ["It also needs `strace`, which makes the call fail."] : [],
-    ...codeBlock("sh", [script.replace(`${folder}/`, "")]),
-    "",
-    ...replay,
   ];
 }
 
@@ -209,7 +187,7 @@ export function reportMarkdown(result: ScenarioResult, context: ReportContext): 
     Expected: [explanation.invariant.statement],
     Seen: seenLines(explanation),
     "How often": recurrenceLines(result, context),
-    "To reproduce": reproductionLines(result, context),
+    "To reproduce": reproductionLines(context),
   };
   const store = context.setting ? `${result.store} (${context.setting})` : result.store;
   const title = `# ${store} loses ${lossText(failure)}: ${causeText(failure, nameOf)}`;

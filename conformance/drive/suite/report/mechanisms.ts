@@ -12,6 +12,7 @@ import { hasMechanism, type Mechanism, MECHANISMS } from "../../schedule/mechani
 import type { Scenario } from "../../scenarios/scenario.ts";
 import { STEPS, whyUnavailable } from "../../steps/mod.ts";
 import { type ScenarioResult, type ScenarioVerdict, timesOf, worstVerdictOf } from "../result.ts";
+import { firstOf } from "./lists.ts";
 
 /** What a suite has shown of one mechanism. */
 export interface MechanismReport {
@@ -53,8 +54,7 @@ function faultsText(results: readonly ScenarioResult[]): string {
   const titles = [...byTitle]
     .map(([title, all]) => ({ title, count: timesOf(all.map(({ name }) => name), results) }))
     .filter(({ count }) => count > 0).sort((a, b) => b.count - a.count).map(({ title }) => title);
-  const more = titles.length > FAULTS_SHOWN ? ` and ${titles.length - FAULTS_SHOWN} more` : "";
-  return titles.length === 0 ? "none" : titles.slice(0, FAULTS_SHOWN).join(", ") + more;
+  return firstOf(titles, FAULTS_SHOWN) || "none";
 }
 
 /** What a mechanism's runs have tested: `5 changes of writer in 3 runs; faults: crash, isolation`. */

@@ -24,8 +24,8 @@ import {
 } from "../../schedule/evidence.ts";
 import { CANNOT_START_INTERCEPTED, lackFor, whyNoWatch } from "../../schedule/support.ts";
 import { STEPS, whyUnavailable } from "../../steps/mod.ts";
-import { slowdownText } from "../../run/slowdown.ts";
 import { notesOnCalls } from "./during.ts";
+import { firstOf } from "./lists.ts";
 import { type MechanismReport, mechanismReports } from "./mechanisms.ts";
 
 /** What `drive --json` prints. */
@@ -37,8 +37,6 @@ export interface DriveReport {
   readonly consistency?: Level;
   /** Where the S3 server differs from S3, if the store has a bucket. */
   readonly serverFlaws?: readonly string[];
-  /** The user that the store ran as, if the adapter can tell. */
-  readonly runsAs?: string;
   /**
    * The worst verdict. It is `unknown` if no scenario has finished, or if a scenario did not finish
    * although time was left. It is `error` if there is an `error`.
@@ -120,13 +118,11 @@ export function driveReport(
   const isStopped = notRun.length > 0 || scenarios.some(({ verdict }) => verdict === "stopped");
   const isOpen = worst === "skipped" || worst === "stopped" ||
     worst !== "failed" && (isStopped && !isTimeUp || unreadVariants.length > 0 || isBucketUnused);
-  const runsAs = scenarios.find((one) => one.runsAs)?.runsAs;
   const serverFlaws = scenarios.find((one) => one.serverFlaws)?.serverFlaws;
   return {
     version: 1,
     ...store && { store: store.name, consistency: store.consistency },
     ...serverFlaws && { serverFlaws },
-    ...runsAs && { runsAs },
     verdict: error ? "error" : isOpen ? "unknown" : worst,
     ...error && { error },
     notRun,
@@ -153,13 +149,9 @@ function notesOf(scenarios: readonly ScenarioResult[], store: Store): string[] {
     NOT_READ,
   ].flatMap((why) => {
     const names = scenarios.filter(({ reason }) => why && reason === why).map(({ name }) => name);
-    const subject = names.length > 1 ? `${names[0]} and ${names.length - 1} more` : names[0];
-    return subject === undefined ? [] : `${subject}: not tested, because ${why}`;
+    return names.length === 0 ? [] : `${firstOf(names, 1)}: not tested, because ${why}`;
   });
-  const slowdowns = scenarios.flatMap(({ slowdown, seed }) =>
-    slowdown && seed === undefined ? slowdownText(slowdown) : []
-  );
-  return [...reasons, ...notesOnCalls(scenarios), ...slowdowns, ...notesOnStarts(scenarios)];
+  return [...reasons, ...notesOnCalls(scenarios), ...notesOnStarts(scenarios)];
 }
 
 function notesOnStarts(scenarios: readonly ScenarioResult[]): string[] {

@@ -23,6 +23,7 @@ import type { Scenario } from "../../scenarios/scenario.ts";
 import { stepText } from "../../schedule/step.ts";
 import { crashStateRows, extentText } from "./crash_states.ts";
 import { UNSEEN } from "./during.ts";
+import { firstOf, withRepeatsFolded } from "./lists.ts";
 import type { MechanismReport } from "./mechanisms.ts";
 import { briefText, checkRow, failureLines, recurrenceText, REPORT_FILE } from "./failure.ts";
 import { type DriveReport, knownFailuresIn, type ReportedFault } from "./report.ts";
@@ -120,25 +121,6 @@ export function scenarioText(
   ]);
 }
 
-/** The longest group of steps that is folded, and how often it must repeat. */
-const FOLDED = { steps: 4, times: 4 };
-
-/** Writes a group of steps that repeats many times as `64 times (commit 1; heal all)`. */
-function withRepeatsFolded(steps: readonly string[]): string[] {
-  for (const start of steps.keys()) {
-    for (let size = 1; size <= FOLDED.steps; size++) {
-      let end = start + size;
-      while (end < steps.length && steps[end] === steps[end - size]) end++;
-      const times = Math.floor((end - start) / size);
-      if (times < FOLDED.times) continue;
-      const group = `${times} times (${steps.slice(start, start + size).join("; ")})`;
-      const rest = withRepeatsFolded(steps.slice(start + times * size));
-      return [...steps.slice(0, start), group, ...rest];
-    }
-  }
-  return [...steps];
-}
-
 /** What the end of a report has besides its verdicts. */
 export interface DriveTextOptions {
   /** True to leave out what was skipped and why, the saved runs, and how the faults were made. */
@@ -163,9 +145,7 @@ export function driveReportText(
     .flatMap((one) => [one, ...one.otherFailures ?? []])
     .flatMap(({ folder }) => folder ? `  ${folder}` : []);
   const paragraphs = [
-    ...causes.map((same) =>
-      failureLines(same.find(({ script }) => script) ?? same[0]!, page, replayOf, same)
-    ),
+    ...causes.map((same) => failureLines(same[0]!, page, replayOf, same)),
     ...scenarios.filter(({ verdict, failure }) => verdict === "unknown" && failure).map((one) => [
       ...failureLines(one, page, replayOf),
       ...labelled("Unknown", one.reason!.split("\n").map(printable), page, "unsure"),
@@ -196,9 +176,7 @@ export function whyNotRun({ isTimeUp }: DriveReport): string {
 function notRunLines(report: DriveReport, page: Page): string[] {
   const { notRun } = report;
   if (notRun.length === 0) return [];
-  const more = notRun.length - NOT_RUN_SHOWN;
-  const names = notRun.slice(0, NOT_RUN_SHOWN).join(", ") +
-    (more > 0 ? `, and ${more} more, which --json lists` : "");
+  const names = firstOf(notRun, NOT_RUN_SHOWN);
   const text = `${countOf(notRun.length, "scenario")}, because ${whyNotRun(report)}: ${names}`;
   return labelled("Not run", text, page, "unsure");
 }
@@ -349,21 +327,16 @@ function briefFaultLines(report: DriveReport, page: Page): string[] {
 
 const isFailedCall = ({ name, count }: ReportedFault) => name === "failed call" && count > 0;
 
-/** The rows on what the runs have covered and left out, and on their circumstances. */
-export function coverageRows(report: DriveReport): Row[] {
-  return [
+/** Formats the faults that happened, and one line for each reason why others did not. */
+function faultLines(report: DriveReport, page: Page): string[] {
+  const rows: Row[] = [
+    ...crashStateRows(report),
+    ["Calls", report.faults.some(isFailedCall) ? UNSEEN : []],
     ["Protocol", protocolText(report)],
     ["Variants", variantsText(report)],
     ["Left out", omissionsText(report)],
     ["S3 server", serverText(report)],
-    ["Ran as", report.runsAs === undefined ? [] : printable(report.runsAs)],
   ];
-}
-
-/** Formats the faults that happened, and one line for each reason why others did not. */
-function faultLines(report: DriveReport, page: Page): string[] {
-  const calls: Row = ["Calls", report.faults.some(isFailedCall) ? UNSEEN : []];
-  const rows = [...crashStateRows(report), calls, ...coverageRows(report)];
   return [...happenedLines(report, page), ...labelledRows(rows, page)];
 }
 

@@ -71,7 +71,7 @@ export class Trap {
     const [, inside] = `${waiting.path()}/`.split(`${this.#dir}/`);
     if (inside === undefined) return undefined;
     const file = inside.slice(0, -1) || ".";
-    const { kind: { name, syscall }, flags: { creates, empties } } = waiting;
+    const { kind: { name }, flags: { creates, empties } } = waiting;
     const path = patternOf(file);
     const number = (this.#counts.get(`${name} ${path}`) ?? 0) + 1;
     this.#counts.set(`${name} ${path}`, number);
@@ -79,7 +79,7 @@ export class Trap {
     const changes = needsRoom || empties || OTHER_CHANGES.includes(name);
     // Only a step without a target needs this, because the trials are chosen from its calls.
     const spansPages = this.#target === undefined && waiting.shortCount() !== undefined;
-    return { name, path, number, syscall, file, changes, needsRoom, spansPages };
+    return { name, path, number, file, changes, needsRoom, spansPages };
   }
 
   #followsHit(call: FileCall): boolean {

@@ -1,13 +1,13 @@
 /**
- * Copies a store's file, and the files that it names by relative paths, so that they work without Redoubt.
+ * Copies a store's file, and the files that it names by relative paths, into the folder of a failure.
  *
  * @module
  */
 import { mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join, relative, resolve, sep } from "node:path";
 import { fileURLToPath } from "node:url";
-import { ROOT } from "../../../cli/installation.ts";
-import type { StoreModule } from "../../api/import_store.ts";
+import { ROOT } from "../../cli/installation.ts";
+import type { StoreModule } from "../api/import_store.ts";
 
 /** A quoted path that is relative, or the name of Redoubt's module for stores. */
 const REFERENCE = /(?<=["'])(?:\.\.?\/[^"'\n]+|(?:npm:|jsr:)?@redoubt\/redoubt[^"'\n]*)(?=["'])/g;
@@ -15,18 +15,10 @@ const REFERENCE = /(?<=["'])(?:\.\.?\/[^"'\n]+|(?:npm:|jsr:)?@redoubt\/redoubt[^
 const PACKAGE = "@redoubt/redoubt/drive";
 
 /** The folder of a failure is often inside a project, whose checks must not fail for the copies. */
-export const UNCHECKED = "// deno-lint-ignore-file\n// @ts-nocheck\n";
+const UNCHECKED = "// deno-lint-ignore-file\n// @ts-nocheck\n";
 
 /** A store with more files, or with a larger file, is not copied. Unit of the size: bytes. */
 const LIMITS = { files: 50, size: 2 ** 20 };
-
-/** The copy of a store's files. */
-export interface StoreCopy {
-  /** The path of the store's own file. */
-  readonly main: string;
-  /** True if the files call `defineSqlStore`. */
-  readonly isSql: boolean;
-}
 
 function isOfRedoubt(reference: string, from: string): boolean {
   if (!reference.startsWith(".")) return true;
@@ -51,16 +43,8 @@ function textsFrom(main: string): Map<string, string> | undefined {
   return texts;
 }
 
-/**
- * Copies a store into a folder, unless it is remote or too large.
- *
- * @param support The path of the module that the copies import in place of Redoubt, if any.
- */
-export function copyStore(
-  { url }: StoreModule,
-  folder: string,
-  support?: string,
-): StoreCopy | undefined {
+/** Copies a store into a folder, unless it is remote or too large. Returns the path of the store's own file. */
+export function copyStore({ url }: StoreModule, folder: string): string | undefined {
   if (!url.startsWith("file:")) return undefined;
   const main = fileURLToPath(url);
   const texts = textsFrom(main);
@@ -71,14 +55,10 @@ export function copyStore(
   }
   const copyOf = (path: string) => join(folder, relative(top, path));
   for (const [path, text] of texts) {
-    const redoubt = support === undefined ? PACKAGE : relative(dirname(copyOf(path)), support);
-    const copy = text.replace(REFERENCE, (one) => isOfRedoubt(one, path) ? redoubt : one);
+    const copy = text.replace(REFERENCE, (one) => isOfRedoubt(one, path) ? PACKAGE : one);
     const isTypeScript = /\.[cm]?ts$/.test(path) && !text.startsWith("#!");
     mkdirSync(dirname(copyOf(path)), { recursive: true });
     writeFileSync(copyOf(path), isTypeScript ? UNCHECKED + copy : copy);
   }
-  return {
-    main: copyOf(main),
-    isSql: texts.values().some((text) => text.includes("defineSqlStore(")),
-  };
+  return copyOf(main);
 }
