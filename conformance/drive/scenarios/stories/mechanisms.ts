@@ -196,7 +196,7 @@ export const OF_MECHANISMS: readonly Scenario[] = [
     "A source frees the commits that it has undone, and an idle clone of its deleted clone keeps them.",
     "clients 0; commit 3; mark v1 m1; commit 10; clone v1 v2; clone v2 v3; delete v2; idle v3; " +
       "backtrack v1 m1; commit 3; expire v1 m1; maintain v1 all",
-    { earnedBy: ["mutant clone-rewound-with-its-source"] },
+    { seeds: FEW, earnedBy: ["mutant clone-rewound-with-its-source"] },
   ),
   story(
     "restores-of-a-source-and-its-clone",
