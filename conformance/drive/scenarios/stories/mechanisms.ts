@@ -187,7 +187,8 @@ export const OF_MECHANISMS: readonly Scenario[] = [
     [BACKTRACK, CLONES],
     "A source and a clone free their old versions, and their idle clones keep what they share.",
     "clients 0; commit 10; maintain v1 all; clone v1 v2; idle v2; commit 3; clone v1 v3; commit 3; " +
-      "clone v3 v4; idle v4; commit 3; maintain v1 all; maintain v3 all",
+      "maintain v3 all; clone v3 v4; idle v4; commit 10; wait 300; maintain v1 all; " +
+      "maintain v3 all; wait 300",
     { seeds: FEW, earnedBy: ["mutant clone-writes-in-place"] },
   ),
   story(
