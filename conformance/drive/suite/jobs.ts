@@ -41,6 +41,9 @@ const HEAD_START_MS = 2000;
 /** While the machine has room, a store on the testbed gets this many times its `jobs`, up to `most`. */
 const WITH_ROOM = { factor: 3, most: 32 };
 
+/** An instance costs about as much to start as a run does, so a further one must get this many tasks. */
+const TASKS_PER_START = 4;
+
 /** How many instances work in any case, and how many at most if the machine has room. */
 function instancesFor(suite: Suite, jobs: number | undefined): { least: number; most: number } {
   const least = jobs ?? suite.store.jobs;
@@ -98,10 +101,9 @@ export async function runScenarios(
     }
   };
   // Under `--time`, one scenario can run with several seeds at once.
-  const length = Math.max(
-    1,
-    Math.min(most, isTimed && applicable.length > 0 ? most : applicable.length),
-  );
+  const tasksInAll = isTimed && applicable.length > 0 ? Infinity : applicable.length;
+  const worthwhile = Math.max(least, Math.floor(tasksInAll / TASKS_PER_START));
+  const length = Math.max(1, Math.min(most, worthwhile, tasksInAll));
   const headStartTimer = setTimeout(headStart.resolve, HEAD_START_MS);
   const timer = options.seconds &&
     setTimeout(() => stop.abort(TIME_IS_UP), began + 1000 * options.seconds - performance.now());
