@@ -125,14 +125,18 @@ export class ControlClient {
     await this.ask("backtrack", { volume, to: { mark } });
   }
 
-  /** An interrupted request may have made the clone already. */
-  async clone({ volume, as, mark }: Requests["clone"]): Promise<void> {
-    const isMeant = ({ name }: VolumeStatus) => name === as;
+  /** Has an interrupted request made a volume already? If it is making one, this waits until that opens. */
+  async #exists(volume: string): Promise<boolean> {
+    const isMeant = ({ name }: VolumeStatus) => name === volume;
     const volumes = await this.until(
-      "the clone is not open",
+      `${volume} is not open`,
       (all) => all.filter(isMeant).every(({ writer }) => writer),
     );
-    if (volumes.some(isMeant)) return;
+    return volumes.some(isMeant);
+  }
+
+  async clone({ volume, as, mark }: Requests["clone"]): Promise<void> {
+    if (await this.#exists(as)) return;
     this.#clones++;
     const isRestored = this.#access.restoresNext?.() ?? this.#clones % 2 === 0;
     if (isRestored && await this.#restore({ volume, as, mark })) return;
@@ -153,6 +157,7 @@ export class ControlClient {
   }
 
   async restore({ volume, as, time }: Requests["restore"]): Promise<void> {
+    if (await this.#exists(as)) return;
     const end = await this.#fromBucket(volume, as, { time });
     if (end?.type === "refused") throw refusalOf(end);
   }

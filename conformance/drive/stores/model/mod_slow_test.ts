@@ -145,6 +145,12 @@ describe("`drive model` passes the correct cluster, and catches mutants", () => 
     assertEquals(Deno.readTextFileSync(`${again.folder}/history.jsonl`), first);
   });
 
+  it("a restore that outlasts the operator's timeout succeeds when it is repeated", async () => {
+    // This seed draws a slow network, on which the last restore takes 17 s.
+    const options = { ...MODEL_DEFAULTS, seed: 601 };
+    assertEquals((await resultOf(open(), "restore-to-a-time", options)).verdict, "passed");
+  });
+
   for (const { name: mutant } of HOST_MUTANTS) {
     it(`\`drive model\` catches the host's mutant ${mutant} by values, in the scenario on record`, async () => {
       const options = { ...MODEL_DEFAULTS, valuesOnly: true };
