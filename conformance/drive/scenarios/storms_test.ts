@@ -2,7 +2,10 @@ import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import type { Adapter } from "../api/adapter.ts";
 import type { Bug } from "../testing/memory/behaviour.ts";
-import { diskStore, logStore, resultOf, runOf } from "../testing/stores.ts";
+import type { Plan } from "../schedule/plan.ts";
+import { stepText } from "../schedule/step.ts";
+import { declarationsOf, diskStore, logStore, resultOf, runOf } from "../testing/stores.ts";
+import { selectScenarios } from "./select.ts";
 
 /** A store that commits nothing for some milliseconds after a node is isolated or paused. */
 function storeWithTakeovers(duration: number): Adapter {
@@ -25,6 +28,16 @@ function storeWithTakeovers(duration: number): Adapter {
 }
 
 describe("the storms of a replicated store", () => {
+  it("each round of elections ends by healing all nodes, whichever node has begun its last election", async () => {
+    const store = await declarationsOf(logStore(undefined, {}, ["hold-traffic"]));
+    const capabilities = [...store.capabilities, "intercept-message"];
+    const [elections] = selectScenarios(["storm-of-elections"]);
+    const plans = elections!.plans({ ...store, capabilities }, { seed: 1, runs: 10 }) as Plan[];
+    const text = plans.flatMap(({ steps }) => steps).map(stepText).join("; ");
+    const ends = text.match(/(?<=heal all-but-caller; takeover; )[^;]*/g);
+    assertEquals(new Set(ends), new Set(["heal all"]));
+  });
+
   it("a storm finds a member that has stopped following, which a quorum hides", async () => {
     const rulesOn = async (bug?: Bug) => {
       const store = logStore(bug, { trimsLogAfter: {} }, ["delay-traffic", "hold-traffic"]);

@@ -7,7 +7,7 @@
 import { admits } from "../run/nodes.ts";
 import { covers, Health, kills, losesData } from "../../../spec/history/mod.ts";
 import { faultOf, isCompound, partsOf, type Schedule, type Step } from "../schedule/step.ts";
-import { faultyNodes, isRole, NodeLayout } from "../schedule/node_sets.ts";
+import { ALL, faultyNodes, isRole, NodeLayout } from "../schedule/node_sets.ts";
 import type { Store } from "../api/adapter.ts";
 import { Random } from "../../../checker/mod.ts";
 
@@ -84,6 +84,8 @@ export class Draft {
   /** The names of the episodes that have begun, and not ended. */
   readonly #open = new Set<string>();
   #writer: string;
+  /** A role may fall on another node than the draft has guessed, so only `heal all` ends every fault. */
+  #mayHaveFaults = false;
 
   constructor(readonly store: Store, random: Random, vocabulary: Vocabulary) {
     this.layout = new NodeLayout(store, store.fixedLeader);
@@ -227,7 +229,9 @@ export class Draft {
   /** Does the store support a step, and do the nodes so far allow it? */
   isPossible(step: Step): boolean {
     if (!this.#vocabulary.isSupported(step)) return false;
-    if (step.do === "heal") return this.health.faulty.size > 0;
+    if (step.do === "heal") {
+      return step.on === ALL ? this.#mayHaveFaults : this.health.faulty.size > 0;
+    }
     const fault = faultOf(step);
     const effect = step.do === "remove-member" ? "erasure" : fault?.effect;
     if (effect === undefined) return true;
@@ -257,6 +261,8 @@ export class Draft {
     this.steps.push(step);
     for (const part of partsOf(step)) {
       const effect = faultOf(part)?.effect;
+      if (effect !== undefined && effect !== "none") this.#mayHaveFaults = true;
+      else if (part.do === "heal" && part.on === ALL) this.#mayHaveFaults = false;
       if (effect === undefined && !["heal", "remove-member", "add-member"].includes(part.do)) {
         continue;
       }
