@@ -39,9 +39,7 @@ const INTERRUPTED_TAKEOVERS: Episode = {
     "The writer leaves, and each node that tries to take over is stopped at one of its first messages.",
   weight: 2,
   draw(draft) {
-    if (whyNoRequest(INTERCEPT_MESSAGE, draft.store) || !replacesWriter(draft.store)) {
-      return;
-    }
+    if (whyNoRequest(INTERCEPT_MESSAGE, draft.store) || !replacesWriter(draft.store)) return;
     // A rare sequence needs the same kind of fault at each step, so an episode keeps to one kind.
     const hasDeaths = draft.chance(0.4) && draft.isPossible({ do: "crash", on: ALL });
     const departure = { do: hasDeaths ? "crash" : "hold-traffic" };

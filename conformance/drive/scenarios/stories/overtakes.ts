@@ -26,7 +26,7 @@ const ONCE = "bulk-insert 4";
 const UNDONE = `${ONCE}; commit 10; maintain v1 all?; mark v1 m2`;
 const OVERTAKE = `backtrack v1 m1; ${ONCE}; commit 40`;
 
-const STORIES: readonly Scenario[] = [
+export const AFTER_OVERTAKES: readonly Scenario[] = [
   story(
     "member-returns-after-a-term-is-reused",
     [FAILOVER, BACKTRACK],
@@ -43,7 +43,4 @@ const STORIES: readonly Scenario[] = [
     (operation) => `${MARK}; ${UNDONE}; ${OVERTAKE}; maintain v1 ${operation}; commit 3`,
     { earnedBy: ["loss in Restate"] },
   ),
-];
-
-export const AFTER_OVERTAKES: readonly Scenario[] = STORIES
-  .map((one) => ({ ...one, groups: [...one.groups, "overtakes"] }));
+].map((one) => ({ ...one, groups: [...one.groups, "overtakes"] }));

@@ -192,7 +192,7 @@ export function unusedText({ unreadVariants, isBucketUnused }: DriveReport): str
 }
 
 /** One result for each reason why scenarios did not run. */
-export function summedUp(scenarios: readonly ScenarioResult[]): ScenarioResult[] {
+function summedUp(scenarios: readonly ScenarioResult[]): ScenarioResult[] {
   const byReason = Map.groupBy(scenarios.filter(isSummedUp), (one) => one.verdict + detailOf(one));
   return [...byReason.values()].sort((a, b) => b.length - a.length).map((all) => {
     const [first] = all as [ScenarioResult];
@@ -242,7 +242,7 @@ function tableLines(report: DriveReport, { style }: Page): string[] {
 }
 
 /** How many runs and commits some scenarios have had together. */
-export function sizeText(scenarios: readonly ScenarioResult[]): string {
+function sizeText(scenarios: readonly ScenarioResult[]): string {
   const sum = (field: "runs" | "commits") => scenarios.reduce((all, one) => all + one[field], 0);
   return `${countOf(sum("runs"), "run")}, ${countOf(sum("commits"), "commit")}`;
 }
