@@ -24,7 +24,7 @@ import {
 } from "../schedule/node_sets.ts";
 import { type Fault, faultNamed, FAULTS, requestOf } from "../faults/of_nodes.ts";
 import { INTERCEPT_MESSAGE, isAlone, whyNoRequest } from "../schedule/support.ts";
-import { commitStep, exchangeFault, HEAL_ALL, proposeOperation } from "./walk.ts";
+import { commitStep, exchangeFault, HEAL_ALL } from "./walk.ts";
 import { Health, losesData } from "../../../spec/history/mod.ts";
 import type { Step } from "../schedule/step.ts";
 import type { Store } from "../api/adapter.ts";
@@ -206,7 +206,7 @@ const MOST_CHANGES = 5;
 export const CHANGES_OF_WRITER: Episode = {
   name: "changes-of-writer",
   summary:
-    "Each of the run's faults hits the writer in turn, which is then replaced, sometimes under a burst of reads.",
+    "Each of the run's faults hits the writer in turn, which is then replaced, by itself or on request, and sometimes under a burst of reads.",
   weight: 2,
   draw(draft) {
     if (!hasMechanism(draft.store, "failover")) return;
@@ -217,8 +217,8 @@ export const CHANGES_OF_WRITER: Episode = {
       draft.add({ do: fault, on: WRITER });
       if (!draft.isTolerated) draft.add(HEAL_ALL);
       if (draft.chance(0.3)) draft.add({ do: "burst", count: draft.between(100, 200) });
-      const failover = draft.chance(0.5) ? proposeOperation(draft, "failover") : undefined;
-      draft.add(...draft.background, failover ?? { do: "takeover" });
+      const isRequested = draft.chance(0.5) && draft.isPossible({ do: "failover" });
+      draft.add(...draft.background, { do: isRequested ? "failover" : "takeover" });
       draft.linger(20, 60);
       draft.add(HEAL_ALL);
       draft.linger(20, 80);
