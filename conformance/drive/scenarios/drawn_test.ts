@@ -2,6 +2,7 @@ import { assert, assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import type { Adapter } from "../api/adapter.ts";
 import { needingEnough } from "../schedule/evidence.ts";
+import { parseSchedule } from "../steps/mod.ts";
 import { Suite } from "../suite/suite.ts";
 import { SLOW_OPERATIONS } from "../testing/memory/behaviour.ts";
 import {
@@ -33,6 +34,16 @@ describe("a drawn run goes on after a step that does not happen", () => {
       "no such node is in service",
       undefined,
     ]);
+  });
+
+  it("a run whose only step of its subject no longer applies does not spoil the other runs", async () => {
+    const plans = ["cut-power former-writer", "cut-power follower1"].map((step) => (
+      { seed: 1, steps: parseSchedule(`commit 3; ${step}; crash all; heal all; commit 3`) }
+    ));
+    await using suite = await Suite.open(diskStore(), { seed: 1 });
+    const scenario = { ...story("own", [], "", ""), lacks: needingEnough(["cut-power"]) };
+    assertEquals((await suite.test(scenario, { plans })).verdict, "passed");
+    assertEquals((await suite.test(scenario, { plans: plans.slice(0, 1) })).verdict, "unknown");
   });
 
   it("a run is unknown if a healthy store rejects every step of some verb", async () => {

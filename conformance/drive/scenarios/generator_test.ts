@@ -2,7 +2,7 @@ import { assert, assertEquals, assertNotEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { type Hello, NEEDS_ROOT, type Store } from "../api/adapter.ts";
 import { FAULTS, requestOf } from "../faults/of_nodes.ts";
-import { NodeLayout, nodeSetText } from "../schedule/node_sets.ts";
+import { hasRole, NodeLayout, nodeSetText } from "../schedule/node_sets.ts";
 import type { Plan } from "../schedule/plan.ts";
 import { faultsIn, isInjection, partsOf, type Step, stepText } from "../schedule/step.ts";
 import { STEPS, whyUnsupported } from "../steps/mod.ts";
@@ -52,7 +52,7 @@ const textOf = ({ steps }: Plan) => steps.map(stepText).join("; ");
 /** The steps of a storm for which its time is enough on a store that takes over in half a timeout. */
 const STEPS_IN_A_STORM = 100;
 
-const FULL_PLANS = plansOn(FULL_STORE, 40)
+const FULL_PLANS = plansOn(FULL_STORE, 120)
   .map((plan) => plan.seconds ? { ...plan, steps: plan.steps.slice(0, STEPS_IN_A_STORM) } : plan);
 
 /** The stretches of the plans in which no step heals all nodes. */
@@ -125,6 +125,16 @@ describe("a drawn schedule follows from the seed and the store's declarations al
     assertNotEquals((await drawn({}, 2, { seed: 2 })).plans.map(textOf), plans.map(textOf));
   });
 
+  it("a scenario applies with every seed, also if some of its episodes are impossible", () => {
+    const store = { ...FULL_STORE, capabilities: ["crash", "restart", "writer"] };
+    const scenario = DRAWN.find(({ name }) => name === "random-interruptions")!;
+    const answers = Array.from(
+      { length: 40 },
+      (_, seed) => scenario.plans(store, { seed, runs: 1 }),
+    );
+    assertEquals(answers.filter((plans) => typeof plans === "string"), []);
+  });
+
   it("a larger budget of runs begins with the schedules of a smaller one", async () => {
     const more = (await drawn({}, 4)).plans;
     assertEquals((await drawn({}, 2)).plans, more.filter((_, i) => i % 4 < 2));
@@ -181,6 +191,13 @@ describe("a drawn schedule has only steps that the store supports", () => {
       const wrong = misses.filter(({ kind, step }) => kind === "impossible" && !isInjection(step));
       assertEquals(wrong.map(({ reason }) => reason), [], textOf(plan));
     }
+  });
+
+  it("the former writer gets faults, but not the first of a run, when there is no former writer", () => {
+    const hitsFormer = (step: Step) => isInjection(step) && hasRole(step.on, "former-writer");
+    const firstFaults = FULL_PLANS.flatMap(({ steps }) => steps.find(({ on }) => on) ?? []);
+    assertEquals(firstFaults.filter(hitsFormer), []);
+    assert(STRETCHES.flat().some(hitsFormer));
   });
 
   it("a removal of members never names an instance, which could not be added again", async () => {

@@ -86,6 +86,18 @@ export function needing(
   return needingAll(taking((miss, run) => miss.wasPromised || isNeeded(miss, run)), ...others);
 }
 
+/** Needs one of some actions to have happened, if there are any. */
+function oneOf(actions: readonly string[]): Need {
+  const idle: Lack = { verdict: "idle", reason: `no run had any of: ${actions.join(", ")}` };
+  return ({ happened }) =>
+    actions.length === 0 || actions.some((action) => happened.has(action)) ? undefined : idle;
+}
+
+/** Is a missed step one of some actions, none of which has happened in its run? */
+function explainsIdleness(actions: readonly string[], miss: MissedStep, run: RunFacts): boolean {
+  return miss.actions.some((one) => actions.includes(one)) && oneOf(actions)(run) !== undefined;
+}
+
 /** A drawn run needs a commit for each so many faults, and this share of its faults must happen. */
 const ENOUGH = { faultsPerCommit: 4, shareOfFaults: 0.5 };
 
@@ -113,17 +125,9 @@ function neverWorks({ step: { do: verb }, wasPromised }: MissedStep, { steps, mi
  * @param actions The faults or operations of which one must happen, if the scenario is about some.
  */
 export function needingEnough(actions: readonly string[], ...others: readonly Need[]): Need {
-  const isIdle = ({ happened }: RunFacts) =>
-    actions.length > 0 && !actions.some((action) => happened.has(action));
-  const explainsIdleness = (miss: MissedStep, run: RunFacts) =>
-    isIdle(run) && miss.actions.some((one) => actions.includes(one));
-  const idle: Lack = { verdict: "idle", reason: `no run had any of: ${actions.join(", ")}` };
-  return needingAll(
-    taking((miss, run) => explainsIdleness(miss, run) || neverWorks(miss, run)),
-    enoughFaultsAndCommits,
-    ...others,
-    (run) => isIdle(run) ? idle : undefined,
-  );
+  const isNeeded = (miss: MissedStep, run: RunFacts) =>
+    miss.kind !== "impossible" && explainsIdleness(actions, miss, run) || neverWorks(miss, run);
+  return needingAll(taking(isNeeded), enoughFaultsAndCommits, ...others, oneOf(actions));
 }
 
 /** The function `lacks` of a scenario whose runs must take all their steps. */
@@ -136,11 +140,9 @@ export function needingEveryStep(...others: readonly Need[]): Need {
 
 /** The function `lacks` of a scenario whose runs must have one of some faults or operations. */
 export function needingOneOf(actions: readonly string[]): Need {
-  const isIdle = ({ happened }: RunFacts) => !actions.some((action) => happened.has(action));
-  const explainsIdleness = ({ kind, actions: missed }: MissedStep, run: RunFacts) =>
-    isIdle(run) && kind === "unsupported" && missed.some((one) => actions.includes(one));
-  const idle: Lack = { verdict: "idle", reason: `no run had any of: ${actions.join(", ")}` };
-  return needing(explainsIdleness, (run) => isIdle(run) ? idle : undefined);
+  const isNeeded = (miss: MissedStep, run: RunFacts) =>
+    miss.kind === "unsupported" && explainsIdleness(actions, miss, run);
+  return needing(isNeeded, oneOf(actions));
 }
 
 /** One failover may elect the same node again, so the writer must change only after several. */

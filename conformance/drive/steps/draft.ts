@@ -83,7 +83,8 @@ export class Draft {
   readonly #states = new Map<unknown, unknown>();
   /** The names of the episodes that have begun, and not ended. */
   readonly #open = new Set<string>();
-  #writer: string;
+  /** The present writer, and then the one before it. */
+  #writers: readonly [string, string?];
   /** A role may fall on another node than the draft has guessed, so only `heal all` ends every fault. */
   #mayHaveFaults = false;
 
@@ -92,7 +93,7 @@ export class Draft {
     this.health = new Health(store);
     this.#vocabulary = vocabulary;
     this.#random = random;
-    this.#writer = this.layout.frontendsAmong(this.layout.all)[0] ?? UNNAMED_WRITER;
+    this.#writers = [this.layout.frontendsAmong(this.layout.all)[0] ?? UNNAMED_WRITER];
   }
 
   // Draws.
@@ -152,15 +153,17 @@ export class Draft {
     return inWeightedOrder(moves, this.#random).map(({ name }) => name);
   }
 
-  /** Adds one of some episodes, but not inside itself. Returns true if that has added a step. */
+  /** Adds one of some episodes that is possible now, but not inside itself. Returns false if none is. */
   addEpisode(episodes = this.#vocabulary.episodes): boolean {
-    const episode = this.pickByWeight(episodes.filter(({ name }) => !this.#open.has(name)));
-    if (episode === undefined) return false;
     const before = this.steps.length;
-    this.#open.add(episode.name);
-    episode.draw(this);
-    this.#open.delete(episode.name);
-    return this.steps.length > before;
+    const closed = episodes.filter(({ name }) => !this.#open.has(name));
+    for (const episode of inWeightedOrder(closed, this.#random)) {
+      this.#open.add(episode.name);
+      episode.draw(this);
+      this.#open.delete(episode.name);
+      if (this.steps.length > before) return true;
+    }
+    return false;
   }
 
   /** Lets the clients work for a percentage of a takeover. */
@@ -205,7 +208,7 @@ export class Draft {
 
   /** Has the writer left, and have the clients had no time to find another? */
   get isWriterAway(): boolean {
-    return this.away.includes(this.#writer);
+    return this.away.includes(this.#writers[0]);
   }
 
   /** Can the store commit without the nodes that are away? */
@@ -242,9 +245,10 @@ export class Draft {
   #targetsOf(step: Step): readonly string[] {
     const { health, layout } = this;
     const set = step.on!;
-    const holders = layout.holdersOf(health, this.#writer);
+    const [writer, former = ""] = this.#writers;
+    const holders = layout.holdersOf(health, writer);
     const [first = "", second = first] = holders.follower!;
-    const guesses = { "former-writer": [first], caller: [first], callee: [second] };
+    const guesses = { "former-writer": [former], caller: [first], callee: [second] };
     const named = isRole(set)
       ? layout.selectByRole(set, { ...holders, ...guesses }).filter(Boolean)
       : [...layout.select(set), ...set.kind === "all" ? health.faulty.keys() : []];
@@ -274,7 +278,7 @@ export class Draft {
     if (step.on !== undefined || isCompound(step) || !this.isWriterAway) return;
     const frontends = this.layout.frontendsAmong(this.layout.all);
     const successor = frontends.find((node) => !this.away.includes(node));
-    if (this.isTolerated) this.#writer = successor ?? this.#writer;
+    if (this.isTolerated && successor) this.#writers = [successor, this.#writers[0]];
   }
 }
 
