@@ -13,24 +13,24 @@ export const OPERATION_MS = 15_000;
 export type BacktrackTarget = { readonly mark: string } | { readonly time: number };
 
 /** A request about one volume. */
-export interface OnVolume {
+export interface VolumeRequest {
   readonly volume: string;
 }
 
 /** The fields of each request. */
 export interface OperatorRequests {
   readonly status: object;
-  readonly marks: OnVolume;
-  readonly failOver: OnVolume;
-  readonly mark: OnVolume & { readonly mark: string };
-  readonly expire: OnVolume & { readonly mark: string };
-  readonly backtrack: OnVolume & { readonly to: BacktrackTarget };
-  readonly clone: OnVolume & { readonly as: string; readonly at?: BacktrackTarget };
-  readonly delete: OnVolume;
-  readonly collect: OnVolume;
-  readonly archive: OnVolume;
-  readonly snapshot: OnVolume & { readonly snapshot: string };
-  readonly deleteSnapshot: OnVolume & { readonly snapshot: string };
+  readonly marks: VolumeRequest;
+  readonly failOver: VolumeRequest;
+  readonly mark: VolumeRequest & { readonly mark: string };
+  readonly expire: VolumeRequest & { readonly mark: string };
+  readonly backtrack: VolumeRequest & { readonly to: BacktrackTarget };
+  readonly clone: VolumeRequest & { readonly as: string; readonly at?: BacktrackTarget };
+  readonly delete: VolumeRequest;
+  readonly collect: VolumeRequest;
+  readonly archive: VolumeRequest;
+  readonly snapshot: VolumeRequest & { readonly snapshot: string };
+  readonly deleteSnapshot: VolumeRequest & { readonly snapshot: string };
   /** `from` is a volume of this cluster, or any backups. */
   readonly restore: {
     readonly from: string | BackupPlace;
