@@ -128,11 +128,11 @@ export function story(
   };
 }
 
-/** Returns the steps of a story for a store. */
+/** Returns the steps of a story for a store, or those of each of its runs. */
 export type StepsFor = (
-  store: Pick<Store, "maintenance" | "nodes" | "feed" | "transactionSize">,
+  store: Pick<Store, "capabilities" | "maintenance" | "nodes" | "feed" | "transactionSize">,
   random: Random,
-) => string;
+) => string | readonly string[];
 
 /** Like {@link story}, with steps that depend on the store and on the seed. */
 export function fittedStory(
@@ -143,32 +143,22 @@ export function fittedStory(
   options: StoryOptions = {},
 ): Scenario {
   const on = (store: Parameters<StepsFor>[0], seed: number) =>
-    story(name, mechanisms, summary, stepsFor(store, new Random(seed)), options);
+    [stepsFor(store, new Random(seed))].flat()
+      .map((steps) => story(name, mechanisms, summary, steps, options));
   return {
-    ...on({ maintenance: [], nodes: [], feed: {}, transactionSize: 1 }, 1),
+    ...on({ capabilities: [], maintenance: [], nodes: [], feed: {}, transactionSize: 1 }, 1)[0]!,
     script: undefined,
-    plans: (store, budget) => on(store, budget.seed).plans(store, budget),
+    plans(store, budget) {
+      const all = on(store, budget.seed).map((one) => one.plans(store, budget));
+      const reason = all.find((plans) => typeof plans === "string");
+      return reason ?? all.filter((plans) => typeof plans !== "string").flat();
+    },
   };
 }
 
-/** Like {@link story}, with a run for each maintenance operation, because one could hide what the next shows. */
-export function storyOfEachMaintenance(
-  name: string,
-  mechanisms: readonly Mechanism[],
-  summary: string,
-  stepsFor: (operation: string) => string,
-  options: StoryOptions,
-): Scenario {
-  const of = (operation: string) => story(name, mechanisms, summary, stepsFor(operation), options);
-  const plansOfEach = (store: Store, budget: Budget) =>
-    store.maintenance.flatMap((operation) => of(operation).plans(store, budget) as Plan[]);
-  return {
-    ...of("next"),
-    plans(store, budget) {
-      const plans = of("next").plans(store, budget);
-      return typeof plans === "string" ? plans : plansOfEach(store, budget);
-    },
-  };
+/** A step for each maintenance operation. Each needs a run, because one could hide what the next shows. */
+export function maintenanceSteps({ maintenance }: Pick<Store, "maintenance">): string[] {
+  return (maintenance.length > 0 ? maintenance : ["next"]).map((name) => `maintain v1 ${name}`);
 }
 
 /** Repeats some steps. */

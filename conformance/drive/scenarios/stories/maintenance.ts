@@ -6,7 +6,7 @@
  */
 import { anOverlap } from "../../schedule/evidence.ts";
 import { MECHANISMS } from "../../schedule/mechanisms.ts";
-import { type Scenario, story, storyOfEachMaintenance, times } from "../scenario.ts";
+import { fittedStory, maintenanceSteps, type Scenario, story, times } from "../scenario.ts";
 
 const [, ORDER, , BACKTRACK, CLONES] = MECHANISMS;
 
@@ -38,12 +38,14 @@ export const WITH_MAINTENANCE: readonly Scenario[] = [
     { earnedBy: ["loss in LanceDB"] },
   ),
   // Any other use of the volume could refresh what the store has cached, so no client works.
-  storyOfEachMaintenance(
+  fittedStory(
     "maintenance-right-after-a-backtrack",
     [BACKTRACK],
     "Maintenance as the first use after a backtrack changes nothing.",
-    (operation) =>
-      `clients 0; commit 10; mark v1 m1; commit 5; backtrack v1 m1; maintain v1 ${operation}; commit 2`,
+    (store) =>
+      maintenanceSteps(store).map((step) =>
+        `clients 0; commit 10; mark v1 m1; commit 5; backtrack v1 m1; ${step}; commit 2`
+      ),
     { earnedBy: ["loss in DoltLite"] },
   ),
   story(

@@ -8,7 +8,7 @@
 import { readAfterReturn } from "../../schedule/evidence.ts";
 import { nthNode } from "../../schedule/node_sets.ts";
 import { MECHANISMS } from "../../schedule/mechanisms.ts";
-import { type Scenario, story, storyOfEachMaintenance } from "../scenario.ts";
+import { fittedStory, maintenanceSteps, type Scenario, story } from "../scenario.ts";
 
 const [, , FAILOVER, BACKTRACK] = MECHANISMS;
 
@@ -36,11 +36,12 @@ export const AFTER_OVERTAKES: readonly Scenario[] = [
       "commit 3; failover node1?; commit 3",
     { down: "node", needs: [readAfterReturn(nthNode(1))], earnedBy: ["loss in ZooKeeper"] },
   ),
-  storyOfEachMaintenance(
+  fittedStory(
     "maintenance-after-an-overtake",
     [BACKTRACK],
     "After a backtrack, the new history outgrows the old. Maintenance then brings no undone commit back.",
-    (operation) => `${MARK}; ${UNDONE}; ${OVERTAKE}; maintain v1 ${operation}; commit 3`,
+    (store) =>
+      maintenanceSteps(store).map((step) => `${MARK}; ${UNDONE}; ${OVERTAKE}; ${step}; commit 3`),
     { earnedBy: ["loss in Restate"] },
   ),
 ].map((one) => ({ ...one, groups: [...one.groups, "overtakes"] }));
