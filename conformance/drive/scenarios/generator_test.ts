@@ -167,6 +167,15 @@ describe("a drawn schedule has only steps that the store supports", () => {
     assertEquals(without(every, chosen), ["fail-sync", "fill-disk"]);
   });
 
+  it("`--skip` with a mechanism leaves its operation out of every drawn schedule", async () => {
+    const operations = ["failover", "backtrack", "clone"];
+    const verbsWith = async (skip: readonly string[]) =>
+      (await drawn({}, 4, { skip })).steps.flatMap(partsOf).map((step) => step.do);
+    const [all, rest] = [await verbsWith([]), await verbsWith(["failover", "backtrack", "clones"])];
+    assertEquals(operations.filter((verb) => all.includes(verb)), operations);
+    assertEquals(operations.filter((verb) => rest.includes(verb)), []);
+  });
+
   it("each of the 12 sets of an AZ and a node is wiped, on six nodes in three AZs", async () => {
     const nodes = ["a1", "a2", "b1", "b2", "c1", "c2"].map((name) => ({ name, az: name[0]! }));
     const { store, steps } = await drawn({ nodes, tolerates: { down: "az", wiped: "az+1" } }, 40);

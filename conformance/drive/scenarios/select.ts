@@ -124,8 +124,6 @@ const hyphenated = (mechanism: string) => mechanism.replace(" ", "-");
 /** The words that select scenarios by what happens in them. */
 export const TOPICS: readonly string[] = [
   ...new Set(STEPS.actions.map(({ group }) => group)),
-  "failovers",
-  "backtracks",
   "overtakes",
   "storms",
 ];

@@ -82,6 +82,7 @@ const verbs = [
     example: "failover node2",
     meaning: "the writer is replaced, by the optional node if it is eligible",
     mechanism: "failover",
+    group: "failover",
     request: "failover",
     isOperation: true,
     move: { kind: "operation", weight: 3, draw: drawSuccessor },
