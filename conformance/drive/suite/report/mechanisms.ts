@@ -95,7 +95,7 @@ function whyAbsent(mechanism: Mechanism, store: Store): string | undefined {
 function reportOn(
   name: Mechanism,
   results: readonly ScenarioResult[],
-  notRun: readonly Scenario[],
+  unfinished: readonly Scenario[],
   store: Store,
 ): MechanismReport {
   // Every run that passes has checked the order of its commits.
@@ -116,19 +116,19 @@ function reportOn(
   if (verdict !== "skipped") return { name, verdict, summary: troubleText(verdict, counted) };
   const absence = whyAbsent(name, store);
   if (absence !== undefined) return { name, verdict, summary: absence };
-  if (notRun.some(({ mechanisms }) => mechanisms.includes(name))) {
-    return { name, verdict: "not run", summary: "the suite ended before its scenarios began" };
+  if (unfinished.some(({ mechanisms }) => mechanisms.includes(name))) {
+    return { name, verdict: "not run", summary: "the suite ended before its scenarios did" };
   }
   const [first] = own;
   const skip = first ? `; ${first.name} is skipped: ${printable(first.reason!)}` : "";
   return { name, verdict: "not run", summary: `no run exercised it${skip}` };
 }
 
-/** @param notRun The selected scenarios that have no result. */
+/** @param unfinished The selected scenarios that have no result, or were stopped. */
 export function mechanismReports(
   results: readonly ScenarioResult[],
-  notRun: readonly Scenario[],
+  unfinished: readonly Scenario[],
   store: Store,
 ): MechanismReport[] {
-  return MECHANISMS.map((name) => reportOn(name, results, notRun, store));
+  return MECHANISMS.map((name) => reportOn(name, results, unfinished, store));
 }

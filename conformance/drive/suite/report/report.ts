@@ -108,8 +108,8 @@ export function driveReport(
     ...selected.flatMap((one) => resultOf(one) ?? []),
     ...results.filter(({ seed }) => seed !== undefined),
   ]);
-  const unrun = selected.filter((one) => !resultOf(one));
-  const notRun = unrun.map(({ name }) => name);
+  const notRun = selected.filter((one) => !resultOf(one)).map(({ name }) => name);
+  const unfinished = selected.filter((one) => (resultOf(one)?.verdict ?? "stopped") === "stopped");
   const worst = worstVerdictOf(scenarios);
   const isComplete = store !== undefined && hasRunEveryOperation(scenarios, store);
   const unreadVariants = isComplete ? unreadVariantsOf(scenarios, store) : [];
@@ -130,7 +130,7 @@ export function driveReport(
     causes: byCause(scenarios).map((same) => same.map(({ name }) => name)),
     unreadVariants,
     ...isBucketUnused && { isBucketUnused },
-    mechanisms: store ? mechanismReports(scenarios, unrun, store) : [],
+    mechanisms: store ? mechanismReports(scenarios, unfinished, store) : [],
     faults: store ? faultsOf(scenarios, store) : [],
     untested: store ? untestedFaults(scenarios, store, command) : [],
     notes: store ? notesOf(scenarios, store) : [],

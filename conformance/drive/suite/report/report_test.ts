@@ -134,7 +134,7 @@ describe("the summary of `drive` has one line for each mechanism", () => {
     const options = { seed: 1, failFast: true, jobs: 1 };
     const findings = await runScenarios(diskStore({ drops: 1 }), scenarios, options);
     const text = driveReportText(driveReport(scenarios, findings, ""), PLAIN_PAGE);
-    assertMatch(text, /^ {2}backtrack +not run +the suite ended before its scenarios began$/m);
+    assertMatch(text, /^ {2}backtrack +not run +the suite ended before its scenarios did$/m);
   });
 });
 
@@ -264,4 +264,12 @@ it("a bucket counts as unused only once each of the store's maintenance operatio
   assertEquals(await isUnusedAfter("maintain v1 compact"), undefined);
   assertEquals(await isUnusedAfter("maintain v1 all"), true);
   assertEquals(await isUnusedAfter("maintain v1 all", declining), true);
+});
+
+it("a mechanism whose only scenario was stopped is not run, because the suite has ended", async () => {
+  const scenarios = selectScenarios(["node-down"]);
+  const { store, results: [result] } = await runScenarios(diskStore(), scenarios, { seed: 1 });
+  const results = [{ ...result!, verdict: "stopped" as const, mechanisms: [], runs: 0 }];
+  const [quorumWrites] = driveReport(scenarios, { store, results }, "drive mine").mechanisms;
+  assertEquals(quorumWrites!.summary, "the suite ended before its scenarios did");
 });
