@@ -177,7 +177,7 @@ const options = {
     type: "boolean",
     summary: "Lists the scenarios; with a store, those that apply to it, and their schedules",
     besides: [
-      ..."only skip quick json seed runs variant".split(" "),
+      ..."only skip quick time fail-fast verbose json seed runs variant".split(" "),
       ..."mutant misconfig disk damage-files".split(" "),
     ],
   },
@@ -213,6 +213,7 @@ async function run(args: string[], terminal: Io): Promise<number> {
   const { own, program } = splitAtDashes(args);
   const { values, positionals } = readArguments(own, options);
   const io = reportingBeside([values.junit], terminal);
+  const seconds = values.time === undefined ? undefined : secondsIn("time", values.time);
   const isWithoutStore = positionals.length + program.length === 0;
   if (values.list && isWithoutStore) {
     return await listScenarios(await chosenScenarios(values), values.json, io);
@@ -220,10 +221,12 @@ async function run(args: string[], terminal: Io): Promise<number> {
   const adapter = await chosenAdapter(positionals, program, values);
   const scenarios = await chosenScenarios(values);
   if (values.list) {
-    const store = { options: suiteOptionsOf(values, adapter), subject: await adapter.open() };
+    const store = {
+      options: { ...suiteOptionsOf(values, adapter), seconds },
+      subject: await adapter.open(),
+    };
     return await listScenarios(scenarios, values.json, io, store);
   }
-  const seconds = values.time === undefined ? undefined : secondsIn("time", values.time);
   if (values.junit !== undefined) await tryOutput(values.junit, "JUnit report");
   if (values.out !== undefined) await tryFolder(values.out);
   const part = await openPart(args, values, scenarios);

@@ -110,3 +110,9 @@ Deno.test("a store may import a package on demand, although the testbed has no r
   const { code, err } = await runCli("drive", `${folder.path}/store.mjs`, ...options);
   assertEquals(code, 0, err);
 });
+
+Deno.test("`drive --list` names the faults of sweeps, which no schedule has yet", async () => {
+  const only = "concurrent-commits,failed-calls-sample,crash-states-sample";
+  const { out } = await runCli("drive", "sqlite", "--list", "--only", only);
+  assertMatch(out, /^ {2}Faults .*crash state, failed call$/m);
+});

@@ -97,6 +97,17 @@ Deno.test("`drive --list` with a store shows the runs that it gets, and `NAME:2`
   assertEquals([all.length, await runsOf("random-node-faults:2")], [4, [all[1]]]);
 });
 
+Deno.test("`drive --list` says why a store does not get a scenario", async () => {
+  const { out } = await runCli("drive", "--list", "--only", "members", "--", ...shellStore({}));
+  assertMatch(out, /^ {2}Left out {2}random-members and 1 more: the store has no remove-member$/m);
+});
+
+Deno.test("`drive --list --time` shows one run of a drawn scenario, because those take turns", async () => {
+  const options = ["--list", "--time", "2m", "--json", "--only", "random-node-faults"];
+  const { out } = await runCli("drive", ...options, "--", ...shellStore({}));
+  assertEquals(JSON.parse(out)[0].runs.length, 1);
+});
+
 Deno.test("`drive --list` folds a group of steps that a schedule repeats", async () => {
   const { out } = await runCli("drive", "--list", "--only", "disk-full-for-moments");
   assertMatch(out, /Schedule {2}commit 5; \d+ times \(fill-disk all; heal all; commit 1\)\n?$/);

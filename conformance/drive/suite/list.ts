@@ -9,8 +9,11 @@ import {
   countOf,
   indented,
   type Io,
+  labelled,
   labelledRows,
+  type Page,
   pageFor,
+  printable,
   type Row,
   textOf,
 } from "../../cli/terminal.ts";
@@ -18,11 +21,12 @@ import type { StoreSource } from "../host/task.ts";
 import type { Target } from "../protocol/connection.ts";
 import type { Scenario } from "../scenarios/scenario.ts";
 import { stepText } from "../schedule/step.ts";
+import { firstOf } from "./report/lists.ts";
 import { type ListedPlan, scenarioText } from "./report/text.ts";
 import { PLAIN_FIRST } from "../scenarios/select.ts";
 import { actionsIn, STEPS } from "../steps/mod.ts";
 import { Suite, type SuiteOptions } from "./suite.ts";
-import { runnableIn, tasksOf } from "./tasks.ts";
+import { runnableIn, type Task, tasksOf } from "./tasks.ts";
 
 /** A store, and how it would be driven. */
 interface ListedStore {
@@ -30,18 +34,33 @@ interface ListedStore {
   readonly options: SuiteOptions;
 }
 
+const NOT_ON_THIS_MACHINE = "this machine cannot inject the faults";
+
 type Entry = readonly [scenario: Scenario, plans: readonly ListedPlan[]];
 
-async function entriesOn({ subject, options }: ListedStore, scenarios: readonly Scenario[]) {
+/** The scenarios that a store gets, and for the others a line with each reason. */
+async function listingOn({ subject, options }: ListedStore, scenarios: readonly Scenario[]) {
   await using suite = await Suite.open(subject, options);
-  return tasksOf(suite, scenarios)
-    .map((task): Entry => [task.scenario, runnableIn(task, suite.store)])
-    .filter(([, plans]) => plans.length > 0);
+  const { runnable = [], others = [] } = Object.groupBy(
+    tasksOf(suite, scenarios),
+    (task) => runnableIn(task, suite.store).length > 0 ? "runnable" : "others",
+  );
+  const reasonOf = ({ plans }: Task) => typeof plans === "string" ? plans : NOT_ON_THIS_MACHINE;
+  return {
+    entries: runnable.map((task): Entry => [task.scenario, runnableIn(task, suite.store)]),
+    leftOut: [...Map.groupBy(others, reasonOf)].map(([reason, all]) =>
+      `${firstOf(all.map(({ scenario }) => scenario.name), 1)}: ${printable(reason)}`
+    ),
+  };
 }
 
 /** The kinds of scenario, each with its noun in singular and plural. */
 const KINDS = {
-  drawn: ["drawn scenario", "drawn scenarios", "Each seed gives other schedules."],
+  drawn: [
+    "drawn scenario",
+    "drawn scenarios",
+    "Each seed gives other schedules. Most storms first isolate the writer, to time a takeover.",
+  ],
   sweep: [
     "sweep",
     "sweeps",
@@ -63,11 +82,12 @@ function kindOf({ isDrawn, earnedBy }: Scenario): keyof typeof KINDS {
 function contentRows(entries: readonly Entry[]): Row[] {
   const steps = entries.flatMap(([, plans]) => plans.flatMap(({ steps }) => steps));
   const names = actionsIn(steps);
-  const faults = STEPS.actions.filter(({ name, isFault }) => isFault && names.includes(name));
-  const others = STEPS.verbs.filter(({ name }) =>
-    STEPS.causes.includes(name) && names.includes(name)
-  )
-    .filter(({ isFault }) => !isFault);
+  // A sweep draws its faults only when it runs, so its first group names them.
+  const swept = entries.flatMap(([one]) => kindOf(one) === "sweep" ? one.groups[0] : []);
+  const faults = STEPS.actions.filter(({ isFault }) => isFault)
+    .filter(({ name, group }) => names.includes(name) || swept.includes(group));
+  const others = STEPS.verbs.filter(({ isFault }) => !isFault)
+    .filter(({ name }) => STEPS.causes.includes(name) && names.includes(name));
   return [
     ["Faults", [...new Set(faults.map(({ title }) => title))].join(", ") || "none"],
     ["Also", others.map(({ name }) => name).join(", ") || "none"],
@@ -96,8 +116,7 @@ function introductionRows(entries: readonly Entry[]): Row[] {
 }
 
 /** The scenarios by their kinds, each kind under a heading. Each name is followed by its mechanisms. */
-function listText(entries: readonly Entry[], hasStore: boolean, io: Io): string {
-  const page = pageFor(io);
+function listText(entries: readonly Entry[], hasStore: boolean, page: Page): string {
   const byKind = Object.groupBy(entries, ([scenario]) => kindOf(scenario));
   const sections = Object.entries(KINDS).flatMap(([kind, [one, many, meaning]]) => {
     const all = byKind[kind as keyof typeof KINDS] ?? [];
@@ -106,7 +125,7 @@ function listText(entries: readonly Entry[], hasStore: boolean, io: Io): string 
     const texts = all.map(([scenario, plans]) => scenarioText(scenario, plans, page));
     return [textOf([title, ...indented(meaning, page)]), ...texts];
   });
-  if (entries.length === 1) return sections.at(-1)!;
+  if (entries.length <= 1) return sections.at(-1) ?? "";
   const rows = [...hasStore ? contentRows(entries) : [], ...introductionRows(entries)];
   return [textOf(labelledRows(rows, page)), ...sections].join("\n");
 }
@@ -122,9 +141,10 @@ export async function listScenarios(
   io: Io,
   store?: ListedStore,
 ): Promise<number> {
-  const entries = store
-    ? await entriesOn(store, scenarios)
-    : scenarios.map((one): Entry => [one, one.script ? [{ steps: one.script }] : []]);
+  const scripted = (one: Scenario): Entry => [one, one.script ? [{ steps: one.script }] : []];
+  const { entries, leftOut } = store
+    ? await listingOn(store, scenarios)
+    : { entries: scenarios.map(scripted), leftOut: [] };
   const asJson = ([{ name, summary, mechanisms, script }, plans]: Entry) => ({
     name,
     summary,
@@ -132,7 +152,11 @@ export async function listScenarios(
     ...script && { steps: script.map(stepText) },
     ...store && { runs: plans.map(({ steps }) => steps.map(stepText)) },
   });
-  if (isJson) io.out(resultsAsJson(entries.map(asJson)));
-  else io.out(listText(entries, store !== undefined, io));
+  const page = pageFor(io);
+  const texts = [
+    listText(entries, store !== undefined, page),
+    textOf(labelled("Left out", leftOut, page)),
+  ];
+  io.out(isJson ? resultsAsJson(entries.map(asJson)) : texts.filter(Boolean).join("\n"));
   return EXIT.holds;
 }
