@@ -53,5 +53,10 @@ Deno.test("etcd hides a follower whose syncs are slow, and is not blamed for a s
 Deno.test("a slow disk is not tested on a store that calls no sync", async () => {
   const [result] = await resultsOf(copies("default"), ["slow-disk-is-hidden"]);
   assertEquals(result!.verdict, "skipped");
-  assertMatch(result!.reason!, /never called fsync/);
+  assertMatch(result!.reason!, /made no sync/);
+});
+
+Deno.test("a slow disk delays the writes to a file that is opened with O_SYNC", async () => {
+  const [result] = await resultsOf(copies("logs-with-o-sync"), ["slow-disk-is-hidden"]);
+  assertEquals([result!.verdict, result!.reason], ["passed", undefined]);
 });

@@ -186,7 +186,8 @@ export function readAfterReturn(members: NumberedSet): Need {
 }
 
 /** Why a run has tested no slow disk. */
-export const NO_SYNC = "the slow node never called fsync or fdatasync";
+export const NO_SYNC =
+  "the slow node made no sync that can be delayed: fsync, fdatasync, or a write with O_SYNC or O_DSYNC";
 
 /** Needs a slow node to have called a sync. */
 export const aDelayedSync: Need = (run) => run.mayHaveDelayedSyncs ? undefined : skipped(NO_SYNC);

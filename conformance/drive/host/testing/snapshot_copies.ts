@@ -23,6 +23,7 @@ const QUIRKS = {
   "repairs-from-archive": "No bug: a wiped node is repaired from an archive in a bucket.",
   "no-failover": "No bug: the first node is always the writer, so no client reads another.",
   "needs-aio": "No bug: the servers do not start without Linux's AIO.",
+  "logs-with-o-sync": "No bug: the servers write to a file that they have opened with `O_SYNC`.",
 } as const;
 
 type Quirk = keyof typeof QUIRKS;
@@ -36,6 +37,15 @@ const LISTEN =
 /** Fails unless `io_setup` succeeds. */
 const SET_UP_AIO = "import ctypes, os; number = 206 if os.uname().machine == 'x86_64' else 0; " +
   "assert ctypes.CDLL(None).syscall(number, 1, ctypes.byref(ctypes.c_ulong())) == 0";
+
+const LISTEN_AND_LOG =
+  "import os, socket, sys, time; s = socket.create_server(('', int(sys.argv[1]))); " +
+  "log = os.open('log', os.O_CREAT | os.O_WRONLY | os.O_SYNC)\nwhile os.write(log, b'.'): time.sleep(0.05)";
+
+const SERVERS: Partial<Record<Quirk, string>> = {
+  "needs-aio": `${SET_UP_AIO}; ${LISTEN}`,
+  "logs-with-o-sync": LISTEN_AND_LOG,
+};
 
 /** The commands that save the two parts of a snapshot, which are the arguments of their shell. */
 const SAVE_POSITION = 'printf %s "$1" > position.new; mv position.new position';
@@ -81,7 +91,7 @@ async function sendSnapshot(source: Node, member: Node, quirk?: Quirk): Promise<
 }
 
 function storeWith(quirk?: Quirk): StoreDefinition {
-  const server = quirk === "needs-aio" ? `${SET_UP_AIO}; ${LISTEN}` : LISTEN;
+  const server = (quirk && SERVERS[quirk]) ?? LISTEN;
   const hasArchive = quirk === "repairs-from-archive" || quirk === "repairs-without-archive";
   return defineStore<State>({
     name: "copies of a snapshot",

@@ -108,7 +108,7 @@ export class Interceptor {
     if (this.#libc.syscall(OWN.ioctl, listener, RECEIVE, notification) < 0) return;
     const kind = this.#kinds.get(Number(BigInt.asUintN(32, notification[2]!)))!;
     const call = new WaitingCall(this.#libc, listener, notification, kind);
-    if (kind.name !== "sync" || this.#syncDelayMs === 0) return this.#admit(call);
+    if (this.#syncDelayMs === 0 || !call.isSync) return this.#admit(call);
     this.slowSyncs++;
     this.#delayed.set(call, setTimeout(() => this.#admit(call), this.#syncDelayMs));
   }

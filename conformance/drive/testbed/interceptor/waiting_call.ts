@@ -15,6 +15,8 @@ const AT_FDCWD = -100;
 const O_CREAT = 0o100n;
 const O_TRUNC = 0o1000n;
 const O_APPEND = 0o2000;
+/** `O_SYNC` includes this bit. */
+const O_DSYNC = 0o10000;
 
 /** Unit: bytes. */
 const PAGE = 4096;
@@ -92,11 +94,21 @@ export class WaitingCall {
     });
   }
 
-  #position(size: number): number {
+  /** Does the call make data durable? A write does if its file was opened with `O_SYNC` or `O_DSYNC`. */
+  get isSync(): boolean {
+    if (this.kind.name !== "write") return this.kind.name === "sync";
+    return unlessThrows(() => (this.#openFile().flags & O_DSYNC) !== 0) ?? false;
+  }
+
+  #openFile(): { readonly position: number; readonly flags: number } {
     const info = readFileSync(`/proc/${this.#thread}/fdinfo/${this.#descriptor}`, "utf8");
     const [, position, flags] = /pos:\s*(\d+)\s*flags:\s*(\d+)/.exec(info)!;
-    const appends = this.kind.name === "write" && (Number.parseInt(flags!, 8) & O_APPEND) !== 0;
-    return appends ? size : Number(position);
+    return { position: Number(position), flags: Number.parseInt(flags!, 8) };
+  }
+
+  #position(size: number): number {
+    const { position, flags } = this.#openFile();
+    return this.kind.name === "write" && (flags & O_APPEND) !== 0 ? size : position;
   }
 
   /** Lets the kernel carry the call out. */
