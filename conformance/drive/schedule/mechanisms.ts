@@ -25,7 +25,9 @@ export function hasMechanism(store: Store, mechanism: Mechanism): boolean {
   if (mechanism === "failover") {
     return fixedLeader === undefined && (down !== "none" || capabilities.includes("failover"));
   }
-  return mechanism !== "quorum writes" || nodes.length > 1 && (down !== "none" || wiped !== "none");
+  // Behind a fixed leader, only the survival of a wiped disk needs a commit to wait for a second copy.
+  const needsCopies = wiped !== "none" || down !== "none" && fixedLeader === undefined;
+  return mechanism !== "quorum writes" || nodes.length > 1 && needsCopies;
 }
 
 /** Must a store go on while its writer has a fault? */
