@@ -26,6 +26,8 @@ export interface Violation {
   readonly at?: MarkedLine & { readonly place: string };
   /** Why the invariant is violated. */
   readonly argument: readonly Row[];
+  /** Formatted lines that follow the argument, such as a timeline. */
+  readonly picture?: readonly string[];
   /** How the violation was reached: a path, a seed or a schedule. */
   readonly steps?: readonly Row[];
   /** The command that reproduces the violation. */
@@ -34,11 +36,12 @@ export interface Violation {
 
 /** Formats a violation in paragraphs: the invariant, the line, the argument, and the steps. */
 export function violationLines(violation: Violation, page: Page): string[] {
-  const { invariant, lead = [], at, argument, steps = [], replay } = violation;
+  const { invariant, lead = [], at, argument, picture = [], steps = [], replay } = violation;
   const paragraphs = [
     labelledRows(lead, page),
     at ? [`  ${at.place}`, ...excerpt(at, page)] : [],
     labelledRows(argument, page),
+    picture,
     [...labelledRows(steps, page), ...replay ? [unwrappedRow("Replay", replay, page)] : []],
   ];
   return [

@@ -279,7 +279,8 @@ export interface ServerStore<State = unknown>
   repair?(node: Node, cluster: Cluster<NoInfer<State>>): unknown;
   /**
    * Removes a node from the members, unless it is already removed. The node may have a fault, or be
-   * the writer. Leave its server running. Needs `addMember` and `repair`.
+   * the writer. Leave its server running. Throw a {@link Rejected} only if the removal can never take
+   * effect, because the node is then not added again. Needs `addMember` and `repair`.
    */
   removeMember?(node: Node, cluster: Cluster<NoInfer<State>>): unknown;
   /** Like `repair`, for a wiped node that was removed from the members, and must join them again. */

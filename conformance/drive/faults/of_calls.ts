@@ -35,14 +35,14 @@ export const CALL_FAULTS: readonly CallFault[] = [
   {
     name: "short-count",
     summary: "The read or the write transfers only its first pages.",
-    needs: "a bad block for a read; for a write, only a disk that fills up",
+    needs: "a bad block for a read, and only a disk that fills up for a write",
     fits: ({ spansPages }) => spansPages,
   },
   {
     name: "no-space",
     summary:
       "Until the step ends, every call that needs space fails with ENOSPC, and no block is free.",
-    needs: "only a full disk; for an overwrite, a full copy-on-write file system",
+    needs: "only a full disk, or for an overwrite a full copy-on-write file system",
     error: "ENOSPC",
     lasts: "growing",
     fits: ({ name, needsRoom }) => needsRoom || name === "statfs",

@@ -42,16 +42,21 @@ export function reasonOfExitIn(lines: readonly string[]): string | undefined {
     errors.findLast((line) => FATAL.test(line)) ?? (endsInError ? errors[0] : undefined);
 }
 
-/** The text of at most `length` bytes of a file: from the offset `start`, or else from its end. */
-export function partOf(path: string, length: number, start?: number): string {
+/** At most `length` bytes of a file: from the offset `start`, or else from its end. */
+export function bytesOf(path: string, length: number, start?: number): Buffer {
   const file = openSync(path, "r");
   try {
     const { size } = fstatSync(file);
     const from = start ?? Math.max(0, size - length);
-    const part = Buffer.alloc(Math.min(length, size - from));
+    const part = Buffer.alloc(Math.max(0, Math.min(length, size - from)));
     readSync(file, part, 0, part.length, from);
-    return stripVTControlCharacters(part.toString());
+    return part;
   } finally {
     closeSync(file);
   }
+}
+
+/** The text of {@link bytesOf}, without colours. */
+export function partOf(path: string, length: number, start?: number): string {
+  return stripVTControlCharacters(bytesOf(path, length, start).toString());
 }

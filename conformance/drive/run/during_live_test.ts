@@ -73,7 +73,7 @@ Deno.test("a loss in a batch that does not recur alone is unknown, and its evide
     const store = `${fileURLToPath(url)}#only-first-folder-commits`;
     const only = "concurrent-commits,failed-calls-of-commits";
     const { code, out: text } = await runCli("drive", store, "--only", only, "--out", out);
-    assertMatch(text, /VIOLATED[^]*Unknown +a run violated .*\n[^]*check that the store's\s+file/);
+    assertMatch(text, /VIOLATED[^]*Note +the verdict is unknown: a run[^]*store's\s+file/);
     assert([...Deno.readDirSync(out)].some(({ name }) => existsSync(`${out}/${name}/report.md`)));
     assertEquals(code, 2);
   }));
@@ -139,7 +139,7 @@ Deno.test("failed calls that are stopped after the watching run are unfinished, 
       onResult: ({ verdict }) => verdicts.push(verdict),
     })
   );
-  assertEquals(verdicts, ["stopped"]);
+  assertEquals(verdicts, ["partial"]);
 });
 
 Deno.test("a store that does not start with the interceptor skips its failed calls, and the suite goes on", async () => {

@@ -6,7 +6,9 @@
 import { cp, mkdir, rm, writeFile } from "node:fs/promises";
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { crc32 } from "node:zlib";
 import { type HistoryEvent, toJepsen } from "../../../spec/history/mod.ts";
+import { folded, type Plan } from "../schedule/plan.ts";
 import { stepText } from "../schedule/step.ts";
 import { HISTORY_FILE, type Run, TRACE_FILE } from "./run.ts";
 
@@ -23,6 +25,8 @@ const BLOCK_SIZE = 1 << 20;
 export type KeptRun = Pick<Run, "plan" | "logs"> & {
   readonly history: Iterable<HistoryEvent>;
   readonly protocol?: Run["protocol"];
+  /** The standard error of the adapter that has made the run. */
+  readonly stderr?: string | undefined;
 };
 
 /** What is kept beside a run's own results. */
@@ -34,15 +38,51 @@ interface Circumstances {
   readonly replay: string | undefined;
 }
 
-/** Writes the files of a run into a folder, and replaces the files of an earlier run. */
+/**
+ * Makes a folder that no other run has, so that no saved run is ever overwritten. Returns `path`, or
+ * `path` with a number.
+ */
+export async function reserveFolder(path: string): Promise<string> {
+  await mkdir(dirname(path), { recursive: true });
+  for (let nth = 1;; nth++) {
+    const folder = nth === 1 ? path : `${path}-${nth}`;
+    try {
+      await mkdir(folder);
+      return folder;
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== "EEXIST") throw error;
+    }
+  }
+}
+
+/** A checksum of the steps in a {@link PLAN_FILE}. */
+export function checksumOf(steps: readonly unknown[]): number {
+  return crc32(JSON.stringify(steps));
+}
+
+/** Writes the {@link PLAN_FILE} of a saved run. */
+export async function keepPlan(
+  folder: string,
+  { repeat, rate, ...plan }: Plan,
+  { scenario, replay }: Omit<Circumstances, "stderr">,
+): Promise<void> {
+  const { opening, block, times } = folded({
+    steps: plan.steps.map(stepText),
+    ...repeat && { repeat },
+  });
+  const steps = repeat ? [...opening, { times, steps: block }] : opening;
+  const measured = rate && { rate: { ...rate, checksum: checksumOf(steps) } };
+  const text = JSON.stringify({ scenario, ...plan, steps, ...measured, replay }, null, 2);
+  await writeFile(join(folder, PLAN_FILE), `${text}\n`);
+}
+
+/** Writes the files of a run into a folder, and replaces what is there. */
 export async function keepRun(
   folder: string,
   { plan, history, protocol, logs }: KeptRun,
-  { scenario, stderr, replay }: Circumstances,
+  { stderr, ...circumstances }: Circumstances,
 ): Promise<void> {
-  const steps = plan.steps.map(stepText);
   const files = {
-    [PLAN_FILE]: `${JSON.stringify({ scenario, ...plan, steps, replay }, null, 2)}\n`,
     [HISTORY_FILE]: inBlocks(Iterator.from(history).map((event) => `${JSON.stringify(event)}\n`)),
     "jepsen.edn": inBlocks(toJepsen(history)),
     [TRACE_FILE]: protocol?.trace instanceof Blob ? protocol.trace.stream() : protocol?.trace,
@@ -50,6 +90,7 @@ export async function keepRun(
   };
   await rm(folder, { recursive: true, force: true });
   await mkdir(folder, { recursive: true });
+  await keepPlan(folder, plan, circumstances);
   for (const [name, text] of Object.entries(files)) {
     if (text !== undefined) await writeFile(join(folder, name), text);
   }

@@ -38,7 +38,7 @@ export class Journal implements Iterable<HistoryEvent> {
     this.onEvent?.();
     this.#recent.push(event);
     const isAction = (event.f ?? "txn") !== "txn";
-    this.logs?.note(this.length, isAction);
+    this.logs?.note((event.time ?? 0) / 1e9, isAction || event.type === "timeout");
     if (isAction) this.actions.push({ ...event, line: this.length });
     if (this.#folder !== undefined && this.#recent.length === EVENTS_PER_FILE) {
       mkdirSync(this.#folder, { recursive: true });

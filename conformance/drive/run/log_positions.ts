@@ -1,26 +1,32 @@
 /**
- * The size of each node's log at each line of a history, so that a report can quote the lines from the
- * time of a violation.
+ * The size of each node's log over the time of a run. It gives each line of a log a time on the clock of
+ * the history, whatever the format of the log.
  *
  * @module
  */
+import { Buffer } from "node:buffer";
 import { statSync } from "node:fs";
 import { join } from "node:path";
-import { isErrorLine, partOf, printedLines } from "../protocol/node_logs.ts";
+import { bytesOf, printedLines } from "../protocol/node_logs.ts";
+import { stripVTControlCharacters } from "node:util";
 
 /** The least time between two samples during transactions. */
-const SAMPLE_MS = 20;
+const SAMPLE_MS = 5;
 
-/** How much of a log is read on one side of a position. Unit: bytes. */
-const WINDOW = 2 ** 15;
+/** How much of a log is read before a time, and after it. Unit: bytes. */
+const READ = { before: 2 ** 20, after: 2 ** 18 };
 
-/** How many lines of each node a report quotes from before a violation, or from within a stall. */
-const QUOTED = 2;
-
-/** The sizes of the logs at a history line. Unit: bytes. */
+/** The sizes of the logs at a time. Unit: seconds, and bytes. */
 interface Sample {
-  readonly line: number;
+  readonly time: number;
   readonly sizes: readonly number[];
+}
+
+/** A line of a log, and the time by which it was printed. Unit: seconds. */
+export interface LogLine {
+  readonly node: string;
+  readonly time: number;
+  readonly text: string;
 }
 
 /** The positions in the logs of one run. */
@@ -29,7 +35,7 @@ export class LogPositions {
   readonly #paths: readonly string[];
   /** The samples at which some log had grown. */
   readonly #samples: Sample[] = [];
-  #lastLine = 0;
+  #end = 0;
   #due = -Infinity;
 
   /** @param logs The run's folder for logs. */
@@ -38,48 +44,42 @@ export class LogPositions {
     this.#paths = nodes.map((node) => join(logs, `${encodeURIComponent(node)}.log`));
   }
 
+  #sizes(): number[] {
+    return this.#paths.map((path) => statSync(path, { throwIfNoEntry: false })?.size ?? 0);
+  }
+
   /**
    * Notes that an event is added to the history.
    *
-   * @param isAction True for a request of the operator, whose effects must stay apart from earlier lines.
+   * @param time Unit: seconds.
+   * @param isAction True if the operator makes a request or gives up. Earlier lines must stay before that.
    */
-  note(line: number, isAction: boolean): void {
+  note(time: number, isAction: boolean): void {
     const now = performance.now();
+    this.#end = time;
     if (!isAction && now < this.#due) return;
     this.#due = now + SAMPLE_MS;
-    const sizes = this.#paths.map((path) => statSync(path, { throwIfNoEntry: false })?.size ?? 0);
+    const sizes = this.#sizes();
     const last = this.#samples.at(-1)?.sizes;
-    // A line between two samples gets the later sizes, so that nothing before it is missing.
-    if (sizes.some((size, i) => size !== last?.[i])) {
-      this.#samples.push({ line: this.#lastLine + 1, sizes });
-    }
-    this.#lastLine = line;
+    if (sizes.some((size, i) => size !== last?.[i])) this.#samples.push({ time, sizes });
   }
 
-  /** The last lines that a node had printed at a history line. Undefined if it has no log. */
-  linesUpTo(node: string, line: number): string[] | undefined {
-    return this.#around(node, line)?.before.slice(-QUOTED);
-  }
-
-  /** The first lines that a node has printed after a history line, with the first error and the line before. */
-  linesFrom(node: string, line: number): string[] | undefined {
-    const around = this.#around(node, line);
-    if (around === undefined) return undefined;
-    const error = around.after.find(isErrorLine);
-    const first = around.after.filter((text, i) => i < QUOTED || text === error);
-    return [...around.before.slice(-1), ...first];
-  }
-
-  #around(node: string, line: number) {
-    const index = this.#nodes.indexOf(node);
-    const path = this.#paths[index];
-    if (path === undefined || !statSync(path, { throwIfNoEntry: false })) return undefined;
-    const position = this.#samples.findLast((one) => one.line <= line)?.sizes[index] ?? 0;
-    const length = Math.min(WINDOW, position);
-    const distinct = (text: string) => [...new Set(printedLines(text))];
-    return {
-      before: printedLines(partOf(path, length, position - length)),
-      after: distinct(partOf(path, WINDOW, position)),
-    };
+  /** The lines of all logs, or of long logs the lines around a time. Unit: seconds. */
+  linesAround(time: number): LogLine[] {
+    const samples = [...this.#samples, { time: this.#end, sizes: this.#sizes() }];
+    return this.#nodes.flatMap((node, i) => {
+      if (samples.at(-1)!.sizes[i] === 0) return [];
+      const position = samples.findLast((one) => one.time <= time)?.sizes[i] ?? 0;
+      let offset = Math.max(0, position - READ.before);
+      const bytes = bytesOf(this.#paths[i]!, position - offset + READ.after, offset);
+      let sample = 0;
+      // Latin-1 has one character for each byte, so the lengths of its lines are offsets.
+      return bytes.toString("latin1").split("\n").flatMap((raw) => {
+        while (sample < samples.length - 1 && samples[sample]!.sizes[i]! <= offset) sample++;
+        offset += raw.length + 1;
+        const text = stripVTControlCharacters(Buffer.from(raw, "latin1").toString());
+        return printedLines(text).map((text) => ({ node, time: samples[sample]!.time, text }));
+      });
+    });
   }
 }

@@ -13,7 +13,16 @@ import {
   wipe,
 } from "../faults/of_nodes.ts";
 import type { Reply } from "../api/adapter.ts";
-import { hasRole, isRole, NodeLayout, type NodeSet, nodeSetText } from "../schedule/node_sets.ts";
+import {
+  allBut,
+  hasRole,
+  isRole,
+  NodeLayout,
+  type NodeSet,
+  nodeSetText,
+  nodesIn,
+  type RoleSet,
+} from "../schedule/node_sets.ts";
 import { impossible, type Miss, missOf, missOfNodes, unsupported } from "../schedule/miss.ts";
 import { isCompound, nodesAtPoint, partsOf, type Step } from "../schedule/step.ts";
 import { type OperatorSession, TIMEOUTS_BEFORE_REVIVAL } from "./session.ts";
@@ -37,8 +46,16 @@ function setIn(step: Step): NodeSet | undefined {
   return isCompound(step) ? nodesAtPoint(step) : step.on;
 }
 
+/** A node that the store has named as its writer, and the last history line before that answer. */
+export interface SeenWriter {
+  readonly node: string;
+  readonly line: number;
+}
+
 /** The nodes of one run. */
 export class Nodes {
+  /** The first writer, and each change of writer. */
+  readonly seenWriters: SeenWriter[] = [];
   /** The nodes that were seen as the writer. */
   readonly writers = new Set<string>();
   /** The history line at which a fault first hit some storage nodes and spared others. */
@@ -110,9 +127,10 @@ export class Nodes {
       this.#session.count(NEW_WRITER);
       this.#formerWriter = this.#lastWriter;
     }
+    const line = this.#session.clients.history.length;
+    if (node !== this.#lastWriter) this.seenWriters.push({ node: node!, line });
     this.#lastWriter = node;
     this.writers.add(node!);
-    const line = this.#session.clients.history.length;
     if (this.writers.size === 1) this.#firstWriterSeenAt = line;
     else this.#newWriterSeenAt = Math.min(this.#newWriterSeenAt, line);
     return node!;
@@ -200,6 +218,20 @@ export class Nodes {
     });
     this.#meant.set(nodeSetText(set), nodes);
     return nodes;
+  }
+
+  /** The roles that a numbered node has now, if the writer is known. Its number means nothing in another run. */
+  rolesOf(set: NodeSet): RoleSet | undefined {
+    if (set.kind !== "node" || this.#lastWriter === undefined) return undefined;
+    const [node = ""] = this.layout.select({ ...set, isInverted: false });
+    const holders = this.layout.holdersOf(this.#health, this.#lastWriter);
+    const kind = (["faulty", "writer", "follower"] as const)
+      .find((one) => holders[one]!.includes(node));
+    if (kind === undefined) return undefined;
+    const roles = nodesIn(
+      kind === "writer" ? { kind } : { kind, number: holders[kind]!.indexOf(node) + 1 },
+    );
+    return set.isInverted ? allBut(roles) : roles;
   }
 
   /** The nodes that the sets of a step have stood for, by the text of each set. `all` needs no names. */

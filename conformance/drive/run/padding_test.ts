@@ -1,11 +1,12 @@
-import { assertEquals, assertStringIncludes } from "@std/assert";
+import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { temporaryFolder } from "../../cli/file_system.ts";
+import { PLAIN_PAGE } from "../../cli/terminal.ts";
 import { applied } from "../testing/memory/files.ts";
 import { majorityStore, resultOfSchedule } from "../testing/stores.ts";
 import type { Adapter, Reply } from "../api/adapter.ts";
 import { driveReport } from "../suite/report/report.ts";
-import { omissionsText } from "../suite/report/text.ts";
+import { driveReportText, omissionsText } from "../suite/report/text.ts";
 import type { ScenarioResult } from "../suite/result.ts";
 import { AdapterConnection } from "../protocol/connection.ts";
 import { tryPadding } from "./padding.ts";
@@ -59,6 +60,8 @@ describe("a separate run finds out whether a store takes large values", () => {
     const result = await resultOn(storeWithBytes({ outcome: "failed", error: "too large" }));
     assertEquals(result.verdict, "passed");
     assertStringIncludes(omissionsIn(result), "large values");
+    const report = { ...driveReport([], { results: [] }, ""), scenarios: [result] };
+    assertMatch(driveReportText(report, PLAIN_PAGE, { isBrief: true }), /Left out +large values/);
   });
 
   it("a malformed reply to a large value counts as a rejection of padding", async () => {

@@ -15,6 +15,8 @@ import { mechanismsOf, REFUSED_RESTORE } from "./mechanisms.ts";
 import { Operator, RESTORED_MARK, type StepExecutions } from "./operator.ts";
 import type { RunFacts } from "../schedule/evidence.ts";
 import type { MissedStep } from "../schedule/miss.ts";
+import type { RoleSet } from "../schedule/node_sets.ts";
+import type { SeenWriter } from "./nodes.ts";
 import type { Plan } from "../schedule/plan.ts";
 import type { Mechanism } from "../schedule/mechanisms.ts";
 import {
@@ -61,14 +63,20 @@ export interface RunOptions {
   readonly onStart?: () => void;
   /** Receives each place that the run reaches, such as "step 5" or "final reads". */
   readonly onPlace?: ((place: string) => void) | undefined;
+  /** Asked before each step. True to leave out the remaining steps, and the closing restart. */
+  readonly isCut?: (() => boolean) | undefined;
 }
 
 /** How a step of the schedule was taken. */
 export interface TakenStep {
   /** The first history line after the step began. */
   readonly line: number;
+  /** When the step began. Unit: seconds since the first step. */
+  readonly time: number;
   /** The nodes that each of its sets has stood for: `{ writer: ["n2"] }`. */
   readonly nodes: Readonly<Record<string, readonly string[]>>;
+  /** For a step that numbers its nodes: the set of the roles that those nodes had. */
+  readonly roles?: RoleSet;
   /** Why the step did not happen, if it did not. */
   readonly missed?: string;
 }
@@ -77,6 +85,10 @@ export interface TakenStep {
 export class Run {
   /** One entry for each step of the plan that has begun. */
   readonly takenSteps: TakenStep[] = [];
+  /** True if `isCut` has ended the schedule early. */
+  isCut = false;
+  /** The standard error of the adapter at the end of the run. */
+  stderr: string | undefined;
   /** The steps that did not happen. */
   misses: readonly MissedStep[] = [];
   /** The system calls and requests intercepted during the run. */
@@ -147,6 +159,11 @@ export class Run {
   get taken(): Plan {
     if (this.#stepsBeforeStall === undefined) return this.plan;
     return { ...this.plan, steps: this.#stepsBeforeStall, lacksRestart: true };
+  }
+
+  /** The changes of writer that the run has seen. */
+  get writers(): readonly SeenWriter[] {
+    return this.#operator.nodes.seenWriters;
   }
 
   /** Has the store missed a deadline that it declares? */
@@ -284,6 +301,8 @@ export class Run {
       );
       if (seconds !== undefined) this.overtime = limit - seconds;
       if (passed >= limit || session.hasStalled) break;
+      this.isCut = this.#options.isCut?.() ?? false;
+      if (this.isCut) break;
       if (beginsPart(plan.steps, i)) yield;
       this.#options.cpuShare?.release();
       const place = seconds === undefined
@@ -291,17 +310,24 @@ export class Run {
         : `${Math.floor(passed)} of ${Math.ceil(limit)} s`;
       this.#options.onPlace?.(place);
       taken.push(step);
-      const line = this.history.length + 1;
-      const earlierMisses = this.misses.length;
-      await this.#operator.take(step, plan.steps.slice(i + 1));
-      const missed = this.misses.slice(earlierMisses).find((miss) => miss.step === step)?.reason;
-      const nodes = this.#operator.nodes.namesIn(step);
-      this.takenSteps.push({ line, nodes, ...missed && { missed } });
-      if (seconds !== undefined && await this.#hasFailedSoFar()) break;
+      await this.#take(step, plan.steps.slice(i + 1), passed);
+      const mayEnd = seconds !== undefined || endsRepeat(plan, i);
+      if (mayEnd && await this.#hasFailedSoFar()) break;
     }
     if (beginsPart(plan.steps, plan.steps.length)) yield;
     this.#options.onPlace?.("final reads");
     return taken;
+  }
+
+  async #take(step: Step, later: Schedule, time: number): Promise<void> {
+    const { nodes } = this.#operator;
+    const line = this.history.length + 1;
+    const earlierMisses = this.misses.length;
+    const roles = step.on && nodes.rolesOf(step.on);
+    await this.#operator.take(step, later);
+    const missed = this.misses.slice(earlierMisses).find((miss) => miss.step === step)?.reason;
+    const taken = { line, time, nodes: nodes.namesIn(step) };
+    this.takenSteps.push({ ...taken, ...roles && { roles }, ...missed && { missed } });
   }
 
   /** Checks the history of a long run now and then, so that a violation ends it early. */
@@ -327,7 +353,7 @@ export class Run {
   async recover(): Promise<void> {
     this.#options.onPlace?.("final restart");
     const { connection, clients } = this.#operator.session;
-    if (!this.plan.lacksRestart) this.doubt = await this.#operator.recover();
+    if (!this.plan.lacksRestart && !this.isCut) this.doubt = await this.#operator.recover();
     if (!this.#operator.session.hasStalled) this.#endOfRestart = this.history.length;
     this.doubt ??= await this.#operator.restoreMarks();
     if (this.#operator.hasRestored) {
@@ -397,6 +423,12 @@ export class Run {
       : isCited && rule.violation!.line > this.#endOfRestart;
     return isInRestore ? [...new Set([...suspects, "backtrack" as const])] : suspects;
   }
+}
+
+/** Is the step at an index the last of a repeat of the plan's block? */
+function endsRepeat({ repeat }: Plan, index: number): boolean {
+  return repeat !== undefined && index >= repeat.from &&
+    (index + 1 - repeat.from) % repeat.length === 0;
 }
 
 /** Has a member answered a read after its return? Returns after the line `until` are ignored. */

@@ -10,10 +10,10 @@ import { Interrupted } from "../../cli/processes.ts";
 import { AdapterError } from "../api/adapter.ts";
 import { batchFrom, runTogether } from "./batch.ts";
 import { type ConcurrentRuns, WHOLE_CPU } from "./concurrent_runs.ts";
-import { DISKS, keepRun, type KeptRun } from "./folder.ts";
+import { DISKS, keepPlan, keepRun, type KeptRun, reserveFolder } from "./folder.ts";
 import { Journal } from "./journal.ts";
 import { tryPadding } from "./padding.ts";
-import { Run } from "./run.ts";
+import { Run, type RunOptions } from "./run.ts";
 import { CannotStart, ResetError, type Starts } from "./starts.ts";
 import { beginsIntercepted } from "../schedule/step.ts";
 import { CANNOT_START_INTERCEPTED } from "../schedule/support.ts";
@@ -139,10 +139,12 @@ export class Runner implements AsyncDisposable {
   /**
    * Carries out one plan. After a violation, the contents of the disks are set aside too.
    *
+   * @param isCut Asked before each step. True to leave out the remaining steps.
    * @throws {AdapterError} If the adapter is at fault. The history so far is saved.
    */
-  async run(scenario: string, plan: Plan, onPlace?: OnPlace): Promise<Run> {
-    const run = await this.#execute(scenario, plan, onPlace);
+  async run(scenario: string, plan: Plan, onPlace?: OnPlace, isCut?: () => boolean): Promise<Run> {
+    const run = await this.#execute(scenario, plan, { onPlace, isCut });
+    run.stderr = this.connection.stderr;
     if (run.violated.length > 0 && this.#options.out && this.connection.can("inspect")) {
       await this.connection.call("inspect", { keep: join(dirname(run.logs), DISKS) });
     }
@@ -248,7 +250,7 @@ export class Runner implements AsyncDisposable {
     this.connection = await connect(this.#group, this.#options);
   }
 
-  async #execute(scenario: string, plan: Plan, onPlace?: OnPlace): Promise<Run> {
+  async #execute(scenario: string, plan: Plan, options: RunOptions = {}): Promise<Run> {
     let run!: Run;
     const attempt = async () => {
       run = this.#newRun(plan);
@@ -262,7 +264,7 @@ export class Runner implements AsyncDisposable {
         cpuShare,
         lastingErrors: this.#group.lastingErrors,
         onStart: () => this.#group.starts.noteSuccess(),
-        onPlace,
+        ...options,
       });
     };
     try {
@@ -331,13 +333,24 @@ export class Runner implements AsyncDisposable {
     return new AdapterError(`in ${scenario}, ${error.message}${kept}`);
   }
 
-  /** Saves a run in a folder whose name ends with `label`. Returns the folder, if runs are saved. */
+  /** Saves a run in a new folder whose name has `label`. Returns the folder, if runs are saved. */
   async keep(scenario: string, run: KeptRun, label: string): Promise<string | undefined> {
-    const { out, replayOf } = this.#options;
+    const { out } = this.#options;
     if (out === undefined) return undefined;
-    const { store, stderr } = this.connection;
-    const folder = join(out, `${(store.name.match(/\w+/g) ?? []).join("-").slice(0, 40)}-${label}`);
-    await keepRun(folder, run, { scenario, stderr, replay: replayOf?.(folder) });
+    const store = (this.connection.store.name.match(/\w+/g) ?? []).join("-").slice(0, 40);
+    const folder = await reserveFolder(join(out, `${store}-${label}`));
+    await this.keepIn(folder, scenario, run);
     return folder;
+  }
+
+  /** Saves a run in place of the run in a folder. */
+  async keepIn(folder: string, scenario: string, run: KeptRun): Promise<void> {
+    const stderr = run.stderr ?? this.connection.stderr;
+    await keepRun(folder, run, { scenario, stderr, replay: this.#options.replayOf?.(folder) });
+  }
+
+  /** Replaces the plan of the run in a folder. */
+  async keepPlanIn(folder: string, scenario: string, plan: Plan): Promise<void> {
+    await keepPlan(folder, plan, { scenario, replay: this.#options.replayOf?.(folder) });
   }
 }

@@ -143,7 +143,7 @@ describe("a drawn schedule follows from the seed and the store's declarations al
   it("a scenario is untested on a machine that lacks all faults of its subject", async () => {
     const store = diskStore({}, { untestable: { "cut-power": NEEDS_ROOT } });
     const { verdict, untested } = await resultOf(store, "random-power-cuts");
-    assertEquals([verdict, untested], ["untested", ["cut-power"]]);
+    assertEquals([verdict, untested], ["unknown", ["cut-power"]]);
   });
 });
 

@@ -8,7 +8,7 @@ import { unknownName } from "../../cli/command.ts";
 import { crash } from "../faults/of_nodes.ts";
 import type { CallFault } from "../faults/of_calls.ts";
 import type { CallPoint, KnownFailure, Store } from "../api/adapter.ts";
-import type { Plan } from "../schedule/plan.ts";
+import { type Plan, withSteps } from "../schedule/plan.ts";
 import { actionOf, STEPS } from "../steps/mod.ts";
 import {
   callKindOf,
@@ -126,7 +126,7 @@ function withoutStepAt(steps: Schedule, after: readonly string[], index: number)
 /** For each step of a known failure, the plan without that step. */
 export function plansWithoutEachStep(plan: Plan, known: KnownFailure): Plan[] {
   return known.after.map((_, index) => {
-    const broken = { ...plan, steps: withoutStepAt(plan.steps, known.after, index) };
+    const broken = withSteps(plan, withoutStepAt(plan.steps, known.after, index));
     return hasStepsOf(broken, known) ? { ...broken, lacksRestart: true } : broken;
   });
 }

@@ -1,43 +1,176 @@
-import { assertEquals, assertMatch } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
+import { UsageError } from "../../cli/command.ts";
 import { PLAIN_PAGE } from "../../cli/terminal.ts";
-import { losingStore } from "../testing/stores.ts";
+import { inTempFolder } from "../../cli/testing/commands.ts";
+import { losingStore, resultOfSchedule } from "../testing/stores.ts";
 import type { Adapter } from "../api/adapter.ts";
-import { scenarioLine } from "../suite/report/text.ts";
-import { Suite, type SuiteOptions } from "../suite/suite.ts";
-import { replayScenario } from "./replay.ts";
+import type { Plan } from "../schedule/plan.ts";
+import { runScenarios } from "../suite/jobs.ts";
+import { driveReport } from "../suite/report/report.ts";
+import { driveReportText, scenarioLine } from "../suite/report/text.ts";
+import type { SuiteOptions } from "../suite/suite.ts";
+import { readPlan, replayScenario } from "./replay.ts";
 import { parseSchedule } from "../steps/mod.ts";
 
-const PLAN = { seed: 7, steps: parseSchedule("commit 2; mark v1 m1; cut-power node1; wait 5") };
+const SCHEDULE = "commit 2; mark v1 m1; cut-power node1; wait 5";
+const PLAN = { seed: 7, steps: parseSchedule(SCHEDULE) };
+const LOSS = "commit-is-never-lost";
 
-async function replayed(store: Adapter, options: Partial<SuiteOptions>) {
-  await using suite = await Suite.open(store, { seed: 1, ...options });
-  return await suite.test(replayScenario(PLAN));
+/** The plan of a saved failure that has recurred in `failures` of 10 runs. */
+const saved = (failures: number, rule = LOSS): Plan => ({
+  ...PLAN,
+  rate: { rule, runs: 10, failures },
+});
+
+/** The result of a replay, and its report on one line. */
+async function replayed(
+  store: Adapter,
+  plan: Plan,
+  options: Partial<SuiteOptions> = {},
+  seconds?: number,
+) {
+  const scenarios = [replayScenario(plan, undefined, seconds)];
+  const findings = await runScenarios(store, scenarios, { seed: 1, ...options });
+  const [result] = findings.results;
+  const report = driveReportText(driveReport(scenarios, findings, ""), PLAIN_PAGE);
+  const text = (scenarioLine(result!, PLAIN_PAGE) + report).replace(/\s+/g, " ");
+  return { ...result!, text };
 }
 
-describe("a replay repeats a saved schedule, and says how often it failed", () => {
+/** A store that loses its data at every `nth` power cut. At the others, it calls `otherwise`. */
+function flakyStore(nth: number, otherwise?: Adapter["cut-power"]): Adapter {
+  const store = losingStore(["cut-power"]);
+  let cuts = 0;
+  return {
+    ...store,
+    "cut-power"(request) {
+      cuts++;
+      return (cuts % nth === 0 ? store["cut-power"] : otherwise ?? store.crash)!(request);
+    },
+  };
+}
+
+describe("a replay of the user's own schedule says how often it failed", () => {
   it("a replay goes on after a failure, and counts the runs of a flaky failure", async () => {
-    const store = losingStore(["cut-power"]);
+    const { verdict, text } = await replayed(flakyStore(2), PLAN, { runs: 5 });
+    assertEquals(verdict, "failed");
+    assertMatch(text, /; failed 2 of 5 runs .* Rate this replay made 5 runs: 2 failed, 3 passed/);
+  });
+
+  it("a replay with --fail-fast stops at its first failure", async () => {
+    const { replays } = await replayed(flakyStore(2), PLAN, { runs: 5, failFast: true });
+    assertEquals([replays!.runs, replays!.failures], [2, 1]);
+  });
+
+  it("a replay without a failure passes, and claims no probability", async () => {
+    const { verdict, text } = await replayed(losingStore([]), PLAN, { runs: 2 });
+    assertEquals(verdict, "passed");
+    assert(!text.includes("probability"), text);
+  });
+
+  it("a replay accounts for each run in which a step did not happen", async () => {
+    const store = losingStore([]);
     let cuts = 0;
-    const flaky: Adapter = {
+    const refusing: Adapter = {
       ...store,
       "cut-power"(request) {
         cuts++;
-        return store[cuts % 2 === 0 ? "cut-power" : "crash"]!(request);
+        return cuts === 1 ? store["cut-power"]!(request) : { outcome: "unsupported" };
       },
     };
-    const result = await replayed(flaky, { runs: 5 });
-    assertEquals([result.verdict, result.replays], ["failed", { runs: 5, failures: 2 }]);
-    assertMatch(scenarioLine(result, PLAIN_PAGE), /; failed 2 of 5 times$/m);
-  });
-
-  it("a replay of a fixed bug passes, and says that no run failed", async () => {
-    const { verdict, replays } = await replayed(losingStore([]), { runs: 2 });
-    assertEquals([verdict, replays], ["passed", { runs: 2, failures: 0 }]);
+    const { verdict, text } = await replayed(refusing, PLAN, { runs: 5 });
+    assertEquals(verdict, "unknown");
+    assertMatch(
+      text,
+      /6 runs: 0 failed, 1 passed, 5 inconclusive the first inconclusive run: .*cut-power/,
+    );
   });
 
   it("a replay shrinks its schedule if it is given time for that", async () => {
-    const { failure } = await replayed(losingStore(["cut-power"]), { shrinkSeconds: 60 });
+    const { failure } = await replayed(losingStore(["cut-power"]), PLAN, { shrinkSeconds: 60 });
     assertEquals(failure!.steps, ["clients 0", "commit 2", "cut-power node1"]);
   });
+});
+
+describe("a replay of a saved failure says how sure it is", () => {
+  it("a replay finds a failure that five runs would miss, and stops there", async () => {
+    const { verdict, replays } = await replayed(flakyStore(7), saved(3));
+    assertEquals([verdict, replays!.runs, replays!.failures], ["failed", 7, 1]);
+  });
+
+  it("a replay passes after the runs that the rate needs, and prints both", async () => {
+    const { verdict, text } = await replayed(losingStore([]), saved(5));
+    assertEquals(verdict, "passed");
+    assertMatch(
+      text,
+      /12 runs: 0 failed, 12 passed .* 5 of 10 runs, so it shows in 12 runs .* 99%/,
+    );
+  });
+
+  it("a replay of a failure that has never recurred is unknown", async () => {
+    const { verdict, reason } = await replayed(losingStore([]), saved(0));
+    assertEquals([verdict, reason], ["unknown", "the failure has never recurred"]);
+  });
+
+  it("a replay is unknown if its runs or its time end too early", async () => {
+    const few = await replayed(losingStore([]), saved(5), { runs: 11 });
+    const late = await replayed(losingStore([]), saved(5), {}, 0.001);
+    assertEquals([few.verdict, late.verdict], ["unknown", "unknown"]);
+    assertEquals(few.reason, "a pass needs 12 runs, and --runs allows no more");
+    assertEquals(late.reason, "a pass needs 12 runs, and the time was up");
+  });
+
+  it("a replay that violates another rule than the saved run says so", async () => {
+    const textFor = async (rule: string) => (await replayed(flakyStore(1), saved(5, rule))).text;
+    assertMatch(await textFor("values-appear-once"), /another rule .* violated values-appear-once/);
+    assert(!(await textFor(LOSS)).includes("another rule"));
+  });
+});
+
+describe("the folder of a failure has its schedule with its rate", () => {
+  const saveIn = (out: string, shrinkSeconds?: number) =>
+    resultOfSchedule(losingStore(["cut-power"]), SCHEDULE, { out, shrinkSeconds });
+
+  it("shrinking measures the rate, and keeps the first run in a folder of its own", () =>
+    inTempFolder(async (out) => {
+      const { folder, failure } = await saveIn(out, 60);
+      assertEquals((await readPlan(folder!)).rate, { rule: LOSS, runs: 5, failures: 5 });
+      const original = await readPlan(failure!.shrunk!.original!);
+      assertEquals([original.steps, original.rate!.runs], [PLAN.steps, 0]);
+    }));
+
+  it("a later failure with the same scenario and seed does not overwrite the first", () =>
+    inTempFolder(async (out) => {
+      const [first, second] = [await saveIn(out), await saveIn(out, 60)];
+      assertEquals(second.folder, `${first.folder}-2`);
+      assertEquals((await readPlan(first.folder!)).steps, PLAN.steps);
+    }));
+
+  it("a saved schedule that the user has changed has no rate", () =>
+    inTempFolder(async (out) => {
+      const path = `${(await saveIn(out, 60)).folder}/run.json`;
+      Deno.writeTextFileSync(path, Deno.readTextFileSync(path).replace("commit 2", "commit 3"));
+      assertEquals((await readPlan(path)).rate, undefined);
+    }));
+
+  it("a repeated block is read, ends its run at a violation, and is saved as a block again", () =>
+    inTempFolder(async (out) => {
+      const steps = ["clients 1", { times: 50, steps: ["commit 30", "cut-power all", "heal all"] }];
+      Deno.writeTextFileSync(`${out}/own.json`, JSON.stringify({ seed: 1, steps }));
+      const plan = await readPlan(`${out}/own.json`);
+      const { folder, failure, text } = await replayed(losingStore(["cut-power"]), plan, { out });
+      assertEquals([plan.steps.length, failure!.takenSteps!.length], [151, 7]);
+      assertMatch(text, /Schedule clients 1; 50 times \(commit 30; cut-power all; heal all\)/);
+      assertEquals(JSON.parse(Deno.readTextFileSync(`${folder}/run.json`)).steps, steps);
+    }));
+
+  it("a block that is not the last step, or has no number of repeats, is rejected", () =>
+    inTempFolder(async (out) => {
+      const block = { times: 2, steps: ["commit 1"] };
+      for (const steps of [[block, "commit 1"], [{ ...block, times: 0 }]]) {
+        Deno.writeTextFileSync(`${out}/own.json`, JSON.stringify({ seed: 1, steps }));
+        await assertRejects(() => readPlan(`${out}/own.json`), UsageError, "block");
+      }
+    }));
 });

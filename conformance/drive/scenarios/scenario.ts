@@ -59,8 +59,13 @@ export interface Scenario {
   readonly earnedBy?: readonly Justification[] | undefined;
   /** The number of the one run that is wanted, from 1. Default: all runs. */
   readonly run?: number;
-  /** True if all runs repeat one saved plan, and a failure does not end them. */
-  readonly replay?: boolean;
+  /** Present if all runs repeat one plan. */
+  readonly replay?: {
+    /** The time after which no further step is taken. Default: no limit. */
+    readonly seconds: number | undefined;
+    /** True if a run takes so long that an inconclusive one is not repeated. */
+    readonly isLong: boolean;
+  };
   /** The plans of the runs, or the reason why the scenario does not apply to the store. */
   plans(store: Store, budget: Budget): readonly Plan[] | string;
   /** For a sweep: the trials at the points that the runs of `plans` have watched. */

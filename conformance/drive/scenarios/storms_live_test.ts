@@ -25,7 +25,7 @@ Deno.test("a replaced writer that still answers reads fails, and the report says
     "roam; stay-reading; commit 3; hold-traffic writer; takeover; commit 20; crash all";
   const result = await resultOnTestbed(voters("reads-alone"), schedule);
   const text = failureLines(result, PLAIN_PAGE).join(" ").replaceAll(/ +/g, " ");
-  assertMatch(text, /Cause hold-traffic (n\d) \(the writer\).*Usual fix \1 was the writer/);
+  assertMatch(text, /Cause hold-traffic (n\d) \(the writer\).*Fix usually: \1 was the writer/);
   assertMatch(text, /Schedule .*; \(\d later steps?\)/);
 });
 

@@ -62,7 +62,7 @@ describe("the storms of a replicated store", () => {
       await resultOf(store, "storm-of-elections"),
     ];
     assertEquals([storm.verdict, storm.faults["hold-traffic"]], ["passed", undefined]);
-    assertEquals([elections.verdict, elections.reason], ["untested", "needs a tap"]);
+    assertEquals([elections.verdict, elections.reason], ["unknown", "needs a tap"]);
   });
 
   it("all nodes but the writer return first, even if no node can name the writer by then", async () => {

@@ -4,12 +4,20 @@
  * @module
  */
 import type { Variant } from "../api/adapter.ts";
+import type { FailureRate } from "./rate.ts";
 import type { Schedule } from "./step.ts";
 
 /** The inputs that fully determine a run in virtual time. */
 export interface Plan {
   readonly seed: number;
   readonly steps: Schedule;
+  /**
+   * Present if the steps from the index `from` on repeat a block of `length` steps. The run then ends after
+   * the repeat in which a rule is violated.
+   */
+  readonly repeat?: { readonly from: number; readonly length: number };
+  /** Present if a run of this very schedule has failed. */
+  readonly rate?: FailureRate;
   /** For a drawn schedule: the subjects that it was drawn from. */
   readonly subjects?: readonly string[];
   readonly workload?: WorkloadSettings;
@@ -29,6 +37,32 @@ export interface Plan {
   readonly isSoak?: boolean;
   /** For a plan of an enumeration, what is covered once it has run: `7 of 12 of length 1`. */
   readonly position?: string;
+}
+
+/** A plan with other steps, which may end with a block that is repeated. */
+export function withSteps(
+  { repeat: _, rate: __, ...plan }: Plan,
+  opening: Schedule,
+  { block, times }: { readonly block: Schedule; readonly times: number } = { block: [], times: 1 },
+): Plan {
+  const steps = [...opening, ...Array.from({ length: times }, () => block).flat()];
+  const repeat = { from: opening.length, length: block.length };
+  return { ...plan, steps, ...times > 1 && block.length > 0 && { repeat } };
+}
+
+/** The steps of a schedule, or their texts, with its repeated block only once. */
+export function folded<Item>(
+  { steps, repeat }: Pick<Plan, "repeat"> & { readonly steps: readonly Item[] },
+): { opening: Item[]; block: Item[]; times: number } {
+  const { from = steps.length, length = 0 } = repeat ?? {};
+  const times = repeat ? (steps.length - from) / length : 1;
+  return { opening: steps.slice(0, from), block: steps.slice(from, from + length), times };
+}
+
+/** The number of steps of a schedule, in which a repeated block counts once. */
+export function stepCountOf(plan: Parameters<typeof folded>[0]): number {
+  const { opening, block } = folded(plan);
+  return opening.length + block.length;
 }
 
 /** The settings of a workload. */

@@ -1,17 +1,14 @@
 /**
- * Shrinks a failing schedule by delta debugging.
+ * Shrinks a failing schedule, and measures how often the result fails. The search begins with the
+ * episodes that the evidence points to, and then removes ever smaller pieces, which it tries side by side.
+ * Source: Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", 2002.
  *
  * @module
  */
-import { DeltaDebugger } from "../../../checker/delta_debugger.ts";
-import type { Plan } from "./plan.ts";
-import type { Schedule } from "./step.ts";
-
-/** How often a schedule has failed when it was run again. */
-export interface Recurrence {
-  readonly runs: number;
-  readonly failures: number;
-}
+import { endsEpisode, isAction, splitAt, type Window } from "./episodes.ts";
+import { type Plan, stepCountOf, withSteps } from "./plan.ts";
+import type { Recurrence } from "./rate.ts";
+import type { Step } from "./step.ts";
 
 /** The result of shrinking a failing schedule. */
 export interface ShrunkSchedule {
@@ -19,8 +16,6 @@ export interface ShrunkSchedule {
   readonly from: number;
   /** True if removing any one remaining step made the failure disappear. */
   readonly isMinimal: boolean;
-  /** The runs of the shrunk schedule. */
-  readonly again: Recurrence;
   /** For each variant that was tried with another value: true if the schedule then passed. */
   readonly needsVariant?: Readonly<Record<string, boolean>>;
 }
@@ -32,82 +27,256 @@ export interface ShrinkLimits {
   readonly seconds: number;
   /** How many steps had begun at the violation. Default: all. */
   readonly stepsBefore?: number | undefined;
+  /** The parts of the schedule that may be enough. */
+  readonly windows?: readonly Window[];
   /** The variants that may be changed, each with its values. */
   readonly variants?: readonly (readonly [name: string, values: readonly string[]])[];
 }
 
+/** One run that the shrinker asks for. */
+export interface ShrinkRun {
+  readonly plan: Plan;
+  /** Asked before the run begins. */
+  readonly isWanted: () => boolean;
+  /** Asked before each step. True to leave out the remaining steps. */
+  readonly isCut?: () => boolean;
+  /** Called once the run has ended. Returns true if its plan is the shortest failing plan from now on. */
+  readonly onEnd: (hasFailed: boolean) => boolean;
+}
+
+/** Carries out a run as soon as the machine has room. Resolves when the run has ended, or is not wanted. */
+export type StartRun = (run: ShrinkRun) => Promise<void>;
+
 /** The number of seeds to try per shorter schedule. Removing a step changes all later timing. */
 const SEEDS_IN_VIRTUAL_TIME = 4;
 
-/** How often a schedule on real servers is run to see whether its failure is flaky. */
-const REPEATS = 3;
+/** How often a schedule on real servers must fail to be adopted. One failure may be luck. */
+const FAILURES_TO_ADOPT = 2;
 
-/** How often a shorter schedule is tried on real servers, if the failure is flaky. */
-const TRIES_IF_FLAKY = 5;
+/** The most runs in which a shorter schedule may show a flaky failure. */
+const MOST_TRIES = 4;
 
-/** The share of the time that is left for repeating the shortest schedule. */
-const SHARE_OF_REPEATS = 0.2;
+/** The runs that measure a rate, if all of them fail, and otherwise. */
+const MEASURED = { steady: 5, flaky: 20 };
 
-/** A failure that needs no concurrent clients is easier to read, and usually less flaky. */
-function withoutClients(steps: Schedule): Schedule {
-  return [{ do: "clients", count: 0 }, ...steps.filter((step) => step.do !== "clients")];
+/** The shares of the time after which the search ends, and after which no measuring run begins. */
+const UNTIL = { search: 0.7, measurement: 0.9 };
+
+/** A step of a candidate. Equal steps are different items. */
+interface Item {
+  readonly step: Step;
+  readonly isInBlock: boolean;
 }
 
-/**
- * Shrinks a failing plan.
- *
- * @param fails Runs a plan, and returns whether it fails like the original. `isKept` is true if a
- * failing plan becomes the shortest so far.
- */
+interface Candidate {
+  readonly items: readonly Item[];
+  readonly times: number;
+  readonly seed: number;
+  /** True if the schedule begins with `clients 0`. */
+  readonly isQuiet?: boolean;
+}
+
+type Change = (candidate: Candidate) => Candidate;
+
+/** A failure that needs no concurrent clients is easier to read, and usually less flaky. */
+const withoutClients: Change = (candidate) => {
+  const items = candidate.items.filter(({ step }) => step.do !== "clients");
+  return { ...candidate, items, isQuiet: true };
+};
+
+function without(piece: readonly Item[]): Change {
+  return (one) => ({ ...one, items: one.items.filter((item) => !piece.includes(item)) });
+}
+
+/** The ways to cut a schedule into pieces, coarsest first: into episodes, and at each fault or operation. */
+const CUTS: readonly ((item: Item, previous: Item) => boolean)[] = [
+  (_, previous) => endsEpisode(previous.step),
+  ({ step }) => isAction(step),
+];
+
+class Shrinker {
+  readonly #began = performance.now();
+  #best: Candidate;
+  /** How many runs the best candidate takes for one failure. */
+  #tries = 1;
+
+  constructor(readonly first: Plan, readonly start: StartRun, readonly limits: ShrinkLimits) {
+    this.#best = this.#candidateOf({ opening: first.steps, block: [], times: 1 });
+    if (limits.isVirtual) this.#tries = SEEDS_IN_VIRTUAL_TIME;
+  }
+
+  /** The shortest failing plan so far. */
+  get plan(): Plan {
+    return this.#planOf(this.#best);
+  }
+
+  #candidateOf({ opening, block, times }: Window): Candidate {
+    const items = [...opening, ...block].map((step, i) => (
+      { step, isInBlock: i >= opening.length }
+    ));
+    return { items, times, seed: this.first.seed };
+  }
+
+  #planOf({ items, times, seed, isQuiet }: Candidate): Plan {
+    const { opening = [], block = [] } = Object.groupBy(
+      items,
+      ({ isInBlock }) => isInBlock ? "block" : "opening",
+    );
+    const stepsOf = (part: readonly Item[]) => part.map(({ step }) => step);
+    const quiet = isQuiet ? [{ do: "clients", count: 0 }] : [];
+    return withSteps({ ...this.first, seed }, [...quiet, ...stepsOf(opening)], {
+      block: stepsOf(block),
+      times,
+    });
+  }
+
+  #hasTime(share: number): boolean {
+    return performance.now() < this.#began + share * this.limits.seconds * 1000;
+  }
+
+  /** Runs the windows and the whole schedule in turns, until one has failed often enough to be adopted. */
+  async chooseWindow(): Promise<void> {
+    const { stepsBefore, windows = [] } = this.limits;
+    const whole = { opening: this.first.steps.slice(0, stepsBefore), block: [], times: 1 };
+    const entrants = [whole, ...windows].map((window) => this.#candidateOf(window))
+      .sort((a, b) => a.items.length - b.items.length)
+      .map((candidate) => ({ candidate, runs: 0, failures: 0 }));
+    let leader: typeof entrants[number] | undefined;
+    const isWanted = () =>
+      (leader?.failures ?? 0) < FAILURES_TO_ADOPT && this.#hasTime(UNTIL.search);
+    const enter = (entrant: typeof entrants[number]) => {
+      const onEnd = (hasFailed: boolean) => {
+        if (!isWanted()) return false;
+        entrant.runs++;
+        if (hasFailed) entrant.failures++;
+        if (entrant.failures <= (leader?.failures ?? 0)) return false;
+        leader = entrant;
+        this.#best = entrant.candidate;
+        return true;
+      };
+      const plan = this.#planOf(entrant.candidate);
+      return this.start({ plan, isWanted, isCut: () => !isWanted(), onEnd });
+    };
+    while (isWanted()) await Promise.all(entrants.flatMap((one) => [enter(one), enter(one)]));
+    const { runs = Infinity, failures = 1 } = leader ?? {};
+    this.#tries = Math.min(MOST_TRIES, Math.ceil(runs / failures));
+  }
+
+  /**
+   * Does a candidate fail `needed` times in `runs` runs?
+   *
+   * @param isAdopted True if the candidate then becomes the best.
+   */
+  async #fails(candidate: Candidate, needed: number, runs: number, isAdopted: boolean) {
+    const count = { failures: 0, passes: 0 };
+    const isWanted = () =>
+      count.failures < needed && count.passes <= runs - needed && this.#hasTime(UNTIL.search);
+    await Promise.all(Array.from({ length: runs }, (_, nth) => {
+      const seeded = { ...candidate, seed: candidate.seed + (this.limits.isVirtual ? nth : 0) };
+      const onEnd = (hasFailed: boolean) => {
+        count[hasFailed ? "failures" : "passes"]++;
+        const isBest = isAdopted && hasFailed && count.failures === needed;
+        if (isBest) this.#best = seeded;
+        return isBest;
+      };
+      return this.start({ plan: this.#planOf(seeded), isWanted, isCut: () => !isWanted(), onEnd });
+    }));
+    return count.failures >= needed;
+  }
+
+  /** Tries each change alone, and then adopts as many of the harmless changes as fail together. */
+  async #apply(changes: readonly Change[]): Promise<void> {
+    const isHarmless = await Promise.all(
+      changes.map((change) => this.#fails(change(this.#best), 1, this.#tries, false)),
+    );
+    await this.#adopt(changes.filter((_, i) => isHarmless[i]));
+  }
+
+  async #adopt(changes: readonly Change[]): Promise<void> {
+    if (changes.length === 0) return;
+    const changed = changes.reduce((candidate, change) => change(candidate), this.#best);
+    const needed = this.limits.isVirtual ? 1 : FAILURES_TO_ADOPT;
+    // A steady failure may pass once, so that one unlucky run does not keep many steps.
+    const runs = this.limits.isVirtual ? this.#tries : needed * this.#tries + 1;
+    if (await this.#fails(changed, needed, runs, true) || changes.length === 1) return;
+    const half = Math.ceil(changes.length / 2);
+    await this.#adopt(changes.slice(0, half));
+    await this.#adopt(changes.slice(half));
+  }
+
+  /** Removes ever smaller pieces. Returns true if no single step is left that can be removed. */
+  async removePieces(): Promise<boolean> {
+    let others = [withoutClients];
+    for (const cut of CUTS) {
+      const pieces = splitAt(
+        this.#best.items,
+        (item, previous) => item.isInBlock !== previous.isInBlock || cut(item, previous),
+      );
+      if (pieces.length <= 2) continue;
+      await this.#apply([...others, ...pieces.reverse().map(without)]);
+      others = [];
+    }
+    // One removal can make another possible, so single steps are tried until none is removed.
+    let before: Candidate | undefined;
+    while (before !== this.#best) {
+      before = this.#best;
+      await this.#apply([...others, ...before.items.toReversed().map((item) => without([item]))]);
+      others = [];
+    }
+    const isMinimal = this.#hasTime(UNTIL.search);
+    // The repeats stay unless the failure is steady without them.
+    const { steady } = MEASURED;
+    if (this.plan.repeat) await this.#fails({ ...this.#best, times: 1 }, steady, steady, true);
+    return isMinimal;
+  }
+
+  /** Runs the best plan again. The runs that have selected it do not count, because they would flatter it. */
+  async measure(): Promise<Recurrence> {
+    const rate = { runs: 0, failures: 0 };
+    const onEnd = (hasFailed: boolean) => {
+      rate.runs++;
+      if (hasFailed) rate.failures++;
+      return false;
+    };
+    const run = { plan: this.plan, isWanted: () => this.#hasTime(UNTIL.measurement), onEnd };
+    const runUpTo = (total: number) =>
+      Promise.all(Array.from({ length: total - rate.runs }, () => this.start(run)));
+    const isKnownAsFlaky = this.#tries > 1 && !this.limits.isVirtual;
+    if (!isKnownAsFlaky) await runUpTo(MEASURED.steady);
+    if (isKnownAsFlaky || rate.failures < rate.runs) await runUpTo(MEASURED.flaky);
+    return rate;
+  }
+
+  /** For each variant that there is time for: does the best plan pass with another value? */
+  async tryVariants(): Promise<Record<string, boolean>> {
+    const { plan, limits: { variants = [] } } = this;
+    const needsVariant: Record<string, boolean> = {};
+    await Promise.all(variants.map(async ([name, values]) => {
+      const other = values.find((value) => value !== plan.variant?.[name]);
+      if (other === undefined) return;
+      const onEnd = (hasFailed: boolean) => {
+        needsVariant[name] = !hasFailed;
+        return false;
+      };
+      const variant = { ...plan.variant, [name]: other };
+      await this.start({ plan: { ...plan, variant }, isWanted: () => this.#hasTime(1), onEnd });
+    }));
+    return needsVariant;
+  }
+}
+
+/** Shrinks a failing plan, and returns how often the shortest plan then fails. */
 export async function shrunk(
   first: Plan,
-  fails: (plan: Plan, isKept: boolean) => Promise<boolean>,
-  { isVirtual, seconds, stepsBefore = Infinity, variants = [] }: ShrinkLimits,
-): Promise<ShrunkSchedule> {
-  const began = performance.now();
-  const hasTime = (share: number) => performance.now() < began + share * seconds * 1000;
-  let best = first;
-  // The later steps of a storm would use up the time, and cannot be needed.
-  const prefix = { ...first, steps: first.steps.slice(0, stepsBefore) };
-  if (stepsBefore < first.steps.length && !isVirtual && await fails(prefix, true)) best = prefix;
-  const repeat = async (share: number): Promise<Recurrence> => {
-    const outcomes = [await fails(best, false)];
-    while (!isVirtual && outcomes.length < REPEATS && hasTime(share)) {
-      outcomes.push(await fails(best, false));
-    }
-    return { runs: outcomes.length, failures: outcomes.filter(Boolean).length };
-  };
-  const sample = isVirtual ? undefined : await repeat(SHARE_OF_REPEATS);
-  const isFlaky = sample !== undefined && sample.failures < sample.runs;
-  const tries = isVirtual ? SEEDS_IN_VIRTUAL_TIME : isFlaky ? TRIES_IF_FLAKY : 1;
-  const adopt = async (steps: Schedule) => {
-    for (let nth = 0; nth < tries && hasTime(1 - SHARE_OF_REPEATS); nth++) {
-      const plan = { ...first, seed: best.seed + (isVirtual ? nth : 0), steps };
-      if (!await fails(plan, true)) continue;
-      best = plan;
-      return true;
-    }
-    return false;
-  };
-  const isQuiet = await adopt(withoutClients(best.steps));
-  const fixed = best.steps.slice(0, isQuiet ? 1 : 0);
-  const search = new DeltaDebugger(best.steps.slice(fixed.length));
-  for (const steps of search.candidates()) {
-    if (await adopt([...fixed, ...steps])) search.keep(steps);
-    if (!hasTime(1 - SHARE_OF_REPEATS)) break;
-  }
-  const again = await repeat(1);
-  const outcome = { from: first.steps.length, isMinimal: search.isMinimal, again };
+  start: StartRun,
+  limits: ShrinkLimits,
+): Promise<ShrunkSchedule & { readonly again: Recurrence }> {
+  const shrinker = new Shrinker(first, start, limits);
+  if (!limits.isVirtual) await shrinker.chooseWindow();
+  const isMinimal = await shrinker.removePieces();
+  const again = await shrinker.measure();
+  const outcome = { from: stepCountOf(first), isMinimal, again };
   // A pass says nothing about a variant if the failure is flaky.
-  if (variants.length === 0 || again.failures < again.runs) return outcome;
-  const needsVariant: Record<string, boolean> = {};
-  for (const [name, values] of variants) {
-    const other = values.find((value) => value !== best.variant?.[name]);
-    if (other === undefined || !hasTime(1)) continue;
-    needsVariant[name] = !await fails(
-      { ...best, variant: { ...best.variant, [name]: other } },
-      false,
-    );
-  }
-  return { ...outcome, needsVariant };
+  if (!limits.variants?.length || again.failures < again.runs) return outcome;
+  return { ...outcome, needsVariant: await shrinker.tryVariants() };
 }

@@ -49,9 +49,7 @@ export class Attempts {
   async settle(waiting: readonly Plan[], place: string): Promise<Attempt> {
     this.onProgress(place);
     const onPlace = (inBatch: string) => this.onProgress(place, "in a batch", inBatch);
-    const shared = this.scenario.replay
-      ? undefined
-      : await this.runner.takeFromBatch(waiting, onPlace);
+    const shared = await this.runner.takeFromBatch(waiting, onPlace);
     const verdict = shared && verdictOf(this.scenario, shared);
     if (verdict && verdict.verdict !== "violated" && verdict.verdict !== "unknown") {
       return { run: shared, verdict };
@@ -75,7 +73,7 @@ export class Attempts {
    */
   async #settleAlone(plan: Plan, place: string): Promise<Attempt> {
     for (let attempt = 1;; attempt++) {
-      const seed = plan.seed + (this.scenario.replay ? 0 : ATTEMPT_STRIDE * (attempt - 1));
+      const seed = plan.seed + ATTEMPT_STRIDE * (attempt - 1);
       const run = await this.runAlone({ ...plan, seed }, place);
       const verdict = verdictOf(this.scenario, run);
       const isFinal = verdict.verdict !== "unknown" || mayHaveLost(run) ||
@@ -97,6 +95,7 @@ function unconfirmed(run: Run): Attempt | undefined {
   return rule === undefined ? undefined : { run, verdict: { verdict: "unknown", reason } };
 }
 
-function mayHaveLost({ values }: Run): boolean {
+/** Has a run left open whether an acknowledged commit is lost? */
+export function mayHaveLost({ values }: Run): boolean {
   return values!.invariants.some(({ id, undecided }) => id === "commit-is-never-lost" && undecided);
 }

@@ -61,7 +61,7 @@ const options = {
     type: "string",
     value: "DURATION",
     summary:
-      "Runs for this long (90s, 10m, 2h): the drawn scenarios take turns with new seeds, beside as many others as fit",
+      "Runs for this long (90s, 10m, 2h): the drawn scenarios take turns with new seeds, beside as many others as fit. Limits a replay (default: 5m for a saved failure)",
   },
   only: {
     type: "list",
@@ -84,7 +84,7 @@ const options = {
     value: "SECONDS",
     from: 0,
     summary:
-      `The time for shrinking a failure (default: ${SHRINK_SECONDS}; none for a replay or a soak)`,
+      `The time for shrinking a failure and measuring its rate (default: ${SHRINK_SECONDS}; none for a replay or a soak)`,
   },
   states: {
     type: "number",
@@ -148,10 +148,13 @@ const options = {
   replay: {
     type: "string",
     value: "DIR",
-    summary: "Replays the schedule of a saved run several times, and says how often it failed",
+    summary:
+      "Runs a saved schedule again: a saved failure until it fails, or would have failed with a probability of 99%",
     besides: [
       "variant",
       "runs",
+      "time",
+      "fail-fast",
       "states",
       "shrink",
       "jobs",
@@ -213,7 +216,9 @@ async function run(args: string[], terminal: Io): Promise<number> {
   const { own, program } = splitAtDashes(args);
   const { values, positionals } = readArguments(own, options);
   const io = reportingBeside([values.junit], terminal);
-  const seconds = values.time === undefined ? undefined : secondsIn("time", values.time);
+  // A replay keeps to its time by itself, and takes no new seeds.
+  const isTimed = values.time !== undefined && values.replay === undefined;
+  const seconds = isTimed ? secondsIn("time", values.time!) : undefined;
   const isWithoutStore = positionals.length + program.length === 0;
   if (values.list && isWithoutStore) {
     return await listScenarios(await chosenScenarios(values), values.json, io);
@@ -286,7 +291,7 @@ async function chosenScenarios(
 ): Promise<Scenario[]> {
   if (replay !== undefined) {
     const { scenario, ...plan } = await readPlan(replay);
-    return [replayScenario(plan, scenario)];
+    return [replayScenario(plan, scenario, time === undefined ? time : secondsIn("time", time))];
   }
   const later = quick && only?.find((word) => NOT_QUICK.includes(word.split(":")[0]!));
   if (later) throw new UsageError(`--quick does not have the scenario ${later}`);

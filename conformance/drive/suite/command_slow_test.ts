@@ -100,7 +100,7 @@ describe("`drive` saves failed runs, stops its processes and sets its exit code"
     );
     assertEquals(replay.code, 1);
     assertStringIncludes(replay.out, `${FAILING}-replay-`);
-    assertStringIncludes(replay.out, "failed 2 of 2 times");
+    assertStringIncludes(replay.out, "; failed 1 of 1 run");
     assertEquals((await runCli("check", `${folder}/history.jsonl`)).code, 1);
     assert((await runCli("check", `${folder}/jepsen.edn`)).code !== 3);
   });

@@ -77,7 +77,7 @@ Deno.test("`drive --time` goes on with new seeds, and a scenario that it stops i
   assertEquals([fast.code, fast.isTimeUp], [0, true]);
   assert(fast.scenarios.some(({ seed, verdict }) => seed === 100_001 && verdict === "passed"));
   const hanging = await reportOn({ pause: "continue" });
-  assertEquals(hanging.scenarios.at(-1)!.verdict, "stopped");
+  assertEquals(hanging.scenarios.at(-1)!.verdict, "partial");
 });
 
 Deno.test("`drive --list` with a store shows the runs that it gets, and `NAME:2` selects one", async () => {

@@ -85,7 +85,8 @@ describe("scenarios check a store at the consistency level that it declares", ()
     inTempFolder(async (out) => {
       const store = snapshotStore({ consistency: "serializable" });
       const result = await resultOf(store, "concurrent-commits", { out });
-      const command = failureLines(result, PLAIN_PAGE, () => "").at(-2)!.replace(/.* check /, "");
+      const row = failureLines(result, PLAIN_PAGE, () => "").find((line) => /^ +Check /.test(line));
+      const command = row!.replace(/.* check /, "");
       assertEquals(command, result.folder);
       const { code, out: text } = await runCli("check", command);
       assertEquals([code, /VIOLATED +writer-is-serializable/.test(text)], [1, true], text);

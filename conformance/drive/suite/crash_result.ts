@@ -239,8 +239,8 @@ async function resultOf(
   ].sort((a, b) => isStall(a) - isStall(b));
   const shown = failures.length > 0 ? failures : causes.slice(0, 1).map(({ run }) => run);
   const saved: SavedFailure[] = [];
-  for (const [i, found] of shown.entries()) {
-    const label = `${passed.name}-${plan.seed}${i > 0 ? `-${i + 1}` : ""}`;
+  const label = `${passed.name}-${plan.seed}`;
+  for (const found of shown) {
     saved.push({ failure: failureOf(found), ...await save(runner, passed.name, label, found) });
   }
   const known = [...new Set(causes.flatMap(({ known }) => known))];

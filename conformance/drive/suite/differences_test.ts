@@ -34,7 +34,7 @@ describe("a failure says which members differ at the end of its run", () => {
     const text = failureLines(result, PLAIN_PAGE).join(" ").replaceAll(/ +/g, " ");
     assertMatch(
       text,
-      /Members c differs from a\+b at the end: value \d of key \d+ is \d+ on c, and/,
+      /Evidence c differs from a\+b at the end: value \d of key \d+ is \d+ on c, and/,
     );
   });
 });

@@ -10,6 +10,7 @@ import type { Store } from "../api/adapter.ts";
 import { gistOf } from "../run/answers.ts";
 import type { Run } from "../run/run.ts";
 import { CannotStartIntercepted, type Group, type Runner } from "../run/runner.ts";
+import { RunnerPool, type SpareRunners } from "../run/runner_pool.ts";
 import { CannotStart } from "../run/starts.ts";
 import {
   type FailureKind,
@@ -30,6 +31,7 @@ import { causeOf, type Control, type Experiment } from "./cause.ts";
 import { type CrashOptions, withCrashStates } from "./crash_result.ts";
 import { failureOfRun, ScenarioFailures, violatedOfKind } from "./failures.ts";
 import { stepsBeforeViolation } from "./moment.ts";
+import { Replay } from "./replays.ts";
 import type { Failure, ScenarioResult } from "./result.ts";
 import { hasCauseOf } from "./same_cause.ts";
 import { Tally } from "./tally.ts";
@@ -56,6 +58,8 @@ export interface Team extends Group {
   /** The first failure of each cause. Only these are shrunk. */
   readonly causes: Failure[];
   readonly isOnTestbed: boolean;
+  /** Present if a scenario may open further runners, to shrink or replay side by side. */
+  spareRunners?: SpareRunners;
 }
 
 /** Where a scenario is tested. */
@@ -79,6 +83,7 @@ export class Examination {
   /** The runs that have passed, and whose crash states are still to be tried. */
   readonly #recorded: Run[] = [];
   #sample: Sample | undefined;
+  #replay: Replay | undefined;
 
   constructor(scenario: Scenario, setting: Setting) {
     this.#scenario = scenario;
@@ -95,8 +100,7 @@ export class Examination {
 
   /**
    * Runs the scenario until a run fails. It continues after a known failure, which could otherwise
-   * hide another failure. A sweep continues to find each different loss, and a replay to count its
-   * failures.
+   * hide another failure. A sweep continues to find each different loss.
    *
    * @param plans The plans, or the reason why there are none.
    * @param later The plans of the next scenarios, which may share a batch.
@@ -104,9 +108,12 @@ export class Examination {
    */
   async run(plans: readonly Plan[] | string, later: readonly Plan[]): Promise<ScenarioResult> {
     if (typeof plans === "string") return this.#tally.skipped(plans);
+    const { runner, team } = this.#setting;
+    const pool = new RunnerPool(runner, team.spareRunners);
     try {
-      return await this.#runAll(this.#testable(plans), later);
+      return await this.#runAll(this.#testable(plans), later, pool);
     } catch (error) {
+      await pool.settle();
       if (error instanceof CannotStartIntercepted) return this.#tally.skipped(error.message);
       if (error instanceof CannotStart) {
         this.#tally.addMissingRun(error.message);
@@ -117,7 +124,8 @@ export class Examination {
       }
       throw error;
     } finally {
-      this.#setting.runner.forgetAllBut();
+      await pool[Symbol.asyncDispose]();
+      runner.forgetAllBut();
     }
   }
 
@@ -128,17 +136,11 @@ export class Examination {
     return plans.filter((plan) => !untestable.includes(plan));
   }
 
-  async #runAll(plans: readonly Plan[], later: readonly Plan[]): Promise<ScenarioResult> {
-    // The runs of a storm share their time, so a store with longer runs gets fewer.
-    let overtime = 0;
-    for (const [i, { seconds = Infinity }] of plans.entries()) {
-      if (this.#isOver || overtime >= seconds * (plans.length - i)) break;
-      const place = plans.length > 1 ? `run ${i + 1} of ${plans.length}` : "";
-      await this.#record(await this.#attempts.settle([...plans.slice(i), ...later], place));
-      overtime += this.#tally.last!.overtime;
-    }
+  async #runAll(plans: readonly Plan[], later: readonly Plan[], pool: RunnerPool) {
+    if (this.#scenario.replay && plans.length > 0) await this.#runSideBySide(plans, pool);
+    else await this.#runInTurn(plans, later);
     if (this.#watched.length > 0) await this.#sweep(plans[0]!.seed);
-    await this.#shrink();
+    await this.#shrink(pool);
     let result = await this.#result();
     for (const run of this.#recorded) {
       if (result.verdict !== "passed") break;
@@ -148,8 +150,36 @@ export class Examination {
     return result;
   }
 
+  async #runInTurn(plans: readonly Plan[], later: readonly Plan[]): Promise<void> {
+    // The runs of a storm share their time, so a store with longer runs gets fewer.
+    let overtime = 0;
+    for (const [i, { seconds = Infinity }] of plans.entries()) {
+      if (this.#isOver || overtime >= seconds * (plans.length - i)) break;
+      const place = plans.length > 1 ? `run ${i + 1} of ${plans.length}` : "";
+      await this.#record(await this.#attempts.settle([...plans.slice(i), ...later], place));
+      overtime += this.#tally.last!.overtime;
+    }
+  }
+
+  /** Replays a plan. The causes of its violations are found last, because that may take further runs. */
+  async #runSideBySide(plans: readonly Plan[], pool: RunnerPool): Promise<void> {
+    const replay = new Replay(this.#scenario, plans, this.#tally, this.#setting.options.failFast);
+    this.#replay = replay;
+    try {
+      await replay.run(pool, (...details) => this.#report(...details));
+    } catch (error) {
+      await pool.settle();
+      throw error;
+    } finally {
+      for (const { run, verdict } of replay.violations.values()) {
+        this.#tally.add(run, verdict);
+        if (!this.#failures.hasUnexpected) await this.#explain(run);
+      }
+    }
+  }
+
   get #isOver(): boolean {
-    const goesOn = this.#scenario.replay || this.#sample && !this.#setting.options.failFast;
+    const goesOn = this.#sample && !this.#setting.options.failFast;
     return this.#failures.hasUnexpected && !goesOn;
   }
 
@@ -232,8 +262,7 @@ export class Examination {
       this.#watched.push({ plan: run.plan, ...watched });
     }
     if (verdict.verdict === "passed" && run.recording !== undefined) this.#recorded.push(run);
-    const isCounted = this.#scenario.replay && this.#failures.hasUnexpected;
-    const hasFailed = verdict.verdict === "violated" && (isCounted || await this.#explain(run));
+    const hasFailed = verdict.verdict === "violated" && await this.#explain(run);
     this.#setting.runner.forgetAllBut(this.#tally.inconclusive, run, ...this.#recorded);
     return { hasHappened: counts(verdict), hasFailed, hit: trials.at(-1)?.hit };
   }
@@ -253,8 +282,7 @@ export class Examination {
     if (error) team.lastingErrors.add(gistOf(error));
     const result = await this.#result();
     onPartial?.(result);
-    // A replay goes on to count its failures.
-    if (!this.#scenario.replay) options.onFailure?.(result);
+    options.onFailure?.(result);
     return true;
   }
 
@@ -287,36 +315,41 @@ export class Examination {
   }
 
   /** Shrinks the first unexpected failure, unless another scenario has shown its cause. */
-  async #shrink(): Promise<void> {
-    const { team: { causes }, options: { shrinkSeconds: seconds, variant = {}, onShrinking } } =
-      this.#setting;
+  async #shrink(pool: RunnerPool): Promise<void> {
+    const { team: { causes }, options } = this.#setting;
+    const { shrinkSeconds: seconds, variant = {}, failFast, onShrinking } = options;
     if (!this.#failures.hasUnexpected) return;
     const { failure } = this.#failures.first!;
     if (causes.some((one) => hasCauseOf(failure, one))) return;
     const place = causes.push(failure) - 1;
-    if (seconds === undefined) return;
-    await this.#failures.shrink({ seconds, fixed: Object.keys(variant), onProgress: onShrinking });
+    // A suite that ends at its first failure leaves the machine to the shrinking of that failure.
+    if (seconds === undefined || failFast && place > 0) return;
+    await this.#failures.shrink(pool, {
+      seconds,
+      fixed: Object.keys(variant),
+      onProgress: onShrinking,
+    });
     causes[place] = this.#failures.first!.failure;
   }
 
   /** The result so far. A run that leaves the verdict unknown is saved, and its violation described. */
   async #result(): Promise<ScenarioResult> {
-    const { result, runs, failures, last, inconclusive, seen } = this.#tally;
+    const { result, last, inconclusive, seen } = this.#tally;
     const totals = {
       ...result,
-      ...this.#scenario.replay && { replays: { runs, failures } },
+      ...this.#replay && { replays: this.#replay.counts },
       ...this.#sample && { trials: this.#sample.counts },
     };
     const { reason: _, ...counts } = totals;
     const { found, hasUnexpected } = this.#failures;
     if (hasUnexpected) return { ...counts, ...found, verdict: "failed" };
-    // A known failure does not make up for the runs that are unknown or untested.
-    if (found !== undefined && !["unknown", "untested"].includes(totals.verdict)) {
+    // A known failure does not make up for the runs that are unknown.
+    if (found !== undefined && totals.verdict !== "unknown") {
       return { ...counts, ...found, verdict: "expected", mechanisms: blamedFor(seen) };
     }
     const kept = inconclusive ?? (this.#setting.options.keep ? last : undefined);
     if (kept === undefined) return totals;
-    const label = this.#failures.newLabel(kept.plan);
+    const label = this.#failures.labelOf(kept.plan);
     const folder = await this.#setting.runner.keep(this.#scenario.name, kept, label);
     const isEvidence = kept === inconclusive && kept.violated.length > 0;
     return {
@@ -354,7 +387,7 @@ function stopped(result: ScenarioResult): ScenarioResult {
   if (result.verdict !== "passed" && result.verdict !== "skipped") return result;
   return {
     ...result,
-    verdict: "stopped",
-    reason: `after ${countOf(result.runs, "run")}`,
+    verdict: "partial",
+    reason: `stopped after ${countOf(result.runs, "run")}`,
   };
 }

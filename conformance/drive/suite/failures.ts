@@ -4,31 +4,36 @@
  *
  * @module
  */
+import { rename, writeFile } from "node:fs/promises";
+import { join } from "node:path";
 import { saveExpected } from "../../check/expected.ts";
-import { violatedIn } from "../../check/report/report.ts";
 import { countOf } from "../../cli/terminal.ts";
 import { AdapterError, type KnownFailure, type Store } from "../api/adapter.ts";
 import type { Run } from "../run/run.ts";
 import type { Runner } from "../run/runner.ts";
+import { type KeptRun, reserveFolder } from "../run/folder.ts";
+import type { RunnerPool } from "../run/runner_pool.ts";
 import { CannotStart } from "../run/starts.ts";
 import { type FailureKind, kindOf } from "../scenarios/known_failures.ts";
-import type { Plan } from "../schedule/plan.ts";
+import { windowsIn } from "../schedule/episodes.ts";
+import { type Plan, stepCountOf } from "../schedule/plan.ts";
 import { hasVirtualTime } from "../schedule/support.ts";
 import type { Mechanism } from "../schedule/mechanisms.ts";
 import type { Scenario } from "../scenarios/scenario.ts";
-import { shrunk } from "../schedule/shrink.ts";
+import { type ShrinkRun, shrunk } from "../schedule/shrink.ts";
 import { type Schedule, siteOf, stepText } from "../schedule/step.ts";
 import type { Cause } from "./cause.ts";
 import { differenceIn } from "./differences.ts";
-import { momentOf } from "./moment.ts";
+import { momentOf, timedStepsOf } from "./moment.ts";
+import { PAGE_FILE, pageOf } from "./timeline/page.ts";
 import { decisiveRules, type Failure, type SavedFailure } from "./result.ts";
 import { blamed } from "./verdict.ts";
 
 /** A failure that is saved, with its run. */
 interface Finding extends SavedFailure {
   readonly run: Run;
-  /** The end of the name of the failure's folder. */
-  readonly label: string;
+  /** The folder to which the first run has moved, once a shorter run has replaced it. */
+  readonly original?: string;
   readonly mechanisms: readonly Mechanism[];
 }
 
@@ -86,11 +91,10 @@ export class ScenarioFailures {
     };
   }
 
-  /** An unused suffix for the name of the folder of a plan's run. */
-  newLabel({ seed }: Plan): string {
+  /** The part of the name of a folder that tells the scenario and the seed. */
+  labelOf({ seed }: Plan): string {
     const { name, replay } = this.#scenario;
-    const number = this.#bySite.size > 0 ? `-${this.#bySite.size + 1}` : "";
-    return `${name}${replay ? "-replay" : ""}-${seed}${number}`;
+    return `${name}${replay ? "-replay" : ""}-${seed}`;
   }
 
   /**
@@ -102,64 +106,100 @@ export class ScenarioFailures {
     const site = this.#scenario.sample && siteOf(steps);
     const earlier = this.#bySite.get(site);
     if (earlier !== undefined && (isUnexpected(earlier) || unexpected.length === 0)) return;
-    const label = earlier?.label ?? this.newLabel(run.plan);
     const failure = { ...failureOfRun(run, unexpected, known), ...rerunOf && { rerunOf } };
-    this.#bySite.set(site, await this.#saved(run, failure, label, false));
+    const kept = keptRunOf(run, failure);
+    const folder = await this.#runner.keep(this.#scenario.name, kept, this.labelOf(run.plan));
+    this.#bySite.set(site, await this.#completed(run, failure, folder, false));
   }
 
-  async #saved(run: Run, failure: Failure, label: string, isShrunk: boolean): Promise<Finding> {
-    const folder = await this.#runner.keep(this.#scenario.name, run, label);
-    if (folder && failure.known) await saveExpected(folder, failure.rules, failure.known);
+  /** Adds the files of a failure to the folder of its run. */
+  async #completed(run: Run, failure: Failure, folder: string | undefined, isShrunk: boolean) {
+    if (folder) {
+      if (failure.known) await saveExpected(folder, failure.rules, failure.known);
+      await writeFile(join(folder, PAGE_FILE), pageOf(run, failure.rules[0]!, this.#store.name));
+    }
     const mechanisms = blamed(this.#scenario, run, decisiveRules(failure), isShrunk);
-    return { run, failure, label, mechanisms, ...folder && { folder } };
+    return { run, failure, mechanisms, ...folder && { folder } };
   }
 
   /**
-   * Shrinks the first unexpected failure. After an error, the failure is the shortest so far.
+   * Shrinks the first unexpected failure, and measures its rate. After an error, the failure is the
+   * shortest so far.
    *
    * @throws {AdapterError} If the adapter is at fault.
    */
-  async shrink({ seconds, fixed, onProgress }: Shrinking): Promise<void> {
+  async shrink(pool: RunnerPool, { seconds, fixed, onProgress }: Shrinking): Promise<void> {
     const { name } = this.#scenario;
-    const [site, { run: first, failure: { unexpected: [rule], stepsBefore }, label }] = this.#bySite
-      .entries()
-      .find(([, one]) => isUnexpected(one))!;
+    const [site, { run: first, failure: { unexpected: [rule], stepsBefore } }] = this.#bySite
+      .entries().find(([, one]) => isUnexpected(one))!;
     const shortest = () => this.#bySite.get(site)!;
-    let tries = 0;
-    const failsAgain = async (plan: Plan, isKept: boolean) => {
-      tries++;
-      // The shrinker may add the step `clients 0`.
-      const { length } = first.plan.steps;
-      const left = Math.min(length, shortest().run.plan.steps.length);
-      onProgress?.(`shrinking ${name}: ${left} of ${countOf(length, "step")} left, run ${tries}`);
-      const again = await this.#runner.run(name, plan).catch((error) => {
+    let runs = 0;
+    let saving = Promise.resolve();
+    const runOn = async (runner: Runner, { plan, isWanted, isCut, onEnd }: ShrinkRun) => {
+      if (!isWanted()) return;
+      runs++;
+      const size = countOf(stepCountOf(shortest().run.plan), "step");
+      onProgress?.(`shrinking ${name}: ${size} so far, run ${runs}`);
+      const again = await runner.run(name, plan, undefined, isCut).catch((error) => {
         if (!(error instanceof CannotStart)) throw error;
       });
-      if (!again) return false;
-      // Which rule a lost commit violates depends on what reads it first.
-      const rules = violatedOfKind(again, kindOf(rule!))
-        .filter((one) => isSeenByClients(again, one) || !isSeenByClients(first, rule!));
-      if (rules.length > 0 && isKept) {
-        this.#bySite.set(site, await this.#saved(again, failureOfRun(again, rules), label, true));
+      const rules = again ? rulesLike(rule!, first, again) : [];
+      if (onEnd(rules.length > 0)) {
+        saving = saving.then(() => this.#replace(site, again!, rules));
+        await saving;
       }
-      this.#runner.forgetAllBut();
-      return rules.length > 0;
+      runner.forgetAllBut();
     };
-    const variants = Object.entries(this.#store.variants).filter(([one]) => !fixed.includes(one));
-    const limits = { isVirtual: hasVirtualTime(this.#store), seconds, stepsBefore, variants };
-    const outcome = await shrunk(first.plan, failsAgain, limits).catch((error) => {
+    const { again, ...outcome } = await shrunk(
+      first.plan,
+      (run) => pool.use((runner) => runOn(runner, run)),
+      {
+        isVirtual: hasVirtualTime(this.#store),
+        seconds,
+        stepsBefore,
+        windows: windowsIn(timedStepsOf(first, rule!)),
+        variants: Object.entries(this.#store.variants).filter(([one]) => !fixed.includes(one)),
+      },
+    ).catch((error) => {
       if (!(error instanceof AdapterError)) throw error;
       throw new AdapterError(`${error.message}\n  ${name} had violated ${rule} before that`);
     });
-    const { run, failure } = shortest();
-    const mechanisms = blamed(
-      this.#scenario,
-      run,
-      failure.unexpected,
-      outcome.isMinimal || run !== first,
-    );
-    this.#bySite.set(site, { ...shortest(), failure: { ...failure, shrunk: outcome }, mechanisms });
+    const { run, failure, folder, original } = shortest();
+    const rate = { rule: failure.rules[0]!, ...again };
+    if (folder) await this.#runner.keepPlanIn(folder, name, { ...run.plan, rate });
+    const isShrunk = outcome.isMinimal || run !== first;
+    this.#bySite.set(site, {
+      ...shortest(),
+      failure: { ...failure, rate, shrunk: { ...outcome, ...original && { original } } },
+      mechanisms: blamed(this.#scenario, run, failure.unexpected, isShrunk),
+    });
   }
+
+  /** Saves a shorter run in the folder of a failure. The first run moves to a folder of its own. */
+  async #replace(site: string | undefined, run: Run, rules: readonly string[]): Promise<void> {
+    const { run: earlier, folder, original: moved } = this.#bySite.get(site)!;
+    const textOf = ({ plan }: Run) => plan.steps.map(stepText).join();
+    if (textOf(run) === textOf(earlier)) return;
+    const failure = failureOfRun(run, rules);
+    const original = moved ?? (folder && await reserveFolder(`${folder}-original`));
+    if (folder && !moved) await rename(folder, original!);
+    if (folder) await this.#runner.keepIn(folder, this.#scenario.name, keptRunOf(run, failure));
+    const finding = await this.#completed(run, failure, folder, true);
+    this.#bySite.set(site, { ...finding, ...original && { original } });
+  }
+}
+
+/** What is saved of a failing run. The replay of a saved failure keeps the rate of that failure. */
+function keptRunOf(run: Run, { rules: [rule] }: Failure): KeptRun {
+  const { plan, history, logs, protocol, stderr } = run;
+  const rate = plan.rate ?? { rule: rule!, runs: 0, failures: 0 };
+  return { plan: { ...plan, rate }, history, logs, protocol, stderr };
+}
+
+/** The rules by which a run fails like the first. Which rule a lost commit violates depends on what reads it first. */
+function rulesLike(rule: string, first: Run, again: Run): string[] {
+  return violatedOfKind(again, kindOf(rule))
+    .filter((one) => isSeenByClients(again, one) || !isSeenByClients(first, rule));
 }
 
 /** The rules of one kind that a run violates. */
@@ -172,17 +212,11 @@ function isSeenByClients({ values }: Run, rule: string): boolean {
   return values!.invariants.some(({ id }) => id === rule);
 }
 
-/** The nodes that have answered the transactions which a run's violations cite, by their lines. */
-function nodesOfCited({ history, values }: Run): Record<number, string> {
-  const cited = new Set(
-    violatedIn(values!).flatMap(({ violation }) => [...violation!.before, violation!])
-      .map(({ line }) => line),
-  );
-  const served = history.entries()
-    .filter(([line, { type, f, node, malformed }]) =>
-      cited.has(line) && (type === "ok" || malformed) && f === "txn" && node
-    );
-  return Object.fromEntries(served.map(([line, { node }]) => [line, node!]));
+/** The nodes whose last request to leave the members was rejected. */
+function rejectedRemovalsIn({ history: { actions } }: Run): string[] {
+  const ends = actions.filter(({ f, type }) => f === "remove-member" && type !== "invoke");
+  const last = new Map(ends.map(({ node, type }) => [node!, type]));
+  return [...last].filter(([, type]) => type === "failed").map(([node]) => node);
 }
 
 /**
@@ -199,6 +233,8 @@ export function failureOfRun(
   const rules = [...new Set([...unexpected, ...run.violated.map(({ id }) => id)])];
   const lastStep = run.takenSteps.at(-1)?.line ?? 0;
   const difference = differenceIn(run.history[Symbol.iterator]().drop(lastStep));
+  const { capabilities, fixedLeader } = run.facts.store;
+  const rejectedRemovals = rejectedRemovalsIn(run);
   return {
     ...run.plan,
     steps: run.plan.steps.map(stepText),
@@ -211,7 +247,8 @@ export function failureOfRun(
     endOfSchedule: run.endOfSchedule,
     values: run.values!,
     ...run.protocol && { protocol: run.protocol.report },
-    answeredBy: nodesOfCited(run),
+    ...!capabilities.includes("failover") && fixedLeader === undefined && { mustElect: true },
+    ...rejectedRemovals.length > 0 && { rejectedRemovals },
     ...difference && { difference },
     ...run.bucket && { bucket: run.bucket },
   };

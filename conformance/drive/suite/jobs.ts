@@ -104,6 +104,9 @@ export async function runScenarios(
   const tasksInAll = isTimed && applicable.length > 0 ? Infinity : applicable.length;
   const worthwhile = Math.max(least, Math.floor(tasksInAll / TASKS_PER_START));
   const length = Math.max(1, Math.min(most, worthwhile, tasksInAll));
+  // A number of jobs that the user or the adapter has set is a limit, for example because of ports.
+  if (least < most) first.allowSpareRunners(most - 1, (isOver) => headroom.admit(isOver));
+  else first.allowSpareRunners(most - length, () => Promise.resolve());
   const headStartTimer = setTimeout(headStart.resolve, HEAD_START_MS);
   const timer = options.seconds &&
     setTimeout(() => stop.abort(TIME_IS_UP), began + 1000 * options.seconds - performance.now());

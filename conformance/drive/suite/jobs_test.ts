@@ -98,7 +98,7 @@ it("a failed scenario is printed before it is shrunk, and `--fail-fast` then sto
     },
   });
   assertEquals(results.map(({ verdict }) => verdict), ["failed"]);
-  assertMatch(written.err, /^shrinking power-cut-after-first-commit: 5 of 5 steps left, run 1\n/);
+  assertMatch(written.err, /^shrinking power-cut-after-first-commit: 5 steps so far, run 1\n/);
   assert(results[0]!.failure!.shrunk);
 });
 

@@ -1,9 +1,10 @@
-import { assertEquals, assertMatch } from "@std/assert";
+import { assert, assertEquals, assertMatch } from "@std/assert";
 import { it } from "@std/testing/bdd";
 import { appendFileSync } from "node:fs";
 import { PLAIN_PAGE } from "../../cli/terminal.ts";
 import type { Adapter } from "../api/adapter.ts";
 import { majorityStore, resultOfSchedule } from "../testing/stores.ts";
+import { nodeSetText } from "../schedule/node_sets.ts";
 import { causeText, failureLines } from "./report/failure.ts";
 
 /**
@@ -53,15 +54,26 @@ it("the cause and the mechanisms of a failure have only the steps that began bef
   assertEquals(mechanisms, ["quorum writes"]);
 });
 
-it("a failure names the real nodes, and quotes their logs from the time of its violation", async () => {
+it("a failure names the real nodes, and has a timeline up to its violation", async () => {
   const result = await resultOfSchedule(storeWith("garbage"), SCHEDULE);
   const text = failureLines(result, PLAIN_PAGE).join("\n");
-  assertMatch(text, /Logs +a: restart 1\n\n/);
+  assertMatch(text, /seconds a +b +c\n[^]* \| +W +# +crash c\n[^]* \| +W +# +a: restart 1\n/);
+  assertMatch(text, /T\d+ begins[^]*values-appear-once is violated\n\n/);
+  assert(!text.includes("restart 2"), text);
   assertMatch(text, /Schedule +commit 5; crash c; heal c; commit 20; \(3 later steps\)/);
   assertEquals(result.failure!.steps[1], "crash node3");
 });
 
-it("a stall quotes the logs from when it began", async () => {
+it("the timeline of a stall has the errors during it, with their count", async () => {
   const { failure } = await resultOfSchedule(storeWith("stall"), SCHEDULE);
-  assertEquals(failure!.nodes[0]!.log!.slice(-1), ["error: no leader"]);
+  const lines = failure!.timeline!.entries.filter(({ kind }) => kind === "log");
+  assertMatch(lines.at(-1)!.text, /^\([\d,]+ times until .* s\) error: no leader$/);
+});
+
+it("a numbered node is named by the role that it had, for a window that moves its step", async () => {
+  const schedule = "crash writer; takeover; heal node1; commit 1; crash node2";
+  const { failure } = await resultOfSchedule(storeWith("garbage"), schedule);
+  const takenSteps = failure!.takenSteps!;
+  const roles = takenSteps.flatMap(({ roles }) => roles ? nodeSetText(roles) : []);
+  assertEquals(roles, ["faulty1", "writer"]);
 });

@@ -10,17 +10,18 @@ import type { TakenStep } from "../run/run.ts";
 import type { Plan } from "../schedule/plan.ts";
 import type { CallHit, TrialCounts } from "../schedule/sample.ts";
 import type { Mechanism } from "../schedule/mechanisms.ts";
-import type { Recurrence, ShrunkSchedule } from "../schedule/shrink.ts";
+import type { FailureRate, Recurrence } from "../schedule/rate.ts";
+import type { ShrunkSchedule } from "../schedule/shrink.ts";
+import type { RunTimeline } from "./timeline/timeline.ts";
 import type { Difference } from "./differences.ts";
 
 /**
  * - `passed`: the scenario's faults have happened, and no rule is violated.
  * - `failed`: a rule is violated.
  * - `expected`: rules are violated, but only through known failures.
- * - `unknown`: nothing committed, a step did not happen, a required rule was not triggered, or a
- *   violation has no certain cause.
- * - `untested`: the scenario applies to the store, but this machine lacks one of its faults.
- * - `stopped`: the suite ended during the scenario.
+ * - `unknown`: nothing committed, a step did not happen, this machine lacks a fault, a violation has no
+ *   certain cause, or a replay has had too few runs.
+ * - `partial`: the suite ended during the scenario.
  * - `skipped`: the store lacks, or does not declare, what the scenario tests.
  */
 export type ScenarioVerdict =
@@ -28,8 +29,7 @@ export type ScenarioVerdict =
   | "failed"
   | "expected"
   | "unknown"
-  | "untested"
-  | "stopped"
+  | "partial"
   | "skipped";
 
 /** The run that failed a scenario. */
@@ -63,18 +63,22 @@ export interface Failure extends Omit<Plan, "steps"> {
   readonly values: FileReport;
   /** The verdicts on the protocol events, if the adapter passed them along. */
   readonly protocol?: FileReport;
-  /** The state of each node, with its log from the time of the violation. */
+  /** The state of each node. A running node has a `log` only if the timeline lacks its lines. */
   readonly nodes: readonly NodeReport[];
-  /** For a store of several nodes: the node that has answered each cited transaction, by its line. */
-  readonly answeredBy?: Readonly<Record<number, string>>;
+  /** The faults, writers, cited transactions and log lines around the violation. A crash state has none. */
+  readonly timeline?: RunTimeline;
+  /** True if the store declares neither a `failover` nor a `fixedLeader`, and so must elect its writer. */
+  readonly mustElect?: true;
+  /** The nodes whose last removal from the members the store has rejected. */
+  readonly rejectedRemovals?: readonly string[];
   /** Present if the members have shown different data at the end of the run. */
   readonly difference?: Difference;
   /** What has happened in the run's bucket, if the store has one. */
   readonly bucket?: BucketReport;
   /** The system call that has failed, if one has. */
   readonly failedCall?: CallHit;
-  /** Present if the run was shrunk. */
-  readonly shrunk?: ShrunkSchedule;
+  /** Present if the run was shrunk. `original` is the folder of the first failing run, if another replaced it. */
+  readonly shrunk?: ShrunkSchedule & { readonly original?: string };
   /** Present if the history is that of a crash state. */
   readonly crash?: CrashCause;
 }
@@ -102,6 +106,20 @@ export interface CrashStates {
   readonly notes: readonly CrashCause[];
 }
 
+/** The runs of a replay. Each run has failed, has passed, is inconclusive, or was cut short. */
+export interface ReplayCounts extends Recurrence {
+  readonly passes: number;
+  readonly inconclusive: number;
+  /** The runs that were under way at the first failure, or when the time was up. */
+  readonly cut: number;
+  /** The reason of the first inconclusive run. */
+  readonly whyInconclusive?: string;
+  /** Present if the schedule is that of a saved failure. */
+  readonly saved?: FailureRate;
+  /** How many runs must pass, if the saved failure has recurred. */
+  readonly needed?: number;
+}
+
 /** The rules that decide the verdict on a failure: the unexpected rules, or else all rules. */
 export function decisiveRules({ rules, unexpected }: Failure): readonly string[] {
   return unexpected.length > 0 ? unexpected : rules;
@@ -118,7 +136,7 @@ export interface ScenarioResult {
   /** The mechanisms that the verdict counts for. A pass or a failure needs a run that used them. */
   readonly mechanisms: readonly Mechanism[];
   readonly verdict: ScenarioVerdict;
-  /** Why the scenario is unknown, untested or skipped. */
+  /** Why the scenario is unknown, partial or skipped. */
   readonly reason?: string;
   /** The number of runs that count towards the verdict: those that passed or violated a rule. */
   readonly runs: number;
@@ -150,8 +168,8 @@ export interface ScenarioResult {
   readonly notedCalls?: readonly CallHit[];
   /** The error of each failed start of the store after which a run was retried. */
   readonly failedStarts?: readonly string[];
-  /** For a replay: how often it ran, and how often it violated a rule. */
-  readonly replays?: Recurrence;
+  /** For a replay: what has become of its runs. */
+  readonly replays?: ReplayCounts;
   /** Where the S3 server differs from S3, if the store has a bucket. */
   readonly serverFlaws?: readonly string[];
   /** The maintenance operations that a run has requested, if there are any. */
@@ -176,10 +194,9 @@ export function timesOf(actions: readonly string[], results: readonly ScenarioRe
 export const BY_SEVERITY: readonly ScenarioVerdict[] = [
   "failed",
   "unknown",
-  "untested",
   "expected",
   "passed",
-  "stopped",
+  "partial",
   "skipped",
 ];
 

@@ -44,8 +44,10 @@ export function siteOfFailure({ steps, stepsBefore }: Failure): string | undefin
 export function byCause(results: readonly ScenarioResult[]): ScenarioResult[][] {
   // A crash state explains a cause best, because it names the call. A shrunk schedule names the steps.
   const rankOf = ({ failure }: ScenarioResult) => failure!.crash ? 0 : failure!.shrunk ? 1 : 2;
+  // Of two shrunk failures, the one with fewer kinds of action has fewer incidental ones.
+  const kindsOf = ({ failure }: ScenarioResult) => failure!.shrunk ? needsOf(failure!).size : 0;
   const failed = results.filter(({ verdict }) => verdict === "failed")
-    .sort((a, b) => rankOf(a) - rankOf(b));
+    .sort((a, b) => rankOf(a) - rankOf(b) || kindsOf(a) - kindsOf(b));
   const causes: ScenarioResult[][] = [];
   for (const result of failed) {
     const same = causes.find(([first]) => hasCauseOf(result.failure!, first!.failure!));

@@ -68,10 +68,9 @@ export async function openPart(
 const JOB_VERDICTS = {
   failed: "violated",
   unknown: "unknown",
-  untested: "unknown",
   expected: "holds",
   passed: "holds",
-  stopped: "skipped",
+  partial: "skipped",
   skipped: "skipped",
 } as const;
 
@@ -100,7 +99,7 @@ function unusedIn(report: DriveReport): JobResult[] {
 
 /** The scenarios that were stopped or not run, and the adapter's error if that was the cause. */
 function unfinishedIn({ notRun, scenarios, isTimeUp, error }: DriveReport): JobResult[] {
-  const stopped = scenarios.filter(({ verdict }) => verdict === "stopped").map(({ name }) => name);
+  const stopped = scenarios.filter(({ verdict }) => verdict === "partial").map(({ name }) => name);
   const jobs: JobResult[] = isTimeUp
     ? notRun.map((job) => ({ job, verdict: "skipped", text: "not run: the time was up" }))
     : [...notRun, ...stopped].map((job) => ({ job, verdict: "unknown", text: "" }));

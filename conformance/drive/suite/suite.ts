@@ -11,6 +11,7 @@ import type { Target } from "../protocol/connection.ts";
 import { ConcurrentRuns } from "../run/concurrent_runs.ts";
 import { IdlePeriods } from "../run/processor_load.ts";
 import { Runner, type RunnerOptions } from "../run/runner.ts";
+import type { SpareRunners } from "../run/runner_pool.ts";
 import { RightAnswers } from "../protocol/right_answers.ts";
 import { Starts } from "../run/starts.ts";
 import { mistakeInKnownFailures } from "../scenarios/known_failures.ts";
@@ -24,7 +25,7 @@ import type { ScenarioResult } from "./result.ts";
 import { STEPS } from "../steps/mod.ts";
 
 /** The default time for shrinking a failure. Unit: seconds. */
-export const SHRINK_SECONDS = 30;
+export const SHRINK_SECONDS = 100;
 
 /** How scenarios are run. */
 export interface SuiteOptions extends RunnerOptions, ExaminationOptions {
@@ -101,6 +102,11 @@ export class Suite implements AsyncDisposable {
   /** Starts another instance of the adapter, which must be a program, to run concurrently. */
   async openAnother(): Promise<Suite> {
     return new Suite(await Runner.open(this.#team, this.#options), this.#options, this.#team);
+  }
+
+  /** Lets each scenario start up to `most` further instances, which `admit` lets in, for runs side by side. */
+  allowSpareRunners(most: number, admit: SpareRunners["admit"]): void {
+    this.#team.spareRunners = { most, admit, open: () => Runner.open(this.#team, this.#options) };
   }
 
   /** Has the suite put the store on a testbed, of which it can make any number? */

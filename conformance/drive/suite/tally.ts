@@ -38,8 +38,6 @@ function outranks(verdict: Ranked, other: Ranked | undefined): boolean {
 export class Tally {
   /** The number of runs that passed or violated a rule. */
   runs = 0;
-  /** The number of runs that violated a rule. */
-  failures = 0;
   /** The run that leaves the verdict unknown: the first with a violation, or else the first unknown run. */
   inconclusive: Run | undefined;
   /** The last run that was added. */
@@ -98,8 +96,9 @@ export class Tally {
   add(run: Run, { verdict, reason = "" }: RunVerdict): void {
     this.last = run;
     if (verdict === "unknown") this.addDoubt(run, reason);
-    else if (verdict === "violated") this.failures++;
-    else if (outranks(verdict, this.#verdict?.verdict)) this.#verdict = { verdict, reason };
+    else if (verdict !== "violated" && outranks(verdict, this.#verdict?.verdict)) {
+      this.#verdict = { verdict, reason };
+    }
     for (const { f, operation } of run.history.actions) {
       if (f === "maintain") this.#maintenance.add(operation!);
     }
@@ -178,7 +177,7 @@ export class Tally {
     const [untested] = this.#untested;
     if (untested !== undefined && verdict !== "unknown") {
       const lack = lackFor(untested, this.#store)!;
-      if (!hasCrashStates(this.#store)) return { verdict: "untested", reason: lack };
+      if (!hasCrashStates(this.#store)) return { verdict: "unknown", reason: lack };
       if (this.runs === 0) {
         return { verdict: "skipped", reason: `${lack}; crash states are tested instead` };
       }

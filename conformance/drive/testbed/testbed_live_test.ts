@@ -213,7 +213,7 @@ Deno.test("without root, crash states test power cuts, and a correct embedded st
     const { success, stdout, stderr } = await driveAsUser(folder, store, ...only, "--states", "20");
     assert(success, stdout + stderr);
     assertMatch(stdout, /2 scenarios +needs root; crash states are tested instead/);
-    assertMatch(stdout, /Method +crash states from recorded system calls/);
+    assertMatch(stdout, /Covered +crash states from recorded system calls/);
   }));
 
 Deno.test("without root, `--quick` finds a copy that a power cut empties", () =>

@@ -93,11 +93,11 @@ export async function launchExplorer(more: Opening["traces"] = []) {
   };
 }
 
-/** Waits until the page has no pending requests. */
+/** Waits until the page has no pending requests. Only the explorer makes any. */
 export async function settled(page: Page): Promise<void> {
   await page.evaluate(async () => {
     do await new Promise((resolve) => setTimeout(resolve, 10)); while (
-      document.body.dataset.questions !== "0"
+      document.body.dataset.questions !== "0" && !document.querySelector("main[data-end]")
     );
   });
 }

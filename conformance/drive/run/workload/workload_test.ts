@@ -133,7 +133,7 @@ describe("runs draw among the variants of a store", () => {
   it("a failure and its saved plan name the variant that has failed", () =>
     inTempFolder(async (out) => {
       const result = await resultOf(store, scenario, { out });
-      assertStringIncludes(failureLines(result, PLAIN_PAGE).join("\n"), "Variant   mode=fast");
+      assertStringIncludes(failureLines(result, PLAIN_PAGE).join("\n"), "variant mode=fast");
       assertEquals((await readPlan(result.folder!)).variant, FAST);
     }));
 

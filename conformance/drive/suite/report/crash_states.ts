@@ -3,10 +3,11 @@
  *
  * @module
  */
-import { countOf, formatCount, printable, type Row } from "../../../cli/terminal.ts";
+import { countOf, formatCount, printable } from "../../../cli/terminal.ts";
 import { type CrashCause, siteKeyOf } from "../../crash_states/cause.ts";
 import { type CrashKind, isBinding } from "../../crash_states/persistence.ts";
 import type { CrashStates } from "../result.ts";
+import type { Diagnosis } from "./during.ts";
 import type { DriveReport } from "./report.ts";
 
 /** The description of each kind of crash. */
@@ -27,13 +28,12 @@ export function extentText({ points, states, checked, isSampled }: CrashStates):
 }
 
 /** The cause of a failure in a crash state, and how to fix it. */
-export function causeRows({ kind, cause, when, after, fix }: CrashCause): Row[] {
-  return [
-    ["First", after === undefined ? [] : printable(after)],
-    ["Crash", `${CRASHES[kind]}, ${when}`],
-    ["Cause", printable(cause)],
-    ["Fix", printable(fix)],
-  ];
+export function diagnosisOfCrash({ kind, cause, when, after, fix }: CrashCause): Diagnosis {
+  const earlier = after === undefined ? [] : [`first, ${printable(after)}`];
+  return {
+    cause: [...earlier, `${CRASHES[kind]}, ${when}`, printable(cause)],
+    fix: [printable(fix)],
+  };
 }
 
 function summaryOf({ rule, cause, when }: CrashCause): string {
@@ -48,9 +48,9 @@ function noteText(note: CrashCause): string {
 }
 
 /** The methods by which power cuts were tested, and the notes of all scenarios, one for each fix. */
-export function crashStateRows({ scenarios, faults }: DriveReport): Row[] {
+export function crashStateLines({ scenarios, faults }: DriveReport) {
   const searches = scenarios.flatMap(({ crashStates }) => crashStates ?? []);
-  if (searches.length === 0) return [];
+  if (searches.length === 0) return { methods: [], notes: [] };
   const sum = (field: "folders" | "points" | "checkedInRecovery") =>
     searches.reduce((all, search) => all + search[field], 0);
   const cuts = faults.find(({ name }) => name === "power cut")?.count ?? 0;
@@ -68,5 +68,5 @@ export function crashStateRows({ scenarios, faults }: DriveReport): Row[] {
     searches.flatMap(({ notes }) => notes),
     (note) => isBinding(note.kind) ? "creation" : siteKeyOf(note),
   );
-  return [["Method", methods], ["Notes", [...notes.values()].map(([note]) => noteText(note!))]];
+  return { methods, notes: [...notes.values()].map(([note]) => noteText(note!)) };
 }

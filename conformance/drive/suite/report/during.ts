@@ -3,13 +3,19 @@
  *
  * @module
  */
-import { countOf, printable, type Row } from "../../../cli/terminal.ts";
+import { countOf, printable } from "../../../cli/terminal.ts";
 import { callFaultNamed } from "../../faults/of_calls.ts";
 import { cutPower } from "../../faults/of_nodes.ts";
 import type { CallHit } from "../../schedule/sample.ts";
 import { callKindOf, type During, isDuring, type Step, stepText } from "../../schedule/step.ts";
 import { parseStep } from "../../steps/mod.ts";
 import { type Failure, type ScenarioResult, timesOf } from "../result.ts";
+
+/** The lines that say what has caused a failure, and how to fix it. */
+export interface Diagnosis {
+  readonly cause: readonly string[];
+  readonly fix: readonly string[];
+}
 
 const REACTIONS: Readonly<Record<CallHit["reaction"], string>> = {
   refused: "returned an error",
@@ -72,14 +78,16 @@ function fixFor({ call: { name, file, changes }, fault }: CallHit): string {
 }
 
 /** The cause of a failure with a failed call, whether that needs a bad disk, and how to fix it. */
-export function failedCallRows(failure: Failure): Row[] {
+export function diagnosisOfFailedCall(failure: Failure): Diagnosis {
   const hit = failure.failedCall!;
   const subject = printable(hit.member ?? "the store");
-  return [
-    ["Cause", `${failedCallText(failure)}, and ${subject} ${REACTIONS[hit.reaction]}`],
-    ["Needs", callFaultNamed(hit.fault)!.needs],
-    ["Fix", printable(fixFor(hit))],
-  ];
+  return {
+    cause: [
+      `${failedCallText(failure)}, and ${subject} ${REACTIONS[hit.reaction]}`,
+      `on a real machine, that needs ${callFaultNamed(hit.fault)!.needs}`,
+    ],
+    fix: [printable(fixFor(hit))],
+  };
 }
 
 function riskOfIgnoredSyncs(scenarios: readonly ScenarioResult[]): string {

@@ -11,6 +11,7 @@ import { redoubt } from "../../../cli/installation.ts";
 import {
   countOf,
   formatCount,
+  labelled,
   type Page,
   printable,
   type Row,
@@ -28,7 +29,10 @@ import type { ChangedFile, NodeReport } from "../../api/adapter.ts";
 import type { Failure, SavedFailure, ScenarioResult } from "../result.ts";
 import { hasCauseOf } from "../same_cause.ts";
 import { DISKS } from "../../run/folder.ts";
-import type { Recurrence, ShrunkSchedule } from "../../schedule/shrink.ts";
+import { folded, stepCountOf } from "../../schedule/plan.ts";
+import { PAGE_FILE } from "../timeline/page.ts";
+import { timelineLines } from "../timeline/text.ts";
+import { rateLines } from "./rates.ts";
 import {
   actionSequenceOf,
   kindOf,
@@ -40,13 +44,19 @@ import { isDuring, type Step, stepText } from "../../schedule/step.ts";
 import { variantText } from "../../schedule/variants.ts";
 import { namedSteps, namesInStep, withNames } from "./node_names.ts";
 import { firstOf, lastSteps, withRepeatsFolded } from "./lists.ts";
-import { causeRows } from "./crash_states.ts";
-import { failedCallRows, failedCallText, FIX_OF_RACES, overlapText } from "./during.ts";
+import { diagnosisOfCrash } from "./crash_states.ts";
+import {
+  type Diagnosis,
+  diagnosisOfFailedCall,
+  failedCallText,
+  FIX_OF_RACES,
+  overlapText,
+} from "./during.ts";
 import { callFaultNamed } from "../../faults/of_calls.ts";
 import { cutPower, faultNamed } from "../../faults/of_nodes.ts";
 
 /** The most steps that a failure shows. Its folder has the whole schedule. */
-const STEPS_SHOWN = 40;
+const STEPS_SHOWN = 24;
 /** The most log lines that a failure shows for an exited node and for a running node. */
 const LOG_LINES = { exited: 6, running: 4 };
 /** How many characters of a log line a failure shows. */
@@ -63,25 +73,28 @@ export const REPORT_FILE = "report.md";
 
 const MISTAKE_IN_FILE = "a mistake in the store's file, which would look the same:";
 
-/** The steps that had begun at a failure's violation, and the number of the others. */
-function stepsUpToViolation(failure: Failure): string[] {
+/** A failure's schedule: up to its violation with the names of its nodes, or with its repeated block once. */
+function scheduleText(failure: Failure): string {
+  if (failure.repeat !== undefined) {
+    const { opening, block, times } = folded(failure);
+    return [...opening, `${times} times (${block.join("; ")})`].join("; ");
+  }
   const steps = namedSteps(failure);
   const { stepsBefore = steps.length } = failure;
   const later = steps.length - stepsBefore;
-  return later > 0 ? [...steps.slice(0, stepsBefore), `(${countOf(later, "later step")})`] : steps;
+  const rest = later > 0 ? [`(${countOf(later, "later step")})`] : [];
+  return [...lastSteps(steps.slice(0, stepsBefore), STEPS_SHOWN), ...rest].join("; ") || "no step";
 }
 
-/** Says how often a schedule has failed: `3 of 5 times`. */
-export function recurrenceText({ runs, failures }: Recurrence): string {
-  return `${failures} of ${countOf(runs, "time")}`;
-}
-
-function shrunkText({ steps }: Failure, { from, isMinimal, again }: ShrunkSchedule): string {
-  const size = `from ${from} to ${countOf(steps.length, "step")}`;
-  return `${size}${
-    isMinimal ? ", none of which can be left out" : "; fewer steps may be enough"
-  }. ` +
-    `Run again, it failed ${recurrenceText(again)}.`;
+function shrunkText(failure: Failure): string[] {
+  if (failure.shrunk === undefined) return [];
+  const { from, isMinimal } = failure.shrunk;
+  const count = stepCountOf(failure);
+  if (count >= from) {
+    return [isMinimal ? "no step can be left out" : "no shorter schedule failed in time"];
+  }
+  const rest = isMinimal ? ", none of which can be left out" : "; fewer steps may be enough";
+  return [`from ${from} to ${countOf(count, "step")}${rest}`];
 }
 
 /** A failure's variant, and which parts of it matter. */
@@ -89,15 +102,7 @@ function variantLines({ variant, shrunk }: Failure): string[] {
   const findings = Object.entries(shrunk?.needsVariant ?? {}).map(([name, isNeeded]) =>
     `with another ${name}, it ${isNeeded ? "passed" : "failed too"}`
   );
-  return variant ? [[variantText(variant), ...findings].join("; ")] : [];
-}
-
-/** The nodes behind the transactions that a violation cites. */
-function answeredText({ answeredBy = {} }: Failure, harm: ReportedViolation | undefined): string[] {
-  const named = (harm ? [...harm.before, harm] : []).filter(({ line }) => line in answeredBy);
-  return named.length === 0
-    ? []
-    : [named.map(({ line }) => `T${line} by ${printable(answeredBy[line]!)}`).join(", ")];
+  return variant ? [[`variant ${variantText(variant)}`, ...findings].join("; ")] : [];
 }
 
 /** Says which members differ: `n2 differs from n1 and n3 at the end: ...`. */
@@ -135,35 +140,38 @@ function changeText({ path, before, after }: ChangedFile): string {
 function cutLines(nodes: readonly NodeReport[]): string[] {
   const changes = nodes.flatMap(({ name, cuts = [] }) =>
     cuts.flatMap((files, i) => {
-      const cut = cuts.length > 1 ? `cut ${i + 1} of ${name}` : name;
+      const cut = `power cut ${cuts.length > 1 ? `${i + 1} ` : ""}of ${name}`;
       return files.map((file) => ({ age: cuts.length - i, text: `${cut}, ${changeText(file)}` }));
     })
   );
   const lines = changes.sort((a, b) => a.age - b.age).map(({ text }) => text);
   if (lines.length > FILES_SHOWN) {
-    return [...lines.slice(0, FILES_SHOWN), `and ${formatCount(lines.length - FILES_SHOWN)} more`];
+    const more = countOf(lines.length - FILES_SHOWN, "more file");
+    return [...lines.slice(0, FILES_SHOWN), `and ${more} that power cuts changed`];
   }
   const hasCut = nodes.some(({ cuts = [] }) => cuts.length > 0);
-  return lines.length === 0 && hasCut ? ["no file was created, removed or resized"] : lines;
+  return lines.length === 0 && hasCut ? ["no power cut created, removed or resized a file"] : lines;
 }
 
 function evidenceRows(failure: Failure, isHarm: boolean): Row[] {
   const { values, protocol, nodes, bucket } = failure;
   const causes = isHarm && protocol ? violatedIn(protocol).slice(0, 1) : [];
   const broken = causes.map((one) =>
-    `${titleOf(one)}: ${printable(one.violation!.why)} (${protocol!.file}:${one.violation!.line})`
+    `the protocol's events violate ${titleOf(one)}: ${printable(one.violation!.why)} (${
+      protocol!.file
+    }:${one.violation!.line})`
   );
   const hints = storeFileHints(failure);
   const hasCut = failure.actions.some((action) => [cutPower.name, "fail-sync"].includes(action));
   return [
-    ["Answered", answeredText(failure, harmOf(failure))],
-    ["Members", differenceText(failure)],
-    ["Protocol", broken],
-    ["Clients", values.verdict === "violated" ? [] : "saw nothing wrong in this run"],
-    ["Power cut", failure.stepsBefore === undefined || hasCut ? cutLines(nodes) : []],
-    ["Requests", bucket?.writes.map(printable) ?? []],
-    ["Usual fix", REQUEST_FAULTS.find(({ name }) => failure.actions.includes(name))?.fix ?? []],
-    ["Logs", nodes.flatMap(nodeLines)],
+    ["Evidence", [
+      ...differenceText(failure),
+      ...broken,
+      ...values.verdict === "violated" ? [] : ["the clients saw nothing wrong in this run"],
+      ...failure.stepsBefore === undefined || hasCut ? cutLines(nodes) : [],
+      ...bucket?.writes.map((write) => `request: ${printable(write)}`) ?? [],
+      ...nodes.flatMap(nodeLines),
+    ]],
     // Only a store on the testbed has a file, and only such a store reports its nodes.
     ["Rule out", hints.length > 0 && nodes.length > 0 ? [MISTAKE_IN_FILE, ...hints] : []],
   ];
@@ -185,22 +193,27 @@ const PLACES_OF_LOSS: Readonly<Record<string, string>> = {
   "clone-keeps-fork-state": " in a clone",
 };
 
-/** What a failure has cost the store's user. */
-export function lossText(failure: Failure): string {
+/** What a failure has cost the store's user. The reason follows in parentheses, unless `isBrief`. */
+export function lossText(failure: Failure, isBrief = false): string {
   const { rules: [rule], values: { lost }, commits } = failure;
   const harm = harmOf(failure);
   const place = PLACES_OF_LOSS[rule!] ?? "";
   if (lost) return `${formatCount(lost)} of ${countOf(commits, "acknowledged commit")}${place}`;
   if (harm === undefined) return "nothing that clients saw, but the protocol is broken";
-  const why = printable(harm.why);
-  if (isOfFeed(rule!)) return `a correct change feed (${why})`;
-  if (rule !== "store-makes-progress") return `correct answers (${why})`;
-  return `access to the data (${why.replace("stall: after this, ", "")})`;
+  const why = isBrief ? "" : ` (${printable(harm.why).replace("stall: after this, ", "")})`;
+  if (isOfFeed(rule!)) return `a correct change feed${why}`;
+  return `${rule === "store-makes-progress" ? "access to the data" : "correct answers"}${why}`;
 }
 
 /** Was a failure's first rule violated only after the last step of its schedule? */
-function isAfterRestart(failure: Failure): boolean {
+export function isAfterRestart(failure: Failure): boolean {
   return (harmOf(failure)?.line ?? 0) > failure.endOfSchedule;
+}
+
+/** The index from which the steps of a failure have its repeated block once, up to its violation. */
+function startOfLastRepeat({ repeat, steps, stepsBefore = steps.length }: Failure): number {
+  if (repeat === undefined || stepsBefore <= repeat.from + repeat.length) return 0;
+  return stepsBefore - repeat.length;
 }
 
 /**
@@ -216,6 +229,7 @@ export function causeText(failure: Failure, textOf: (step: Step) => string = ste
   const isUse = (step: string) => parseStep(step).do === "use";
   const causes = withRepeatsFolded(
     steps.map(parseStep).flatMap((step, i) => {
+      if (i < startOfLastRepeat(failure)) return [];
       if (actionSequenceOf([step]).length === 0 || step.do === "use") return [];
       if (failure.takenSteps?.[i]?.missed && !isDuring(step)) return [];
       const text = isDuring(step) && actionOf(step) === "overlap"
@@ -234,19 +248,25 @@ export function causeText(failure: Failure, textOf: (step: Step) => string = ste
     (shrunk?.isMinimal || shown.length <= 1 ? "" : "; fewer steps may be enough");
 }
 
-function causeRowsOf(failure: Failure): Row[] {
-  if (failure.crash !== undefined) return causeRows(failure.crash);
-  if (failure.failedCall !== undefined) return failedCallRows(failure);
+/** The lines of a failure's rows `Cause` and `Fix`. */
+function diagnosisOf(failure: Failure): Diagnosis {
+  if (failure.crash !== undefined) return diagnosisOfCrash(failure.crash);
+  if (failure.failedCall !== undefined) return diagnosisOfFailedCall(failure);
   const isRace = failure.actions.includes("overlap") && failure.shrunk?.isMinimal;
-  const fix = isRace ? FIX_OF_RACES : fixOfStaleWriter(failure);
-  return [["Cause", causeText(failure)], ["Usual fix", fix]];
+  const ofRequest = REQUEST_FAULTS.find(({ name }) => failure.actions.includes(name))?.fix;
+  const fixes = [
+    ...isRace ? [FIX_OF_RACES] : fixOfStaleWriter(failure),
+    ...ofRequest ? [ofRequest] : [],
+  ];
+  return { cause: [causeText(failure)], fix: fixes.map((fix) => `usually: ${fix}`) };
 }
 
 /** The fix for a stale read by a node that has had a fault as the writer, and has not been healed since. */
 function fixOfStaleWriter(failure: Failure): string[] {
-  const { answeredBy = {}, takenSteps = [], steps, stepsBefore } = failure;
+  const { timeline, takenSteps = [], steps, stepsBefore } = failure;
   const harm = harmOf(failure);
-  const node = harm?.why.includes(STALE_READ) ? answeredBy[harm.line] : undefined;
+  const read = timeline?.entries.find(({ text }) => text === `T${harm?.line} is answered`);
+  const node = harm?.why.includes(STALE_READ) ? read?.node : undefined;
   const since = steps.slice(0, stepsBefore).lastIndexOf("heal all") + 1;
   const wasWriter = takenSteps.slice(since, stepsBefore).some(({ nodes }) =>
     nodes["writer"]?.[0] === node
@@ -274,7 +294,7 @@ function othersText(all: readonly SavedFailure[]): string[] {
     .filter(({ failure }, i) =>
       !unexpected.slice(0, i).some((one) => hasCauseOf(failure, one.failure))
     )
-    .map(briefText);
+    .map((one) => `another failure there: ${briefText(one)}`);
 }
 
 /** The declaration that makes a failure known, or how to find out which steps the failure needs. */
@@ -317,7 +337,7 @@ export function explanationOf(
   replayOf?: (folder: string) => string,
   sameCause: readonly ScenarioResult[] = [],
 ): Violation {
-  const { rules: [rule], values, protocol, seed, shrunk, nodes } = failure!;
+  const { rules: [rule], values, protocol, seed, nodes } = failure!;
   const isHarm = violatedIn(values).some(({ id }) => id === rule);
   const { consistency, ...report } = isHarm ? values : protocol!;
   // A stall or a missing quorum does not depend on the consistency level.
@@ -333,33 +353,47 @@ export function explanationOf(
   const ending = isAfterRestart(failure!)
     ? ", then the restart and the restores that end every run"
     : "";
-  const schedule = lastSteps(stepsUpToViolation(failure!), STEPS_SHOWN).join("; ") || "no step";
-  const disks = nodes.some(({ hasWritten }) => hasWritten)
-    ? `, with the contents of the disks in ${DISKS}/`
-    : "";
+  const { cause, fix } = diagnosisOf(failure!);
+  const others = [...otherFailures, ...sameCause.flatMap((one) => one.otherFailures ?? [])];
   return {
     ...violation,
     lead: [
       ["Lost", lossText(failure!)],
-      ["Error", kindOf(rule!) === "stall" ? errorsOfExited(nodes) : []],
-      ...causeRowsOf(failure!),
-      ["Seen in", seenText(sameCause)],
-      [
-        "Others",
-        othersText([...otherFailures, ...sameCause.flatMap((one) => one.otherFailures ?? [])]),
-      ],
+      ["Cause", [...cause, ...kindOf(rule!) === "stall" ? errorsOfExited(nodes) : []]],
+      ["Fix", fix],
+      ["Seen in", [...seenText(sameCause), ...othersText(others)]],
     ],
     argument: [...violation.argument, ...evidenceRows(failure!, isHarm)],
     steps: [
-      ["Schedule", `${schedule}${ending} (seed ${seed})`],
-      ["Rerun", rerunText(failure!)],
-      ["Variant", variantLines(failure!)],
-      ["Replayed", replays ? `it failed ${recurrenceText(replays)}` : []],
-      ["Shrunk", shrunk ? shrunkText(failure!, shrunk) : []],
-      ["Kept in", folder ? `${folder}${disks}` : []],
+      ["Schedule", [
+        `${scheduleText(failure!)}${ending} (seed ${seed})`,
+        ...variantLines(failure!),
+        ...rerunText(failure!),
+      ]],
+      ["Shrunk", shrunkText(failure!)],
+      ["Rate", rateLines(failure, replays)],
+      ["Kept in", folder ? keptLines(folder, failure!) : []],
     ],
     replay: folder && replayOf?.(folder),
   };
+}
+
+/** A failure's folder, and what to open there. */
+function keptLines(folder: string, { nodes, timeline, shrunk }: Failure): string[] {
+  const files = [
+    REPORT_FILE,
+    ...timeline ? [PAGE_FILE] : [],
+    ...nodes.some(({ hasWritten }) => hasWritten) ? [`${DISKS}/`] : [],
+  ];
+  const original = shrunk?.original ? [`the run before shrinking is in ${shrunk.original}`] : [];
+  return [folder, `with ${files.join(", ")}`, ...original];
+}
+
+/** The row `Timeline`, whose lines use the whole width of the page. */
+function timelineRow({ timeline }: Failure, page: Page): string[] {
+  if (timeline === undefined) return [];
+  const [legend, ...lines] = timelineLines(timeline, page);
+  return [...labelled("Timeline", legend!, page), ...lines];
 }
 
 /** Formats a failure. The parameters are those of {@link explanationOf}. */
@@ -369,8 +403,9 @@ export function failureLines(
   replayOf?: (folder: string) => string,
   sameCause?: readonly ScenarioResult[],
 ): string[] {
-  const lines = violationLines(explanationOf(result, replayOf, sameCause), page);
   const { folder, failure, otherFailures = [] } = result;
+  const explanation = explanationOf(result, replayOf, sameCause);
+  const lines = violationLines({ ...explanation, picture: timelineRow(failure!, page) }, page);
   const failures = [failure!, ...otherFailures.map((one) => one.failure)];
   if (folder === undefined || replayOf === undefined) return lines;
   return [
@@ -379,7 +414,6 @@ export function failureLines(
     ...[...new Set(failures.flatMap(declarationText))].map((text) =>
       unwrappedRow("Declare", text, page)
     ),
-    unwrappedRow("Report", join(folder, REPORT_FILE), page),
   ];
 }
 
@@ -406,6 +440,12 @@ const GAPS = ["stop-archiver", "hide-object"];
 const OF_LEADERS = "A store that does not elect a new writer by itself needs `failover`, or must " +
   "declare its `fixedLeader`.";
 
+const ofRemoval = (node: string) =>
+  `\`removeMember\` threw a \`Rejected\` for ${
+    printable(node)
+  }, so that node was not added again. ` +
+  "Throw it only if the removal can never take effect, and any other error if it may.";
+
 const OF_FEEDS =
   "`changes` must yield each commit after `from` whole, with the position from which " +
   "to resume after it, and throw a `Gone` if the store refuses `from`.";
@@ -424,7 +464,8 @@ function storeFileHints(failure: Failure): string[] {
   if (harmOf(failure) === undefined || failure.crash) return [];
   if (kindOf(rule!) === "stall") {
     const hasMembers = failure.nodes.length > 1 && failure.nodes.every(({ exit }) => !exit);
-    return hasMembers && actions.some(faultNamed) ? [OF_LEADERS] : [];
+    const lacksWriter = failure.mustElect && hasMembers && actions.some(faultNamed);
+    return [...failure.rejectedRemovals?.map(ofRemoval) ?? [], ...lacksWriter ? [OF_LEADERS] : []];
   }
   if (failure.failedCall) {
     return ["The failed call may come from your file, and not from the store itself."];

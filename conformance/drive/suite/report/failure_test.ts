@@ -1,9 +1,8 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { existsSync } from "node:fs";
 import { PLAIN_PAGE } from "../../../cli/terminal.ts";
 import { inTempFolder } from "../../../cli/testing/commands.ts";
-import { diskStore, losingStore, resultOfSchedule } from "../../testing/stores.ts";
+import { diskStore, losingStore, majorityStore, resultOfSchedule } from "../../testing/stores.ts";
 import type { Adapter } from "../../api/adapter.ts";
 import { causeText, failureLines } from "./failure.ts";
 import { reportMarkdown } from "./markdown.ts";
@@ -26,6 +25,22 @@ const inspect: Adapter["inspect"] = ({ keep }) => {
   };
 };
 
+/** A store whose nodes keep running, and which commits nothing after a request. */
+function stallingAfter(request: "crash" | "remove-member", store: Adapter): Adapter {
+  let hasStalled = false;
+  return {
+    ...store,
+    inspect: () => (
+      { outcome: "ok", nodes: ["a", "b", "c"].map((name) => ({ name, hasWritten: true })) }
+    ),
+    [request](fields: { node: string }) {
+      hasStalled = true;
+      return store[request]!(fields);
+    },
+    transact: (fields) => hasStalled ? { outcome: "failed" } : store.transact(fields),
+  };
+}
+
 const LOSS = "clients 0; commit 3; cut-power node1";
 
 describe("a failure explains itself", () => {
@@ -42,9 +57,9 @@ describe("a failure explains itself", () => {
       });
       const text = failureLines(result, PLAIN_PAGE).join("\n");
       assertMatch(text, /Lost +3 of \d+ acknowledged commits/);
-      assertMatch(text, /Power cut +a, wal: 4,096 bytes before, 13 bytes after\n/);
+      assertMatch(text, /Evidence +power cut of a, wal: 4,096 bytes before, 13 bytes after\n/);
       assertMatch(text, /a, index: 1 byte before, absent after\n/);
-      assertMatch(text, /Logs +a has ended with exit code 3\n +a: opening\n +a: bad checksum\n/);
+      assertMatch(text, / a has ended with exit code 3\n +a: opening\n +a: bad checksum\n/);
       assertEquals(Deno.readTextFileSync(`${result.folder}/disks/a/wal`), "half a record");
     }));
 
@@ -74,13 +89,35 @@ describe("a failure explains itself", () => {
       assert(!text.includes(out), text);
     }));
 
-  it("a run that is saved again leaves no report of the earlier run in its folder", () =>
-    inTempFolder(async (out) => {
-      const { folder } = await resultOfSchedule(losingStore(["cut-power"]), LOSS, { out });
-      Deno.writeTextFileSync(`${folder}/report.md`, "loses commits");
-      assertEquals((await resultOfSchedule(diskStore(), LOSS, { out, keep: true })).folder, folder);
-      assert(!existsSync(`${folder}/report.md`));
-    }));
+  it("the title of a report fits a line, and blames only the last of many steps", async () => {
+    const schedule = `commit 3; ${"crash node2; heal all; crash node3; heal all; ".repeat(9)}`;
+    const result = await resultOfSchedule(losingStore(["cut-power"]), `${schedule}cut-power all`);
+    const context = { sameCause: [], setting: undefined, fileSystem: undefined };
+    const text = reportMarkdown(result, { ...context, storeFile: undefined, replayOf: () => "" });
+    assertMatch(text, /^# disk loses \d+ of \d+ acknowledged commits, after .{0,30}power cut\n/);
+    assertMatch(text, /^1\. \(18 earlier steps\)$/m);
+  });
+
+  it("a stall gets the advice on leaders only if the store declares neither a failover nor a fixed leader", async () => {
+    const textOf = async (store: Adapter) => {
+      const stalling = stallingAfter("crash", store);
+      const result = await resultOfSchedule(stalling, "commit 2; crash node2; commit 2");
+      assertEquals(result.failure!.rules, ["store-makes-progress"]);
+      return failureLines(result, PLAIN_PAGE).join("\n");
+    };
+    assertMatch(await textOf(majorityStore()), /`fixedLeader`/);
+    for (const store of [majorityStore({ fixedLeader: "a" }), diskStore()]) {
+      assert(!(await textOf(store)).includes("Rule out"));
+    }
+  });
+
+  it("a stall after a rejected removal names that removal", async () => {
+    const rejecting: Adapter = { ...diskStore(), "remove-member": () => ({ outcome: "failed" }) };
+    const store = stallingAfter("remove-member", rejecting);
+    const result = await resultOfSchedule(store, "commit 2; remove-member node2; commit 2");
+    const text = failureLines(result, PLAIN_PAGE).join("\n");
+    assertMatch(text, /`removeMember` threw a `Rejected` for b[^]*remove-member b \(rejected\)/);
+  });
 
   it("a stall names the nodes that have exited, and does not say that all are in service", async () => {
     const store = diskStore();

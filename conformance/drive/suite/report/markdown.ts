@@ -22,7 +22,13 @@ import {
 import { parseStep, STEPS } from "../../steps/mod.ts";
 import { variantText } from "../../schedule/variants.ts";
 import type { Failure, ScenarioResult } from "../result.ts";
-import { causeText, explanationOf, lossText, recurrenceText } from "./failure.ts";
+import { causeText, explanationOf, isAfterRestart, lossText } from "./failure.ts";
+import { lastSteps } from "./lists.ts";
+import { rateLines } from "./rates.ts";
+import { folded } from "../../schedule/plan.ts";
+import { PAGE_FILE } from "../timeline/page.ts";
+import { timelineLines } from "../timeline/text.ts";
+import type { RunTimeline } from "../timeline/timeline.ts";
 import { type NameOfSet, namesInStep, withNames } from "./node_names.ts";
 
 /** What a report needs besides its failure. */
@@ -38,6 +44,13 @@ export interface ReportContext {
   /** The path of the copy of the store's file, relative to the report. */
   readonly storeFile: string | undefined;
 }
+
+/** The most steps that a report lists. Its folder has the whole schedule. */
+const STEPS_SHOWN = 20;
+
+/** Unit: characters. */
+const LONGEST_TITLE = 100;
+const TIMELINE_COLUMNS = 110;
 
 /** The placeholder for the report's own folder in the replay command. */
 const FOLDER = "FOLDER";
@@ -86,27 +99,64 @@ const FINAL_RESTART = "Kill and restart the store, and read again.";
 
 const FINAL_RESTORES = "Restore each backup, and read it.";
 
-function stepLines(failure: Failure): string[] {
-  const { crash, lacksRestart, takenSteps } = failure;
-  const steps = failure.steps.slice(0, takenSteps?.length).map(parseStep);
-  const ending = crash
-    ? [
+/** The steps of a run up to its violation, or their last ones, with the names of their nodes. */
+function takenLines(failure: Failure): string[] {
+  const { takenSteps, stepsBefore } = failure;
+  const lines = failure.steps.slice(0, stepsBefore).map((step, i) => {
+    const missed = takenSteps?.[i]?.missed?.split("\n")[0];
+    const text = stepInWords(parseStep(step), namesInStep(failure, i));
+    return missed ? `${text} (This did not happen: ${missed}.)` : text;
+  });
+  return lastSteps(lines, STEPS_SHOWN);
+}
+
+/** The steps of a schedule with a repeated block. The nodes differ between repeats, so they keep their roles. */
+function foldedLines(failure: Failure): string[] {
+  const { opening, block, times } = folded(failure);
+  const inWords = (step: string) => stepInWords(parseStep(step), (set) => set);
+  const items = block.map((step) => `\n    - ${inWords(step)}`).join("");
+  return [...opening.map(inWords), `Repeat up to ${times} times:${items}`];
+}
+
+/** What follows the schedule of every run, if the violation has come only then. */
+function endingLines(failure: Failure): string[] {
+  const { crash, lacksRestart, stepsBefore, takenSteps, steps } = failure;
+  if (crash) {
+    return [
       ...crash.after ? [`Start the store again, given that ${crash.after}.`] : [],
       `Crash ${crash.when}, and start the store on the files that the crash has left.`,
       FINAL_READS,
-    ]
-    : [
-      ...failure.nodes.length > 1 ? ["End all faults."] : [],
-      FINAL_READS,
-      ...lacksRestart ? [] : [FINAL_RESTART],
-      ...actionSequenceOf(steps).includes("mark") ? [FINAL_RESTORES] : [],
     ];
-  const taken = steps.map((step, i) => {
-    const missed = takenSteps?.[i]?.missed?.split("\n")[0];
-    const text = stepInWords(step, namesInStep(failure, i));
-    return missed ? `${text} (This did not happen: ${missed}.)` : text;
-  });
-  return [...taken, ...ending].map((text, i) => `${i + 1}. ${text}`);
+  }
+  if (stepsBefore !== takenSteps?.length) return [];
+  const isLate = isAfterRestart(failure);
+  return [
+    ...failure.nodes.length > 1 ? ["End all faults."] : [],
+    FINAL_READS,
+    ...isLate && !lacksRestart ? [FINAL_RESTART] : [],
+    ...isLate && actionSequenceOf(steps.map(parseStep)).includes("mark") ? [FINAL_RESTORES] : [],
+  ];
+}
+
+function stepLines(failure: Failure): string[] {
+  const steps = failure.repeat ? foldedLines(failure) : takenLines(failure);
+  return [...steps, ...endingLines(failure)].map((text, i) => `${i + 1}. ${text}`);
+}
+
+/**
+ * A title that fits a line. Unless each step is known to be needed, it names only the last fault or
+ * operation, because the earlier ones may be incidental.
+ */
+function titleOf(failure: Failure, store: string): string {
+  const loss = `${store} loses ${lossText(failure, true)}`;
+  const { shrunk, actions, crash, failedCall } = failure;
+  const isCertain = shrunk?.isMinimal || actions.length <= 1 || crash || failedCall;
+  const last = STEPS.actions.find(({ name }) => name === actions.at(-1))?.title ?? actions.at(-1);
+  const titles = [
+    ...isCertain ? [`${loss}: ${causeText(failure, nameOf)}`] : [],
+    ...last ? [`${loss}, after ${actions.length > 1 ? "steps that end with: " : ""}${last}`] : [],
+  ];
+  return titles.find(({ length }) => length <= LONGEST_TITLE) ?? loss;
 }
 
 function settingLines(
@@ -129,12 +179,13 @@ function recurrenceLines(
   { sameCause }: ReportContext,
 ) {
   if (verdict === "unknown") return [`The verdict is unknown: ${reason}`];
-  const again = replays ?? failure!.shrunk?.again;
-  const how = again
-    ? `Run again, these steps failed ${recurrenceText(again)}.`
-    : failure!.crash
+  const rates = rateLines(failure, replays).map((line) =>
+    `${line[0]!.toUpperCase()}${line.slice(1)}.`
+  );
+  const once = failure!.crash
     ? "The store failed again when it was started alone on the same files."
     : "These steps failed once, and were not run again.";
+  const how = rates.join(" ") || once;
   const others = sameCause.length - 1;
   return [
     others > 0 ? `${how} ${countOf(others, "other scenario")} may have the same cause.` : how,
@@ -164,6 +215,14 @@ function seenLines(violation: Violation): string[] {
   return [`${violation.at!.why}.${key}`, ...codeBlock("text", lines)];
 }
 
+function timelineSection(timeline: RunTimeline): string[] {
+  const [legend, ...lines] = timelineLines(timeline, { ...PLAIN_PAGE, width: TIMELINE_COLUMNS });
+  return [
+    `${legend}. \`${PAGE_FILE}\` has the whole run, with all log lines.`,
+    ...codeBlock("text", lines.map((line) => line.trimEnd())),
+  ];
+}
+
 /** The text of the report on a failure whose run is saved. It has no path of this machine. */
 export function reportMarkdown(result: ScenarioResult, context: ReportContext): string {
   const failure = result.failure!;
@@ -186,11 +245,12 @@ export function reportMarkdown(result: ScenarioResult, context: ReportContext): 
     ],
     Expected: [explanation.invariant.statement],
     Seen: seenLines(explanation),
+    ...failure.timeline && { Timeline: timelineSection(failure.timeline) },
     "How often": recurrenceLines(result, context),
     "To reproduce": reproductionLines(context),
   };
   const store = context.setting ? `${result.store} (${context.setting})` : result.store;
-  const title = `# ${store} loses ${lossText(failure)}: ${causeText(failure, nameOf)}`;
+  const title = `# ${titleOf(failure, store)}`;
   const body = Object.entries(sections).flatMap((
     [name, lines],
   ) => ["", `## ${name}`, "", ...lines]);

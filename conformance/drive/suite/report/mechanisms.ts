@@ -17,11 +17,8 @@ import { firstOf } from "./lists.ts";
 /** What a suite has shown of one mechanism. */
 export interface MechanismReport {
   readonly name: Mechanism;
-  /**
-   * `not run` if the store has the mechanism, and no scenario that could test it has run.
-   * `too few` if failover has passed its scenarios, but the writer has seldom changed.
-   */
-  readonly verdict: ScenarioVerdict | "not run" | "too few";
+  /** `partial` also if no scenario that could test the mechanism has run, or the writer has seldom changed. */
+  readonly verdict: ScenarioVerdict;
   /** What was tested, or why nothing was. */
   readonly summary: string;
 }
@@ -87,9 +84,9 @@ function whyAbsent(mechanism: Mechanism, store: Store): string | undefined {
   }
   if (hasMechanism(store, mechanism)) return undefined;
   if (store.nodes.length === 1) return "the store has one node";
-  return mechanism === "failover" && store.fixedLeader
-    ? "the store has a `fixedLeader`"
-    : "the store does not tolerate a node being down";
+  if (store.fixedLeader === undefined) return "the store does not tolerate a node being down";
+  const copies = mechanism === "failover" ? "" : ", and does not survive a wiped disk";
+  return `the store has a \`fixedLeader\`${copies}`;
 }
 
 function reportOn(
@@ -107,7 +104,7 @@ function reportOn(
   const writers = timesOf([NEW_WRITER], counted);
   if (verdict === "passed" && name === "failover" && writers < LEAST_NEW_WRITERS) {
     const summary = `${testedText(name, counted)}; a pass needs ${LEAST_NEW_WRITERS} changes`;
-    return { name, verdict: "too few", summary };
+    return { name, verdict: "partial", summary };
   }
   if (verdict === "passed") return { name, verdict, summary: testedText(name, counted) };
   if (verdict === "expected") {
@@ -117,11 +114,11 @@ function reportOn(
   const absence = whyAbsent(name, store);
   if (absence !== undefined) return { name, verdict, summary: absence };
   if (unfinished.some(({ mechanisms }) => mechanisms.includes(name))) {
-    return { name, verdict: "not run", summary: "the suite ended before its scenarios did" };
+    return { name, verdict: "partial", summary: "the suite ended before its scenarios did" };
   }
   const [first] = own;
   const skip = first ? `; ${first.name} is skipped: ${printable(first.reason!)}` : "";
-  return { name, verdict: "not run", summary: `no run exercised it${skip}` };
+  return { name, verdict: "partial", summary: `no run exercised it${skip}` };
 }
 
 /** @param unfinished The selected scenarios that have no result, or were stopped. */

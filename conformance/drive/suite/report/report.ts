@@ -109,14 +109,14 @@ export function driveReport(
     ...results.filter(({ seed }) => seed !== undefined),
   ]);
   const notRun = selected.filter((one) => !resultOf(one)).map(({ name }) => name);
-  const unfinished = selected.filter((one) => (resultOf(one)?.verdict ?? "stopped") === "stopped");
+  const unfinished = selected.filter((one) => (resultOf(one)?.verdict ?? "partial") === "partial");
   const worst = worstVerdictOf(scenarios);
   const isComplete = store !== undefined && hasRunEveryOperation(scenarios, store);
   const unreadVariants = isComplete ? unreadVariantsOf(scenarios, store) : [];
   const isBucketUnused = isComplete && store.bucket && scenarios.some(({ runs }) => runs > 0) &&
     !scenarios.some(({ hasUsedBucket }) => hasUsedBucket);
-  const isStopped = notRun.length > 0 || scenarios.some(({ verdict }) => verdict === "stopped");
-  const isOpen = worst === "skipped" || worst === "stopped" ||
+  const isStopped = notRun.length > 0 || scenarios.some(({ verdict }) => verdict === "partial");
+  const isOpen = worst === "skipped" || worst === "partial" ||
     worst !== "failed" && (isStopped && !isTimeUp || unreadVariants.length > 0 || isBucketUnused);
   const serverFlaws = scenarios.find((one) => one.serverFlaws)?.serverFlaws;
   return {

@@ -78,7 +78,7 @@ describe("the report of `drive` says which faults were injected, and why the oth
       "power-cut-under-load",
       "disk-full",
     );
-    assertEquals(report.verdict, "untested");
+    assertEquals(report.verdict, "unknown");
     assertEquals(text.split("\n").filter((line) => line.includes("sudo")), [
       '  Untested  power cut, full disk: needs root; run: sudo env "PATH=$PATH" drive mine',
     ]);
@@ -114,8 +114,14 @@ describe("the summary of `drive` has one line for each mechanism", () => {
     const { text } = await reportOn(majorityStore(), "node-down", "backtrack-to-a-mark");
     assertMatch(text, /^ {2}quorum writes +passed +\d+ commits in 1 run; faults .*: crash$/m);
     assertMatch(text, /^ {2}ordered commit +passed +\d+ commits in 1 run/m);
-    assertMatch(text, /^ {2}failover +not run +no run exercised it$/m);
+    assertMatch(text, /^ {2}failover +partial +no run exercised it$/m);
     assertMatch(text, /^ {2}backtrack +skipped +the \w+ has no `?mark`?$/m);
+  });
+
+  it("quorum writes are skipped for a fixed leader whose replicas may lag", async () => {
+    const tolerates = { down: "node", wiped: "none" } as const;
+    const { text } = await reportOn(majorityStore({ fixedLeader: "a", tolerates }), "node-down");
+    assertMatch(text, /^ {2}quorum writes +skipped /m);
   });
 
   it("failover passes only after three changes of writer", async () => {
@@ -125,16 +131,16 @@ describe("the summary of `drive` has one line for each mechanism", () => {
       const { mechanisms } = driveReport(scenarios, findings, "");
       return mechanisms.find(({ name }) => name === "failover")!.verdict;
     };
-    assertEquals(await verdictAfter(times(2, "commit 1; failover")), "too few");
+    assertEquals(await verdictAfter(times(2, "commit 1; failover")), "partial");
     assertEquals(await verdictAfter(times(3, "commit 1; failover")), "passed");
   });
 
-  it("a mechanism that the suite has not reached is not run, and not skipped", async () => {
+  it("a mechanism that the suite has not reached is partial, and not skipped", async () => {
     const scenarios = selectScenarios(["power-cut-under-load", "backtrack-to-a-mark"]);
     const options = { seed: 1, failFast: true, jobs: 1 };
     const findings = await runScenarios(diskStore({ drops: 1 }), scenarios, options);
     const text = driveReportText(driveReport(scenarios, findings, ""), PLAIN_PAGE);
-    assertMatch(text, /^ {2}backtrack +not run +the suite ended before its scenarios did$/m);
+    assertMatch(text, /^ {2}backtrack +partial +the suite ended before its scenarios did$/m);
   });
 });
 
@@ -214,7 +220,7 @@ describe("the report of `drive` distinguishes a store's known failures from new 
     const fixed = diskStore({}, { knownFailures });
     const { report, text } = await reportOn(fixed, "power-cut-after-mark");
     assertEquals(report.verdict, "passed");
-    assertMatch(text, /Not seen +the known stall after mark cut-power/);
+    assertMatch(text, /Note +the known stall after mark cut-power was not seen/);
   });
 
   it("a known failure is shown with the command that explains it", async () => {
@@ -266,10 +272,10 @@ it("a bucket counts as unused only once each of the store's maintenance operatio
   assertEquals(await isUnusedAfter("maintain v1 all", declining), true);
 });
 
-it("a mechanism whose only scenario was stopped is not run, because the suite has ended", async () => {
+it("a mechanism whose only scenario was stopped is partial, because the suite has ended", async () => {
   const scenarios = selectScenarios(["node-down"]);
   const { store, results: [result] } = await runScenarios(diskStore(), scenarios, { seed: 1 });
-  const results = [{ ...result!, verdict: "stopped" as const, mechanisms: [], runs: 0 }];
+  const results = [{ ...result!, verdict: "partial" as const, mechanisms: [], runs: 0 }];
   const [quorumWrites] = driveReport(scenarios, { store, results }, "drive mine").mechanisms;
   assertEquals(quorumWrites!.summary, "the suite ended before its scenarios did");
 });

@@ -12,7 +12,7 @@ import { detailOf, unusedText, whyNotRun } from "./text.ts";
 
 /** How results become test cases. */
 export interface CaseOptions {
-  /** True if an unknown or untested scenario is skipped, and does not fail its test case. */
+  /** True if an unknown scenario is skipped, and does not fail its test case. */
   readonly allowUnknown?: boolean | undefined;
   readonly replayOf?: (folder: string) => string;
 }
@@ -24,7 +24,7 @@ export function testCaseOf(
 ): TestCase {
   const { store: file, name, verdict, commits: checks, failure } = scenario;
   const message = `${verdict}: ${detailOf(scenario)}`;
-  const isOpen = verdict === "unknown" || verdict === "untested";
+  const isOpen = verdict === "unknown";
   const isFailure = verdict === "failed" || isOpen && !allowUnknown;
   return {
     file,

@@ -15,35 +15,30 @@ import {
   textOf,
   unwrappedRow,
 } from "../../../cli/terminal.ts";
-import type { ScenarioResult } from "../result.ts";
+import type { ScenarioResult, ScenarioVerdict } from "../result.ts";
 import { byCause, siteOfFailure } from "../same_cause.ts";
 import { knownFailureText } from "../../scenarios/known_failures.ts";
 import type { Plan } from "../../schedule/plan.ts";
 import type { Scenario } from "../../scenarios/scenario.ts";
 import { stepText } from "../../schedule/step.ts";
-import { crashStateRows, extentText } from "./crash_states.ts";
+import { crashStateLines, extentText } from "./crash_states.ts";
 import { UNSEEN } from "./during.ts";
 import { firstOf, withRepeatsFolded } from "./lists.ts";
-import type { MechanismReport } from "./mechanisms.ts";
-import { briefText, checkRow, failureLines, recurrenceText, REPORT_FILE } from "./failure.ts";
+import { rateLines, recurrenceText } from "./rates.ts";
+import { briefText, checkRow, failureLines, REPORT_FILE } from "./failure.ts";
 import { type DriveReport, knownFailuresIn, type ReportedFault } from "./report.ts";
 
 /** The word and style of each verdict. */
-const VERDICTS: Readonly<
-  Record<MechanismReport["verdict"], readonly [word: string, look: keyof Style]>
-> = {
+const VERDICTS: Readonly<Record<ScenarioVerdict, readonly [word: string, look: keyof Style]>> = {
   failed: ["FAILED", "bad"],
   unknown: ["unknown", "unsure"],
-  untested: ["untested", "unsure"],
   expected: ["expected", "unsure"],
   passed: ["passed", "good"],
-  stopped: ["stopped", "unsure"],
-  "not run": ["not run", "unsure"],
-  "too few": ["too few", "unsure"],
+  partial: ["partial", "unsure"],
   skipped: ["skipped", "faint"],
 };
 
-function verdictWord(verdict: MechanismReport["verdict"], style: Style): string {
+function verdictWord(verdict: ScenarioVerdict, style: Style): string {
   const [word, look] = VERDICTS[verdict];
   return style[look](word.padEnd(8));
 }
@@ -76,8 +71,8 @@ export function scenarioLine(scenario: ScenarioResult, { style }: Page): string 
 }
 
 /** Is a result only counted in the summary under its reason, without a line of its own? */
-export function isSummedUp({ verdict, runs }: ScenarioResult): boolean {
-  return verdict === "skipped" || verdict === "untested" && runs === 0;
+export function isSummedUp({ verdict, runs, untested, folder }: ScenarioResult): boolean {
+  return verdict === "skipped" || untested !== undefined && runs === 0 && folder === undefined;
 }
 
 /** The most steps that `--list` shows of a schedule, unless one run is selected. */
@@ -148,14 +143,16 @@ export function driveReportText(
     ...causes.map((same) => failureLines(same[0]!, page, replayOf, same)),
     ...scenarios.filter(({ verdict, failure }) => verdict === "unknown" && failure).map((one) => [
       ...failureLines(one, page, replayOf),
-      ...labelled("Unknown", one.reason!.split("\n").map(printable), page, "unsure"),
+      ...labelled("Note", `the verdict is unknown: ${one.reason}`.split("\n").map(printable), page),
     ]),
     kept.length > 0 ? [`Runs that are kept, each failure with its ${REPORT_FILE}:`, ...kept] : [],
+    ...scenarios.map(({ failure, replays, verdict }) =>
+      failure && verdict !== "expected" ? [] : labelled("Rate", rateLines(undefined, replays), page)
+    ),
     ...knownFailuresIn(scenarios).map((known) => knownLines(known, page)),
-    notRunLines(report, page),
     tableLines(report, page),
     isBrief ? briefFaultLines(report, page) : faultLines(report, page),
-    labelled("Note", report.notes, page),
+    labelled("Note", [...isBrief ? [] : crashStateLines(report).notes, ...report.notes], page),
     labelled("Untested", unusedText(report), page, "unsure"),
     untestedLines(report, page),
   ];
@@ -173,12 +170,11 @@ export function whyNotRun({ isTimeUp }: DriveReport): string {
   return isTimeUp ? "the time was up" : "the suite stopped early";
 }
 
-function notRunLines(report: DriveReport, page: Page): string[] {
+function notRunText(report: DriveReport): string[] {
   const { notRun } = report;
   if (notRun.length === 0) return [];
   const names = firstOf(notRun, NOT_RUN_SHOWN);
-  const text = `${countOf(notRun.length, "scenario")}, because ${whyNotRun(report)}: ${names}`;
-  return labelled("Not run", text, page, "unsure");
+  return [`${countOf(notRun.length, "scenario")}, because ${whyNotRun(report)}: ${names}`];
 }
 
 const UNUSED_BUCKET = "the bucket: the store never wrote to it, so no fault affected it";
@@ -205,12 +201,8 @@ function knownLines(known: ReturnType<typeof knownFailuresIn>[number], page: Pag
   const { cause, shownBy } = known;
   const knownText = knownFailureText(known);
   if (shownBy.length === 0) {
-    return labelled(
-      "Not seen",
-      `the known ${knownText}: it is fixed or rare, or its steps are wrong`,
-      page,
-      "unsure",
-    );
+    const text = `the known ${knownText} was not seen: it is fixed or rare, or its steps are wrong`;
+    return labelled("Note", text, page);
   }
   const excused = shownBy.flatMap(({ failure, folder, otherFailures = [] }) => [
     ...failure ? [{ failure, ...folder && { folder } }] : [],
@@ -227,7 +219,7 @@ function knownLines(known: ReturnType<typeof knownFailuresIn>[number], page: Pag
       "unsure",
     ),
     ...labelled("Cause", printable(cause), page),
-    ...labelled("Trials", excused.map(briefText), page),
+    ...labelled("Seen in", excused.map(briefText), page),
     ...folder ? [checkRow(folder, page)] : [],
   ];
 }
@@ -258,7 +250,12 @@ export function omissionsText({ faults, untested, scenarios }: DriveReport): str
   const lines = [...Map.groupBy(absent, (one) => one.untested!)].map(([why, all]) =>
     `${all.map(({ name }) => name).join(", ")}: ${printable(why)}`
   );
-  return scenarios.some((one) => one.lacksLargeValues) ? [...lines, NO_LARGE_VALUES] : lines;
+  return [...lines, ...turnedOffText(scenarios)];
+}
+
+/** The tests that the suite has turned off by itself, because the store cannot take them. */
+function turnedOffText(scenarios: readonly ScenarioResult[]): string[] {
+  return scenarios.some((one) => one.lacksLargeValues) ? [NO_LARGE_VALUES] : [];
 }
 
 /** How many runs each of the store's variants and kinds has had: a line for each subject. */
@@ -292,9 +289,9 @@ function protocolText({ scenarios }: DriveReport): string[] {
 /** What the probe of the S3 server has found, if the store has a bucket. */
 function serverText({ serverFlaws }: DriveReport): string[] {
   if (serverFlaws === undefined) return [];
-  if (serverFlaws.length === 0) return ["passed the check of its conditional writes"];
+  if (serverFlaws.length === 0) return ["the S3 server passed the check of its conditional writes"];
   return [
-    `unlike S3, it ${
+    `unlike S3, the server ${
       serverFlaws.join(" and ")
     }; a store that relies on S3's behaviour may fail wrongly`,
   ];
@@ -320,8 +317,12 @@ function briefFaultLines(report: DriveReport, page: Page): string[] {
   } that do not apply to the store`;
   return [
     ...happenedLines(report, page),
-    ...labelled("Protocol", protocolText(report).slice(0, 1), page),
-    ...labelled("Left out", `${rest}; --verbose lists them`, page),
+    ...labelled("Covered", protocolText(report).slice(0, 1), page),
+    ...labelled("Left out", [
+      ...notRunText(report),
+      ...turnedOffText(report.scenarios),
+      `${rest}; --verbose lists them`,
+    ], page),
   ];
 }
 
@@ -330,12 +331,17 @@ const isFailedCall = ({ name, count }: ReportedFault) => name === "failed call" 
 /** Formats the faults that happened, and one line for each reason why others did not. */
 function faultLines(report: DriveReport, page: Page): string[] {
   const rows: Row[] = [
-    ...crashStateRows(report),
-    ["Calls", report.faults.some(isFailedCall) ? UNSEEN : []],
-    ["Protocol", protocolText(report)],
-    ["Variants", variantsText(report)],
-    ["Left out", omissionsText(report)],
-    ["S3 server", serverText(report)],
+    ["Covered", [
+      ...crashStateLines(report).methods,
+      ...protocolText(report),
+      ...variantsText(report),
+      ...serverText(report),
+    ]],
+    ["Left out", [
+      ...notRunText(report),
+      ...omissionsText(report),
+      ...report.faults.some(isFailedCall) ? [UNSEEN] : [],
+    ]],
   ];
   return [...happenedLines(report, page), ...labelledRows(rows, page)];
 }

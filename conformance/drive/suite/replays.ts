@@ -1,0 +1,123 @@
+/**
+ * The runs of a replay, and what they allow to say. A saved failure passes only after so many runs that
+ * its bug would have shown.
+ *
+ * @module
+ */
+import { countOf } from "../../cli/terminal.ts";
+import type { Run } from "../run/run.ts";
+import type { Runner } from "../run/runner.ts";
+import type { RunnerPool } from "../run/runner_pool.ts";
+import type { Plan } from "../schedule/plan.ts";
+import { runsNeededFor } from "../schedule/rate.ts";
+import type { Scenario } from "../scenarios/scenario.ts";
+import { type Attempt, ATTEMPTS, mayHaveLost } from "./attempts.ts";
+import type { ReplayCounts } from "./result.ts";
+import type { Tally } from "./tally.ts";
+import { verdictOf } from "./verdict.ts";
+
+/** One plan that is run several times, side by side. */
+export class Replay {
+  /** The first run for each set of violated rules. The caller finds their causes. */
+  readonly violations = new Map<string, Attempt>();
+  readonly #counts = { failures: 0, passes: 0, inconclusive: 0, cut: 0 };
+  readonly #plan: Plan;
+  readonly #wanted: number;
+  readonly #deadline: number;
+  #firstInconclusive: Attempt | undefined;
+
+  /** @param plans One copy of the plan for each conclusive run that is wanted. */
+  constructor(
+    readonly scenario: Scenario,
+    plans: readonly Plan[],
+    readonly tally: Tally,
+    readonly failFast = false,
+  ) {
+    this.#plan = plans[0]!;
+    this.#wanted = plans.length;
+    this.#deadline = performance.now() + 1000 * (scenario.replay?.seconds ?? Infinity);
+  }
+
+  /** What has become of each run so far. */
+  get counts(): ReplayCounts {
+    const { failures, passes, inconclusive, cut } = this.#counts;
+    const { rate: saved } = this.#plan;
+    const needed = saved && runsNeededFor(saved);
+    const whyInconclusive = this.#firstInconclusive?.verdict.reason;
+    return {
+      runs: failures + passes + inconclusive + cut,
+      ...this.#counts,
+      ...whyInconclusive && { whyInconclusive },
+      ...saved && { saved },
+      ...needed && { needed },
+    };
+  }
+
+  get #isCut(): boolean {
+    const endsAtFailure = this.failFast || this.#plan.rate !== undefined;
+    return endsAtFailure && this.#counts.failures > 0 || performance.now() >= this.#deadline;
+  }
+
+  /** An inconclusive run is repeated, unless such runs are the rule, or each takes as long as a soak. */
+  get #isHopeless(): boolean {
+    const most = this.scenario.replay!.isLong ? 1 : Math.max(ATTEMPTS, this.#wanted);
+    return this.#counts.inconclusive >= most;
+  }
+
+  /** Makes the runs, and adds all but the violations to the tally. */
+  async run(pool: RunnerPool, onProgress: (...details: readonly string[]) => void): Promise<void> {
+    const isWanted = () => !this.#isCut && !this.#isHopeless;
+    const runOn = async (runner: Runner) => {
+      if (!isWanted()) return false;
+      const onPlace = (step: string) =>
+        onProgress(`${this.counts.runs} of ${countOf(this.#wanted, "run")} done`, step);
+      const run = await runner.run(this.scenario.name, this.#plan, onPlace, () => this.#isCut);
+      const isConclusive = this.#note(run);
+      const kept = [...this.violations.values(), this.#firstInconclusive].map((one) => one?.run);
+      runner.forgetAllBut(...kept, this.tally.inconclusive, this.tally.last);
+      return isConclusive;
+    };
+    await Promise.all(Array.from({ length: this.#wanted }, async () => {
+      while (isWanted()) if (await pool.use(runOn)) return;
+    }));
+    if (this.#counts.failures === 0) this.#noteShortfall();
+  }
+
+  /** Counts a run. Returns true if it needs no repeat. */
+  #note(run: Run): boolean {
+    const verdict = verdictOf(this.scenario, run);
+    if (verdict.verdict === "violated") {
+      this.#counts.failures++;
+      const rules = run.violated.map(({ id }) => id).join();
+      if (this.violations.has(rules)) this.tally.add(run, verdict);
+      else this.violations.set(rules, { run, verdict });
+      return true;
+    }
+    if (run.isCut) {
+      this.#counts.cut++;
+      return false;
+    }
+    const hasPassed = verdict.verdict === "passed";
+    this.#counts[hasPassed ? "passes" : "inconclusive"]++;
+    if (!hasPassed) this.#firstInconclusive ??= { run, verdict };
+    // No other run can make up for one that may have lost a commit.
+    const isFinal = hasPassed || mayHaveLost(run);
+    if (isFinal) this.tally.add(run, verdict);
+    return isFinal;
+  }
+
+  /** Keeps the tally from passing if too few runs have passed. */
+  #noteShortfall(): void {
+    const { passes, saved, needed = saved ? Infinity : this.#wanted } = this.counts;
+    if (passes >= needed) return;
+    if (this.#isHopeless) {
+      const { run, verdict } = this.#firstInconclusive!;
+      if (passes === 0) this.tally.add(run, verdict);
+      else this.tally.addDoubt(run, verdict.reason!);
+    } else if (needed === Infinity) this.tally.addMissingRun("the failure has never recurred");
+    else {
+      const limit = this.#isCut ? "the time was up" : "--runs allows no more";
+      this.tally.addMissingRun(`a pass needs ${countOf(needed, "run")}, and ${limit}`);
+    }
+  }
+}
