@@ -10,12 +10,9 @@
  *
  * @module
  */
-import { cp } from "node:fs/promises";
-import { basename, dirname, resolve } from "node:path";
-import { createInterface } from "node:readline";
-import { spawn } from "node:child_process";
-import { once } from "node:events";
+import { basename } from "node:path";
 import { parseArgs } from "node:util";
+import { caseIn, driveIn, withCopyOfStore } from "./drive_cases.ts";
 import { childSeconds } from "./revisions.ts";
 
 const { values: { side: sides = [] }, positionals: cases } = parseArgs({
@@ -26,42 +23,28 @@ if (sides.length === 0 || cases.length === 0) {
   throw new Error('Expected: --side "FOLDER OPTION..."... CASE...');
 }
 
-/** Runs `drive` until it reports a failure that counts. Returns the scenario and the rule, if it does. */
-async function findIn(folder: string, args: readonly string[], bug: string, rule = "") {
-  const options = ["--shrink", "0", "--json", ...rule ? [] : ["--fail-fast"]];
-  const drive = spawn(Deno.execPath(), ["task", "-q", "drive", ...args, ...options], {
-    cwd: folder,
-    env: { ...Deno.env.toObject(), BUG: bug, NO_COLOR: "1" },
-    detached: true,
-    stdio: ["ignore", "ignore", "pipe"],
-  });
-  const ended = once(drive, "close");
-  let find: string | undefined;
-  for await (const line of createInterface(drive.stderr)) {
-    if (line.startsWith("error")) console.log(line);
-    const [, scenario, violated] = /^ +FAILED +(\S+) +([\w-]+)/.exec(line) ?? [];
-    if (find || !violated?.startsWith(rule)) continue;
-    find = `${scenario}: ${violated}`;
-    if (rule) Deno.kill(-drive.pid!, "SIGINT");
-  }
-  await ended;
-  return find;
-}
-
-/** Runs a case on a side. Inside the revision, the store's import of Redoubt is resolved to that revision. */
+/** Runs a case on a side until a failure counts. Returns the scenario and the rule, if one does. */
 async function findOn(side: string, text: string): Promise<string | undefined> {
   const [folder = "", ...options] = side.split(" ");
-  const [store = "", ...settings] = text.split(",");
-  const { bug = "", rule } = Object.fromEntries(settings.map((one) => one.split("=")));
-  const scratch = await Deno.makeTempDir({ dir: resolve(folder) });
-  try {
-    await cp(dirname(store), scratch, { recursive: true });
-    await Deno.chmod(scratch, 0o755);
-    const args = [`${scratch}/${basename(store)}`, ...options, "--out", `${scratch}/out`];
-    return await findIn(folder, args, bug, rule);
-  } finally {
-    await Deno.remove(scratch, { recursive: true });
-  }
+  const { store, bug, rule = "" } = caseIn(text);
+  const ending = ["--shrink", "0", ...rule ? [] : ["--fail-fast"]];
+  const stop = new AbortController();
+  let find: string | undefined;
+  const onFailure = (scenario: string, violated: string) => {
+    if (find || !violated.startsWith(rule)) return;
+    find = `${scenario}: ${violated}`;
+    if (rule) stop.abort();
+  };
+  await withCopyOfStore(
+    folder,
+    store,
+    (copy, out) =>
+      driveIn(folder, [copy, ...options, ...ending, "--out", out], bug, {
+        onFailure,
+        signal: stop.signal,
+      }),
+  );
+  return find;
 }
 
 const totals = sides.map((side) => ({ side, found: 0, seconds: 0 }));
