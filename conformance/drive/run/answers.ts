@@ -25,7 +25,7 @@ export class Answers {
   readonly #working = new Set<string>();
   readonly #errors = new Map<string, string>();
   readonly #shapes = new Map<string, BrokenShape | "works">();
-  /** The last ordinary transaction that was `ok` on the writer. */
+  /** The last ordinary transaction with a write that was `ok` on the writer. A follower may answer reads. */
   lastWorking: readonly ListOperation[] | undefined;
   /** The last reply to a transaction on the writer, or to a request that the history records. */
   last: Reply | undefined;
@@ -41,7 +41,8 @@ export class Answers {
   addTransaction(operations: readonly ListOperation[], reply: Reply): void {
     this.last = reply;
     for (const operation of operations) this.add(isWrite(operation) ? "write" : "read", reply);
-    if (reply.outcome === "ok" && operations.length <= ORDINARY_SIZE) this.lastWorking = operations;
+    const isOrdinaryWrite = operations.length <= ORDINARY_SIZE && operations.some(isWrite);
+    if (reply.outcome === "ok" && isOrdinaryWrite) this.lastWorking = operations;
     // The final reads are bulk work. Their success also shows that smaller reads work.
     if (reply.outcome === "ok") this.#shapes.set(transactionShapeOf(operations, false), "works");
     const shape = transactionShapeOf(operations);

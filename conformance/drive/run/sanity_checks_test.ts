@@ -83,6 +83,16 @@ describe("a store whose adapter has a mistake gets advice, and neither a pass no
     assertEquals([verdict, failures], ["passed", 4]);
   });
 
+  it("a store passes if its writes reach a follower, which still answers reads", async () => {
+    const store = majorityStore();
+    const transact: Adapter["transact"] = (request) =>
+      request.node === undefined && request.operations.some(([kind]) => kind === "append")
+        ? { outcome: "failed", error: "not the leader" }
+        : store.transact(request);
+    const { verdict } = await resultOfSchedule({ ...store, transact }, "roam; commit 3");
+    assertEquals(verdict, "passed");
+  });
+
   it("a store passes if transactions with two appends fail only while others are open", async () => {
     const store = majorityStore();
     let open = 0;
