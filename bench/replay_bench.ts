@@ -41,6 +41,7 @@ async function firstFailure(revision: string, store: string, out: string, { bug 
   const args = [store, "--fail-fast", "--seed", seed!, "--out", out];
   const report = await driveIn(revision, args, bug, { onFailure, signal: giveUp.signal });
   clearTimeout(timer);
+  if (giveUp.signal.aborted) return undefined;
   const failed = report?.scenarios.filter(({ verdict }) => verdict === "failed") ?? [];
   const { folder, failure } = failed.find((one) => one.failure?.shrunk) ?? failed[0] ?? {};
   return folder && failure && { folder, failure, shrinkSeconds: secondsSince(failedAt!) };

@@ -63,7 +63,7 @@ export interface RunOptions {
   readonly onStart?: () => void;
   /** Receives each place that the run reaches, such as "step 5" or "final reads". */
   readonly onPlace?: ((place: string) => void) | undefined;
-  /** Asked before each step. True to leave out the remaining steps, and the closing restart. */
+  /** Returns true to leave out the remaining steps, the waits for progress, and the closing restart. */
   readonly isCut?: (() => boolean) | undefined;
 }
 
@@ -85,7 +85,7 @@ export interface TakenStep {
 export class Run {
   /** One entry for each step of the plan that has begun. */
   readonly takenSteps: TakenStep[] = [];
-  /** True if `isCut` has ended the schedule early. */
+  /** True if the option `isCut` has ended the run early. The store had no time to recover, so no violation counts. */
   isCut = false;
   /** The standard error of the adapter at the end of the run. */
   stderr: string | undefined;
@@ -237,6 +237,10 @@ export class Run {
     const { session, nodes } = operator;
     this.#operator = operator;
     if (options.lastingErrors) session.lastingErrors = options.lastingErrors;
+    session.isCut = () => {
+      if (options.isCut?.()) this.isCut = true;
+      return this.isCut;
+    };
     this.answers = session.clients.answers;
     this.misses = operator.misses;
     this.sightings = operator.sightings;
@@ -301,8 +305,7 @@ export class Run {
       );
       if (seconds !== undefined) this.overtime = limit - seconds;
       if (passed >= limit || session.hasStalled) break;
-      this.isCut = this.#options.isCut?.() ?? false;
-      if (this.isCut) break;
+      if (session.isCut()) break;
       if (beginsPart(plan.steps, i)) yield;
       this.#options.cpuShare?.release();
       const place = seconds === undefined

@@ -139,7 +139,7 @@ export class Runner implements AsyncDisposable {
   /**
    * Carries out one plan. After a violation, the contents of the disks are set aside too.
    *
-   * @param isCut Asked before each step. True to leave out the remaining steps.
+   * @param isCut Returns true to end the run early.
    * @throws {AdapterError} If the adapter is at fault. The history so far is saved.
    */
   async run(scenario: string, plan: Plan, onPlace?: OnPlace, isCut?: () => boolean): Promise<Run> {

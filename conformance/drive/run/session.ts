@@ -50,6 +50,8 @@ export class OperatorSession {
   alarm = -Infinity;
   /** The gists of the errors with which the store has stalled in earlier runs. */
   lastingErrors: ReadonlySet<string> = new Set();
+  /** Returns true once nobody needs the result of the run. Waits for progress then end at once. */
+  isCut: () => boolean = () => false;
   readonly #cpuShare: CpuShare;
   /** The processes of the history that have an open request of the operator. */
   readonly #busy = new Set<string>();
@@ -128,6 +130,7 @@ export class OperatorSession {
    * error that has already lasted for a whole recovery time in an earlier run.
    */
   #shortened(patience: number): number {
+    if (this.isCut()) return 0;
     const { error = "", hasExited } = this.clients.answers.last ?? {};
     const isHopeless = hasExited && this.health.faulty.size === 0 ||
       this.lastingErrors.has(gistOf(error));

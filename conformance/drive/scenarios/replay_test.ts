@@ -121,6 +121,23 @@ describe("a replay of a saved failure says how sure it is", () => {
     assertEquals(late.reason, "a pass needs 12 runs, and the time was up");
   });
 
+  it("a run that is cut while it waits for a commit is no stall", async () => {
+    const store = losingStore([]);
+    let isDown = false;
+    const recovering: Adapter = {
+      ...store,
+      "cut-power"(request) {
+        isDown = true;
+        // The store has virtual time, so only a blocking wait lets the time of the replay pass.
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1100);
+        return store["cut-power"]!(request);
+      },
+      transact: (request) => isDown ? { outcome: "failed" } : store.transact(request),
+    };
+    const { verdict, replays } = await replayed(recovering, saved(5), {}, 1);
+    assertEquals([verdict, replays!.cut, replays!.failures], ["unknown", 1, 0]);
+  });
+
   it("a replay that violates another rule than the saved run says so", async () => {
     const textFor = async (rule: string) => (await replayed(flakyStore(1), saved(5, rule))).text;
     assertMatch(await textFor("values-appear-once"), /another rule .* violated values-appear-once/);

@@ -25,6 +25,8 @@ export interface ShrinkLimits {
   readonly isVirtual: boolean;
   /** Real time, also for a store with virtual time. */
   readonly seconds: number;
+  /** How long the failing run has taken, in real time. Unit: seconds. */
+  readonly runSeconds?: number;
   /** How many steps had begun at the violation. Default: all. */
   readonly stepsBefore?: number | undefined;
   /** The parts of the schedule that may be enough. */
@@ -38,7 +40,7 @@ export interface ShrinkRun {
   readonly plan: Plan;
   /** Asked before the run begins. */
   readonly isWanted: () => boolean;
-  /** Asked before each step. True to leave out the remaining steps. */
+  /** Returns true to end the run early. */
   readonly isCut?: () => boolean;
   /** Called once the run has ended. Returns true if its plan is the shortest failing plan from now on. */
   readonly onEnd: (hasFailed: boolean) => boolean;
@@ -59,8 +61,11 @@ const MOST_TRIES = 4;
 /** The runs that measure a rate, if all of them fail, and otherwise. */
 const MEASURED = { steady: 5, flaky: 20 };
 
-/** The shares of the time after which the search ends, and after which no measuring run begins. */
-const UNTIL = { search: 0.7, measurement: 0.9 };
+/** The least and the most share of the time for the search, and the share after it in which measuring runs begin. */
+const SHARES = { leastSearch: 0.35, mostSearch: 0.7, measurement: 0.15 };
+
+/** The search leaves this many times the duration of the failing run for the runs that measure the rate. */
+const RUNS_TO_RESERVE = 1.3;
 
 /** A step of a candidate. Equal steps are different items. */
 interface Item {
@@ -99,10 +104,14 @@ class Shrinker {
   #best: Candidate;
   /** How many runs the best candidate takes for one failure. */
   #tries = 1;
+  /** The share of the time after which the search ends. */
+  readonly #searchShare: number;
 
   constructor(readonly first: Plan, readonly start: StartRun, readonly limits: ShrinkLimits) {
     this.#best = this.#candidateOf({ opening: first.steps, block: [], times: 1 });
     if (limits.isVirtual) this.#tries = SEEDS_IN_VIRTUAL_TIME;
+    const reserved = limits.runSeconds ? RUNS_TO_RESERVE * limits.runSeconds / limits.seconds : 0;
+    this.#searchShare = Math.max(SHARES.leastSearch, Math.min(SHARES.mostSearch, 1 - reserved));
   }
 
   /** The shortest failing plan so far. */
@@ -143,7 +152,7 @@ class Shrinker {
       .map((candidate) => ({ candidate, runs: 0, failures: 0 }));
     let leader: typeof entrants[number] | undefined;
     const isWanted = () =>
-      (leader?.failures ?? 0) < FAILURES_TO_ADOPT && this.#hasTime(UNTIL.search);
+      (leader?.failures ?? 0) < FAILURES_TO_ADOPT && this.#hasTime(this.#searchShare);
     const enter = (entrant: typeof entrants[number]) => {
       const onEnd = (hasFailed: boolean) => {
         if (!isWanted()) return false;
@@ -170,7 +179,7 @@ class Shrinker {
   async #fails(candidate: Candidate, needed: number, runs: number, isAdopted: boolean) {
     const count = { failures: 0, passes: 0 };
     const isWanted = () =>
-      count.failures < needed && count.passes <= runs - needed && this.#hasTime(UNTIL.search);
+      count.failures < needed && count.passes <= runs - needed && this.#hasTime(this.#searchShare);
     await Promise.all(Array.from({ length: runs }, (_, nth) => {
       const seeded = { ...candidate, seed: candidate.seed + (this.limits.isVirtual ? nth : 0) };
       const onEnd = (hasFailed: boolean) => {
@@ -223,7 +232,7 @@ class Shrinker {
       await this.#apply([...others, ...before.items.toReversed().map((item) => without([item]))]);
       others = [];
     }
-    const isMinimal = this.#hasTime(UNTIL.search);
+    const isMinimal = this.#hasTime(this.#searchShare);
     // The repeats stay unless the failure is steady without them.
     const { steady } = MEASURED;
     if (this.plan.repeat) await this.#fails({ ...this.#best, times: 1 }, steady, steady, true);
@@ -238,7 +247,8 @@ class Shrinker {
       if (hasFailed) rate.failures++;
       return false;
     };
-    const run = { plan: this.plan, isWanted: () => this.#hasTime(UNTIL.measurement), onEnd };
+    const isWanted = () => this.#hasTime(this.#searchShare + SHARES.measurement);
+    const run = { plan: this.plan, isWanted, onEnd };
     const runUpTo = (total: number) =>
       Promise.all(Array.from({ length: total - rate.runs }, () => this.start(run)));
     const isKnownAsFlaky = this.#tries > 1 && !this.limits.isVirtual;

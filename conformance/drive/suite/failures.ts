@@ -26,6 +26,7 @@ import type { Cause } from "./cause.ts";
 import { differenceIn } from "./differences.ts";
 import { momentOf, timedStepsOf } from "./moment.ts";
 import { PAGE_FILE, pageOf } from "./timeline/page.ts";
+import { timeOf } from "./timeline/timeline.ts";
 import { decisiveRules, type Failure, type SavedFailure } from "./result.ts";
 import { blamed } from "./verdict.ts";
 
@@ -143,19 +144,22 @@ export class ScenarioFailures {
       const again = await runner.run(name, plan, undefined, isCut).catch((error) => {
         if (!(error instanceof CannotStart)) throw error;
       });
-      const rules = again ? rulesLike(rule!, first, again) : [];
+      const rules = again && !again.isCut ? rulesLike(rule!, first, again) : [];
       if (onEnd(rules.length > 0)) {
         saving = saving.then(() => this.#replace(site, again!, rules));
         await saving;
       }
       runner.forgetAllBut();
     };
+    const isVirtual = hasVirtualTime(this.#store);
+    const [lastEvent] = Iterator.from(first.history).drop(first.history.length - 1);
     const { again, ...outcome } = await shrunk(
       first.plan,
       (run) => pool.use((runner) => runOn(runner, run)),
       {
-        isVirtual: hasVirtualTime(this.#store),
+        isVirtual,
         seconds,
+        runSeconds: isVirtual ? 0 : timeOf(lastEvent!),
         stepsBefore,
         windows: windowsIn(timedStepsOf(first, rule!)),
         variants: Object.entries(this.#store.variants).filter(([one]) => !fixed.includes(one)),

@@ -85,6 +85,10 @@ export class Replay {
 
   /** Counts a run. Returns true if it needs no repeat. */
   #note(run: Run): boolean {
+    if (run.isCut) {
+      this.#counts.cut++;
+      return false;
+    }
     const verdict = verdictOf(this.scenario, run);
     if (verdict.verdict === "violated") {
       this.#counts.failures++;
@@ -92,10 +96,6 @@ export class Replay {
       if (this.violations.has(rules)) this.tally.add(run, verdict);
       else this.violations.set(rules, { run, verdict });
       return true;
-    }
-    if (run.isCut) {
-      this.#counts.cut++;
-      return false;
     }
     const hasPassed = verdict.verdict === "passed";
     this.#counts[hasPassed ? "passes" : "inconclusive"]++;
