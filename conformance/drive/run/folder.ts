@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { cp, mkdir, rm, writeFile } from "node:fs/promises";
+import { cp, mkdir, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { crc32 } from "node:zlib";
@@ -55,9 +55,19 @@ export async function reserveFolder(path: string): Promise<string> {
   }
 }
 
-/** A checksum of the steps in a {@link PLAN_FILE}. */
-export function checksumOf(steps: readonly unknown[]): number {
-  return crc32(JSON.stringify(steps));
+/** Moves the files of a saved run to a new folder, and returns that. The old folder stays reserved. */
+export async function moveRun(folder: string, path: string): Promise<string> {
+  const moved = await reserveFolder(path);
+  for (const name of await readdir(folder)) await rename(join(folder, name), join(moved, name));
+  return moved;
+}
+
+/** The fields of a {@link PLAN_FILE} on which its rate of failure depends. */
+const MEASURED_FIELDS = ["seed", "steps", "workload", "variant", "lacksRestart", "lacksReaders"];
+
+/** A checksum of the plan in a {@link PLAN_FILE}. */
+export function checksumOf(saved: Readonly<Record<string, unknown>>): number {
+  return crc32(JSON.stringify(MEASURED_FIELDS.map((field) => saved[field])));
 }
 
 /** Writes the {@link PLAN_FILE} of a saved run. */
@@ -71,7 +81,7 @@ export async function keepPlan(
     ...repeat && { repeat },
   });
   const steps = repeat ? [...opening, { times, steps: block }] : opening;
-  const measured = rate && { rate: { ...rate, checksum: checksumOf(steps) } };
+  const measured = rate && { rate: { ...rate, checksum: checksumOf({ ...plan, steps }) } };
   const text = JSON.stringify({ scenario, ...plan, steps, ...measured, replay }, null, 2);
   await writeFile(join(folder, PLAN_FILE), `${text}\n`);
 }
@@ -88,8 +98,9 @@ export async function keepRun(
     [TRACE_FILE]: protocol?.trace instanceof Blob ? protocol.trace.stream() : protocol?.trace,
     "adapter.log": stderr || undefined,
   };
-  await rm(folder, { recursive: true, force: true });
+  // The folder itself stays, because another run could otherwise reserve its name.
   await mkdir(folder, { recursive: true });
+  for (const name of await readdir(folder)) await rm(join(folder, name), { recursive: true });
   await keepPlan(folder, plan, circumstances);
   for (const [name, text] of Object.entries(files)) {
     if (text !== undefined) await writeFile(join(folder, name), text);

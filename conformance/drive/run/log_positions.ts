@@ -16,6 +16,9 @@ const SAMPLE_MS = 5;
 /** How much of a log is read before a time, and after it. Unit: bytes. */
 const READ = { before: 2 ** 20, after: 2 ** 18 };
 
+/** How much of a line is read. Unit: bytes. */
+const LONGEST_LINE = 1000;
+
 /** The sizes of the logs at a time. Unit: seconds, and bytes. */
 interface Sample {
   readonly time: number;
@@ -77,7 +80,8 @@ export class LogPositions {
       return bytes.toString("latin1").split("\n").flatMap((raw) => {
         while (sample < samples.length - 1 && samples[sample]!.sizes[i]! <= offset) sample++;
         offset += raw.length + 1;
-        const text = stripVTControlCharacters(Buffer.from(raw, "latin1").toString());
+        const start = Buffer.from(raw.slice(0, LONGEST_LINE), "latin1");
+        const text = stripVTControlCharacters(start.toString());
         return printedLines(text).map((text) => ({ node, time: samples[sample]!.time, text }));
       });
     });

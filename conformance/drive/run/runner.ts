@@ -148,7 +148,7 @@ export class Runner implements AsyncDisposable {
     if (run.violated.length > 0 && this.#options.out && this.connection.can("inspect")) {
       await this.connection.call("inspect", { keep: join(dirname(run.logs), DISKS) });
     }
-    await this.#assertUsable(scenario, run);
+    if (!run.isCut) await this.#assertUsable(scenario, run);
     return run;
   }
 

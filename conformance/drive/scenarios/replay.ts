@@ -25,6 +25,9 @@ const REPLAYS = { own: 5, rare: 20 };
 /** The default time limit of the replay of a saved failure. Unit: seconds. */
 const REPLAY_SECONDS = 300;
 
+/** The seeds of a run's parts are a little larger than its own, and must be safe integers too. */
+const LARGEST_SEED = 2 ** 52;
+
 /** The most repeats of a block in a saved schedule. */
 const MOST_REPEATS = 1000;
 
@@ -70,10 +73,10 @@ export function replayScenario(plan: Plan, name = "replay", seconds?: number): S
 export async function readPlan(place: string): Promise<Plan & { readonly scenario?: string }> {
   const path = place.endsWith(".json") ? place : join(place, PLAN_FILE);
   const text = await readable(path, readFile(path, "utf8"));
-  const saved = await Promise.resolve(text).then(JSON.parse).catch(() => ({})) ?? {};
+  const saved = parsed(path, text) ?? {};
   const { scenario, seed, steps, workload, variant, lacksRestart, lacksReaders, isRecorded } =
     saved;
-  if (!Number.isSafeInteger(seed) || seed < 0 || !Array.isArray(steps)) {
+  if (!Number.isInteger(seed) || seed < 0 || seed > LARGEST_SEED || !Array.isArray(steps)) {
     throw new UsageError(`${path} is not a run: expected JSON with "seed" and "steps"`);
   }
   for (const [name, value] of Object.entries<number>(workload ?? {})) {
@@ -81,8 +84,11 @@ export async function readPlan(place: string): Promise<Plan & { readonly scenari
     if (Number.isInteger(value) && value >= limits?.from && value <= limits?.to) continue;
     throw new UsageError(`${path}: a workload cannot have "${name}": ${JSON.stringify(value)}`);
   }
-  // A rate says nothing about steps that the user has changed.
-  const hasRate = saved.rate?.checksum === checksumOf(steps);
+  if (Object.values(variant ?? {}).some((value) => typeof value !== "string")) {
+    throw new UsageError(`${path}: each value of "variant" must be a string`);
+  }
+  // A rate says nothing about a plan that the user has changed.
+  const hasRate = saved.rate?.checksum === checksumOf(saved);
   return {
     scenario,
     ...scheduleIn(path, seed, steps),
@@ -95,6 +101,14 @@ export async function readPlan(place: string): Promise<Plan & { readonly scenari
   };
 }
 
+function parsed(path: string, text: string) {
+  try {
+    return JSON.parse(text);
+  } catch (error) {
+    throw new UsageError(`${path} is not a run: ${(error as SyntaxError).message}`);
+  }
+}
+
 /** The last of a file's steps may be a block, `{ "times": 4, "steps": [...] }`. */
 function scheduleIn(path: string, seed: number, items: readonly unknown[]): Plan {
   const stepsIn = (texts: readonly unknown[], place: string) =>
@@ -103,7 +117,8 @@ function scheduleIn(path: string, seed: number, items: readonly unknown[]): Plan
   const last = items.at(-1);
   if (typeof last !== "object" || last === null) return withSteps(plan, stepsIn(items, ""));
   const { times, steps } = last as { times: number; steps: unknown };
-  if (!Number.isInteger(times) || times < 1 || times > MOST_REPEATS || !Array.isArray(steps)) {
+  const hasSteps = Array.isArray(steps) && steps.length > 0;
+  if (!Number.isInteger(times) || times < 1 || times > MOST_REPEATS || !hasSteps) {
     throw new UsageError(`${path}: a block needs "times", from 1 to ${MOST_REPEATS}, and "steps"`);
   }
   const block = stepsIn(steps, " of the block");

@@ -6,16 +6,21 @@ import { inTempFolder } from "../../cli/testing/commands.ts";
 import { losingStore, resultOfSchedule } from "../testing/stores.ts";
 import type { Adapter } from "../api/adapter.ts";
 import type { Plan } from "../schedule/plan.ts";
-import { runScenarios } from "../suite/jobs.ts";
+import { type JobOptions, runScenarios } from "../suite/jobs.ts";
 import { driveReport } from "../suite/report/report.ts";
 import { driveReportText, scenarioLine } from "../suite/report/text.ts";
-import type { SuiteOptions } from "../suite/suite.ts";
 import { readPlan, replayScenario } from "./replay.ts";
 import { parseSchedule } from "../steps/mod.ts";
 
 const SCHEDULE = "commit 2; mark v1 m1; cut-power node1; wait 5";
 const PLAN = { seed: 7, steps: parseSchedule(SCHEDULE) };
 const LOSS = "commit-is-never-lost";
+const STALL = "store-makes-progress";
+
+/** The stores have virtual time, so only a blocking wait lets the time of a replay pass. */
+function blockFor(milliseconds: number): void {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, milliseconds);
+}
 
 /** The plan of a saved failure that has recurred in `failures` of 10 runs. */
 const saved = (failures: number, rule = LOSS): Plan => ({
@@ -27,7 +32,7 @@ const saved = (failures: number, rule = LOSS): Plan => ({
 async function replayed(
   store: Adapter,
   plan: Plan,
-  options: Partial<SuiteOptions> = {},
+  options: Partial<JobOptions> = {},
   seconds?: number,
 ) {
   const scenarios = [replayScenario(plan, undefined, seconds)];
@@ -104,7 +109,7 @@ describe("a replay of a saved failure says how sure it is", () => {
     assertEquals(verdict, "passed");
     assertMatch(
       text,
-      /12 runs: 0 failed, 12 passed .* 5 of 10 runs, so it shows in 12 runs .* 99%/,
+      /12 runs: 0 failed, 12 passed .* 5 of 10 runs, so it shows within 12 runs .* 99%/,
     );
   });
 
@@ -128,14 +133,39 @@ describe("a replay of a saved failure says how sure it is", () => {
       ...store,
       "cut-power"(request) {
         isDown = true;
-        // The store has virtual time, so only a blocking wait lets the time of the replay pass.
-        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1100);
+        blockFor(1100);
         return store["cut-power"]!(request);
       },
       transact: (request) => isDown ? { outcome: "failed" } : store.transact(request),
     };
     const { verdict, replays } = await replayed(recovering, saved(5), {}, 1);
     assertEquals([verdict, replays!.cut, replays!.failures], ["unknown", 1, 0]);
+  });
+
+  it("a replay whose time ends before the first commit does not blame the adapter", async () => {
+    const store = losingStore([]);
+    const slow: Adapter = {
+      ...store,
+      reset(request) {
+        blockFor(300);
+        return store.reset(request);
+      },
+      transact: () => ({ outcome: "failed", error: "no leader yet" }),
+    };
+    assertEquals((await replayed(slow, saved(5), {}, 0.2)).verdict, "unknown");
+  });
+
+  it("a known failure of another kind leaves a replay unknown", async () => {
+    const knownFailures = [{ kind: "loss", after: ["cut-power"], cause: "no sync" }] as const;
+    const verdictFor = async (rule: string) =>
+      (await replayed(losingStore(["cut-power"], { knownFailures }), saved(3, rule))).verdict;
+    assertEquals([await verdictFor(STALL), await verdictFor(LOSS)], ["unknown", "expected"]);
+  });
+
+  it("a replay that does not check the saved rule is unknown", async () => {
+    const { verdict, reason } = await replayed(losingStore([]), saved(10, "a-protocol-rule"));
+    assertEquals(verdict, "unknown");
+    assertMatch(reason!, /a-protocol-rule, which was not checked/);
   });
 
   it("a replay that violates another rule than the saved run says so", async () => {
@@ -167,8 +197,50 @@ describe("the folder of a failure has its schedule with its rate", () => {
   it("a saved schedule that the user has changed has no rate", () =>
     inTempFolder(async (out) => {
       const path = `${(await saveIn(out, 60)).folder}/run.json`;
-      Deno.writeTextFileSync(path, Deno.readTextFileSync(path).replace("commit 2", "commit 3"));
-      assertEquals((await readPlan(path)).rate, undefined);
+      const plan = JSON.parse(Deno.readTextFileSync(path));
+      for (const change of [{ steps: ["commit 3"] }, { seed: 9 }, { workload: { keys: 2 } }]) {
+        Deno.writeTextFileSync(path, JSON.stringify({ ...plan, ...change }));
+        assertEquals((await readPlan(path)).rate, undefined);
+      }
+    }));
+
+  it("a replay that fails by another rule does not pass the saved rate on", () =>
+    inTempFolder(async (out) => {
+      const { folder } = await replayed(flakyStore(1), saved(10, STALL), { out });
+      assertEquals((await readPlan(folder!)).rate!.runs, 0);
+    }));
+
+  it("an interrupted shrinking names the folder of the first run, which replays that run", () =>
+    inTempFolder(async (out) => {
+      const stop = new AbortController();
+      let original: string | undefined;
+      await assertRejects(() =>
+        replayed(losingStore(["cut-power"]), PLAN, {
+          out,
+          shrinkSeconds: 60,
+          signal: stop.signal,
+          replayOf: (folder) => folder,
+          onResult: ({ failure }) => original = failure!.shrunk!.original,
+          onShrinking() {
+            if ([...Deno.readDirSync(out)].length > 1) stop.abort();
+          },
+        })
+      );
+      assertEquals(JSON.parse(Deno.readTextFileSync(`${original}/run.json`)).replay, original);
+    }));
+
+  it("a file that is not JSON is rejected with the place of its error", () =>
+    inTempFolder(async (out) => {
+      Deno.writeTextFileSync(`${out}/own.json`, '{"seed": 1,\n"steps": [],}');
+      await assertRejects(() => readPlan(`${out}/own.json`), UsageError, "line 2");
+    }));
+
+  it("a variant that is not a text, and a seed that is too large, are rejected", () =>
+    inTempFolder(async (out) => {
+      for (const wrong of [{ variant: { layout: 5 } }, { seed: Number.MAX_SAFE_INTEGER }]) {
+        Deno.writeTextFileSync(`${out}/own.json`, JSON.stringify({ seed: 1, steps: [], ...wrong }));
+        await assertRejects(() => readPlan(`${out}/own.json`), UsageError);
+      }
     }));
 
   it("a repeated block is read, ends its run at a violation, and is saved as a block again", () =>
@@ -182,10 +254,12 @@ describe("the folder of a failure has its schedule with its rate", () => {
       assertEquals(JSON.parse(Deno.readTextFileSync(`${folder}/run.json`)).steps, steps);
     }));
 
-  it("a block that is not the last step, or has no number of repeats, is rejected", () =>
+  it("a block that is not the last step, or has no repeats or no steps, is rejected", () =>
     inTempFolder(async (out) => {
       const block = { times: 2, steps: ["commit 1"] };
-      for (const steps of [[block, "commit 1"], [{ ...block, times: 0 }]]) {
+      for (
+        const steps of [[block, "commit 1"], [{ ...block, times: 0 }], [{ ...block, steps: [] }]]
+      ) {
         Deno.writeTextFileSync(`${out}/own.json`, JSON.stringify({ seed: 1, steps }));
         await assertRejects(() => readPlan(`${out}/own.json`), UsageError, "block");
       }

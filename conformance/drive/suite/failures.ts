@@ -4,14 +4,14 @@
  *
  * @module
  */
-import { rename, writeFile } from "node:fs/promises";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { saveExpected } from "../../check/expected.ts";
 import { countOf } from "../../cli/terminal.ts";
 import { AdapterError, type KnownFailure, type Store } from "../api/adapter.ts";
 import type { Run } from "../run/run.ts";
 import type { Runner } from "../run/runner.ts";
-import { type KeptRun, reserveFolder } from "../run/folder.ts";
+import { type KeptRun, moveRun } from "../run/folder.ts";
 import type { RunnerPool } from "../run/runner_pool.ts";
 import { CannotStart } from "../run/starts.ts";
 import { type FailureKind, kindOf } from "../scenarios/known_failures.ts";
@@ -33,8 +33,6 @@ import { blamed } from "./verdict.ts";
 /** A failure that is saved, with its run. */
 interface Finding extends SavedFailure {
   readonly run: Run;
-  /** The folder to which the first run has moved, once a shorter run has replaced it. */
-  readonly original?: string;
   readonly mechanisms: readonly Mechanism[];
 }
 
@@ -168,35 +166,42 @@ export class ScenarioFailures {
       if (!(error instanceof AdapterError)) throw error;
       throw new AdapterError(`${error.message}\n  ${name} had violated ${rule} before that`);
     });
-    const { run, failure, folder, original } = shortest();
+    const { run, failure, folder } = shortest();
     const rate = { rule: failure.rules[0]!, ...again };
     if (folder) await this.#runner.keepPlanIn(folder, name, { ...run.plan, rate });
     const isShrunk = outcome.isMinimal || run !== first;
     this.#bySite.set(site, {
       ...shortest(),
-      failure: { ...failure, rate, shrunk: { ...outcome, ...original && { original } } },
+      failure: { ...failure, rate, shrunk: { ...failure.shrunk, ...outcome } },
       mechanisms: blamed(this.#scenario, run, failure.unexpected, isShrunk),
     });
   }
 
   /** Saves a shorter run in the folder of a failure. The first run moves to a folder of its own. */
   async #replace(site: string | undefined, run: Run, rules: readonly string[]): Promise<void> {
-    const { run: earlier, folder, original: moved } = this.#bySite.get(site)!;
+    const { name } = this.#scenario;
+    const { run: earlier, failure: before, folder } = this.#bySite.get(site)!;
     const textOf = ({ plan }: Run) => plan.steps.map(stepText).join();
     if (textOf(run) === textOf(earlier)) return;
-    const failure = failureOfRun(run, rules);
-    const original = moved ?? (folder && await reserveFolder(`${folder}-original`));
-    if (folder && !moved) await rename(folder, original!);
-    if (folder) await this.#runner.keepIn(folder, this.#scenario.name, keptRunOf(run, failure));
-    const finding = await this.#completed(run, failure, folder, true);
-    this.#bySite.set(site, { ...finding, ...original && { original } });
+    let soFar = before.shrunk;
+    if (soFar === undefined) {
+      const { plan } = keptRunOf(earlier, before);
+      const original = folder && await moveRun(folder, `${folder}-original`);
+      if (original) await this.#runner.keepPlanIn(original, name, plan);
+      soFar = { from: stepCountOf(plan), isMinimal: false, ...original && { original } };
+    }
+    const failure = { ...failureOfRun(run, rules), shrunk: soFar, rate: unmeasured(rules[0]!) };
+    if (folder) await this.#runner.keepIn(folder, name, keptRunOf(run, failure));
+    this.#bySite.set(site, await this.#completed(run, failure, folder, true));
   }
 }
 
-/** What is saved of a failing run. The replay of a saved failure keeps the rate of that failure. */
-function keptRunOf(run: Run, { rules: [rule] }: Failure): KeptRun {
+const unmeasured = (rule: string) => ({ rule, runs: 0, failures: 0 });
+
+/** What is saved of a failing run. A replay that violates the saved rule again keeps the saved rate. */
+function keptRunOf(run: Run, { rules, rate: saved }: Failure): KeptRun {
   const { plan, history, logs, protocol, stderr } = run;
-  const rate = plan.rate ?? { rule: rule!, runs: 0, failures: 0 };
+  const rate = saved && rules.includes(saved.rule) ? saved : unmeasured(rules[0]!);
   return { plan: { ...plan, rate }, history, logs, protocol, stderr };
 }
 

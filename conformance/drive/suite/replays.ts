@@ -10,11 +10,13 @@ import type { Runner } from "../run/runner.ts";
 import type { RunnerPool } from "../run/runner_pool.ts";
 import type { Plan } from "../schedule/plan.ts";
 import { runsNeededFor } from "../schedule/rate.ts";
+import { kindOf } from "../scenarios/known_failures.ts";
 import type { Scenario } from "../scenarios/scenario.ts";
 import { type Attempt, ATTEMPTS, mayHaveLost } from "./attempts.ts";
+import { violatedOfKind } from "./failures.ts";
 import type { ReplayCounts } from "./result.ts";
 import type { Tally } from "./tally.ts";
-import { verdictOf } from "./verdict.ts";
+import { type RunVerdict, verdictOf } from "./verdict.ts";
 
 /** One plan that is run several times, side by side. */
 export class Replay {
@@ -80,7 +82,25 @@ export class Replay {
     await Promise.all(Array.from({ length: this.#wanted }, async () => {
       while (isWanted()) if (await pool.use(runOn)) return;
     }));
-    if (this.#counts.failures === 0) this.#noteShortfall();
+    if (!this.#hasRecurred) this.#noteShortfall();
+  }
+
+  /** Has a run failed as the saved run did? Any other failure may be known, and then decides nothing. */
+  get #hasRecurred(): boolean {
+    const { rate } = this.#plan;
+    return this.violations.values().some(({ run }) =>
+      rate === undefined || violatedOfKind(run, kindOf(rate.rule)).length > 0
+    );
+  }
+
+  /** A run that has not checked the saved rule says nothing about it. */
+  #verdictOf(run: Run): RunVerdict {
+    const verdict = verdictOf(this.scenario, run);
+    const rule = this.#plan.rate?.rule;
+    const checked = [...run.values!.invariants, ...run.protocol?.report.invariants ?? []];
+    const isChecked = rule === undefined || checked.some(({ id }) => id === rule);
+    if (isChecked || verdict.verdict !== "passed") return verdict;
+    return { verdict: "unknown", reason: `the saved run violated ${rule}, which was not checked` };
   }
 
   /** Counts a run. Returns true if it needs no repeat. */
@@ -89,7 +109,7 @@ export class Replay {
       this.#counts.cut++;
       return false;
     }
-    const verdict = verdictOf(this.scenario, run);
+    const verdict = this.#verdictOf(run);
     if (verdict.verdict === "violated") {
       this.#counts.failures++;
       const rules = run.violated.map(({ id }) => id).join();
@@ -114,10 +134,16 @@ export class Replay {
       const { run, verdict } = this.#firstInconclusive!;
       if (passes === 0) this.tally.add(run, verdict);
       else this.tally.addDoubt(run, verdict.reason!);
-    } else if (needed === Infinity) this.tally.addMissingRun("the failure has never recurred");
-    else {
-      const limit = this.#isCut ? "the time was up" : "--runs allows no more";
-      this.tally.addMissingRun(`a pass needs ${countOf(needed, "run")}, and ${limit}`);
+    } else if (needed === Infinity) {
+      const lack = saved!.runs > 0 ? "has never recurred" : "has no measured rate";
+      this.tally.addMissingRun(`the failure ${lack}`);
+    } else {
+      this.tally.addMissingRun(`a pass needs ${countOf(needed, "run")}, and ${this.#whyEnded}`);
     }
+  }
+
+  get #whyEnded(): string {
+    if (this.#counts.failures > 0) return "a known failure has ended the replay";
+    return this.#isCut ? "the time was up" : "--runs allows no more";
   }
 }

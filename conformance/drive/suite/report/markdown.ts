@@ -194,7 +194,9 @@ function recurrenceLines(
 
 function reproductionLines({ storeFile, replayOf }: ReportContext): string[] {
   return [
-    ...storeFile ? [`\`${storeFile}\` opens the store, and has all its settings.`] : [],
+    ...storeFile
+      ? [`\`${storeFile}\` opens the store. Set the same environment variables, if it reads any.`]
+      : [],
     `With Redoubt, where \`${FOLDER}\` is the folder of this report:`,
     ...codeBlock("sh", [replayOf(FOLDER, storeFile && `${FOLDER}/${storeFile}`)]),
   ];

@@ -19,7 +19,7 @@ function measuredText(rate: Recurrence): string {
   const needed = runsNeededFor(rate);
   const count = `failed again in ${recurrenceText(rate)}`;
   if (needed !== undefined) {
-    return `${count}, so it shows in ${countOf(needed, "run")} ${PROBABILITY}`;
+    return `${count}, so it shows within ${countOf(needed, "run")} ${PROBABILITY}`;
   }
   const lack = rate.runs > 0 ? count : "was not run again";
   return `${lack}, so no replay can pass. To measure its rate, replay it before the fix with --shrink 300`;
@@ -27,7 +27,7 @@ function measuredText(rate: Recurrence): string {
 
 /** What has become of each run of a replay. */
 function countsText({ runs, failures, passes, inconclusive, cut }: ReplayCounts): string {
-  const others = Object.entries({ inconclusive, "cut short": cut })
+  const others = Object.entries({ inconclusive, "stopped unfinished": cut })
     .filter(([, count]) => count > 0).map(([word, count]) => `, ${count} ${word}`).join("");
   return `this replay made ${countOf(runs, "run")}: ${failures} failed, ${passes} passed${others}`;
 }

@@ -60,7 +60,8 @@ export function detailOf(result: ScenarioResult): string {
   const size = `${runs > 1 ? `${countOf(runs, "run")}, ` : ""}${countOf(commits, "commit")}`;
   const extent = [size, ...coverageText(result)].join(": ");
   const detail = printable(reason?.split("\n")[0] ?? failure?.rules[0] ?? extent);
-  return replays && replays.runs > 0 ? `${detail}; failed ${recurrenceText(replays)}` : detail;
+  const finished = replays && { runs: replays.runs - replays.cut, failures: replays.failures };
+  return finished?.runs ? `${detail}; failed ${recurrenceText(finished)}` : detail;
 }
 
 /** One scenario in one line. */

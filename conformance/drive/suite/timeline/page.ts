@@ -16,9 +16,6 @@ export const PAGE_FILE = "timeline.html";
 /** The number of places along a lane at which commits are drawn. */
 const PLACES_OF_COMMITS = 4000;
 
-/** How many characters of a log line the page has. */
-const LONGEST_LINE = 1000;
-
 function escaped(text: string): string {
   return text.replace(/[&<>"]/g, (character) => `&#${character.charCodeAt(0)};`);
 }
@@ -55,7 +52,7 @@ function laneOf(node: string, run: Run, timeline: RunTimeline, notable: Set<Entr
       barOf("citation", { from: first!.time, to: last!.time }, name, end)
     ),
     ...notable.values().filter(isOwn).map(({ time, text }) =>
-      barOf("notable", { from: time, to: time }, text.slice(0, LONGEST_LINE), end)
+      barOf("notable", { from: time, to: time }, text, end)
     ),
   ];
   return `<div class="lane"><b>${escaped(node)}</b>${commitsOf(node, run, timeline)}${
@@ -67,7 +64,7 @@ function laneOf(node: string, run: Run, timeline: RunTimeline, notable: Set<Entr
 function paneOf(title: string, entries: readonly Entry[], notable: Set<Entry>): string {
   const items = entries.map((entry) => {
     const { time, kind } = entry;
-    const text = (kind === "log" ? entry.text : entryText(entry)).slice(0, LONGEST_LINE);
+    const text = kind === "log" ? entry.text : entryText(entry);
     return `<li class="${notable.has(entry) ? "notable" : kind}" data-time="${time}">` +
       `<time>${time.toFixed(3)}</time>${escaped(text)}</li>`;
   });

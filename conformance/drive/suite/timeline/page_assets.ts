@@ -20,7 +20,7 @@ button { padding: 3px 10px; font: inherit; }
 #axis, .lane { position: relative; height: 20px; font-size: 11px; }
 #axis span { position: absolute; padding-left: 3px; border-left: 1px solid #8c959f; white-space: nowrap; }
 .lane { height: 62px; border-top: 1px solid #c9d1d9; }
-.lane b { position: sticky; left: 0; z-index: 2; padding: 1px 6px; font-size: 13px; color: #fff; background: #1c2128; }
+.lane b { position: sticky; left: 0; z-index: 2; display: inline-block; margin-top: 44px; padding: 0 6px; font-size: 13px; pointer-events: none; color: #fff; background: #1c2128; }
 .bar { position: absolute; box-sizing: border-box; min-width: 3px; height: 16px; overflow: clip; text-indent: 3px; white-space: nowrap; }
 .bar.writer { top: 2px; }
 .bar.fault { top: 19px; border-right: 1px solid #fff; }
