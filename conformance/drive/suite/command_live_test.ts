@@ -50,7 +50,10 @@ Deno.test("a store that never syncs fails by its crash states where the machine 
   const drive = [pathOf("../../cli.ts"), "drive", `${LOG_FILE}#unsynced-log`, ...options];
   const args = ["--bounding-set", "-sys_admin", Deno.execPath(), "run", "-A", ...drive];
   const { code, stdout } = await new Deno.Command("setpriv", { args }).output();
-  assertMatch(new TextDecoder().decode(stdout), /Cause +write\(log, .*\) was not synced before/);
+  assertMatch(
+    new TextDecoder().decode(stdout),
+    /Cause .*\n +write\(log, .*\) was not synced before/,
+  );
   assertEquals(code, 1);
 });
 

@@ -245,6 +245,5 @@ Deno.test("without root, etcd passes the crash and partition scenarios, and powe
     const options = ["--only", only, "--skip", "feeds", "--allow-unknown"];
     const { stdout, stderr } = await driveAsUser(folder, "etcd", ...options);
     assertEquals(stdout.match(/^ {2}passed +\w+-/gm)?.length, 2, stdout + stderr);
-    assertMatch(stdout, /needs root/);
-    assertMatch(stdout, /the caller/);
+    assertMatch(stdout, /Untested +power cut: needs root/);
   }));
