@@ -139,8 +139,12 @@ class Shrinker {
     });
   }
 
+  get #spentShare(): number {
+    return (performance.now() - this.#began) / (this.limits.seconds * 1000);
+  }
+
   #hasTime(share: number): boolean {
-    return performance.now() < this.#began + share * this.limits.seconds * 1000;
+    return this.#spentShare < share;
   }
 
   /** Runs the windows and the whole schedule in turns, until one has failed often enough to be adopted. */
@@ -247,7 +251,9 @@ class Shrinker {
       if (hasFailed) rate.failures++;
       return false;
     };
-    const isWanted = () => this.#hasTime(this.#searchShare + SHARES.measurement);
+    // The last runs of the search may have ended late, and a failure without a rate cannot be replayed.
+    const searched = Math.max(this.#searchShare, this.#spentShare);
+    const isWanted = () => this.#hasTime(searched + SHARES.measurement);
     const run = { plan: this.plan, isWanted, onEnd };
     const runUpTo = (total: number) =>
       Promise.all(Array.from({ length: total - rate.runs }, () => this.start(run)));

@@ -1,5 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
+import { setTimeout as sleep } from "node:timers/promises";
 import { Random } from "../../../checker/mod.ts";
 import { losingStore, resultOfSchedule } from "../testing/stores.ts";
 import { windowsIn } from "./episodes.ts";
@@ -67,6 +68,17 @@ describe("the shrinker finds the shortest schedule that still fails", () => {
 
   it("a schedule is not called minimal if the time for shrinking has run out", async () => {
     assertEquals((await shrunkBy(hasCause, { seconds: 0 })).isMinimal, false);
+  });
+
+  it("the rate is measured even if a run of the search has outlasted the time", async () => {
+    let runs = 0;
+    const { again } = await shrunk({ seed: 1, steps: parseSchedule(SCHEDULE) }, async (run) => {
+      if (!run.isWanted()) return;
+      runs++;
+      if (runs === 1) await sleep(1100);
+      run.onEnd(true);
+    }, { isVirtual: false, seconds: 1 });
+    assertEquals(again, { runs: 5, failures: 5 });
   });
 
   it("an episode that fails only if it is repeated is saved as a repeated block", async () => {

@@ -38,7 +38,8 @@ async function awaitTakeover({ session, nodes }: Operator): Promise<void> {
   const line = clients.history.length;
   const began = connection.now;
   const end = began + Math.min(PATIENCE * (measuredTakeover ?? Infinity), session.recovery);
-  const isOver = () => clients.hasCommittedAfter(line) || nodes.faultCount > faultCount;
+  const isOver = () =>
+    clients.hasCommittedAfter(line) || nodes.faultCount > faultCount || session.isCut();
   using _ = clients.atLeastOne();
   while (!isOver() && connection.now < end) {
     await nodes.replaceFaultyWriter();
