@@ -3,9 +3,10 @@
  *
  * @module
  */
+import { HEAL_ALL } from "../schedule/step.ts";
 import type { Profile } from "./generator.ts";
 import type { Draft } from "../steps/draft.ts";
-import { commitStep, HEAL_ALL } from "../steps/walk.ts";
+import { commitStep } from "../steps/walk.ts";
 import { STEPS } from "../steps/mod.ts";
 import { CUT_ALL } from "../steps/power_cuts.ts";
 import { WRITER } from "../schedule/node_sets.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { isDuring, isInjection, isOnVolume, partsOf, type Step } from "./step.ts";
+import { HEAL_ALL, isDuring, isInjection, isOnVolume, partsOf, type Step } from "./step.ts";
 
 /** A step of a failing run. */
 export interface TimedStep {
@@ -26,8 +26,6 @@ export interface Window {
 
 /** The repeats of a block should fill this many seconds, within these numbers. */
 const REPEATS = { seconds: 6, least: 2, most: 8 };
-
-const HEAL_ALL: Step = { do: "heal", on: { kind: "all" } };
 
 /** Does a step end all faults? */
 export const endsEpisode = ({ do: verb, on }: Step) => verb === "heal" && on?.kind === "all";

@@ -61,8 +61,11 @@ const MOST_TRIES = 4;
 /** The runs that measure a rate, if all of them fail, and otherwise. */
 const MEASURED = { steady: 5, flaky: 20 };
 
-/** The least and the most share of the time for the search, and the share after it in which measuring runs begin. */
-const SHARES = { leastSearch: 0.35, mostSearch: 0.7, measurement: 0.15 };
+/**
+ * Shares of the time for shrinking: the least and the most for the search, the share after the search in
+ * which measuring runs begin, and the share by which those runs may overrun.
+ */
+const SHARES = { leastSearch: 0.35, mostSearch: 0.7, measurement: 0.15, overtime: 0.1 };
 
 /** The search leaves this many times the duration of the failing run for the runs that measure the rate. */
 const RUNS_TO_RESERVE = 1.3;
@@ -254,7 +257,10 @@ class Shrinker {
     // The last runs of the search may have ended late, and a failure without a rate cannot be replayed.
     const searched = Math.max(this.#searchShare, this.#spentShare);
     const isWanted = () => this.#hasTime(searched + SHARES.measurement);
-    const run = { plan: this.plan, isWanted, onEnd };
+    // A run that is cut counts as one without a failure, which can only make a replay stricter.
+    const isCut = () =>
+      !this.#hasTime(Math.max(1, searched + SHARES.measurement) + SHARES.overtime);
+    const run = { plan: this.plan, isWanted, isCut, onEnd };
     const runUpTo = (total: number) =>
       Promise.all(Array.from({ length: total - rate.runs }, () => this.start(run)));
     const isKnownAsFlaky = this.#tries > 1 && !this.limits.isVirtual;
@@ -266,18 +272,20 @@ class Shrinker {
   /** For each variant that there is time for: does the best plan pass with another value? */
   async tryVariants(): Promise<Record<string, boolean>> {
     const { plan, limits: { variants = [] } } = this;
-    const needsVariant: Record<string, boolean> = {};
+    const hasPassed = new Map<string, boolean>();
     await Promise.all(variants.map(async ([name, values]) => {
       const other = values.find((value) => value !== plan.variant?.[name]);
       if (other === undefined) return;
       const onEnd = (hasFailed: boolean) => {
-        needsVariant[name] = !hasFailed;
+        hasPassed.set(name, !hasFailed);
         return false;
       };
       const variant = { ...plan.variant, [name]: other };
       await this.start({ plan: { ...plan, variant }, isWanted: () => this.#hasTime(1), onEnd });
     }));
-    return needsVariant;
+    // The runs end in any order, and a report names the variants in the order of the store's file.
+    const tried = variants.map(([name]) => name).filter((name) => hasPassed.has(name));
+    return Object.fromEntries(tried.map((name) => [name, hasPassed.get(name)!]));
   }
 }
 

@@ -81,6 +81,24 @@ describe("the shrinker finds the shortest schedule that still fails", () => {
     assertEquals(again, { runs: 5, failures: 5 });
   });
 
+  it("a measuring run that outlasts the time is cut, and counts as no failure", async () => {
+    const { again } = await shrunk({ seed: 1, steps: parseSchedule(SCHEDULE) }, async (run) => {
+      if (!run.isWanted()) return;
+      while (!run.isCut!()) await sleep(10);
+      run.onEnd(false);
+    }, { isVirtual: false, seconds: 0.5 });
+    assertEquals(again, { runs: 20, failures: 0 });
+  });
+
+  it("variants are reported in the order of the store's file, whichever run ends first", async () => {
+    const variants = [["layout", ["rows"]], ["cache", ["small"]]] as const;
+    const { needsVariant } = await shrunk({ seed: 1, steps: [] }, async (run) => {
+      if (run.plan.variant?.["layout"]) await sleep(20);
+      if (run.isWanted()) run.onEnd(true);
+    }, { isVirtual: false, seconds: 60, variants });
+    assertEquals(Object.keys(needsVariant!), ["layout", "cache"]);
+  });
+
   it("an episode that fails only if it is repeated is saved as a repeated block", async () => {
     const schedule = `roam; heal all; ${"pause writer; linger 9; heal all; ".repeat(9)}` +
       "commit 1; crash writer; linger 5; heal all";

@@ -36,6 +36,9 @@ export interface Step extends StepArguments {
 /** The steps of one run. */
 export type Schedule = readonly Step[];
 
+/** The step that ends all faults. */
+export const HEAL_ALL: Step = { do: "heal", on: ALL };
+
 /** An operation of which a store may have several kinds. */
 export type KindedOperation =
   & { readonly volume: string; readonly kind?: string }

@@ -15,10 +15,10 @@ import type { Nodes } from "../run/nodes.ts";
 import type { OperatorSession } from "../run/session.ts";
 import type { Draft, Episode, Move } from "./draft.ts";
 import { type Subject, verb } from "./subject.ts";
-import { commitStep, HEAL_ALL, meanwhile } from "./walk.ts";
+import { commitStep, meanwhile } from "./walk.ts";
 import type { Operator } from "../run/operator.ts";
 import { whyNoRequest } from "../schedule/support.ts";
-import type { Schedule, Step, StepArguments } from "../schedule/step.ts";
+import { HEAL_ALL, type Schedule, type Step, type StepArguments } from "../schedule/step.ts";
 
 /** A time is a whole number of milliseconds, so a moment keeps this distance from its two ends. */
 const ROUNDING_MS = 2;

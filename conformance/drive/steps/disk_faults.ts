@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { StepArguments } from "../schedule/step.ts";
-import { commitStep, HEAL_ALL, walk } from "./walk.ts";
+import { HEAL_ALL, type StepArguments } from "../schedule/step.ts";
+import { commitStep, walk } from "./walk.ts";
 import type { Draft, Episode } from "./draft.ts";
 import type { Subject } from "./subject.ts";
 import { drawFaulty, proposeFault, verbsOfFaults } from "./faults.ts";

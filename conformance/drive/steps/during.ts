@@ -7,6 +7,7 @@ import { INTERCEPT_CALL, isAlone, whyNoRequest } from "../schedule/support.ts";
 import {
   type CompoundStep,
   type During,
+  HEAL_ALL,
   isDuring,
   needsBucket,
   nodesAtPoint,
@@ -18,7 +19,7 @@ import {
 import type { Store } from "../api/adapter.ts";
 import type { Action, Subject, Verb } from "./subject.ts";
 import type { Draft, Episode } from "./draft.ts";
-import { commitStep, HEAL_ALL, proposeOperation } from "./walk.ts";
+import { commitStep, proposeOperation } from "./walk.ts";
 import { drawFaulty, drawTargets, proposeFault, whyNoTarget } from "./faults.ts";
 import { actionAtPoint, takeCompound } from "../run/during.ts";
 import { crash, wipe } from "../faults/of_nodes.ts";

@@ -24,9 +24,9 @@ import {
 } from "../schedule/node_sets.ts";
 import { type Fault, faultNamed, FAULTS, requestOf } from "../faults/of_nodes.ts";
 import { INTERCEPT_MESSAGE, isAlone, whyNoRequest } from "../schedule/support.ts";
-import { commitStep, exchangeFault, HEAL_ALL } from "./walk.ts";
+import { commitStep, exchangeFault } from "./walk.ts";
 import { Health, losesData } from "../../../spec/history/mod.ts";
-import type { Step } from "../schedule/step.ts";
+import { HEAL_ALL, type Step } from "../schedule/step.ts";
 import type { Store } from "../api/adapter.ts";
 import { hasMechanism, whyNotTolerated } from "../schedule/mechanisms.ts";
 

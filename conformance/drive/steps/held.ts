@@ -7,7 +7,7 @@
 import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
 import type { ListOperation, Reply } from "../api/adapter.ts";
 import { impossible, type Miss, missOf, REJECTED_BESIDE } from "../schedule/miss.ts";
-import { faultOf, isInjection, type Schedule, type Step } from "../schedule/step.ts";
+import { faultOf, HEAL_ALL, isInjection, type Schedule, type Step } from "../schedule/step.ts";
 import { awaitCommits } from "../run/commits.ts";
 import type { Nodes } from "../run/nodes.ts";
 import type { OperatorSession } from "../run/session.ts";
@@ -15,7 +15,7 @@ import type { Episode } from "./draft.ts";
 import { type Subject, verb } from "./subject.ts";
 import { whyNoRequest } from "../schedule/support.ts";
 import type { OpenWork, Operator } from "../run/operator.ts";
-import { HEAL_ALL, meanwhile, repairAll } from "./walk.ts";
+import { meanwhile, repairAll } from "./walk.ts";
 
 /** A store may put its writes into a transaction, a released savepoint and an open one. */
 const WRITES = 3;

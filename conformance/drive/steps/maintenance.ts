@@ -3,10 +3,11 @@
  *
  * @module
  */
+import { HEAL_ALL } from "../schedule/step.ts";
 import type { Episode } from "./draft.ts";
 import { type Subject, verb } from "./subject.ts";
 import { DrawnVolumes, ON_A_VOLUME } from "./drawn_volumes.ts";
-import { HEAL_ALL, proposeOperation } from "./walk.ts";
+import { proposeOperation } from "./walk.ts";
 
 const maintain = verb({
   ...ON_A_VOLUME,

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { HEAL_ALL } from "../schedule/step.ts";
 import {
   CHANGES_OF_WRITER,
   drawFollowers,
@@ -12,7 +13,6 @@ import {
 } from "./faults.ts";
 import { nodesIn, WRITER } from "../schedule/node_sets.ts";
 import type { Subject } from "./subject.ts";
-import { HEAL_ALL } from "./walk.ts";
 import type { Episode } from "./draft.ts";
 
 const SPLITS: Episode = {

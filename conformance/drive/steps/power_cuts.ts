@@ -6,10 +6,10 @@
 import { INSTANT_RESTART } from "./node_faults.ts";
 import type { Draft, Episode } from "./draft.ts";
 import type { Subject } from "./subject.ts";
-import { commitStep, HEAL_ALL, proposeOperation } from "./walk.ts";
+import { commitStep, proposeOperation } from "./walk.ts";
 import { ALL } from "../schedule/node_sets.ts";
 import { OUTAGES_IN_TURN, verbsOfFaults } from "./faults.ts";
-import type { Step } from "../schedule/step.ts";
+import { HEAL_ALL, type Step } from "../schedule/step.ts";
 import { cutPower } from "../faults/of_nodes.ts";
 
 export const CUT_ALL: Step = { do: cutPower.name, on: ALL };

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { HEAL_ALL } from "../schedule/step.ts";
 import {
   allBut,
   type NodeSet,
@@ -12,7 +13,7 @@ import {
 } from "../schedule/node_sets.ts";
 import { CUT_ALL } from "./power_cuts.ts";
 import { drawToleratedSet, verbsOfFaults } from "./faults.ts";
-import { commitStep, HEAL_ALL } from "./walk.ts";
+import { commitStep } from "./walk.ts";
 import type { Draft, Episode } from "./draft.ts";
 import type { Subject } from "./subject.ts";
 import { slowSync } from "../faults/of_nodes.ts";

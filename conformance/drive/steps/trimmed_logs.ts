@@ -3,10 +3,10 @@
  *
  * @module
  */
+import { HEAL_ALL } from "../schedule/step.ts";
 import { impossible, type Miss, unsupported } from "../schedule/miss.ts";
 import { drawToleratedSet, exchangeOutages, proposeFault } from "./faults.ts";
 import type { Operator } from "../run/operator.ts";
-import { HEAL_ALL } from "./walk.ts";
 import { WRITER } from "../schedule/node_sets.ts";
 import type { Draft, Episode } from "./draft.ts";
 import { awaitCommits } from "../run/commits.ts";

@@ -4,11 +4,9 @@
  *
  * @module
  */
-import { ALL, allBut, WRITER } from "../schedule/node_sets.ts";
-import type { Step } from "../schedule/step.ts";
+import { allBut, WRITER } from "../schedule/node_sets.ts";
+import { HEAL_ALL, type Step } from "../schedule/step.ts";
 import type { Draft } from "./draft.ts";
-
-export const HEAL_ALL: Step = { do: "heal", on: ALL };
 
 /** The step that waits for some commits. */
 export const commitStep = (count: number): Step => ({ do: "commit", count });
