@@ -24,6 +24,8 @@ export interface Claims {
   readonly nodes: readonly Placement[];
   /** Where writers hold no data: the instances that can be the writer, or their number. */
   readonly instances: number | readonly Placement[];
+  /** The nodes that neither hold data nor take transactions, such as a monitor. */
+  readonly arbiters?: readonly Placement[] | undefined;
   /** The node that is always the writer. */
   readonly fixedLeader?: string | undefined;
   /** The nodes that may be out of service, return empty, or return with older contents. */
@@ -49,13 +51,17 @@ export interface FeedClaims {
   readonly repeats?: boolean;
   /** True if the store trims its log by itself, so that it may refuse any old position. */
   readonly expires?: boolean;
+  /** True if one change may have all the writes of several commits, with its appends in any order. */
+  readonly mergesCommits?: boolean;
   /** True if a reader goes on silently after a backtrack, and must be started anew. */
   readonly hidesBacktracks?: boolean;
 }
 
-/** The instances without data that have a name and an availability zone. */
-export function namedInstances({ instances }: Pick<Claims, "instances">): readonly Placement[] {
-  return typeof instances === "number" ? [] : instances;
+/** The nodes without data that have a name and an availability zone: the instances, and then the arbiters. */
+export function nodesWithoutData(
+  { instances, arbiters = [] }: Pick<Claims, "instances" | "arbiters">,
+): readonly Placement[] {
+  return [...typeof instances === "number" ? [] : instances, ...arbiters];
 }
 
 /**
@@ -90,6 +96,7 @@ export function wrongFieldOf(claims: Partial<Claims> | undefined): string | unde
     consistency: LEVELS.includes(claims?.consistency!),
     nodes: arePlaced(claims?.nodes),
     instances: Number.isInteger(claims?.instances) || arePlaced(claims?.instances),
+    arbiters: arePlaced(claims?.arbiters ?? []),
     tolerates: [down, wiped, reverted].every((one) => TOLERANCES.includes(one)),
     recoverySeconds: typeof claims?.recoverySeconds === "number",
   };

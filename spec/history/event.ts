@@ -156,6 +156,10 @@ export interface HistoryEvent {
   readonly peers?: readonly string[];
   /** Which packets of `node` a partition drops: `in`, `out` or `both`. It is not checked. */
   readonly direction?: string;
+  /** How far a `step-clock` puts the wall clock of `node` ahead. It is not checked. Unit: seconds. */
+  readonly offset?: number;
+  /** The version that a `set-version` gives to `node`. It is not checked. */
+  readonly version?: string;
   /** The system call that a fault has met, such as `read(db/000003.log)`. It is not checked. */
   readonly call?: string;
   /** The archived object that a `hide-object` has taken away. It is not checked. */
@@ -213,6 +217,7 @@ const FAULTS: readonly string[] = [
 export const HARMLESS_VERBS: readonly string[] = [
   ...["expire", "maintain", "stop-archiver", "start-archiver", "hide-object", "return-object"],
   ...["begin", "prepare", "commit-held", "roll-back-held"],
+  ...["set-version", "force-recovery"],
 ];
 
 /** The operations that are no transactions. */

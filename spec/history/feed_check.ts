@@ -70,7 +70,8 @@ interface KeyCopy {
 
 /** May a store have discarded a part of its log because of this request? */
 function mayTrimLog({ f, effect }: HistoryEvent): boolean {
-  return f === "maintain" || f === "backtrack" || f === "wipe" || !!effect && losesData(effect);
+  const isTrimming = ["maintain", "backtrack", "wipe", "force-recovery"].includes(f!);
+  return isTrimming || !!effect && losesData(effect);
 }
 
 /** The check of one reading. */
@@ -88,6 +89,8 @@ class ReadingCheck {
   readonly #deliveries = new Map<Write, Delivery>();
   /** The value whose transaction began last, among those received. */
   #newest: Delivery | undefined;
+  /** The value that was {@link #newest} before the present change. */
+  #newestBefore: Delivery | undefined;
   /** True from a resume until the next new value, if the store declares that it repeats then. */
   #isReplaying = false;
   #mayCompensate = false;
@@ -138,6 +141,7 @@ class ReadingCheck {
 
   #take(change: Change): void {
     if (change.resume) this.#isReplaying = this.#claims.repeats === true;
+    this.#newestBefore = this.#newest;
     const branch = this.#newest?.write.by.branch;
     const arrived: Delivery[] = [];
     for (const step of change.writes) {
@@ -207,10 +211,14 @@ class ReadingCheck {
   }
 
   #checkOrder(delivery: Delivery): void {
-    const { write } = delivery;
-    const last = this.#copyOf(write.key).arrivals.at(-1);
+    const { write, change } = delivery;
+    // The values of a merged change have no order among themselves.
+    const { mergesCommits } = this.#claims;
+    const { arrivals } = this.#copyOf(write.key);
+    const last = arrivals.findLast((one) => !mergesCommits || one.change !== change);
+    const newest = mergesCommits ? this.#newestBefore : this.#newest;
     const previous = last?.write && last;
-    const later = [previous, this.#hasOneOrder ? this.#newest : undefined]
+    const later = [previous, this.#hasOneOrder ? newest : undefined]
       .find((one) => one && this.#writes.isBefore(write, one.write));
     this.#tally.count("feed-keeps-order");
     if (later && this.#isOwed(write)) {

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { type Claims, covers, namedInstances, type Placement } from "./claims.ts";
+import { type Claims, covers, nodesWithoutData, type Placement } from "./claims.ts";
 import { type Effect, kills } from "./effects.ts";
 import { type HistoryEvent, type Outcome, REMEDIES } from "./event.ts";
 
@@ -40,11 +40,11 @@ export class Health {
    */
   readonly removed: Map<string, "ok" | "unknown"> = new Map();
   readonly #open = new Set<OpenRequest>();
-  /** The storage nodes and the named instances. */
+  /** The storage nodes, the named instances and the arbiters. */
   readonly #placed: readonly Placement[];
 
   constructor(readonly claims: Claims) {
-    this.#placed = [...claims.nodes, ...namedInstances(claims)];
+    this.#placed = [...claims.nodes, ...nodesWithoutData(claims)];
   }
 
   /** Notes the invocation of a request, and returns the function that notes its completion. */
@@ -140,8 +140,9 @@ export class Health {
 
   /** Is an instance left that could be the writer? Always true if writers are storage nodes. */
   get hasWriterLeft(): boolean {
-    const { instances, nodes } = this.claims;
-    const faulty = [...this.faulty.keys()].filter((node) => !nodes.some(isNamed(node)));
+    const { instances, nodes, arbiters = [] } = this.claims;
+    const others = [...nodes, ...arbiters];
+    const faulty = [...this.faulty.keys()].filter((node) => !others.some(isNamed(node)));
     const count = typeof instances === "number" ? instances : instances.length;
     return faulty.length < Math.max(1, count);
   }

@@ -11,7 +11,7 @@ export {
   type Claims,
   covers,
   type FeedClaims,
-  namedInstances,
+  nodesWithoutData,
   type Placement,
   type Tolerance,
 } from "./claims.ts";

@@ -46,6 +46,8 @@ export interface Node extends StorageNode {
   readonly dir: string;
   /** A folder for logs and traces. No fault touches it, and it is kept with a failed run. */
   readonly logs: string;
+  /** Which of the store's `versions` the node is to run, or empty. `install` and `setUp` get the older. */
+  readonly version: string;
   /** True while the node's servers run, even if they are paused. False once one has exited. */
   readonly isRunning: boolean;
   /** True if the node runs, has no fault, and was not removed from the members. */
@@ -145,6 +147,9 @@ export interface StoreBasics<Target> extends
     | "consistency"
     | "commitsTo"
     | "survivesPowerCuts"
+    | "needsSynchronizedClocks"
+    | "versions"
+    | "canDowngrade"
     | "backgroundMaintenance"
     | "bystander"
     | "scratch"
@@ -225,6 +230,8 @@ export interface ServerStore<State = unknown>
     Pick<Hello, "replicas" | "fixedLeader" | "trimsLogAfter"> {
   /** The main role always holds data. */
   readonly holdsData?: never;
+  /** The main role takes the transactions, unless the store has instances. */
+  readonly takesTransactions?: never;
   /** The further roles by name, such as instances without data, or a second daemon on a node. */
   readonly roles?: Readonly<Record<string, Role<NoInfer<State>>>>;
   /**
@@ -270,6 +277,18 @@ export interface ServerStore<State = unknown>
   failover?(cluster: Cluster<NoInfer<State>>, to: Node | undefined): unknown;
   /** Asks a node's servers to shut down cleanly. The testbed waits until they have exited. */
   close?(node: Node, cluster: Cluster<NoInfer<State>>): unknown;
+  /**
+   * Is a running node ready for faults, as a standby is once it has caught up? A run begins when all nodes
+   * are ready, and a node's fault has ended when that node is. An exception means that it is not.
+   */
+  ready?(node: Node, cluster: Cluster<NoInfer<State>>): unknown;
+  /**
+   * The store's own procedure for a lost quorum. No node runs when it is called. It may start nodes, and
+   * all are killed and started again afterwards. Repeated until it does not throw. Needs `writer`.
+   *
+   * @param last The last writer. It has every acknowledged commit, and some that were pending.
+   */
+  forceRecovery?(cluster: Cluster<NoInfer<State>>, last: Node): unknown;
   /** Called when a node's fault has ended, for example to make a former primary a replica. */
   rejoin?(node: Node, cluster: Cluster<NoInfer<State>>): unknown;
   /**
@@ -308,8 +327,9 @@ export interface EmbeddedStore<Database> extends Omit<StoreBasics<Database>, "co
    *
    * @param bucket Only for a store with a `bucket`: how this connection reaches the bucket.
    * @param variant This run's value for each of the store's `variants`.
+   * @param version Which of the store's `versions` this connection is to use, or empty.
    */
-  open(dir: string, bucket: Bucket, variant: Variant): Eventually<Database>;
+  open(dir: string, bucket: Bucket, variant: Variant, version: string): Eventually<Database>;
   /** Closes a connection cleanly. Once all are closed, the process is killed. */
   close?(database: Database): unknown;
   /** Runs the operations as one transaction. An exception means that the outcome is unknown. */

@@ -16,6 +16,11 @@ export interface Hello {
    * have no fixed names. The store must commit while one of them has no fault. Default: `1`.
    */
   readonly instances?: number | readonly StorageNode[];
+  /**
+   * The nodes that neither hold data nor take transactions, such as a monitor. They get
+   * faults, and count for `tolerates.down`.
+   */
+  readonly arbiters?: readonly StorageNode[];
   /** Only with the capability `start`: the roles besides `server`, which runs on `nodes`. */
   readonly roles?: Readonly<Record<string, RoleDeclaration>>;
   /** The node that is always the writer. The store need not commit while that node has a fault. */
@@ -31,6 +36,18 @@ export interface Hello {
    * `true`.
    */
   readonly survivesPowerCuts?: boolean;
+  /**
+   * True if the store may lose commits or break its consistency when a wall clock steps. No
+   * clock is then stepped. Default: `false`.
+   */
+  readonly needsSynchronizedClocks?: boolean;
+  /** The names of an older and a newer version, between which nodes change. */
+  readonly versions?: readonly string[];
+  /**
+   * False if a node must never go back from the newer of the `versions` to the older. Default:
+   * `true`.
+   */
+  readonly canDowngrade?: boolean;
   /**
    * The files in a node's folder that hold no data, such as `*-shm` or `logs/*`. Crash states
    * leave them out. A pattern without a slash matches in every folder.
@@ -147,6 +164,11 @@ export interface RoleDeclaration {
    * instance, and the instances then take all transactions. Default: true.
    */
   readonly holdsData?: boolean;
+  /**
+   * False for a role without data that is no instance either, such as a monitor. Its nodes are
+   * arbiters.
+   */
+  readonly takesTransactions?: false;
   /** What the role tolerates. The store tolerates only what all of its roles tolerate. */
   readonly tolerates?: Tolerances;
 }
@@ -176,6 +198,11 @@ export interface KnownFailure {
    * `fault` stands for any fault of a node.
    */
   readonly after: readonly string[];
+  /**
+   * Text that a server prints when this failure happens. A run whose logs lack it is not
+   * excused.
+   */
+  readonly log?: string;
   /** Why the store fails. The report shows it. */
   readonly cause: string;
 }
@@ -202,6 +229,11 @@ export interface FeedLiberties {
    * maintenance, a backtrack or the loss of a disk.
    */
   readonly expires?: boolean;
+  /**
+   * True if one change may have all the writes of several commits, with its appends in any
+   * order.
+   */
+  readonly mergesCommits?: boolean;
   /** True if a reader goes on silently after a backtrack. Readers then begin anew after each. */
   readonly hidesBacktracks?: boolean;
 }
@@ -475,7 +507,10 @@ export interface Requests {
     readonly seed: number;
     /** True if `events` will be requested. */
     readonly events: boolean;
-    /** The requests for faults that the run may make, and `restore` if it may make that. */
+    /**
+     * The requests for faults that the run may make, and `restore` and `set-version` if it may
+     * make those.
+     */
     readonly faults: readonly string[];
     /**
      * Only if the hello has `batches`: the number of this run in its batch. Slot 0 begins a
@@ -624,6 +659,24 @@ export interface Requests {
    */
   readonly "add-member": OnNode;
   /**
+   * Sets the version that a killed node runs from its next start. A run that announces this
+   * request in `reset` begins on the older version, and any other run on the newer.
+   */
+  readonly "set-version": OnNode & {
+    /** One of the hello's `versions`. */
+    readonly version: string;
+    /** For a library: `c1` or `c2`. Default: both. */
+    readonly connection?: string;
+  };
+  /**
+   * Runs the store's procedure for a lost quorum. All nodes are killed, and stay so until
+   * their `restart`. The procedure may commit what was pending, and must keep what `node` has.
+   */
+  readonly "force-recovery": {
+    /** The last writer, which has every acknowledged commit. */
+    readonly node: string;
+  };
+  /**
    * A fault of a node: crash. Its processes are killed. The kernel keeps what they wrote,
    * synced or not.
    */
@@ -692,6 +745,14 @@ export interface Requests {
    * succeeds.
    */
   readonly "slow-sync": OnNode;
+  /** A fault of a node: clock step. */
+  readonly "step-clock": OnNode & {
+    /**
+     * How far the node's wall clock is ahead of the true time from now on, across restarts. 0
+     * sets it right. Unit: seconds.
+     */
+    readonly offset: number;
+  };
   /**
    * Ends every fault of a killed node, and starts it. A wiped node is `ok` once the store has
    * repaired it. A node that already runs is `ok`.
@@ -788,9 +849,13 @@ export interface Requests {
 /** The values of the fields that a {@link Hello} leaves out. */
 export const HELLO_DEFAULTS: Required<Omit<Hello, "name" | "nodes" | "fixedLeader" | "capabilities" | "tolerates">> = {
   instances: 1,
+  arbiters: [],
   roles: {},
   consistency: "strict-serializable",
   survivesPowerCuts: true,
+  needsSynchronizedClocks: false,
+  versions: [],
+  canDowngrade: true,
   scratch: [],
   knownFailures: [],
   unavailable: {},

@@ -13,6 +13,7 @@ type Fields = Readonly<Record<string, unknown>>;
 const OF_THE_TESTBED = [
   "capabilities",
   "instances",
+  "arbiters",
   "unavailable",
   "untestable",
   "jobs",
@@ -43,6 +44,7 @@ const SERVER = {
   functions: [
     ...["state", "install", "setUp", "start", "create", ...COMMON],
     ...["writer", "failover", "rejoin", "repair", "removeMember", "addMember", "events"],
+    ...["ready", "forceRecovery"],
   ],
 };
 
@@ -57,6 +59,7 @@ const NEEDS = [
   ["finish", "begin"],
   ["prepare", "begin"],
   ["failover", "writer"],
+  ["forceRecovery", "writer"],
   ["removeMember", "addMember"],
   ["addMember", "removeMember"],
   ["removeMember", "repair"],
@@ -107,6 +110,9 @@ function mistakeInRoles(store: Fields): string | undefined {
   }
   for (const [name, role] of [["server", store] as const, ...roles]) {
     if (!isFunction(role?.["start"])) return `the role ${name} needs a function \`start\``;
+    if (role["takesTransactions"] === false && role["holdsData"] !== false) {
+      return `the role ${name} has \`takesTransactions: false\`, which needs \`holdsData: false\``;
+    }
     const count = countOf(role);
     if (Number.isInteger(count) && count >= 1 && count <= MAX_NODES) continue;
     return `\`nodes\` is a number from 1 to ${MAX_NODES}, or a list of as many { name, az }`;

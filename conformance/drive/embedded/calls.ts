@@ -23,6 +23,7 @@ export type CallResult = TransactionResult | readonly FeedChange[];
 export interface Site {
   readonly dir: string;
   readonly variant: Variant;
+  readonly version: string;
   readonly bucket?: Bucket;
 }
 
@@ -46,6 +47,9 @@ export interface CallReply {
 
 /** The connection of a request that names none. */
 export const FIRST_CONNECTION = "c1";
+
+/** The connection that starts the second process of a store. */
+export const SECOND_CONNECTION = "c2";
 
 /** Where a process listens. With a site, it first opens {@link FIRST_CONNECTION} there. */
 export type ServingPlace = Pick<Node, "host" | "port"> & { readonly site?: Site };

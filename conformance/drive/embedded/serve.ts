@@ -46,11 +46,11 @@ class Connections {
   }
 
   /** Returns the database of a connection, which is opened on its first use. */
-  async open({ dir, bucket, variant }: Site, connection: string): Promise<unknown> {
+  async open({ dir, bucket, variant, version }: Site, connection: string): Promise<unknown> {
     const key = `${connection} ${dir}`;
     if (this.#databases.has(key)) return this.#databases.get(key);
     if (bucket !== undefined) Object.assign((await import("node:process")).env, bucket.variables);
-    this.#databases.set(key, await this.#store.open(dir, bucket!, watched(variant)));
+    this.#databases.set(key, await this.#store.open(dir, bucket!, watched(variant), version));
     return this.#databases.get(key);
   }
 

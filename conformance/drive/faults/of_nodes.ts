@@ -4,10 +4,10 @@
  *
  * @module
  */
-import type { Effect } from "../../../spec/history/effects.ts";
+import { type Effect, EFFECTS } from "../../../spec/history/effects.ts";
 
-/** What a fault may need of a machine: a network of its own, a relay in it, a kind of disk, or intercepted calls. */
-export type Feature = "network" | "relay" | "loop" | "strict" | "interceptor";
+/** What a fault may need of a machine: a network of its own, a relay in it, a kind of disk, intercepted calls, or a clock of its own. */
+export type Feature = "network" | "relay" | "loop" | "strict" | "interceptor" | "clock";
 
 /** A kind of fault. */
 export interface Fault {
@@ -104,6 +104,28 @@ export const slowSync: Fault = {
   effectOnWriter: "disk",
   isOnDisk: true,
   needs: "interceptor",
+};
+
+/** A clock step takes no node out of service, so it may come beside any other fault. */
+const CLOCK_STEP = {
+  title: "clock step",
+  request: "step-clock",
+  group: "clocks",
+  effect: "none",
+  follows: EFFECTS,
+  needs: "clock",
+} as const;
+
+export const clockBack: Fault = {
+  ...CLOCK_STEP,
+  name: "clock-back",
+  summary: "Its wall clock goes back, for all its programs and across restarts.",
+};
+
+export const clockForward: Fault = {
+  ...CLOCK_STEP,
+  name: "clock-forward",
+  summary: "Its wall clock goes forward, for all its programs and across restarts.",
 };
 
 /** What all partitions share. Clients reach every node during a partition. */
@@ -257,6 +279,8 @@ export const FAULTS: readonly Fault[] = [
     declaration: "a disk with older contents",
   },
   slowSync,
+  clockBack,
+  clockForward,
 ];
 
 /** The fault of this name, if there is one. */

@@ -44,7 +44,7 @@ import {
   type ServerStore,
   Unsupported,
 } from "../api/define_store.ts";
-import { frontendsAmong, nodesOf, tolerancesOf } from "./roles.ts";
+import { frontendsAmong, nodesOf, type Placement, tolerancesOf } from "./roles.ts";
 import { variantsRead } from "../api/variants_read.ts";
 import { notingWays } from "../api/ways.ts";
 import { copyTree } from "../testbed/files.ts";
@@ -112,6 +112,8 @@ export function testbedAdapter(
     heal: ({ node }) => driver.restore(node),
     "remove-member": ({ node }) => driver.removeMember(node),
     "add-member": ({ node }) => driver.restore(node),
+    "set-version": (request) => driver.setVersion(request),
+    "force-recovery": ({ node }) => driver.forceRecovery(node),
     failover: ({ to }) => driver.failOver(to),
     maintain: (request) =>
       driver.act(
@@ -151,12 +153,16 @@ async function helloOf(store: ServerStore, options: TestbedOptions): Promise<Hel
       ...store.restore && (store.archive?.folder || store.bucket) ? ["hide-object"] : [],
       ...store.removeMember ? ["remove-member"] : [],
       ...store.addMember ? ["add-member"] : [],
+      ...store.versions?.length ? ["set-version"] : [],
+      ...store.forceRecovery ? ["force-recovery"] : [],
       ...["inspect", "restart", "heal", ...faults.capabilities],
       ...actions.filter((name) => store[name] || name === "writer" && hasOneWriter),
     ],
     unavailable: {
       ...faults.unavailable,
       ...maintenance.length === 0 && { maintain: "the store has no `maintenance`" },
+      "set-version": "the store declares no `versions`",
+      "force-recovery": "the store has no `forceRecovery`",
       "hide-object": "the store has no `bucket`, and its `archive` no `folder`",
     },
     untestable: faults.untestable,
@@ -169,19 +175,21 @@ async function helloOf(store: ServerStore, options: TestbedOptions): Promise<Hel
 function declarationsOf(store: ServerStore): Hello {
   const { name, fixedLeader, replicas = false, roles = {} } = store;
   const all = nodesOf(store);
-  const placesWith = (holdsData: boolean) =>
-    all.filter((node) => node.holdsData === holdsData).map(({ name, az }) => ({ name, az }));
-  const instances = placesWith(false);
+  const placesOf = (isWanted: (node: Placement) => boolean) =>
+    all.filter(isWanted).map(({ name, az }) => ({ name, az }));
+  const arbiters = placesOf(({ isArbiter }) => isArbiter);
+  const instances = placesOf(({ holdsData, isArbiter }) => !holdsData && !isArbiter);
   const declarations = Object.entries(store).filter(([key]) => key in HELLO_DEFAULTS);
   const roleDeclarations = Object.entries(roles).map((
     [name, { start: _, ...role }],
   ) => [name, role]);
   return {
-    readsOnEveryNode: replicas && frontendsAmong(all).length === all.length,
+    readsOnEveryNode: replicas && frontendsAmong(all).length === all.length - arbiters.length,
     ...Object.fromEntries(declarations),
     name,
     bucket: Boolean(store.bucket),
-    nodes: placesWith(true),
+    nodes: placesOf(({ holdsData }) => holdsData),
+    arbiters,
     instances: instances.length > 0 ? instances : HELLO_DEFAULTS.instances,
     roles: Object.fromEntries(roleDeclarations),
     tolerates: tolerancesOf(store),
@@ -262,13 +270,13 @@ class Driver {
       await node.kill();
       await node.machine.replaceDisk(TEMPLATE);
       await node.start();
-      await this.#untilReady(volume);
+      await this.#untilServing(volume);
     };
     await assertForgets(store, this.#siteOfProbes(), emptyDisk, this.#limits.transaction);
     return reply;
   }
 
-  async #untilReady(volume: string): Promise<void> {
+  async #untilServing(volume: string): Promise<void> {
     await this.#create();
     if (!this.cluster.frontends.some((node) => node.shouldRun)) {
       throw new Error("no server was started, because `start` has returned no command");
@@ -282,10 +290,22 @@ class Driver {
     }
   }
 
+  /** @throws {Error} Unless the store's `ready`, if it has one, says that a node is ready. */
+  async #assertReady(node: TestbedNode): Promise<void> {
+    if (this.#store.ready === undefined) return;
+    const ask = () => this.#store.ready!(node, this.cluster);
+    if (!await withTimeout(this.#limits.transaction, ask)) {
+      throw new Error(`${node.name} is not ready`);
+    }
+  }
+
   async #reset(request: Requests["reset"]): Promise<Reply> {
     this.#firstVolume = request.volume;
     return await this.#begin(request, async () => {
-      await this.#untilReady(request.volume);
+      await this.#untilServing(request.volume);
+      for (const node of this.cluster.nodes) {
+        await this.#retry("`ready`", () => replyTo(() => this.#assertReady(node)));
+      }
       await this.cluster.prepareFaults();
     });
   }
@@ -580,6 +600,20 @@ class Driver {
     return reply;
   }
 
+  setVersion({ node: name, version, connection }: Requests["set-version"]): Reply {
+    const node = this.cluster.named(name);
+    node.record.note(`version ${version}${connection ? ` for ${connection}` : ""}`);
+    node.setVersion(version, connection);
+    return { outcome: "ok" };
+  }
+
+  forceRecovery(name: string): Promise<Reply> {
+    const { cluster } = this;
+    const recover = () => this.#store.forceRecovery!(cluster, cluster.named(name));
+    for (const node of cluster.nodes) node.record.note("force-recovery");
+    return replyTo(() => cluster.withNodesUsable(() => cluster.operator.call("recovery", recover)));
+  }
+
   /** Begins a fault at once, whatever else is under way. */
   async inject(fault: Fault, request: { readonly node: string }): Promise<Reply> {
     const { batch, machine } = this.cluster.named(request.node);
@@ -633,6 +667,7 @@ class Driver {
     }
     node.faults.isWiped = false;
     if (!needsRepair && !node.isRemoved) await step("rejoin", () => store.rejoin?.(node, cluster));
+    if (!node.isRemoved) await step("ready", () => this.#assertReady(node));
     node.faults.overcome = count;
   }
 

@@ -18,11 +18,13 @@ import { ASKS_FOR_CHANGES } from "../api/feeds.ts";
 import { ON_VOLUMES, withKindsOf } from "../api/kinds.ts";
 import {
   FIRST_CONNECTION,
+  SECOND_CONNECTION,
   type ServingPlace,
   type Site,
   type StoreCall,
 } from "../embedded/calls.ts";
 import { LinkKeeper, ProcessLink } from "./link.ts";
+import type { TestbedNode } from "./node.ts";
 import { SharingCheck, startSecond } from "./second_process.ts";
 
 /** Returns the command of a process that calls `serveEmbedded`. */
@@ -80,7 +82,7 @@ class StoreProcesses {
 
   async siteOf({ nodes: [node], variant }: Cluster, connection: string): Promise<Site> {
     const bucket = this.#store.bucket && { bucket: await node!.bucket(connection) };
-    return { dir: node!.dir, variant, ...bucket };
+    return { dir: node!.dir, variant, version: node!.version, ...bucket };
   }
 
   /** Closes the store in the second process and then in the first, and ends the processes. */
@@ -101,14 +103,18 @@ class StoreProcesses {
     const site = await this.siteOf(cluster, connection);
     const hasSecond = this.#store.connections === true;
     if (!hasSecond || !isInSecond(connection, second)) return await first.ask(site, call);
+    const { secondVersion: version } = node as TestbedNode;
     const readOn = (link: LinkKeeper, name: string) => async () =>
       await link.ask(await this.siteOf(cluster, name), ["transact", {
         volume,
         connection: name,
         operations: READ,
       }]);
-    await this.#sharing.pass(node, readOn(first, FIRST_CONNECTION), readOn(second, connection));
-    return await second.ask(site, call);
+    // One version may refuse what the other has open, so only equal versions show a wrong declaration.
+    if (version === node.version) {
+      await this.#sharing.pass(node, readOn(first, FIRST_CONNECTION), readOn(second, connection));
+    }
+    return await second.ask({ ...site, version }, call);
   }
 
   /** The readers have a connection of their own, so that they refresh no connection of a client. */
@@ -135,5 +141,5 @@ const READ = [["read", 0]] as const;
 
 /** `c2` starts the second process. While that process runs, it also has the later even connections. */
 function isInSecond(connection: string, second: LinkKeeper): boolean {
-  return connection === "c2" || second.hasLink && /[02468]$/.test(connection);
+  return connection === SECOND_CONNECTION || second.hasLink && /[02468]$/.test(connection);
 }

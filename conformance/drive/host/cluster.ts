@@ -11,11 +11,12 @@ import {
   type Variant,
 } from "../api/adapter.ts";
 import { watched } from "../api/variants_read.ts";
-import { type Fault, FAULTS, requestOf } from "../faults/of_nodes.ts";
+import { crash, type Fault, FAULTS, requestOf } from "../faults/of_nodes.ts";
 import { type FaultTarget, injectorOf, relayOf } from "../testbed/injectors.ts";
 import { DISK_GIB, type DiskKind } from "../testbed/disk.ts";
 import type { Interceptor } from "../testbed/interceptor/interceptor.ts";
 import type { Relay } from "../testbed/relay/relay.ts";
+import { WallClock } from "../testbed/clock/wall_clock.ts";
 import { TEMPLATE } from "../testbed/machine.ts";
 import { presentSlot } from "./batch.ts";
 import { TestbedNode } from "./node.ts";
@@ -106,6 +107,7 @@ export class TestbedCluster implements Cluster {
     const cluster = new TestbedCluster(store, testbed, logs);
     try {
       await cluster.#addNodes(EMPTY);
+      cluster.#useOlderVersion();
       for (const node of cluster.nodes) await store.install?.(node, cluster);
       await cluster.#saveDisks(TEMPLATE);
       if (store.setUp === undefined) return;
@@ -132,9 +134,19 @@ export class TestbedCluster implements Cluster {
     cluster.setVariant(variant);
     const kind = diskKindFor(testbed, cluster.#faults, (slot ?? record ?? image) !== undefined);
     await cluster.#addNodes(image ? EMPTY : store.setUp ? SET_UP : TEMPLATE, kind);
+    if (faults.includes("set-version")) cluster.#useOlderVersion();
     cluster.nodes[0]!.machine.recording = record;
     cluster.#needsEvidence = image === undefined;
+    const stepsClocks = cluster.#faults.some(({ needs }) => needs === "clock");
+    for (const { machine } of stepsClocks ? cluster.nodes : []) {
+      machine.clock = new WallClock(machine.processes);
+    }
     return cluster;
+  }
+
+  /** Gives the declared nodes the older version. A spare node keeps the newer, which reads every backup. */
+  #useOlderVersion(): void {
+    for (const node of this.nodes) node.setVersion(this.#store.versions?.[0] ?? "");
   }
 
   /** Intercepts the calls of every declared node. */
@@ -168,7 +180,9 @@ export class TestbedCluster implements Cluster {
     const machine = await this.#testbed.machine(index);
     await machine.reset(kind ?? diskKindFor(this.#testbed, [], false), copy);
     const commandOf = (role: string, node: Node) => rolesOf(this.#store)[role]!.start(node, this);
-    return new TestbedNode(place, machine, this.#logs, commandOf);
+    const node = new TestbedNode(place, machine, this.#logs, commandOf);
+    node.setVersion(this.#store.versions?.[1] ?? "");
+    return node;
   }
 
   get variant(): Variant {
@@ -200,7 +214,7 @@ export class TestbedCluster implements Cluster {
   spare(name: string): Promise<TestbedNode> {
     if (this.#isRetired) return Promise.reject(new Rejected("the run has ended"));
     const index = this.nodes.length + this.#spares.size;
-    const place = { name, az: name, roles: [MAIN_ROLE], holdsData: true };
+    const place = { name, az: name, roles: [MAIN_ROLE], holdsData: true, isArbiter: false };
     const node = this.#spares.get(name) ?? this.#load(place, index, TEMPLATE);
     this.#spares.set(name, node);
     return node;
@@ -275,6 +289,16 @@ export class TestbedCluster implements Cluster {
     );
     const spares = fault.reachesSpares && isEverywhere ? [...this.#spares.values()] : [];
     await Promise.all([striking, ...spares.map(async (spare) => await strike(await spare))]);
+  }
+
+  /** Runs a procedure for killed nodes, which may use them. All are killed again afterwards. */
+  async withNodesUsable(procedure: () => Promise<void>): Promise<void> {
+    try {
+      await Promise.all(this.nodes.map((node) => this.endFaults(node)));
+      await procedure();
+    } finally {
+      await Promise.all(this.nodes.map(({ name }) => this.inject(crash, { node: name })));
+    }
   }
 
   /** The relay between the declared nodes. */

@@ -5,7 +5,8 @@
  */
 import type { ServerStore } from "../api/define_store.ts";
 import { type Fault, FAULTS, requestOf } from "../faults/of_nodes.ts";
-import { whyNoInterceptor } from "../testbed/interceptor/interceptor.ts";
+import { whyNoInterceptor } from "../testbed/interceptor/launcher.ts";
+import { whyNoClockSteps } from "../testbed/clock/wall_clock.ts";
 import { whyNoRelay } from "../testbed/relay/relay.ts";
 import { missingFeatures, type TestbedOptions } from "../testbed/testbed.ts";
 import { nodesOf, tolerancesOf } from "./roles.ts";
@@ -34,10 +35,10 @@ export async function declareFaults(
   const usesDisks = store.commitsTo !== "bucket";
   const canRepair = store.repair !== undefined;
   const survivesWipes = canRepair || tolerancesOf(store).wiped !== "none";
-  const interceptor = usesDisks ? await whyNoInterceptor(options.launcher) : undefined;
+  const interceptor = await whyNoInterceptor(options.launcher);
   const features = missingFeatures(options);
   const relay = features.network ?? (nodes > 1 ? await whyNoRelay() : undefined);
-  const missing = { ...features, interceptor, relay };
+  const missing = { ...features, interceptor, relay, clock: interceptor ?? whyNoClockSteps() };
   const capabilities = new Set<string>();
   const unavailable: Record<string, string> = {};
   const untestable: Record<string, string> = {};
@@ -54,7 +55,7 @@ export async function declareFaults(
   else unavailable["intercept"] = "the store has no `bucket`";
   if (usesDisks) capabilities.add("intercept-call").add("release");
   else unavailable["intercept-call"] = IN_BUCKET;
-  if (interceptor !== undefined) untestable["intercept-call"] = interceptor;
+  if (usesDisks && interceptor !== undefined) untestable["intercept-call"] = interceptor;
   if (nodes > 1) capabilities.add("intercept-message").add("release");
   else unavailable["intercept-message"] = ONE_NODE;
   if (nodes > 1 && relay !== undefined) untestable["intercept-message"] = relay;

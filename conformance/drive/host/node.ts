@@ -12,7 +12,7 @@ import { backOff } from "../testbed/system.ts";
 import { Batch } from "./batch.ts";
 import { Daemon, type ServerExited } from "./daemon.ts";
 import type { Bucket, Command, Eventually, Node } from "../api/define_store.ts";
-import { FIRST_CONNECTION } from "../embedded/calls.ts";
+import { FIRST_CONNECTION, SECOND_CONNECTION } from "../embedded/calls.ts";
 import { NodeFaults } from "./node_faults.ts";
 import type { NodeRecord } from "./node_record.ts";
 import { isInCallFromBefore } from "./admin_calls.ts";
@@ -35,11 +35,15 @@ export class TestbedNode implements Node, Placement {
   readonly az: string;
   readonly roles: readonly string[];
   readonly holdsData: boolean;
+  readonly isArbiter: boolean;
   readonly host: string;
   readonly port: number;
   readonly logs: string;
   readonly faults = new NodeFaults();
   readonly batch: Batch;
+  version = "";
+  /** For a library: the version in the second process, which holds the connection `c2`. */
+  secondVersion = "";
   /** True from a removal from the members that may have taken effect, until the node is added. */
   isRemoved = false;
   /** True from {@link start} until {@link stop}, even if a server exits or loses power. */
@@ -55,6 +59,7 @@ export class TestbedNode implements Node, Placement {
     this.az = placement.az;
     this.roles = placement.roles;
     this.holdsData = placement.holdsData;
+    this.isArbiter = placement.isArbiter;
     this.host = machine.host;
     this.port = machine.port;
     this.#commandOf = commandOf;
@@ -87,6 +92,12 @@ export class TestbedNode implements Node, Placement {
 
   get isWiped(): boolean {
     return this.faults.isWiped;
+  }
+
+  /** Sets the version for the next start: of one connection of a library, or else of the whole node. */
+  setVersion(version: string, connection?: string): void {
+    if (connection !== SECOND_CONNECTION) this.version = version;
+    if (connection !== FIRST_CONNECTION) this.secondVersion = version;
   }
 
   async start(given?: Command): Promise<void> {

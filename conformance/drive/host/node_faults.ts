@@ -4,7 +4,7 @@
  * @module
  */
 import { kills } from "../../../spec/history/effects.ts";
-import type { Fault } from "../faults/of_nodes.ts";
+import { type Fault, requestOf } from "../faults/of_nodes.ts";
 import { type FaultTarget, injectorOf } from "../testbed/injectors.ts";
 import { SerialQueue } from "../protocol/serial_queue.ts";
 
@@ -48,7 +48,7 @@ export class NodeFaults {
   async #begin(fault: Fault, target: FaultTarget, fields: object): Promise<void> {
     const killing = kills(fault.effect) ? target.kill() : undefined;
     this.#record(fault);
-    target.note(fault.name);
+    target.note(requestOf(fault));
     await Promise.all([
       killing,
       this.#turns.take(async () => {

@@ -94,8 +94,8 @@ interface Run {
 }
 
 function placeOf(node: Node) {
-  const { name, az, roles, host, port, dir, logs, isRunning, isHealthy, isWiped } = node;
-  return { name, az, roles, host, port, dir, logs, isRunning, isHealthy, isWiped };
+  const { name, az, roles, host, port, dir, logs, isRunning, isHealthy, isWiped, version } = node;
+  return { name, az, roles, host, port, dir, logs, isRunning, isHealthy, isWiped, version };
 }
 
 /** Carries out a call, and returns the fields of its result. */
@@ -150,6 +150,10 @@ function functionsByCapability(
     },
     "shut-down": { close: (node, cluster) => ask("shut-down", cluster, node, { node: node.name }) },
     rejoin: { rejoin: (node, cluster) => ask("rejoin", cluster, node) },
+    ready: { ready: (node, cluster) => ask("ready", cluster, node) },
+    "force-recovery": {
+      forceRecovery: (cluster, node) => ask("force-recovery", cluster, node, { node: node.name }),
+    },
     repair: { repair: afterStart("repair") },
     "remove-member": {
       removeMember: (node, cluster) => ask("remove-member", cluster, node, { node: node.name }),

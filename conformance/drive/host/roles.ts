@@ -12,8 +12,10 @@ export const MAIN_ROLE = "server";
 /** A node that a store declares. */
 export interface Placement extends StorageNode {
   readonly roles: readonly string[];
-  /** False for an instance. */
+  /** False for an instance and for an arbiter. */
   readonly holdsData: boolean;
+  /** True if no role of the node holds data or takes transactions. */
+  readonly isArbiter: boolean;
 }
 
 /** The roles of a store by name, the main role first. */
@@ -36,11 +38,13 @@ export function nodesOf(store: ServerStore): readonly Placement[] {
   const placements = new Map<string, Placement>();
   for (const [roleName, role] of Object.entries(rolesOf(store))) {
     for (const { name, az } of nodesOfRole(roleName, role)) {
-      const known = placements.get(name) ?? { name, az, roles: [], holdsData: false };
+      const known = placements.get(name) ??
+        { name, az, roles: [], holdsData: false, isArbiter: true };
       if (known.roles.includes(roleName)) throw new TypeError(`two nodes have the name ${name}`);
       if (known.az !== az) throw new TypeError(`the node ${name} is in ${known.az} and in ${az}`);
       const holdsData = known.holdsData || role.holdsData !== false;
-      placements.set(name, { name, az, roles: [...known.roles, roleName], holdsData });
+      const isArbiter = known.isArbiter && role.takesTransactions === false;
+      placements.set(name, { name, az, roles: [...known.roles, roleName], holdsData, isArbiter });
     }
   }
   return [...placements.values()];
@@ -48,7 +52,7 @@ export function nodesOf(store: ServerStore): readonly Placement[] {
 
 /** The nodes that take transactions: the instances if there are any, or else the nodes of the main role. */
 export function frontendsAmong<Node extends Placement>(nodes: readonly Node[]): readonly Node[] {
-  const instances = nodes.filter(({ holdsData }) => !holdsData);
+  const instances = nodes.filter(({ holdsData, isArbiter }) => !holdsData && !isArbiter);
   return instances.length > 0 ? instances : nodes.filter(({ roles }) => roles.includes(MAIN_ROLE));
 }
 

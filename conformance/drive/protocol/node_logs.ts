@@ -4,7 +4,8 @@
  * @module
  */
 import { Buffer } from "node:buffer";
-import { closeSync, fstatSync, openSync, readSync } from "node:fs";
+import { closeSync, fstatSync, openSync, readdirSync, readFileSync, readSync } from "node:fs";
+import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
 
 /** The beginning of the testbed's own lines. */
@@ -40,6 +41,12 @@ export function reasonOfExitIn(lines: readonly string[]): string | undefined {
   const endsInError = messages.slice(-2).some(isErrorLine);
   return lines.find((line) => PANIC.test(line) && isErrorLine(line)) ??
     errors.findLast((line) => FATAL.test(line)) ?? (endsInError ? errors[0] : undefined);
+}
+
+/** Does one of the logs in a run's folder have a text? */
+export function isInLogs(folder: string, text: string): boolean {
+  return readdirSync(folder, { withFileTypes: true })
+    .some((entry) => entry.isFile() && readFileSync(join(folder, entry.name)).includes(text));
 }
 
 /** At most `length` bytes of a file: from the offset `start`, or else from its end. */

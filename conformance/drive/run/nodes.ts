@@ -52,6 +52,14 @@ export interface SeenWriter {
   readonly line: number;
 }
 
+/** What else the operator can do for a store that is stuck. Each returns true if it has changed something. */
+interface Remedies {
+  /** Repeats the backtracks that may be half done. A server that is restored offline does not start before that. */
+  finishBacktracks(): Promise<boolean>;
+  /** Undoes what the store may refuse to work with, such as a wrong clock. */
+  rescue(): Promise<boolean>;
+}
+
 /** The nodes of one run. */
 export class Nodes {
   /** The first writer, and each change of writer. */
@@ -80,17 +88,13 @@ export class Nodes {
   readonly #session: OperatorSession;
   readonly #health: Health;
   readonly #seed: number;
-  readonly #finishBacktracks: () => Promise<boolean>;
+  readonly #remedies: Remedies;
 
-  /**
-   * @param finishBacktracks Repeats the backtracks that may be half done, and returns whether one has
-   * succeeded. A server that is restored offline does not start before that.
-   */
-  constructor(session: OperatorSession, seed: number, finishBacktracks: () => Promise<boolean>) {
+  constructor(session: OperatorSession, seed: number, remedies: Remedies) {
     this.#session = session;
     this.#health = session.health;
     this.#seed = seed;
-    this.#finishBacktracks = finishBacktracks;
+    this.#remedies = remedies;
     this.layout = new NodeLayout(session.connection.store);
   }
 
@@ -339,11 +343,11 @@ export class Nodes {
     };
     const rescue = async (since: number) => {
       if (!isComplete() || !this.#isStuck(since, session.recovery)) return false;
-      if (await this.#finishBacktracks()) return true;
+      if (await this.#remedies.finishBacktracks()) return true;
       // A node that has given up does not return by itself, and no other node can be repaired from it.
       const killed = await this.#killSuspects(left());
       for (const node of killed) nodes.add(node);
-      return killed.length > 0;
+      return killed.length > 0 || await this.#remedies.rescue();
     };
     await session.retry(() => isComplete() ? session.recovery : session.timeout, attempt, rescue);
     session.clients.wake();
@@ -392,13 +396,13 @@ export class Nodes {
 
   /**
    * Intervenes if a store has made no progress since a time: restarts the nodes that have had a disk
-   * fault, and wipes and repairs the nodes with bad data. Returns true if it intervened.
+   * fault, wipes and repairs the nodes with bad data, or else lets a subject undo its steps. Returns true if it intervened.
    */
   async revive(since: number): Promise<boolean> {
     // Without a quorum a store need not answer, so its silence shows nothing about any node.
     if (!this.#health.hasQuorum || !this.#isStuck(since, this.#session.patience)) return false;
     const killed = await this.#killSuspects();
-    if (killed.length === 0) return false;
+    if (killed.length === 0) return await this.#remedies.rescue();
     await this.heal(killed);
     return true;
   }

@@ -51,6 +51,11 @@ export interface VerbExecution {
 export interface SubjectExecution {
   /** Why the store may reject a step now, although it declares the step. */
   whyMayReject?(step: Step, operator: Operator): string | undefined;
+  /**
+   * Called when the store has made no progress for a while. Undoes what the store may refuse to work with,
+   * and returns true if there was any. The store then gets its whole time to recover.
+   */
+  rescue?(operator: Operator): Promise<boolean>;
   /** Undoes what the subject's steps have left. All faults have ended, and the final reads follow. */
   finish?(operator: Operator): Promise<unknown>;
   /** The steps that are taken after the closing restart. */
@@ -63,6 +68,7 @@ export interface StepExecutions {
   verbOf(step: Step): VerbExecution;
   whyUnsupported(steps: Schedule, store: Store): string | undefined;
   actionsIn(steps: Schedule): string[];
+  announcedIn(steps: Schedule): string[];
 }
 
 /** Work that stays open across steps, and for whose locks other steps may wait. */
@@ -110,7 +116,10 @@ export class Operator {
     this.#clients = new Clients(connection, history, plan, onCommit);
     const hasOverlaps = duringsIn(plan.steps).some((step) => operationsInside(step).length > 0);
     this.session = new OperatorSession(connection, this.#clients, cpuShare, hasOverlaps);
-    this.nodes = new Nodes(this.session, plan.seed, () => this.volumes.finishBacktracks());
+    this.nodes = new Nodes(this.session, plan.seed, {
+      finishBacktracks: () => this.volumes.finishBacktracks(),
+      rescue: () => this.#rescue(),
+    });
     this.volumes = new Volumes(this.session, this.nodes);
     this.durations = new Durations(this.session);
   }
@@ -177,6 +186,11 @@ export class Operator {
     if (!isInterrupted) return miss;
     this.#interrupted.push(step);
     return undefined;
+  }
+
+  async #rescue(): Promise<boolean> {
+    for (const subject of this.#table.subjects) if (await subject.rescue?.(this)) return true;
+    return false;
   }
 
   /** Carries out a step, and returns the reason if it did not happen. */

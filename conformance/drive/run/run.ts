@@ -6,7 +6,7 @@
  */
 import { mkdirSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { FIRST_VOLUME, isWrite, namedInstances, REMEDIES } from "../../../spec/history/mod.ts";
+import { FIRST_VOLUME, isWrite, nodesWithoutData, REMEDIES } from "../../../spec/history/mod.ts";
 import { HistoryCheck } from "../../check/check_history.ts";
 import { type FileReport, type InvariantReport, violatedIn } from "../../check/report/report.ts";
 import { requestOf } from "../faults/of_nodes.ts";
@@ -50,6 +50,9 @@ const EVENTS_OF_QUICK_CHECK = 10_000;
 
 /** A run that is limited by time goes on for this many takeovers, if the store is slow at them. */
 const LEAST_TAKEOVERS = 20;
+
+/** The rule that every answer is checked against. A report has it only if it is violated. */
+export const RULE_OF_ANSWERS = "answer-fits-transaction";
 
 /** How a run is recorded. */
 export interface RunOptions {
@@ -272,7 +275,7 @@ export class Run {
       faults: [
         ...new Set(faultsIn(steps).map(requestOf)),
         ...beginsIntercepted(steps) ? [INTERCEPT_CALL] : [],
-        ...this.table.actionsIn(steps).filter((action) => action === "restore"),
+        ...this.table.announcedIn(steps),
       ],
       ...isRecorded && { record: folder },
       ...variant && { variant },
@@ -280,8 +283,8 @@ export class Run {
     if (outcome !== "ok") throw new ResetError(connection, error ?? outcome);
     // A failure in a batch is reported from a separate run, so a batch needs no inspection.
     if (connection.can("inspect") && connection.slot === undefined) {
-      const { nodes, instances } = connection.store;
-      const names = [...nodes, ...namedInstances({ instances })].map(({ name }) => name);
+      const { store } = connection;
+      const names = [...store.nodes, ...nodesWithoutData(store)].map(({ name }) => name);
       this.history.logs = new LogPositions(this.logs, names);
     }
     if (!isRecorded) return;
@@ -398,7 +401,9 @@ export class Run {
   #unfitness(): string | undefined {
     const { rightAnswers } = this.#operator.session.connection;
     const miscount = miscountText(this.answers.malformed, rightAnswers);
-    if (miscount !== undefined) return miscount;
+    // The suite that saved this failure had seen right answers of the same shape.
+    const isSavedFailure = this.plan.rate?.rule === RULE_OF_ANSWERS;
+    if (miscount !== undefined && !isSavedFailure) return miscount;
     const isClean = this.violated.length === 0;
     const { brokenShape } = this.#operator;
     const isBroken = brokenShape && !this.answers.hasShapeWorked(brokenShape.operations);

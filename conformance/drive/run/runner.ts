@@ -162,9 +162,7 @@ export class Runner implements AsyncDisposable {
   /** A plan with mixed sizes of values, unless the store has no bytes or its file takes no padding. */
   async #fitted(plan: Plan, logs?: string): Promise<Plan> {
     const { maxValueSize = MAX_VALUE_SIZE, ...workload } = plan.workload ?? {};
-    // The plan of a saved failure was fitted before its first run.
-    const isFitted = plan.rate !== undefined || workload.valueSize !== undefined;
-    if (isFitted || this.connection.can("tick")) return plan;
+    if (workload.valueSize !== undefined || this.connection.can("tick")) return plan;
     const isPadded = this.connection.store.padding ||
       await (this.#group.takesPadding ??= this.#takesPadding(logs));
     return { ...plan, workload: isPadded ? { ...workload, maxValueSize } : workload };

@@ -67,8 +67,9 @@ export class OperatorSession {
   ) {
     const { consistency, nodes, instances, fixedLeader, tolerates, recoverySeconds } =
       connection.store;
-    const declared = { consistency, nodes, instances, fixedLeader, tolerates, recoverySeconds };
-    const { bucket, connections, feed } = connection.store;
+    const { arbiters, bucket, connections, feed } = connection.store;
+    const placed = { nodes, instances, ...arbiters.length > 0 && { arbiters } };
+    const declared = { consistency, ...placed, fixedLeader, tolerates, recoverySeconds };
     const backtracksOnline = bucket && connections || hasOverlaps;
     clients.record({
       type: "claims",

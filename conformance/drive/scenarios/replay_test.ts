@@ -168,6 +168,22 @@ describe("a replay of a saved failure says how sure it is", () => {
     assertMatch(reason!, /a-protocol-rule, which was not checked/);
   });
 
+  it("a saved malformed answer recurs as a failure, and its replay passes on a correct store", async () => {
+    const store = losingStore([]);
+    // No right answer has the shape of the wrong answers, so a first run would blame the adapter.
+    const miscounting: Adapter = {
+      ...store,
+      async transact(request) {
+        const reply = await store.transact(request);
+        const keys = request.operations.filter(([kind]) => kind === "read").map(([, key]) => key);
+        return { ...reply, ...reply.reads && { reads: reply.reads.slice(0, new Set(keys).size) } };
+      },
+    };
+    const plan = { ...saved(10, "answer-fits-transaction"), steps: parseSchedule("commit 200") };
+    assertEquals((await replayed(miscounting, plan)).verdict, "failed");
+    assertEquals((await replayed(store, plan)).verdict, "passed");
+  });
+
   it("a replay that violates another rule than the saved run says so", async () => {
     const textFor = async (rule: string) => (await replayed(flakyStore(1), saved(5, rule))).text;
     assertMatch(await textFor("values-appear-once"), /another rule .* violated values-appear-once/);

@@ -17,6 +17,7 @@ import { SHORT_SEQUENCES } from "./sweeps/sequences.ts";
 import { lackFor } from "../schedule/support.ts";
 import { OF_ARCHIVES } from "./stories/archives.ts";
 import { OF_BACKUPS } from "./stories/backups.ts";
+import { OF_CHANGES } from "./stories/changes.ts";
 import { ON_DISKS } from "./stories/disks.ts";
 import { OF_FEEDS } from "./stories/feeds.ts";
 import { OF_HELD_TRANSACTIONS } from "./stories/held.ts";
@@ -104,6 +105,7 @@ const FAMILIES: readonly Scenario[] = [
   ...OF_BACKUPS,
   ...WITH_MAINTENANCE,
   ...OF_MECHANISMS,
+  ...OF_CHANGES,
   ...AFTER_OVERTAKES,
   ...CATCH_UP,
   ...CRASH_STATES,

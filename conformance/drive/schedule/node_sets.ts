@@ -7,7 +7,7 @@ import {
   type Claims,
   covers,
   type Health,
-  namedInstances,
+  nodesWithoutData,
   type Placement,
   type Tolerance,
 } from "../../../spec/history/mod.ts";
@@ -102,7 +102,7 @@ const namesOf = (nodes: readonly Placement[]) => nodes.map(({ name }) => name);
 export class NodeLayout {
   /** The names of the storage nodes. */
   readonly storage: readonly string[];
-  /** The names of the storage nodes, and then of the named instances. */
+  /** The names of the storage nodes, and then of the named instances and the arbiters. */
   readonly all: readonly string[];
   readonly #declared: Claims;
   /** The storage nodes of each AZ. */
@@ -110,7 +110,7 @@ export class NodeLayout {
 
   constructor(declared: Claims, writer?: string) {
     const { nodes } = declared;
-    const instances = namedInstances(declared);
+    const instances = nodesWithoutData(declared);
     const home = [...nodes, ...instances].find(({ name }) => name === writer)?.az;
     const ordered = new Set([
       ...nodes.filter(({ name }) => name === writer),
@@ -167,8 +167,11 @@ export class NodeLayout {
 
   /** The given nodes that can take transactions: the named instances, if there are any. */
   frontendsAmong(nodes: readonly string[]): string[] {
-    const hasInstances = this.#declared.instances !== 1;
-    return nodes.filter((node) => this.storage.includes(node) !== hasInstances);
+    const { instances, arbiters = [] } = this.#declared;
+    const hasInstances = instances !== 1;
+    return nodes.filter((node) =>
+      this.storage.includes(node) !== hasInstances && !namesOf(arbiters).includes(node)
+    );
   }
 
   #named({ kind, number, plus }: NumberedSet): readonly string[] {
@@ -180,7 +183,7 @@ export class NodeLayout {
     }
     const index = (number - 1) % this.#zones.length;
     const [zone = [], ...others] = [...this.#zones.slice(index), ...this.#zones.slice(0, index)];
-    const instances = namedInstances(this.#declared).filter(({ az }) => az === zone[0]?.az);
+    const instances = nodesWithoutData(this.#declared).filter(({ az }) => az === zone[0]?.az);
     return namesOf([...zone, ...instances, ...plus ? nth(others.flat(), plus) : []]);
   }
 }

@@ -13,6 +13,7 @@ import { impossible, isRefusal, type Miss, missOf, REJECTED_BESIDE } from "../sc
 import { readAll } from "../run/final_reads.ts";
 import type { Nodes } from "../run/nodes.ts";
 import type { OperatorSession } from "../run/session.ts";
+import { Clocks } from "./clocks.ts";
 import type { Draft, Episode, Move } from "./draft.ts";
 import { type Subject, verb } from "./subject.ts";
 import { commitStep, meanwhile } from "./walk.ts";
@@ -37,6 +38,7 @@ class Archive {
   isStopped = false;
   readonly #session: OperatorSession;
   readonly #nodes: Nodes;
+  readonly #clocks: Clocks;
   /** The time of each moment. Unit: milliseconds. */
   readonly #times = new Map<string, number>();
   /** The moments that have begun and not ended. */
@@ -47,9 +49,10 @@ class Archive {
   /** True once the archiver has been stopped, or an object could not be put back. */
   #mayHaveGap = false;
 
-  constructor({ session, nodes }: Operator) {
-    this.#session = session;
-    this.#nodes = nodes;
+  constructor(operator: Operator) {
+    this.#session = operator.session;
+    this.#nodes = operator.nodes;
+    this.#clocks = operator.stateOf(Clocks);
   }
 
   /** Begins a moment unless it has begun, and notes its time if `ends`. */
@@ -98,22 +101,30 @@ class Archive {
   async restore(moment: string, without: number | undefined): Promise<Miss | undefined> {
     const session = this.#session;
     if (!this.#times.has(moment)) return impossible(`there is no moment ${moment}`);
+    if (this.#isAmbiguous(moment)) return impossible(`a clock step has made ${moment} ambiguous`);
     if (!session.health.isTolerated) return impossible("no restored volume could be read now");
     if (without === undefined) this.#restored.add(moment);
     this.#restores++;
-    const retried = this.#mayHaveGap ? [] : ["failed", "unknown"] as const;
+    // An archive with a gap, or with times from a wrong clock, is exact or refuses.
+    const mayRefuse = () => without !== undefined || this.#mayHaveGap || this.#clocks.haveStepped;
+    const retried = mayRefuse() ? [] : ["failed", "unknown"] as const;
     const reply = without === undefined
       ? await this.#nodes.insist(() => this.#attempt(moment), retried)
       : await this.#attemptWithout(moment, without);
     const miss = missOf(reply);
     if (!isRefusal(miss)) return miss;
-    // An archive with a gap is exact, or refuses.
-    if (without !== undefined || this.#mayHaveGap) {
+    if (mayRefuse()) {
       session.count(REFUSED_RESTORE);
       return undefined;
     }
     await session.giveUp({ awaited: "restore", mark: moment, error: reply.error });
     return miss;
+  }
+
+  #isAmbiguous(moment: string): boolean {
+    const { lagSeconds = 0 } = this.#session.connection.store.archive;
+    const time = this.#times.get(moment)!;
+    return this.#clocks.isAmbiguous(time - 1000 * lagSeconds, time + 1000 * lagSeconds);
   }
 
   async #attemptWithout(moment: string, number: number): Promise<Reply> {
@@ -213,6 +224,7 @@ const verbs = [
       "restores `v1` to a moment, optionally while the fourth newest archived object is missing, and reads it",
     title: "restore to a time",
     request: "restore",
+    isAnnounced: true,
     move: { kind: "operation", draw: drawRestore },
     actionOf: ({ without }) => without === undefined ? "restore" : "hide-object",
     take: onArchive((archive, { moment, without }) => archive.restore(moment, without)),

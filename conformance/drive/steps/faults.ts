@@ -168,12 +168,12 @@ export function proposeFault(draft: Draft, ...effects: readonly Effect[]): Step 
 const OUTAGES: readonly Effect[] = ["absence", "network", "death"];
 
 /** Draws one of the run's faults that is an outage. */
-function proposeOutage(draft: Draft): Step | undefined {
+export function proposeOutage(draft: Draft): Step | undefined {
   return proposeFault(draft, ...OUTAGES);
 }
 
 /** Brings back a quorum if none runs, and gives the store time to replace its writer. */
-function outlastFault(draft: Draft): void {
+export function outlastFault(draft: Draft): void {
   if (draft.isSilent) draft.add({ do: "heal", on: allBut(drawFaulty(draft)) });
   if (draft.isWriterAway && draft.isTolerated && draft.chance(0.4)) {
     if (draft.chance(0.3)) draft.add(draft.propose("load"));

@@ -21,6 +21,9 @@ import { BACKTRACKS } from "./backtracks.ts";
 import { NODE_FAULTS } from "./node_faults.ts";
 import { ARCHIVES } from "./archives.ts";
 import { StepTable } from "./table.ts";
+import { CLOCKS } from "./clocks.ts";
+import { VERSIONS } from "./versions.ts";
+import { FORCED_RECOVERIES } from "./forced_recoveries.ts";
 import { PARTITIONS } from "./partitions.ts";
 
 /** The subjects, in the order of reports. A story is in the group of its last action in this order. */
@@ -43,6 +46,9 @@ export const STEPS: StepTable = new StepTable([
   FEEDS,
   ARCHIVES,
   HELD_TRANSACTIONS,
+  CLOCKS,
+  VERSIONS,
+  FORCED_RECOVERIES,
 ]);
 
 export const {

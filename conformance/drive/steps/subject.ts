@@ -24,6 +24,8 @@ export interface Action {
   readonly isCause?: boolean;
   /** The request that the store must answer. `--skip` withholds that request. */
   readonly request?: string;
+  /** True if `reset` announces the request, because the store must prepare for it. Every fault is announced. */
+  readonly isAnnounced?: boolean;
   /** Why a store that answers the request cannot have the action at all. */
   whyUnavailable?(store: Store): string | undefined;
 }

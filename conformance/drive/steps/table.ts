@@ -53,6 +53,12 @@ export class StepTable implements StepExecutions {
     ...new Set(steps.flatMap(partsOf).map(this.actionOf)),
   ];
 
+  /** The requests besides faults that `reset` announces for a schedule, each once. */
+  announcedIn(steps: Schedule): string[] {
+    const actions = this.actionsIn(steps).map((name) => this.#entries.get(name));
+    return [...new Set(actions.flatMap((one) => one?.isAnnounced ? one.request! : []))];
+  }
+
   /** The groups of some actions, in the order of {@link actions}. */
   readonly groupsOf = (names: readonly string[]): string[] =>
     this.actions.filter(({ name }) => names.includes(name)).map(({ group }) => group);

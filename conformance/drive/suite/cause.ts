@@ -1,7 +1,8 @@
 /**
  * Decides whether the violations of a run are known failures, for stories, crash states and trials
  * alike. A known failure excuses a violation only if the run took the steps of its `after`, the
- * violation came after the first of those steps, and it goes away whichever step is left out.
+ * violation came after the first of those steps, and it goes away whichever step is left out. If the
+ * known failure names a text, a server must also have printed that text.
  *
  * @module
  */
@@ -26,6 +27,8 @@ export interface CheckedRun {
   readonly values: FileReport;
   /** The names of the violated rules, those of the protocol included. */
   readonly rules: readonly string[];
+  /** Has a server printed a text? */
+  hasLogged(text: string): boolean;
 }
 
 /** A run without one step of a known failure, or the reason why no such run is conclusive. */
@@ -73,7 +76,8 @@ export function suspectOf(
   all: readonly KnownFailure[],
 ): KnownFailure | undefined {
   return all.find((one) =>
-    canCause(one, kind) && hasInOrder(run.stepNames, one.after) && !isTooEarly(run, kind, one)
+    canCause(one, kind) && hasInOrder(run.stepNames, one.after) && !isTooEarly(run, kind, one) &&
+    (one.log === undefined || run.hasLogged(one.log))
   );
 }
 

@@ -159,7 +159,8 @@ function checked({ events, report, rules }: CheckedState): CheckedRun {
   const actions = events.map((event, i) => ({ ...event, line: i + 1 }))
     .filter(({ type, value }) => type === "invoke" && value === undefined);
   const stepNames = actions.map(({ f, operation, kind }) => [f!, `${f}:${operation ?? kind}`]);
-  return { actions, stepNames, values: report, rules };
+  // The logs of a crash state are not kept apart from those of the other states.
+  return { actions, stepNames, values: report, rules, hasLogged: () => false };
 }
 
 /**

@@ -7,6 +7,7 @@
 import { Interrupted } from "../../cli/processes.ts";
 import { countOf } from "../../cli/terminal.ts";
 import type { Store } from "../api/adapter.ts";
+import { isInLogs } from "../protocol/node_logs.ts";
 import { gistOf } from "../run/answers.ts";
 import type { Run } from "../run/run.ts";
 import { CannotStartIntercepted, type Group, type Runner } from "../run/runner.ts";
@@ -289,12 +290,13 @@ export class Examination {
   get #experiment(): Experiment<Run> {
     const controlOf = this.#controlOf.bind(this);
     return {
-      checked: ({ history: { actions }, taken, values, violated }) => (
+      checked: ({ history: { actions }, taken, values, violated, logs }) => (
         {
           actions,
           stepNames: stepNamesIn(taken),
           values: values!,
           rules: violated.map(({ id }) => id),
+          hasLogged: (text) => isInLogs(logs, text),
         }
       ),
       async *controlsOf(run, known) {

@@ -5,7 +5,7 @@
  * @module
  */
 import { countOf } from "../../cli/terminal.ts";
-import type { Run } from "../run/run.ts";
+import { RULE_OF_ANSWERS, type Run } from "../run/run.ts";
 import type { Runner } from "../run/runner.ts";
 import type { RunnerPool } from "../run/runner_pool.ts";
 import type { Plan } from "../schedule/plan.ts";
@@ -98,7 +98,8 @@ export class Replay {
     const verdict = verdictOf(this.scenario, run);
     const rule = this.#plan.rate?.rule;
     const checked = [...run.values!.invariants, ...run.protocol?.report.invariants ?? []];
-    const isChecked = rule === undefined || checked.some(({ id }) => id === rule);
+    const isChecked = rule === undefined || rule === RULE_OF_ANSWERS ||
+      checked.some(({ id }) => id === rule);
     if (isChecked || verdict.verdict !== "passed") return verdict;
     return { verdict: "unknown", reason: `the saved run violated ${rule}, which was not checked` };
   }

@@ -111,6 +111,12 @@ const INJECTORS: { readonly [Name in keyof Requests]?: Injector<Requests[Name]> 
   },
   "snapshot-disk": { inject: takeSnapshot },
   "revert-disk": { prepare: takeSnapshot, inject: ({ machine }) => machine.replaceDisk(SNAPSHOT) },
+  "step-clock": {
+    inject({ machine, note }, { offset }) {
+      note(`the wall clock is off by ${offset} s`);
+      return machine.clock!.setOffset(offset);
+    },
+  },
   "slow-sync": {
     inject: ({ machine, timeout }) => machine.interceptor!.delaySyncs(SYNC_DELAY * timeout),
     heal: ({ machine }) => machine.interceptor?.delaySyncs(0),

@@ -25,6 +25,8 @@ import {
 import type { Disk, DiskKind } from "./disk.ts";
 import { copyFiles, copyTree, filesOf, type IsSkipped, removeEntries } from "./files.ts";
 import type { Interceptor } from "./interceptor/interceptor.ts";
+import type { Launcher } from "./interceptor/launcher.ts";
+import type { WallClock } from "./clock/wall_clock.ts";
 import type { TestbedNetwork } from "./network.ts";
 import type { Processes } from "./processes.ts";
 import { BEFORE, openOutput, straceCommand } from "./strace.ts";
@@ -67,12 +69,18 @@ export class Machine {
   recording: string | undefined;
   /** Intercepts the system calls of this run's programs, if the run needs that. */
   interceptor: Interceptor | undefined;
+  /** The wall clock of this run's programs, if the run may step it. */
+  clock: WallClock | undefined;
   /** Further variables for the environment of this run's programs. */
   variables: Readonly<Record<string, string>> = {};
   readonly #confinement: Confinement;
+  readonly #launcher: Launcher | undefined;
   readonly #afterCut: string;
 
-  /** @param network Undefined without namespaces. */
+  /**
+   * @param network Undefined without namespaces.
+   * @param launcher Undefined on a system that cannot intercept calls.
+   */
   constructor(
     readonly host: string,
     readonly port: number,
@@ -81,7 +89,9 @@ export class Machine {
     readonly processes: Processes,
     readonly network: TestbedNetwork | undefined,
     confinement: Confinement,
+    launcher: Launcher | undefined,
   ) {
+    this.#launcher = launcher;
     this.#confinement = confinement;
     this.#afterCut = `${folders.own}/after-cut`;
   }
@@ -95,16 +105,19 @@ export class Machine {
   has(feature: Feature): boolean {
     if (feature === "network" || feature === "relay") return this.network !== undefined;
     if (feature === "interceptor") return this.interceptor !== undefined;
+    if (feature === "clock") return this.clock !== undefined;
     return this.disk.kind === "strict" || this.disk.kind === feature;
   }
 
   /** Starts a program in the data folder, whose files then all belong to the machine's user. */
   spawn(program: Command, output: number | "pipe"): ChildProcess {
-    const { recording, interceptor } = this;
-    const intercepted = interceptor?.around(program);
+    const { recording } = this;
+    const handlers = [this.interceptor ?? [], this.clock ?? []].flat();
+    const launcher = handlers.length > 0 ? this.#launcher : undefined;
+    const intercepted = launcher?.around(program, handlers);
     const { command, ...confined } = this.#confinement.confine(
       intercepted?.command ?? program,
-      recording ? straceCommand(interceptor !== undefined) : [],
+      recording ? straceCommand(launcher !== undefined) : [],
     );
     const env = { ...confined.env, ...this.variables, ...intercepted?.variables };
     const before = recording && `${recording}/${BEFORE}`;
@@ -113,7 +126,7 @@ export class Machine {
     const stdio: StdioOptions = [calls, output, output];
     const child = this.processes.spawn(command, { ...confined, env, stdio });
     if (calls !== "ignore") closeSync(calls);
-    interceptor?.serve(child);
+    launcher?.serve(child, handlers);
     return child;
   }
 
@@ -122,6 +135,7 @@ export class Machine {
     this.cuts = [];
     this.recording = undefined;
     this.interceptor = undefined;
+    this.clock = undefined;
     this.disk.kind = kind;
     rmSync(this.#afterCut, { recursive: true, force: true });
     removeEntries(this.folders.logs, isCodeCache);

@@ -25,6 +25,8 @@ export interface SpawnOptions {
 export interface Processes {
   /** Starts a program. */
   spawn(command: Command, options: SpawnOptions): ChildProcess;
+  /** The ids of all processes. */
+  list(): Promise<number[]>;
   /** Stops the programs before it returns, and resolves once all have released their files. */
   kill(): Promise<void>;
   /** Freezes all processes. */
@@ -54,6 +56,10 @@ export class NamespaceProcesses implements Processes {
     this.#children.add(child.pid!);
     child.on("exit", () => this.#children.delete(child.pid!));
     return child;
+  }
+
+  list(): Promise<number[]> {
+    return Promise.resolve(this.#list());
   }
 
   #list(): number[] {
@@ -108,30 +114,30 @@ export class PlainProcesses implements Processes {
     return child;
   }
 
-  async #list(): Promise<Set<number>> {
+  async list(): Promise<number[]> {
     const pids = new Set(this.#children);
-    if (pids.size === 0) return pids;
+    if (pids.size === 0) return [];
     const table = await shell("ps -A -o ppid= -o pid=");
     const rows = table.trim().split("\n").map((line) => line.trim().split(/\s+/).map(Number));
     for (const pid of pids) {
       for (const [parent, child] of rows) if (parent === pid) pids.add(child!);
     }
-    return pids;
+    return [...pids];
   }
 
   async kill(): Promise<void> {
     await this.pause();
-    signal(await this.#list(), "SIGKILL");
+    signal(await this.list(), "SIGKILL");
     await until("killed processes to end", () => this.#children.size === 0);
   }
 
   async pause(): Promise<void> {
     // A stopped parent starts no new process while its descendants are listed.
     signal(this.#children, "SIGSTOP");
-    signal(await this.#list(), "SIGSTOP");
+    signal(await this.list(), "SIGSTOP");
   }
 
   async resume(): Promise<void> {
-    signal(await this.#list(), "SIGCONT");
+    signal(await this.list(), "SIGCONT");
   }
 }

@@ -27,10 +27,9 @@ import {
   type Readable,
 } from "./confinement.ts";
 import { Disk, type FileSystem, isNearlyFull } from "./disk.ts";
-import type { FilterOptions } from "./interceptor/filter.ts";
 import { Interceptor } from "./interceptor/interceptor.ts";
 import { Libc } from "./interceptor/libc.ts";
-import { ALLOWS_AIO } from "./interceptor/arguments.ts";
+import { Launcher } from "./interceptor/launcher.ts";
 import type { Feature } from "../faults/of_nodes.ts";
 import { Machine, makeFolders } from "./machine.ts";
 import { OWN_ADDRESS, TestbedNetwork } from "./network.ts";
@@ -166,9 +165,8 @@ export class Testbed {
   }
 
   /** Makes an interceptor for the programs of one run. */
-  interceptor({ allowsAio }: FilterOptions): Interceptor {
-    const launcher = [...this.options.launcher, SETS_OWN_USER, ...allowsAio ? [ALLOWS_AIO] : []];
-    return new Interceptor(this.#libc!, launcher);
+  interceptor({ allowsAio }: { readonly allowsAio: boolean }): Interceptor {
+    return new Interceptor(this.#libc!.architecture, allowsAio);
   }
 
   /** The address at which the machines reach this process. */
@@ -186,7 +184,9 @@ export class Testbed {
     const port = this.#firstPort + PORTS * number;
     const disk = new Disk({ ...this.options, home: this.#home, mountPoint: folders.disk, mirror });
     const processes = link ? new NamespaceProcesses(link.namespace) : new PlainProcesses();
-    return new Machine(host, port, folders, disk, processes, this.#network, confinement);
+    const launcher = this.#libc &&
+      new Launcher(this.#libc, [...this.options.launcher, SETS_OWN_USER]);
+    return new Machine(host, port, folders, disk, processes, this.#network, confinement, launcher);
   }
 
   #confine(folders: MachineFolders, user?: number): Confinement | Promise<Confinement> {

@@ -39,8 +39,9 @@ export interface EmbeddedSqlStore
    *
    * @param path A path in the store's folder, without an extension. It is named after a volume, or
    *   after any other name that is given to `SqlDatabases.on`.
+   * @param version Which of the store's `versions` this connection is to use, or empty.
    */
-  connect(path: string, variant: Variant): Eventually<SqlSession>;
+  connect(path: string, variant: Variant, version: string): Eventually<SqlSession>;
   /** A library has no server. Without this field, a server's `connect` is typed as a library's. */
   readonly start?: never;
   /** Where the store's SQL differs from the common core. */
@@ -199,11 +200,11 @@ function asEmbedded(
     ...store,
     // A session runs one transaction at a time.
     backgroundMaintenance: false,
-    async open(dir, _, variant) {
+    async open(dir, _, variant, version) {
       const databases = new Databases(
         dir,
         variant,
-        async (path) => await listsOn(await connect(path, variant), variant, dialect),
+        async (path) => await listsOn(await connect(path, variant, version), variant, dialect),
       );
       // The first start creates the first volume. A later start recovers it, unless it was deleted.
       await databases.listsOn("v1");

@@ -42,6 +42,9 @@ const feedSchema = only({
     "True if the store trims its log by itself. Otherwise it may refuse a position only after " +
       "maintenance, a backtrack or the loss of a disk.",
   ),
+  mergesCommits: z.boolean().optional().describe(
+    "True if one change may have all the writes of several commits, with its appends in any order.",
+  ),
   hidesBacktracks: z.boolean().optional().describe(
     "True if a reader goes on silently after a backtrack. Readers then begin anew after each.",
   ),
@@ -67,6 +70,9 @@ export const knownFailureSchema = only({
     "The faults and operations that lead to it, in order, such as `fail-sync` and `cut-power`. " +
       "`fault` stands for any fault of a node.",
   ),
+  log: z.string().min(1).optional().describe(
+    "Text that a server prints when this failure happens. A run whose logs lack it is not excused.",
+  ),
   cause: z.string().describe("Why the store fails. The report shows it."),
 }).meta({
   id: "KnownFailure",
@@ -86,6 +92,9 @@ export const roleDeclarationSchema = only({
   holdsData: z.boolean().optional().describe(
     "False if the role keeps none of the clients' data. A node with only such roles is an instance, and the " +
       "instances then take all transactions. Default: true.",
+  ),
+  takesTransactions: z.literal(false).optional().describe(
+    "False for a role without data that is no instance either, such as a monitor. Its nodes are arbiters.",
   ),
   tolerates: tolerancesSchema.optional().describe(
     "What the role tolerates. The store tolerates only what all of its roles tolerate.",
@@ -131,6 +140,9 @@ export const helloSchema = only({
       "If writers hold no data: the instances that can be the writer, or their number if they " +
         "have no fixed names. The store must commit while one of them has no fault.",
     ),
+  arbiters: z.array(storageNodeSchema).default([]).describe(
+    "The nodes that neither hold data nor take transactions, such as a monitor. They get faults, and count for `tolerates.down`.",
+  ),
   roles: z.record(nameSchema, roleDeclarationSchema).default({}).describe(
     "Only with the capability `start`: the roles besides `server`, which runs on `nodes`.",
   ),
@@ -146,6 +158,17 @@ export const helloSchema = only({
   ),
   survivesPowerCuts: z.boolean().default(true).describe(
     "False if the store may lose commits in a power cut or after a failed sync.",
+  ),
+  needsSynchronizedClocks: flag(
+    "True if the store may lose commits or break its consistency when a wall clock steps. No clock is then stepped.",
+  ),
+  versions: z.array(nameSchema).refine(
+    ([older, newer, ...others]) =>
+      older === undefined || older !== (newer ?? older) && others.length === 0,
+    "must be two different names: the older version, and then the newer",
+  ).default([]).describe("The names of an older and a newer version, between which nodes change."),
+  canDowngrade: z.boolean().default(true).describe(
+    "False if a node must never go back from the newer of the `versions` to the older.",
   ),
   scratch: z.array(z.string().min(1)).default([]).describe(
     "The files in a node's folder that hold no data, such as `*-shm` or `logs/*`. Crash states " +

@@ -20,6 +20,9 @@ export const placeSchema = z.object({
   isRunning: z.boolean().describe("True while the node's servers run, even if they are paused."),
   isHealthy: z.boolean().describe("True if the node runs, has no fault, and is a member."),
   isWiped: z.boolean().describe("True from the loss of the node's disk until it is repaired."),
+  version: z.string().describe(
+    "Which of the hello's `versions` the node is to run. Empty without any.",
+  ),
 }).meta({ id: "Place", description: "A node of the testbed, as it is now." });
 
 const at = placeSchema.describe("The node that the request is for.");
@@ -51,6 +54,11 @@ export const TESTBED_REQUESTS: RequestKinds = {
   },
   rejoin: {
     summary: "Says that a node's fault has ended. It is repeated until it is `ok`.",
+    fields: { at },
+    needs: ["start"],
+  },
+  ready: {
+    summary: "Asks whether a node is ready for faults. It is repeated until it is `ok`.",
     fields: { at },
     needs: ["start"],
   },

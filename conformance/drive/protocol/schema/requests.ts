@@ -103,7 +103,7 @@ export const REQUIRED_REQUESTS: RequestKinds = {
       ...startOptionsSchema.shape,
       events: z.boolean().describe("True if `events` will be requested."),
       faults: z.array(z.string()).describe(
-        "The requests for faults that the run may make, and `restore` if it may make that.",
+        "The requests for faults that the run may make, and `restore` and `set-version` if it may make those.",
       ),
       slot: z.int().optional().describe(
         "Only if the hello has `batches`: the number of this run in its batch. Slot 0 begins a " +
@@ -255,6 +255,24 @@ const OPERATIONS: RequestKinds = {
     fields: { node },
     needs: ["remove-member"],
   },
+  "set-version": {
+    summary:
+      "Sets the version that a killed node runs from its next start. A run that announces this " +
+      "request in `reset` begins on the older version, and any other run on the newer.",
+    fields: {
+      node,
+      version: nameSchema.describe("One of the hello's `versions`."),
+      connection: nameSchema.optional().describe("For a library: `c1` or `c2`. Default: both."),
+    },
+    needs: ["crash"],
+  },
+  "force-recovery": {
+    summary:
+      "Runs the store's procedure for a lost quorum. All nodes are killed, and stay so until " +
+      "their `restart`. The procedure may commit what was pending, and must keep what `node` has.",
+    fields: { node: nameSchema.describe("The last writer, which has every acknowledged commit.") },
+    needs: ["crash", "writer"],
+  },
 };
 
 const ENDS_OF_FAULTS: RequestKinds = {
@@ -368,9 +386,15 @@ const OF_DELAYS = {
 
 const OF_DAMAGE = { seed: z.int().describe("Decides which file is damaged, and how.") };
 
+const OF_CLOCKS = {
+  offset: z.int().describe(
+    "How far the node's wall clock is ahead of the true time from now on, across restarts. 0 sets it right. Unit: seconds.",
+  ),
+};
+
 /** Describes the request that one or several faults share. */
 function faultRequest(faults: readonly Fault[]): RequestKind {
-  const { summary, effect, precededBy, drops, isMild } = faults[0]!;
+  const { summary, effect, precededBy, drops, isMild, needs: feature } = faults[0]!;
   const titles = [...new Set(faults.map(({ title }) => title))].join(", ");
   const needs: string[] = [];
   if (effect !== "none") needs.push(kills(effect) ? "restart" : "heal");
@@ -384,6 +408,7 @@ function faultRequest(faults: readonly Fault[]): RequestKind {
       ...drops && OF_PARTITIONS,
       ...effect === "damage" && OF_DAMAGE,
       ...isMild && OF_DELAYS,
+      ...feature === "clock" && OF_CLOCKS,
     },
     needs,
   };

@@ -4,7 +4,12 @@
  *
  * @module
  */
-import { Health, type HistoryEvent, isWrite } from "../../../../spec/history/mod.ts";
+import {
+  Health,
+  type HistoryEvent,
+  isWrite,
+  nodesWithoutData,
+} from "../../../../spec/history/mod.ts";
 import type { Outcome } from "../../../../spec/history/event.ts";
 import type { Run } from "../../run/run.ts";
 import { splitAt } from "../../schedule/episodes.ts";
@@ -89,9 +94,12 @@ function requestsIn(run: Run, end: number) {
 
 /** What a request says besides its verb and its node. */
 function detailsOf({ begun, ended }: Request): string {
-  const { peers, direction, volume, mark, as, operation, call } = begun;
+  const { peers, direction, volume, mark, as, operation, call, offset, version } = begun;
   const links = direction === "in" ? "cut off from" : direction === "out" ? "cannot reach" : "from";
-  const words = [peers && `${links} ${peers.join("+")}`, volume, mark, as, operation, call];
+  const clock = offset !== undefined && `to ${offset < 0 ? "" : "+"}${offset} s`;
+  const change = version && [begun.connection, "to", version].filter(Boolean).join(" ");
+  const partition = peers && `${links} ${peers.join("+")}`;
+  const words = [partition, volume, mark, as, operation, call, clock, change];
   const outcome = ended?.type === "failed" ? "rejected" : "outcome unknown";
   const error = ended?.error ? `: ${ended.error.split("\n")[0]}` : "";
   return [...words, ended?.type !== "ok" && `(${outcome}${error})`].filter(Boolean).join(" ");
@@ -148,8 +156,8 @@ export function timelineOf(run: Run, rule: string): RunTimeline {
   const time = kindOf(rule) === "stall" ? stallTime ?? end : times[violation?.line ?? -1] ?? end;
   entries.push({ time, kind: "violation", text: `${rule} is violated` });
   const { requests, faults } = requestsIn(run, end);
-  const { nodes: storage, instances } = run.facts.store;
-  const named = [...storage, ...Array.isArray(instances) ? instances : []].map(({ name }) => name);
+  const { store } = run.facts;
+  const named = [...store.nodes, ...nodesWithoutData(store)].map(({ name }) => name);
   const writers = (named.length > 1 ? run.writers : []).map(({ node, line }, i, all) => (
     { node, from: times[line]!, to: times[all[i + 1]?.line ?? -1] ?? end }
   ));

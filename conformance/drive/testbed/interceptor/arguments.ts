@@ -9,8 +9,15 @@
 /** The argument that marks a program which installs the interceptor's filter itself. `main.ts` starts all others. */
 export const INSTALLS_FILTER = "--installs-filter";
 
-/** The argument of `main.ts` that lets its program use Linux's asynchronous I/O (AIO). */
-export const ALLOWS_AIO = "--allows-aio";
-
-/** The environment variable that tells a program with {@link INSTALLS_FILTER} to install the filter. */
+/** The environment variable of a program that is to install the filter. It has the {@link FilterOptions} as JSON. */
 export const IS_INTERCEPTED = "REDOUBT_INTERCEPTED";
+
+/** What a filter intercepts. */
+export interface FilterOptions {
+  /** True for the calls on files. */
+  readonly files?: boolean;
+  /** With `files`: true if the program may use Linux's AIO, whose reads and writes are not intercepted. */
+  readonly allowsAio?: boolean;
+  /** True for the start of each program, and for the waits with a deadline on the wall clock. */
+  readonly clock?: boolean;
+}

@@ -24,14 +24,16 @@ for (
 ) {
   it(`the filter for ${architecture} stops calls on files, refuses io_uring, and lets all else pass`, () => {
     const calls = [[openat, audit], [425, audit], [futex, audit], [openat, 0x40000003]];
-    const verdicts = calls.map((data) => verdictOf(programFor(architecture, {}), data));
+    const verdicts = calls.map((data) =>
+      verdictOf(programFor(architecture, { files: true }), data)
+    );
     assertEquals(verdicts, [NOTIFY, ENOSYS, ALLOW, ALLOW]);
   });
 
   it(`the filter for ${architecture} refuses AIO unless it is allowed, and io_uring even then`, () => {
     const verdicts = [false, true].map((allowsAio) =>
       [ioSetup, 425].map((call) =>
-        verdictOf(programFor(architecture, { allowsAio }), [call, audit])
+        verdictOf(programFor(architecture, { files: true, allowsAio }), [call, audit])
       )
     );
     assertEquals(verdicts, [[ENOSYS, ENOSYS], [ALLOW, ENOSYS]]);

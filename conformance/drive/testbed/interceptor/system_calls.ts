@@ -29,6 +29,14 @@ export const OWN = {
   pidfd_getfd: numbered(438, 438),
 } as const;
 
+/** The calls that are intercepted for a clock that steps. Every program begins with `arch_prctl`. */
+export const ON_CLOCKS = {
+  arch_prctl: numbered(158),
+  futex: numbered(202),
+  clock_nanosleep: numbered(230),
+  timerfd_settime: numbered(286),
+} as const;
+
 /** A system call on a file. */
 export interface FileSyscall {
   /** The name that `strace` knows. */
@@ -53,7 +61,7 @@ function callsWith(
   ));
 }
 
-/** The calls that are intercepted. */
+/** The calls on files that are intercepted. */
 export const FILE_SYSCALLS: readonly FileSyscall[] = [
   ...callsWith({ descriptor: 0 }, [
     ["read", "read", 0, 63],

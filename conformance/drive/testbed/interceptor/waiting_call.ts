@@ -1,16 +1,14 @@
 /**
- * An intercepted system call: its arguments, and the answers that it can get.
+ * An intercepted system call on a file: its arguments, and the answers that it can get.
  *
  * @module
  */
 import { readFileSync, readlinkSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { unlessThrows } from "../system.ts";
-import type { CallNumbers, Libc, SyscallArgument } from "./libc.ts";
+import type { Notification } from "./notification.ts";
 import { type FileSyscall, OWN } from "./system_calls.ts";
 
-const SEND = 0xc0182101;
-const CONTINUE = 1n;
 const AT_FDCWD = -100;
 const O_CREAT = 0o100n;
 const O_TRUNC = 0o1000n;
@@ -28,30 +26,18 @@ const WITH_BUFFER = new Map([["read", -1], ["write", -1], ["pread64", 3], ["pwri
 /** The offsets of `f_bfree` and `f_bavail` in a `struct statfs`, and its size. Unit: 64-bit words. */
 const STATFS = { free: 3, available: 4, words: 15 };
 
-/** Returns a copy of a descriptor of another process, or -1. The caller closes it. */
-export function borrow(libc: Libc, pid: number, descriptor: number): number {
-  const handle = libc.syscall(OWN.pidfd_open, pid);
-  const copy = libc.syscall(OWN.pidfd_getfd, handle, descriptor);
-  libc.syscall(OWN.close, handle);
-  return copy;
-}
-
-/** One `struct seccomp_notif`. The call waits until one of the methods that answer is called. */
+/** A call on a file. The call waits until one of the methods that answer is called. */
 export class WaitingCall {
   readonly kind: FileSyscall;
-  readonly #libc: Libc;
-  readonly #listener: number;
-  readonly #id: bigint;
+  readonly #call: Notification;
   readonly #thread: number;
   readonly #args: BigUint64Array;
 
-  constructor(libc: Libc, listener: number, notification: BigUint64Array, kind: FileSyscall) {
+  constructor(call: Notification, kind: FileSyscall) {
     this.kind = kind;
-    this.#libc = libc;
-    this.#listener = listener;
-    this.#id = notification[0]!;
-    this.#thread = Number(BigInt.asUintN(32, notification[1]!));
-    this.#args = notification.slice(4);
+    this.#call = call;
+    this.#thread = call.thread;
+    this.#args = call.args;
   }
 
   get #descriptor(): number {
@@ -62,7 +48,7 @@ export class WaitingCall {
   /** The path of the call's file. It may begin with the root of the caller's view of the files. */
   path(): string {
     const bytes = new Uint8Array(this.kind.path === undefined ? 0 : PATH_MAX);
-    if (bytes.length > 0) this.#copy(OWN.process_vm_readv, bytes, this.#args[this.kind.path!]!);
+    if (bytes.length > 0) this.#call.read(this.#args[this.kind.path!]!, bytes);
     const path = new TextDecoder().decode(bytes.subarray(0, bytes.indexOf(0)));
     if (path.startsWith("/")) return resolve(path);
     const link = this.#descriptor === AT_FDCWD ? "cwd" : `fd/${this.#descriptor}`;
@@ -113,12 +99,12 @@ export class WaitingCall {
 
   /** Lets the kernel carry the call out. */
   pass(): void {
-    this.#answer(0, 0, CONTINUE);
+    this.#call.pass();
   }
 
   /** Returns an error. The call has no effect. */
   fail(errno: number): void {
-    this.#answer(0, errno);
+    this.#call.fail(errno);
   }
 
   /** Transfers only the first bytes of a read or a write. If it cannot, returns false without an answer. */
@@ -126,43 +112,20 @@ export class WaitingCall {
     const bytes = new Uint8Array(this.shortCount() ?? 0);
     if (bytes.length === 0) return false;
     const buffer = this.#args[1]!;
-    if (this.kind.name === "write") this.#copy(OWN.process_vm_readv, bytes, buffer);
-    const count = this.#inItsStead(bytes, bytes.length, this.#args[3]!);
+    if (this.kind.name === "write") this.#call.read(buffer, bytes);
+    const count = this.#call.makeOn(this.#descriptor, bytes, bytes.length, this.#args[3]!);
     if (count <= 0) return false;
-    if (this.kind.name === "read") this.#copy(OWN.process_vm_writev, bytes, buffer);
-    this.#answer(count, 0);
+    if (this.kind.name === "read") this.#call.write(buffer, bytes);
+    this.#call.succeed(count);
     return true;
   }
 
   /** Answers a `statfs` as the file system of a folder would, but without a free block. */
   reportNoSpace(folder: string): void {
     const result = new BigUint64Array(STATFS.words);
-    this.#libc.syscall(OWN.statfs, new TextEncoder().encode(`${folder}\0`), result);
+    this.#call.libc.syscall(OWN.statfs, new TextEncoder().encode(`${folder}\0`), result);
     result.fill(0n, STATFS.free, STATFS.available + 1);
-    this.#copy(OWN.process_vm_writev, result, this.#args[1]!);
-    this.#answer(0, 0);
-  }
-
-  /** Makes the call on the same open file, so that the caller's position in the file moves too. */
-  #inItsStead(...args: readonly SyscallArgument[]): number {
-    const status = unlessThrows(() => readFileSync(`/proc/${this.#thread}/status`, "utf8")) ?? "";
-    const pid = Number(/Tgid:\s*(\d+)/.exec(status)?.[1] ?? 0);
-    const copy = borrow(this.#libc, pid, this.#descriptor);
-    const result = this.#libc.syscall(this.kind.numbers, copy, ...args);
-    this.#libc.syscall(OWN.close, copy);
-    return result;
-  }
-
-  /** Copies bytes from or to an address of the caller. */
-  #copy(direction: CallNumbers, bytes: ArrayBufferView, address: bigint): void {
-    const length = BigInt(bytes.byteLength);
-    const vectors = new BigUint64Array([this.#libc.addressOf(bytes), length, address, length]);
-    this.#libc.syscall(direction, this.#thread, vectors, 1, vectors.subarray(2), 1);
-  }
-
-  #answer(value: number, errno: number, flags = 0n): void {
-    const error = BigInt.asUintN(32, BigInt(-errno));
-    const response = new BigUint64Array([this.#id, BigInt(value), error | flags << 32n]);
-    this.#libc.syscall(OWN.ioctl, this.#listener, SEND, response);
+    this.#call.write(this.#args[1]!, result);
+    this.#call.succeed();
   }
 }

@@ -80,7 +80,13 @@ export type Bug =
   /** After a clean restart, a prepared transaction has only its first write. */
   | "restart-forgets-savepoints"
   /** A failover drops a prepared transaction. */
-  | "failover-drops-prepared";
+  | "failover-drops-prepared"
+  /** A write is acknowledged and dropped while the writer's clock is behind. */
+  | "last-stamp-wins"
+  /** The older version drops a key of the data that the newer has opened. */
+  | "older-version-drops-a-key"
+  /** After a forced recovery, the last writer lacks a key from its second restart on. */
+  | "recovered-writer-diverges";
 
 /** What a correct store may do. The last two habits need a weaker consistency level. */
 export type Habit =
@@ -96,6 +102,12 @@ export type Habit =
   | "removes-late"
   /** A removed node does not start with its old data. */
   | "removed-node-refuses"
+  /** The store rejects all requests while a clock is wrong. */
+  | "rejects-wrong-clocks"
+  /** The older version does not start on data that the newer has opened. */
+  | "older-version-refuses"
+  /** The answer to a reader has all its commits in one change, the newest first. It needs `mergesCommits`. */
+  | "feed-merges-commits"
   /** A connection that has missed a commit rejects all requests. */
   | "rejects-when-stale"
   /** The reply to a transaction has its position in the log. */

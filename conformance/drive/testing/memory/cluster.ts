@@ -44,6 +44,13 @@ export class MemoryNode {
   isDeaf = false;
   hasCaughtUpBySnapshot = false;
   hasSentSnapshot = false;
+  /** How far the node's wall clock is ahead. Unit: seconds. */
+  clockOffset = 0;
+  /** In a run with changes of version: does the node start the newer version, and has it ever? */
+  isNewer = false;
+  wasNewer = false;
+  /** For the last writer before a forced recovery: how often it has started since. */
+  startsSinceRecovery: number | undefined;
 
   constructor(readonly name: string) {}
 
@@ -152,6 +159,9 @@ export class MemoryCluster {
     if (!via.isInService && via.fault !== "isolate") return undefined;
     // A node that the others cannot reach cannot hold them up.
     if (this.nodes.some((node) => node.isStuck && node.isInService)) return undefined;
+    if (this.has("rejects-wrong-clocks") && this.nodes.some((node) => node.clockOffset !== 0)) {
+      return undefined;
+    }
     const members = this.#members;
     const reached = via.fault === "isolate"
       ? members.filter((node) => node === via)
@@ -174,6 +184,8 @@ export class MemoryCluster {
     operation: Syncing,
     change: (files: NodeFiles) => NodeFiles,
   ): Reply {
+    const isBehind = operation === "commit" && nodes[0]!.clockOffset < 0;
+    if (isBehind && this.has("last-stamp-wins")) return OK_REPLY;
     for (const [files, sharing] of Map.groupBy(nodes, (node) => node.files)) {
       const changed = { ...change(files), version: files.version + 1 };
       for (const node of sharing) node.files = changed;
@@ -258,6 +270,13 @@ export class MemoryCluster {
     if (node.membership === "removed" && this.has("removed-node-refuses")) {
       return rejection("this node was removed");
     }
+    if (node.wasNewer && !node.isNewer) {
+      if (this.has("older-version-refuses")) return rejection("unknown format");
+      if (this.has("older-version-drops-a-key")) this.#dropKey();
+    }
+    node.wasNewer ||= node.isNewer;
+    if (node.startsSinceRecovery !== undefined) node.startsSinceRecovery++;
+    if (node.startsSinceRecovery === 2 && this.has("recovered-writer-diverges")) this.#dropKey();
     if (node.fault === "damage") {
       if (this.has("damaged-node-refuses")) return rejection("wrong checksum");
       if (this.has("damaged-node-blocks")) node.isStuck = true;
@@ -266,12 +285,14 @@ export class MemoryCluster {
           withoutWrites(volume, (_, i) => i < volume.log.length - KEPT_ENTRIES);
         node.files = withEach(node.files, "volumes", withoutOld);
       }
-      if (this.has("spreads-damage")) {
-        this.commit(this.nodes, "commit", (files) => losing(files, ([, key]) => key === 0));
-      }
+      if (this.has("spreads-damage")) this.#dropKey();
     }
     if (node.tail === "torn" && this.has("builds-on-failed-write")) node.tail = "hole";
     return this.heal(node);
+  }
+
+  #dropKey(): void {
+    this.commit(this.nodes, "commit", (files) => losing(files, ([, key]) => key === 0));
   }
 
   /** Repairs a node from half of the members, because any half intersects every majority. */

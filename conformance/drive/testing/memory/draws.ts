@@ -63,6 +63,7 @@ const topology = fc.constantFrom(...LAYOUTS).chain(([names, down, wiped]) => {
       arbitrary: fc.constantFrom(1, 2, 3, placed("a-i"), placed("a-i b-i c-i"))
         .map((instances) => ({ instances })),
     },
+    { weight: 1, arbitrary: fc.constant({ arbiters: placed("m") }) },
   );
   const tolerates = fc.record({ down: upTo(down), wiped: upTo(wiped), reverted: upTo(wiped) });
   return fc.tuple(tolerates, writers).map(([tolerates, own]) => ({ nodes, tolerates, ...own }));
@@ -72,7 +73,14 @@ const declarations = someOf({
   consistency: fc.constantFrom(...LEVELS),
   survivesPowerCuts: fc.boolean(),
   trimsLogAfter: fc.constantFrom({ commits: 21 }, { bytes: 200, restart: true }),
-  feed: someOf({ repeats: fc.boolean(), expires: fc.boolean(), hidesBacktracks: fc.boolean() }),
+  needsSynchronizedClocks: fc.boolean(),
+  canDowngrade: fc.boolean(),
+  feed: someOf({
+    repeats: fc.boolean(),
+    expires: fc.boolean(),
+    hidesBacktracks: fc.boolean(),
+    mergesCommits: fc.boolean(),
+  }),
   archive: someOf({ lagSeconds: fc.constantFrom(0, 0.05, 1) }),
   replicas: fc.boolean(),
   readsOnEveryNode: fc.boolean(),
@@ -110,6 +118,9 @@ const ABILITIES: readonly (readonly MemoryRequest[])[] = [
   ["damage", "wipe", "restart"],
   ["revert-disk", "snapshot-disk", "restart"],
   ["delay-traffic", "heal"],
+  ["step-clock"],
+  ["set-version", "crash", "restart"],
+  ["force-recovery", "writer", "crash", "restart"],
   ["intercept-message", "release", "hold-traffic", "heal"],
   ["relaunch", "fill-disk", "heal", "restart"],
   ...(["crash", "shut-down", "cut-power", "wipe"] as const).map((one) => [one, "restart"] as const),
@@ -142,6 +153,8 @@ const HABITS: readonly Habit[] = [
   "names-its-node",
   "gives-positions",
   "commits-at-next-tick",
+  "rejects-wrong-clocks",
+  "older-version-refuses",
 ];
 
 /** What a store may do by its declarations. No delay comes near its time to recover. */
@@ -150,6 +163,7 @@ function behaviourFor(hello: Hello, requests: readonly MemoryRequest[]): fc.Arbi
   const habits = [...HABITS];
   if (consistency === "snapshot-isolation") habits.push("reads-from-snapshot");
   if (consistency === "read-committed") habits.push("reads-early");
+  if (hello.feed?.mergesCommits) habits.push("feed-merges-commits");
   // Only a restart ends this state.
   if (requests.includes("crash")) habits.push("gives-up-after-disk-fault");
   return fc.record({
@@ -186,7 +200,11 @@ export const STORE_DRAWS: fc.Arbitrary<StoreDraw> = fc.tuple(
   const base = { name: "drawn", ...nodes, ...declared };
   const requests = [...new Set(abilities.flat())]
     .filter((one) => one !== "failover" || hasSecondWriter(base));
-  const hello = requests.includes("maintain") ? { ...base, maintenance } : base;
+  const hello = {
+    ...base,
+    ...requests.includes("maintain") && { maintenance },
+    ...requests.includes("set-version") && { versions: ["1", "2"] },
+  };
   return fc.record({
     hello: kindsFor(requests).map((kinds) => ({ ...hello, kinds })),
     requests: fc.constant(requests),

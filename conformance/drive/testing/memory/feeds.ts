@@ -66,6 +66,7 @@ export class MemoryFeeds {
       isNew ? this.#resumedAt(start) : this.#goneOnAt(stream, start),
       isNew,
     );
+    if (cluster.has("feed-merges-commits")) return { ...OK_REPLY, changes: merged(changes) };
     return {
       ...OK_REPLY,
       changes: cluster.has("feed-reverses-changes") ? reversed(changes) : changes,
@@ -104,4 +105,11 @@ export class MemoryFeeds {
 /** The writes of some changes in reverse order, under the same positions. */
 function reversed(changes: readonly FeedChange[]): FeedChange[] {
   return changes.map(({ position }, i) => ({ ...changes.at(-1 - i)!, position }));
+}
+
+/** One change with the writes of several. If all writes are appends, the newest comes first. */
+function merged(changes: readonly FeedChange[]): FeedChange[] {
+  const writes = changes.flatMap(({ writes = [] }) => writes);
+  if (writes.every(([kind]) => kind === "append")) writes.reverse();
+  return changes.slice(-1).map(({ position }) => ({ position, writes }));
 }

@@ -39,7 +39,7 @@ class MemoryRun {
   /** For each sequence of `losesAfter`, the requests that have not come yet. */
   readonly #awaited: string[][];
 
-  constructor(hello: Hello, behaviour: Behaviour, volume: string) {
+  constructor(readonly hello: Hello, behaviour: Behaviour, volume: string) {
     const names = hello.bystander ? [volume, BYSTANDER] : [volume];
     const volumes = new Map(names.map((name) => [name, EMPTY_VOLUME]));
     this.cluster = new MemoryCluster(hello, behaviour, { ...NO_FILES, volumes });
@@ -176,6 +176,18 @@ function handlersOf(run: MemoryRun) {
     },
     "snapshot-disk"({ node }) {
       cluster.node(node).snapshot = cluster.node(node).synced;
+      return OK_REPLY;
+    },
+    "step-clock"({ node, offset }) {
+      cluster.node(node).clockOffset = offset;
+      return OK_REPLY;
+    },
+    "set-version"({ node, version }) {
+      cluster.node(node).isNewer = version === run.hello.versions![1];
+      return OK_REPLY;
+    },
+    "force-recovery"({ node }) {
+      cluster.node(node).startsSinceRecovery = 0;
       return OK_REPLY;
     },
     restart: ({ node }) => run.restart(node),

@@ -1,0 +1,177 @@
+/**
+ * Steps of a node's wall clock. A wrong clock is no outage: the node stays in service, and keeps its clock
+ * across other faults and restarts. The store must lose nothing, and may refuse to work meanwhile.
+ *
+ * @module
+ */
+import { clockBack, clockForward, type Fault, requestOf } from "../faults/of_nodes.ts";
+import type { Operator } from "../run/operator.ts";
+import type { OperatorSession } from "../run/session.ts";
+import { impossible, type Miss, missOf } from "../schedule/miss.ts";
+import { nodeSetText } from "../schedule/node_sets.ts";
+import { HEAL_ALL, type Step } from "../schedule/step.ts";
+import type { Draft, Episode } from "./draft.ts";
+import { drawFaulty, drawTargets, outlastFault, proposeOutage, verbOfFault } from "./faults.ts";
+import { type Subject, type Verb, verb } from "./subject.ts";
+import { commitStep, meanwhile } from "./walk.ts";
+
+/** The range of a drawn step: from two seconds to three days. Unit: seconds. */
+const DISTANCES = [2, 3 * 24 * 3600] as const;
+
+/** A period in which a node's clock had one offset. Unit: milliseconds of true time. */
+interface WrongPeriod {
+  readonly node: string;
+  /** Unit: seconds. */
+  readonly offset: number;
+  readonly from: number;
+  to: number;
+}
+
+/** The clocks of one run. */
+export class Clocks {
+  readonly #session: OperatorSession;
+  readonly #periods: WrongPeriod[] = [];
+
+  constructor({ session }: Operator) {
+    this.#session = session;
+  }
+
+  /** True once any clock has been wrong. */
+  get haveStepped(): boolean {
+    return this.#periods.length > 0;
+  }
+
+  /** The nodes whose clocks are wrong now. */
+  get wrong(): string[] {
+    return this.#periods.filter(({ to }) => to === Infinity).map(({ node }) => node);
+  }
+
+  /**
+   * Was a clock wrong between two true times, or has a wrong clock shown a time between them? Then no
+   * store can know which state those times name. Unit: milliseconds.
+   */
+  isAmbiguous(earliest: number, latest: number): boolean {
+    const now = this.#session.connection.timeOfDay;
+    return this.#periods.some(({ offset, from, to }) =>
+      [0, 1000 * offset].some((shift) =>
+        from + shift <= latest && earliest <= Math.min(to, now) + shift
+      )
+    );
+  }
+
+  /** Sets the clocks of some nodes. `offsetFor` gets the present offset of each. Unit: seconds. */
+  async set(nodes: readonly string[], offsetFor: (present: number) => number) {
+    const { connection } = this.#session;
+    const ending = this.#periods.filter(({ node, to }) => to === Infinity && nodes.includes(node));
+    const requests = nodes.map((node) => {
+      const present = ending.find((period) => period.node === node)?.offset ?? 0;
+      return { node, offset: offsetFor(present) };
+    });
+    const from = connection.timeOfDay;
+    const replies = await this.#session.actAtOnce(
+      requests.map((fields) => ({ f: requestOf(clockBack), fields, effect: "none" })),
+    );
+    for (const period of ending) period.to = connection.timeOfDay;
+    const wrong = requests.filter(({ offset }) => offset !== 0);
+    this.#periods.push(...wrong.map((request) => ({ ...request, from, to: Infinity })));
+    return replies.map(missOf).find(Boolean);
+  }
+
+  /** Sets all clocks right. Returns true if one was wrong. */
+  async reset(): Promise<boolean> {
+    const { wrong } = this;
+    await this.set(wrong, () => 0);
+    return wrong.length > 0;
+  }
+}
+
+/** @param sign 1 for a step forward, and -1 for a step back. */
+function verbOfStep(fault: Fault, sign: number): Verb {
+  const { takes: _, ...general } = verbOfFault(fault);
+  const direction = sign > 0 ? "forward" : "back";
+  return verb({
+    ...general,
+    takes: ["count", "on"],
+    example: `${fault.name} 30 writer`,
+    meaning: `the wall clock of a set goes ${direction} by 30 seconds, until \`reset-clocks\``,
+    move: {
+      kind: "operation",
+      weight: sign > 0 ? 1 : 2,
+      draw: (draft) => ({ count: draft.between(...DISTANCES), on: drawTargets(draft, fault) }),
+    },
+    whyUnavailable: ({ needsSynchronizedClocks }) =>
+      needsSynchronizedClocks ? "the store declares `needsSynchronizedClocks`" : undefined,
+    asCause: ({ on }) => `a clock step ${direction} on ${nodeSetText(on)}`,
+    inWords: ({ count }, nodes) => `Step the wall clock of ${nodes} ${direction} by ${count} s.`,
+    async take({ count, on }, operator): Promise<Miss | undefined> {
+      const nodes = await operator.nodes.select(on);
+      if (nodes.length === 0) return impossible("there is no such node");
+      const miss = await operator.stateOf(Clocks).set(nodes, (present) => present + sign * count);
+      if (miss === undefined) operator.session.count(fault.name);
+      return miss;
+    },
+  });
+}
+
+const STEPS_OF_CLOCKS = [clockBack.name, clockForward.name];
+
+const reset = verb({
+  name: "reset-clocks",
+  meaning: "every wall clock steps to the right time",
+  request: requestOf(clockBack),
+  move: {
+    kind: "repair",
+    draw(draft) {
+      const last = draft.lastOf(...STEPS_OF_CLOCKS, "reset-clocks");
+      return STEPS_OF_CLOCKS.includes(last?.do ?? "") ? {} : undefined;
+    },
+  },
+  inWords: () => "Step every wall clock to the right time.",
+  async take(_, operator) {
+    await operator.stateOf(Clocks).reset();
+  },
+});
+
+function proposeClockStep(draft: Draft): Step | undefined {
+  return draft.propose("operation", ({ name }) => STEPS_OF_CLOCKS.includes(name));
+}
+
+const WORK_UNDER_A_WRONG_CLOCK: Episode = {
+  name: "work-under-a-wrong-clock",
+  summary: "A clock steps, and later returns. Commits and other moves come after each of the two.",
+  draw(draft) {
+    if (!draft.add(proposeClockStep(draft))) return;
+    draft.pause();
+    meanwhile(draft);
+    draft.add(HEAL_ALL, { do: reset.name }, commitStep(draft.upTo(5)));
+  },
+};
+
+const CLOCK_STEP_IN_AN_OUTAGE: Episode = {
+  name: "clock-step-in-an-outage",
+  summary: "An outage begins, and a clock steps on one of its nodes, or on any others.",
+  draw(draft) {
+    const [outage, step] = [proposeOutage(draft), proposeClockStep(draft)];
+    if (outage === undefined || step === undefined) return;
+    draft.add(outage);
+    draft.add(draft.chance(0.7) ? { ...step, on: drawFaulty(draft) } : step);
+    outlastFault(draft);
+    draft.add(HEAL_ALL);
+    draft.pause();
+  },
+};
+
+export const CLOCKS: Subject = {
+  name: "clocks",
+  summary: "steps of the wall clock",
+  mechanism: "ordered commit",
+  about: STEPS_OF_CLOCKS,
+  verbs: [verbOfStep(clockBack, -1), verbOfStep(clockForward, 1), reset],
+  episodes: [WORK_UNDER_A_WRONG_CLOCK, CLOCK_STEP_IN_AN_OUTAGE],
+  whyMayReject: (_, operator) =>
+    operator.stateOf(Clocks).wrong.length > 0
+      ? "the store rejects this while a clock is wrong"
+      : undefined,
+  rescue: (operator) => operator.stateOf(Clocks).reset(),
+  finish: (operator) => operator.stateOf(Clocks).reset(),
+};

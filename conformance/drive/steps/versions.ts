@@ -1,0 +1,208 @@
+/**
+ * Changes between a store's older and newer version. A run with such steps begins on the older version. A
+ * version may refuse data that it cannot read: the operator then gives the node the other version.
+ *
+ * @module
+ */
+import type { Store } from "../api/adapter.ts";
+import { crash } from "../faults/of_nodes.ts";
+import type { Nodes } from "../run/nodes.ts";
+import type { Operator } from "../run/operator.ts";
+import type { OperatorSession } from "../run/session.ts";
+import { impossible, type Miss, missOf } from "../schedule/miss.ts";
+import { ALL } from "../schedule/node_sets.ts";
+import { HEAL_ALL, type Step, type StepArguments, stepText } from "../schedule/step.ts";
+import { isAlone } from "../schedule/support.ts";
+import type { Draft, Episode } from "./draft.ts";
+import { proposeFault } from "./faults.ts";
+import { type Subject, type Verb, verb } from "./subject.ts";
+import { meanwhile, repairAll } from "./walk.ts";
+
+const REQUEST = "set-version";
+
+/** The verbs that lead to the older and to the newer version, in the order of a store's `versions`. */
+const DIRECTIONS = ["downgrade", "upgrade"] as const;
+
+/** What a run counts besides its steps: each node that got the other version because it was stuck. */
+const REFUSAL = "refused-version";
+
+/** The connections of a library, which can run different versions. Empty for any other store. */
+function connectionsOf({ batches: isLibrary, connections }: Store): string[] {
+  return isLibrary && connections ? ["c1", "c2"] : [];
+}
+
+/** The versions of one run. */
+class Versions {
+  readonly #session: OperatorSession;
+  readonly #nodes: Nodes;
+  readonly #store: Store;
+  /** The versions of each node that has changed: one, or one for each connection of a library. */
+  readonly #present = new Map<string, readonly string[]>();
+  /** For each node, the versions that it may still get if it is stuck. Each change fills this again. */
+  readonly #untried = new Map<string, string[]>();
+  /** The verb of each node's last change, unless the node has refused that change. */
+  readonly #lastChange = new Map<string, string>();
+
+  constructor({ session, nodes }: Operator) {
+    this.#session = session;
+    this.#nodes = nodes;
+    this.#store = session.connection.store;
+  }
+
+  #versionsOf(node: string): readonly string[] {
+    const count = Math.max(1, connectionsOf(this.#store).length);
+    return this.#present.get(node) ?? Array(count).fill(this.#store.versions[0]);
+  }
+
+  /** Gives the named nodes that are down another version, for their next start. */
+  async change({ do: name, on = ALL, connection }: Step): Promise<Miss | undefined> {
+    const { versions, canDowngrade } = this.#store;
+    const version = versions[DIRECTIONS.findIndex((one) => one === name)]!;
+    const named = await this.#nodes.select(on);
+    const nodes = named.filter((node) => this.#session.health.dead.has(node));
+    if (nodes.length === 0) return impossible("no such node is down");
+    for (const node of nodes) {
+      const miss = await this.#set(node, version, connection);
+      if (miss !== undefined) return miss;
+      this.#session.count(name);
+      this.#lastChange.set(node, name);
+    }
+    // A node that has not changed may refuse what the changed nodes write.
+    const allowed = versions.slice(canDowngrade ? 0 : 1).reverse();
+    for (const node of this.#nodes.layout.all) {
+      const present = this.#versionsOf(node);
+      this.#untried.set(node, allowed.filter((one) => present.some((own) => own !== one)));
+    }
+    return undefined;
+  }
+
+  async #set(node: string, version: string, connection?: string): Promise<Miss | undefined> {
+    const reply = await this.#session.act(REQUEST, {
+      node,
+      version,
+      ...connection && { connection },
+    });
+    if (reply.outcome !== "ok") return missOf(reply);
+    const connections = connectionsOf(this.#store);
+    const isChanged = (i: number) => connection === undefined || connection === connections[i];
+    this.#present.set(node, this.#versionsOf(node).map((own, i) => isChanged(i) ? version : own));
+    return undefined;
+  }
+
+  /**
+   * Gives another version to a node that refuses to start, or to a store of one node that refuses its
+   * requests. A cluster whose servers all run has not refused anything. Returns true if a node was changed.
+   */
+  async rescue(): Promise<boolean> {
+    const candidates = [...this.#untried].filter(([, versions]) => versions.length > 0);
+    if (candidates.length === 0) return false;
+    const { connection, health: { faulty, dead } } = this.#session;
+    const exits = await this.#session.exits();
+    const isRefusing = (node: string) => {
+      const isMeantToRun = !dead.has(node) && (faulty.get(node)?.effect ?? "death") === "death";
+      // An adapter without `inspect` shows a refusal only by a restart that fails.
+      const hasExited = connection.can("inspect") ? exits.has(node) : faulty.has(node);
+      return isMeantToRun && (hasExited || isAlone(this.#store));
+    };
+    const refusing = candidates.filter(([node]) => isRefusing(node));
+    const nodes = refusing.map(([node]) => node);
+    for (const [node, untried] of refusing) {
+      await this.#nodes.harm(crash, [node], node);
+      await this.#set(node, untried.shift()!);
+      this.#countRefusal(node);
+    }
+    if (nodes.length > 0) await this.#nodes.heal(nodes);
+    return nodes.length > 0;
+  }
+
+  /** A refused change has not happened, so a version that never starts cannot pass its scenario. */
+  #countRefusal(node: string): void {
+    const { happened } = this.#session;
+    const name = this.#lastChange.get(node);
+    this.#lastChange.delete(node);
+    this.#session.count(REFUSAL);
+    if (name === undefined) return;
+    happened.set(name, happened.get(name)! - 1);
+    if (happened.get(name) === 0) happened.delete(name);
+  }
+}
+
+function verbOfChange(name: typeof DIRECTIONS[number], version: string): Verb {
+  return verb({
+    name,
+    title: name,
+    request: REQUEST,
+    isAnnounced: true,
+    takes: ["connection?", "on?"],
+    example: `${name} node2`,
+    meaning:
+      `a node that is down, or \`c1\` or \`c2\` of a library, next starts the ${version} version`,
+    whyUnavailable: ({ versions, canDowngrade }) =>
+      name === "downgrade" && versions.length > 0 && !canDowngrade
+        ? "the store declares that it cannot downgrade"
+        : undefined,
+    whyUnsupported: ({ connection }, store) =>
+      connection === undefined || connectionsOf(store).includes(connection)
+        ? undefined
+        : `the store is no library with the connection ${connection}`,
+    inWords: ({ connection }, nodes) =>
+      `Install the ${version} version for ${connection ?? nodes}.`,
+    take: (step, operator) => operator.stateOf(Versions).change(step),
+  });
+}
+
+/** The parts of a store that change one at a time. An AZ includes its nodes without data. */
+function partsOfStore({ store, layout }: Draft): StepArguments[] {
+  const connections = connectionsOf(store).map((connection) => ({ connection }));
+  if (connections.length > 0) return connections;
+  const unit = layout.all.length > layout.storage.length ? "az" : "node";
+  return layout.setsOf(unit).map((on) => ({ on }));
+}
+
+/** The parts of a store that have the newer version in a draft, each as the text of its upgrade. */
+class DrawnUpgrades {
+  readonly texts = new Set<string>();
+}
+
+/** Changes the parts one at a time, in any order, and may stop with two versions at work. */
+function roll(draft: Draft, name: typeof DIRECTIONS[number]): void {
+  const { texts } = draft.stateOf(DrawnUpgrades);
+  const textOf = (part: StepArguments) => stepText({ do: "upgrade", ...part });
+  const isDue = (part: StepArguments) => texts.has(textOf(part)) === (name === "downgrade");
+  while (draft.isPossible({ do: name })) {
+    const part = draft.pick(partsOfStore(draft).filter(isDue));
+    if (part === undefined) return;
+    repairAll(draft);
+    const on = part.on ?? ALL;
+    const stops = [draft.chance(0.4) ? "close" : proposeFault(draft, "death")?.do, crash.name];
+    if (!stops.some((stop) => stop && draft.add({ do: stop, on }))) return;
+    draft.add({ do: name, ...part }, HEAL_ALL);
+    if (name === "upgrade") texts.add(textOf(part));
+    else texts.delete(textOf(part));
+    if (draft.chance(0.5)) draft.pause();
+    meanwhile(draft);
+    if (draft.chance(0.2)) return;
+  }
+}
+
+const ROLLING_CHANGE: Episode = {
+  name: "rolling-upgrade",
+  summary:
+    "One node or connection after another is closed or killed, and starts the newer version. Some then go back.",
+  weight: 2,
+  draw(draft) {
+    roll(draft, "upgrade");
+    if (draft.chance(0.7)) roll(draft, "downgrade");
+  },
+};
+
+export const VERSIONS: Subject = {
+  name: "versions",
+  summary: "upgrades and downgrades",
+  mechanism: "ordered commit",
+  about: ["upgrade"],
+  verbs: [verbOfChange("upgrade", "newer"), verbOfChange("downgrade", "older")],
+  actions: [{ name: REFUSAL, title: "refused version", request: REQUEST, isCause: false }],
+  episodes: [ROLLING_CHANGE],
+  rescue: (operator) => operator.stateOf(Versions).rescue(),
+};

@@ -1,0 +1,68 @@
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import type { Adapter, Hello } from "../api/adapter.ts";
+import type { Quirk } from "../testing/memory/behaviour.ts";
+import { diskStore, resultOf, rulesOf, runOf } from "../testing/stores.ts";
+
+const STORY = "rolling-upgrade-and-rollback";
+
+const storeWith = (quirks: readonly Quirk[] = [], hello: Partial<Hello> = {}) =>
+  diskStore({ quirks }, { versions: ["1.0", "2.0"], ...hello }, ["set-version"]);
+
+/** A store whose nodes do not start the newer version at all. */
+function withBrokenNewerVersion(): Adapter {
+  const store = storeWith();
+  const upgraded = new Set<string>();
+  return {
+    ...store,
+    "set-version"(request) {
+      if (request.version === "2.0") upgraded.add(request.node);
+      else upgraded.delete(request.node);
+      return store["set-version"]!(request);
+    },
+    restart: (request) =>
+      upgraded.has(request.node)
+        ? { outcome: "failed", error: "no such file" }
+        : store.restart!(request),
+  };
+}
+
+describe("a store must lose nothing when its nodes change their version", () => {
+  for (const name of [STORY, "random-versions"]) {
+    it(`${name} passes a correct store, and fails one whose older version drops data`, async () => {
+      assertEquals((await resultOf(storeWith(), name)).verdict, "passed");
+      const { failure } = await resultOf(storeWith(["older-version-drops-a-key"]), name, {
+        runs: 6,
+      });
+      assert(failure!.rules.includes("commit-is-never-lost"));
+    });
+  }
+
+  it("a version may refuse to start, and its node then gets the other version", async () => {
+    const schedule = "commit 3; crash node2; upgrade; heal all; crash node2; downgrade; heal all";
+    const run = await runOf(storeWith(["older-version-refuses"]), schedule);
+    const versions = run.history.actions.filter(({ type }) => type === "ok")
+      .flatMap(({ version }) => version ?? []);
+    assertEquals([rulesOf(run), versions], [[], ["2.0", "1.0", "2.0"]]);
+    const counts = ["upgrade", "downgrade", "refused-version"].map((one) => run.happened.get(one));
+    assertEquals(counts, [1, undefined, 1]);
+  });
+
+  it("a newer version that never starts does not pass", async () => {
+    const { verdict, reason } = await resultOf(withBrokenNewerVersion(), STORY);
+    assertEquals(verdict, "unknown");
+    assertMatch(reason!, /no upgrade has succeeded/);
+  });
+
+  it("a store that cannot downgrade never gets its older version again", async () => {
+    const store = storeWith(["older-version-drops-a-key"], { canDowngrade: false });
+    for (const name of [STORY, "random-versions"]) {
+      assertEquals((await resultOf(store, name, { runs: 6 })).verdict, "passed");
+    }
+  });
+
+  it("a node that runs keeps its version", async () => {
+    const { misses } = await runOf(storeWith(), "upgrade node1");
+    assertEquals(misses.map(({ reason }) => reason), ["no such node is down"]);
+  });
+});
