@@ -159,3 +159,14 @@ describe("the events of readers", () => {
     assertEquals([...toJepsen(historyOf("r1; x+1; r1 x+1"))].length, 2);
   });
 });
+
+describe("a feed that merges commits has no order inside one change", () => {
+  const MERGED = "r1; x+1; x+2; y+3; r1 y+3 x+2 x+1; x=1,2";
+  testCases([["it does not declare that", "reordered changes", MERGED]]);
+  // deno-fmt-ignore
+  testCases([
+    ["one change has several commits in any order", "", MERGED],
+    ["two changes are out of order", "reordered changes", "r1; x+1; y+2; y+3; r1 y+3 y+2; r1 x+1"],
+    ["a merged change lacks a commit", "skipped change", "r1; x+1; x+2; x+3; r1 x+3 x+1"],
+  ], { feed: { mergesCommits: true } });
+});

@@ -139,6 +139,7 @@ function proposeClockStep(draft: Draft): Step | undefined {
 const WORK_UNDER_A_WRONG_CLOCK: Episode = {
   name: "work-under-a-wrong-clock",
   summary: "A clock steps, and later returns. Commits and other moves come after each of the two.",
+  weight: 2,
   draw(draft) {
     if (!draft.add(proposeClockStep(draft))) return;
     draft.pause();
@@ -150,11 +151,16 @@ const WORK_UNDER_A_WRONG_CLOCK: Episode = {
 const CLOCK_STEP_IN_AN_OUTAGE: Episode = {
   name: "clock-step-in-an-outage",
   summary: "An outage begins, and a clock steps on one of its nodes, or on any others.",
+  weight: 3,
   draw(draft) {
     const [outage, step] = [proposeOutage(draft), proposeClockStep(draft)];
     if (outage === undefined || step === undefined) return;
     draft.add(outage);
     draft.add(draft.chance(0.7) ? { ...step, on: drawFaulty(draft) } : step);
+    // A lease that a wrong clock has prolonged shows only in a read just after a change of writer.
+    if (draft.isWriterAway && draft.chance(0.5)) {
+      draft.add({ do: "burst", count: draft.between(100, 200) });
+    }
     outlastFault(draft);
     draft.add(HEAL_ALL);
     draft.pause();

@@ -1,7 +1,7 @@
 // Garage 2.2.0, whose program must be on the path. conda-forge has it as `garage`.
 import { writeFileSync } from "node:fs";
-import { defineStore, type Node } from "@redoubt/redoubt/drive";
-import { KEYS, OBJECTS } from "./helpers/s3_client.ts";
+import { defineStore, type Node, type ServerStore, wayFor } from "@redoubt/redoubt/drive";
+import { KEYS, OBJECTS, send } from "./helpers/s3_client.ts";
 
 const GARAGE = ["garage", "-c", "garage.toml"];
 const garage = (node: Node, ...args: string[]) => node.run([...GARAGE, ...args]);
@@ -26,7 +26,7 @@ s3_region = "us-east-1"
 const configure = (node: Node, peers: readonly string[]) =>
   writeFileSync(`${node.dir}/garage.toml`, settingsOf(node, peers));
 
-export default defineStore({
+const GARAGE_STORE = {
   name: "Garage 2.2.0",
   nodes: 3,
   tolerates: { down: "az", wiped: "none" },
@@ -53,4 +53,23 @@ export default defineStore({
   start: () => [...GARAGE, "server"],
   close: (node) => node.signal("SIGTERM"),
   ...OBJECTS,
+} satisfies ServerStore;
+
+export default defineStore(GARAGE_STORE);
+
+/** Some objects are written under another name, and then copied into place. */
+export const withCopies = defineStore({
+  ...GARAGE_STORE,
+  // The store above shows what a power cut does.
+  survivesPowerCuts: false,
+  async transact(node, operations, options) {
+    const [kind, key, value, list] = operations[0]!;
+    const isCopied = kind === "overwrite" && wayFor(value, ["put", "copy"]) === "copy";
+    if (!isCopied) return await OBJECTS.transact(node, operations, options);
+    const { signal } = options;
+    await send(node, `/draft-${value}`, { method: "PUT", body: list, signal });
+    const headers = { "x-amz-copy-source": `/lists/draft-${value}` };
+    await send(node, `/${key}`, { method: "PUT", headers, signal });
+    return [];
+  },
 });

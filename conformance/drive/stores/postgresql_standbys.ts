@@ -3,16 +3,23 @@
 // standby, which has every acknowledged commit, and the other standby takes its place.
 import { rmSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Cluster, defineSqlStore, type Node, Rejected } from "@redoubt/redoubt/drive";
+import {
+  type Cluster,
+  defineSqlStore,
+  type Node,
+  Rejected,
+  type ServerSqlStore,
+} from "@redoubt/redoubt/drive";
 import { connectToPostgres } from "./postgresql.ts";
 
 /** `canFailOver` is false until the synchronous standby has caught up with a new primary. */
-type State = { primary: Node; canFailOver: boolean };
+export type State = { primary: Node; canFailOver: boolean };
 
 /** The synchronous standby of each node is the next node. */
 const standbyOf = (node: Node, { nodes }: Cluster) => nodes[(nodes.indexOf(node) + 1) % 3]!;
 
-async function query(node: Node, sql: string) {
+/** Runs one statement on a node, in a session of its own. */
+export async function query(node: Node, sql: string) {
   const session = await connectToPostgres(node);
   try {
     // A standby rejects serializable transactions.
@@ -53,7 +60,8 @@ async function rebuildStandbys(cluster: Cluster<State>) {
   }
 }
 
-export default defineSqlStore({
+/** The store, on which other examples build. */
+export const WITH_STANDBYS = {
   name: "PostgreSQL with two standbys",
   nodes: 3,
   tolerates: { down: "none", wiped: "node" },
@@ -62,7 +70,7 @@ export default defineSqlStore({
   state: ({ nodes }): State => ({ primary: nodes[0]!, canFailOver: true }),
   async install(node, { nodes: [first] }) {
     if (node !== first) return;
-    await node.run(["initdb", "-D", "db", "-U", "redoubt", "--no-sync"]);
+    await node.run(["initdb", "-D", "db", "-U", "redoubt", "--wal-segsize=1", "--no-sync"]);
     writeFileSync(`${node.dir}/db/pg_hba.conf`, "host all,replication all all trust");
   },
   async setUp({ nodes: [first, ...others] }) {
@@ -120,4 +128,6 @@ export default defineSqlStore({
       await copy(node, cluster.state.primary);
       await rebuildStandbys(cluster);
     }),
-});
+} satisfies ServerSqlStore<State>;
+
+export default defineSqlStore(WITH_STANDBYS);

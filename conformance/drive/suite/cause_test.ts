@@ -26,6 +26,22 @@ describe("a known failure excuses a run only if the run needs all the steps of i
     assertEquals([scripted.verdict, random.verdict, random.runs], ["expected", "expected", 12]);
   });
 
+  it("a known failure that names a text excuses only a run whose logs have that text", async () => {
+    const verdictWith = async (line: string) => {
+      const store = losingStore([KNOWN_STEPS], { knownFailures: [{ ...KNOWN, log: "bad page" }] });
+      const logging: Adapter = {
+        ...store,
+        reset(request) {
+          Deno.writeTextFileSync(`${request.logs}/a.log`, `${line}\n`);
+          return store.reset(request);
+        },
+      };
+      return (await resultOfSchedule(logging, WITH_KNOWN_STEPS)).verdict;
+    };
+    assertEquals(await verdictWith("warning: bad page 7"), "expected");
+    assertEquals(await verdictWith("all is well"), "failed");
+  });
+
   it("a known loss is not blamed on a backtrack that follows it", async () => {
     const steps = `${WITH_KNOWN_STEPS}; mark v1 m1; backtrack v1 m1`;
     const { verdict, mechanisms } = await resultOfSchedule(storeWith(KNOWN_STEPS), steps);

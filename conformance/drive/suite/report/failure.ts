@@ -434,8 +434,8 @@ const WITHOUT_FAULTS: Readonly<Record<string, string>> = {
     "have ended when they return",
 };
 
-/** The actions that leave a gap in an archive, and so are faults for a restore. */
-const GAPS = ["stop-archiver", "hide-object"];
+/** The operations that can harm a store as a fault does, such as those that leave a gap in an archive. */
+const LIKE_FAULTS = ["stop-archiver", "hide-object", "force-recovery", "upgrade", "downgrade"];
 
 const OF_LEADERS = "A store that does not elect a new writer by itself needs `failover`, or must " +
   "declare its `fixedLeader`.";
@@ -473,7 +473,7 @@ function storeFileHints(failure: Failure): string[] {
   if (isOfFeed(rule!)) return [OF_FEEDS];
   const hints: string[] = [];
   const hasNoFault = !actions.some((action) =>
-    faultNamed(action) ?? requestFaultNamed(action) ?? GAPS.includes(action)
+    faultNamed(action) ?? requestFaultNamed(action) ?? LIKE_FAULTS.includes(action)
   );
   if ((hasNoFault || unprovoked.includes(rule!)) && !isAfterRestart(failure)) {
     hints.push(`No fault came before the violation. ${WITHOUT_FAULTS[rule!] ?? OF_TRANSACTIONS}.`);
