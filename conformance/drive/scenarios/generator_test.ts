@@ -23,6 +23,7 @@ const FULL_STORE: Store = {
     connections: true,
     deletes: true,
     bystander: true,
+    versions: ["1", "2"],
   })),
   capabilities: [
     ...FAULTS.map(requestOf),

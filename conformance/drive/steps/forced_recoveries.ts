@@ -11,7 +11,6 @@ import type { Operator } from "../run/operator.ts";
 import { impossible, type Miss, missOf } from "../schedule/miss.ts";
 import { nodesIn, WRITER } from "../schedule/node_sets.ts";
 import { HEAL_ALL, type Step, type StepArguments } from "../schedule/step.ts";
-import { isAlone } from "../schedule/support.ts";
 import type { Draft, Episode } from "./draft.ts";
 import { proposeFault, TOO_FEW_NODES } from "./faults.ts";
 import { type Subject, verb } from "./subject.ts";
@@ -75,7 +74,7 @@ const force = verb({
   move: { kind: "operation", draw: drawLateNode },
   whyUnavailable(store) {
     if (!store.capabilities.includes(NAME)) return undefined;
-    if (isAlone(store)) return TOO_FEW_NODES;
+    if (store.nodes.length < 2) return TOO_FEW_NODES;
     return store.instances === 1 ? undefined : "the store's writers hold no data";
   },
   asCause: () => "a forced recovery",
@@ -98,7 +97,7 @@ const RECOVERY_AND_RESTARTS: Episode = {
       draft.add(commitStep(draft.between(1, 8)), { do: stop, on: on! }, HEAL_ALL);
       // A member that answers no reads of its own shows its data only as the writer.
       if (!draft.store.readsOnEveryNode) draft.add({ do: "failover", on: on! });
-      draft.add({ do: "read" });
+      draft.withoutClients(() => draft.add({ do: "read" }));
     }
   },
 };

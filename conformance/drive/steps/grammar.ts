@@ -48,7 +48,7 @@ function rulesOf(verbs: readonly Verb[]): string {
   return `
   ${[...ofVerbs, ...ofArguments].join("\n")}
   Plain     = ${anyOf(verbs)}
-  Injection = ${anyOf(verbs.filter(({ name }) => faultNamed(name)))}
+  Injection = ${anyOf(verbs.filter(({ name, takes }) => faultNamed(name) && takes?.length === 1))}
   Operation = ${anyOf(operations)}
   OnVolume  = ${anyOf(operations.filter(({ takes }) => takes?.includes("volume")))}`;
 }

@@ -35,7 +35,10 @@ const on = fc.oneof(
   numbered.map((set) => ({ ...set })),
   numbered.map((set) => ({ ...set, isInverted: true })),
 );
-const injection = steps(FAULTS.map(({ name }) => name).join(" "), { on });
+const injection = steps(
+  FAULTS.filter(({ needs }) => needs !== "clock").map(({ name }) => name).join(" "),
+  { on },
+);
 const operation = fc.oneof(
   steps("mark backtrack", { volume, mark }),
   steps("clone", { volume, as: volume }),
@@ -70,6 +73,9 @@ const call = fc.oneof(points("call", ofCall), points("call", { ...ofCall, on }))
 const write = points("request", { access: fc.constant("write"), number: ordinal });
 const errorOfWrite = fc.constantFrom(...REQUEST_FAULTS.filter(({ meets }) => meets !== "read"));
 const step = fc.oneof(
+  steps("clock-back clock-forward", { count: fc.nat(), on }),
+  steps("upgrade downgrade force-recovery", { on }),
+  steps("upgrade downgrade", { connection: fc.constantFrom("c1", "c2") }),
   steps("watch", { outer }),
   steps("watch", { outer, on }),
   steps("watch", { outer, isOnBucket: fc.constant(true) }),

@@ -4,14 +4,15 @@
  *
  * @module
  */
+import { kills } from "../../../spec/history/mod.ts";
 import type { Store } from "../api/adapter.ts";
 import { crash } from "../faults/of_nodes.ts";
 import type { Nodes } from "../run/nodes.ts";
 import type { Operator } from "../run/operator.ts";
 import type { OperatorSession } from "../run/session.ts";
 import { impossible, type Miss, missOf } from "../schedule/miss.ts";
-import { ALL } from "../schedule/node_sets.ts";
-import { HEAL_ALL, type Step, type StepArguments, stepText } from "../schedule/step.ts";
+import { ALL, type NodeSet } from "../schedule/node_sets.ts";
+import { type Step, type StepArguments, stepText } from "../schedule/step.ts";
 import { isAlone } from "../schedule/support.ts";
 import type { Draft, Episode } from "./draft.ts";
 import { proposeFault } from "./faults.ts";
@@ -96,10 +97,13 @@ class Versions {
   async rescue(): Promise<boolean> {
     const candidates = [...this.#untried].filter(([, versions]) => versions.length > 0);
     if (candidates.length === 0) return false;
-    const { connection, health: { faulty, dead } } = this.#session;
+    const { connection, health: { faulty, dead, removed, erased } } = this.#session;
     const exits = await this.#session.exits();
     const isRefusing = (node: string) => {
-      const isMeantToRun = !dead.has(node) && (faulty.get(node)?.effect ?? "death") === "death";
+      // A removed node has its own reason to refuse, until it is wiped.
+      const isRetired = removed.has(node) && !erased.has(node);
+      const isMeantToRun = !dead.has(node) && !isRetired &&
+        kills(faulty.get(node)?.effect ?? "death");
       // An adapter without `inspect` shows a refusal only by a restart that fails.
       const hasExited = connection.can("inspect") ? exits.has(node) : faulty.has(node);
       return isMeantToRun && (hasExited || isAlone(this.#store));
@@ -107,7 +111,7 @@ class Versions {
     const refusing = candidates.filter(([node]) => isRefusing(node));
     const nodes = refusing.map(([node]) => node);
     for (const [node, untried] of refusing) {
-      await this.#nodes.harm(crash, [node], node);
+      if (!faulty.has(node)) await this.#nodes.harm(crash, [node]);
       await this.#set(node, untried.shift()!);
       this.#countRefusal(node);
     }
@@ -164,6 +168,12 @@ class DrawnUpgrades {
   readonly texts = new Set<string>();
 }
 
+/** Adds a clean close or a kill. Returns false if the nodes can have neither now. */
+function stop(draft: Draft, on: NodeSet): boolean {
+  const preferred = draft.chance(0.4) ? "close" : proposeFault(draft, "death")?.do;
+  return [preferred ?? crash.name, crash.name].some((fault) => draft.add({ do: fault, on }));
+}
+
 /** Changes the parts one at a time, in any order, and may stop with two versions at work. */
 function roll(draft: Draft, name: typeof DIRECTIONS[number]): void {
   const { texts } = draft.stateOf(DrawnUpgrades);
@@ -172,11 +182,11 @@ function roll(draft: Draft, name: typeof DIRECTIONS[number]): void {
   while (draft.isPossible({ do: name })) {
     const part = draft.pick(partsOfStore(draft).filter(isDue));
     if (part === undefined) return;
-    repairAll(draft);
     const on = part.on ?? ALL;
-    const stops = [draft.chance(0.4) ? "close" : proposeFault(draft, "death")?.do, crash.name];
-    if (!stops.some((stop) => stop && draft.add({ do: stop, on }))) return;
-    draft.add({ do: name, ...part }, HEAL_ALL);
+    // The faults of other nodes may last through the change.
+    if (!draft.isTolerated || draft.chance(0.5)) repairAll(draft);
+    if (!stop(draft, on)) return;
+    draft.add({ do: name, ...part }, { do: "heal", on });
     if (name === "upgrade") texts.add(textOf(part));
     else texts.delete(textOf(part));
     if (draft.chance(0.5)) draft.pause();

@@ -4,7 +4,7 @@ import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Cluster, defineSqlStore, type Node, Unsupported } from "@redoubt/redoubt/drive";
-import { query, type State, WITH_STANDBYS } from "./postgresql_standbys.ts";
+import { queryOn, type State, WITH_STANDBYS } from "./postgresql_standbys.ts";
 
 const configuration = ({ dir }: Node, { host, port }: Node) => `
 [barman]
@@ -31,8 +31,8 @@ function copy(from: string, to: string, owner: Node) {
 
 /** Ends the primary's present WAL file, and gives Barman every file that some server has archived. */
 async function archiveAll(server: Node, { nodes, state: { primary } }: Cluster<State>) {
-  await query(primary, "SELECT pg_current_xact_id()");
-  const [row] = await query(primary, "SELECT pg_walfile_name(pg_switch_wal()) AS name");
+  await queryOn(primary, "SELECT pg_current_xact_id()");
+  const [row] = await queryOn(primary, "SELECT pg_walfile_name(pg_switch_wal()) AS name");
   while (!existsSync(`${primary.dir}/archive/${(row as { name: string }).name}`)) {
     if (!primary.isHealthy) throw new Error("the primary has a fault");
     await sleep(50);
@@ -46,44 +46,40 @@ async function archiveAll(server: Node, { nodes, state: { primary } }: Cluster<S
   await barman(server, "archive-wal", "main");
 }
 
-/** @param options The further options of `barman recover`. */
-const withBarman = (...options: string[]) =>
-  defineSqlStore<State>({
-    ...WITH_STANDBYS,
-    name: "PostgreSQL 15 with Barman 3.4.0",
-    // This file does not sync the archive.
-    survivesPowerCuts: false,
-    recoverySeconds: 60,
-    start(node, cluster) {
-      const { host, port } = node;
-      if (!cluster.nodes.includes(node)) {
-        const settings = ["--unix_socket_directories=", "--max_prepared_transactions=1"];
-        const level = "--default_transaction_isolation=serializable";
-        return ["postgres", "-D", "db", "-h", host, "-p", `${port}`, level, ...settings];
-      }
-      // A standby archives too, because a primary may die before it has archived its last files.
-      const archive = "mkdir -p ../archive && cp %p ../part && mv ../part ../archive/%f";
-      const archiving = ["--archive_mode=always", `--archive_command=${archive}`];
-      return [...WITH_STANDBYS.start(node, cluster), ...archiving];
-    },
-    async create(_, cluster) {
-      const server = await cluster.spare("barman");
-      writeFileSync(`${server.dir}/barman.conf`, configuration(server, cluster.state.primary));
-      mkdirSync(`${server.dir}/barman/main/incoming`, { recursive: true });
-      await archiveAll(server, cluster);
-      await barman(server, "backup", "main");
-    },
-    async clone(cluster, { volume, as }) {
-      if (volume !== "v1") throw new Unsupported("only the first volume has a backup");
-      const [server, spare] = [await cluster.spare("barman"), await cluster.spare(as)];
-      await archiveAll(server, cluster);
-      await server.run(["rm", "-rf", "restored"]);
-      await barman(server, "recover", ...options, "main", "latest", `${server.dir}/restored`);
-      await spare.stop();
-      rmSync(`${spare.dir}/db`, { recursive: true, force: true });
-      copy(`${server.dir}/restored`, `${spare.dir}/db`, spare);
-      await spare.start();
-    },
-  });
-
-export default withBarman();
+export default defineSqlStore<State>({
+  ...WITH_STANDBYS,
+  name: "PostgreSQL 15 with Barman 3.4.0",
+  // This file does not sync the archive.
+  survivesPowerCuts: false,
+  recoverySeconds: 60,
+  start(node, cluster) {
+    const { host, port } = node;
+    if (!cluster.nodes.includes(node)) {
+      const settings = ["--unix_socket_directories=", "--max_prepared_transactions=1"];
+      const level = "--default_transaction_isolation=serializable";
+      return ["postgres", "-D", "db", "-h", host, "-p", `${port}`, level, ...settings];
+    }
+    // A standby archives too, because a primary may die before it has archived its last files.
+    const archive = "mkdir -p ../archive && cp %p ../part && mv ../part ../archive/%f";
+    const archiving = ["--archive_mode=always", `--archive_command=${archive}`];
+    return [...WITH_STANDBYS.start(node, cluster), ...archiving];
+  },
+  async create(_, cluster) {
+    const server = await cluster.spare("barman");
+    writeFileSync(`${server.dir}/barman.conf`, configuration(server, cluster.state.primary));
+    mkdirSync(`${server.dir}/barman/main/incoming`, { recursive: true });
+    await archiveAll(server, cluster);
+    await barman(server, "backup", "main");
+  },
+  async clone(cluster, { volume, as }) {
+    if (volume !== "v1") throw new Unsupported("only the first volume has a backup");
+    const [server, spare] = [await cluster.spare("barman"), await cluster.spare(as)];
+    await archiveAll(server, cluster);
+    await server.run(["rm", "-rf", "restored"]);
+    await barman(server, "recover", "main", "latest", `${server.dir}/restored`);
+    await spare.stop();
+    rmSync(`${spare.dir}/db`, { recursive: true, force: true });
+    copy(`${server.dir}/restored`, `${spare.dir}/db`, spare);
+    await spare.start();
+  },
+});

@@ -11,19 +11,20 @@ import { declarationsOf, diskStore } from "../testing/stores.ts";
 import { LOSSES, PUBLIC_BUGS } from "./losses.ts";
 import { CATCHES } from "./model/catches.ts";
 
-const MOST_SCENARIOS = 130;
+/** A new subject may add its drawn scenario and one plain story. */
+const MOST_SCENARIOS = 136;
 
 /** Drawn schedules, and the enumerations of sweeps, crash states and short sequences, need no reason. */
 const STORIES = SCENARIOS.filter(({ name, isDrawn, sample, groups }) =>
   !isDrawn && !sample && !groups.includes("crash-states") && name !== "short-sequences"
 );
 
-/** The faults and operations that need a plain scenario. Only sweeps have overlaps. */
+/** The faults and operations that need a plain scenario. Only sweeps have overlaps, and a refusal is no step. */
 const NEEDING_PLAIN = [
   ...FAULTS.map(({ name }) => name),
-  ...STEPS.actions.filter(({ name, isFault }) => !isFault && name !== "overlap").map(({ name }) =>
-    name
-  ),
+  ...STEPS.actions.filter(({ name, isFault }) =>
+    !isFault && !["overlap", "refused-version"].includes(name)
+  ).map(({ name }) => name),
   ...["commit", "failover", "mark", "backtrack", "expire", "clone", "delete"],
 ];
 
@@ -71,7 +72,10 @@ describe("a fixed schedule has to be earned", () => {
 
   it("a plain scenario takes the step that it names, or needs the replicas that it names", async () => {
     const requests = ["begin", "finish", "changes", "restore", "hide-object"] as const;
-    const store = await declarationsOf(diskStore({}, { archive: { lagSeconds: 0 } }, requests));
+    const hello = { archive: { lagSeconds: 0 }, versions: ["1", "2"] };
+    const store = await declarationsOf(
+      diskStore({}, hello, [...requests, "set-version", "force-recovery"]),
+    );
     for (const { story, subject } of reasonsOf("plain")) {
       const plans = story.plans(store, { seed: 1 });
       if (subject === "replicas" && plans === "the store has no replicas") continue;

@@ -19,7 +19,7 @@ export type State = { primary: Node; canFailOver: boolean };
 const standbyOf = (node: Node, { nodes }: Cluster) => nodes[(nodes.indexOf(node) + 1) % 3]!;
 
 /** Runs one statement on a node, in a session of its own. */
-export async function query(node: Node, sql: string) {
+export async function queryOn(node: Node, sql: string) {
   const session = await connectToPostgres(node);
   try {
     // A standby rejects serializable transactions.
@@ -35,7 +35,7 @@ async function follows({ name }: Node, primary: Node) {
   const sql = `SELECT FROM pg_stat_replication
     WHERE application_name = '${name}' AND flush_lsn = pg_current_wal_flush_lsn()`;
   for (let tries = 0; tries < 60; tries++) {
-    if ((await query(primary, sql)).length > 0) return true;
+    if ((await queryOn(primary, sql)).length > 0) return true;
     await sleep(50);
   }
   return false;
@@ -75,7 +75,7 @@ export const WITH_STANDBYS = {
   },
   async setUp({ nodes: [first, ...others] }) {
     await first!.start();
-    while (!await query(first!, "SELECT").catch(() => false)) await sleep(50);
+    while (!await queryOn(first!, "SELECT").catch(() => false)) await sleep(50);
     for (const node of others) await copy(node, first!);
   },
   start(node, cluster) {
@@ -115,7 +115,7 @@ export const WITH_STANDBYS = {
       if (!next.isHealthy || !state.canFailOver) throw new Rejected("no standby is eligible");
       const isPlanned = old.isHealthy;
       await old.stop();
-      await query(next, "SELECT pg_promote() WHERE pg_is_in_recovery()");
+      await queryOn(next, "SELECT pg_promote() WHERE pg_is_in_recovery()");
       Object.assign(state, { primary: next, canFailOver: false });
       if (!isPlanned) return;
       await old.start();

@@ -31,7 +31,9 @@ describe("scenarios check a store at the consistency level that it declares", ()
     const others = results.filter(({ verdict, reason }) =>
       verdict !== "passed" && reason !== "the store is not on the testbed" &&
       reason !== "the store does not declare `trimsLogAfter`" && reason !== TOO_LATE &&
-      !/^the store has no (changes|restore|begin)$/.test(reason!)
+      !/^the store has no (changes|restore|begin|step-clock|set-version|force-recovery)$/.test(
+        reason!,
+      )
     );
     assertEquals(
       others.map(({ name, reason, failure }) => [name, reason ?? failure?.rules]).sort(),

@@ -90,7 +90,8 @@ it("a call that runs a program on a node is rejected without a command", () => {
 
 it("the protocol declares every field that the request of a fault has", () => {
   for (const fault of FAULTS) {
-    const sent = { node: "n1", ...requestFieldsOf(fault, ["n2", "n3"], 1, 500) };
+    const ofClock = fault.needs === "clock" && { offset: -30 };
+    const sent = { node: "n1", ...requestFieldsOf(fault, ["n2", "n3"], 1, 500), ...ofClock };
     assertEquals(Object.keys(REQUESTS[requestOf(fault)]!.fields), Object.keys(sent), fault.name);
   }
 });

@@ -184,8 +184,8 @@ export class MemoryCluster {
     operation: Syncing,
     change: (files: NodeFiles) => NodeFiles,
   ): Reply {
-    const isBehind = operation === "commit" && nodes[0]!.clockOffset < 0;
-    if (isBehind && this.has("last-stamp-wins")) return OK_REPLY;
+    const mayDrop = operation === "commit" && this.has("last-stamp-wins");
+    if (mayDrop && nodes[0]!.clockOffset < 0) return OK_REPLY;
     for (const [files, sharing] of Map.groupBy(nodes, (node) => node.files)) {
       const changed = { ...change(files), version: files.version + 1 };
       for (const node of sharing) node.files = changed;
@@ -247,6 +247,7 @@ export class MemoryCluster {
     if (fault === "wipe") {
       node.load(NO_FILES);
       node.needsRepair = true;
+      node.wasNewer = false;
     }
     if (fault === "revert-disk") {
       node.load(node.snapshot);
