@@ -8,10 +8,10 @@ import { clockBack, clockForward, type Fault, requestOf } from "../faults/of_nod
 import type { Operator } from "../run/operator.ts";
 import type { OperatorSession } from "../run/session.ts";
 import { impossible, type Miss, missOf } from "../schedule/miss.ts";
-import { nodeSetText } from "../schedule/node_sets.ts";
+import { nodeSetText, WRITER } from "../schedule/node_sets.ts";
 import { HEAL_ALL, type Step } from "../schedule/step.ts";
 import type { Draft, Episode } from "./draft.ts";
-import { drawFaulty, drawTargets, outlastFault, proposeOutage, verbOfFault } from "./faults.ts";
+import { drawFaulty, drawTargets, proposeOutage, verbOfFault } from "./faults.ts";
 import { type Subject, type Verb, verb } from "./subject.ts";
 import { commitStep, meanwhile } from "./walk.ts";
 
@@ -148,22 +148,26 @@ const WORK_UNDER_A_WRONG_CLOCK: Episode = {
   },
 };
 
-const CLOCK_STEP_IN_AN_OUTAGE: Episode = {
-  name: "clock-step-in-an-outage",
-  summary: "An outage begins, and a clock steps on one of its nodes, or on any others.",
+/** Adds an outage, and a clock step that mostly hits a node which is away. Both then end. */
+function stepInOutage(draft: Draft, outage: Step | undefined): void {
+  const step = proposeClockStep(draft);
+  if (step === undefined || !draft.add(outage)) return;
+  draft.add(draft.chance(0.7) ? { ...step, on: drawFaulty(draft) } : step);
+  // A requested failover would tell the writer that it is replaced, so the store gets time to elect.
+  draft.linger(150, 300);
+  draft.add(HEAL_ALL);
+  draft.pause();
+  draft.add({ do: reset.name });
+}
+
+const CLOCK_STEPS_IN_OUTAGES: Episode = {
+  name: "clock-steps-in-outages",
+  summary:
+    "A clock steps while the writer is paused, while it is isolated, and in any other outage. A lease must still end in time.",
   weight: 3,
   draw(draft) {
-    const [outage, step] = [proposeOutage(draft), proposeClockStep(draft)];
-    if (outage === undefined || step === undefined) return;
-    draft.add(outage);
-    draft.add(draft.chance(0.7) ? { ...step, on: drawFaulty(draft) } : step);
-    // A lease that a wrong clock has prolonged shows only in a read just after a change of writer.
-    if (draft.isWriterAway && draft.chance(0.5)) {
-      draft.add({ do: "burst", count: draft.between(100, 200) });
-    }
-    outlastFault(draft);
-    draft.add(HEAL_ALL);
-    draft.pause();
+    for (const fault of ["pause", "isolate"]) stepInOutage(draft, { do: fault, on: WRITER });
+    stepInOutage(draft, proposeOutage(draft));
   },
 };
 
@@ -173,7 +177,7 @@ export const CLOCKS: Subject = {
   mechanism: "ordered commit",
   about: STEPS_OF_CLOCKS,
   verbs: [verbOfStep(clockBack, -1), verbOfStep(clockForward, 1), reset],
-  episodes: [WORK_UNDER_A_WRONG_CLOCK, CLOCK_STEP_IN_AN_OUTAGE],
+  episodes: [WORK_UNDER_A_WRONG_CLOCK, CLOCK_STEPS_IN_OUTAGES],
   whyMayReject: (_, operator) =>
     operator.stateOf(Clocks).wrong.length > 0
       ? "the store rejects this while a clock is wrong"

@@ -173,7 +173,7 @@ export function proposeOutage(draft: Draft): Step | undefined {
 }
 
 /** Brings back a quorum if none runs, and gives the store time to replace its writer. */
-export function outlastFault(draft: Draft): void {
+function outlastFault(draft: Draft): void {
   if (draft.isSilent) draft.add({ do: "heal", on: allBut(drawFaulty(draft)) });
   if (draft.isWriterAway && draft.isTolerated && draft.chance(0.4)) {
     if (draft.chance(0.3)) draft.add(draft.propose("load"));

@@ -24,8 +24,8 @@ const barman = (node: Node, ...words: string[]) =>
   node.run(["barman", "--quiet", "--config=barman.conf", ...words]);
 
 /** No node can read the disk of another, so the store's file copies for them, as SSH would. */
-function copy(from: string, to: string, owner: Node) {
-  execFileSync("cp", ["-R", "--preserve=mode", from, to]);
+function copy(from: readonly string[], to: string, owner: Node) {
+  execFileSync("cp", ["-R", "--preserve=mode", ...from, to]);
   execFileSync("chown", ["-R", `--reference=${owner.dir}`, to]);
 }
 
@@ -37,11 +37,10 @@ async function archiveAll(server: Node, { nodes, state: { primary } }: Cluster<S
     if (!primary.isHealthy) throw new Error("the primary has a fault");
     await sleep(50);
   }
-  for (const { dir } of nodes) {
-    for (const name of existsSync(`${dir}/archive`) ? readdirSync(`${dir}/archive`) : []) {
-      copy(`${dir}/archive/${name}`, `${server.dir}/barman/main/incoming/${name}`, server);
-      rmSync(`${dir}/archive/${name}`);
-    }
+  for (const archive of nodes.map(({ dir }) => `${dir}/archive`).filter(existsSync)) {
+    const files = readdirSync(archive).map((name) => `${archive}/${name}`);
+    if (files.length > 0) copy(files, `${server.dir}/barman/main/incoming`, server);
+    for (const file of files) rmSync(file);
   }
   await barman(server, "archive-wal", "main");
 }
@@ -51,7 +50,6 @@ export default defineSqlStore<State>({
   name: "PostgreSQL 15 with Barman 3.4.0",
   // This file does not sync the archive.
   survivesPowerCuts: false,
-  recoverySeconds: 60,
   start(node, cluster) {
     const { host, port } = node;
     if (!cluster.nodes.includes(node)) {
@@ -79,7 +77,7 @@ export default defineSqlStore<State>({
     await barman(server, "recover", "main", "latest", `${server.dir}/restored`);
     await spare.stop();
     rmSync(`${spare.dir}/db`, { recursive: true, force: true });
-    copy(`${server.dir}/restored`, `${spare.dir}/db`, spare);
+    copy([`${server.dir}/restored`], `${spare.dir}/db`, spare);
     await spare.start();
   },
 });

@@ -4,7 +4,8 @@
  * @module
  */
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
-import { defineStore, type ListOperation, type StoreDefinition } from "../../api/define_store.ts";
+import type { ListOperation } from "../../api/adapter.ts";
+import { defineStore, type StoreDefinition } from "../../api/define_store.ts";
 
 /** A log file that the version `2` marks as its own. `older` says what the version `1` does with such a file. */
 function logWithVersions(older: "reads" | "refuses" | "empties"): StoreDefinition {

@@ -38,13 +38,11 @@ const AFTER_FAILED_SYNC = {
     "never reaches the disk. After a power cut it replays its logs across that hole.",
 } as const;
 
-/**
- * The hole in a follower's log that `findings/zookeeper_skips_transactions_after_one_slow_sync.sh` shows.
- * A declaration matches by faults alone, so this one also excuses any other loss after these faults.
- */
+/** The hole in a follower's log that `findings/zookeeper_skips_transactions_after_one_slow_sync.sh` shows. */
 const AFTER_A_BACKLOG = ["slow-sync", "pause", "delay-traffic"].map((fault) => ({
   kind: "loss" as const,
   after: [fault],
+  log: "Severe unrecoverable error, from thread : SyncThread",
   cause: "A follower that loses its leader never logs the transactions in its queue, where a " +
     "slow sync or a burst of messages has left some. After its next restart it lacks them.",
 }));
