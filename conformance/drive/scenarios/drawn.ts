@@ -6,7 +6,7 @@
 import { crc32 } from "node:zlib";
 import { STEPS, whyUnavailable } from "../steps/mod.ts";
 import type { Subject } from "../steps/subject.ts";
-import { hasVirtualTime, untestableIn, whyNoWatch } from "../schedule/support.ts";
+import { hasVirtualTime, untestableIn, whyNoClock, whyNoWatch } from "../schedule/support.ts";
 import { aDelayedSync, type Need, needingEnough } from "../schedule/evidence.ts";
 import {
   CALM,
@@ -65,7 +65,7 @@ function drawnScenario(definition: Drawn, table = STEPS): Scenario {
     plans(store, { seed, runs = definition.runsFor?.(store) ?? 1 }) {
       const lacks = about.map((action) => table.whyUnavailable(action, store));
       const reason = definition.whySkipped?.(store) ?? whyNoMechanism(store, mechanisms) ??
-        (lacks.every(Boolean) ? lacks[0] : undefined);
+        (lacks.every(Boolean) ? lacks[0] : undefined) ?? whyNoClock(about, store);
       if (reason !== undefined) return reason;
       // The seeds depend on the name, so that a new scenario does not change the other schedules.
       const seeds = new Random(new Random(seed).next() + crc32(name));

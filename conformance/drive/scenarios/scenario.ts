@@ -12,7 +12,7 @@ import type { Plan } from "../schedule/plan.ts";
 import type { Sample } from "../schedule/sample.ts";
 import { actionsIn, parseSchedule, STEPS, supportedSteps, whyUnsupported } from "../steps/mod.ts";
 import { needsInterceptor, type Schedule } from "../schedule/step.ts";
-import { hasVirtualTime, whyNoWatch } from "../schedule/support.ts";
+import { hasVirtualTime, whyNoClock, whyNoWatch } from "../schedule/support.ts";
 import { inEachVariant } from "../schedule/variants.ts";
 import { hasMechanism, type Mechanism, whyNotTolerated } from "../schedule/mechanisms.ts";
 
@@ -120,6 +120,7 @@ export function story(
       const undeclared = declares !== undefined && !store[declares] ? WITHOUT[declares] : undefined;
       const reason = whyUnsupported(required, store) ?? undeclared ??
         whyNoMechanism(store, mechanisms) ?? whyNotTolerated(store, down) ??
+        whyNoClock(actionsIn(script), store) ??
         (script.some(needsInterceptor) ? whyNoWatch(store) : undefined);
       if (reason !== undefined) return reason;
       const length = hasVirtualTime(store) ? seeds : 1;

@@ -37,7 +37,8 @@ const CAUGHT_BY = {
 
 for (const [bug, only] of Object.entries(CAUGHT_BY)) {
   Deno.test(`a storm finds the planted bug ${bug}`, async () => {
-    const results = await resultsOf(voters(bug), only, { runs: 8, failFast: true, jobs: 2 });
+    // A storm finds a bug by chance, and the first find ends the test, so many runs cost little.
+    const results = await resultsOf(voters(bug), only, { runs: 40, failFast: true, jobs: 2 });
     assert(results.some(({ verdict }) => verdict === "failed"));
   });
 }

@@ -78,6 +78,13 @@ export function whyNoWatch(store: Store): string | undefined {
   return lack && `this machine cannot intercept system calls: it ${lack}`;
 }
 
+/** Why this machine cannot step a clock, if some actions need that. This does not fail a suite. */
+export function whyNoClock(actions: readonly string[], store: Store): string | undefined {
+  const step = actions.find((action) => faultNamed(action)?.needs === "clock");
+  const lack = step && lackFor(step, store);
+  return lack && `this machine cannot step clocks: it ${lack}`;
+}
+
 /** The actions of a plan that this machine cannot carry out. */
 export function untestableIn({ steps, isRecorded }: Plan, store: Store): string[] {
   const actions = faultsIn(steps).map(({ name }) => name);

@@ -34,6 +34,17 @@ describe("a store must lose nothing when a wall clock steps", () => {
     assert(run.commits >= 5);
   });
 
+  it("a machine that cannot step clocks skips their scenarios, and says why", async () => {
+    const store = storeWith([], { untestable: { "step-clock": "needs x86-64" } });
+    for (const name of ["clocks-step-back-and-forward", "random-clocks"]) {
+      const { verdict, reason } = await resultOf(store, name);
+      assertEquals([verdict, reason], [
+        "skipped",
+        "this machine cannot step clocks: it needs x86-64",
+      ]);
+    }
+  });
+
   it("a store that needs synchronized clocks gets no step", async () => {
     const store = storeWith(["last-stamp-wins"], { needsSynchronizedClocks: true });
     const { verdict, reason } = await resultOf(store, "random-clocks");

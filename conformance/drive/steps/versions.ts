@@ -63,8 +63,10 @@ class Versions {
     const nodes = named.filter((node) => this.#session.health.dead.has(node));
     if (nodes.length === 0) return impossible("no such node is down");
     for (const node of nodes) {
+      const before = this.#versionsOf(node).join();
       const miss = await this.#set(node, version, connection);
       if (miss !== undefined) return miss;
+      if (this.#versionsOf(node).join() === before) continue;
       this.#session.count(name);
       this.#lastChange.set(node, name);
     }

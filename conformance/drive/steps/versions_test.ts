@@ -61,6 +61,11 @@ describe("a store must lose nothing when its nodes change their version", () => 
     }
   });
 
+  it("a step that leaves a node on its version is not counted", async () => {
+    const { happened } = await runOf(storeWith(), "crash node2; downgrade; upgrade; upgrade");
+    assertEquals([happened.get("downgrade"), happened.get("upgrade")], [undefined, 1]);
+  });
+
   it("a node that runs keeps its version", async () => {
     const { misses } = await runOf(storeWith(), "upgrade node1");
     assertEquals(misses.map(({ reason }) => reason), ["no such node is down"]);

@@ -242,7 +242,8 @@ export class LogFile {
 }
 
 async function open(dir: string, quirk: Quirk | undefined): Promise<LogFile> {
-  if (quirk === "no-interceptor" && process.env[IS_INTERCEPTED] !== undefined) process.exit(2);
+  const { files: isIntercepted } = JSON.parse(process.env[IS_INTERCEPTED] ?? "{}");
+  if (quirk === "no-interceptor" && isIntercepted) process.exit(2);
   try {
     const log = new LogFile(quirk === "fixed-path" ? tmpdir() : dir, quirk);
     if (quirk === "slow-recovery" && log.appends.length > 0) await sleep(700);
