@@ -115,6 +115,18 @@ const AFTER_A_FAILED_CALL = {
 /** All losses, by system. */
 export const LOSSES: readonly Loss[] = [
   {
+    system: "Barman",
+    version: "3.4.0",
+    title: "a restore after a failover lacks the commits of the new primary",
+    settings: "`barman recover` of the latest backup, without a target",
+    breaks: "expectation",
+    cause: "Without a target, Barman writes no `recovery.signal`. PostgreSQL then does a crash " +
+      "recovery, which stays on the timeline of the backup, and opens for writes.",
+    store: "barman.ts",
+    options: "--only random-clones,random-failovers",
+    rules: WRONG_BACKUP,
+  },
+  {
     system: "Ceph RBD",
     version: "16.2.15",
     title: "a repeated rollback keeps undone data",
@@ -817,6 +829,26 @@ export const LOSSES: readonly Loss[] = [
     settings: "data is kept when the process ends",
     cause: "Loading takes EIO for a missing file, and goes on with an empty one.",
     store: "nedb.ts",
+  },
+  {
+    system: "Nomad",
+    version: "1.11.3",
+    title: "members differ after a recovery with `peers.json`",
+    settings: "the same `peers.json` on every server, which may commit what was pending",
+    breaks: "expectation",
+    cause:
+      "Each server turns its own log into a snapshot. The former leader returns late, follows " +
+      "the others, and keeps its longer snapshot. It loads that snapshot at its next restart.",
+    store: "nomad.ts",
+    options: "--only forced-recovery",
+    rules: [...LOST, "replica-shows-a-prefix"],
+  },
+  {
+    ...AFTER_A_FAILED_SYNC,
+    system: "OVSDB",
+    version: "3.1.0",
+    settings: "a cluster of three servers, with the defaults",
+    store: "ovsdb/mod.ts",
   },
   {
     system: "Patroni",
