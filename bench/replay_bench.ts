@@ -22,7 +22,7 @@ if (seed === undefined || cases.length === 0) {
 }
 
 /** The time after which the search for a first failure is given up. Unit: seconds. */
-const SEARCH_SECONDS = 75;
+const SEARCH_SECONDS = 300;
 
 /** The time after which a replay counts as a miss. Unit: seconds. */
 const MISS_SECONDS = 300;

@@ -12,7 +12,8 @@ const storeNamed = (name: string) => (
 for (const [name, wanted] of [["reads", "passed"], ["refuses", "passed"], ["empties", "failed"]]) {
   Deno.test(`a library whose older version ${name} newer data has ${wanted} its rollback`, async () => {
     const [result] = await resultsOf(storeNamed(name!), ["rolling-upgrade-and-rollback"]);
-    assertEquals(result!.verdict, wanted, result!.reason);
+    const { verdict, reason, failure } = result!;
+    assertEquals(verdict, wanted, reason ?? JSON.stringify(failure?.rules));
   });
 }
 

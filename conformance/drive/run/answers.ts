@@ -51,6 +51,11 @@ export class Answers {
     this.#shapes.set(shape, outcome === "ok" ? "works" : { operations, error });
   }
 
+  /** Has the last reply been a timeout? The store may then only be slow. */
+  get isSilent(): boolean {
+    return this.last?.isTimeout === true;
+  }
+
   /** Has a request of this kind been `ok`? */
   works(kind: string): boolean {
     return this.#working.has(kind);

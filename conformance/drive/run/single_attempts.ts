@@ -58,12 +58,12 @@ export class SingleAttempts {
     where: OnConnection,
   ): Promise<Miss | undefined> {
     const { session } = this.hands;
-    const isSilent = () => session.clients.answers.last?.isTimeout === true;
+    const { answers } = session.clients;
     const miss = await this.perform(operation, where);
-    if (miss === undefined || !isSilent()) return miss;
+    if (miss === undefined || !answers.isSilent) return miss;
     const answer = await session.retry(() => session.recovery, async () => {
       const ofReads = await this.#readAll(where);
-      return !isSilent() && { ofReads };
+      return !answers.isSilent && { ofReads };
     });
     this.hasHung ||= answer === undefined;
     const endsWithReads = operation.do === "heal" || operation.do === "read";

@@ -234,6 +234,7 @@ const verbs = [
     name: "stop-archiver",
     meaning: "stops the continuous backup alone",
     title: "stopped archiver",
+    isLikeFault: true,
     move: { kind: "operation", weight: 0.5, draw: (draft) => isStoppedIn(draft) ? undefined : {} },
   }),
   verb({
@@ -277,6 +278,7 @@ export const ARCHIVES: Subject = {
     {
       name: "hide-object",
       title: "missing object",
+      isLikeFault: true,
       request: "hide-object",
       whyUnavailable: whyNoRestore,
     },

@@ -67,6 +67,7 @@ const force = verb({
   name: NAME,
   title: "forced recovery",
   request: NAME,
+  isLikeFault: true,
   takes: ["on?"],
   example: `${NAME} writer`,
   meaning:

@@ -20,6 +20,8 @@ export interface Action {
   readonly group?: string;
   /** False for an operation, and for a combination of operations such as an overlap. */
   readonly isFault?: boolean;
+  /** True for an operation that can harm a store as a fault does, such as one that leaves a gap in an archive. */
+  readonly isLikeFault?: boolean;
   /** False if a known failure cannot name the action, because it only says when other actions come. */
   readonly isCause?: boolean;
   /** The request that the store must answer. `--skip` withholds that request. */

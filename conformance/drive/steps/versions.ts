@@ -94,12 +94,13 @@ class Versions {
 
   /**
    * Gives another version to a node that refuses to start, or to a store of one node that refuses its
-   * requests. A cluster whose servers all run has not refused anything. Returns true if a node was changed.
+   * requests. A slow store has not refused anything, and neither has a cluster whose servers all run.
+   * Returns true if a node was changed.
    */
   async rescue(): Promise<boolean> {
     const candidates = [...this.#untried].filter(([, versions]) => versions.length > 0);
     if (candidates.length === 0) return false;
-    const { connection, health: { faulty, dead, removed, erased } } = this.#session;
+    const { connection, clients, health: { faulty, dead, removed, erased } } = this.#session;
     const exits = await this.#session.exits();
     const isRefusing = (node: string) => {
       // A removed node has its own reason to refuse, until it is wiped.
@@ -108,7 +109,7 @@ class Versions {
         kills(faulty.get(node)?.effect ?? "death");
       // An adapter without `inspect` shows a refusal only by a restart that fails.
       const hasExited = connection.can("inspect") ? exits.has(node) : faulty.has(node);
-      return isMeantToRun && (hasExited || isAlone(this.#store));
+      return isMeantToRun && (hasExited || isAlone(this.#store) && !clients.answers.isSilent);
     };
     const refusing = candidates.filter(([node]) => isRefusing(node));
     const nodes = refusing.map(([node]) => node);
@@ -139,6 +140,7 @@ function verbOfChange(name: typeof DIRECTIONS[number], version: string): Verb {
     title: name,
     request: REQUEST,
     isAnnounced: true,
+    isLikeFault: true,
     takes: ["connection?", "on?"],
     example: `${name} node2`,
     meaning:

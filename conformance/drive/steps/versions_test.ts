@@ -27,6 +27,30 @@ function withBrokenNewerVersion(): Adapter {
   };
 }
 
+/** A store of one node whose transactions time out for five seconds after its first upgrade. */
+function slowAfterUpgrade(): Adapter {
+  const store = storeWith(["older-version-refuses"], {
+    nodes: [{ name: "a", az: "a" }],
+    tolerates: { down: "none", wiped: "none" },
+    timeoutSeconds: 1,
+    recoverySeconds: 20,
+  });
+  let slowMs: number | undefined;
+  return {
+    ...store,
+    "set-version"(request) {
+      slowMs ??= 5000;
+      return store["set-version"]!(request);
+    },
+    tick(request) {
+      if (slowMs !== undefined) slowMs -= request.ms;
+      return store.tick!(request);
+    },
+    transact: (request) =>
+      (slowMs ?? 0) > 0 ? { outcome: "unknown", isTimeout: true } : store.transact(request),
+  };
+}
+
 describe("a store must lose nothing when its nodes change their version", () => {
   for (const name of [STORY, "random-versions"]) {
     it(`${name} passes a correct store, and fails one whose older version drops data`, async () => {
@@ -46,6 +70,11 @@ describe("a store must lose nothing when its nodes change their version", () => 
     assertEquals([rulesOf(run), versions], [[], ["2.0", "1.0", "2.0"]]);
     const counts = ["upgrade", "downgrade", "refused-version"].map((one) => run.happened.get(one));
     assertEquals(counts, [1, undefined, 1]);
+  });
+
+  it("a store that is only slow keeps its version", async () => {
+    const run = await runOf(slowAfterUpgrade(), "commit 3; crash all; upgrade; heal all; commit 3");
+    assertEquals([rulesOf(run), run.happened.get("refused-version")], [[], undefined]);
   });
 
   it("a newer version that never starts does not pass", async () => {

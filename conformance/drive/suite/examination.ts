@@ -381,7 +381,7 @@ function counts({ verdict }: RunVerdict): boolean {
 /** The error that a store returned during a stall, if any. */
 function errorOfStall({ history, answers }: Run): string | undefined {
   const [, { error } = {}] = history.entries().find(([, { type }]) => type === "timeout") ?? [];
-  return answers.last?.isTimeout ? undefined : error;
+  return answers.isSilent ? undefined : error;
 }
 
 /** The result of a scenario that was stopped. Its finished runs count, but cannot pass it or skip it. */

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { appendFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
+import { appendFileSync, existsSync, readFileSync, truncateSync, writeFileSync } from "node:fs";
 import type { ListOperation } from "../../api/adapter.ts";
 import { defineStore, type StoreDefinition } from "../../api/define_store.ts";
 
@@ -19,8 +19,11 @@ function logWithVersions(older: "reads" | "refuses" | "empties"): StoreDefinitio
       if (isTooNew && older === "refuses") throw new Error("unknown format");
       if (isTooNew && older === "empties") writeFileSync(`${dir}/log`, "");
       if (version === "2") writeFileSync(`${dir}/format-2`, "");
-      const lines = readFileSync(`${dir}/log`, { encoding: "utf8", flag: "a+" }).split("\n");
-      return { dir, log: lines.slice(0, -1).flatMap((line): ListOperation[] => JSON.parse(line)) };
+      const text = readFileSync(`${dir}/log`, { encoding: "utf8", flag: "a+" });
+      // A kill can interrupt a large write, and the next line must not continue the torn one.
+      truncateSync(`${dir}/log`, text.lastIndexOf("\n") + 1);
+      const lines = text.split("\n").slice(0, -1);
+      return { dir, log: lines.flatMap((line): ListOperation[] => JSON.parse(line)) };
     },
     transact({ dir, log }, operations) {
       appendFileSync(`${dir}/log`, `${JSON.stringify(operations)}\n`);

@@ -39,7 +39,7 @@ import {
   knownFailureText,
   nameOfFailedCall,
 } from "../../scenarios/known_failures.ts";
-import { actionOf, parseStep } from "../../steps/mod.ts";
+import { actionOf, parseStep, STEPS } from "../../steps/mod.ts";
 import { isDuring, type Step, stepText } from "../../schedule/step.ts";
 import { variantText } from "../../schedule/variants.ts";
 import { namedSteps, namesInStep, withNames } from "./node_names.ts";
@@ -434,8 +434,7 @@ const WITHOUT_FAULTS: Readonly<Record<string, string>> = {
     "have ended when they return",
 };
 
-/** The operations that can harm a store as a fault does, such as those that leave a gap in an archive. */
-const LIKE_FAULTS = ["stop-archiver", "hide-object", "force-recovery", "upgrade", "downgrade"];
+const LIKE_FAULTS = STEPS.actions.filter(({ isLikeFault }) => isLikeFault).map(({ name }) => name);
 
 const OF_LEADERS = "A store that does not elect a new writer by itself needs `failover`, or must " +
   "declare its `fixedLeader`.";
