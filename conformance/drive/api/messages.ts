@@ -277,6 +277,11 @@ export interface Reply {
   readonly error?: string;
   /** True if the outcome is unknown because the store has not answered in time. */
   readonly isTimeout?: boolean;
+  /**
+   * For a request that ends a node's fault and has `failed`: true if the node runs, and is
+   * only not ready yet. `drive` asks again, and does not wipe the node.
+   */
+  readonly isStarting?: boolean;
   /** For `transact`: true if every server has exited by itself, so that no wait can help. */
   readonly hasExited?: boolean;
   /** For `transact`: the list that each read returned, in order. An absent key reads as `[]`. */

@@ -638,8 +638,17 @@ class Driver {
     if (node.isRunning && node.faults.overcome === node.faults.count) return { outcome: "ok" };
     const areAllDead = cluster.nodes.every((one) => !one.isRunning && one.faults.isKilled);
     if (areAllDead) await (this.#silence ??= assertSilent(this.#store, this.#siteOfProbes()));
-    const reply = await replyTo(() => this.#bringBack(node, cluster));
-    return reply.outcome === "unknown" ? { ...reply, outcome: "failed" } : reply;
+    const { count } = node.faults;
+    if (!node.isRunning || node.faults.rejoined !== count) {
+      const reply = await replyTo(() => this.#bringBack(node, cluster));
+      if (reply.outcome === "unknown") return { ...reply, outcome: "failed" };
+      if (reply.outcome !== "ok") return reply;
+    }
+    const { outcome, error } = await replyTo(() => node.isRemoved || this.#assertReady(node));
+    if (node.faults.count !== count) return { outcome: "failed", error: anotherFault(node) };
+    if (outcome !== "ok") return { outcome: "failed", error: error!, isStarting: node.isRunning };
+    node.faults.overcome = count;
+    return { outcome };
   }
 
   #siteOfProbes(): ProbeSite {
@@ -654,7 +663,7 @@ class Driver {
     // A call from before the node was killed can no longer use the node, so no later call waits for it.
     const step = async (what: string, work: () => unknown) => {
       await cluster.operator.call(`${what} of ${node.name} after ${killedAt}`, work);
-      if (node.faults.count !== count) throw new Error(`${node.name} has had another fault`);
+      if (node.faults.count !== count) throw new Error(anotherFault(node));
     };
     await cluster.endFaults(node);
     await step("start", async () => {
@@ -667,8 +676,7 @@ class Driver {
     }
     node.faults.isWiped = false;
     if (!needsRepair && !node.isRemoved) await step("rejoin", () => store.rejoin?.(node, cluster));
-    if (!node.isRemoved) await step("ready", () => this.#assertReady(node));
-    node.faults.overcome = count;
+    node.faults.rejoined = count;
   }
 
   /** @throws {AdapterError} If a healthy store fails its transactions only because of a stale client. */
@@ -708,6 +716,8 @@ class Driver {
     return replyTo(() => cluster.operator.call(ofRun, () => action(cluster)));
   }
 }
+
+const anotherFault = ({ name }: TestbedNode) => `${name} has had another fault`;
 
 /** The outcomes that a store states with an exception, by the exception's name. */
 const OUTCOMES = new Map<string, Reply["outcome"]>([

@@ -1,5 +1,5 @@
 /** Tests versions, readiness, arbiters and forced recoveries on the testbed. */
-import { assert, assertEquals, assertMatch } from "@std/assert";
+import { assert, assertEquals } from "@std/assert";
 import { sleep } from "../../cli/processes.ts";
 import { testbedCommand } from "../suite/launch.ts";
 import { resultsOf } from "../testing/adapters.ts";
@@ -51,12 +51,13 @@ Deno.test("a store with servers says when a node is ready, and how it is recover
     assertEquals(await starts(), undefined);
   });
 
-  await t.step("a restart succeeds only once its node is ready", async () => {
-    assertMatch((await restart()).error!, /n1 is not ready/);
+  await t.step("a restart succeeds only once its node is ready, and has one `rejoin`", async () => {
+    const { error, isStarting } = await restart();
+    assertEquals([error, isStarting], ["n1 is not ready", true]);
     for (let tries = 0; (await restart()).outcome !== "ok"; tries++) {
       assert(tries < 200, "the node has never become ready");
       await sleep(100);
     }
-    assertEquals(await starts(), [2, 0, 2]);
+    assertEquals((await starts())!.toSorted(), [0, 2, 2, 9]);
   });
 });

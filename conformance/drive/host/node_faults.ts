@@ -12,7 +12,9 @@ import { SerialQueue } from "../protocol/serial_queue.ts";
 export class NodeFaults {
   /** How many faults have begun in this run. */
   count = 0;
-  /** How many faults the node has recovered from, through the store's `rejoin` or `repair`. */
+  /** After how many faults the store's `rejoin` or `repair` has last succeeded. */
+  rejoined = 0;
+  /** How many faults the node has recovered from: it has rejoined, and is ready. */
   overcome = 0;
   /** When a fault last killed the node, as a value of `performance.now()`. */
   killedAt = -Infinity;

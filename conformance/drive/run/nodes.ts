@@ -79,6 +79,8 @@ export class Nodes {
   #formerWriter: string | undefined;
   /** The history line at which a second writer was first seen. */
   #newWriterSeenAt = Infinity;
+  /** The nodes that were running, and not ready, at the last request for their return. */
+  readonly #starting = new Set<string>();
   /** The nodes that each set of roles has last stood for, by its text. */
   readonly #meant = new Map<string, readonly string[]>();
   /** The node that was the writer at the last fault on `writer` or `all-but-writer`. */
@@ -356,8 +358,9 @@ export class Nodes {
       await session.giveUp({ awaited: "return", nodes: left(), error: miss.reason });
       return miss;
     }
-    // A node that refused to start and was wiped may have to wait until the others are back.
-    return left().every((node) => mayRefuse.has(node)) ? undefined : miss;
+    // A node that is not ready, or refused to start and was wiped, may have to wait until the others are back.
+    const mayWait = (node: string) => mayRefuse.has(node) || this.#starting.has(node);
+    return left().every(mayWait) ? undefined : miss;
   }
 
   /** The next request that a faulty node needs. A node is added only after a certain removal. */
@@ -376,6 +379,10 @@ export class Nodes {
     const replies = await this.#session.actAtOnce(
       free.map((node) => ({ f: this.#remedyOf(node), fields: { node } })),
     );
+    for (const [i, node] of free.entries()) {
+      if (replies[i]!.isStarting) this.#starting.add(node);
+      else this.#starting.delete(node);
+    }
     const miss = missOfNodes(free, replies);
     const left = nodes.filter((node) => health.faulty.has(node));
     if (miss === undefined && left.some((node) => health.isBusy(node))) {
@@ -383,7 +390,8 @@ export class Nodes {
     }
     if (miss === undefined) return left.length > 0 ? await this.tryToHeal(left) : undefined;
     // A damaged or removed node may refuse to start. It is then wiped, for the next attempt.
-    const mayRefuse = (node: string) => health.impaired.has(node) || health.removed.has(node);
+    const mayRefuse = (node: string) =>
+      (health.impaired.has(node) || health.removed.has(node)) && !this.#starting.has(node);
     await this.#wipeIfTolerated(left.filter((node) => mayRefuse(node) && !health.isBusy(node)));
     await this.replaceFaultyWriter();
     return miss;

@@ -58,6 +58,32 @@ describe("`drive` corrupts files on no more nodes than the store declares it can
   });
 });
 
+describe("a node that runs, and is not ready yet, has not refused to start", () => {
+  /** A store whose nodes answer their first 20 restarts with `isStarting`, which takes longer than a timeout. */
+  function slowlyReady(): Adapter {
+    const store = diskStore({}, { recoverySeconds: 20 });
+    let asked = 0;
+    return {
+      ...store,
+      restart: (request) =>
+        asked++ < 20 ? { outcome: "failed", isStarting: true } : store.restart!(request),
+    };
+  }
+
+  it("the heal of one of two nodes happens, although that node is not ready in time", async () => {
+    const run = await runOf(
+      slowlyReady(),
+      "commit 2; crash node2; crash node3; heal node2; heal all",
+    );
+    assertEquals([reasonsOf(run), rulesOf(run)], [[], []]);
+  });
+
+  it("a node with a corrupted file is not wiped while it is starting", async () => {
+    const run = await runOf(slowlyReady(), "commit 2; crash node2; damage node2; heal all");
+    assertEquals(requestsOf(run).slice(0, 4), ["crash b", "damage b", "restart b", "restart b"]);
+  });
+});
+
 describe("`drive` restarts a store that stops after a disk fault, before it reports a stall", () => {
   const fault = "commit 1; mark v1 m1; fail-sync node1; heal all";
   for (const step of ["commit 1", "backtrack v1 m1", "clone v1 v2 m1", "wipe node2; heal all"]) {

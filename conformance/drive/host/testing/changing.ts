@@ -55,7 +55,7 @@ const SERVER = 'rm -f ready; echo "$1" >>starts; sleep 5; touch ready; exec slee
 
 const start = ({ version }: { version: string }) => ["sh", "-c", SERVER, "sh", version];
 
-/** Two servers and an arbiter. A read returns the lines of its node's file `starts`. */
+/** Two servers and an arbiter. A read returns the lines of its node's file `starts`: a 0 is a forced recovery, and a 9 a `rejoin`. */
 export const slowlyReady: StoreDefinition = defineStore({
   name: "slowly ready",
   nodes: 2,
@@ -65,6 +65,7 @@ export const slowlyReady: StoreDefinition = defineStore({
   roles: { monitor: { holdsData: false, takesTransactions: false, start } },
   ready: ({ dir }) => existsSync(`${dir}/ready`),
   writer: () => "n1",
+  rejoin: (node) => node.run(["sh", "-c", "echo 9 >>starts"]),
   forceRecovery: (_, last) => last.run(["sh", "-c", "echo 0 >>starts"]),
   transact({ dir, isRunning }) {
     if (!isRunning) throw new Error("the node is down");

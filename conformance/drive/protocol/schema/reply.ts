@@ -125,6 +125,10 @@ export const replySchema = z.object({
   isTimeout: z.boolean().optional().describe(
     "True if the outcome is unknown because the store has not answered in time.",
   ),
+  isStarting: z.boolean().optional().describe(
+    "For a request that ends a node's fault and has `failed`: true if the node runs, and is only " +
+      "not ready yet. `drive` asks again, and does not wipe the node.",
+  ),
   hasExited: z.boolean().optional().describe(
     "For `transact`: true if every server has exited by itself, so that no wait can help.",
   ),
