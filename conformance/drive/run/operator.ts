@@ -56,6 +56,8 @@ export interface SubjectExecution {
    * and returns true if there was any. The store then gets its whole time to recover.
    */
   rescue?(operator: Operator): Promise<boolean>;
+  /** Called after each step of the schedule. */
+  afterStep?(operator: Operator): Promise<unknown>;
   /** Undoes what the subject's steps have left. All faults have ended, and the final reads follow. */
   finish?(operator: Operator): Promise<unknown>;
   /** The steps that are taken after the closing restart. */
@@ -156,6 +158,7 @@ export class Operator {
       if (reason !== undefined) return unsupported(reason);
       return await (this.openWork?.beside(step, later, take) ?? take());
     });
+    for (const subject of this.#table.subjects) await subject.afterStep?.(this);
     await this.#repeatInterrupted();
   }
 

@@ -4,7 +4,8 @@
  *
  * @module
  */
-import { clockBack, clockForward, type Fault, requestOf } from "../faults/of_nodes.ts";
+import { clockBack, clockForward, crash, type Fault, requestOf } from "../faults/of_nodes.ts";
+import type { Nodes } from "../run/nodes.ts";
 import type { Operator } from "../run/operator.ts";
 import type { OperatorSession } from "../run/session.ts";
 import { impossible, type Miss, missOf } from "../schedule/miss.ts";
@@ -18,6 +19,9 @@ import { commitStep, meanwhile } from "./walk.ts";
 /** The range of a drawn step: from two seconds to three days. Unit: seconds. */
 const DISTANCES = [2, 3 * 24 * 3600] as const;
 
+/** What a run counts besides its steps: each time that the clocks were set right because the store was stuck. */
+const REFUSAL = "refused-clock";
+
 /** A period in which a node's clock had one offset. Unit: milliseconds of true time. */
 interface WrongPeriod {
   readonly node: string;
@@ -30,10 +34,12 @@ interface WrongPeriod {
 /** The clocks of one run. */
 export class Clocks {
   readonly #session: OperatorSession;
+  readonly #nodes: Nodes;
   readonly #periods: WrongPeriod[] = [];
 
-  constructor({ session }: Operator) {
+  constructor({ session, nodes }: Operator) {
     this.#session = session;
+    this.#nodes = nodes;
   }
 
   /** True once any clock has been wrong. */
@@ -77,11 +83,24 @@ export class Clocks {
     return replies.map(missOf).find(Boolean);
   }
 
-  /** Sets all clocks right. Returns true if one was wrong. */
-  async reset(): Promise<boolean> {
-    const { wrong } = this;
-    await this.set(wrong, () => 0);
-    return wrong.length > 0;
+  /** Sets all clocks right, and restarts the servers that have exited meanwhile. */
+  async reset(): Promise<void> {
+    if (this.wrong.length === 0) return;
+    await this.set(this.wrong, () => 0);
+    const exits = await this.#session.exits();
+    const { outOfService } = this.#session.health;
+    const exited = this.#nodes.layout.all.filter((one) => exits.has(one) && !outOfService.has(one));
+    if (exited.length === 0) return;
+    await this.#nodes.harm(crash, exited);
+    await this.#nodes.heal(exited);
+  }
+
+  /** Sets all clocks right for a store that is stuck. Returns true if a clock was wrong. */
+  async rescue(): Promise<boolean> {
+    if (this.wrong.length === 0) return false;
+    this.#session.count(REFUSAL);
+    await this.reset();
+    return true;
   }
 }
 
@@ -127,9 +146,7 @@ const reset = verb({
     },
   },
   inWords: () => "Step every wall clock to the right time.",
-  async take(_, operator) {
-    await operator.stateOf(Clocks).reset();
-  },
+  take: (_, operator) => operator.stateOf(Clocks).reset(),
 });
 
 function proposeClockStep(draft: Draft): Step | undefined {
@@ -177,11 +194,17 @@ export const CLOCKS: Subject = {
   mechanism: "ordered commit",
   about: STEPS_OF_CLOCKS,
   verbs: [verbOfStep(clockBack, -1), verbOfStep(clockForward, 1), reset],
+  actions: [{
+    name: REFUSAL,
+    title: "refused clock",
+    request: requestOf(clockBack),
+    isCause: false,
+  }],
   episodes: [WORK_UNDER_A_WRONG_CLOCK, CLOCK_STEPS_IN_OUTAGES],
   whyMayReject: (_, operator) =>
     operator.stateOf(Clocks).wrong.length > 0
       ? "the store rejects this while a clock is wrong"
       : undefined,
-  rescue: (operator) => operator.stateOf(Clocks).reset(),
+  rescue: (operator) => operator.stateOf(Clocks).rescue(),
   finish: (operator) => operator.stateOf(Clocks).reset(),
 };

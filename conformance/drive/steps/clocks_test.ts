@@ -2,7 +2,7 @@ import { assert, assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import type { Hello } from "../api/adapter.ts";
 import type { Quirk } from "../testing/memory/behaviour.ts";
-import { diskStore, resultOf, rulesOf, runOf } from "../testing/stores.ts";
+import { diskStore, resultOf, rulesOf, runOf, withExits } from "../testing/stores.ts";
 
 const storeWith = (quirks: readonly Quirk[] = [], hello: Partial<Hello> = {}) =>
   diskStore({ quirks }, hello, ["step-clock", "restore"]);
@@ -30,8 +30,18 @@ describe("a store must lose nothing when a wall clock steps", () => {
 
   it("a store may reject requests while a clock is wrong, and then gets the right time", async () => {
     const run = await runOf(storeWith(["rejects-wrong-clocks"]), "clock-back 30 node2; commit 5");
-    assertEquals(rulesOf(run), []);
+    assertEquals([rulesOf(run), run.happened.get("refused-clock")], [[], 1]);
     assert(run.commits >= 5);
+  });
+
+  it("a server that has exited under a wrong clock is restarted when the clock is right", async () => {
+    const store = withExits(storeWith(), "step-clock", ({ offset }) => offset !== 0);
+    const { history } = await runOf(store, "clock-back 30 node2; commit 2; reset-clocks; commit 2");
+    const requests = history.actions.filter(({ type }) => type === "ok").slice(0, 4);
+    assertEquals(
+      requests.map(({ f, node }) => `${f} ${node}`),
+      ["step-clock b", "step-clock b", "crash b", "restart b"],
+    );
   });
 
   it("a machine that cannot step clocks skips their scenarios, and says why", async () => {

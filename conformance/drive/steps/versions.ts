@@ -93,23 +93,28 @@ class Versions {
   }
 
   /**
-   * Gives another version to a node that refuses to start, or to a store of one node that refuses its
-   * requests. A slow store has not refused anything, and neither has a cluster whose servers all run.
-   * Returns true if a node was changed.
+   * Gives another version to each node that refuses to start. Returns true if there was any.
+   *
+   * @param isStuck True if the store has made no progress. A store of one node then refuses also by failing
+   * its requests, but not by being slow.
    */
-  async rescue(): Promise<boolean> {
+  async replaceRefused(isStuck: boolean): Promise<boolean> {
     const candidates = [...this.#untried].filter(([, versions]) => versions.length > 0);
     if (candidates.length === 0) return false;
-    const { connection, clients, health: { faulty, dead, removed, erased } } = this.#session;
+    const { connection, clients, health } = this.#session;
+    const { faulty, dead, removed, erased } = health;
     const exits = await this.#session.exits();
+    const failsRequests = isStuck && isAlone(this.#store) && !clients.answers.isSilent;
     const isRefusing = (node: string) => {
       // A removed node has its own reason to refuse, until it is wiped.
       const isRetired = removed.has(node) && !erased.has(node);
-      const isMeantToRun = !dead.has(node) && !isRetired &&
-        kills(faulty.get(node)?.effect ?? "death");
+      const fault = faulty.get(node);
+      const isMeantToRun = !dead.has(node) && !isRetired && kills(fault?.effect ?? "death");
+      // A fault may explain an exit, so only a store that is stuck blames the version then.
+      const hasOtherReason = fault || health.shaken.has(node) || health.impaired.has(node);
       // An adapter without `inspect` shows a refusal only by a restart that fails.
-      const hasExited = connection.can("inspect") ? exits.has(node) : faulty.has(node);
-      return isMeantToRun && (hasExited || isAlone(this.#store) && !clients.answers.isSilent);
+      const hasExited = connection.can("inspect") ? exits.has(node) : fault !== undefined;
+      return isMeantToRun && (isStuck || !hasOtherReason) && (hasExited || failsRequests);
     };
     const refusing = candidates.filter(([node]) => isRefusing(node));
     const nodes = refusing.map(([node]) => node);
@@ -218,5 +223,7 @@ export const VERSIONS: Subject = {
   verbs: [verbOfChange("upgrade", "newer"), verbOfChange("downgrade", "older")],
   actions: [{ name: REFUSAL, title: "refused version", request: REQUEST, isCause: false }],
   episodes: [ROLLING_CHANGE],
-  rescue: (operator) => operator.stateOf(Versions).rescue(),
+  rescue: (operator) => operator.stateOf(Versions).replaceRefused(true),
+  // A cluster commits without a node that has opened its port and then exited.
+  afterStep: (operator) => operator.stateOf(Versions).replaceRefused(false),
 };

@@ -2,7 +2,7 @@ import { assert, assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import type { Adapter, Hello } from "../api/adapter.ts";
 import type { Quirk } from "../testing/memory/behaviour.ts";
-import { diskStore, resultOf, rulesOf, runOf } from "../testing/stores.ts";
+import { diskStore, resultOf, rulesOf, runOf, withExits } from "../testing/stores.ts";
 
 const STORY = "rolling-upgrade-and-rollback";
 
@@ -70,6 +70,13 @@ describe("a store must lose nothing when its nodes change their version", () => 
     assertEquals([rulesOf(run), versions], [[], ["2.0", "1.0", "2.0"]]);
     const counts = ["upgrade", "downgrade", "refused-version"].map((one) => run.happened.get(one));
     assertEquals(counts, [1, undefined, 1]);
+  });
+
+  it("a node that starts and then exits has refused, although the other nodes commit", async () => {
+    const store = withExits(storeWith(), "set-version", ({ version }) => version === "1.0");
+    const schedule = "crash node2; upgrade; heal all; crash node2; downgrade; heal all; commit 3";
+    const { happened } = await runOf(store, schedule);
+    assertEquals([happened.get("downgrade"), happened.get("refused-version")], [undefined, 1]);
   });
 
   it("a store that is only slow keeps its version", async () => {

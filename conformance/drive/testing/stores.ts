@@ -4,7 +4,7 @@
  * @module
  */
 import { AdapterConnection, type Store } from "../protocol/connection.ts";
-import type { Adapter, Hello } from "../api/adapter.ts";
+import type { Adapter, Hello, Requests } from "../api/adapter.ts";
 import type { CpuShare } from "../run/concurrent_runs.ts";
 import { Run } from "../run/run.ts";
 import type { Plan } from "../schedule/plan.ts";
@@ -116,6 +116,31 @@ export function diskStore(
 /** A {@link diskStore} that loses its data after some sequences of requests, such as `failover wipe`. */
 export function losingStore(losesAfter: readonly string[], hello: Partial<Hello> = {}): Adapter {
   return diskStore({ losesAfter }, hello);
+}
+
+/** A store whose `inspect` says that a node has exited, from a request that `isFatal` until the node's next crash. */
+export function withExits<Name extends "step-clock" | "set-version">(
+  store: Adapter,
+  name: Name,
+  isFatal: (request: Requests[Name]) => boolean,
+): Adapter {
+  const exited = new Set<string>();
+  const send = store[name] as (request: Requests[Name]) => unknown;
+  return {
+    ...store,
+    [name](request: Requests[Name]) {
+      if (isFatal(request)) exited.add(request.node);
+      return send(request);
+    },
+    crash(request) {
+      exited.delete(request.node);
+      return store.crash!(request);
+    },
+    inspect: () => ({
+      outcome: "ok",
+      nodes: [...exited].map((node) => ({ name: node, hasWritten: true, exit: "exit code 1" })),
+    }),
+  };
 }
 
 /** How long an operation of a {@link slowStore} takes. Unit: milliseconds. */

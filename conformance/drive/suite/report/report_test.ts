@@ -65,7 +65,7 @@ describe("the report of `drive` says which faults were injected, and why the oth
       "            resumed reader: the store has no changes",
       "            restore to a time, stopped archiver, missing object: the store has no restore",
       "            open transaction, prepared transaction: the store has no begin",
-      "            clock step: the store has no step-clock",
+      "            clock step, refused clock: the store has no step-clock",
       "            upgrade, downgrade, refused version: the store has no set-version",
       "            forced recovery: the store has no force-recovery",
     ]);
