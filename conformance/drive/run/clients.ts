@@ -120,8 +120,8 @@ export class Clients {
   /** How many transactions have begun on each volume in the present period. */
   readonly #begun = new Map<string, number>();
   #periodEnd = -Infinity;
-  /** The history line on which the newest committed transaction began. */
-  #newestCommit = 0;
+  /** For each node that has acknowledged a commit, if it is named: the last line at which such a commit began. */
+  readonly #newestCommits = new Map<string | undefined, number>();
   readonly #open = new Set<Transaction>();
   /**
    * The process ids without an open transaction. As in Jepsen, an unknown outcome retires the id.
@@ -177,9 +177,11 @@ export class Clients {
     return this.#clients.has(volume) || this.#suspended.has(volume);
   }
 
-  /** Has a transaction committed that began after a history line? */
-  hasCommittedAfter(line: number): boolean {
-    return this.#newestCommit > line;
+  /** Has a transaction committed that began after a history line? With `node`, another node's answer does not count. */
+  hasCommittedAfter(line: number, node?: string): boolean {
+    return this.#newestCommits.entries().some(([answerer = node, began]) =>
+      began > line && (node === undefined || answerer === node)
+    );
   }
 
   /** Adds an event to the history and returns its line number. */
@@ -453,7 +455,7 @@ export class Clients {
         this.writtenBytes += `${text ?? value ?? ""}`.length;
       }
       this.lastCommitAt.set(volume, this.#connection.now);
-      this.#newestCommit = Math.max(this.#newestCommit, transaction.line);
+      this.#newestCommits.set(node, Math.max(this.#newestCommits.get(node) ?? 0, transaction.line));
       this.#onCommit(transaction.line);
     }
     return { volume, steps: value, line };

@@ -6,7 +6,7 @@
  */
 import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
 import { crash } from "../faults/of_nodes.ts";
-import { awaitCommits } from "../run/commits.ts";
+import { awaitCommits, outlast } from "../run/commits.ts";
 import type { Operator } from "../run/operator.ts";
 import { impossible, type Miss, missOf } from "../schedule/miss.ts";
 import { nodesIn, WRITER } from "../schedule/node_sets.ts";
@@ -20,6 +20,19 @@ const NAME = "force-recovery";
 
 /** How long the clients still write to a writer that has lost its quorum. Unit: timeouts. */
 const WITHOUT_QUORUM = 0.3;
+
+/** The writer, once it has acknowledged a new commit. A replaced writer may still claim its role, and lack commits. */
+function confirmedWriter({ session, nodes }: Operator): Promise<string | undefined> {
+  const { clients } = session;
+  return session.retry(() => session.recovery, async () => {
+    const writer = await nodes.writer();
+    if (!writer) return writer;
+    const line = clients.history.length;
+    const hasCommitted = () => clients.hasCommittedAfter(line, writer);
+    if (!await session.work(session.timeout, hasCommitted)) return false;
+    return await nodes.writer() === writer && writer;
+  });
+}
 
 /** Kills all nodes under load, the writer last, so that its last writes stay uncommitted. */
 async function loseQuorum({ session, nodes }: Operator, writer: string): Promise<Miss | undefined> {
@@ -43,14 +56,16 @@ async function forceRecovery({ on }: Step, operator: Operator): Promise<Miss | u
   if (!clients.hasVolume(FIRST_VOLUME)) return impossible(`there is no ${FIRST_VOLUME}`);
   using _ = clients.atLeastOne();
   await awaitCommits(session, nodes, 1);
+  const writer = session.hasStalled ? undefined : await confirmedWriter(operator);
+  if (writer === undefined) return impossible("the store has no writer");
+  clients.stayWith(writer);
   const late = on ? await nodes.select(on) : [];
-  const [writer] = await nodes.select(WRITER);
-  if (writer === undefined || session.hasStalled) return impossible("the store has no writer");
   const miss = await loseQuorum(operator, writer) ?? await runProcedure(operator, writer);
   if (miss === undefined) session.count(NAME);
   if (miss === undefined && late.length > 0) {
     await nodes.heal(nodes.layout.all.filter((node) => !late.includes(node)));
-    await awaitCommits(session, nodes, 1);
+    // The other nodes need not commit, because a procedure may make them wait for the late node.
+    await outlast(session, nodes);
   }
   const missOfReturn = await nodes.heal(nodes.layout.all);
   return miss ?? missOfReturn;
