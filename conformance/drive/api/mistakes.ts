@@ -82,7 +82,8 @@ export function mistakeInDefinition(definition: unknown): string | undefined {
   }
   const { values, functions } = isEmbedded ? EMBEDDED : SERVER;
   const fields = [...values, ...functions];
-  const stray = Object.keys(store).find((key) => !fields.includes(key));
+  // A store that is built on another, by `{ ...other }`, has the mark of that definition.
+  const stray = Object.keys(store).find((key) => ![...fields, "isStoreDefinition"].includes(key));
   if (stray !== undefined) return `\`${stray}\` is unknown; the fields are ${fields.join(", ")}`;
   const missing = ["name", "transact"].find((key) => store[key] === undefined);
   if (missing !== undefined) return `\`${missing}\` is missing`;

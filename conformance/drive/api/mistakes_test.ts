@@ -1,4 +1,4 @@
-import { assertThrows } from "@std/assert";
+import { assertEquals, assertThrows } from "@std/assert";
 import { it } from "@std/testing/bdd";
 import { defineStore, type ServerStore } from "./define_store.ts";
 import { nodesOf } from "../host/roles.ts";
@@ -25,6 +25,11 @@ for (const [mistake, [fields, advice]] of Object.entries(MISTAKES)) {
     assertThrows(() => defineStore({ ...STORE, ...fields } as ServerStore), TypeError, advice);
   });
 }
+
+it("a store can be built on the definition of another", () => {
+  const other = defineStore(STORE) as ServerStore;
+  assertEquals(defineStore({ ...other, name: "t" }).name, "t");
+});
 
 it("two roles of a store cannot put one node in different AZs", () => {
   const roles = { monitor: { nodes: [{ name: "n1", az: "b" }], start } };

@@ -43,10 +43,11 @@ export function reasonOfExitIn(lines: readonly string[]): string | undefined {
     errors.findLast((line) => FATAL.test(line)) ?? (endsInError ? errors[0] : undefined);
 }
 
-/** Does one of the logs in a run's folder have a text? */
+/** Has a program of a run printed a text? `folder` has the logs of the nodes. */
 export function isInLogs(folder: string, text: string): boolean {
-  return readdirSync(folder, { withFileTypes: true })
-    .some((entry) => entry.isFile() && readFileSync(join(folder, entry.name)).includes(text));
+  return readdirSync(folder, { withFileTypes: true }).filter((entry) => entry.isFile())
+    .map(({ name }) => readFileSync(join(folder, name), "utf8"))
+    .some((log) => printedLines(log).some((line) => line.includes(text)));
 }
 
 /** At most `length` bytes of a file: from the offset `start`, or else from its end. */

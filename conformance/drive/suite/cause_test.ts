@@ -40,6 +40,7 @@ describe("a known failure excuses a run only if the run needs all the steps of i
     };
     assertEquals(await verdictWith("warning: bad page 7"), "expected");
     assertEquals(await verdictWith("all is well"), "failed");
+    assertEquals(await verdictWith("== testbed: start server --on 'bad page'"), "failed");
   });
 
   it("a known loss is not blamed on a backtrack that follows it", async () => {
