@@ -12,7 +12,7 @@ import { LOSSES, PUBLIC_BUGS } from "./losses.ts";
 import { CATCHES } from "./model/catches.ts";
 
 /** A new subject may add its drawn scenario and one plain story. */
-const MOST_SCENARIOS = 136;
+const MOST_SCENARIOS = 137;
 
 /** Drawn schedules, and the enumerations of sweeps, crash states and short sequences, need no reason. */
 const STORIES = SCENARIOS.filter(({ name, isDrawn, sample, groups }) =>
@@ -23,7 +23,7 @@ const STORIES = SCENARIOS.filter(({ name, isDrawn, sample, groups }) =>
 const NEEDING_PLAIN = [
   ...FAULTS.map(({ name }) => name),
   ...STEPS.actions.filter(({ name, isFault }) =>
-    !isFault && !["overlap", "refused-version"].includes(name)
+    !isFault && !["overlap", "refused-version", "refused-clock"].includes(name)
   ).map(({ name }) => name),
   ...["commit", "failover", "mark", "backtrack", "expire", "clone", "delete"],
 ];

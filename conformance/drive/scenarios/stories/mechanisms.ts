@@ -142,6 +142,13 @@ export const OF_MECHANISMS: readonly Scenario[] = [
     { seeds: FEW, earnedBy: ["plain clone", "plain delete"] },
   ),
   story(
+    "clone-after-a-failover",
+    [FAILOVER, CLONES],
+    "A clone has the commits of the former writer and of the new writer.",
+    "commit 10; failover; commit 10; clone v1 v2; commit 2",
+    { earnedBy: ["loss in Barman"] },
+  ),
+  story(
     "slow-disk-is-hidden",
     [QUORUM],
     "Commits continue while the syncs of one node are slow, if that node is not the writer.",
