@@ -112,6 +112,27 @@ const AFTER_A_FAILED_CALL = {
   rules: LOST,
 } as const;
 
+/** What the losses after a forced recovery with HashiCorp's Raft library have in common. */
+const AFTER_PEERS_JSON = {
+  title: "members differ after a recovery with `peers.json`",
+  settings: "the same `peers.json` on every server, which may commit what was pending",
+  breaks: "expectation",
+  cause: "Each server turns its own log into a snapshot. The former leader returns late, follows " +
+    "the others, and keeps its longer snapshot. It loads that snapshot at its next restart.",
+  options: "--only forced-recovery",
+  rules: [...LOST, "replica-shows-a-prefix"],
+} as const;
+
+/** What the losses of PySyncObj have in common. */
+const OF_PYSYNCOBJ = {
+  system: "PySyncObj",
+  version: "0.3.11",
+  settings: "three members, each with a journal and a dump",
+  breaks: "expectation",
+  store: "pysyncobj/mod.ts",
+  rules: LOST,
+} as const;
+
 /** All losses, by system. */
 export const LOSSES: readonly Loss[] = [
   {
@@ -123,7 +144,7 @@ export const LOSSES: readonly Loss[] = [
     cause: "Without a target, Barman writes no `recovery.signal`. PostgreSQL then does a crash " +
       "recovery, which stays on the timeline of the backup, and opens for writes.",
     store: "barman.ts",
-    options: "--only random-clones,random-failovers",
+    options: "--only clone-after-a-failover",
     rules: WRONG_BACKUP,
   },
   {
@@ -153,6 +174,12 @@ export const LOSSES: readonly Loss[] = [
     options: "--only healthy-writer-replaced,failovers-overtake-each-other",
     rules: LOST,
     script: "ceph_rbd_flush_succeeds_after_a_rejected_write",
+  },
+  {
+    ...AFTER_PEERS_JSON,
+    system: "Consul",
+    version: "1.7.3",
+    store: "consul.ts",
   },
   {
     system: "DoltLite",
@@ -303,6 +330,20 @@ export const LOSSES: readonly Loss[] = [
     script: "etcd_sets_a_snapshot_aside_after_one_failed_read",
   },
   {
+    system: "etcd",
+    version: "3.4.23",
+    title: "new members lack the last write before a forced recovery",
+    settings: "the defaults; `--force-new-cluster` on the leader, and then `member add`",
+    breaks: "expectation",
+    cause: "The leader cuts its log at the saved commit index, which lacks the last write, and " +
+      "keeps that write in its backend. New members are built from the log, so the members " +
+      "differ for good. A further write before the outage would have saved the index.",
+    store: "etcd_recovery.ts",
+    options: "--only random-forced-recoveries",
+    rules: [...LOST, "writer-is-strictly-serializable"],
+    script: "etcd_members_differ_after_force_new_cluster",
+  },
+  {
     system: "Galera",
     version: "for MariaDB 10.11.19",
     title: "the other nodes apply a statement that has failed",
@@ -357,6 +398,19 @@ export const LOSSES: readonly Loss[] = [
     options: "--only failed-calls-sample --states 60",
     rules: UNREADABLE,
     script: "garage_replaces_its_node_key_after_one_failed_stat",
+  },
+  {
+    system: "Garage",
+    version: "2.2.0",
+    title: "a copy is lost after a clock has gone back",
+    settings: "the defaults; a read sees every acknowledged write",
+    breaks: "expectation",
+    cause: "A put and a delete get a later timestamp than the object has, but a copy gets the " +
+      "node's clock. If that clock is behind the object's timestamp, the copy is acknowledged " +
+      "and never shows.",
+    store: "garage.ts#withCopies",
+    options: "--only clocks-step-back-and-forward",
+    rules: LOST,
   },
   {
     system: "Icechunk",
@@ -495,6 +549,19 @@ export const LOSSES: readonly Loss[] = [
     options: "--only requests-of-commits",
     rules: ["values-appear-once"],
     script: "lancedb_appends_twice_after_a_lost_answer_from_s3",
+  },
+  {
+    system: "LanceDB",
+    version: "0.26.2",
+    title: "an older client deletes the files of a branch",
+    settings: "0.40.0 makes the branch, and 0.26.2 prunes all old versions of the table",
+    breaks: "expectation",
+    cause:
+      "A branch does not lock out the clients that know no branches. Such a client takes the " +
+      "files that only the branch still needs for garbage. Version 0.27.2 keeps them.",
+    store: "lancedb/two_versions.ts",
+    options: "--only rolling-upgrade-and-rollback",
+    rules: UNREADABLE,
   },
   {
     system: "LevelDB",
@@ -831,17 +898,10 @@ export const LOSSES: readonly Loss[] = [
     store: "nedb.ts",
   },
   {
+    ...AFTER_PEERS_JSON,
     system: "Nomad",
     version: "1.11.3",
-    title: "members differ after a recovery with `peers.json`",
-    settings: "the same `peers.json` on every server, which may commit what was pending",
-    breaks: "expectation",
-    cause:
-      "Each server turns its own log into a snapshot. The former leader returns late, follows " +
-      "the others, and keeps its longer snapshot. It loads that snapshot at its next restart.",
     store: "nomad.ts",
-    options: "--only forced-recovery",
-    rules: [...LOST, "replica-shows-a-prefix"],
   },
   {
     ...AFTER_A_FAILED_SYNC,
@@ -904,6 +964,23 @@ export const LOSSES: readonly Loss[] = [
     options: "--only stale-maintenance-after-a-restore",
     rules: [...LOST, ...UNREADABLE, ...WRONG_BACKUP],
     script: "pyiceberg_expiry_on_a_stale_handle_empties_the_table",
+  },
+  {
+    ...OF_PYSYNCOBJ,
+    title: "a member that returns late erases commits",
+    cause: "A member does not store its term, and starts again at 0. After a restart of the " +
+      "cluster, a member with only older entries therefore looks more up to date, and is elected.",
+    known: "[reported](https://github.com/bakwc/PySyncObj/issues/201)",
+    options: "--only storm",
+  },
+  {
+    ...OF_PYSYNCOBJ,
+    title: "a replaced leader acknowledges a write that only it has",
+    cause:
+      "The former leader catches up by a snapshot, and takes the new commit index before the " +
+      "snapshot is whole. It applies its own uncommitted entries and reports success, and the " +
+      "snapshot then replaces them. No process restarts.",
+    options: "--only random-catch-up",
   },
   {
     system: "Restate",
@@ -1087,6 +1164,19 @@ export const LOSSES: readonly Loss[] = [
     store: "valkey/cluster.ts",
     options: "--only maintenance-under-load",
     rules: ["clones-are-isolated", ...LOST],
+  },
+  {
+    system: "Valkey",
+    version: "9.1.0",
+    title: "a replica on Redis 7.0 drops all its data when its primary is upgraded",
+    settings: "the defaults of replication; the primary is upgraded before its replica",
+    breaks: "expectation",
+    cause: "The primary sends a snapshot in a format that the replica cannot read. The replica " +
+      "has already dropped its data when it finds that out, and answers reads from an empty database.",
+    known: "[reported](https://github.com/valkey-io/valkey/issues/2588)",
+    store: "valkey/from_redis.ts",
+    options: "--only rolling-upgrade-and-rollback",
+    rules: ["replica-never-goes-back"],
   },
   {
     system: "ZooKeeper",

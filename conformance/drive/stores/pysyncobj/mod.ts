@@ -21,7 +21,9 @@ export default defineStore({
     ...["/usr/bin/python3", `${import.meta.dirname}/server.py`, node.host, `${node.port}`],
     ...[node, ...nodes.filter((peer) => peer !== node)].map(raftAddress),
   ],
-  transact: (node, operations, { signal }) => call(node, "transact", operations, signal),
+  // Values have no padding, with which a start takes much longer.
+  transact: (node, operations, { signal }) =>
+    call(node, "transact", operations.map((operation) => operation.slice(0, 3)), signal),
   async writer(node, { nodes }) {
     const leader = await call(node, "leader");
     return nodes.find((one) => raftAddress(one) === leader)?.name;

@@ -22,12 +22,12 @@ class Lists(SyncObj):
     @replicated
     def transact(self, operations):
         reads = []
-        for kind, key, *forms in operations:
+        for kind, key, *value in operations:
             values = self.by_key.setdefault(key, [])
             if kind == "read":
                 reads.append(list(values))
             else:
-                values.append(forms[-1])
+                values.extend(value)
         return reads
 
 
