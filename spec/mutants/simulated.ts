@@ -4,8 +4,15 @@
  *
  * @module
  */
-import { enqueueActions } from "xstate";
-import { CLIENT, HOST, type MessageOf } from "../../model/basics.ts";
+import { assign, enqueueActions } from "xstate";
+import {
+  CLIENT,
+  HOST,
+  isCaughtUp,
+  isHidden,
+  type MessageOf,
+  visibleRuns,
+} from "../../model/basics.ts";
 import type { VolumeContext } from "../../model/mod.ts";
 import { simulatedBackupMutants } from "./backup.ts";
 import { type Mutant, type StorageMutant, SWARM } from "./mutant.ts";
@@ -59,9 +66,32 @@ const ofStorage: readonly StorageMutant[] = [
     name: "lease-never-ends",
     summary: "A replica goes on serving when the metadata service no longer answers.",
     scope: SWARM,
-    caughtBy: "P1a",
+    caughtBy: "lease-counts-from-request",
     rule: "replica.isLeaseOver",
     replacement: () => false,
+  },
+  {
+    name: "lease-from-the-answer",
+    summary: "A replica counts its lease from the arrival of the answer, and not from its request.",
+    scope: SWARM,
+    caughtBy: "lease-counts-from-request",
+    rule: "replica.renewLease",
+    replacement: assign(({ context }) => ({ grantedTerm: context.term })),
+  },
+  {
+    name: "hidden-records-not-required",
+    summary: "A new member counts as caught up without the records that a backtrack has undone.",
+    scope: SWARM,
+    caughtBy: "members-get-hidden-records",
+    rule: "membership.isCaughtUp",
+    replacement: ({ context: { required }, event }) => {
+      const { report, report: { annulled } } = event as MessageOf<"reported">;
+      return isCaughtUp(report, {
+        ...required,
+        requiredLsns: required.requiredLsns.filter((lsn) => !isHidden(annulled, lsn)),
+        requiredRuns: visibleRuns(required.requiredRuns ?? [], annulled),
+      });
+    },
   },
   {
     name: "backtrack-leaves-replicas-open",

@@ -113,6 +113,30 @@ describe("a host that knows only the machines loses no commit, and serves no sta
     });
   }
 
+  it("the lease of a replica counts from its request, although the answer is late", () => {
+    assertNeedsRule("lease-from-the-answer", [
+      "add-replica v1",
+      ["fire v1 r1 lease", /:located/, "delay"],
+      unreachable("fire v1 r1 lease"),
+      "resume v1 volume>r1:located1",
+    ], []);
+  });
+
+  for (const [coldLog, lost] of [[false, /:hide/], [true, /:gossipRun/]] as const) {
+    it(`a new member gets the hidden records of a ${coldLog ? "cold" : "hot"} log, and serves them after a forward backtrack`, () => {
+      const steps = [
+        ...["mark v1 w1", COMMIT, COMMIT, "backtrack v1 0"],
+        ...["replace v1 p1 c2", "fire v1 p1 resend", "fire v1 p1 resend", "fire v1 p1 resend"]
+          .map((step) => [step, lost] as const),
+        ...["settle", "backtrack v1 2 2", "read v1 w3 p1.0 c5"],
+      ];
+      const plan = { ...PLAN, coldLog };
+      assertEquals(outcomeOfSchedule(plan, steps), { failed: undefined, pages: ["w3 [1,2]"] });
+      const { failed } = outcomeOfSchedule(plan, steps, "hidden-records-not-required");
+      assertEquals(failed, "members-get-hidden-records");
+    });
+  }
+
   it("the mark of a replaced writer, which lacks its successor's commit, is void", () => {
     assertNeedsRule("mark-of-a-replaced-writer", [
       ["fail-over v1", APART],

@@ -115,6 +115,11 @@ export class PageCheck implements ClusterObserver {
     return nodes.reverse();
   }
 
+  /** The records of the branch that leads to an LSN, oldest first. */
+  recordsUpTo(volume: SimulatedVolume, lsn: Lsn): RedoRecord[] {
+    return this.#ancestors(volume, lsn).map(({ record }) => record);
+  }
+
   /** Is an LSN the start of the log, or on the branch that leads to `tip`? */
   isAncestor(volume: SimulatedVolume, lsn: Lsn, tip: Lsn): boolean {
     return lsn === NO_LSN || this.#ancestors(volume, tip).some(({ record }) => record.lsn === lsn);

@@ -12,6 +12,10 @@ export const SIMULATED_PROPERTIES = {
   "whole-baselines": "A segment takes a baseline only once it has every page of it.",
   "cold-log-is-durable": "A record enters a cold log only once the VDL of a writer has reached it.",
   "changes-invalidate": "A replica tells its client of each record that its read point passes.",
+  "lease-counts-from-request": "A replica serves for one lease after it has sent a request that " +
+    "was answered, however late the answer arrives.",
+  "members-get-hidden-records": "A member counts as caught up only once it has the hidden " +
+    "records that a forward backtrack needs.",
   "whole-marks": "A mark has every commit that was acknowledged before the mark was asked for.",
   "marks-of-one-branch": "The marks that a volume offers lie on one branch of its log.",
   "right-writer": "A failover promotes one replica of the highest priority in a new epoch, and " +

@@ -28,6 +28,8 @@ import { BackupCheck } from "./backup_check.ts";
 import type { SimulatedProperty } from "./properties.ts";
 import { BaselineCheck } from "./baseline_check.ts";
 import { type GuardResults, GuardWatch } from "./guards.ts";
+import { HiddenCheck } from "./hidden_check.ts";
+import { LeaseCheck } from "./lease_check.ts";
 import { OperatorCheck } from "./operator_check.ts";
 import { PageCheck } from "./page_check.ts";
 import { Recorder } from "./recorder.ts";
@@ -80,6 +82,8 @@ export class CheckedRun {
   readonly #tie = new ClusterTie();
   readonly #pages = new PageCheck();
   readonly #operator = new OperatorCheck(this.#pages);
+  readonly #leases = new LeaseCheck();
+  readonly #hidden = new HiddenCheck(this.#pages);
   readonly #baselines = new BaselineCheck();
   readonly #backups = new BackupCheck();
   readonly #guards = new GuardWatch();
@@ -104,6 +108,7 @@ export class CheckedRun {
     this.#plan = plan;
     const observers: ClusterObserver[] = [recorder, this.#pages, this.#operator, this.#baselines];
     observers.push(this.#backups);
+    observers.push(this.#leases, this.#hidden);
     if (rules) observers.push(this.#tie);
     if (observer) observers.push(observer);
     this.cluster = new SimulatedCluster({ ...options, mutate }, {
@@ -124,7 +129,7 @@ export class CheckedRun {
   /** A failure that no trace shows: a broken rule of the proof, a wrong result, or a stall. */
   get otherFailure(): Failure | undefined {
     return this.#tie.broken ?? this.#pages.wrong ?? this.#operator.wrong ?? this.#baselines.wrong ??
-      this.#backups.wrong ?? this.#stall;
+      this.#backups.wrong ?? this.#leases.wrong ?? this.#hidden.wrong ?? this.#stall;
   }
 
   /** How often each invariant was triggered, by its code. */

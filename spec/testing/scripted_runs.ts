@@ -9,8 +9,11 @@ import type { Plan } from "../../model/simulation/mod.ts";
 import { mutantNamed } from "../mutants/catalogue.ts";
 import { CheckedRun } from "../simulation/run.ts";
 
-/** A step, and the messages that are lost after it. `settle` runs until every volume serves all pages. */
-export type ScriptedStep = string | readonly [step: string, lost: RegExp];
+/**
+ * A step, and the messages that are lost after it, or delayed until a step resumes them. `settle` runs
+ * until every volume serves all pages.
+ */
+export type ScriptedStep = string | readonly [step: string, lost: RegExp, fate?: "delay"];
 
 /** The property that fails in a schedule, if any, and the pages that clients have got. */
 export function outcomeOfSchedule(plan: Plan, steps: readonly ScriptedStep[], mutant?: string) {
@@ -25,20 +28,20 @@ export function outcomeOfSchedule(plan: Plan, steps: readonly ScriptedStep[], mu
     },
   });
   for (const scripted of steps) {
-    const [text, lost] = typeof scripted === "string" ? [scripted, /^$/] : scripted;
+    const [text, lost, fate] = typeof scripted === "string" ? [scripted, /^$/] : scripted;
     if (text === "settle") run.settle();
     else run.take(run.parse(text));
-    deliverAll(run, lost);
+    deliverAll(run, lost, fate);
     if (run.failure) break;
   }
   return { failed: run.failure?.property, pages };
 }
 
-function deliverAll(run: CheckedRun, lost: RegExp): void {
+function deliverAll(run: CheckedRun, lost: RegExp, fate: "drop" | "delay" = "drop"): void {
   while (run.failure === undefined) {
     const busy = run.cluster.volumes.values().find(({ inFlight }) => inFlight.length > 0);
     if (busy === undefined) return;
     const { name: message } = busy.inFlight[0]!;
-    assert(run.take({ do: lost.test(message) ? "drop" : "deliver", volume: busy.name, message }));
+    assert(run.take({ do: lost.test(message) ? fate : "deliver", volume: busy.name, message }));
   }
 }
