@@ -19,6 +19,7 @@ export { controlPlane } from "./protocol/control_plane.ts";
 export { type Mechanism } from "./protocol/chart.ts";
 export { failover } from "./protocol/failover.ts";
 export { clusterIn } from "./search/cluster_moves.ts";
+export { lsnsInSpans, type OutboxContext, outboxOf, sentRecords } from "./search/cold_log_moves.ts";
 export { destroyedIn } from "./search/fault_moves.ts";
 export * from "./search/fork_system.ts";
 export { faults } from "./search/faults.ts";
@@ -30,7 +31,7 @@ export {
   placementOf,
 } from "./search/membership_moves.ts";
 export { hasBaselines } from "./search/member_network.ts";
-export { segmentIn, type WriterRole } from "./search/network.ts";
+export { epochOfWriter, segmentIn, type WriterRole } from "./search/network.ts";
 export { type GroupLayout, groupOf, layoutOf, mapGroups } from "./protocol/layout.ts";
 export { volume } from "./protocol/volume.ts";
 export { type VolumeContext } from "./protocol/volume_state.ts";

@@ -50,6 +50,8 @@ export interface Bounds {
    * step, as soon as garbage collection is allowed.
    */
   readonly background: boolean | "paired" | "merged";
+  /** Whether segments have cold logs, and the writer trims its log. Default: no. */
+  readonly hasColdLog?: true;
   /**
    * Enables recovery of the volume, possibly while the old writer is alive. Default: no recovery.
    */
@@ -172,6 +174,11 @@ export function replacementsIn({ membership }: Bounds): Replacement[] {
   return [...membership?.replacements ?? [], ...membership?.repairs?.flat() ?? []];
 }
 
+/** Do the bounds exclude the move with a name? */
+export function isLeftOut({ leftOut = [] }: Bounds, name: string): boolean {
+  return leftOut.some((words) => `${name}.`.startsWith(`${words}.`));
+}
+
 /** Describes the bounds in one line, for printing with results. */
 export function describeBounds(bounds: Bounds): string {
   const { volume, workload, lal, faults, steps, background, recovery, cluster } = bounds;
@@ -193,6 +200,7 @@ export function describeBounds(bounds: Bounds): string {
       ? "receive, persist and sort in one step"
       : "receive, persist and sort step by step",
     ...background ? [`with ${BACKGROUND_TEXT[background === true ? "true" : background]}`] : [],
+    ...bounds.hasColdLog ? ["with cold logs"] : [],
     ...recovery ? [describeRecovery(recovery)] : [],
     ...cluster ? [describeCluster(cluster)] : [],
     ...replicas ? [describeReplicas(replicas)] : [],

@@ -20,7 +20,8 @@ import { CLONER, inVolume, type Message } from "../protocol/messages.ts";
 import { segment } from "../protocol/segment.ts";
 import { FIRST_EPOCH, type Lsn, type VolumeId } from "../protocol/terms.ts";
 import { lossy } from "./bounded_system.ts";
-import { type Bounds, tiny } from "./bounds.ts";
+import { type Bounds, isLeftOut, tiny } from "./bounds.ts";
+import { notingColdLosses, OUTBOXES, trimLog, withOutboxes } from "./cold_log_moves.ts";
 import { give, type Routes } from "./deliveries.ts";
 import type { WriterRole } from "./network.ts";
 import { requestMoves } from "./recovery_moves.ts";
@@ -61,6 +62,24 @@ export const forkScopes = {
       },
     },
   },
+  "cold-fork": {
+    summary: "A clone shares the cold log of its source, and a disk is destroyed.",
+    bounds: {
+      ...tiny,
+      hasColdLog: true,
+      lal: 2n,
+      background: "merged",
+      destroyed: [["c1"]],
+      leftOut: ["c1.forks", "c1.starts", "c1.stores"],
+      forkAt: 1n,
+      recovery: {
+        attempts: 1,
+        writer: "alive",
+        absent: ["c1"],
+        workload: [[{ pg: "p1", commits: "T3" }]],
+      },
+    },
+  },
 } satisfies Record<string, { readonly summary: string; readonly bounds: ForkBounds }>;
 
 /** The correct machines. Segments start `empty`, and answer repeated requests. */
@@ -73,17 +92,20 @@ export function forkSystem(name: string, bounds: ForkBounds, machines: ForkMachi
   const locations = segmentLocations(bounds);
   const { segment: _, ...others } = machines;
   const actors: Record<string, Machine> = { ...others, [SOURCE_METADATA]: machines.volume };
+  if (bounds.hasColdLog) Object.assign(actors, OUTBOXES);
+  const copy = bounds.hasColdLog ? notingColdLosses(machines.segment) : machines.segment;
   for (const { segment } of locations) {
-    actors[segment] = machines.segment;
-    actors[inVolume(FORK_SOURCE, segment)] = machines.segment;
+    actors[segment] = copy;
+    actors[inVolume(FORK_SOURCE, segment)] = copy;
   }
   const moves = [
     ...sourceMoves(locations, bounds),
     ...pinMoves(bounds),
-    ...locations.flatMap(forkMoves),
+    ...locations.flatMap((location) => forkMoves(location, bounds)),
     ...cloneMoves(locations, bounds),
-  ];
-  return { name, actors, moves };
+    ...(bounds.destroyed ?? []).map(destroyDisks),
+  ].filter(({ name }) => !isLeftOut(bounds, name));
+  return { name, actors, moves: moves.map((one) => withOutboxes(one, bounds)) };
 }
 
 const SOURCE_METADATA = inVolume(FORK_SOURCE, "volume");
@@ -101,8 +123,21 @@ const mount = (actor: string, { segment: disk }: SegmentLocation) =>
   give(actor, { type: "mount", disk });
 
 /** The first probe of the control plane, which takes an empty segment online. */
-function probe(actor: string, { segment: name, pg, kind }: SegmentLocation) {
-  return give(actor, { type: "probe", home: { name, pg, kind }, disk: name });
+function probe(
+  actor: string,
+  { segment: name, pg, kind }: SegmentLocation,
+  { hasColdLog }: Bounds,
+) {
+  const home = { name, pg, kind, ...hasColdLog && { hasColdLog } };
+  return give(actor, { type: "probe", home, disk: name });
+}
+
+/** Disks are destroyed, each with a segment of the source and one of the clone. */
+function destroyDisks(disks: readonly string[]): Move {
+  const losses = disks.flatMap((one) => [one, inVolume(FORK_SOURCE, one)])
+    .map((actor) => give(actor, { type: "destroy" }));
+  const loss = always(`disks.${disks.join(".")}.are.destroyed`, ...losses);
+  return { ...onlyIf((state) => state.part(SOURCE_METADATA, isAvailable), loss), fault: true };
 }
 
 function store(by: WriterRole, { segment, pg }: SegmentLocation, lsn: Lsn): Move {
@@ -119,13 +154,18 @@ function sourceMoves(locations: readonly SegmentLocation[], bounds: ForkBounds):
     give("writer", { type: "open" }),
     ...locations.flatMap((location) => {
       const source = inVolume(FORK_SOURCE, location.segment);
-      return [mount(location.segment, location), mount(source, location), probe(source, location)];
+      return [
+        mount(location.segment, location),
+        mount(source, location),
+        probe(source, location, bounds),
+      ];
     }),
   ];
   const own = locations.map((one) => ({ ...one, segment: inVolume(FORK_SOURCE, one.segment) }));
   return [
     always("source.creates", ...creation),
     always("writer.allocates", give("writer", { type: "allocate" })),
+    ...bounds.hasColdLog ? [trimLog("writer", bounds)] : [],
     ...own.flatMap((location) => [
       ...lsnsOf(location.pg, bounds.workload).map((lsn) => store("writer", location, lsn)),
       collectLog(location, bounds, "writer"),
@@ -149,7 +189,7 @@ function pinMoves({ forkAt: at }: ForkBounds): Move[] {
  * A request to fork arrives, however late and however often. The answer of the clone's segment may
  * be lost. A segment that has not forked when the volume starts may start empty.
  */
-function forkMoves(location: SegmentLocation): Move[] {
+function forkMoves(location: SegmentLocation, bounds: Bounds): Move[] {
   const { segment } = location;
   const fork = (name: string, answer: Routes): Move => ({
     name: `${segment}.${name}`,
@@ -163,7 +203,7 @@ function forkMoves(location: SegmentLocation): Move[] {
   return [
     fork("forks", { forked: CLONER }),
     fork("forks.unheard", {}),
-    onlyIf(hasStarted, always(`${segment}.starts.empty`, probe(segment, location))),
+    onlyIf(hasStarted, always(`${segment}.starts.empty`, probe(segment, location, bounds))),
   ];
 }
 

@@ -8,7 +8,7 @@ import type { AzId, Epoch, InstanceId, Lsn, PageId, PgId, SegmentId } from "../p
 
 export type ActionLabel =
   | { readonly action: "create"; readonly lal: Lsn }
-  | { readonly action: "allocate" | "undo" | "narrowWindow" | "watch" }
+  | { readonly action: "allocate" | "undo" | "trim" | "narrowWindow" | "watch" }
   | {
     readonly action: "receive" | "store" | "writeBack";
     readonly segment: SegmentId;
@@ -46,7 +46,7 @@ export type ActionLabel =
   | ClusterActionLabel
   | ReplicaActionLabel
   | { readonly action: "propose" | "learn" }
-  | { readonly action: "enter" | "discard"; readonly segment: SegmentId }
+  | { readonly action: "enter" | "discard" | "gossipRun"; readonly segment: SegmentId }
   | { readonly action: "hydrate"; readonly segment: SegmentId; readonly from: SegmentId };
 
 export interface ClusterActionLabel {

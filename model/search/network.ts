@@ -18,6 +18,7 @@ import {
 import type { MessageOf } from "../protocol/messages.ts";
 import {
   holds,
+  type Home,
   NEW_SEGMENT,
   type SegmentContext,
   type SentAck,
@@ -41,10 +42,10 @@ export const runningSegment = createMachine(
   guards: { isOutdated: () => false, isDuplicate: () => false },
 }) as unknown as typeof segment;
 
-/** A segment machine that knows from the start that it is a tail. */
-export function asTail(machine: Machine): Machine {
+/** A segment machine that knows a part of its home from the start, such as that it is a tail. */
+export function withHome(machine: Machine, home: Partial<Home>): Machine {
   const { config, implementations } = machine as AnyStateMachine;
-  const context = { ...NEW_SEGMENT, home: { ...NEW_SEGMENT.home, kind: "tail" } };
+  const context = { ...NEW_SEGMENT, home: { ...NEW_SEGMENT.home, ...home } };
   return createMachine({ ...config, context } as never, implementations as never);
 }
 

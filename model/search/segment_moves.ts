@@ -11,6 +11,7 @@ import { lastApplied, type SegmentContext } from "../protocol/segment_state.ts";
 import {
   FIRST_EPOCH,
   type Lsn,
+  minLsn,
   NO_LSN,
   type PageId,
   type PgId,
@@ -98,6 +99,11 @@ export function collectLog(
       const copy = segmentIn(state, segment);
       const [request] = emittedBy<Emitted>(state.local(by), collect.event);
       const pgmrpl = request?.type === "collect" ? request.pgmrpl : NO_LSN;
+      if (bounds.hasColdLog) {
+        const build = give(segment, { type: "compact" }, { build: segment });
+        if (minLsn(pgmrpl, copy.scl) <= copy.collected) return undefined;
+        return lastApplied(copy) < copy.scl ? [build, collect] : [collect];
+      }
       const isReady = copy.hotLog.some(({ lsn }) => lsn <= pgmrpl && lsn <= copy.scl);
       if (!isReady) return undefined;
       return [...eventsToCatchUp(copy, pgmrpl).map((event) => give(segment, event)), collect];

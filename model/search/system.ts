@@ -6,6 +6,7 @@
 import {
   actorStepsOf,
   type Machine,
+  memoizeByName,
   ModelError,
   type Renaming,
   type System,
@@ -22,14 +23,15 @@ import type { AzId } from "../protocol/terms.ts";
 import { watchdog } from "../protocol/watchdog.ts";
 import { writer } from "../protocol/writer.ts";
 import type { WriterConfig } from "../protocol/writer_state.ts";
-import { type Bounds, replacementsIn } from "./bounds.ts";
+import { type Bounds, isLeftOut, replacementsIn } from "./bounds.ts";
 import { withCluster } from "./cluster_moves.ts";
+import { coldLogMoves, notingColdLosses, OUTBOXES, withOutboxes } from "./cold_log_moves.ts";
 import { withCutOff } from "./cut_off_moves.ts";
 import { destroyDisks, faultMoves, returnEmpty } from "./fault_moves.ts";
 import type { StorageMove } from "./labels.ts";
 import { hasBaselines, hydrationMoves } from "./member_network.ts";
 import { interchangeableSegments, membershipMoves, placementOf } from "./membership_moves.ts";
-import { asTail, runningSegment } from "./network.ts";
+import { runningSegment, withHome } from "./network.ts";
 import { readMoves, withReader } from "./reader_moves.ts";
 import { recoveryMoves } from "./recovery_moves.ts";
 import { replicaMoves, replicasOf } from "./replica_moves.ts";
@@ -77,12 +79,13 @@ export interface StorageSystem extends System {
 
 /** The configuration that a writer gets in a system of these bounds. */
 export function writerConfig(bounds: Bounds): WriterConfig {
-  const { volume, workload, lal } = bounds;
+  const { volume, workload, lal, hasColdLog } = bounds;
   const groups = mapGroups(volume, (shape, nth) => groupOf(layoutOf(shape, nth)));
   return {
     groups,
     workload,
     lal,
+    ...hasColdLog && { hasColdLog, workload: [] },
     ...bounds.membership && { placement: membershipConfig(bounds).placement },
   };
 }
@@ -97,7 +100,7 @@ export function membershipConfig(bounds: Bounds): MembershipConfig {
 
 /** The configuration of the writer that comes after a recovery. */
 export function newWriterConfig(bounds: Bounds): WriterConfig {
-  return { ...writerConfig(bounds), workload: bounds.recovery?.workload ?? [] };
+  return writerConfig({ ...bounds, workload: bounds.recovery?.workload ?? [] });
 }
 
 /** The correct machines, for these bounds. */
@@ -143,9 +146,12 @@ export function storageSystem(
   }
   const locations = segmentLocations(bounds);
   const { segment: copy, replica, ...others } = machines;
-  const actors: Record<string, Machine> = { ...others };
-  const byKind = { full: copy, tail: asTail(copy) };
-  for (const { segment, kind } of locations) actors[segment] = byKind[kind];
+  const actors: Record<string, Machine> = { ...others, ...bounds.hasColdLog && OUTBOXES };
+  const byKind = { full: copy, tail: withHome(copy, { kind: "tail" }) };
+  const cold = memoizeByName((pg) => withHome(notingColdLosses(copy), { pg, hasColdLog: true }));
+  for (const { segment, pg, kind } of locations) {
+    actors[segment] = bounds.hasColdLog ? cold(pg) : byKind[kind];
+  }
   if (replica) { for (const id of replicasOf(bounds)) actors[id] = replica; }
   return {
     name,
@@ -182,7 +188,9 @@ function storageMoves(locations: readonly SegmentLocation[], bounds: Bounds): St
     ...replicas ? replicaMoves(reachable, bounds, replicas) : [],
     ...membership ? membershipMoves(locations, bounds, membership) : [],
     ...hasBaselines(bounds) ? hydrationMoves(reachable, bounds) : [],
-  ].filter(({ name }) => !bounds.leftOut?.some((words) => `${name}.`.startsWith(`${words}.`)));
+    ...bounds.hasColdLog ? coldLogMoves(reachable, bounds) : [],
+  ].filter(({ name }) => !isLeftOut(bounds, name))
+    .map((move) => withOutboxes(move, bounds));
   const all = reads ? moves.map((move) => withReader(move, bounds, reads)) : moves;
   if (cluster === undefined) return all;
   const clustered = withCluster(all, bounds, cluster);
@@ -258,6 +266,14 @@ export const unsupportedBounds: Readonly<Record<string, UnsupportedBounds>> = {
     parts: ["membership"],
     isIn: ({ volume }) => Object.keys(volume.groups).length > 1,
     why: "A trace cannot tell the group of a copy that is not a member",
+  },
+  "cold logs beside pages, changes of members, undo or unmerged steps": {
+    parts: ["hasColdLog"],
+    isIn: ({ reads, replicas, damage, membership, steps, background, workload }) =>
+      Boolean(reads ?? replicas ?? damage ?? membership) || steps === "apart" ||
+      background === true || background === "paired" ||
+      workload.flat().some(({ txn }) => txn),
+    why: "A scope has no disk that builds pages or queues records, and cold logs have no undo",
   },
   "newcomers that crash": {
     parts: ["membership"],

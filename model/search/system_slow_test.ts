@@ -171,6 +171,10 @@ const examples: Readonly<Record<string, Bounds>> = {
     ...boundsOf("repair"),
     volume: twoGroups,
   },
+  "cold logs beside pages, changes of members, undo or unmerged steps": {
+    ...boundsOf("reads"),
+    hasColdLog: true,
+  },
   "newcomers that crash": { ...boundsOf("repair"), faults: { azs: 0, copies: 1 } },
 };
 

@@ -47,7 +47,7 @@ describe("an exhaustive search of the storage model finds no violation, and cove
     const { covered, silent } = withSwarm(searched);
     assertEquals(silent, Object.keys(SILENT_GUARDS).sort());
     const machines = "archiver bucket clock clone controlPlane " +
-      "engine failover faults geometry instance layers lifecycle membership reader recovery " +
+      "engine failover faults geometry instance layers lifecycle membership outbox reader recovery " +
       "replica restore segment store volume watchdog writer " +
       "acceptor adjudicator applier coordinator disk executor heap journal key link locker manager " +
       "observer primary processor publisher region resource scaler server session shard storage " +

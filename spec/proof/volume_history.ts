@@ -19,6 +19,7 @@ import {
   type Lsn,
   type MembershipContext,
   NO_LSN,
+  type OutboxContext,
   type PgId,
   type RecoveredVolume,
   type RecoveryContext,
@@ -71,6 +72,15 @@ function decisionsOfWriter(writer: LocalState): Decisions {
   };
 }
 
+/** The outbox of a scope has the records that its writer has trimmed. It gets them one by one. */
+function decisionsOfOutbox({ context }: LocalState): Decisions {
+  const { requests } = context as OutboxContext;
+  const whole = requests.slice(0, requests.findLastIndex(({ record }) => record.cpl) + 1);
+  const logs = [...Map.groupBy(whole, ({ epoch }) => epoch)]
+    .map(([epoch, own]) => ({ epoch, records: own.map(({ record }) => record), vdl: NO_LSN }));
+  return { logs };
+}
+
 function decisionsOfRecovery(recovery: LocalState): Decisions {
   const { epoch, members, recovered, sentTruncations, finished }: RecoveryContext =
     recovery.context;
@@ -114,6 +124,7 @@ export const DECISIONS_OF: Readonly<Record<string, (state: LocalState) => Decisi
   membership: decisionsOfGroup,
   recovery: decisionsOfRecovery,
   writer: decisionsOfWriter,
+  outbox: decisionsOfOutbox,
 };
 
 /** The groups of a volume as it is created, the placement of newcomers, and the allocation limit. */

@@ -3,14 +3,10 @@
  *
  * @module
  */
-import {
-  type GlobalState,
-  type LocalState,
-  memoizeByName,
-  memoizeRule,
-} from "../../checker/mod.ts";
+import { type GlobalState, type LocalState, memoizeRule } from "../../checker/mod.ts";
 import { describeBounds, NO_LSN, type ProtocolStep, type VolumeId } from "../../model/basics.ts";
 import {
+  epochOfWriter,
   FORK_CLONE,
   FORK_SOURCE,
   type ForkBounds,
@@ -18,13 +14,16 @@ import {
   forkMachines,
   forkSystem,
   protocolStepsOf,
+  sentRecords,
   writerConfig,
+  type WriterRole,
 } from "../../model/mod.ts";
 import type { EventKind, TraceEvent } from "../../traces/mod.ts";
 import { groupEvents, type ObservableSystem, type SystemKind } from "./observable_system.ts";
-import { blockEventsOf, epochEventsOf } from "./segment.ts";
+import { blockEventsOf, epochEventsOf, SCOPE_DISKS } from "./segment.ts";
 import { linesOf, type RecordedVolume } from "./steps/mod.ts";
-import { diskEvents, promisesOf, recoveryEvent, writeEventsOf } from "./storage_summary.ts";
+import { diskEvents, promisesBy, recoveryEvent, writeEventsOf } from "./storage_summary.ts";
+import { isClosed } from "./writer.ts";
 
 const EVENT_KINDS: readonly EventKind[] = [
   ...["group", "write", "store", "collect", "vdl", "commit-acked"] as const,
@@ -48,7 +47,7 @@ function observableFork(
     { kind: "clone", of: FORK_SOURCE, as: FORK_CLONE, at: bounds.forkAt },
     ...inVolume(FORK_CLONE, groups),
   ];
-  const history = memoizeRule((state) => historyOf(state, cloning));
+  const history = memoizeRule((state) => historyOf(state, bounds, cloning));
   return {
     ...forkSystem(name, bounds, machines),
     size: `${describeBounds(bounds)}; the recovery is that of a clone at LSN ${bounds.forkAt}`,
@@ -81,6 +80,7 @@ function linesInVolume(step: ProtocolStep): TraceEvent[] {
   const volume = actor === "writer" || actor !== step.actor ? FORK_SOURCE : FORK_CLONE;
   const recorded: RecordedVolume = {
     placement: {},
+    disks: SCOPE_DISKS,
     groupOf: () => "",
     instanceOf: () => volume,
     instanceIn: () => volume,
@@ -103,11 +103,15 @@ function ofSegment(
 }
 
 /** The events that lead to a state: those of the source, then those of the clone. */
-function historyOf(state: GlobalState, cloning: readonly TraceEvent[]): TraceEvent[] {
-  const source = inVolume(FORK_SOURCE, state.part("writer", writerEvents(FORK_SOURCE)));
+function historyOf(
+  state: GlobalState,
+  bounds: ForkBounds,
+  cloning: readonly TraceEvent[],
+): TraceEvent[] {
+  const source = inVolume(FORK_SOURCE, writerEvents("writer", bounds, state));
   if (!state.part("clone", hasForkPoint)) return source;
   const recoveries = state.part("recovery", recoveryEvents);
-  const commits = state.part("newWriter", writerEvents(FORK_CLONE));
+  const commits = writerEvents("newWriter", bounds, state);
   return [...source, ...cloning, ...inVolume(FORK_CLONE, [...recoveries, ...commits])];
 }
 
@@ -115,12 +119,14 @@ const recoveryEvents = ({ context }: LocalState): TraceEvent[] =>
   context.finished.map(recoveryEvent);
 
 /** The opening of a writer, the records that it has allocated, and what it has promised. */
-const writerEvents = memoizeByName((instance) => (writer: LocalState): TraceEvent[] => {
-  if (writer.matches("closed")) return [];
-  const { log, start } = writer.context;
+function writerEvents(role: WriterRole, bounds: ForkBounds, state: GlobalState): TraceEvent[] {
+  if (state.part(role, isClosed)) return [];
+  const instance = role === "writer" ? FORK_SOURCE : FORK_CLONE;
   return [
-    { kind: "open", instance, role: "writer", vepoch: start.epoch },
-    ...writeEventsOf(log.slice(start.records.length)),
-    ...promisesOf(writer),
+    { kind: "open", instance, role: "writer", vepoch: state.part(role, epochOfWriter) },
+    ...writeEventsOf(bounds.hasColdLog ? sentRecords(state, role) : state.part(role, ownRecords)),
+    ...promisesBy(role, bounds, state),
   ];
-});
+}
+
+const ownRecords = ({ context: { log, start } }: LocalState) => log.slice(start.records.length);

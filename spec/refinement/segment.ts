@@ -5,10 +5,14 @@
  */
 import { type GlobalState, memoizeByName } from "../../checker/mod.ts";
 import { FIRST_EPOCH, NO_LSN, type SegmentContext, type SegmentId } from "../../model/basics.ts";
-import { type StorageSystem } from "../../model/mod.ts";
+import { lsnsInSpans, type StorageSystem } from "../../model/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
+import type { RecordedDisks } from "./steps/mod.ts";
 
 type SegmentState = { readonly context: SegmentContext };
+
+/** The disks of a scope with cold logs, which reads no pages. */
+export const SCOPE_DISKS = { lsnsIn: (_, spans) => lsnsInSpans(spans) } as RecordedDisks;
 
 /** The events that describe the incoming queue, the blocks and the GC point of a segment. */
 export function blocksSummary(

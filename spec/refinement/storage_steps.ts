@@ -36,6 +36,7 @@ import {
   receivedPage,
 } from "./reads.ts";
 import { replicaEvents } from "./replica.ts";
+import { SCOPE_DISKS } from "./segment.ts";
 import { hasBeenMember } from "./steps/membership.ts";
 import { linesOf, type RecordedVolume, rewindEpoch } from "./steps/mod.ts";
 import { readPointEvents } from "./writer.ts";
@@ -65,6 +66,7 @@ function recordedVolume({ system, before, after }: StorageStep): RecordedVolume 
     get placement() {
       return placementOf(system.locations);
     },
+    disks: SCOPE_DISKS,
     groupOf: () => changingGroup(system)!,
     instanceOf(actor) {
       if (actor === "reader") return readingWriter(before, system.bounds);

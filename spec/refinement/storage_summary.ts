@@ -6,11 +6,13 @@
  */
 import { type GlobalState, type LocalState, memoizeByName } from "../../checker/mod.ts";
 import {
+  type Bounds,
   durableRecords,
   faultsIn,
   type FinishedRecovery,
   FIRST_EPOCH,
   groupFor,
+  isHidden,
   type MembershipContext,
   NO_LSN,
   type RedoRecord,
@@ -20,9 +22,12 @@ import {
 import {
   destroyedIn,
   groupOf,
+  lsnsInSpans,
   placementOf,
+  sentRecords,
   type StorageSystem,
   type VolumeContext,
+  type WriterRole,
 } from "../../model/mod.ts";
 import type { EventOf, TraceEvent } from "../../traces/mod.ts";
 import { memoizeByIdentity } from "../monitor/collections.ts";
@@ -41,6 +46,7 @@ import { attachedReplicas, crashedReplicas, replicaSummary } from "./replica.ts"
 import { blocksSummary, epochsSummary } from "./segment.ts";
 import { writeLine } from "./steps/writer.ts";
 import {
+  acknowledgedBy,
   availabilitySummary,
   isClosed,
   isDeposed,
@@ -105,8 +111,10 @@ const recordsOf = (
 
 function historyOf(system: StorageSystem, state: GlobalState): readonly TraceEvent[] {
   const recoveries = finishedRecoveries(system, state);
-  const later = recoveries.length === 0 ? NO_RECORDS : state.part("newWriter", recordsOf);
-  return history(recoveries)(state.part("writer", recordsOf))(later);
+  const writtenBy = (role: WriterRole) =>
+    system.bounds.hasColdLog ? sentRecords(state, role) : state.part(role, recordsOf);
+  const later = recoveries.length === 0 ? NO_RECORDS : writtenBy("newWriter");
+  return history(recoveries)(writtenBy("writer"))(later);
 }
 
 /**
@@ -236,7 +244,13 @@ function instanceEvents(system: StorageSystem, state: GlobalState): TraceEvent[]
  */
 export const diskEvents = memoizeByName((name) => ({ context }: LocalState): TraceEvent[] => {
   const [seg, upto] = name.split(" ") as [string, string];
-  const { annulledRecords: dropped, collected, hidden } = context as SegmentContext;
+  const { annulledRecords: dropped, collected, hidden, coldLog, annulled } =
+    context as SegmentContext;
+  const cold = lsnsInSpans(coldLog);
+  const undone = [
+    ...cold.filter((lsn) => isHidden(annulled, lsn)),
+    ...hidden.map(({ lsn }) => lsn),
+  ];
   const stores = (lsns: readonly bigint[]) =>
     lsns.filter((lsn) => upto === "" || lsn <= BigInt(upto)).sort((a, b) => Number(a - b)).map((
       lsn,
@@ -244,11 +258,14 @@ export const diskEvents = memoizeByName((name) => ({ context }: LocalState): Tra
   return [
     ...dropped.length > 0 ? [...stores(dropped), { kind: "disk-loss", node: seg } as const] : [],
     ...collected > NO_LSN ? [{ kind: "baseline", seg, from: seg, upto: collected } as const] : [],
-    ...hidden.flatMap(({ lsn }): TraceEvent[] => [
+    ...undone.flatMap((lsn): TraceEvent[] => [
       ...stores([lsn]),
       { kind: "truncate", seg, vepoch: FIRST_EPOCH, from: lsn - 1n, to: lsn, hidden: true },
     ]),
-    ...stores(durableRecords(context).map(({ lsn }) => lsn)),
+    ...stores([
+      ...cold.filter((lsn) => !undone.includes(lsn)),
+      ...durableRecords(context).map(({ lsn }) => lsn),
+    ]),
   ];
 });
 
@@ -264,6 +281,16 @@ export const promisesOf = (writer: WriterState): TraceEvent[] => {
   ];
 };
 
+/** The promises of a writer. One with cold logs forgets its commits, which its outbox keeps. */
+export function promisesBy(role: WriterRole, bounds: Bounds, state: GlobalState): TraceEvent[] {
+  const own = state.part(role, promisesOf);
+  if (!bounds.hasColdLog) return own;
+  const txn = acknowledgedBy(role, bounds, state).at(-1);
+  const scn = sentRecords(state, role).find(({ commits }) => commits === txn)?.lsn;
+  const points = own.filter(({ kind }) => kind === "vdl");
+  return txn ? [...points, { kind: "commit-acked", txn, scn: scn! }] : points;
+}
+
 function promiseEvents(system: StorageSystem, state: GlobalState): TraceEvent[] {
   const recoveries = finishedRecoveries(system, state);
   return [
@@ -271,7 +298,7 @@ function promiseEvents(system: StorageSystem, state: GlobalState): TraceEvent[] 
       recoveryEvent(recovery),
       { kind: "open", instance: "newWriter", role: "writer", vepoch: recovery.epoch },
     ]),
-    ...state.part("writer", promisesOf),
-    ...recoveries.length > 0 ? state.part("newWriter", promisesOf) : [],
+    ...promisesBy("writer", system.bounds, state),
+    ...recoveries.length > 0 ? promisesBy("newWriter", system.bounds, state) : [],
   ];
 }

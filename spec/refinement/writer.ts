@@ -6,6 +6,7 @@
  */
 import { type GlobalState, type LocalState, memoizeByName } from "../../checker/mod.ts";
 import {
+  type Bounds,
   FIRST_EPOCH,
   lastLsnOf,
   type Lsn,
@@ -18,7 +19,7 @@ import {
   type TxnId,
   type WriterContext,
 } from "../../model/basics.ts";
-import { lowestReadPoint, type StorageSystem } from "../../model/mod.ts";
+import { lowestReadPoint, outboxOf, type StorageSystem, type WriterRole } from "../../model/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
 import { instanceNameOf, unreachableInstances } from "./cluster.ts";
 import { type StorageStep } from "./observable_system.ts";
@@ -35,7 +36,8 @@ const announcedPoints = ({ context }: WriterPart) => {
   const pgcl: Record<PgId, Lsn> = {};
   const pgmrpl: Record<PgId, Lsn> = {};
   for (const [pg, complete] of Object.entries(context.pgcl)) {
-    const inherited = lastLsnOf(start.records, pg, start.collected);
+    // A writer that trims its log moves `collected` on to its own records.
+    const inherited = minLsn(lastLsnOf(start.records, pg, start.collected), start.vdl);
     const readPoint = pgmrplOf(context, pg);
     pgcl[pg] = complete > inherited ? complete : NO_LSN;
     pgmrpl[pg] = readPoint > inherited ? readPoint : readPointBeforeCrash(context, pg);
@@ -116,13 +118,17 @@ export function sclSummary(
 const ackedPart = ({ context }: WriterPart): readonly TxnId[] => context.acknowledged;
 const queuedPart = ({ context }: WriterPart): TxnId[] => context.commitQueue.map(({ txn }) => txn);
 
+/** The commits that a writer has acknowledged, in order. */
+export const acknowledgedBy = (role: WriterRole, { hasColdLog }: Bounds, state: GlobalState) =>
+  state.part(hasColdLog ? outboxOf(role) : role, ackedPart);
+
 /**
  * The commits that wait at the current writer, and the commits that any writer has acknowledged.
  */
 export function transactionsSummary(system: StorageSystem, state: GlobalState): TraceEvent[] {
   const acked = [
-    ...state.part("writer", ackedPart),
-    ...system.bounds.recovery ? state.part("newWriter", ackedPart) : [],
+    ...acknowledgedBy("writer", system.bounds, state),
+    ...system.bounds.recovery ? acknowledgedBy("newWriter", system.bounds, state) : [],
   ];
   return [
     ...[...acked, ...state.part(currentWriter(system, state), queuedPart)]

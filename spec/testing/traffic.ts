@@ -25,9 +25,9 @@ const ENVIRONMENT: Readonly<Record<string, string>> = {
   // A writer's `mark` gets its time from the host, on the way.
   volume: "create raiseEpoch backtrack retain mark delete",
   // `ack` and `gossip` messages are queued in the state of the sending segment: see `network.ts`.
-  writer: "open submit allocate undo depose miss ack",
-  segment:
-    "persist sort compact coalesce stage damage scrub crash restart destroy mount probe poll gossip",
+  writer: "open submit allocate undo trim depose miss ack",
+  segment: "persist sort compact coalesce stage damage scrub crash restart destroy mount probe " +
+    "poll gossip gossipRun",
   recovery: "compute open crash",
   watchdog: "timeout probe",
   membership: "propose adopt discard",
@@ -55,11 +55,11 @@ const READ_FROM_STATE = [
   /^(reader\.\w+\.(vdl|needs|epoch|membership|records)|writer\.tellPgmrpl\.readPoint)$/,
   // The receiver's own state: its epoch, or its place in the workload.
   /^engine\.askForGroup\.seenEpoch$/,
-  /^writer\.(tellRecord\.lsn|tellWindow\.vdl)$/,
+  /^writer\.(submit\.mtr|tellRecord\.lsn|tellWindow\.vdl)$/,
   // The operator knows how many clones there are.
   /^clone\.begin\.order$/,
   // The network: a queued message, or how much of a stream has arrived.
-  /^(writer\.ack\.|segment\.gossip\.|writer\.tell(Mtr|Commit)\.after$|writer\.tellVdl\.)/,
+  /^(writer\.ack\.|segment\.gossip(Run)?\.|writer\.tell(Mtr|Commit)\.after$|writer\.tellVdl\.)/,
   // A scope has no control plane: a move requests a change based on the members that it sees.
   /^membership\.\w+\.(to|awaited)$/,
   // A writer's mark with the host's time, and the archiver's request, which may reach any member.

@@ -15,7 +15,7 @@ export const backtrackWitnesses: readonly WitnessDefinition[] = [
   {
     id: "commit-undone-by-a-backtrack",
     summary: "A volume goes back behind a commit record.",
-    scopes: ["backtrack-recovery", "backtrack-far", "backtrack-collected"],
+    scopes: ["backtrack-recovery", "backtrack-far", "backtrack-collected", "cold-backtrack"],
     on: "recovery",
     seen: ({ log, promises }, { vdl }) =>
       and(

@@ -10,7 +10,7 @@ export const forkWitnesses: readonly WitnessDefinition[] = [
   {
     id: "collected-log-is-inherited",
     summary: "A segment of a clone inherits blocks whose log the source has collected.",
-    scopes: ["fork"],
+    scopes: ["fork", "cold-fork"],
     on: "inherit",
     seen: (_, { collected = 0n }) => collected > 0n,
   },
@@ -32,7 +32,7 @@ export const forkWitnesses: readonly WitnessDefinition[] = [
   {
     id: "clone-commits",
     summary: "The writer of a clone acknowledges a commit.",
-    scopes: ["fork"],
+    scopes: ["fork", "cold-fork"],
     on: "commit-acked",
     seen: ({ log }) => log.origin !== undefined,
   },

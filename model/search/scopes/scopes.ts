@@ -7,6 +7,7 @@
 import type { Scopes } from "../bounded_system.ts";
 import { type Bounds, type MembershipBounds, ONCE, ONE_COMMIT, tiny } from "../bounds.ts";
 import { clusterScopes } from "./cluster_scopes.ts";
+import { coldLogScopes } from "./cold_log_scopes.ts";
 import { lossScopes } from "./loss_scopes.ts";
 import { narrowScopes } from "./narrow_scopes.ts";
 
@@ -456,6 +457,7 @@ export const storageScopes: Scopes<Bounds> = {
   ...membershipScopes,
   ...narrowScopes,
   ...lossScopes,
+  ...coldLogScopes,
   pipeline: {
     summary: "Every step of a storage node on its own, with crashes between them.",
     bounds: { ...tiny, steps: "apart", background: true, faults: { azs: 0, copies: 1 } },

@@ -8,14 +8,14 @@
 
 /**
  * The events, guards and states that are left to the simulator, by machine. A scope has no timers,
- * because any request may arrive at any time. It loses every rejection, cools no record, and sends a
- * baseline in one piece.
+ * because any request may arrive at any time. It loses every rejection, and sends a baseline in
+ * one piece.
  */
 export const ONLY_SIMULATED: Readonly<Record<string, string>> = {
   volume: "raiseEpoch forked locate exit isPinned rewound sealed resend lease",
-  writer: "trim poll rejected learningMembers confirm checkingEpoch awaitingDurability " +
+  writer: "poll rejected learningMembers confirm checkingEpoch awaitingDurability " +
     "close resend compact probe timeout",
-  segment: "destroy digest hide expire receive checkEpoch isOutdated poll compact " +
+  segment: "digest hide expire receive checkEpoch isOutdated poll compact " +
     "isGcHeld hydrate",
   layers: "occupy",
   recovery: "rejected start resend probe timeout",
