@@ -47,10 +47,11 @@ export class ActorNetwork<Taken extends { readonly type: string } = Event, Sent 
     this.#onStep = onStep;
   }
 
-  /** Starts an actor. */
-  spawn(name: string, machine: Machine): void {
+  /** Starts an actor, in its first state or in one that {@link save} has returned. */
+  spawn(name: string, machine: Machine, saved?: object): void {
     this.machines.add(machine);
     const actor = createActor(machine as AnyStateMachine, {
+      ...saved && { snapshot: saved as never },
       inspect: (event) => {
         if (event.type !== "@xstate.microstep") return;
         for (const transition of event._transitions) this.taken.add(transition);
@@ -60,6 +61,11 @@ export class ActorNetwork<Taken extends { readonly type: string } = Event, Sent 
     // Without a subscriber XState would report an error later, outside of the step.
     actor.subscribe({ error() {} });
     this.#actors.set(name, actor.start());
+  }
+
+  /** The state of an actor that exists, only to start another actor from. */
+  save(name: string): object {
+    return this.#actors.get(name)!.getPersistedSnapshot();
   }
 
   /** Removes an actor and discards its state. */

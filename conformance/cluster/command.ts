@@ -20,6 +20,7 @@ import {
 import { redoubt } from "../cli/installation.ts";
 import { type Io, pageFor, shellQuoted, statusLine, type Style, textOf } from "../cli/terminal.ts";
 import { isS3 } from "./platform/object_store.ts";
+import { volumeOfBackup } from "./backup/bucket.ts";
 import { offerLines, timeText } from "./backup/refusal.ts";
 import { type BacktrackTarget, OPERATION_MS, type OperatorRequest } from "./control/requests.ts";
 import type { Backtracked, Moment } from "./control/timeline.ts";
@@ -29,6 +30,7 @@ import {
   LocalCluster,
   type LocalStatus,
   TRACE_SIZE,
+  warningsIn,
   WINDOW,
 } from "./local/local_cluster.ts";
 import { offersIn, restoreCluster } from "./local/restore.ts";
@@ -42,6 +44,7 @@ import {
   mutantLines,
   statusLines,
 } from "./report.ts";
+import { secondsIn, timeIn } from "./written_time.ts";
 import { untilInterrupted } from "../cli/interrupts.ts";
 
 const options = {
@@ -151,10 +154,11 @@ const VERBS: Readonly<Record<string, Verb>> = {
     async run({ tell, values: { volume }, style }) {
       const all = await tell<LocalStatus>("status");
       const volumes = all.volumes.filter(({ name }) => volume === undefined || name === volume);
-      if (volume !== undefined && volumes.length === 0) {
+      const deleted = all.deleted.filter(({ name }) => volume === undefined || name === volume);
+      if (volume !== undefined && volumes.length + deleted.length === 0) {
         throw unknownName("volume", volume, all.volumes.map(({ name }) => name));
       }
-      const status = { ...all, volumes };
+      const status = { ...all, volumes, deleted };
       return [status, ...statusLines(status, style)];
     },
   },
@@ -225,11 +229,16 @@ const VERBS: Readonly<Record<string, Verb>> = {
     takes: "NAME",
     options: ["volume"],
     summary: "Names the present state in the bucket, where it outlives the retention",
-    async run({ ask, volume, words: [name] }) {
+    async run({ ask, tell, volume, words: [name] }) {
       if (name === LATEST) throw new UsageError(`${LATEST} is no name for a snapshot`);
       const snapshot = checkedName("snapshot", name!);
       const time = await ask<number>({ verb: "snapshot", volume, snapshot });
-      return [{ snapshot, time }, `${snapshot} is ${volume} at ${timeText(time)}`];
+      const warnings = warningsIn(await tell<LocalStatus>("status"));
+      return [
+        { snapshot, time, warnings },
+        `${snapshot} is ${volume} at ${timeText(time)}`,
+        ...warnings,
+      ];
     },
   },
   "delete-snapshot": {
@@ -276,11 +285,12 @@ const VERBS: Readonly<Record<string, Verb>> = {
         ask({ verb: "archive", volume }).then(() => lagging.delete(volume))
       );
       await Promise.race([Promise.allSettled(backups), sleep(LAST_BACKUP_MS, {}, { ref: false })]);
+      const warnings = warningsIn(await tell<LocalStatus>("status"));
       await tell("stop");
-      const warnings = [...lagging].map((volume) =>
+      const lags = [...lagging].map((volume) =>
         `the last commits of ${volume} may be missing from its backup; the disks have them`
       );
-      return [{ lagging: [...lagging] }, "the cluster has stopped", ...warnings];
+      return [{ lagging: [...lagging], warnings }, "the cluster has stopped", ...lags, ...warnings];
     },
   },
 };
@@ -347,20 +357,12 @@ function checkedName(what: string, name: string): string {
   );
 }
 
-const SECONDS_IN: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600, d: 86_400 };
-
 /** The longest retention. Source: User Guide (Overview of backing up). Unit: days. */
 const MOST_DAYS = 35;
 
-/** The seconds of a duration, such as `90s` or `7d`. Undefined for any other text. */
-function secondsIn(text: string): number | undefined {
-  const [, count, unit] = /^(\d+(?:\.\d+)?)([smhd])$/.exec(text) ?? [];
-  return unit === undefined ? undefined : Number(count) * SECONDS_IN[unit]!;
-}
-
 function retentionOf(text: string): number {
   const seconds = Math.round(secondsIn(text) ?? 0);
-  if (seconds >= 1 && seconds <= MOST_DAYS * SECONDS_IN["d"]!) return seconds;
+  if (seconds >= 1 && seconds <= MOST_DAYS * secondsIn("1d")!) return seconds;
   throw new UsageError(`--retention takes 1s to ${MOST_DAYS}d, such as 2h or 7d, and not ${text}`);
 }
 
@@ -373,23 +375,10 @@ function bucketOf(text: string): string {
   return resolve(text);
 }
 
-/** Reads a mark or a time. A time of day is today's, in the local time zone. */
+/** Reads the name of a mark, a time, or an uptime such as `@5000`, which a refusal names. */
 export function targetOf(text: string, now = new Date()): BacktrackTarget {
-  if (!/^\d/.test(text)) return { mark: text };
-  const age = secondsIn(text);
-  if (age !== undefined) return { time: Math.max(0, Math.floor(now.getTime() - 1000 * age)) };
-  const isTimeOfDay = /^\d\d?:\d\d(:\d\d)?$/.test(text);
-  const isDate = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d/.test(text);
-  const time = isTimeOfDay
-    ? Date.parse(`${now.toDateString()} ${text}`)
-    : isDate
-    ? Date.parse(text)
-    : NaN;
-  if (Number.isNaN(time)) {
-    throw new UsageError(`${text} is no time: write 90s, 5m, 14:30:05 or ${now.toISOString()}`);
-  }
-  if (time > now.getTime()) throw new UsageError(`${text} is in the future`);
-  return { time };
+  if (/^@\d{1,13}$/.test(text)) return { uptime: Number(text.slice(1)) };
+  return /^\d/.test(text) ? { time: timeIn(text, now) } : { mark: text };
 }
 
 function print(io: Io, { json }: Values, [result, ...lines]: Outcome): void {
@@ -426,13 +415,13 @@ async function start(dir: string, values: Values, io: Io): Promise<number> {
 }
 
 async function restore(dir: string, values: Values, io: Io): Promise<number> {
-  const { from, to: word, volume = FIRST_VOLUME } = values;
+  const { from, to: word, volume } = values;
   if (from === undefined) {
     const form = "cluster restore DIR --from BUCKET --to TIME|SNAPSHOT|latest";
     throw new UsageError(`expected: ${redoubt(form)}`);
   }
   if (word === undefined) {
-    const offers = offerLines(await offersIn(bucketOf(from)));
+    const offers = offerLines((await offersIn(bucketOf(from))).offers, Date.now());
     throw new UsageError(
       ["give --to TIME|SNAPSHOT|latest; the bucket has:", ...offers].join("\n  "),
     );
@@ -441,17 +430,19 @@ async function restore(dir: string, values: Values, io: Io): Promise<number> {
   const to = "mark" in target ? { snapshot: target.mark } : target;
   const line = statusLine(io);
   return await untilInterrupted(io, `nothing is left in ${dir}`, async (signal) => {
-    const { time, lsn } = await restoreCluster(dir, {
+    const restored = await restoreCluster(dir, {
       bucket: bucketOf(from),
       volume,
       to,
       signal,
       say: (text) => io.err(`${text}\n`),
-      onProgress: (share) => line.show(() => `restoring ${volume}: ${Math.floor(100 * share)}%`),
+      onProgress: (share) => line.show(() => `restoring: ${Math.floor(100 * share)}%`),
     }).finally(line.done);
     print(io, values, [
-      { time, lsn },
-      `${dir} has ${volume} as it was at ${momentText({ time, lsn })}`,
+      restored,
+      `${dir} has ${volumeOfBackup(restored.backup)} as it was at ${
+        momentText(restored)
+      }, from ${restored.backup}`,
       `Next  ${redoubt(`cluster start ${shellQuoted(dir)}`)}`,
     ]);
     return EXIT.holds;

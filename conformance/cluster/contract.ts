@@ -5,7 +5,12 @@
  * @module
  */
 import { crc32 } from "node:zlib";
-import { type Lsn, NEW_SEGMENT, type SegmentContext } from "../../model/protocol/mod.ts";
+import {
+  type ClockReading,
+  type Lsn,
+  NEW_SEGMENT,
+  type SegmentContext,
+} from "../../model/protocol/mod.ts";
 
 /** The rules of a host. */
 export interface HostContract {
@@ -21,6 +26,11 @@ export interface HostContract {
   endBaseline(pages: { emptyOthers(): void }): void;
   /** A name for one volume's backups alone, because a clone reuses LSNs. `random` has 8 hexadecimal digits. */
   backupName(volume: string, random: string): string;
+  /**
+   * The time of a writer's last mark before a backtrack. That annuls the commits in flight, so the log has
+   * ended at VDL until now, and not only until the first of them.
+   */
+  dateSeal(readings: { atVdl(): ClockReading; now(): ClockReading }): ClockReading;
 }
 
 /** The correct rules. */
@@ -48,4 +58,5 @@ export const HOST_CONTRACT: HostContract = {
   endOfRun: ({ packed }) => packed,
   endBaseline: ({ emptyOthers }) => emptyOthers(),
   backupName: (volume, random) => `${volume}-${random}`,
+  dateSeal: ({ now }) => now(),
 };

@@ -111,8 +111,6 @@ export interface VolumeEntry {
   readonly instances: Record<string, InstancePlace>;
   /** True until the control plane has heard that a backtrack is done. The volume takes no SQL. */
   isBacktracking?: boolean;
-  /** The name of the volume's backups in the cluster's bucket. */
-  backup?: string;
   /** The backups from which the volume is made, if it is restored. */
   readonly restoredFrom?: BackupPlace;
 }

@@ -55,6 +55,11 @@ export const HOST_MUTANTS: readonly HostMutant[] = [
     summary: "The backups of a clone go among those of its source.",
     breach: { backupName: () => "main-00000000" },
   },
+  {
+    name: "backtrack-dated-too-early",
+    summary: "A backtrack takes effect in the backup just before the first commit that it annuls.",
+    breach: { dateSeal: ({ atVdl }) => atVdl() },
+  },
 ];
 
 const MACHINE_MUTANTS = hostedMutants.filter(isHosted);

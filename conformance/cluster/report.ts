@@ -5,7 +5,7 @@
  */
 import type { Lsn } from "../../model/protocol/mod.ts";
 import type { Style } from "../cli/terminal.ts";
-import { periodsText, timeText } from "./backup/refusal.ts";
+import { periodsText, snapshotText, timeText } from "./backup/refusal.ts";
 import type { BackupStatus, GroupState, SegmentStatus } from "./control/status.ts";
 import type { Backtracked, Moment, ReachableMoment } from "./control/timeline.ts";
 import { azOf, FIRST_NODES } from "./directory.ts";
@@ -62,17 +62,18 @@ function sizeOf(pages: number): string {
 }
 
 function backupLines(backup: BackupStatus, style: Style): string[] {
-  const { bucket, name, periods, snapshots, lag, error } = backup;
+  const { bucket, name, periods, snapshots, warnings, lag, error } = backup;
   const times = lag === undefined
-    ? style.unsure("none yet")
+    ? style.unsure("at no time")
     : `${periodsText(periods)} (${Math.round(lag / 1000)} s ago)`;
   return [
     `  backups     ${bucket}/${name}`,
     `  restorable  ${times}`,
-    ...Object.entries(snapshots).map(([name, { time }]) =>
-      `  snapshot    ${name} at ${timeText(time)}`
+    ...Object.entries(snapshots).map(([name, taken]) =>
+      `  snapshot    ${snapshotText(name, taken)}`
     ),
     ...error === undefined ? [] : [`  ${style.bad(`The backup lags: ${error}. Commits go on.`)}`],
+    ...warnings.map((warning) => `  ${style.bad(warning)}`),
     "",
   ];
 }
@@ -131,7 +132,8 @@ const LEGEND = [
 ];
 
 /** The whole status. */
-export function statusLines({ mutant, processes, volumes }: LocalStatus, style: Style): string[] {
+export function statusLines(status: LocalStatus, style: Style): string[] {
+  const { mutant, processes, volumes, deleted } = status;
   const isStale = processes[0]!.state !== "up";
   return [
     ...mutantLines(mutant, style),
@@ -145,22 +147,27 @@ export function statusLines({ mutant, processes, volumes }: LocalStatus, style: 
       ? [style.unsure("The control plane is down, so what follows may be out of date."), ""]
       : [],
     ...volumes.flatMap((volume) => volumeLines(volume, style)),
+    ...deleted.flatMap(({ name, backup }) => [
+      style.strong(`Volume ${name}, deleted`),
+      ...backupLines(backup, style),
+    ]),
     ...LEGEND.map((line) => style.faint(line)),
   ];
 }
 
 /** A moment in words. */
-export function momentText({ lsn, time }: Moment): string {
-  return `${new Date(time).toISOString()} (LSN ${lsn})`;
+export function momentText({ lsn, time }: Pick<Moment, "lsn" | "time">): string {
+  return `${timeText(time)} (LSN ${lsn})`;
 }
 
 /** Where a backtrack has taken a volume, and how to undo that. */
 export function backtrackLines(volume: string, reached: Backtracked): string[] {
+  const { undo } = reached;
   return [
     `${volume} is as it was at ${momentText(reached)}`,
-    reached.undoAt === undefined
+    undo === undefined
       ? "The commits since the previous backtrack are given up. No backtrack leads to them."
-      : `To undo this, backtrack to ${new Date(reached.undoAt).toISOString()}`,
+      : `To undo this, backtrack to ${"time" in undo ? timeText(undo.time) : `@${undo.uptime}`}`,
   ];
 }
 
@@ -183,5 +190,6 @@ export function markLines(
     ...named.length > 0 ? table([["mark", "time", "LSN", ""], ...named], style) : [],
     `A backtrack can go to any time since ${new Date(moments[0]!.time).toISOString()}.`,
     "It reaches the last state that was marked by then. A mark is set every second.",
+    "A time without marks, or with a wrong clock, is refused.",
   ];
 }

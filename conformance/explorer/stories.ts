@@ -405,7 +405,7 @@ export const stories: readonly Story[] = [
       [ask("archiver"), "A manifest comes last, and names what is stored. Only now can T2 be restored."],
       [`${MARKED}; ${times(3, ask("archiver"))}`, "T3 commits, and is a mistake: say a DROP TABLE. The backup has that too."],
       [`kill v1 w1 & ${onEach("a1,a2,b1,b2,c1,c2", "crash #")}`, "And then the writer and all six disks are gone."],
-      [`restore v1 25; ${times(4, ask("clone"))}`, "The operator names a time before T3. The restore finds its mark, and the manifests back to the base."],
+      [`restore v1 2500; ${times(4, ask("clone"))}`, "The operator names a time before T3. The restore finds its mark, and the manifests back to the base."],
       [`${ask("clone")}; ${onEach(NEW_DISKS, "fire v2 # poll")}; ${times(8, "*>*")}`, "Six empty disks copy the base, as they would from a peer."],
       [times(4, "*>*"), "They copy the log up to T2. If an object were missing, the restore would be refused."],
       [times(9, "*>*"), "An ordinary recovery opens the new volume v2."],

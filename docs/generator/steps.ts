@@ -88,8 +88,23 @@ const OF_THE_SIMULATOR: Examples<simulation.ClusterStep["do"]> = {
   delete: ["delete v1", "a volume is deleted"],
   snapshot: ["snapshot v1 s1", "the latest restorable state of a volume gets a name"],
   "delete-snapshot": ["delete-snapshot v1 s1", "a snapshot is deleted"],
-  restore: ["restore v1 25", "a new volume is made from a bucket: a time, a snapshot, or latest"],
+  restore: ["restore v1 2500", "a new volume is made from a bucket: a time, a snapshot, or latest"],
   "lose-object": ["lose-object v1 3", "a bucket loses the object of the third attempt to write"],
+  "damage-object": ["damage-object v1 3", "the object of the third attempt to write is damaged"],
+  "empty-bucket": ["empty-bucket v1", "a bucket loses all objects of a backup"],
+  audit: [
+    "audit v1 archiver",
+    "an archiver is asked to archive all marks, and to audit its bucket",
+  ],
+  "restart-archiver": ["restart-archiver v1 archiver", "the host of an archiver starts again"],
+  "copy-archiver": ["copy-archiver v1", "the disk of an archiver is copied"],
+  "start-twin": [
+    "start-twin v1",
+    "a second archiver starts from the last copy, on the same backup",
+  ],
+  "retire-twin": ["retire-twin v1", "the second archiver learns that its volume is deleted"],
+  "set-clock": ["set-clock v1 -5000", "the wall clock is five seconds behind from now on"],
+  wait: ["wait v1 5000", "five seconds pass without a mark"],
 };
 
 function stepsTable<Verb extends string>(

@@ -1,39 +1,50 @@
 /**
- * The bucket with the backups of one volume, as the simulator and the scopes have it: objects without
- * bytes.
+ * The backup of one volume in a bucket, as the simulator and the scopes have it: objects without bytes.
  *
  * @module
  */
-import { isIn, type Manifest, type ObjectKey, type Part, type Time } from "../protocol/archive.ts";
-import type { BucketRequest, Message } from "../protocol/messages.ts";
+import { type KeyOrder, type Manifest, type ObjectKey, runsOfKeys } from "../protocol/archive.ts";
+import type { BucketRequest, KeyedObject, Message } from "../protocol/messages.ts";
+import { isIn } from "../protocol/wall_clock.ts";
 
 /** An object in a bucket. */
-export type BucketObject =
-  & { readonly key: ObjectKey }
-  & ({ readonly part: Part } | { readonly manifest: Manifest });
+export type BucketObject = KeyedObject & { readonly isDamaged?: true };
 
-/** The objects of a bucket, by their attempts. The archiver has one life. */
-export type BucketObjects = Readonly<Record<number, BucketObject>>;
+/** The objects of a backup, by their {@link nameOfKey}. */
+export type BucketObjects = Readonly<Record<string, BucketObject>>;
 
-/** The manifest with the latest time up to a time, and of those the last attempt. */
-export function findManifest(objects: BucketObjects, time: Time = Infinity): Manifest | undefined {
+/** The name of an object. */
+export const nameOfKey = ({ life, attempt }: ObjectKey): string => `${life}.${attempt}`;
+
+/** The manifests that a `find` looks at, the last first. */
+function manifestsUpTo(objects: BucketObjects, upto?: KeyOrder) {
+  const isWanted = ({ term, uptime, attempt }: ObjectKey) =>
+    !upto || term === upto.term && uptime <= upto.uptime && attempt <= upto.attempt;
   return Object.values(objects).filter((object) => "manifest" in object)
-    .filter(({ key }) => key.time <= time)
-    .sort((a, b) => a.key.time - b.key.time || a.key.attempt - b.key.attempt).at(-1)?.manifest;
+    .filter(({ key }) => isWanted(key))
+    .sort(({ key: a }, { key: b }) =>
+      b.term - a.term || b.uptime - a.uptime || b.attempt - a.attempt
+    );
 }
 
-function objectOf(request: BucketRequest & { readonly type: "put" }): BucketObject {
+/** The last manifest, or the last up to a key, whether or not it is damaged. */
+export function findManifest(objects: BucketObjects, upto?: KeyOrder): Manifest | undefined {
+  return manifestsUpTo(objects, upto)[0]?.manifest;
+}
+
+function objectOf(request: BucketRequest & { readonly type: "put" }): KeyedObject {
   const { key } = request;
-  return "part" in request ? { key, part: request.part } : { key, manifest: request.manifest };
+  if ("part" in request) return { key, part: request.part };
+  return "manifest" in request ? { key, manifest: request.manifest } : { key };
 }
 
 /** The objects after a request. */
 export function objectsAfter(objects: BucketObjects, request: BucketRequest): BucketObjects {
-  if (request.type === "put") return { ...objects, [request.key.attempt]: objectOf(request) };
+  if (request.type === "put") return { ...objects, [nameOfKey(request.key)]: objectOf(request) };
   if (request.type !== "remove") return objects;
-  return Object.fromEntries(
-    Object.entries(objects).filter(([, { key }]) => !isIn(request.period, key.time)),
-  );
+  const stays = ({ kind, attempt }: ObjectKey) =>
+    kind === "claim" || !isIn(request.attempts, attempt);
+  return Object.fromEntries(Object.entries(objects).filter(([, { key }]) => stays(key)));
 }
 
 /** The answer to a request. */
@@ -42,17 +53,28 @@ export function answerOf(objects: BucketObjects, request: BucketRequest): Messag
     case "put":
       return { type: "stored", ...objectOf(request) };
     case "remove":
-      return { type: "removed", period: request.period };
+      return { type: "removed", attempts: request.attempts };
+    case "list": {
+      const { term, attempt, reads } = request;
+      const isListed = ({ key, isDamaged }: BucketObject) =>
+        !isDamaged || !reads.some((attempts) => isIn(attempts, key.attempt));
+      const keys = Object.values(objects).filter(isListed).map(({ key }) => key);
+      return { type: "listed", term, attempt, runs: runsOfKeys(keys) };
+    }
     case "get": {
       const { key, segment = "" } = request;
-      const object = objects[key.attempt];
+      const object = objects[nameOfKey(key)];
       if (object === undefined) return { type: "got", key, flaw: "missing" };
-      return "part" in object ? { type: "got", ...object, segment } : { type: "got", ...object };
+      if (!object.isDamaged && "part" in object) return { type: "got", ...object, segment };
+      if (!object.isDamaged && "manifest" in object) return { type: "got", ...object };
+      return { type: "got", key, flaw: "damaged" };
     }
     case "find": {
-      const { time } = request;
-      const manifest = findManifest(objects, time);
-      return { type: "found", ...time !== undefined && { time }, ...manifest && { manifest } };
+      const { upto } = request;
+      const manifests = manifestsUpTo(objects, upto);
+      const manifest = manifests.find(({ isDamaged }) => !isDamaged)?.manifest;
+      const damaged = manifests[0]?.isDamaged && { damaged: manifests[0].key };
+      return { type: "found", ...upto && { upto }, ...manifest && { manifest }, ...damaged };
     }
   }
 }

@@ -4,6 +4,6 @@
  *
  * @module
  */
-export { type BucketObjects, findManifest } from "./bucket.ts";
+export { type BucketObjects, findManifest, nameOfKey } from "./bucket.ts";
 export { placement, placementFor } from "./nodes.ts";
 export { placedGroups } from "./placed_groups.ts";

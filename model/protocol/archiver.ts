@@ -3,344 +3,494 @@
  * the log between them from any segment that has it, and writes that to a bucket. A mark is durable and
  * ends a mini-transaction, so no backup has a record that a recovery could annul.
  *
+ * An *audit* lists the bucket. It shows which objects are lost, and whether a copy of the archiver writes
+ * there too. An archiver that starts writes a *claim* between two audits, so of two archivers at least
+ * one sees the other, and leaves. That needs no conditional writes, which object stores have got wrong.
+ *
  * In Aurora every segment stages its own log (S17 §3.3, step 6). One archiver for each volume is a choice
  * of the model, and so is that it needs cold logs. `archive.ts` describes the objects.
  *
  * @module
  */
-import { assign, not, setup } from "xstate";
+import { and, not, or, setup } from "xstate";
 import {
-  endOf,
-  isIn,
-  type Manifest,
-  type ObjectKey,
-  type Part,
-  type Period,
-  periodOf,
-  type Restorable,
-  type StoredPart,
-  type Time,
-  type TimedMark,
-  withPeriod,
-} from "./archive.ts";
-import { BACKUP as meta, emit, emitAll, guardsSay, ignoring } from "./chart.ts";
-import { knownEpoch, knownGroup, type KnownMembers, type VolumeGroups } from "./configuration.ts";
+  answers,
+  type ArchiverContext,
+  type ArchiverStep,
+  areSameSnapshots,
+  attemptsToRead,
+  type BackupLimits,
+  batchOf,
+  expiredIn,
+  generationsWith,
+  heldMarks,
+  keyOf,
+  lossIn,
+  lostIn,
+  manifestOf,
+  nextRequest,
+  runWith,
+  send,
+  update,
+  withLosses,
+} from "./archiver_state.ts";
+import { BACKUP as meta, guardsSay, ignoring } from "./chart.ts";
+import { knownEpoch, knownGroup, type VolumeGroups } from "./configuration.ts";
 import {
   type ArchiverEvent,
   BUCKET,
   CLIENT,
   type Emitted,
+  HOST,
   type MembersReply,
   membersRequests,
   type MessageOf,
-  type PartRequest,
   VOLUME,
 } from "./messages.ts";
-import { NO_LSN, omit } from "./terms.ts";
+import { omit } from "./terms.ts";
+import { PRECISION, timeOf } from "./wall_clock.ts";
 
-/** The limits of a volume's backups. Unit of times: that of the marks. */
-export interface BackupLimits {
-  /** How far the restorable times reach back from the latest. */
-  readonly retention: number;
-  /** How long objects outlast their restorable times, for the restores that have begun. */
-  readonly grace: number;
-  /** The most marks that wait for the bucket, and so hold back garbage collection. */
-  readonly mostMarks: number;
-  /** The most manifests in a generation, all of which a restore may have to read. */
-  readonly mostManifests: number;
-}
+const LEAVING = [
+  {
+    description: "another archiver has written: leave the backup to it",
+    guard: and(["isThisListing", "hasRival"]),
+    target: "left",
+    actions: "leaveToRival",
+    meta,
+  },
+  {
+    description: "the backup is gone: begin another",
+    guard: and(["isThisListing", "isGone"]),
+    target: "left",
+    actions: "leaveAsGone",
+    meta,
+  },
+] as const;
 
 /** The archiver machine of a volume. */
 export const archiver = (config: VolumeGroups & BackupLimits) =>
   rules(config).createMachine({
     id: "archiver",
-    initial: "idle",
+    initial: "unmounted",
     context: {
+      term: 0,
       life: "",
       attempt: 0,
+      lives: {},
       members: {},
       turn: 0,
       heldSince: 0,
-      batch: [],
-      parts: [],
-      closed: [],
+      generations: [],
       snapshots: {},
+      audited: { upto: 0, snapshots: {} },
+      isAuditDue: false,
     },
     tags: "poll",
     on: {
-      ...ignoring("part stored probe timeout"),
-      mount: { actions: "takeLife" },
+      ...ignoring("part stored listed probe timeout"),
+      mount: { target: ".surveying", actions: ["takeLife", "beginTerm"] },
+      retire: { target: ".surveying", actions: ["noteDeletion", "beginTerm"] },
       poll: { actions: ["requestBacklog", "sendRestorable"] },
+      audit: { actions: "wantAudit" },
       learn: { guard: "isNewMembership", actions: "learnMembership" },
-      backlog: {
-        description: "too many wait: record a gap",
-        guard: "isTooLong",
-        target: ".idle",
-        actions: ["giveUpMarks", "requestBacklog"],
-        meta,
-      },
+      backlog: { guard: "isTooLong", actions: ["giveUpMarks", "requestBacklog"] },
       snapshot: { guard: "canName", actions: "addSnapshot" },
       deleteSnapshot: { actions: "dropSnapshot" },
       removed: { actions: "forgetGeneration" },
     },
     states: {
+      unmounted: {},
+      surveying: {
+        description: "Has started, and audits the bucket before it writes.",
+        tags: "timeout",
+        entry: "requestListing",
+        on: {
+          timeout: { actions: "requestListing" },
+          listed: [...LEAVING, { guard: "isThisListing", target: "claiming", meta }],
+        },
+      },
+      claiming: {
+        description: "Writes its claim to the backup.",
+        tags: "timeout",
+        entry: ["countAttempt", "putClaim"],
+        on: {
+          timeout: { target: "claiming", reenter: true },
+          stored: { guard: "isThisClaim", target: "auditing", meta },
+        },
+      },
+      auditing: {
+        description: "Compares the bucket with what it has written.",
+        tags: "timeout",
+        entry: ["beginAudit", "requestListing"],
+        on: {
+          timeout: { actions: "requestListing" },
+          listed: [...LEAVING, {
+            description: "note losses, confirm snapshots, delete what has expired",
+            guard: "isThisListing",
+            target: "idle",
+            actions: [
+              "confirmClaim",
+              "noteLosses",
+              "confirmSnapshots",
+              "sendRestorable",
+              "removeExpired",
+            ],
+            meta,
+          }],
+        },
+      },
       idle: {
         description: "Waits for marks.",
         on: {
           backlog: [
             {
-              description: "no history to continue",
+              description: "no whole history to continue",
               guard: "needsBase",
-              target: "copying",
+              target: "archiving",
               actions: "beginBase",
               meta,
             },
             {
               description: "new marks",
-              guard: "hasNewMarks",
-              target: "copying",
+              guard: and(["hasNewMarks", or(["isAuditDue", "isBatchDue"])]),
+              target: "archiving",
               actions: "beginBatch",
               meta,
             },
+            { guard: "isAuditDue", target: "auditing" },
           ],
         },
-      },
-      copying: {
-        description: "Copies a base, or the log up to the last mark.",
-        initial: "choosing",
-        on: {
-          stored: { guard: "isNextPart", target: ".choosing", actions: "notePart" },
-        },
-        always: {
-          description: "all parts are stored",
-          guard: "hasAllParts",
-          target: "publishing",
-          actions: ["countAttempt", "putManifest"],
-          meta,
-        },
-        states: {
-          choosing: {
-            always: { guard: not("hasAllParts"), target: "fetching", actions: "requestPart" },
+        always: [
+          { guard: "isObsolete", target: "left", actions: "removeAll" },
+          {
+            guard: or(["hasOtherSnapshots", and(["isDeleted", "isAuditDue", "hasTimes"])]),
+            target: "archiving",
+            actions: "beginEmptyBatch",
           },
-          fetching: {
-            tags: "probe",
-            on: {
-              part: {
-                guard: "isNextPart",
-                target: "storing",
-                actions: ["countAttempt", "putPart"],
-              },
-              probe: { actions: ["turnToNextMember", "requestPart", "requestMembers"] },
-            },
-          },
-          storing: { tags: "timeout", on: { timeout: "choosing" } },
-        },
+          { guard: and(["isDeleted", "isAuditDue"]), target: "auditing" },
+        ],
       },
-      publishing: {
-        description: "Writes the manifest.",
-        tags: "timeout",
+      archiving: {
+        initial: "copying",
         on: {
-          timeout: { actions: ["countAttempt", "putManifest"] },
-          stored: {
-            description: "the marks can be restored; delete what has expired",
-            guard: "isManifestOfBatch",
+          backlog: {
+            description: "too many wait: record a gap",
+            guard: or(["isTooLong", "isOvertaken"]),
             target: "idle",
-            actions: ["noteGeneration", "notePublished", "sendRestorable", "removeExpired"],
+            actions: ["giveUpMarks", "requestBacklog"],
             meta,
           },
         },
+        exit: "forgetBatch",
+        states: {
+          copying: {
+            description: "Copies a base, or the log up to the last mark.",
+            initial: "choosing",
+            on: {
+              stored: {
+                guard: and(["isOfBatch", "isNextPart"]),
+                target: ".choosing",
+                actions: "notePart",
+              },
+            },
+            always: {
+              description: "all parts are stored",
+              guard: "hasAllParts",
+              target: "publishing",
+              actions: ["countAttempt", "putManifest"],
+              meta,
+            },
+            states: {
+              choosing: {
+                always: { guard: not("hasAllParts"), target: "fetching", actions: "requestPart" },
+              },
+              fetching: {
+                tags: "probe",
+                on: {
+                  part: {
+                    guard: "isNextPart",
+                    target: "storing",
+                    actions: ["countAttempt", "putPart"],
+                  },
+                  probe: { actions: ["turnToNextMember", "requestPart", "requestMembers"] },
+                },
+              },
+              storing: { tags: "timeout", on: { timeout: "choosing" } },
+            },
+          },
+          publishing: {
+            description: "Writes the manifest.",
+            tags: "timeout",
+            on: {
+              timeout: { actions: ["countAttempt", "putManifest"] },
+              stored: {
+                description: "the marks can be restored",
+                guard: and(["isOfBatch", "isManifest"]),
+                target: "published",
+                actions: ["noteGeneration", "notePublished", "sendRestorable"],
+                meta,
+              },
+            },
+          },
+          published: {
+            always: [
+              {
+                description: "an audit is due, a snapshot is new, or something has expired",
+                guard: or(["isAuditDue", "hasUnconfirmedSnapshots", "hasExpired"]),
+                target: "#archiver.auditing",
+                meta,
+              },
+              { target: "#archiver.idle", meta },
+            ],
+          },
+        },
       },
+      left: { description: "Writes to this backup no more." },
     },
     meta: guardsSay({
+      isThisListing:
+        "A listing from before the last write says nothing of that write (a choice of the model).",
+      hasRival:
+        "A backup has one owner: an archiver leaves if it sees an object of its term, or a later one, that it has not written (a choice of the model).",
+      isGone:
+        "A backup that has lost its claim and its data may only be out of sight, so it is not continued (a choice of the model).",
+      isThisClaim: "A claim counts once the bucket has it (a choice of the model).",
       isNewMembership: "Only a newer membership replaces the known one (a choice of the model).",
       isTooLong:
         "A bucket that is down must not fill the disks, so its backlog is given up (a choice of the model).",
+      isOvertaken:
+        "The volume may have let a log go at the late request of an earlier archiver (a choice of the model).",
       canName:
         "A snapshot names a state that is in the bucket (User Guide: Overview of backing up).",
       needsBase:
-        "The log continues a generation only if its first mark descends from the last that was archived (a choice of the model).",
+        "The log continues a generation only if that is whole, and the first mark descends from its last (a choice of the model).",
       hasNewMarks: "A batch has a mark that is not archived yet (a choice of the model).",
+      isBatchDue:
+        "A change is archived at once, and the times of an idle volume ever more rarely (a choice of the model).",
+      isAuditDue:
+        "The operator, or the host's timer, has asked for an audit (a choice of the model).",
+      hasOtherSnapshots: "Only a manifest adds or deletes a snapshot (a choice of the model).",
+      hasUnconfirmedSnapshots:
+        "A snapshot is confirmed only once an audit has read its objects (a choice of the model).",
+      hasExpired:
+        "Only an audit deletes objects, because a rival may need them (a choice of the model).",
+      isDeleted: "The backup of a deleted volume gets no marks (User Guide: Retaining backups).",
+      hasTimes: "The times of a deleted volume expire one by one (User Guide: Retaining backups).",
+      isObsolete:
+        "The backup of a deleted volume ends with its last time and its last snapshot (User Guide: Retaining backups).",
+      isOfBatch: "A late answer of the bucket says nothing of this batch (a choice of the model).",
       isNextPart: "The parts of a batch leave out no page and no record (derived from S17 §3.3).",
       hasAllParts:
         "A time is restorable only once every group's log up to it is in the bucket (User Guide: LatestRestorableTime).",
-      isManifestOfBatch:
-        "A late answer of the bucket says nothing of this batch (a choice of the model).",
+      isManifest: "Only its manifest completes a batch (a choice of the model).",
     }),
   });
 
-/** The state of an archiver. */
-export interface ArchiverContext {
-  /** The parts of the next key. */
-  readonly life: string;
-  readonly attempt: number;
-  /** The group members that the archiver has learned, and whose turn it is to be asked. */
-  readonly members: KnownMembers;
-  readonly turn: number;
-  /** The volume must hold the log of its marks from this time on. */
-  readonly heldSince: Time;
-  /** The marks that are being archived, as in their manifest, and the parts that are stored so far. */
-  readonly batch: readonly TimedMark[];
-  readonly parts: readonly StoredPart[];
-  /** The last manifest that the bucket has confirmed. */
-  readonly published?: Restorable & { readonly key: ObjectKey; readonly latest: TimedMark };
-  /** The generation of that manifest: the times of its keys begin at `from`. */
-  readonly generation?: {
-    readonly from: Time;
-    readonly base: TimedMark;
-    readonly manifests: number;
-  };
-  /** The times of the keys of each earlier generation that is not deleted yet. */
-  readonly closed: readonly Period[];
-  /** The snapshots that the next manifest lists. */
-  readonly snapshots: Restorable["snapshots"];
+/** The mark at which a new generation must begin, if one must. */
+function markOfBase(step: ArchiverStep, { mostManifests, retention }: BackupLimits) {
+  const [first, next] = heldMarks(step);
+  if (first === undefined || first.uptime !== step.context.published?.latest.uptime) return first;
+  if (next?.isTarget) return next;
+  const { base, manifests, loss } = step.context.generations.at(-1)!;
+  const isOld = first.lsn !== base.lsn && first.uptime - base.uptime >= retention;
+  return loss || isOld || manifests >= mostManifests ? first : undefined;
 }
 
-type Step = { readonly context: ArchiverContext; readonly event: ArchiverEvent };
+const listedIn = (event: ArchiverEvent) => (event as MessageOf<"listed">).runs;
 
-/** The marks of a backlog that the archiver has not let go. A late message has older ones too. */
-function heldMarks({ context, event }: Step): TimedMark[] {
-  return (event as MessageOf<"backlog">).marks.filter(({ time }) => time >= context.heldSince);
-}
+const clockIn = (event: ArchiverEvent) => (event as MessageOf<"backlog">).clock;
 
-/** The request for the next part of the batch. Undefined if the batch is complete. */
-export function nextRequest({ batch, parts }: ArchiverContext, groups: readonly string[]) {
-  return groups.flatMap((pg): PartRequest[] => {
-    const upto = endOf(batch.at(-1)!, pg);
-    const last = parts.findLast((part) => part.pg === pg);
-    if (batch.length > 1) {
-      const after = last && "run" in last ? last.run.last : endOf(batch[0]!, pg);
-      return after === upto ? [] : [{ type: "tellRun", pg, after, upto }];
-    }
-    const first = last && "chunk" in last ? last.chunk.end : 0;
-    return upto === NO_LSN || first === undefined ? [] : [{ type: "tellChunk", pg, upto, first }];
-  })[0];
-}
-
-function answers(part: Part, request: PartRequest | undefined): boolean {
-  if (part.pg !== request?.pg) return false;
-  return request.type === "tellRun"
-    ? "run" in part && part.run.prev === request.after && part.run.last <= request.upto
-    : "chunk" in part && part.upto === request.upto && part.chunk.first === request.first;
-}
-
-const keyOf = (kind: ObjectKey["kind"], { batch, attempt, life }: ArchiverContext): ObjectKey => (
-  { kind, time: batch[0]!.time, attempt, life }
-);
+/** The generations to delete. The last one has the last manifest, which lists the snapshots of all. */
+const removableIn = (context: ArchiverContext, { grace }: BackupLimits) =>
+  expiredIn(context, grace).filter((one) => one !== context.generations.at(-1));
 
 function rules(config: VolumeGroups & BackupLimits) {
   const groups = Object.keys(config.groups);
-  const isFull = ({ generation }: ArchiverContext, latest: TimedMark) =>
-    generation!.manifests >= config.mostManifests ||
-    latest.lsn !== generation!.base.lsn && latest.time - generation!.base.time >= config.retention;
-  /** The mark at which a new generation must begin, if one must. */
-  const markOfBase = (step: Step) => {
-    const [first, next] = heldMarks(step);
-    if (first === undefined || first.time !== step.context.published?.latest.time) return first;
-    if (next?.isTarget) return next;
-    return isFull(step.context, first) ? first : undefined;
-  };
   return setup({
     types: { context: {} as ArchiverContext, events: {} as ArchiverEvent, emitted: {} as Emitted },
     guards: {
+      isThisListing: ({ context: { term, attempt }, event }) =>
+        event.type === "listed" && event.term === term && event.attempt === attempt,
+      hasRival: ({ context: { claim, lives }, event }) =>
+        listedIn(event).some(({ term, life, attempts }) =>
+          term >= (claim?.term ?? 0) && attempts.to > (lives[life] ?? 0)
+        ),
+      isGone: ({ context: { claim, generations }, event }) =>
+        generations.some((one) => lossIn(one, listedIn(event))) &&
+        !runWith(listedIn(event), claim!),
+      isThisClaim: ({ context, event }) =>
+        event.type === "stored" && event.key.kind === "claim" && event.key.term === context.term,
       isNewMembership: ({ context, event }) =>
         event.type === "learn" && event.membership > knownEpoch(context.members, event.pg),
       isTooLong: (step) => heldMarks(step).length > config.mostMarks,
-      canName: ({ context: { published, snapshots }, event }) =>
-        event.type === "snapshot" && published !== undefined &&
+      isOvertaken: (step) => {
+        const { batch, heldSince } = step.context;
+        return (heldMarks(step)[0]?.uptime ?? 0) > Math.max(batch!.marks[0]!.uptime, heldSince);
+      },
+      canName: ({ context: { published, generations, snapshots }, event }) =>
+        event.type === "snapshot" && (published?.latest.uptime ?? -1) >= (event.since ?? 0) &&
+        !generations.at(-1)!.loss &&
         !Object.hasOwn(snapshots, event.name),
-      needsBase: (step) => markOfBase(step) !== undefined,
+      needsBase: (step) => markOfBase(step, config) !== undefined,
       hasNewMarks: (step) => heldMarks(step).length > 1,
-      // A part of an abandoned batch has the key of another generation, which may be deleted earlier.
+      isBatchDue: (step) => {
+        const { latest, idleSince } = step.context.published!;
+        const pause = Math.max(latest.uptime - idleSince, PRECISION);
+        return clockIn(step.event).at(-1)!.from > latest.uptime ||
+          heldMarks(step).some((one) =>
+            one.lsn !== latest.lsn || one.uptime > latest.uptime + pause
+          );
+      },
+      isAuditDue: ({ context }) => context.isAuditDue,
+      hasOtherSnapshots: ({ context: { published, snapshots } }) =>
+        published !== undefined && !areSameSnapshots(snapshots, published.snapshots),
+      hasUnconfirmedSnapshots: ({ context: { published, audited } }) =>
+        !areSameSnapshots(published!.snapshots, audited.snapshots),
+      hasExpired: ({ context }) => removableIn(context, config).length > 0,
+      isDeleted: ({ context }) => context.deletedFor !== undefined,
+      hasTimes: ({ context: { published } }) =>
+        published!.earliest - config.grace <= published!.latest.uptime,
+      isObsolete: ({ context }) =>
+        context.deletedFor !== undefined &&
+        expiredIn(context, config.grace).length === context.generations.length,
+      isOfBatch: ({ context: { batch }, event }) =>
+        event.type === "stored" && event.key.attempt >= batch!.firstAttempt,
       isNextPart: ({ context, event }) =>
-        "part" in event && answers(event.part, nextRequest(context, groups)) &&
-        (event.type === "part" || event.key.time === context.batch[0]!.time),
+        "part" in event && answers(event.part, nextRequest(context, groups)),
       hasAllParts: ({ context }) => nextRequest(context, groups) === undefined,
-      isManifestOfBatch: ({ context: { batch }, event }) =>
-        "manifest" in event && event.key.time === batch[0]!.time &&
-        event.manifest.marks.at(-1)!.time === batch.at(-1)!.time,
+      isManifest: ({ event }) => "manifest" in event,
     },
-    actions: {
-      takeLife: assign(({ event }) => event.type === "mount" ? { life: event.disk } : {}),
-      learnMembership: assign(({ context: { members }, event }) => {
-        const { pg, membership, configuration } = event as MembersReply;
-        return { members: { ...members, [pg]: { membership, configuration } } };
-      }),
-      requestMembers: emitAll(() => membersRequests(config.groups)),
-      requestBacklog: emit(({ context }) => (
-        { type: "tellBacklog", since: context.heldSince, address: [VOLUME] }
-      )),
-      giveUpMarks: assign((step) => ({ heldSince: heldMarks(step).at(-1)!.time })),
-      beginBase: assign((step) => ({ batch: [markOfBase(step)!], parts: [] })),
-      beginBatch: assign((step) => {
-        const marks = heldMarks(step);
-        const end = marks.findIndex(({ isTarget }, nth) => isTarget && nth > 0);
-        return { batch: end < 0 ? marks : marks.slice(0, end), parts: [] };
-      }),
-      turnToNextMember: assign(({ context }) => ({ turn: context.turn + 1 })),
-      requestPart: emit(({ context }) => {
-        const request = nextRequest(context, groups)!;
-        const { members } = knownGroup(config, context.members, request.pg);
-        return { ...request, address: [members[context.turn % members.length]!.segment] };
-      }),
-      countAttempt: assign(({ context }) => ({ attempt: context.attempt + 1 })),
-      putPart: emit(({ context, event }) => {
-        const { part } = event as MessageOf<"part">;
-        return { type: "put", key: keyOf("part", context), part, address: [BUCKET] };
-      }),
-      notePart: assign(({ context: { parts }, event }) =>
-        event.type === "stored" && "part" in event
-          ? { parts: [...parts, { ...event.part, key: event.key }] }
-          : {}
-      ),
-      putManifest: emit(({ context, context: { batch, parts, published, snapshots } }) => {
-        const periods = withPeriod(published?.periods ?? [], periodOf(batch), config.retention);
-        const link = batch.length > 1 && { previous: published!.key };
-        const manifest: Manifest = { marks: batch, parts, ...link, periods, snapshots };
-        return { type: "put", key: keyOf("manifest", context), manifest, address: [BUCKET] };
-      }),
-      noteGeneration: assign(({ context: { batch, generation, closed } }) => {
-        if (batch.length > 1) {
-          return { generation: { ...generation!, manifests: generation!.manifests + 1 } };
-        }
-        const base = batch[0]!;
-        const ended = { from: generation?.from ?? 0, to: base.time - 1 };
-        return { generation: { from: base.time, base, manifests: 1 }, closed: [...closed, ended] };
-      }),
-      notePublished: assign(({ event }) => {
-        if (!("manifest" in event)) return {};
-        const { key, manifest: { marks, periods, snapshots } } = event;
-        const latest = marks.at(-1)!;
-        return {
-          published: { key, latest, periods, snapshots },
-          heldSince: latest.time,
-          parts: [],
-        };
-      }),
-      sendRestorable: emitAll(({ context: { published } }) => {
-        if (published === undefined) return [];
-        const { periods, snapshots } = published;
-        return [{ type: "restorable", periods, snapshots, address: [CLIENT] }];
-      }),
-      // Only what the bucket has confirmed counts, because a restore goes by the last manifest there.
-      removeExpired: emitAll(({ context: { closed, published, snapshots } }) => {
-        const kept = [...Object.values(snapshots), ...Object.values(published!.snapshots)];
-        return closed.filter(({ to }) => to < published!.periods[0]!.from - config.grace)
-          .filter((period) => !kept.some(({ time }) => isIn(period, time)))
-          .map((period) => ({ type: "remove", period, address: [BUCKET] }));
-      }),
-      forgetGeneration: assign(({ context: { closed }, event }) =>
-        event.type === "removed"
-          ? { closed: closed.filter(({ from }) => from !== event.period.from) }
-          : {}
-      ),
-      addSnapshot: assign(({ context: { snapshots, published }, event }) =>
-        event.type === "snapshot"
-          ? { snapshots: { ...snapshots, [event.name]: published!.latest } }
-          : {}
-      ),
-      dropSnapshot: assign(({ context: { snapshots }, event }) =>
-        event.type === "deleteSnapshot" ? { snapshots: omit(snapshots, event.name) } : {}
-      ),
-    },
+    actions: { ...auditActions(config), ...batchActions(config), ...snapshotActions },
   });
 }
+
+const leaving = (why: MessageOf<"leaveBackup">["why"]) =>
+  send(({ context: { audited } }) => [
+    { type: "leaveBackup", why, snapshots: Object.keys(audited.snapshots), address: [HOST] },
+  ]);
+
+const auditActions = (config: BackupLimits) => ({
+  takeLife: update(({ event }) => event.type === "mount" ? { life: event.disk } : {}),
+  noteDeletion: update(({ context }) => ({ deletedFor: context.deletedFor ?? 0 })),
+  beginTerm: update(({ context }) => ({ term: context.term + 1 })),
+  putClaim: send(({ context }) => [
+    { type: "put", key: keyOf("claim", context), address: [BUCKET] },
+  ]),
+  confirmClaim: update(({ context, context: { claim, term, life, attempt } }) => ({
+    claim: claim?.term === term ? claim : keyOf("claim", context),
+    lives: { [life]: attempt },
+  })),
+  leaveToRival: leaving("rival"),
+  leaveAsGone: leaving("gone"),
+  wantAudit: update(({ context: { deletedFor }, event }) => {
+    const { waited = 0 } = event as MessageOf<"audit">;
+    return { isAuditDue: true, ...deletedFor !== undefined && { deletedFor: deletedFor + waited } };
+  }),
+  beginAudit: update({ isAuditDue: false }),
+  requestListing: send(({ context, context: { term, attempt } }) => [
+    { type: "list", term, attempt, reads: attemptsToRead(context), address: [BUCKET] },
+  ]),
+  // An object that comes back is no loss any longer.
+  noteLosses: update(({ context, event }) => ({
+    generations: context.generations.map((one) => ({ ...one, loss: lossIn(one, listedIn(event)) })),
+  })),
+  removeExpired: send(({ context }) =>
+    removableIn(context, config)
+      .map(({ attempts }) => ({ type: "remove", attempts, address: [BUCKET] }))
+  ),
+  removeAll: send(({ context }) => [
+    { type: "remove", attempts: { from: 0, to: context.attempt }, address: [BUCKET] },
+    { type: "exit", address: [HOST] },
+  ]),
+  forgetGeneration: update(({ context: { generations }, event }) => {
+    const { attempts } = event as MessageOf<"removed">;
+    return { generations: generations.filter((one) => one.attempts.from !== attempts.from) };
+  }),
+});
+
+const snapshotActions = {
+  addSnapshot: update(({ context: { snapshots, published }, event }) => {
+    const { key, clock, latest } = published!;
+    const { name } = event as MessageOf<"snapshot">;
+    const snapshot = { key, lsn: latest.lsn, time: timeOf(clock, latest.uptime) };
+    return { snapshots: { ...snapshots, [name]: snapshot } };
+  }),
+  dropSnapshot: update(({ context: { snapshots }, event }) =>
+    event.type === "deleteSnapshot" ? { snapshots: omit(snapshots, event.name) } : {}
+  ),
+  confirmSnapshots: update(({ context, context: { snapshots, published } }) => ({
+    snapshots: withLosses(snapshots, context),
+    audited: {
+      upto: published?.latest.uptime ?? 0,
+      snapshots: withLosses(published?.snapshots ?? {}, context),
+    },
+  })),
+  sendRestorable: send(({ context: { published, generations, audited } }) => {
+    if (published === undefined) return [];
+    const { periods, clock } = published;
+    const restorable = { periods, clock, lost: lostIn(generations), snapshots: audited.snapshots };
+    return [{ type: "restorable", restorable, audited: audited.upto, address: [CLIENT] }];
+  }),
+};
+
+const batchActions = (config: VolumeGroups & BackupLimits) => ({
+  learnMembership: update(({ context: { members }, event }) => {
+    const { pg, membership, configuration } = event as MembersReply;
+    return { members: { ...members, [pg]: { membership, configuration } } };
+  }),
+  requestMembers: send(() => membersRequests(config.groups)),
+  requestBacklog: send(({ context }) => [
+    { type: "tellBacklog", since: context.heldSince, address: [VOLUME] },
+  ]),
+  giveUpMarks: update((step) => ({ heldSince: heldMarks(step).at(-1)!.uptime })),
+  beginBase: update((step) =>
+    batchOf(step.context, { marks: [markOfBase(step, config)!], clock: clockIn(step.event) })
+  ),
+  beginBatch: update((step) => {
+    const held = heldMarks(step);
+    const end = held.findIndex(({ isTarget }, nth) => isTarget && nth > 0);
+    const marks = end < 0 ? held : held.slice(0, end);
+    const previous = step.context.published!.key;
+    return batchOf(step.context, { marks, clock: clockIn(step.event), previous });
+  }),
+  beginEmptyBatch: update(({ context }) => {
+    const { latest, clock, key } = context.published!;
+    return batchOf(context, { marks: [latest], clock, previous: key });
+  }),
+  forgetBatch: update({ batch: undefined }),
+  turnToNextMember: update(({ context }) => ({ turn: context.turn + 1 })),
+  requestPart: send(({ context }) => {
+    const request = nextRequest(context, Object.keys(config.groups))!;
+    const { members } = knownGroup(config, context.members, request.pg);
+    return [{ ...request, address: [members[context.turn % members.length]!.segment] }];
+  }),
+  countAttempt: update(({ context: { attempt, life, lives } }) => (
+    { attempt: attempt + 1, lives: { ...lives, [life]: attempt + 1 } }
+  )),
+  putPart: send(({ context, event }) => {
+    const { part } = event as MessageOf<"part">;
+    return [{ type: "put", key: keyOf("part", context), part, address: [BUCKET] }];
+  }),
+  notePart: update(({ context: { batch }, event }) =>
+    event.type === "stored" && "part" in event
+      ? { batch: { ...batch!, parts: [...batch!.parts, { ...event.part, key: event.key }] } }
+      : {}
+  ),
+  putManifest: send(({ context }) => {
+    const manifest = manifestOf(context, config.retention);
+    return [{ type: "put", key: keyOf("manifest", context), manifest, address: [BUCKET] }];
+  }),
+  noteGeneration: update(({ context, event }) => ({
+    generations: generationsWith(context, (event as MessageOf<"stored">).key),
+  })),
+  notePublished: update(({ context: { published, heldSince }, event }) => {
+    if (!("manifest" in event)) return {};
+    const { key, manifest: { marks, earliest, periods, clock, snapshots } } = event;
+    const latest = marks.at(-1)!;
+    const idleSince = latest.lsn === published?.latest.lsn ? published.idleSince : latest.uptime;
+    return {
+      published: { key, latest, idleSince, earliest, periods, clock, snapshots },
+      heldSince: Math.max(heldSince, latest.uptime),
+    };
+  }),
+});

@@ -12,6 +12,7 @@ import { BACKTRACK as meta, ignoring } from "./chart.ts";
 import { CLIENT, HOST, type MessageOf, senderOf, writerAddress } from "./messages.ts";
 import { LEASE_TERMS, type Lsn, NO_LSN } from "./terms.ts";
 import { endsAtMark, send, update, type VolumeContext, type VolumeStep } from "./volume_state.ts";
+import { timeOf, uptimeOf } from "./wall_clock.ts";
 
 const SEAL = {
   target: "sealing",
@@ -222,11 +223,12 @@ export const backtrackActions = {
     const { target, furthest } = context.rewind!;
     return [{ type: "resumeClients", target, furthest, address: [HOST] }];
   }),
-  sendMarked: send(({ context: { backlog }, event }) => {
+  sendMarked: send(({ context: { backlog, clock }, event }) => {
     const { type, point, epoch, label } = event as MarkReport;
     const cause = type === "sealed" ? { isLast: true } as const : label && { label };
-    const stamped = backlog?.at(-1);
-    const stamp = stamped?.lsn === point && { time: stamped.time };
+    const uptime = uptimeOf(clock ?? []);
+    const stamp = backlog?.at(-1)!.lsn === point &&
+      { stamp: { uptime, time: timeOf(clock!, uptime) } };
     return [{ type: "marked", point, epoch, ...cause, ...stamp, address: [CLIENT] }];
   }),
   // The window must begin on the current branch, and below the undone marks that are retained.
@@ -247,12 +249,15 @@ export const backtrackActions = {
   sendWindow: send(({ context, context: { keepFrom }, event }) => [
     { type: "keep", point: keepFrom!, ...endsAtMark(context, keepFrom), address: senderOf(event) },
   ]),
-  sendMarks: send(({ context: { marks, undoneMarks, epoch, keepFrom = NO_LSN } }) => [
+  sendMarks: send((
+    { context: { marks, undoneMarks, epoch, keepFrom = NO_LSN, backlog, clock } },
+  ) => [
     {
       type: "marks",
       marks: marks.filter((mark) => mark >= keepFrom),
       undoneMarks,
       epoch,
+      ...backlog && { clock: clock!, latest: backlog.at(-1)! },
       address: [CLIENT],
     },
   ]),

@@ -20,7 +20,16 @@ import type {
   SegmentReport,
   SharedContents,
 } from "./segment_state.ts";
-import type { Manifest, ObjectKey, Part, Period, Restorable, Time, TimedMark } from "./archive.ts";
+import type {
+  KeyOrder,
+  KeyRun,
+  Manifest,
+  ObjectKey,
+  Part,
+  Restorable,
+  TimedMark,
+} from "./archive.ts";
+import type { ClockRecord, Period, Time, Uptime } from "./wall_clock.ts";
 import type { Group } from "./quorum.ts";
 import type { Priority } from "./failover_candidates.ts";
 import type { Run, Span } from "./runs.ts";
@@ -279,6 +288,9 @@ type ClientMessage =
     readonly marks: readonly Lsn[];
     readonly undoneMarks: readonly Lsn[];
     readonly epoch: Epoch;
+    /** In a volume with backups: the record of its clock, and the last state that it has marked. */
+    readonly clock?: ClockRecord;
+    readonly latest?: TimedMark;
   }
   /**
    * The mark has every commit that was acknowledged before the request with this label. `isLast`: it
@@ -290,11 +302,11 @@ type ClientMessage =
     readonly epoch: Epoch;
     readonly label?: string;
     readonly isLast?: true;
-    /** In a volume with backups, the time of the mark. Absent if the mark has come too late for one. */
-    readonly time?: Time;
+    /** In a volume with backups, when it had that state. Absent if a later mark has overtaken this one. */
+    readonly stamp?: { readonly uptime: Uptime; readonly time: Time };
   }
-  /** What the bucket is known to have. */
-  | { readonly type: "restorable" } & Restorable
+  /** What the bucket is known to have. The last audit has seen the uptimes up to `audited`. */
+  | { readonly type: "restorable"; readonly restorable: Restorable; readonly audited: Uptime }
   /** A new segment of a restore has `done` of its parts. */
   | {
     readonly type: "filling";
@@ -302,8 +314,12 @@ type ClientMessage =
     readonly done: number;
     readonly of: number;
   }
-  | { readonly type: "restored"; readonly mark: TimedMark }
-  /** A restore has made no volume. `restorable` is absent if it has read no manifest. */
+  /** A restore has reached an LSN, at which its source was at a time. */
+  | { readonly type: "restored"; readonly lsn: Lsn; readonly time: Time }
+  /**
+   * A restore has made no volume. `restorable` is absent if it has read no manifest. `object` is the
+   * cause, or else a later manifest that might have offered more.
+   */
   | {
     readonly type: "refused";
     readonly reason: RestoreRefusal;
@@ -318,6 +334,15 @@ type ClientMessage =
 type HostMessage =
   /** The sender has stopped for good, or its volume is deleted. */
   | { readonly type: "exit" | "deprovision" }
+  /**
+   * An archiver has stopped, and its volume needs another, with a backup of a new name. That lacks
+   * `snapshots`.
+   */
+  | {
+    readonly type: "leaveBackup";
+    readonly why: "rival" | "gone";
+    readonly snapshots: readonly string[];
+  }
   /** A clone needs segments on the nodes of its source. A restore needs empty ones, and `placed`. */
   | { readonly type: "provision"; readonly source: VolumeId; readonly point: ForkPoint }
   /**
@@ -704,13 +729,13 @@ export type VolumeEvent =
     readonly groupEnds?: GroupEnds;
     readonly label?: string;
     /**
-     * In a volume with backups, a host adds a time that is not before any commit up to `point`. For
-     * `sealed` it is the present time, because the backtrack's target takes effect right after it.
+     * In a volume with backups, a host adds a time at which the log has ended at `point`. For `sealed`
+     * it is the present time, because the backtrack's target takes effect right after it.
      */
-    readonly time?: Time;
+    readonly reading?: ClockReading;
   }
-  /** The archiver needs no marks before a time, and asks for the others. */
-  | { readonly type: "tellBacklog"; readonly since: Time }
+  /** The archiver needs no marks before an uptime, and asks for the others. */
+  | { readonly type: "tellBacklog"; readonly since: Uptime }
   /** A clone asks for a fork point: `at`, or else the writer's VDL. */
   | { readonly type: "pin"; readonly clone: VolumeId; readonly at?: Lsn }
   /** The writer holds back garbage collection for a clone. */
@@ -718,6 +743,12 @@ export type VolumeEvent =
   | { readonly type: "unpin"; readonly clone: VolumeId }
   | { readonly type: "delete" }
   | TimerEvent<"resend" | "probe" | "lease">;
+
+/** What the wall clock of a writer has shown. `serial` orders its readings, whatever the clock does. */
+export interface ClockReading {
+  readonly time: Time;
+  readonly serial: number;
+}
 
 /**
  * A backtrack: a recovery to a chosen LSN. It goes forward if an earlier backtrack has undone that
@@ -779,10 +810,11 @@ export interface CloneOrder {
   readonly limit?: number;
 }
 
-/** An object and its key. */
-type KeyedObject =
-  & { readonly key: ObjectKey }
-  & ({ readonly part: Part } | { readonly manifest: Manifest });
+/** An object and its key. A claim has nothing but its key. */
+export type KeyedObject =
+  | { readonly key: ObjectKey }
+  | { readonly key: ObjectKey; readonly part: Part }
+  | { readonly key: ObjectKey; readonly manifest: Manifest };
 
 /** An object that a bucket lacks, or whose checksum is wrong. */
 export interface UnreadableObject {
@@ -795,31 +827,50 @@ export type BucketRequest =
   | { readonly type: "put" } & KeyedObject
   /** `segment`: for whom a part is read. */
   | { readonly type: "get"; readonly key: ObjectKey; readonly segment?: SegmentId }
-  /** Asks for the manifest with the latest time, up to `time`, and of those for the last attempt. */
-  | { readonly type: "find"; readonly time?: Time }
-  /** Deletes the objects whose keys have a time in a period. */
-  | { readonly type: "remove"; readonly period: Period };
+  /** Asks for the last manifest that is not damaged, among those of one term that do not exceed `upto`. */
+  | { readonly type: "find"; readonly upto?: KeyOrder }
+  /** Asks for all keys. Those of the attempts in `reads` count only if their objects are not damaged. */
+  | { readonly type: "list"; readonly reads: readonly Period[] } & ListingName
+  /** Deletes the parts and manifests of some attempts. Claims stay, for any archiver that has missed them. */
+  | { readonly type: "remove"; readonly attempts: Period };
+
+/** The term and the last attempt of the archiver that has asked for a listing. */
+type ListingName = Pick<ObjectKey, "term" | "attempt">;
 
 /** The events of an archiver. */
 export type ArchiverEvent =
   /** The host has started, and gives a name that it has never given before. */
   | { readonly type: "mount"; readonly disk: string }
+  /** The volume is deleted. */
+  | { readonly type: "retire" }
+  /**
+   * Asks to archive all marks, and then to audit the bucket. A host does that every few minutes, and says
+   * how long it has `waited`. Unit: milliseconds.
+   */
+  | { readonly type: "audit"; readonly waited?: number }
   /** The marks for which the volume holds its log, oldest first. */
-  | { readonly type: "backlog"; readonly marks: readonly TimedMark[] }
+  | { readonly type: "backlog"; readonly marks: readonly TimedMark[]; readonly clock: ClockRecord }
   /** A segment answers. Its disk may end a run at an earlier record, and sets the `end` of a chunk. */
   | { readonly type: "part"; readonly part: Part }
   | { readonly type: "stored" } & KeyedObject
-  | { readonly type: "removed"; readonly period: Period }
-  /** The operator names the latest restorable state, or no longer needs a snapshot. */
-  | { readonly type: "snapshot" | "deleteSnapshot"; readonly name: string }
+  | { readonly type: "listed"; readonly runs: readonly KeyRun[] } & ListingName
+  | { readonly type: "removed"; readonly attempts: Period }
+  /** The operator names the latest restorable state, unless that is from before an uptime. */
+  | { readonly type: "snapshot"; readonly name: string; readonly since?: Uptime }
+  | { readonly type: "deleteSnapshot"; readonly name: string }
   | MembersReply
   | TimerEvent<"poll" | "probe" | "timeout">;
 
 /** The events of a restore. */
 export type RestoreEvent =
   | { readonly type: "restore"; readonly order: RestoreOrder }
-  /** The answer to `find`. Without `manifest`, there is none. One that is damaged gives `got`. */
-  | { readonly type: "found"; readonly time?: Time; readonly manifest?: Manifest }
+  /** The answer to `find`. Without `manifest`, there is none. `damaged` is the first that was passed over. */
+  | {
+    readonly type: "found";
+    readonly upto?: KeyOrder;
+    readonly manifest?: Manifest;
+    readonly damaged?: ObjectKey;
+  }
   | { readonly type: "got"; readonly key: ObjectKey; readonly manifest: Manifest }
   | {
     readonly type: "got";
@@ -841,8 +892,10 @@ export interface RestoreOrder {
   readonly existing: readonly VolumeId[];
   /** The volume whose backups are read. */
   readonly source: VolumeId;
-  /** A snapshot, or else a time. Default: the latest restorable time. */
-  readonly to: { readonly snapshot?: string; readonly time?: Time };
+  /** A snapshot, a time, or an uptime, which needs no clock. Default: the last mark in the bucket. */
+  readonly to: { readonly snapshot?: string; readonly time?: Time; readonly uptime?: Uptime };
+  /** The time by the clock of the restore's host. No right clock has shown a later one. */
+  readonly now: Time;
   /** The groups of the new volume. They have the names of the source's groups. */
   readonly groups: Readonly<Record<PgId, Group>>;
 }

@@ -5,7 +5,8 @@
  * @module
  */
 export * from "./archive.ts";
-export { archiver, type ArchiverContext, type BackupLimits, nextRequest } from "./archiver.ts";
+export { archiver } from "./archiver.ts";
+export type { ArchiverContext, BackupLimits } from "./archiver_state.ts";
 export type { GroupStatus, Spare } from "./changes.ts";
 export { clone } from "./clone.ts";
 export { allMembers, type Placement } from "./configuration.ts";
@@ -19,13 +20,14 @@ export * from "./messages.ts";
 export type { Group } from "./quorum.ts";
 export { recovery } from "./recovery.ts";
 export { replica, type ReplicaContext } from "./replica.ts";
-export { restore, type RestoreContext, timeOf } from "./restore.ts";
+export { goalIn, restore, type RestoreContext } from "./restore.ts";
 export { isInRuns, type Run, type Span, spansUpTo } from "./runs.ts";
 export { segment } from "./segment.ts";
 export { holds, NEW_SEGMENT, pageOfRecord, type SegmentContext } from "./segment_state.ts";
 export * from "./terms.ts";
 export { volume } from "./volume.ts";
 export type { VolumeContext } from "./volume_state.ts";
+export * from "./wall_clock.ts";
 export { watchdog } from "./watchdog.ts";
 export { writer } from "./writer.ts";
 export type { ForkPoint, WorkloadRecord, WriterConfig, WriterContext } from "./writer_state.ts";

@@ -10,14 +10,13 @@
 import { and, assign, emit as emitWith, not, setup } from "xstate";
 import {
   endOf,
-  isIn,
   isSameKey,
+  type KeyOrder,
   type Manifest,
   type ObjectKey,
   periodOf,
   type Restorable,
   type StoredPart,
-  type Time,
   type TimedMark,
 } from "./archive.ts";
 import { firstLacked } from "./catch_up.ts";
@@ -46,6 +45,7 @@ import {
   type SegmentSet,
   withNames,
 } from "./terms.ts";
+import { isIn, type Time, timeOf, uptimeAt } from "./wall_clock.ts";
 import type { ForkPoint } from "./writer_state.ts";
 
 const refusing = <const Reason extends RestoreRefusal>(reason: Reason) =>
@@ -59,7 +59,7 @@ export const restore = rules().createMachine({
   id: "restore",
   initial: "absent",
   context: {
-    order: { name: "", existing: [], source: "", to: {}, groups: {} },
+    order: { name: "", existing: [], source: "", to: {}, now: 0, groups: {} },
     parts: [],
     disks: {},
     filled: {},
@@ -94,14 +94,21 @@ export const restore = rules().createMachine({
           on: {
             found: [
               {
-                description: "find the manifest of that time",
-                guard: "isRestorable",
-                target: "seeking",
-                actions: ["noteRestorable", "noteTime", "noteProgress", "requestManifest"],
+                description: "read the manifests of that snapshot",
+                guard: "isListedSnapshot",
+                target: "tracing",
+                actions: ["noteRestorable", "noteSnapshot", "noteProgress", "requestManifest"],
                 meta,
               },
               {
-                description: "outside the window",
+                description: "find the manifest of that time",
+                guard: "isRestorable",
+                target: "seeking",
+                actions: ["noteRestorable", "noteGoal", "noteProgress", "requestManifest"],
+                meta,
+              },
+              {
+                description: "no evidence of that state",
                 target: "#restore.refused",
                 actions: [
                   "noteRestorable",
@@ -114,17 +121,17 @@ export const restore = rules().createMachine({
           },
         },
         seeking: {
-          description: "Turns the time into a mark.",
+          description: "Turns the uptime into a mark.",
           on: {
             found: [
               {
                 description: "it has a mark after the time",
-                guard: and(["isOfThisTime", "coversTime"]),
+                guard: and(["isOfThisGoal", "coversGoal"]),
                 target: "tracing",
                 actions: ["noteMark", "noteManifest", "noteProgress", "requestManifest"],
                 meta,
               },
-              { guard: "isOfThisTime", ...refusing("gap") },
+              { guard: "isOfThisGoal", ...refusing("gap") },
             ],
           },
         },
@@ -184,10 +191,12 @@ export const restore = rules().createMachine({
       "A restore never goes on without an object that it needs (a choice of the model).",
     hasProgressed:
       "A restore ends if its bucket, or a write quorum, stays silent (a choice of the model).",
+    isListedSnapshot:
+      "A restore goes to a snapshot that exists (User Guide: Restoring from a snapshot).",
     isRestorable:
-      "A restore goes to a snapshot, or to a time between the earliest and the latest restorable one (User Guide: Restoring to a specified time).",
-    isOfThisTime: "A late answer is about another request (a choice of the model).",
-    coversTime:
+      "A restore goes to a time within the retention (User Guide: Restoring to a specified time), for which the record of the clock is evidence (a choice of the model).",
+    isOfThisGoal: "A late answer is about another request (a choice of the model).",
+    coversGoal:
       "Only a later mark shows that no commit before the time is missing (a choice of the model).",
     isPreviousManifest: "Each manifest names the one that it continues (a choice of the model).",
     hasBase: "A log is of use only with its base (derived from S17 §3.3).",
@@ -202,9 +211,11 @@ export interface RestoreContext {
   readonly order: RestoreOrder;
   /** What the last manifest offers. */
   readonly restorable?: Restorable | undefined;
-  /** The time to go to, and the last mark at or before it. */
-  readonly time?: Time;
+  /** Unless the order names a snapshot: the uptime to go to, and the last key that its manifest can have. */
+  readonly goal?: KeyOrder;
+  /** The state to restore, and a time at which the source had it. */
   readonly mark?: TimedMark;
+  readonly time?: Time;
   /** The parts of the manifests that are read, and the manifest to read next. */
   readonly parts: readonly StoredPart[];
   readonly previous?: ObjectKey | undefined;
@@ -220,10 +231,19 @@ export interface RestoreContext {
 const manifestIn = (event: RestoreEvent): Manifest | undefined =>
   "manifest" in event ? event.manifest : undefined;
 
-/** The time that an order asks for. Undefined for a snapshot that a manifest does not list. */
-export function timeOf({ to }: RestoreOrder, { periods, snapshots }: Restorable): Time | undefined {
-  if (to.snapshot === undefined) return to.time ?? periods.at(-1)!.to;
-  return Object.hasOwn(snapshots, to.snapshot) ? snapshots[to.snapshot]!.time : undefined;
+/**
+ * The goal of an order, if the answer to its first request offers that. An earlier manifest stands in for
+ * a damaged one, except to say which state is the latest.
+ */
+export function goalIn({ to, now }: RestoreOrder, event: RestoreEvent): KeyOrder | undefined {
+  const { manifest, damaged } = event as MessageOf<"found">;
+  if (manifest === undefined || to.snapshot !== undefined) return undefined;
+  const latest = damaged ? undefined : manifest.marks.at(-1)!.uptime;
+  const uptime = to.time === undefined
+    ? to.uptime ?? latest
+    : uptimeAt(manifest.clock, to.time, now);
+  const period = manifest.periods.find((one) => uptime !== undefined && isIn(one, uptime));
+  return period && { term: period.term, uptime: uptime!, attempt: period.attempt };
 }
 
 const groupOf = ({ order }: RestoreContext, segment: SegmentId): PgId =>
@@ -231,12 +251,12 @@ const groupOf = ({ order }: RestoreContext, segment: SegmentId): PgId =>
     .find((pg) => order.groups[pg]!.members.some((one) => one.segment === segment))!;
 
 /** The last record that a segment must have. */
-const goalOf = (context: RestoreContext, segment: SegmentId): Lsn =>
+const endFor = (context: RestoreContext, segment: SegmentId): Lsn =>
   endOf(context.mark!, groupOf(context, segment));
 
 /** The parts that a segment needs, in order. */
 function partsFor(context: RestoreContext, segment: SegmentId): StoredPart[] {
-  const [pg, goal] = [groupOf(context, segment), goalOf(context, segment)];
+  const [pg, goal] = [groupOf(context, segment), endFor(context, segment)];
   return context.parts.filter((part) =>
     part.pg === pg && !("run" in part && part.run.first > goal)
   );
@@ -262,22 +282,19 @@ function rules() {
         event.type === "restore" && !event.order.existing.includes(event.order.name),
       isUnreadable: ({ event }) => "flaw" in event,
       hasProgressed: ({ context }) => context.hasProgressed,
-      isRestorable: ({ context: { order }, event }) => {
+      isListedSnapshot: ({ context: { order: { to } }, event }) =>
+        Object.hasOwn(manifestIn(event)?.snapshots ?? {}, to.snapshot ?? ""),
+      isRestorable: ({ context, event }) => goalIn(context.order, event) !== undefined,
+      isOfThisGoal: ({ event }) => "upto" in event,
+      coversGoal: ({ context, event }) => {
         const manifest = manifestIn(event);
-        const time = manifest && timeOf(order, manifest);
-        return time !== undefined &&
-          (order.to.snapshot !== undefined || manifest!.periods.some((one) => isIn(one, time)));
-      },
-      isOfThisTime: ({ context, event }) => event.type === "found" && event.time === context.time,
-      coversTime: ({ context, event }) => {
-        const manifest = manifestIn(event);
-        return manifest !== undefined && isIn(periodOf(manifest.marks), context.time!);
+        return manifest !== undefined && isIn(periodOf(manifest.marks), context.goal!.uptime);
       },
       isPreviousManifest: ({ context, event }) =>
         event.type === "got" && "manifest" in event && isSameKey(event.key, context.previous!),
       hasBase: ({ context }) => context.previous === undefined,
       isComplete: ({ context, event }) =>
-        event.type === "digest" && event.report.scl === goalOf(context, event.from),
+        event.type === "digest" && event.report.scl === endFor(context, event.from),
       hasPart: ({ event }) => "part" in event,
       isFilled: ({ context: { order, filled } }) =>
         Object.values(order.groups)
@@ -287,23 +304,35 @@ function rules() {
       noteOrder: assign(({ event }) => event.type === "restore" ? { order: event.order } : {}),
       noteProgress: assign({ hasProgressed: true }),
       expectProgress: assign({ hasProgressed: false }),
-      requestManifest: emitAll(({ context: { time, mark, previous } }): Emitted[] => {
+      requestManifest: emitAll(({ context: { goal, mark, previous } }): Emitted[] => {
         if (previous) return [{ type: "get", key: previous, address: [BUCKET] }];
-        return mark ? [] : [{ type: "find", ...time !== undefined && { time }, address: [BUCKET] }];
+        return mark ? [] : [{ type: "find", ...goal && { upto: goal }, address: [BUCKET] }];
       }),
       noteRestorable: assign(({ event }) => {
         const manifest = manifestIn(event);
-        return {
-          restorable: manifest && { periods: manifest.periods, snapshots: manifest.snapshots },
-        };
+        if (manifest === undefined) return {};
+        const { periods, lost, clock, snapshots } = manifest;
+        return { restorable: { periods, lost, clock, snapshots } };
       }),
-      noteTime: assign(({ context }) => ({ time: timeOf(context.order, context.restorable!)! })),
-      noteMark: assign(({ context, event }) => ({
-        mark: manifestIn(event)!.marks.findLast(({ time }) => time <= context.time!)!,
-      })),
+      noteSnapshot: assign(({ context: { order, restorable } }) => {
+        const { key, time } = restorable!.snapshots[order.to.snapshot!]!;
+        return { previous: key, time };
+      }),
+      noteGoal: assign(({ context, event }) => ({ goal: goalIn(context.order, event)! })),
+      // The mark itself may be of an earlier stretch, whose clock was wrong.
+      noteMark: assign(({ context: { goal, restorable }, event }) => {
+        const { clock } = restorable!;
+        const mark = manifestIn(event)!.marks.findLast(({ uptime }) => uptime <= goal!.uptime)!;
+        const { from = 0 } = clock.find((stretch) => isIn(stretch, goal!.uptime)) ?? {};
+        return { mark, time: timeOf(clock, Math.max(from, mark.uptime)) };
+      }),
       noteManifest: assign(({ context, event }) => {
-        const { parts, previous } = manifestIn(event)!;
-        return { parts: [...parts, ...context.parts], previous };
+        const { marks, parts, previous } = manifestIn(event)!;
+        return {
+          mark: context.mark ?? marks.at(-1)!,
+          parts: [...parts, ...context.parts],
+          previous,
+        };
       }),
       provision: emit(({ context }) => (
         {
@@ -339,7 +368,7 @@ function rules() {
       sendPart: emitAll(({ context, event }): Emitted[] => {
         if (!("part" in event)) return [];
         const { part, segment } = event;
-        const scl = goalOf(context, segment);
+        const scl = endFor(context, segment);
         const stamps = { truncationEpoch: FIRST_EPOCH, address: [segment] };
         if ("run" in part) {
           const run = { ...part.run, last: minLsn(part.run.last, scl) };
@@ -357,8 +386,8 @@ function rules() {
       startVolume: emit(({ context }) => (
         { type: "forked", source: context.order.source, point: pointOf(context), address: [VOLUME] }
       )),
-      sendRestored: emit(({ context: { mark } }) => (
-        { type: "restored", mark: mark!, address: [CLIENT] }
+      sendRestored: emit(({ context: { mark, time } }) => (
+        { type: "restored", lsn: mark!.lsn, time: time!, address: [CLIENT] }
       )),
       sendRefusal: emitWith((
         { context: { restorable }, event },
@@ -368,6 +397,7 @@ function rules() {
         reason,
         ...restorable && { restorable },
         ..."flaw" in event && { object: { key: event.key, flaw: event.flaw } },
+        ..."damaged" in event && { object: { key: event.damaged, flaw: "damaged" } },
         address: [CLIENT],
       })),
       deprovision: emit({ type: "deprovision", address: [HOST] }),

@@ -9,6 +9,7 @@ import type { GroupLayout } from "./layout.ts";
 import { emitAll } from "./chart.ts";
 import type { Emitted, Exact, Rewind, VolumeEvent } from "./messages.ts";
 import type { Epoch, GroupEnds, InstanceId, Lsn, NameSet, PgId, VolumeId } from "./terms.ts";
+import type { ClockRecord } from "./wall_clock.ts";
 import type { ForkPoint } from "./writer_state.ts";
 
 /** The state of a volume. */
@@ -33,8 +34,11 @@ export interface VolumeContext {
   readonly undoneMarks: readonly Lsn[];
   /** With cold logs, where the groups end at each mark, by its LSN. No other machine knows that. */
   readonly markEnds?: Readonly<Record<string, GroupEnds>>;
-  /** With backups: the last mark that is archived, and all later ones, whose log the volume holds. */
+  /** With backups: the last state that is archived, and all later ones, whose log the volume holds. */
   readonly backlog?: readonly TimedMark[];
+  /** With backups: how the wall clock has run, and which of its readings has come last. */
+  readonly clock?: ClockRecord;
+  readonly lastReading?: { readonly epoch: Epoch; readonly serial: number };
   /** The fork point of each clone that is being made. */
   readonly pins: Readonly<Record<VolumeId, ForkPoint>>;
   /** The replicas that have asked for the writer, and are not known to have stopped. */

@@ -4,7 +4,7 @@
  *
  * A record reaches a write quorum in one step, and the last segment of a group gets nothing. The bucket
  * answers at once. A restore is one step, up to the recovery of its volume, after which only the source's
- * writer goes on. The nth commit has the time 10 × n.
+ * writer goes on. The nth commit is at n seconds.
  *
  * @module
  */
@@ -19,8 +19,8 @@ import {
   type System,
 } from "../../checker/mod.ts";
 import { answerOf, type BucketObjects, objectsAfter } from "../hosting/bucket.ts";
-import type { Time } from "../protocol/archive.ts";
-import { archiver, type BackupLimits, nextRequest } from "../protocol/archiver.ts";
+import { archiver } from "../protocol/archiver.ts";
+import { type BackupLimits, nextRequest } from "../protocol/archiver_state.ts";
 import { emitAll } from "../protocol/chart.ts";
 import {
   ARCHIVER,
@@ -38,6 +38,7 @@ import { restore } from "../protocol/restore.ts";
 import { segment } from "../protocol/segment.ts";
 import { type Lsn, NO_LSN, type PgId, type SegmentId, type VolumeId } from "../protocol/terms.ts";
 import { volume } from "../protocol/volume.ts";
+import type { Time } from "../protocol/wall_clock.ts";
 import { writer } from "../protocol/writer.ts";
 import { NEW_VOLUME, type WriterContext } from "../protocol/writer_state.ts";
 import { lossy, type Machines, type Scopes } from "./bounded_system.ts";
@@ -78,7 +79,7 @@ export const backupScopes: Scopes<BackupBounds> = {
       ...tiny,
       volume: { groups: { p1: "threeCopies", p2: "threeCopies" } },
       workload: [[{ pg: "p1", commits: "T1" }], [{ pg: "p2" }, { pg: "p1", commits: "T2" }]],
-      backup: { retention: 100, mostManifests: 10 },
+      backup: { retention: 10_000, mostManifests: 10 },
       hasSnapshot: false,
       hasEarlyMarks: true,
     },
@@ -89,7 +90,7 @@ export const backupScopes: Scopes<BackupBounds> = {
       ...tiny,
       workload: ["T1", "T2"].map((commits) => [{ pg: "p1", commits }]),
       lal: 1n,
-      backup: { retention: 5, mostManifests: 2 },
+      backup: { retention: 500, mostManifests: 2 },
       hasSnapshot: true,
       hasEarlyMarks: false,
     },
@@ -116,6 +117,7 @@ const bucket = setup({
     put: { actions: ["apply", "answer"] },
     remove: { actions: ["apply", "answer"] },
     get: { actions: "answer" },
+    list: { actions: "answer" },
     find: { actions: "answer" },
   },
 });
@@ -139,7 +141,7 @@ export function writtenSegments(bounds: BackupBounds): SegmentLocation[] {
 /** The time of the commit that ends with a record. Undefined for any other record. */
 export function timeOfCommit({ workload }: BackupBounds, lsn: Lsn): Time | undefined {
   const ends = workload.map((_, nth) => BigInt(workload.slice(0, nth + 1).flat().length));
-  return ends.includes(lsn) ? 10 * (ends.indexOf(lsn) + 1) : undefined;
+  return ends.includes(lsn) ? 1000 * (ends.indexOf(lsn) + 1) : undefined;
 }
 
 /** Builds a volume with backups from the correct machines, or from mutated machines. */
@@ -181,6 +183,12 @@ function creation(bounds: BackupBounds): Delivery[] {
     give(VOLUME, { type: "create", plan: bounds.volume, keepFrom: NO_LSN }),
     give("writer", { type: "open", start: { ...NEW_VOLUME, keepFrom: NO_LSN } }),
     ...segmentLocations(bounds).flatMap((location) => online(location)),
+    give(ARCHIVER, { type: "mount", disk: "first" }, {
+      list: BUCKET,
+      listed: ARCHIVER,
+      put: BUCKET,
+      stored: ARCHIVER,
+    }),
   ];
 }
 
@@ -224,14 +232,14 @@ function marking(bounds: BackupBounds, state: GlobalState): Delivery[] | undefin
   ];
   const isEarly = log.some(({ lsn }) => lsn > vdl);
   if (isEarly && !bounds.hasEarlyMarks) return undefined;
-  const last = timeOfCommit(bounds, vdl) ?? 0;
-  return [give(VOLUME, { ...mark, time: last + (isEarly ? 9 : 5) })];
+  const time = (timeOfCommit(bounds, vdl) ?? 0) + (isEarly ? 900 : 500);
+  return [give(VOLUME, { ...mark, reading: { time, serial: time } })];
 }
 
 function archiverMoves(bounds: BackupBounds): Move[] {
   const storing: Routes = { put: BUCKET, stored: ARCHIVER };
-  const requestIn = ({ context, value }: LocalState) =>
-    typeof value === "string" ? undefined : nextRequest(context, groupsOf(bounds));
+  const requestIn = ({ context }: LocalState) =>
+    context.batch && nextRequest(context, groupsOf(bounds));
   const copies = segmentLocations(bounds).map(({ segment, pg }): Move => ({
     name: `${segment}.answers.the.archiver`,
     plan(state) {
@@ -249,7 +257,13 @@ function archiverMoves(bounds: BackupBounds): Move[] {
     ...copies,
     always(
       "archiver.publishes",
-      give(ARCHIVER, { type: "timeout" }, { ...storing, remove: BUCKET, removed: ARCHIVER }),
+      give(ARCHIVER, { type: "timeout" }, {
+        ...storing,
+        list: BUCKET,
+        listed: ARCHIVER,
+        remove: BUCKET,
+        removed: ARCHIVER,
+      }),
     ),
     ...bounds.hasSnapshot
       ? [always("operator.takes.a.snapshot", give(ARCHIVER, { type: "snapshot", name: SNAPSHOT }))]
@@ -258,7 +272,7 @@ function archiverMoves(bounds: BackupBounds): Move[] {
 }
 
 function restoreMoves(bounds: BackupBounds): Move[] {
-  const times = Array.from({ length: 2 * bounds.workload.length + 1 }, (_, nth) => 5 + 5 * nth);
+  const times = Array.from({ length: 2 * bounds.workload.length + 1 }, (_, nth) => 500 + 500 * nth);
   return [
     restoring(bounds, "restores.the.latest", RESTORED, {}),
     restoring(bounds, "restores.over.the.source", BACKUP_SOURCE, {}),
@@ -280,7 +294,14 @@ function restoring(bounds: BackupBounds, name: string, as: VolumeId, to: Restore
   const groups = Object.fromEntries(
     Object.entries(writerConfig(bounds).groups).map(([pg, group]) => [pg, onNewNodes(group)]),
   );
-  const order = { name: as, existing: [BACKUP_SOURCE], source: BACKUP_SOURCE, to, groups };
+  const order = {
+    name: as,
+    existing: [BACKUP_SOURCE],
+    source: BACKUP_SOURCE,
+    to,
+    now: Number.MAX_SAFE_INTEGER,
+    groups,
+  };
   const reading: Routes = { find: BUCKET, found: CLONER, get: BUCKET, got: CLONER };
   const repeated = (delivery: Delivery) =>
     Array.from({ length: 2 * bounds.workload.length + 2 }, () => lossy(delivery));

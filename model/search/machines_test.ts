@@ -190,30 +190,35 @@ describe("the state machines that model a storage volume are deterministic and h
     eventsOf("damage scrub repair askForBlock", { page: ["x"], block: [[1n]], isGood: [true] }),
   );
 
-  const marks = [1n, 2n].map((lsn) => ({ time: 10 * Number(lsn), lsn, groupEnds: { "1": lsn } }));
-  const key = { kind: "manifest", time: 10, attempt: 1, life: "" };
+  const marks = [1n, 2n].map((lsn) => ({ uptime: 10 * Number(lsn), lsn, groupEnds: { "1": lsn } }));
+  const key = { kind: "manifest", term: 1, uptime: 10, attempt: 2, life: "d1" };
   const part = { pg: "1", upto: 1n, chunk: { first: 0 }, spans: [] };
-  const manifest = { marks, parts: [], periods: [{ from: 10, to: 20 }], snapshots: {} };
+  const clock = [{ from: 10, to: 20, offset: 0 }];
+  const periods = [{ from: 10, to: 20, term: 1, attempt: 2 }];
+  const manifest = { marks, parts: [], earliest: 10, periods, lost: [], clock, snapshots: {} };
   const limits = { retention: 5, grace: 0, mostMarks: 1, mostManifests: 2 };
   machineLaws(
     "archiver",
     archiver({ groups, placement: EIGHT_SEGMENTS, ...limits }),
-    eventsOf("poll probe timeout"),
+    eventsOf("poll probe timeout audit retire"),
+    eventsOf("listed", { term: [1], attempt: [0, 1], runs: [[]] }),
+    eventsOf("stored", { key: [{ ...key, kind: "claim", attempt: 1 }] }),
     eventsOf("mount", { disk: ["d1"] }),
     eventsOf("learn", members),
-    eventsOf("backlog", { marks: [marks.slice(0, 1), marks] }),
+    eventsOf("backlog", { marks: [marks.slice(0, 1), marks], clock: [clock] }),
     eventsOf("part stored", { key: [key], part: [part] }),
     eventsOf("stored", { key: [key], manifest: [manifest] }),
-    eventsOf("removed", { period: manifest.periods }),
+    eventsOf("removed", { attempts: periods }),
     eventsOf("snapshot deleteSnapshot", { name: ["s1"] }),
   );
 
-  const order = { name: "v2", existing: ["v1"], source: "v1", to: {}, groups };
+  const order = { name: "v2", existing: ["v1"], source: "v1", to: {}, now: 20, groups };
   machineLaws(
     "restore",
     restore,
     eventsOf("restore", { order: [order, { ...order, name: "v1" }] }),
-    eventsOf("found", { time: [undefined, 20], manifest: [manifest] }),
+    eventsOf("found", { manifest: [manifest] }),
+    eventsOf("found", { upto: [key], manifest: [manifest] }),
     eventsOf("got", { key: [key], flaw: ["missing"] }),
     eventsOf("placed", { disks: [{ a1: "d1" }] }),
     eventsOf("digest", { from: ["a1"], report: [report] }),

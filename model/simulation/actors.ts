@@ -25,7 +25,7 @@ import type { WriterContext } from "../protocol/writer_state.ts";
 type Network = ActorNetwork<Message, Emitted>;
 
 /** What a host can do with actors. It cannot read their state. */
-export type Actors = Pick<Network, "spawn" | "remove" | "has" | "give" | "tagsOf">;
+export type Actors = Pick<Network, "spawn" | "save" | "remove" | "has" | "give" | "tagsOf">;
 
 /** The state of a volume's actors. */
 export class VolumeState {

@@ -3,10 +3,10 @@
  *
  * @module
  */
-import type { Restorable } from "../protocol/archive.ts";
+import { NOTHING_RESTORABLE, type Restorable } from "../protocol/archive.ts";
 import type { GroupStatus } from "../protocol/changes.ts";
 import { allMembers } from "../protocol/configuration.ts";
-import type { Address, Message } from "../protocol/messages.ts";
+import { type Address, ARCHIVER, type Message } from "../protocol/messages.ts";
 import {
   type Epoch,
   FIRST_EPOCH,
@@ -36,7 +36,9 @@ export class Clients {
   /** Every mark that the volume has ever had. */
   readonly everMarked = new Set<Lsn>();
   /** What the archiver has said last of its bucket. */
-  restorable: Restorable = { periods: [], snapshots: {} };
+  restorable: Restorable = NOTHING_RESTORABLE;
+  /** The latest uptime that the archiver's last audit has seen. */
+  audited = 0;
   /** The read view that is open on each replica. */
   readonly views = new Map<InstanceId, string>();
   readonly #statuses = new Map<PgId, GroupStatus>();
@@ -60,7 +62,9 @@ export class Clients {
         this.everMarked.add(message.point);
         break;
       case "restorable":
-        this.restorable = message;
+        if (from !== ARCHIVER) break;
+        this.restorable = message.restorable;
+        this.audited = message.audited;
         break;
       case "marks":
         this.epoch = message.epoch;

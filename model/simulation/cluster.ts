@@ -13,6 +13,7 @@ import type { Priority } from "../protocol/failover_candidates.ts";
 import { layers } from "../protocol/layers.ts";
 import { type VolumeLayout } from "../protocol/layout.ts";
 import {
+  ARCHIVER,
   BUCKET,
   type BucketRequest,
   CLIENT,
@@ -50,6 +51,7 @@ import {
 } from "../protocol/terms.ts";
 import { NEW_VOLUME, type WorkloadRecord } from "../protocol/writer_state.ts";
 import { answerOf, objectsAfter } from "../hosting/bucket.ts";
+import { type BucketSession, SimulatedBackup, TWIN } from "./backups.ts";
 import { Disks } from "./disks.ts";
 import { NODES_PER_AZ, placement } from "../hosting/nodes.ts";
 import { placedGroups } from "../hosting/placed_groups.ts";
@@ -67,8 +69,8 @@ export type ClusterEvent =
   | { readonly type: "loseAz" | "regainAz"; readonly az: AzId }
   /** `create`: the volume has got its nodes. A clone that fails before that has neither event. */
   | { readonly type: "create" | "delete"; readonly volume: SimulatedVolume }
-  /** The bucket of a volume has carried out a request of its archiver. */
-  | { readonly type: "bucket"; readonly volume: SimulatedVolume }
+  /** The bucket has carried out a request of an archiver. */
+  | { readonly type: "bucket"; readonly volume: SimulatedVolume; readonly backup: SimulatedBackup }
   /** An instance or a replica is killed, or ends by itself. */
   | {
     readonly type: "kill" | "close";
@@ -118,9 +120,6 @@ function separates(cut: string, sender: string, receiver: string): boolean {
 /** The number of the first spare node in each AZ. Lower numbers are for the first volume. */
 const FIRST_SPARE = 5;
 
-/** What the metadata service's clock shows at its nth mark. It is set back at every fifth. */
-const timeOfMark = (nth: number) => 10 * nth - (nth % 5 === 0 ? 25 : 0);
-
 /** Volumes on shared nodes. */
 export class SimulatedCluster {
   /** The volumes that are not deleted, also the clones that are still being made. */
@@ -141,8 +140,6 @@ export class SimulatedCluster {
   readonly #options: VolumeOptions;
   readonly #observer: ClusterObserver;
   readonly #counts = new Map<string, number>();
-  /** How many marks have reached a metadata service. */
-  #marks = 0;
 
   /** Creates the first volume, and runs until the volume is open and no message is in flight. */
   constructor(options: ClusterOptions, observer: ClusterObserver) {
@@ -158,6 +155,7 @@ export class SimulatedCluster {
     volume.provision(placedGroups(options.volume, options.mutate));
     this.give(volume, VOLUME, { type: "create", plan: options.volume, ...window });
     observer.onEvent({ type: "create", volume });
+    this.#beginBackup(volume);
     this.fire(volume, VOLUME, "probe");
     volume.addInstance(FIRST_EPOCH);
     const start = { ...NEW_VOLUME, ...window };
@@ -200,10 +198,18 @@ export class SimulatedCluster {
     if (sent === undefined) return false;
     volume.timers.arm(actor, volume.actors.tagsOf(actor));
     for (const { address, ...message } of sent) {
-      const filled = this.disks.fill(volume.name, actor, message);
+      const filled = this.#withTime(volume, this.disks.fill(volume.name, actor, message));
       for (const to of address) this.#send(volume, actor, to, filled);
     }
     return true;
+  }
+
+  /** Lets the time of a volume with backups pass, and adds it to a mark. */
+  #withTime({ wallClock }: SimulatedVolume, message: Message): Message {
+    if (this.#options.backup === undefined) return message;
+    if (message.type === "allocated") wallClock.now++;
+    const isMark = message.type === "mark" || message.type === "sealed";
+    return isMark ? { ...message, reading: wallClock.readForMark() } : message;
   }
 
   #send(volume: SimulatedVolume, from: string, to: string, message: Message): void {
@@ -218,7 +224,14 @@ export class SimulatedCluster {
     } else if (to.includes("/")) {
       this.#sendAcross(volume, inVolume(volume.name, from), to, message);
     } else {
-      volume.post({ from, to: to === DISK ? from : to, volume, event: { ...message, from } });
+      const session = to === BUCKET ? volume.sessions.get(from) : undefined;
+      volume.post({
+        from,
+        to: to === DISK ? from : to,
+        volume,
+        event: { ...message, from },
+        session,
+      });
     }
   }
 
@@ -243,28 +256,30 @@ export class SimulatedCluster {
   }
 
   /** Delivers a message that has left the network. */
-  deliver({ volume, from, to, event }: Envelope): void {
+  deliver({ volume, from, to, event, session }: Envelope): void {
     if (this.down.size > 0 && to in placement && this.#isDown(to)) return;
-    if (to === BUCKET) return this.#askBucket(volume, from, event as BucketRequest);
-    const isMark = event.type === "mark" || event.type === "sealed";
-    if (isMark && this.#options.backup) {
-      this.#marks++;
-      this.give(volume, to, { ...event, time: timeOfMark(this.#marks) });
-    } else {
-      this.give(volume, to, event);
-    }
+    if (to === BUCKET) return this.#askBucket(volume, from, event as BucketRequest, session!);
+    if (session && session !== volume.sessions.get(to)) return;
+    // A twin would have a volume of its own, so it releases no log of this one.
+    const isOfTwin = from === TWIN && event.type === "tellBacklog";
+    this.give(volume, to, isOfTwin ? { ...event, since: 0 } : event);
   }
 
-  /** A restore reads the bucket of its source, and an archiver writes that of its own volume. */
-  #askBucket(volume: SimulatedVolume, actor: string, request: BucketRequest): void {
-    const owner = actor === CLONER ? volume.restoredFrom! : volume;
-    const answer = answerOf(owner.bucket, request);
-    owner.bucket = objectsAfter(owner.bucket, request);
-    if (owner === volume) this.#observer.onEvent({ type: "bucket", volume });
+  #askBucket(
+    volume: SimulatedVolume,
+    actor: string,
+    request: BucketRequest,
+    session: BucketSession,
+  ): void {
+    const { backup } = session;
+    const answer = answerOf(backup.objects, request);
+    backup.objects = objectsAfter(backup.objects, request);
+    if (actor !== CLONER) this.#observer.onEvent({ type: "bucket", volume, backup });
     if (answer.type === "got" && "part" in answer) {
-      this.disks.restore(owner.name, volume.name, answer.part, volume.origin!.point.at);
+      const { restoredFrom, name, origin } = volume;
+      this.disks.restore(restoredFrom!.name, name, answer.part, origin!.point.at);
     }
-    this.#send(volume, BUCKET, actor, answer);
+    volume.post({ from: BUCKET, to: actor, volume, event: { ...answer, from: BUCKET }, session });
   }
 
   /** Can a message arrive now? */
@@ -308,6 +323,8 @@ export class SimulatedCluster {
         return this.#deprovision(volume);
       case "launch":
         return this.#launch(volume, request.epoch);
+      case "leaveBackup":
+        return actor === TWIN ? volume.stop(TWIN) : this.#beginBackup(volume);
       case "promoted":
       case "exit":
         return this.#exit(volume, actor);
@@ -316,7 +333,9 @@ export class SimulatedCluster {
 
   /** Removes a segment or an instance that has ended by itself. */
   #exit(volume: SimulatedVolume, actor: string): void {
-    if (volume.segments.has(actor)) {
+    if (actor === TWIN) {
+      volume.stop(TWIN);
+    } else if (volume.segments.has(actor)) {
       volume.segments.delete(actor);
       this.#removeSegment(volume, actor);
     } else {
@@ -365,6 +384,7 @@ export class SimulatedCluster {
     volume.provision(point.groups);
     this.disks.fork(source, volume.name, point.at);
     this.#observer.onEvent({ type: "create", volume });
+    this.#beginBackup(volume);
     for (const node of volume.segments.keys()) {
       if (this.destroyed.has(node)) this.give(volume, node, { type: "destroy" });
     }
@@ -374,8 +394,21 @@ export class SimulatedCluster {
     volume.origin = { source: volume.restoredFrom!, point };
     volume.provision(point.groups);
     this.#observer.onEvent({ type: "create", volume });
+    this.#beginBackup(volume);
     const disks = [...volume.segments.keys()].map((node) => [node, firstDiskOf(node)]);
     this.give(volume, CLONER, { type: "placed", disks: Object.fromEntries(disks) });
+  }
+
+  #beginBackup(volume: SimulatedVolume): void {
+    if (this.#options.backup === undefined) return;
+    volume.backup = new SimulatedBackup();
+    volume.addArchiver(ARCHIVER, volume.backup);
+    this.mount(volume, ARCHIVER);
+  }
+
+  /** Tells an archiver that its host has started, or has started again. */
+  mount(volume: SimulatedVolume, archiver: string): boolean {
+    return this.give(volume, archiver, { type: "mount", disk: this.#next("life") });
   }
 
   #deprovision(volume: SimulatedVolume): void {
@@ -490,8 +523,17 @@ export class SimulatedCluster {
     const existing = [...this.volumes.keys()];
     const volume = this.#addVolume();
     volume.restoredFrom = owner;
+    volume.sessions.set(CLONER, { backup: owner.backup });
     volume.start(CLONER, this.#options.mutate(restore));
-    const order = { name: volume.name, existing, source, to, groups: Object.fromEntries(groups) };
+    const { now } = owner.wallClock;
+    const order = {
+      name: volume.name,
+      existing,
+      source,
+      to,
+      now,
+      groups: Object.fromEntries(groups),
+    };
     return this.give(volume, CLONER, { type: "restore", order });
   }
 

@@ -4,6 +4,7 @@
  * @module
  */
 export { inspect, type VolumeState } from "./actors.ts";
+export { type SimulatedBackup, TWIN } from "./backups.ts";
 export {
   type ClusterEvent,
   type ClusterObserver,

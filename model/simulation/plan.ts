@@ -4,7 +4,7 @@
  * @module
  */
 import { plural } from "../search/bounded_system.ts";
-import type { BackupLimits } from "../protocol/archiver.ts";
+import type { BackupLimits } from "../protocol/archiver_state.ts";
 import type { Message, Timer } from "../protocol/messages.ts";
 import type { PageId, PgId } from "../protocol/terms.ts";
 import type { ClusterOptions } from "./cluster.ts";
@@ -16,12 +16,13 @@ import type { Unevenness } from "./pace.ts";
  * return empty, failover while the old instance is alive, instance crash, replacement of a possibly
  * healthy member (also during another change, which may instead be reversed or completed in part),
  * giving up an AZ or taking it back, backtrack, cloning and deletion of volumes, and, with backups,
- * restores and snapshots, and an outage of the bucket or the loss of one of its objects.
+ * restores and snapshots, an outage of the bucket or harm to its objects, a wrong wall clock, and an
+ * archiver that starts again, or starts from an old copy of its disk.
  */
 // deno-fmt-ignore
 export const FAULTS = [
   "loss", "duplicate", "crash", "az", "partition", "disk", "failover", "kill", "replacement",
-  "resize", "backtrack", "clone", "restore", "bucket",
+  "resize", "backtrack", "clone", "restore", "bucket", "clock", "twin",
 ] as const;
 
 /** One of the {@link FAULTS}. */
@@ -54,7 +55,7 @@ export interface Plan {
   readonly queues?: boolean;
   /** Whether durable records leave the machines for the disks, as in the real cluster. No tails. */
   readonly coldLog?: boolean;
-  /** With cold logs: the limits of backups, if volumes have backups. Marks are 10 units of time apart. */
+  /** With cold logs: the limits of backups, if volumes have backups. Marks are a second apart. */
   readonly backup?: BackupLimits | undefined;
   /** The number of pages that clients use in each group. Default: 4. */
   readonly pages?: number;

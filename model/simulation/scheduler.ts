@@ -4,6 +4,7 @@
  * @module
  */
 import { Random } from "../../checker/mod.ts";
+import { restorableTimes } from "../protocol/archive.ts";
 import type { GroupStatus } from "../protocol/changes.ts";
 import {
   ARCHIVER,
@@ -15,7 +16,9 @@ import {
   writerAddress,
 } from "../protocol/messages.ts";
 import type { Lsn, PgId, SegmentId, VolumeId } from "../protocol/terms.ts";
+import { shownIn } from "../protocol/wall_clock.ts";
 import { stepsOfFate } from "./ambush.ts";
+import { TWIN } from "./backups.ts";
 import { groupOfPage, type SimulatedCluster, STORAGE } from "./cluster.ts";
 import { AZS, placement } from "../hosting/nodes.ts";
 import { Pace } from "./pace.ts";
@@ -56,6 +59,9 @@ const MAX_VOLUMES = 4;
 const MAX_INSTANCES = 5;
 /** The probability that a replica is restarted in a tick. Its memory grows with its read views. */
 const REPLICA_RESTARTS = 0.002;
+
+/** By how much a clock steps, or how long no marks are set. Unit: milliseconds. */
+const JUMPS = [5000, 8000, 20_000, 3_600_000];
 
 const CAUSES_OF_RECOVERY = new Set<ClusterStep["do"]>(["fail-over", "backtrack", "kill"]);
 
@@ -350,6 +356,9 @@ export class Scheduler {
     }
     if (watched && this.#chance(0.2 * tempo)) routines.push((volume) => this.#replaceDead(volume));
     if (rates.backtrack) routines.push((volume) => this.#outdatedRequest(volume));
+    if (backupOf(this.#plan) && this.#chance(0.03 * tempo)) {
+      routines.push((volume) => ({ do: "audit", ...this.#anyArchiver(volume) }));
+    }
     if (haste && backupOf(this.#plan)) routines.push((volume) => this.#hurryBackup(volume));
     if (haste && replicas > 0) routines.push((volume) => this.#hurryReplicas(volume));
     routines.push((volume) => this.#stopOldest(volume));
@@ -421,7 +430,11 @@ export class Scheduler {
   #hurryBackup(volume: SimulatedVolume): Proposal {
     if (this.#chance(0.5)) return this.#keepMarks(volume);
     const timer = this.#pick(["poll", "poll", "probe", "timeout"] as const)!;
-    return { do: "fire", volume: volume.name, actor: ARCHIVER, timer };
+    return { do: "fire", ...this.#anyArchiver(volume), timer };
+  }
+
+  #anyArchiver({ name, actors }: SimulatedVolume) {
+    return { volume: name, actor: actors.has(TWIN) && this.#chance(0.5) ? TWIN : ARCHIVER };
   }
 
   /**
@@ -499,6 +512,10 @@ export class Scheduler {
         return this.#wantsVolume() ? this.#restore(volume) : this.#deletion(volume);
       case "bucket":
         return this.#bucketFault(volume);
+      case "clock":
+        return this.#clockFault(volume);
+      case "twin":
+        return this.#twin(volume);
     }
   }
 
@@ -516,8 +533,9 @@ export class Scheduler {
   }
 
   /** The operator asks for a snapshot, for the latest time, or for a time in the window or near it. */
-  #restore({ name: volume, clients: { restorable } }: SimulatedVolume): Proposal {
-    const period = this.#pick(restorable.periods);
+  #restore({ name: volume, clients: { restorable }, wallClock }: SimulatedVolume): Proposal {
+    const offered = restorableTimes(restorable, wallClock.now);
+    const period = this.#pick([...offered, ...restorable.clock.slice(-2).map(shownIn)]);
     if (period === undefined) return false;
     const { from, to } = period;
     const inside = from + Math.floor(this.#random.fraction() * (to - from));
@@ -526,11 +544,30 @@ export class Scheduler {
     return { do: "restore", volume, to: `${target}` };
   }
 
-  /** The bucket is cut off, or only its answers are, or it loses an object. */
-  #bucketFault({ name: volume, bucket }: SimulatedVolume): Proposal {
-    const attempt = this.#chance(0.2) && this.#pick(Object.values(bucket))?.key.attempt;
-    if (attempt) return { do: "lose-object", volume, attempt };
-    return { do: "cut", link: this.#pick([BUCKET, `${BUCKET}>${ARCHIVER}`])! };
+  /** The bucket is cut off, or only its answers are, or it loses or damages objects. */
+  #bucketFault({ name: volume, backup }: SimulatedVolume): Proposal {
+    const attempt = this.#chance(0.5) && this.#pick(Object.values(backup.objects))?.key.attempt;
+    if (!attempt) return { do: "cut", link: this.#pick([BUCKET, `${BUCKET}>${ARCHIVER}`])! };
+    if (this.#chance(0.15)) return { do: "empty-bucket", volume };
+    return { do: this.#chance(0.6) ? "lose-object" : "damage-object", volume, attempt };
+  }
+
+  /** The clock steps, mostly back to the true time if it is wrong, or time passes without marks. */
+  #clockFault({ name: volume, wallClock }: SimulatedVolume): Proposal {
+    const ms = this.#pick(JUMPS)!;
+    if (wallClock.offset !== 0 && this.#chance(0.8)) return { do: "set-clock", volume, ms: 0 };
+    if (this.#chance(0.4)) return { do: "wait", volume, ms };
+    return { do: "set-clock", volume, ms: this.#chance(0.5) ? ms : -ms };
+  }
+
+  /** An archiver starts again, its disk is copied, or a twin starts from the last copy, or from a new one. */
+  #twin(volume: SimulatedVolume): Proposal {
+    const verb = this.#pick(["copy-archiver", "start-twin", "retire-twin", undefined] as const);
+    if (verb === undefined) return { do: "restart-archiver", ...this.#anyArchiver(volume) };
+    if (verb === "copy-archiver" && this.#chance(0.5)) {
+      this.#strikes.push(() => ({ do: "start-twin", volume: volume.name }));
+    }
+    return { do: verb, volume: volume.name };
   }
 
   /** One side of a partition: a segment with a writer or a replica, or another actor with a segment. */

@@ -51,7 +51,16 @@ const FORMS: { readonly [Each in Verb]: readonly ArgumentOf<Each>[] } = {
   restore: ["volume", "to"],
   snapshot: ["volume", "snapshot"],
   "delete-snapshot": ["volume", "snapshot"],
+  audit: ["volume", "actor"],
+  "restart-archiver": ["volume", "actor"],
   "lose-object": ["volume", "attempt"],
+  "damage-object": ["volume", "attempt"],
+  "empty-bucket": ["volume"],
+  "copy-archiver": ["volume"],
+  "start-twin": ["volume"],
+  "retire-twin": ["volume"],
+  "set-clock": ["volume", "ms"],
+  wait: ["volume", "ms"],
   "narrow-window": ["volume", "instance", "lsn"],
   replace: ["volume", "group", "nodes"],
   drain: ["volume", "group", "nodes"],
@@ -75,7 +84,7 @@ export function formatStep(step: ClusterStep): string {
   return [step.do, ...names.map((name) => values[name] ?? ANY)].join(" ");
 }
 
-const HOST = /([abcpwr]\d+|p\d+-control|volume|failover|clone|archiver|bucket)/.source;
+const HOST = /([abcpwr]\d+|p\d+-control|volume|failover|clone|archiver|twin|bucket)/.source;
 const ACTOR = new RegExp(`^(${HOST}|(recovery|watchdog)\\d+)$`);
 const LINK = new RegExp(`^${HOST}((\\+${HOST})*|>${HOST}|>${STORAGE})$`);
 
@@ -106,14 +115,15 @@ const IS_VALID: Readonly<Record<Argument, (word: string, groups: readonly PgId[]
   epoch: (word) => /^\d+$/.test(word),
   attempt: (word) => /^\d+$/.test(word),
   snapshot: (word) => /^s\d+$/.test(word),
-  to: (word) => /^(latest|s?\d+)$/.test(word),
+  to: (word) => /^(latest|[s-]?\d+)$/.test(word),
+  ms: (word) => /^-?\d+$/.test(word),
 };
 
 function valueOf(name: Argument, word: string): unknown {
   if (name === "nodes" || name === "pages") return word.split(",");
   if (name === "lsn") return BigInt(word);
   if (name === "marks") return word.split(",").map(BigInt);
-  if (name === "epoch" || name === "attempt") return Number(word);
+  if (name === "epoch" || name === "attempt" || name === "ms") return Number(word);
   return name === "source" && word === ANY ? undefined : word;
 }
 

@@ -18,12 +18,12 @@ import {
   type Epoch,
   type InstanceId,
   type Lsn,
-  omit,
   type PageId,
   type PgId,
   type SegmentId,
   type VolumeId,
 } from "../protocol/terms.ts";
+import { TWIN } from "./backups.ts";
 import { groupOfPage, type SimulatedCluster } from "./cluster.ts";
 import type { Envelope, SimulatedVolume } from "./volume.ts";
 
@@ -66,14 +66,27 @@ type VolumeStep =
     /** `epoch` is the volume epoch that the operator has seen. Default: that of the last mark. */
     | { readonly do: "backtrack"; readonly lsn: Lsn; readonly epoch?: Epoch | undefined }
     | { readonly do: "clone-at"; readonly lsn: Lsn }
-    | { readonly do: "snapshot" | "delete-snapshot"; readonly snapshot: string }
-    /** The bucket loses the object of one attempt to write. */
-    | { readonly do: "lose-object"; readonly attempt: number }
+    | BackupStep
     | { readonly do: "retain"; readonly marks: readonly Lsn[] }
     | { readonly do: "drain"; readonly group: PgId; readonly nodes: readonly SegmentId[] }
     | { readonly do: "narrow-window"; readonly instance: InstanceId; readonly lsn: Lsn }
     | ChangeStep
   );
+
+/** A step in a volume with backups. */
+type BackupStep =
+  | { readonly do: "snapshot" | "delete-snapshot"; readonly snapshot: string }
+  /** `actor` is the archiver or its twin. */
+  | { readonly do: "audit" | "restart-archiver"; readonly actor: string }
+  /** The bucket loses or damages the object of one attempt to write. */
+  | { readonly do: "lose-object" | "damage-object"; readonly attempt: number }
+  /** A twin starts from the last copy of the archiver's disk. Its own volume may then be deleted. */
+  | { readonly do: "empty-bucket" | "copy-archiver" | "start-twin" | "retire-twin" }
+  /** The wall clock gets an offset, or true time passes. Unit: milliseconds. */
+  | { readonly do: "set-clock" | "wait"; readonly ms: number };
+
+/** The time between two audits, as an archiver is told it. Unit: milliseconds. */
+const AUDIT_MS = 5000;
 
 /** The operator asks the control plane of a group for a change of members. */
 type ChangeStep =
@@ -174,21 +187,56 @@ function takeInVolume(
     case "clone-at":
       cluster.clone(volume, step.lsn);
       return true;
-    case "snapshot":
-      return cluster.give(volume, ARCHIVER, { type: "snapshot", name: step.snapshot });
-    case "delete-snapshot":
-      return cluster.give(volume, ARCHIVER, { type: "deleteSnapshot", name: step.snapshot });
-    case "lose-object":
-      if (!(step.attempt in volume.bucket)) return false;
-      volume.bucket = omit(volume.bucket, `${step.attempt}`);
-      volume.hasLostObject = true;
-      return true;
     case "delete":
       return cluster.give(volume, VOLUME, { type: "delete" });
     default: {
+      if (!("group" in step)) {
+        return volume.sessions.has(ARCHIVER) && takeOnBackup(cluster, volume, step);
+      }
       const change = changeOf(step);
       return cluster.give(volume, controlPlaneAddress(step.group), { type: "change", change });
     }
+  }
+}
+
+function takeOnBackup(
+  cluster: SimulatedCluster,
+  volume: SimulatedVolume,
+  step: BackupStep,
+): boolean {
+  const { backup, copy, wallClock } = volume;
+  switch (step.do) {
+    case "snapshot":
+      return [ARCHIVER, TWIN]
+        .map((actor) => cluster.give(volume, actor, { type: "snapshot", name: step.snapshot }))
+        .includes(true);
+    case "delete-snapshot":
+      return cluster.give(volume, ARCHIVER, { type: "deleteSnapshot", name: step.snapshot });
+    case "audit":
+      return cluster.give(volume, step.actor, { type: "audit", waited: AUDIT_MS });
+    case "restart-archiver":
+      return volume.actors.has(step.actor) && cluster.mount(volume, step.actor);
+    case "lose-object":
+      return backup.harm("lose", step.attempt);
+    case "damage-object":
+      return backup.harm("damage", step.attempt);
+    case "empty-bucket":
+      return backup.harm("lose");
+    case "copy-archiver":
+      volume.copy = { saved: volume.actors.save(ARCHIVER), backup };
+      return true;
+    case "start-twin":
+      if (copy === undefined) return false;
+      volume.addArchiver(TWIN, copy.backup, copy.saved);
+      return cluster.mount(volume, TWIN);
+    case "retire-twin":
+      return cluster.give(volume, TWIN, { type: "retire" });
+    case "set-clock":
+      wallClock.offset = step.ms;
+      return true;
+    case "wait":
+      wallClock.now += Math.abs(step.ms);
+      return true;
   }
 }
 
@@ -203,7 +251,7 @@ function takeOut(messages: Envelope[], name: string, use: (message: Envelope) =>
 
 function targetOf(word: string): RestoreOrder["to"] {
   if (word === "latest") return {};
-  return /^\d/.test(word) ? { time: Number(word) } : { snapshot: word };
+  return /^-?\d/.test(word) ? { time: Number(word) } : { snapshot: word };
 }
 
 function changeOf(step: ChangeStep): Change {

@@ -2,14 +2,15 @@
  * One volume of the simulated cluster: its actors, their timers, and the messages on their way.
  *
  * The actors are `volume` (the metadata service), `failover`, `clone` (in a clone or a restored
- * volume), `archiver` (with backups), for each group a membership (`p1`) and a control plane (`p1-control`), the segments (`a1`), the replicas (`r1`),
+ * volume), `archiver` and perhaps its `twin` (with backups), for each group a membership (`p1`) and a control plane (`p1-control`), the segments (`a1`), the replicas (`r1`),
  * and for each volume epoch an instance: its writer (`w2`), the recovery that opens it
  * (`recovery2`), and its watchdog (`watchdog2`).
  *
  * @module
  */
 import type { Machine } from "../../checker/mod.ts";
-import { archiver, type BackupLimits } from "../protocol/archiver.ts";
+import { archiver } from "../protocol/archiver.ts";
+import type { BackupLimits } from "../protocol/archiver_state.ts";
 import type { Placement } from "../protocol/configuration.ts";
 import { controlPlane } from "../protocol/control_plane.ts";
 import { failover } from "../protocol/failover.ts";
@@ -37,7 +38,7 @@ import { watchdog } from "../protocol/watchdog.ts";
 import { writer } from "../protocol/writer.ts";
 import type { ForkPoint } from "../protocol/writer_state.ts";
 import { type Actors, newActors } from "./actors.ts";
-import type { BucketObjects } from "../hosting/bucket.ts";
+import { type BucketSession, SimulatedBackup, WallClock } from "./backups.ts";
 import { Clients } from "./clients.ts";
 import type { Disks } from "./disks.ts";
 import { placement, placementFor } from "../hosting/nodes.ts";
@@ -53,6 +54,8 @@ export interface Envelope {
   readonly event: Message;
   /** Identifies the message in a step. Duplicates of a message have the same name. */
   readonly name: string;
+  /** For a request to the bucket, and for its answer. */
+  readonly session?: BucketSession | undefined;
 }
 
 /** What all volumes of a cluster have in common. */
@@ -101,10 +104,13 @@ export class SimulatedVolume {
   groups: readonly PgId[] = [];
   placement: Placement = placement;
   origin: Origin | undefined;
-  /** The volume's own backups. Requests are messages, so the network loses, delays and repeats them. */
-  bucket: BucketObjects = {};
-  /** True once a fault has taken an object from that bucket. */
-  hasLostObject = false;
+  readonly wallClock = new WallClock();
+  /** The backup that the volume's archiver writes to. */
+  backup = new SimulatedBackup();
+  /** The session of each actor that uses the bucket. */
+  readonly sessions = new Map<string, BucketSession>();
+  /** A copy of the archiver's disk, from which a twin can start. */
+  copy: { readonly saved: object; readonly backup: SimulatedBackup } | undefined;
   /** The volume from whose bucket this volume is made, if it is restored. */
   restoredFrom: SimulatedVolume | undefined;
   /** The volume epochs of the instances that run, oldest first. */
@@ -117,7 +123,7 @@ export class SimulatedVolume {
   readonly segments = new Map<SegmentId, PgId>();
   /** For each segment that was added as a newcomer, the segment that it is to replace. */
   readonly suspects = new Map<SegmentId, SegmentId>();
-  readonly #machines = new Map<"segment" | "writer" | "recovery" | "watchdog", Machine>();
+  readonly #machines = new Map<string, Machine>();
 
   constructor(
     name: VolumeId,
@@ -145,7 +151,7 @@ export class SimulatedVolume {
     this.#machines.set("watchdog", mutate(watchdog(config)));
     this.start(VOLUME, mutate(volume));
     this.start(FAILOVER_MONITOR, mutate(failover()));
-    if (backup) this.start(ARCHIVER, mutate(archiver({ groups, placement, ...backup })));
+    if (backup) this.#machines.set(ARCHIVER, mutate(archiver({ groups, placement, ...backup })));
     for (const [pg, group] of Object.entries(groups)) {
       const members = group.members.map((member) => member.segment);
       this.start(pg, mutate(membership({ pg, members, placement })));
@@ -161,6 +167,12 @@ export class SimulatedVolume {
   start(actor: string, machine: Machine): void {
     this.actors.spawn(actor, machine);
     this.timers.arm(actor, this.actors.tagsOf(actor));
+  }
+
+  /** Starts an archiver that waits for its `mount`, in its first state or in one that was saved. */
+  addArchiver(actor: string, backup: SimulatedBackup, saved?: object): void {
+    this.sessions.set(actor, { backup });
+    this.actors.spawn(actor, this.#machines.get(ARCHIVER)!, saved);
   }
 
   /** Removes an actor and its timers. */
@@ -192,13 +204,13 @@ export class SimulatedVolume {
    * that retries do not pile up on a slow link.
    */
   post(message: Omit<Envelope, "name">): void {
-    const { from, to, volume, event } = message;
+    const { from, to, volume, event, session } = message;
     const receiver = volume === this ? to : `${volume.name}/${to}`;
     const name = `${from}>${receiver}:${event.type}${detailOf(event) ?? ""}`;
     const isSame = (other: Envelope) => other.to === to && other.name === name;
     const newest = this.inFlight.findLastIndex(isSame);
     if (newest > 0 && this.inFlight.findIndex(isSame) < newest) this.inFlight.splice(newest, 1);
-    this.inFlight.push({ from, to, volume, event, name });
+    this.inFlight.push({ from, to, volume, event, name, session });
   }
 }
 
@@ -223,7 +235,10 @@ function detailOf(message: Message): Lsn | Epoch | string | undefined {
       return `${message.key.attempt}${hasField(message, "segment") ? message.segment : ""}`;
     case "remove":
     case "removed":
-      return message.period.from;
+      return message.attempts.from;
+    case "list":
+    case "listed":
+      return message.attempt;
     case "checkEpoch":
     case "epochChecked":
       return message.round;

@@ -5,19 +5,31 @@
  * @module
  */
 import { assign } from "xstate";
-import { type Emitted, type MessageOf, NO_LSN } from "../../model/basics.ts";
+import type { Emitted, MessageOf } from "../../model/basics.ts";
 import { type BackupBounds, type BackupMachines, emit, emitAll } from "../../model/mod.ts";
 import {
   type ArchiverContext,
-  BUCKET,
-  type Manifest,
+  type Generation,
+  keyOf,
+  manifestOf,
   nextRequest,
+  withLosses,
+} from "../../model/protocol/archiver_state.ts";
+import {
+  BUCKET,
+  type ClockRecord,
+  goalIn,
+  isIn,
+  type Manifest,
   type PartRequest,
-  periodOf,
   type RestoreContext,
   senderOf,
+  shownIn,
+  type Time,
+  type TimedMark,
   timeOf,
-  withPeriod,
+  uptimeOf,
+  withMarkAt,
 } from "../../model/protocol/mod.ts";
 import { type Mutant, type MutantOf, type Replacement, SWARM } from "./mutant.ts";
 
@@ -29,24 +41,171 @@ const manifestIn = (event: object) => (event as { readonly manifest: Manifest })
 const puttingManifest = (
   changes: (context: ArchiverContext) => Partial<Manifest>,
 ): Replacement<BackupMutant, "archiver.putManifest"> =>
-  emit(({ context, context: { batch, parts, published, snapshots, attempt, life } }) => {
-    const periods = withPeriod(published?.periods ?? [], periodOf(batch), Infinity);
-    const link = batch.length > 1 && { previous: published!.key };
-    const manifest = { marks: batch, parts, ...link, periods, snapshots, ...changes(context) };
-    const key = { kind: "manifest", time: batch[0]!.time, attempt, life } as const;
-    return { type: "put", key, manifest, address: [BUCKET] };
+  emitAll(({ context }) => {
+    const manifest = { ...manifestOf(context, Number.MAX_SAFE_INTEGER), ...changes(context) };
+    return [{ type: "put", key: keyOf("manifest", context), manifest, address: [BUCKET] }];
   });
 
 /** Builds a rule that deletes the earlier generations that pass a test. */
 const removing = (
-  isDeleted: (last: number, context: ArchiverContext) => boolean,
+  isDeleted: (generation: Generation, context: ArchiverContext) => boolean,
 ): Replacement<BackupMutant, "archiver.removeExpired"> =>
   emitAll(({ context }) =>
-    context.closed.filter(({ to }) => isDeleted(to, context))
-      .map((period) => ({ type: "remove", period, address: [BUCKET] }))
+    context.generations.slice(0, -1).filter((generation) => isDeleted(generation, context))
+      .map(({ attempts }) => ({ type: "remove", attempts, address: [BUCKET] }))
   );
 
-const earliestOf = ({ published }: ArchiverContext) => published!.periods[0]!.from;
+const hasExpired = ({ uptimes }: Generation, { published }: ArchiverContext) =>
+  uptimes.to < published!.earliest;
+
+/** Builds a rule that stamps each mark, however late, and records the clock in its own way. */
+const stamping = (
+  record: (clock: ClockRecord, time: Time, isIdle: boolean) => ClockRecord,
+): Replacement<BackupMutant, "volume.stampMark"> =>
+  assign(({ context: { backlog = [], clock: earlier = [] }, event }) => {
+    const { point: lsn, groupEnds, epoch, reading } = event as MessageOf<"mark">;
+    const last = backlog.at(-1);
+    if (reading === undefined || last && lsn < last.lsn) return {};
+    const clock = record(earlier, reading.time, lsn === last?.lsn);
+    const marks = lsn === last?.lsn
+      ? []
+      : [{ uptime: uptimeOf(clock), lsn, groupEnds: groupEnds! }];
+    return {
+      clock,
+      lastReading: { epoch, serial: reading.serial },
+      backlog: [...backlog, ...marks],
+    };
+  });
+
+/** The record of the clock, with its last stretch extended to a time. */
+const extendedTo = (clock: ClockRecord, time: Time) =>
+  clock.with(-1, {
+    ...clock.at(-1)!,
+    to: Math.max(uptimeOf(clock) + 1, time - clock.at(-1)!.offset),
+  });
+
+const isAfter = (clock: ClockRecord, time: Time) => time > shownIn(clock.at(-1)!).to;
+
+const ofTheClock: readonly BackupMutant[] = [
+  {
+    name: "mark-time-never-decreases",
+    summary: "After the clock has gone back, marks are dated just after the last mark before it.",
+    scope: SWARM,
+    caughtBy: "evident-times-restore",
+    rule: "volume.stampMark",
+    replacement: stamping((clock, time, isIdle) =>
+      clock.length > 0 && !isAfter(clock, time)
+        ? extendedTo(clock, time)
+        : withMarkAt(clock, time, isIdle)
+    ),
+  },
+  {
+    name: "time-without-marks-counts",
+    summary: "A mark stands for all times until the next mark, however late that is.",
+    scope: SWARM,
+    caughtBy: "time-is-evidence",
+    rule: "volume.stampMark",
+    replacement: stamping((clock, time, isIdle) =>
+      clock.length > 0 && isAfter(clock, time)
+        ? extendedTo(clock, time)
+        : withMarkAt(clock, time, isIdle)
+    ),
+  },
+  {
+    name: "idle-times-are-refused",
+    summary: "A time without marks is refused, although the volume has not changed meanwhile.",
+    scope: SWARM,
+    caughtBy: "evident-times-restore",
+    rule: "volume.stampMark",
+    replacement: stamping((clock, time) => withMarkAt(clock, time, false)),
+  },
+  {
+    name: "late-mark-is-a-clock-step",
+    summary: "A mark that a later mark has overtaken is taken for a step of the clock.",
+    scope: SWARM,
+    caughtBy: "evident-times-restore",
+    rule: "volume.stampMark",
+    replacement: stamping(withMarkAt),
+  },
+  {
+    name: "any-clock-is-believed",
+    summary: "A restore goes by the first stretch that has shown its time, whatever came later.",
+    scope: SWARM,
+    caughtBy: "time-is-evidence",
+    rule: "restore.isRestorable",
+    replacement: ({ context, event }) => goalByAnyClock(context, event) !== undefined,
+    also: {
+      rule: "restore.noteGoal",
+      replacement: assign(({ context, event }) => (
+        { goal: goalByAnyClock(context as RestoreContext, event) }
+      )),
+    },
+  },
+];
+
+function goalByAnyClock({ order: { to: { time } } }: RestoreContext, event: object) {
+  const { clock = [], periods = [], marks = [] } = manifestIn(event) ?? {};
+  const offset = clock.find((stretch) => isIn(shownIn(stretch), time!))?.offset ?? NaN;
+  const uptime = time === undefined ? marks.at(-1)?.uptime ?? NaN : time - offset;
+  const period = periods.find((one) => isIn(one, uptime));
+  return period && { term: period.term, uptime, attempt: period.attempt };
+}
+
+const ofTheAudit: readonly BackupMutant[] = [
+  {
+    name: "rival-is-overlooked",
+    summary: "An archiver that starts from an old copy of its disk continues the same backup.",
+    scope: SWARM,
+    caughtBy: "confirmed-snapshots-stay",
+    rule: "archiver.hasRival",
+    replacement: () => false,
+  },
+  {
+    name: "restart-is-a-rival",
+    summary: "An archiver takes the objects of its own last life for those of a rival.",
+    scope: SWARM,
+    caughtBy: "backup-is-kept",
+    rule: "archiver.takeLife",
+    replacement: assign(({ event }) =>
+      event.type === "mount" ? { life: event.disk, lives: {} } : {}
+    ),
+  },
+  {
+    name: "late-listing-counts",
+    summary: "An audit takes a listing from before the last write.",
+    scope: SWARM,
+    caughtBy: "backup-is-kept",
+    rule: "archiver.isThisListing",
+    replacement: () => true,
+  },
+  {
+    name: "lost-objects-go-unnoticed",
+    summary: "An audit does not compare the bucket with what was written.",
+    scope: SWARM,
+    caughtBy: "losses-are-noticed",
+    rule: "archiver.noteLosses",
+    replacement: () => {},
+  },
+  {
+    name: "snapshot-confirmed-without-an-audit",
+    summary: "A snapshot is confirmed as soon as a manifest lists it.",
+    scope: SWARM,
+    caughtBy: "losses-are-noticed",
+    rule: "archiver.forgetBatch",
+    replacement: assign(({ context, context: { audited, published } }) => ({
+      batch: undefined,
+      audited: { ...audited, snapshots: withLosses(published?.snapshots ?? {}, context) },
+    })),
+  },
+  {
+    name: "backup-ends-with-its-volume",
+    summary: "The backup of a deleted volume is removed at once, with its snapshots.",
+    scope: SWARM,
+    caughtBy: "confirmed-snapshots-stay",
+    rule: "archiver.isObsolete",
+    replacement: ({ context }) => context.deletedFor !== undefined,
+  },
+];
 
 const ofTheBacklog: readonly BackupMutant[] = [
   {
@@ -57,18 +216,6 @@ const ofTheBacklog: readonly BackupMutant[] = [
     caughtBy: "gc-waits-for-backup",
     rule: "volume.isArchived",
     replacement: () => true,
-  },
-  {
-    name: "mark-time-goes-back",
-    summary: "A mark gets the time of the clock, also after that was set back.",
-    scope: SWARM,
-    caughtBy: "time-advances",
-    rule: "volume.stampMark",
-    replacement: assign(({ context: { backlog = [] }, event }) => {
-      const { point: lsn, groupEnds, time } = event as MessageOf<"mark">;
-      if (time === undefined || lsn < (backlog.at(-1)?.lsn ?? NO_LSN)) return {};
-      return { backlog: [...backlog, { time, lsn, groupEnds: groupEnds! }] };
-    }),
   },
   {
     name: "backlog-without-a-bound",
@@ -132,10 +279,10 @@ const ofTheArchiver: readonly BackupMutant[] = [
       const latest = (event as MessageOf<"backlog">).marks.at(-1)!;
       const periods = published?.periods.with(-1, {
         ...published.periods.at(-1)!,
-        to: latest.time,
+        to: latest.uptime,
       });
       return {
-        heldSince: latest.time,
+        heldSince: latest.uptime,
         ...periods && { published: { ...published!, periods, latest } },
       };
     }),
@@ -146,9 +293,10 @@ const ofTheArchiver: readonly BackupMutant[] = [
     scope: SWARM,
     caughtBy: "key-written-once",
     rule: "archiver.countAttempt",
-    replacement: assign(({ context: { attempt }, event }) => (
-      { attempt: event.type === "timeout" ? attempt : attempt + 1 }
-    )),
+    replacement: assign(({ context: { attempt: last, life, lives }, event }) => {
+      const attempt = event.type === "timeout" ? last : last + 1;
+      return { attempt, lives: { ...lives, [life]: attempt } };
+    }),
   },
   {
     name: "earliest-restorable-time-stays-behind",
@@ -173,8 +321,8 @@ const ofTheArchiver: readonly BackupMutant[] = [
     scope: SWARM,
     caughtBy: "expiry-spares-restores",
     rule: "archiver.removeExpired",
-    replacement: removing((last, context) =>
-      last < earliestOf(context) && Object.keys(context.snapshots).length === 0
+    replacement: removing((generation, context) =>
+      hasExpired(generation, context) && Object.keys(context.snapshots).length === 0
     ),
   },
   {
@@ -183,9 +331,13 @@ const ofTheArchiver: readonly BackupMutant[] = [
     scope: "backup-retention",
     caughtBy: "T3",
     rule: "archiver.addSnapshot",
-    replacement: assign(({ context: { batch, snapshots }, event }) =>
-      event.type === "snapshot" ? { snapshots: { ...snapshots, [event.name]: batch.at(-1)! } } : {}
-    ),
+    replacement: assign(({ context: { batch, published, snapshots }, event }) => {
+      const { key, latest } = published!;
+      const { lsn } = batch?.marks.at(-1) ?? latest;
+      return {
+        snapshots: { ...snapshots, [(event as MessageOf<"snapshot">).name]: { key, lsn, time: 0 } },
+      };
+    }),
   },
   {
     name: "snapshot-dropped-with-the-retention",
@@ -193,19 +345,35 @@ const ofTheArchiver: readonly BackupMutant[] = [
     scope: SWARM,
     caughtBy: "announced-is-whole",
     rule: "archiver.removeExpired",
-    replacement: removing((last, context) => last < earliestOf(context)),
+    replacement: removing(hasExpired),
   },
   {
     name: "snapshot-moves-with-the-retention",
-    summary: "A manifest lists each snapshot as a name for the base of its own generation.",
+    summary: "A manifest lists each snapshot as a name for its own last mark.",
     scope: "backup-retention",
     caughtBy: "T4",
     rule: "archiver.putManifest",
-    replacement: puttingManifest(({ snapshots, generation }) => ({
-      snapshots: Object.fromEntries(Object.keys(snapshots).map((name) => [name, generation!.base])),
-    })),
+    replacement: puttingManifest((context) => {
+      const key = keyOf("manifest", context);
+      const moved = Object.entries(context.snapshots).map(([name, one]) => [name, { ...one, key }]);
+      return { snapshots: Object.fromEntries(moved) };
+    }),
   },
 ];
+
+/** Builds a rule that takes another mark than the right one. */
+const noting = (
+  other: (mark: TimedMark, manifest: Manifest) => TimedMark,
+): Replacement<BackupMutant, "restore.noteMark"> =>
+  assign(({ context: { goal, restorable }, event }) => {
+    const manifest = manifestIn(event);
+    const mark = other(manifest.marks.findLast(({ uptime }) => uptime <= goal!.uptime)!, manifest);
+    return { mark, time: timeOf(restorable!.clock, mark.uptime) };
+  });
+
+const notingUnlessDamaged = assign(({ event }) =>
+  "damaged" in event ? {} : { restorable: manifestIn(event) }
+);
 
 const ofTheRestore: readonly BackupMutant[] = [
   {
@@ -215,7 +383,7 @@ const ofTheRestore: readonly BackupMutant[] = [
     scope: "backup",
     caughtBy: "T1",
     rule: "restore.noteMark",
-    replacement: assign(({ event }) => ({ mark: manifestIn(event).marks.at(-1)! })),
+    replacement: noting((_, { marks }) => marks.at(-1)!),
   },
   {
     name: "restore-replays-past-its-end",
@@ -223,11 +391,7 @@ const ofTheRestore: readonly BackupMutant[] = [
     scope: "backup",
     caughtBy: "P1a",
     rule: "restore.noteMark",
-    replacement: assign(({ context, event }) => {
-      const { marks } = manifestIn(event);
-      const mark = marks.findLast(({ time }) => time <= context.time!)!;
-      return { mark: { ...mark, groupEnds: marks.at(-1)!.groupEnds } };
-    }),
+    replacement: noting((mark, { marks }) => ({ ...mark, groupEnds: marks.at(-1)!.groupEnds })),
   },
   {
     name: "restore-cuts-inside-an-mtr",
@@ -235,10 +399,7 @@ const ofTheRestore: readonly BackupMutant[] = [
     scope: "backup",
     caughtBy: "K2a",
     rule: "restore.noteMark",
-    replacement: assign(({ context, event }) => {
-      const mark = manifestIn(event).marks.findLast(({ time }) => time <= context.time!)!;
-      return { mark: { ...mark, lsn: mark.groupEnds["p2"] ?? mark.lsn } };
-    }),
+    replacement: noting((mark) => ({ ...mark, lsn: mark.groupEnds["p2"] ?? mark.lsn })),
   },
   {
     name: "restore-overwrites-its-source",
@@ -250,20 +411,21 @@ const ofTheRestore: readonly BackupMutant[] = [
     replacement: () => true,
   },
   {
-    name: "window-is-not-looked-at",
-    summary: "A restore is begun to any time, restorable or not.",
+    name: "damaged-manifest-refuses-all",
+    summary: "A restore is refused if the last manifest is damaged, whatever it asks for.",
     scope: SWARM,
-    caughtBy: "exact-restore",
+    caughtBy: "harm-stays-local",
     rule: "restore.isRestorable",
     replacement: ({ context, event }) =>
-      "manifest" in event && timeOf(context.order, manifestIn(event)) !== undefined,
+      !("damaged" in event) && goalIn(context.order, event) !== undefined,
+    also: { rule: "restore.noteRestorable", replacement: notingUnlessDamaged },
   },
   {
     name: "restore-without-a-later-mark",
     summary: "If the manifest of a time is missing, a restore goes by the manifest before it.",
     scope: SWARM,
     caughtBy: "exact-restore",
-    rule: "restore.coversTime",
+    rule: "restore.coversGoal",
     replacement: ({ event }) => "manifest" in event,
   },
   {
@@ -281,7 +443,13 @@ const ofTheRestore: readonly BackupMutant[] = [
   },
 ];
 
-const all: readonly Mutant[] = [...ofTheBacklog, ...ofTheArchiver, ...ofTheRestore];
+const all: readonly Mutant[] = [
+  ...ofTheClock,
+  ...ofTheBacklog,
+  ...ofTheArchiver,
+  ...ofTheAudit,
+  ...ofTheRestore,
+];
 
 /** The mutants that a scope catches. */
 export const backupMutants: readonly Mutant[] = all.filter(({ scope }) => scope !== SWARM);

@@ -24,7 +24,7 @@ import { groupEvents, type ObservableSystem, type SystemKind } from "./observabl
 import {
   archiveLines,
   microsOf,
-  restorableLine,
+  restorableLines,
   restoreLine,
   snapshotLines,
 } from "./steps/backup.ts";
@@ -71,7 +71,7 @@ function observableBackup(
   const { retention, mostManifests } = bounds.backup;
   return {
     ...backupSystem(name, bounds, machines),
-    size: `${describeBounds(bounds)}; cold logs; commits 10 apart, kept for ${retention}; ` +
+    size: `${describeBounds(bounds)}; cold logs; commits 1000 apart, kept for ${retention}; ` +
       `${mostManifests} manifests in a generation; ${
         bounds.hasSnapshot ? 1 : "no"
       } snapshot; 1 restore`,
@@ -120,8 +120,10 @@ const archiveEvents = ({ context }: LocalState): TraceEvent[] =>
     .flatMap((object) => "part" in object ? archiveLines(object.part) : []);
 
 /** A state does not show how far earlier windows have reached back, so it allows for the widest. */
-function windowEvents({ context: { published } }: LocalState): TraceEvent[] {
-  return published ? [{ kind: "restorable", earliest: 0n }, restorableLine(published.periods)] : [];
+function windowEvents({ context }: LocalState): TraceEvent[] {
+  return context.published
+    ? [{ kind: "restorable", earliest: 0n }, ...restorableLines(context)]
+    : [];
 }
 
 /** A group has one page, which a filled segment has up to its SCL. The source's pages are read too. */

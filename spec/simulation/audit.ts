@@ -8,7 +8,7 @@
 import { Random } from "../../checker/mod.ts";
 import type { Lsn, WriterContext } from "../../model/basics.ts";
 import type { ReplicaContext, SegmentContext, VolumeContext } from "../../model/mod.ts";
-import { findManifest } from "../../model/hosting/mod.ts";
+import { ARCHIVER, isIn, restorableTimes, uptimeOf } from "../../model/protocol/mod.ts";
 import {
   type ClusterStep,
   inspect,
@@ -133,8 +133,8 @@ export class Audit {
 
   /**
    * Waits until the oldest volume's last commit can be restored, restores one of its times or snapshots,
-   * and uses the new volume. It may also lose an object of the time that it asks for, or ask for a time
-   * that is too early, and the restore may then be refused.
+   * and uses the new volume. It may also harm an object, or ask for a time that is too early, and the
+   * restore may then be refused.
    *
    * @param seed Any number, which selects the target and the object.
    */
@@ -146,34 +146,39 @@ export class Audit {
     if (!this.#cluster.hasSpares) return true;
     const random = new Random(seed);
     const pick = <Item>(items: readonly Item[]) => items[random.next() % items.length]!;
-    const { periods, snapshots } = source.clients.restorable;
+    const { name: volume, backup, clients: { restorable }, wallClock } = source;
+    const periods = restorableTimes(restorable, wallClock.now);
     const times = periods.flatMap(({ from, to }) => [from, Math.floor((from + to) / 2), to]);
-    const tooEarly = periods[0]!.from - 1;
-    let to = pick([...times, ...Object.keys(snapshots), tooEarly]);
+    const tooEarly = (periods[0]?.from ?? 0) - 1;
+    const to = pick([...times, ...Object.keys(restorable.snapshots), "latest", tooEarly]);
     if (this.#plan.rates.bucket && random.fraction() < 0.5) {
-      const { attempt, time } = pick(Object.values(source.bucket)).key;
-      to = pick(findManifest(source.bucket, time)?.marks.map((mark) => mark.time) ?? [time]);
-      this.#run.take({ do: "lose-object", volume: source.name, attempt });
+      const { attempt } = pick(Object.values(backup.objects)).key;
+      this.#run.take({ do: pick(["lose-object", "damage-object"] as const), volume, attempt });
     }
-    if (!this.#run.take({ do: "restore", volume: source.name, to: `${to}` })) return false;
+    if (!this.#run.take({ do: "restore", volume, to: `${to}` })) return false;
     const restored = [...volumes.values()].at(-1)!;
-    const mayBeRefused = source.hasLostObject || to === tooEarly;
+    const mayBeRefused = backup.harmed.size > 0 || to === tooEarly;
     const isRefused = () => mayBeRefused && !volumes.has(restored.name);
     const isOver = () => isRefused() || isHealthy(this.#cluster, restored);
-    return this.#run.runUntil(`${source.name} cannot be restored to ${to}`, isOver) &&
+    return this.#run.runUntil(`${volume} cannot be restored to ${to}`, isOver) &&
       (isRefused() || this.#commit(restored) && this.#readAll(restored));
   }
 
-  /** Sets a mark at the tip, and waits until the archiver has stored all marks. */
+  /** Sets a mark at the tip with a right clock, and waits until an audit has found that mark whole. */
   #archive(volume: SimulatedVolume): boolean {
+    const { name, clients } = volume;
     const state = inspect(volume);
-    const last = () => state.context<VolumeContext>("volume").backlog?.at(-1);
-    const isArchived = ({ vdl }: WriterContext) =>
-      last()?.lsn === vdl && state.is("archiver", "idle") &&
-      volume.clients.restorable.periods.at(-1)?.to === last()!.time;
-    return this.#insist(volume, "does not archive its log", isArchived, ({ vdl }) => {
-      if (last()?.lsn === vdl) return;
-      this.#run.take({ do: "mark", volume: volume.name, instance: state.latestWriter });
+    const present = () => uptimeOf(state.context<VolumeContext>("volume").clock ?? []);
+    const before = present();
+    const isMarked = ({ vdl }: WriterContext) =>
+      present() > before && state.context<VolumeContext>("volume").backlog!.at(-1)!.lsn === vdl;
+    const isArchived = (writer: WriterContext) =>
+      isMarked(writer) && state.is(ARCHIVER, "idle") && clients.audited === present() &&
+      !clients.restorable.lost.some((period) => isIn(period, present()));
+    this.#run.take({ do: "set-clock", volume: name, ms: 0 });
+    return this.#insist(volume, "does not archive its log", isArchived, (writer) => {
+      if (isMarked(writer)) this.#run.take({ do: "audit", volume: name, actor: ARCHIVER });
+      else this.#run.take({ do: "mark", volume: name, instance: state.latestWriter });
     });
   }
 

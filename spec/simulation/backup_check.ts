@@ -1,56 +1,60 @@
 /**
- * Checks the backups of simulated volumes, which no trace shows. The pages of a restored volume are
- * compared with the log of its source by `page_check.ts`.
+ * Checks the objects of simulated backups, which no trace shows: what is offered is there, and no archiver
+ * harms the backup of another. `time_check.ts` checks the times, and `page_check.ts` compares the pages of
+ * a restored volume with the log of its source.
  *
  * @module
  */
-import { type BucketObjects, findManifest } from "../../model/hosting/mod.ts";
+import { type BucketObjects, findManifest, nameOfKey } from "../../model/hosting/mod.ts";
 import {
-  ARCHIVER,
   type ArchiverContext,
+  CLONER,
   endOf,
   isIn,
+  type KeyOrder,
+  type Lsn,
   type Manifest,
   type MessageOf,
-  type Period,
+  type ObjectKey,
   periodOf,
   type ProtocolStep,
+  type Restorable,
   type RestoreContext,
   type SegmentContext,
-  type Time,
-  type TimedMark,
-  type VolumeContext,
+  without,
 } from "../../model/protocol/mod.ts";
 import {
   type ClusterEvent,
   type ClusterObserver,
   inspect,
+  type SimulatedBackup,
   type SimulatedVolume,
 } from "../../model/simulation/mod.ts";
 import { getOrAdd } from "../monitor/collections.ts";
 import type { BrokenProperty, SimulatedProperty } from "./properties.ts";
 
-/** What a volume has promised of its backups. */
-interface Promised {
-  readonly marks: TimedMark[];
-  /** The attempts that the archiver has used. */
-  readonly attempts: Set<number>;
-  /** The time that each snapshot has had. Simulated operators use no name twice. */
-  readonly snapshots: Map<string, Time>;
+/** What the archivers of one backup have done and promised. Simulated operators use no name twice. */
+class Promises {
+  /** The names of the objects that were sent, and the actors that have started on the backup. */
+  readonly written = new Set<string>();
+  readonly archivers = new Set<string>();
+  /** The LSNs that each snapshot was given, by the archiver or by its twin. */
+  readonly named = new Map<string, Lsn[]>();
+  /** The snapshots that are confirmed, and those that the operator has ever asked to delete. */
+  readonly confirmed = new Set<string>();
+  readonly deleted = new Set<string>();
+  /** The objects at the first request for each listing. */
+  readonly beforeListings = new Map<string, BucketObjects>();
 }
 
 /** Follows the archivers, the buckets and the restores of all volumes. */
 export class BackupCheck implements ClusterObserver {
   /** The first broken promise. */
   wrong: BrokenProperty | undefined;
-  readonly #promised = new WeakMap<SimulatedVolume, Promised>();
+  readonly #promises = new WeakMap<SimulatedBackup, Promises>();
 
-  #of(volume: SimulatedVolume): Promised {
-    return getOrAdd(
-      this.#promised,
-      volume,
-      () => ({ marks: [], attempts: new Set(), snapshots: new Map() }),
-    );
+  #of(backup: SimulatedBackup): Promises {
+    return getOrAdd(this.#promises, backup, () => new Promises());
   }
 
   #fail({ name }: SimulatedVolume, property: SimulatedProperty, why: string): void {
@@ -58,110 +62,103 @@ export class BackupCheck implements ClusterObserver {
   }
 
   onEvent(event: ClusterEvent): void {
-    if (event.type === "bucket") {
-      this.#checkAnnounced(event.volume, findManifest(event.volume.bucket));
-    }
+    if (event.type !== "bucket" || event.backup.harmed.size > 0) return;
+    const { volume, backup, backup: { objects } } = event;
+    const newest = findManifest(objects);
+    const lacking = newest && lackingIn(objects, newest);
+    if (lacking) this.#fail(volume, "announced-is-whole", `the bucket offers ${lacking}`);
+    const { confirmed, deleted } = this.#of(backup);
+    const gone = confirmed.difference(deleted).values().find((name) => !newest?.snapshots[name]);
+    if (gone) this.#fail(volume, "confirmed-snapshots-stay", `the bucket no longer lists ${gone}`);
   }
 
   onStep(volume: SimulatedVolume, step: ProtocolStep): void {
-    if (volume.options.backup === undefined) return;
-    if (step.machine === "volume") this.#noteMarks(volume, step);
-    if (step.machine === "segment") this.#checkGc(volume, step);
-    if (step.machine === "archiver") this.#checkArchiver(volume, step);
-    if (step.machine === "restore") this.#checkRestore(volume, step);
-  }
-
-  #noteMarks(volume: SimulatedVolume, { before, after }: ProtocolStep): void {
-    const [old = [], now = []] = [before, after].map(({ context }) =>
-      (context as VolumeContext).backlog
-    );
-    const { marks } = this.#of(volume);
-    for (const mark of now.slice(old.length)) {
-      if (mark.time <= (marks.at(-1)?.time ?? 0)) {
-        this.#fail(
-          volume,
-          "time-advances",
-          `the mark at LSN ${mark.lsn} goes back to ${mark.time}`,
-        );
-      }
-      marks.push(mark);
+    const backup = volume.sessions.get(step.actor)?.backup;
+    if (backup === undefined) return;
+    if (step.actor === CLONER) return this.#checkRestore(volume, backup, step);
+    this.#noteRequest(backup, step);
+    this.#checkBacklog(volume, step);
+    for (const message of step.sent) {
+      if (message.type === "put") this.#checkPut(volume, backup, message.key);
+      if (message.type === "leaveBackup") this.#checkLeaving(volume, backup, message);
+      if (message.type === "restorable") this.#checkReport(volume, backup, message, step);
     }
   }
 
-  #checkGc(volume: SimulatedVolume, { actor, event, after }: ProtocolStep): void {
-    if (event.type !== "collect") return;
-    const { heldSince } = inspect(volume).context<ArchiverContext>(ARCHIVER);
-    const passed = this.#of(volume).marks
-      .find(({ time, lsn }) => time >= heldSince && lsn < after.context.collected);
-    if (passed === undefined) return;
-    const why = `${actor} collects the log above LSN ${passed.lsn}, which is not archived`;
-    this.#fail(volume, "gc-waits-for-backup", why);
-  }
-
-  #checkArchiver(volume: SimulatedVolume, { event, before, after, sent }: ProtocolStep): void {
-    const { attempts, snapshots } = this.#of(volume);
-    const now: ArchiverContext = after.context;
-    if (event.type === "snapshot" && event.name in now.snapshots) {
-      getOrAdd(snapshots, event.name, () => now.snapshots[event.name]!.time);
+  #noteRequest(backup: SimulatedBackup, { actor, event, after, sent }: ProtocolStep): void {
+    const { archivers, named, deleted, beforeListings } = this.#of(backup);
+    const { published, life, term, attempt }: ArchiverContext = after.context;
+    archivers.add(actor);
+    if (event.type === "deleteSnapshot") deleted.add(event.name);
+    if (event.type === "snapshot") {
+      getOrAdd(named, event.name, () => []).push(published!.latest.lsn);
     }
-    if (event.type === "backlog" && !before.matches("idle")) {
-      const { length } = event.marks.filter(({ time }) => time >= now.heldSince);
-      if (length > volume.options.backup!.mostMarks) {
-        this.#fail(volume, "backlog-is-bounded", `${length} marks wait for the bucket`);
-      }
-    }
-    for (const { key } of sent.filter((message) => message.type === "put")) {
-      if (attempts.has(key.attempt)) {
-        this.#fail(
-          volume,
-          "key-written-once",
-          `the key of attempt ${key.attempt} is written again`,
-        );
-      }
-      attempts.add(key.attempt);
+    if (sent.some(({ type }) => type === "list")) {
+      getOrAdd(beforeListings, `${life} ${term} ${attempt}`, () => backup.objects);
     }
   }
 
-  #checkAnnounced(volume: SimulatedVolume, newest: Manifest | undefined): void {
-    if (newest === undefined || volume.hasLostObject) return;
-    const { marks, snapshots } = this.#of(volume);
-    const isOffered = (time: Time) => newest.periods.some((period) => isIn(period, time));
-    const times = [
-      ...newest.periods.flatMap(({ from, to }) => [from, to]),
-      ...marks.flatMap(({ time }) => [time - 1, time]).filter(isOffered),
-      ...Object.keys(newest.snapshots).map((name) => snapshots.get(name)!),
-    ];
-    const lacking = times.find((time) => !isWhole(volume.bucket, time));
-    if (lacking === undefined) return;
-    this.#fail(
-      volume,
-      "announced-is-whole",
-      `the bucket offers time ${lacking}, and lacks an object`,
-    );
+  #checkBacklog(volume: SimulatedVolume, { event, before, after }: ProtocolStep): void {
+    if (event.type !== "backlog" || before.matches("idle")) return;
+    const { length } = event.marks.filter(({ uptime }) => uptime >= after.context.heldSince);
+    if (length <= volume.options.backup!.mostMarks) return;
+    this.#fail(volume, "backlog-is-bounded", `${length} marks wait for the bucket`);
   }
 
-  #checkRestore(volume: SimulatedVolume, { after, sent }: ProtocolStep): void {
-    const source = volume.restoredFrom!;
-    const { order: { to }, restorable, time }: RestoreContext = after.context;
-    for (const message of sent) {
-      if (message.type === "refused") this.#checkRefusal(source, message, time);
-      if (message.type === "forked") this.#checkFilled(volume, after.context);
-      if (message.type !== "provision") continue;
-      const { marks, snapshots } = this.#of(source);
-      const { periods } = restorable!;
-      const wanted = to.snapshot ? snapshots.get(to.snapshot)! : to.time ?? periods.at(-1)!.to;
-      const { lsn } = marks.findLast((mark) => mark.time <= wanted) ?? {};
-      if (lsn !== message.point.at) {
-        const why =
-          `time ${wanted} is restored up to LSN ${message.point.at}, and not up to ${lsn}`;
-        this.#fail(source, "exact-restore", why);
-      } else if (!to.snapshot && wanted < periods.at(-1)!.to - source.options.backup!.retention) {
-        this.#fail(
-          source,
-          "exact-restore",
-          `time ${wanted} is restored, which is past the retention`,
-        );
-      }
+  #checkPut(volume: SimulatedVolume, backup: SimulatedBackup, key: ObjectKey): void {
+    const { written } = this.#of(backup);
+    if (written.has(nameOfKey(key))) {
+      this.#fail(volume, "key-written-once", `the key of attempt ${key.attempt} is written again`);
+    }
+    written.add(nameOfKey(key));
+  }
+
+  #checkLeaving(
+    volume: SimulatedVolume,
+    backup: SimulatedBackup,
+    { why }: MessageOf<"leaveBackup">,
+  ) {
+    if (why === "rival" ? this.#of(backup).archivers.size > 1 : backup.harmed.size > 0) return;
+    this.#fail(volume, "backup-is-kept", `the archiver leaves without a cause, and says "${why}"`);
+  }
+
+  /** An audit need not notice what has happened to the bucket since it began, nor any old damage. */
+  #checkReport(
+    volume: SimulatedVolume,
+    backup: SimulatedBackup,
+    { restorable }: MessageOf<"restorable">,
+    { event, before }: ProtocolStep,
+  ): void {
+    const { confirmed, archivers, beforeListings } = this.#of(backup);
+    const { life, term, attempt, audited }: ArchiverContext = before.context;
+    const isAudit = event.type === "listed";
+    const earlier = beforeListings.get(`${life} ${term} ${attempt}`) ?? {};
+    const lacking = isAudit && lackingIn({ ...earlier, ...backup.objects }, restorable);
+    if (lacking) this.#fail(volume, "losses-are-noticed", `the archiver offers ${lacking}`);
+    const hasLoss = restorable.lost.length > 0 ||
+      Object.values(restorable.snapshots).some(({ isLost }) => isLost);
+    if (hasLoss && backup.harmed.size === 0 && archivers.size === 1) {
+      this.#fail(volume, "backup-is-kept", "the archiver reports a loss, and nothing is lost");
+    }
+    for (const [name, { key }] of Object.entries(restorable.snapshots)) {
+      confirmed.add(name);
+      if (name in audited.snapshots) continue;
+      const intact = { ...intactIn(earlier), ...intactIn(backup.objects) };
+      if (isAudit && hasAllOf(intact, manifestAt(intact, key))) continue;
+      this.#fail(volume, "losses-are-noticed", `${name} is confirmed, and was not found whole`);
+    }
+  }
+
+  #checkRestore(volume: SimulatedVolume, backup: SimulatedBackup, step: ProtocolStep): void {
+    const context: RestoreContext = step.after.context;
+    const { snapshot } = context.order.to;
+    for (const message of step.sent) {
+      if (message.type === "refused") this.#checkRefusal(volume, backup, message, context);
+      if (message.type === "forked") this.#checkFilled(volume, context);
+      if (message.type !== "provision" || snapshot === undefined) continue;
+      if (this.#of(backup).named.get(snapshot)?.includes(message.point.at)) continue;
+      const why = `${snapshot} is restored up to LSN ${message.point.at}, where it was not taken`;
+      this.#fail(volume, "exact-restore", why);
     }
   }
 
@@ -174,26 +171,64 @@ export class BackupCheck implements ClusterObserver {
     if (short) this.#fail(volume, "exact-restore", `${short} counts as filled, and lacks a record`);
   }
 
-  /** A restore may outlast the grace of its time, or lose its snapshot to the operator. */
-  #checkRefusal(source: SimulatedVolume, { reason }: MessageOf<"refused">, time?: Time): void {
-    if (reason !== "gap" && reason !== "object" || source.hasLostObject) return;
-    const { periods: [{ from }] } = findManifest(source.bucket) as Manifest & { periods: [Period] };
-    if (time! < from - source.options.backup!.grace) return;
-    this.#fail(source, "expiry-spares-restores", `the restore to time ${time} lacks an object`);
+  /** A restore may outlast the grace of its time, lose its snapshot to the operator, or need a harmed object. */
+  #checkRefusal(
+    volume: SimulatedVolume,
+    { objects, harmed }: SimulatedBackup,
+    { reason, restorable, object }: MessageOf<"refused">,
+    { goal }: RestoreContext,
+  ): void {
+    if (reason === "silence" || reason === "target" && (restorable || !object)) return;
+    const spared = Object.fromEntries(
+      Object.entries(objects).filter(([name]) => !harmed.has(name)),
+    );
+    const newest = findManifest(spared);
+    if (reason === "target") {
+      const isOlder = ({ key }: { key: ObjectKey }) =>
+        key.kind === "manifest" && key.life === object!.key.life &&
+        key.attempt < object!.key.attempt;
+      if (!Object.values(spared).some(isOlder)) return;
+      return this.#fail(volume, "harm-stays-local", "one damaged manifest refuses every restore");
+    }
+    if (goal === undefined || newest === undefined) return;
+    if (harmed.size === 0 && goal.uptime >= newest.earliest - volume.options.backup!.grace) {
+      this.#fail(volume, "expiry-spares-restores", `uptime ${goal.uptime} lacks an object`);
+    } else if (isWhole(spared, goal) && (!object || !harmed.has(nameOfKey(object.key)))) {
+      this.#fail(volume, "harm-stays-local", `uptime ${goal.uptime} is whole, and is refused`);
+    }
   }
 }
 
-/** Does a bucket have the manifest of a time, and all that it needs? */
-function isWhole(bucket: BucketObjects, time: Time): boolean {
-  const manifest = findManifest(bucket, time);
-  return manifest !== undefined && isIn(periodOf(manifest.marks), time) &&
-    hasAllOf(bucket, manifest);
+const intactIn = (objects: BucketObjects): BucketObjects =>
+  Object.fromEntries(Object.entries(objects).filter(([, { isDamaged }]) => !isDamaged));
+
+/** Names an uptime or a snapshot that is offered as whole, and lacks an object. */
+function lackingIn(objects: BucketObjects, { periods, lost, snapshots }: Restorable) {
+  const edges = Object.values(objects).flatMap(({ key }) => [key.uptime - 1, key.uptime]);
+  for (const period of periods.flatMap((one) => without(one, lost))) {
+    const uptimes = new Set([period.from, period.to, ...edges.filter((one) => isIn(period, one))]);
+    const lacking = uptimes.values().find((uptime) => !isWhole(objects, { ...period, uptime }));
+    if (lacking !== undefined) return `uptime ${lacking}, which lacks an object`;
+  }
+  const [name] = Object.entries(snapshots)
+    .find(([, { key, isLost }]) => !isLost && !hasAllOf(objects, manifestAt(objects, key))) ?? [];
+  return name && `snapshot ${name}, which lacks an object`;
 }
 
-/** Does a bucket have the parts of a manifest, and the manifests that it continues, with theirs? */
-function hasAllOf(bucket: BucketObjects, { parts, previous }: Manifest): boolean {
-  if (!parts.every(({ key }) => key.attempt in bucket)) return false;
-  if (previous === undefined) return true;
-  const earlier = bucket[previous.attempt];
-  return earlier !== undefined && "manifest" in earlier && hasAllOf(bucket, earlier.manifest);
+/** Does a backup have the manifest of an uptime, and all that it needs? */
+function isWhole(objects: BucketObjects, goal: KeyOrder): boolean {
+  const manifest = findManifest(objects, goal);
+  return hasAllOf(objects, manifest) && isIn(periodOf(manifest!.marks), goal.uptime);
+}
+
+function manifestAt(objects: BucketObjects, key: ObjectKey): Manifest | undefined {
+  const object = objects[nameOfKey(key)];
+  return object && "manifest" in object ? object.manifest : undefined;
+}
+
+/** Does a backup have the parts of a manifest, and the manifests that it continues, with theirs? */
+function hasAllOf(objects: BucketObjects, manifest: Manifest | undefined): boolean {
+  if (!manifest?.parts.every(({ key }) => nameOfKey(key) in objects)) return false;
+  return manifest.previous === undefined ||
+    hasAllOf(objects, manifestAt(objects, manifest.previous));
 }

@@ -28,8 +28,8 @@ const oneOf = fc.constantFrom;
 const PLAIN = { noNullPrototype: true };
 
 const backups = fc.record({
-  retention: oneOf(30, 100, 1000),
-  grace: oneOf(0, 20),
+  retention: oneOf(3000, 10_000, 100_000),
+  grace: oneOf(0, 2000),
   mostMarks: oneOf(6, 20, 100),
   mostManifests: oneOf(2, 4, 50),
 }, PLAIN);
@@ -54,6 +54,9 @@ const features = fc.record({
   outage: oneOf(30, 120, 500),
 }, PLAIN);
 
+/** The faults that need backups. */
+const OF_BACKUPS: readonly string[] = ["restore", "bucket", "clock", "twin"];
+
 /** Each fault at one of some rates, or not at all. Unit: attempts per 10,000 steps. */
 function ratesAmong(low: number, high: number): fc.Arbitrary<Plan["rates"]> {
   const choicesFor = (fault: Fault) => {
@@ -63,7 +66,7 @@ function ratesAmong(low: number, high: number): fc.Arbitrary<Plan["rates"]> {
     // Going forward needs a backtrack before it, and a family needs several clones.
     if (fault === "backtrack" || fault === "clone") return [0, 0, 0, 0, high, 3 * high];
     if (fault === "restore") return [0, high, high, high, 3 * high];
-    if (fault === "bucket") return [0, 0, low, high];
+    if (OF_BACKUPS.includes(fault)) return [0, 0, high, 3 * high];
     const isCentral = fault === "failover" || fault === "replacement";
     return isCentral ? [0, 0, low, high] : [0, 0, 0, 0, 0, 0, low, high];
   };
@@ -115,11 +118,10 @@ function plansOf(kind: fc.Arbitrary<Required<Pick<Plan, "rates" | "steps">>>): f
   });
 }
 
-/** Only a volume with backups has restores, and a bucket. */
 function withPossibleFaults<Drawn extends Plan>(plan: Drawn): Drawn {
   if (backupOf(plan)) return plan;
-  const { restore: _restore, bucket: _bucket, ...rates } = plan.rates;
-  return { ...plan, backup: undefined, rates };
+  const rates = Object.entries(plan.rates).filter(([fault]) => !OF_BACKUPS.includes(fault));
+  return { ...plan, backup: undefined, rates: Object.fromEntries(rates) };
 }
 
 /** An operation of a larger system takes more steps, so its run is longer, with as many faults. */

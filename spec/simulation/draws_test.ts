@@ -20,7 +20,7 @@ const FEATURES: Readonly<Record<string, (plan: Plan) => unknown>> = {
 };
 
 /** Backups need cold logs, which have no tail segments. Only six full segments can give up an AZ. */
-const EXCLUSIVE = ["cold logs", "backups", "resize", "restore", "bucket"]
+const EXCLUSIVE = ["cold logs", "backups", "resize", "restore", "bucket", "clock", "twin"]
   .map((other) => `tails and ${other}`);
 
 it("every pair of features and faults that can meet does so in the first 100 seeds of the swarm", () => {

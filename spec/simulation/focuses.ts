@@ -81,7 +81,10 @@ const MEMBERS: Focus = {
 /** The bucket gets requests late, and its answers are lost, while the volume goes on. */
 const BACKUPS: Focus = {
   isIn: ({ backup }) => backup !== undefined,
-  messages: ["mark", "backlog", "tellRun", "tellChunk", "part", "put", "stored", "remove", "got"],
+  messages: [
+    ...["mark", "backlog", "tellRun", "tellChunk", "part", "put", "stored"] as const,
+    ...["list", "listed", "remove", "got"] as const,
+  ],
   usual: [["store", "last"], ["put", "late"], ["stored", "late"]],
 };
 

@@ -20,11 +20,22 @@ export const SIMULATED_PROPERTIES = {
   "marks-of-one-branch": "The marks that a volume offers lie on one branch of its log.",
   "right-writer": "A failover promotes one replica of the highest priority in a new epoch, and " +
     "the endpoints follow.",
-  "time-advances": "Each mark has a later time than the mark before it.",
+  "time-is-evidence": "A restorable time has the state of that true time, unless no record can " +
+    "reveal that the clock was wrong.",
+  "evident-times-restore": "Each time within the retention is restorable if marks with a right " +
+    "clock show its state. A wrong clock spoils no later time, and expires nothing.",
   "gc-waits-for-backup": "A segment collects only a log that the archiver has stored or given up.",
   "backlog-is-bounded": "No more marks hold back garbage collection than the limit allows.",
   "key-written-once": "An archiver writes no key twice.",
   "announced-is-whole": "Each time and each snapshot that a bucket offers has all its objects.",
+  "losses-are-noticed":
+    "After an audit, an archiver offers nothing that lacks an object. Only an " +
+    "audit confirms a snapshot, and only if no object of it is damaged.",
+  "confirmed-snapshots-stay":
+    "A bucket lists a confirmed snapshot until the operator deletes it, " +
+    "whatever a copy of the archiver does.",
+  "backup-is-kept": "An archiver leaves its backup, or reports a loss, only for a cause.",
+  "harm-stays-local": "A lost or damaged object refuses only the restores that need it.",
   "exact-restore": "A restore goes to the mark that was asked for, and stays within the window.",
   "expiry-spares-restores": "Expiry deletes no object of a restore that is within its grace.",
 } as const;

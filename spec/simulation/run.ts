@@ -33,6 +33,7 @@ import { LeaseCheck } from "./lease_check.ts";
 import { OperatorCheck } from "./operator_check.ts";
 import { PageCheck } from "./page_check.ts";
 import { Recorder } from "./recorder.ts";
+import { TimeCheck } from "./time_check.ts";
 
 /** How a run is checked. */
 export interface RunOptions {
@@ -86,6 +87,7 @@ export class CheckedRun {
   readonly #hidden = new HiddenCheck(this.#pages);
   readonly #baselines = new BaselineCheck();
   readonly #backups = new BackupCheck();
+  readonly #times = new TimeCheck();
   readonly #guards = new GuardWatch();
   #scheduler: Scheduler | undefined;
   #stall: Failure | undefined;
@@ -107,8 +109,7 @@ export class CheckedRun {
     const mutate = (machine: Machine) => this.#guards.watch(planted(machine));
     this.#plan = plan;
     const observers: ClusterObserver[] = [recorder, this.#pages, this.#operator, this.#baselines];
-    observers.push(this.#backups);
-    observers.push(this.#leases, this.#hidden);
+    observers.push(this.#backups, this.#times, this.#leases, this.#hidden);
     if (rules) observers.push(this.#tie);
     if (observer) observers.push(observer);
     this.cluster = new SimulatedCluster({ ...options, mutate }, {
@@ -129,7 +130,8 @@ export class CheckedRun {
   /** A failure that no trace shows: a broken rule of the proof, a wrong result, or a stall. */
   get otherFailure(): Failure | undefined {
     return this.#tie.broken ?? this.#pages.wrong ?? this.#operator.wrong ?? this.#baselines.wrong ??
-      this.#backups.wrong ?? this.#leases.wrong ?? this.#hidden.wrong ?? this.#stall;
+      this.#backups.wrong ?? this.#times.wrong ?? this.#leases.wrong ?? this.#hidden.wrong ??
+      this.#stall;
   }
 
   /** How often each invariant was triggered, by its code. */

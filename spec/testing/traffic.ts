@@ -22,7 +22,7 @@ import { messagesOf } from "../refinement/observable_system.ts";
  * timers. Events that only make a machine send a message (`tell…`, `askFor…`) are not listed.
  */
 const ENVIRONMENT: Readonly<Record<string, string>> = {
-  // A writer's `mark` gets its time from the host, on the way.
+  // A writer's `mark` gets its reading from the host, on the way.
   volume: "create raiseEpoch backtrack retain mark delete",
   // `ack` and `gossip` messages are queued in the state of the sending segment: see `network.ts`.
   writer: "open submit allocate undo trim depose miss ack",
@@ -40,7 +40,7 @@ const ENVIRONMENT: Readonly<Record<string, string>> = {
     `add remove attend write takeOver halt run ${CLUSTER_TASKS.join(" ")}`,
   instance: "settle",
   clock: "tick mark",
-  archiver: "poll timeout snapshot",
+  archiver: "mount poll timeout snapshot",
   restore: "restore resend",
   // A search knows a segment of a clone by another name than the fork point does.
   clone: "begin forked",

@@ -2,7 +2,7 @@
  * The backups of one volume in an object store: the names and the bytes of their objects. It answers the
  * requests that `model/protocol/messages.ts` lists for a bucket, and decides nothing.
  *
- * An object is `BACKUP/manifests/KEY` or `BACKUP/parts/KEY`: a BLAKE2b of its name and its body, and then
+ * An object is `BACKUP/KINDs/KEY`, such as a part in `BACKUP/parts`: a BLAKE2b of its name and its body, and then
  * the body in CBOR. `BACKUP` is the volume's name with a random end, because a clone reuses LSNs.
  *
  * @module
@@ -11,11 +11,14 @@ import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import {
   type BucketRequest,
+  isIn,
+  type KeyOrder,
   type Manifest,
+  type MessageOf,
   type ObjectKey,
   type Part,
   type Period,
-  type Time,
+  runsOfKeys,
   type UnreadableObject,
 } from "../../../model/protocol/mod.ts";
 import { decode, encodeBriefly } from "../encoding.ts";
@@ -30,19 +33,27 @@ const SUM_BYTES = 64;
 /** How many objects stay in memory. The six segments of a group ask for a part at about the same time. */
 const CACHED = 16;
 
+/** How many objects an audit reads at once. */
+const READERS = 8;
+
 /** A store lists names in ascending order only, so the numbers in a name count down from here. */
 const TOP = 10 ** 14 - 1;
 
 const countedDown = (number: number) => `${TOP - number}`.padStart(`${TOP}`.length, "0");
 
-function keyNamed(kind: ObjectKey["kind"], name: string): ObjectKey {
-  const [time, attempt, life = ""] = name.split("-");
-  return { kind, time: TOP - Number(time), attempt: TOP - Number(attempt), life };
+const KEY_NAME = /^(\d{14})-(\d{14})-(\d{14})-(\w+)$/;
+
+/** The key of an object's name. Undefined for a file that is not ours. */
+function keyNamed(kind: ObjectKey["kind"], name: string): ObjectKey | undefined {
+  const [, ...fields] = KEY_NAME.exec(name) ?? [];
+  const [term = 0, uptime = 0, attempt = 0] = fields.map((text) => TOP - Number(text));
+  return fields[3] === undefined ? undefined : { kind, term, uptime, attempt, life: fields[3] };
 }
 
 /** The name of an object in its store. */
-export function nameOfObject(backup: string, { kind, time, attempt, life }: ObjectKey): string {
-  return `${backup}/${kind}s/${countedDown(time)}-${countedDown(attempt)}-${life}`;
+export function nameOfObject(backup: string, key: ObjectKey): string {
+  const { kind, term, uptime, attempt, life } = key;
+  return `${backup}/${kind}s/${[term, uptime, attempt].map(countedDown).join("-")}-${life}`;
 }
 
 /** The volume of a name of backups. Undefined for any other name. */
@@ -58,6 +69,10 @@ export class BackupObjects {
   readonly #store: ObjectStore;
   readonly #backup: string;
   readonly #cache = new Map<string, Promise<Body | UnreadableObject>>();
+  /** The listing that was asked for last, and the objects that it has found intact so far. */
+  #listing:
+    | { name: string; intact: Set<string>; answer?: Promise<ObjectKey[]> | undefined }
+    | undefined;
 
   constructor(store: ObjectStore, backup: string) {
     this.#store = store;
@@ -73,17 +88,25 @@ export class BackupObjects {
     switch (request.type) {
       case "put": {
         const { key } = request;
-        const object = "part" in request ? { part: request.part } : { manifest: request.manifest };
+        const object = "part" in request
+          ? { part: request.part }
+          : "manifest" in request && { manifest: request.manifest };
         await this.#write(key, { ...object, ...pieces && { pieces } });
         return { event: { type: "stored", key, ...object } };
       }
       case "get":
         return await this.#get(request.key, request.segment);
       case "find":
-        return await this.#find(request.time);
+        return await this.#find(request.upto);
+      case "list": {
+        const { term, attempt } = request;
+        return {
+          event: { type: "listed", term, attempt, runs: runsOfKeys(await this.#list(request)) },
+        };
+      }
       case "remove":
-        await this.#remove(request.period);
-        return { event: { type: "removed", period: request.period } };
+        await this.#remove(request.attempts);
+        return { event: { type: "removed", attempts: request.attempts } };
     }
   }
 
@@ -113,30 +136,64 @@ export class BackupObjects {
     return { event: { type: "got", key, part: body.part, segment }, pieces: body.pieces };
   }
 
-  async #find(time: Time | undefined): Promise<PackedMessage> {
-    const found = { type: "found", ...time !== undefined && { time } } as const;
-    for await (const key of this.#keysUpTo("manifest", time ?? TOP)) {
+  async #find(upto: KeyOrder | undefined): Promise<PackedMessage> {
+    let found: MessageOf<"found"> = { type: "found", ...upto && { upto } };
+    const start = upto && `${countedDown(upto.term)}-${countedDown(upto.uptime)}`;
+    for await (const key of this.#keys("manifest", start)) {
+      if (upto && key.term !== upto.term) break;
+      if (upto && key.attempt > upto.attempt) continue;
       const body = await this.#read(key);
       if ("manifest" in body) return { event: { ...found, manifest: body.manifest } };
-      return { event: { type: "got", key, flaw: "flaw" in body ? body.flaw : "damaged" } };
+      found = { damaged: key, ...found };
     }
     return { event: found };
   }
 
+  /** A listing may outlast the archiver's timeout, or fail halfway. A repeated request goes on with it. */
+  async #list({ term, attempt, reads }: MessageOf<"list">): Promise<ObjectKey[]> {
+    const name = `${term} ${attempt}`;
+    const listing = this.#listing?.name === name
+      ? this.#listing
+      : { name, intact: new Set<string>() };
+    this.#listing = listing;
+    listing.answer ??= this.#keysBut(reads, listing.intact).finally(() =>
+      listing.answer = undefined
+    );
+    return await listing.answer;
+  }
+
+  /** All keys, but for those of `reads` whose objects are damaged. */
+  async #keysBut(reads: readonly Period[], intact: Set<string>): Promise<ObjectKey[]> {
+    const kinds = ["claim", "manifest", "part"] as const;
+    const keys = (await Promise.all(kinds.map((kind) => Array.fromAsync(this.#keys(kind))))).flat();
+    const unread = keys.filter((key) =>
+      reads.some((attempts) => isIn(attempts, key.attempt)) && !intact.has(nameOfObject("", key))
+    ).values();
+    const damaged = new Set<ObjectKey>();
+    const reader = async () => {
+      for (const key of unread) {
+        if ("flaw" in await this.#read(key)) damaged.add(key);
+        else intact.add(nameOfObject("", key));
+      }
+    };
+    await Promise.all(Array.from({ length: READERS }, reader));
+    return keys.filter((key) => !damaged.has(key));
+  }
+
   /** Manifests go first, so that none outlives its parts. */
-  async #remove({ from, to }: Period): Promise<void> {
+  async #remove(attempts: Period): Promise<void> {
     for (const kind of ["manifest", "part"] as const) {
-      for await (const key of this.#keysUpTo(kind, to)) {
-        if (key.time < from) break;
-        await this.#store.delete(nameOfObject(this.#backup, key));
+      for await (const key of this.#keys(kind)) {
+        if (isIn(attempts, key.attempt)) await this.#store.delete(nameOfObject(this.#backup, key));
       }
     }
   }
 
-  /** The keys of one kind up to a time, newest first. */
-  async *#keysUpTo(kind: ObjectKey["kind"], time: Time): AsyncGenerator<ObjectKey> {
-    for await (const name of this.#store.list(`${this.#backup}/${kind}s`, countedDown(time))) {
-      if (/^\d+-\d+-\w+$/.test(name)) yield keyNamed(kind, name);
+  /** The keys of one kind whose names sort after `start`, the last key first. */
+  async *#keys(kind: ObjectKey["kind"], start?: string): AsyncGenerator<ObjectKey> {
+    for await (const name of this.#store.list(`${this.#backup}/${kind}s`, start)) {
+      const key = keyNamed(kind, name);
+      if (key !== undefined) yield key;
     }
   }
 }

@@ -3,12 +3,21 @@
  *
  * @module
  */
-import type {
-  MessageOf,
-  Period,
-  Restorable,
-  RestoreOrder,
-  Time,
+import {
+  type ClockRecord,
+  isIn,
+  knownTimes,
+  type MessageOf,
+  type ObjectKey,
+  type Period,
+  type Restorable,
+  restorableTimes,
+  type RestoreOrder,
+  shownIn,
+  type Snapshot,
+  type Time,
+  timeOf,
+  without,
 } from "../../../model/protocol/mod.ts";
 import type { BackupPlace } from "../directory.ts";
 import { nameOfObject } from "./bucket.ts";
@@ -16,50 +25,115 @@ import { nameOfObject } from "./bucket.ts";
 /** A time in ISO 8601. */
 export const timeText = (time: Time): string => new Date(time).toISOString();
 
-/** The restorable times. */
+/** The most periods that a sentence names. */
+const MOST_PERIODS = 4;
+
+/** Some times. Of many periods, only the first and the latest are named. */
 export function periodsText(periods: readonly Period[]): string {
-  return periods.map(({ from, to }) => `from ${timeText(from)} to ${timeText(to)}`).join(", and ");
+  const texts = periods.map(({ from, to }) => `from ${timeText(from)} to ${timeText(to)}`);
+  const omitted = texts.length - MOST_PERIODS;
+  if (omitted > 1) texts.splice(1, omitted, `in ${omitted} more periods`);
+  return texts.join(", and ") || "at no time";
 }
 
-/** The backups of one volume. They offer nothing if their last manifest is absent or damaged. */
+/** A snapshot, and whether it can be restored. */
+export const snapshotText = (name: string, { time, isLost }: Snapshot): string =>
+  `${name} at ${timeText(time)}${isLost ? " is lost: the bucket lacks some of its objects" : ""}`;
+
+/** What a backup cannot restore although it should, a sentence each. `now` is the present time. */
+export function warningsAbout(
+  { periods, lost, clock, snapshots }: Restorable,
+  now: Time,
+): string[] {
+  const overlaps = (a: Period) => periods.some((b) => a.from <= b.to && b.from <= a.to);
+  const known = knownTimes(clock, now);
+  const doubtful = clock.filter(overlaps).flatMap((stretch) =>
+    without(shownIn(stretch), known.filter((one) => one.stretch === stretch))
+  );
+  const gone = lost.filter(overlaps)
+    .map(({ from, to }) => ({ from: timeOf(clock, from), to: timeOf(clock, to) }));
+  const names = Object.keys(snapshots).filter((name) => snapshots[name]!.isLost);
+  return [
+    ...gone.length > 0 ? [`The bucket has lost objects of the times ${periodsText(gone)}.`] : [],
+    ...names.map((name) => `The bucket has lost objects of the snapshot ${name}.`),
+    ...doubtful.length > 0
+      ? [`The clock may have been wrong ${periodsText(doubtful)}, so those times are refused.`]
+      : [],
+  ];
+}
+
+/** One backup in a bucket, by its last manifest that can be read. `damaged` is a later manifest. */
 export interface BackupOffer {
   readonly name: string;
   readonly restorable: Restorable | undefined;
+  readonly damaged: ObjectKey | undefined;
 }
 
-/** The restorable times and the snapshots of some volumes. */
-export function offerLines(offers: readonly BackupOffer[]): string[] {
-  return offers.flatMap(({ name, restorable }) => [
-    `${name}  ${restorable ? periodsText(restorable.periods) : "has no readable backup"}`,
+/** The restorable times and the snapshots of some backups. */
+export function offerLines(offers: readonly BackupOffer[], now: Time): string[] {
+  return offers.flatMap(({ name, restorable, damaged }) => [
+    `${name}  ${
+      restorable
+        ? periodsText(restorableTimes(restorable, now))
+        : "has no manifest that this version can read"
+    }`,
     ...Object.entries(restorable?.snapshots ?? {})
-      .map(([snapshot, { time }]) => `  snapshot ${snapshot} at ${timeText(time)}`),
+      .map(([snapshot, taken]) => `  snapshot ${snapshotText(snapshot, taken)}`),
+    ...damaged ? ["  Its last manifest is damaged."] : [],
   ]);
 }
 
+/**
+ * Why a record of the clock does not show the state at a time, if the clock has shown that time. The
+ * sentence names the targets that need no clock.
+ */
+export function doubtAbout(time: Time, clock: ClockRecord, now: Time): string | undefined {
+  if (knownTimes(clock, now).some((known) => isIn(known, time))) return undefined;
+  const targets = clock.filter((stretch) => isIn(shownIn(stretch), time))
+    .map(({ offset }) => `@${time - offset}`);
+  if (targets.length === 0) return undefined;
+  return targets.length > 1
+    ? `the clock has shown ${timeText(time)} more than once; those states are ${
+      targets.join(" and ")
+    }`
+    : `the clock may have been wrong at ${timeText(time)}; the state that it has dated so is ${
+      targets[0]
+    }`;
+}
+
 /** The request that was refused. `error` says why the bucket has failed last. */
-interface Asked {
+interface Asked extends Pick<RestoreOrder, "to" | "now"> {
   readonly from: BackupPlace;
-  readonly to: RestoreOrder["to"];
   readonly error?: string | undefined;
 }
 
 /** The reason for a refusal, in one sentence. */
-export function refusalText(refusal: MessageOf<"refused">, { from, to, error }: Asked): string {
+export function refusalText(refusal: MessageOf<"refused">, asked: Asked): string {
   const { reason, restorable, object } = refusal;
+  const { from, error } = asked;
   if (reason === "name") return "there is already a volume of that name";
   if (reason === "silence") return error ?? "no write quorum of the new storage nodes answers";
-  if (object !== undefined) {
-    return `${from.bucket}/${nameOfObject(from.name, object.key)} is ${object.flaw}`;
+  const flaw = object && `${from.bucket}/${nameOfObject(from.name, object.key)} is ${object.flaw}`;
+  if (reason === "target" && restorable) {
+    return [flaw, whyNotOffered(restorable, asked)].filter(Boolean).join("; without it, ");
   }
+  if (flaw !== undefined) return flaw;
   if (reason === "gap") return `${from.bucket}/${from.name} lacks the manifest of that time`;
-  if (restorable === undefined) return `${from.name} has no whole backup yet`;
+  return `${from.name} has no manifest that this version can read`;
+}
+
+function whyNotOffered(restorable: Restorable, { from, to, now }: Asked): string {
   if (to.snapshot !== undefined) {
     const names = Object.keys(restorable.snapshots);
     const others = names.length > 0 ? `; its snapshots are ${names.join(", ")}` : "";
     return `${from.name} has no snapshot ${to.snapshot}${others}`;
   }
-  const isLate = to.time! > restorable.periods.at(-1)!.to;
-  return `${timeText(to.time!)} is not restorable: ${from.name} is backed up ${
-    periodsText(restorable.periods)
-  }${isLate ? "; --to latest goes to the end of that" : ""}`;
+  const times = restorableTimes(restorable, now);
+  const offer = `${from.name} is restorable ${periodsText(times)}`;
+  if (to.time === undefined) return to.uptime ? `@${to.uptime} is not restorable: ${offer}` : offer;
+  const isLate = to.time > (times.at(-1)?.to ?? Infinity);
+  return doubtAbout(to.time, restorable.clock, now) ??
+    `${timeText(to.time)} is not restorable: ${offer}${
+      isLate ? "; --to latest goes to the end of that" : ""
+    }`;
 }

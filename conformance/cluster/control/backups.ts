@@ -9,12 +9,13 @@ import {
   type BackupLimits,
   BUCKET,
   type BucketRequest,
+  type Group,
   inVolume,
   type Message,
   type MessageOf,
-  type ObjectKey,
-  type Restorable,
+  type PgId,
   type SegmentId,
+  type Uptime,
   type VolumeId,
 } from "../../../model/protocol/mod.ts";
 import { BackupObjects } from "../backup/bucket.ts";
@@ -38,6 +39,22 @@ export function backupLimits(retention: number): BackupLimits {
   return { retention: ms, grace: Math.min(ms, HOUR), mostMarks: 900, mostManifests: 1000 };
 }
 
+/**
+ * How often each archiver audits its bucket, unless the retention is shorter. Unit: milliseconds.
+ */
+export const AUDIT_MS = 300_000;
+
+/** What the control plane keeps about the backup of a volume, also once that volume is deleted. */
+export interface BackupEntry {
+  /** The name of the backup in the cluster's bucket, and the name and the first groups of its volume. */
+  readonly name: string;
+  readonly volume: string;
+  readonly groups: Readonly<Record<PgId, Group>>;
+  /** The backups that the volume has had to leave, each with its uptime then. */
+  readonly former:
+    readonly (Omit<MessageOf<"leaveBackup">, "type"> & { name: string; uptime: Uptime })[];
+}
+
 /** How far a restore has come. */
 export interface RestoreProgress {
   /** The share of its parts that each segment has, from 0 to 1. */
@@ -50,7 +67,7 @@ export interface RestoreProgress {
 /** The buckets of all volumes. Nothing here is saved, because the machines repeat themselves. */
 export class BackupCarrier {
   /** What each archiver has said last. */
-  readonly restorable = new Map<VolumeId, Restorable>();
+  readonly reports = new Map<VolumeId, MessageOf<"restorable">>();
   /** The restores that this process has seen, also those that were refused. */
   readonly restores = new Map<VolumeId, RestoreProgress>();
   /** Why the last request of an archiver or a restore has failed, by `VOLUME/ACTOR`. */
@@ -73,34 +90,26 @@ export class BackupCarrier {
   request(from: ActorId, place: BackupPlace, request: BucketRequest, pieces?: readonly Piece[]) {
     const { volume, actor } = from;
     const sender = inVolume(volume, actor);
-    const bucket = this.#buckets.get(sender) ?? this.#open(place);
+    const bucket = this.#buckets.get(sender) ??
+      new BackupObjects(this.#platform.openBucket(place.bucket), place.name);
     this.#buckets.set(sender, bucket);
     this.#waiting.push(async () => {
       const answer = await bucket.serve(request, pieces).catch((error: Error) => error);
+      if (this.#buckets.get(sender) !== bucket) return;
       if (answer instanceof Error) {
         this.#errors.set(sender, answer.message);
         return;
       }
-      if (this.#buckets.get(sender) !== bucket) return;
       this.#errors.delete(sender);
       this.#deliver({ volume, actor, from: BUCKET, ...answer });
     });
   }
 
-  /** Is an object known to be missing or damaged? False if the bucket does not answer. */
-  async lacks(place: BackupPlace, key: ObjectKey): Promise<boolean> {
-    const answer = await this.#open(place).serve({ type: "get", key }).catch(() => undefined);
-    return answer !== undefined && "flaw" in answer.event;
-  }
-
-  /** Forgets the backups of a volume, which goes on under another name. */
+  /** Forgets the backups of a volume, which goes on under another name, or is gone. */
   forget(volume: VolumeId): void {
-    this.restorable.delete(volume);
+    this.reports.delete(volume);
+    this.#errors.delete(inVolume(volume, ARCHIVER));
     this.#buckets.delete(inVolume(volume, ARCHIVER));
-  }
-
-  #open({ bucket, name }: BackupPlace): BackupObjects {
-    return new BackupObjects(this.#platform.openBucket(bucket), name);
   }
 
   /** Sends the requests of a turn. */
@@ -110,9 +119,7 @@ export class BackupCarrier {
 
   /** Takes a message to the operator. */
   onMessage({ volume, actor }: ActorId, message: Message): void {
-    if (message.type === "restorable") {
-      this.restorable.set(volume, { periods: message.periods, snapshots: message.snapshots });
-    }
+    if (message.type === "restorable") this.reports.set(volume, message);
     const progress = this.restores.get(volume);
     if (progress === undefined) return;
     if (message.type === "filling") progress.shares[message.segment] = message.done / message.of;

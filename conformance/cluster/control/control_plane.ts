@@ -8,7 +8,7 @@ import type { Machine } from "../../../checker/mod.ts";
 import {
   ARCHIVER,
   archiver,
-  type ArchiverContext,
+  type ClockRecord,
   clone,
   CLONER,
   controlPlane,
@@ -31,6 +31,8 @@ import {
   type ProtocolStep,
   restore,
   type RestoreOrder,
+  timeOf,
+  uptimeOf,
   VOLUME,
   volume as volumeMachine,
   type VolumeId,
@@ -39,7 +41,7 @@ import { placedGroups } from "../../../model/hosting/mod.ts";
 import { restoreLine } from "../../../spec/refinement/steps/mod.ts";
 import { type BackupPlace, GROUPS, type Heartbeat, LAYOUT, PLACEMENT } from "../directory.ts";
 import type { Database } from "../disk/database.ts";
-import type { ActorId } from "../host/actors.ts";
+import type { ActorId, SavedState } from "../host/actors.ts";
 import { Host, type HostOptions } from "../host/host.ts";
 import type { Envelope, PackedMessage } from "../host/packet.ts";
 import { type Lines, Trace } from "../host/trace.ts";
@@ -47,19 +49,17 @@ import type { DirectoryUpdate } from "../host/worker.ts";
 import type { PeerConnection } from "../net/connection.ts";
 import type { Service } from "../net/network.ts";
 import type { Piece } from "../redo.ts";
-import { BackupCarrier, backupLimits } from "./backups.ts";
-import { Registry } from "./registry.ts";
+import { BackupCarrier, type BackupEntry, backupLimits } from "./backups.ts";
+import { type Inventory, Registry } from "./registry.ts";
 import { Supervisor } from "./supervisor.ts";
-import { Timeline } from "./timeline.ts";
+import { type Moment, Timeline } from "./timeline.ts";
 
 /** The marks of a volume, as its metadata service has told them. */
 export interface Marks {
   readonly marks: readonly Lsn[];
   readonly undoneMarks: readonly Lsn[];
+  readonly clock: ClockRecord;
 }
-
-/** The metadata service's answer to a request for a mark, and its wall time in milliseconds. */
-type MarkAnswer = MessageOf<"marked"> & { readonly time: number };
 
 /** The settings of the control plane. */
 export interface ControlSettings {
@@ -89,7 +89,7 @@ export class ControlPlane extends Host {
   /** What each group has said last about its members, by `VOLUME/GROUP`. */
   readonly statuses = new Map<string, GroupStatus>();
   /** The requests for marks that the operator waits for, by label, each with its answer so far. */
-  readonly markAnswers = new Map<string, MarkAnswer | undefined>();
+  readonly markAnswers = new Map<string, Moment | undefined>();
   readonly #marks = new Map<VolumeId, Marks>();
   readonly #changed = new Map<string, ActorId>();
   /** The bytes of the message that is being delivered. */
@@ -103,6 +103,7 @@ export class ControlPlane extends Host {
     this.supervisor = new Supervisor(this);
     this.timeline = new Timeline(database);
     this.directory = this.registry.directory;
+    dropOldBackups(database);
     for (const name of database.names.filter((name) => name.includes("/"))) {
       const [volume, actor] = name.split("/") as [string, string];
       this.actors.start({ volume, actor }, this.#machineOf({ volume, actor }), database.load(name));
@@ -115,8 +116,14 @@ export class ControlPlane extends Host {
     this.database.save("backupOwner", this.settings.backupOwner);
     for (const [volume, { groups }] of Object.entries(this.directory.volumes)) {
       this.actors.give({ volume, actor: VOLUME }, { type: "tellMarks" });
-      if (hasMoved && Object.keys(groups).length > 0) this.#beginBackups(volume);
-      else this.#resumeBackups(volume);
+      const isNew = hasMoved || !Object.hasOwn(this.#backupEntries, volume);
+      if (isNew && Object.keys(groups).length > 0) this.#beginBackups(volume);
+      else this.#mountArchiver(volume);
+    }
+    for (const volume of Object.keys(this.#backupEntries)) {
+      if (Object.hasOwn(this.directory.volumes, volume)) continue;
+      if (hasMoved) this.#endBackups(volume);
+      else this.#mountArchiver(volume);
     }
     await this.listen({
       ...service,
@@ -130,7 +137,11 @@ export class ControlPlane extends Host {
     if (actor === CLONER) return entry?.restoredFrom ? restore : clone;
     if (actor === ARCHIVER) {
       const limits = backupLimits(this.settings.retention);
-      return archiver({ groups: entry!.groups, placement: PLACEMENT, ...limits });
+      return archiver({
+        groups: this.#backupEntries[volume]!.groups,
+        placement: PLACEMENT,
+        ...limits,
+      });
     }
     if (actor === FAILOVER_MONITOR) return failover();
     const pg = GROUPS.find((one) => actor === one || actor === controlPlaneAddress(one))!;
@@ -142,6 +153,12 @@ export class ControlPlane extends Host {
   #startActor(id: ActorId): void {
     this.actors.start(id, this.#machineOf(id));
     this.#changed.set(inVolume(id.volume, id.actor), id);
+  }
+
+  #stopActor(id: ActorId): void {
+    this.actors.stop(id);
+    this.#changed.delete(inVolume(id.volume, id.actor));
+    this.database.remove(inVolume(id.volume, id.actor));
   }
 
   #onReport(report: Heartbeat, caller: PeerConnection): DirectoryUpdate {
@@ -195,39 +212,42 @@ export class ControlPlane extends Host {
     const groups = this.registry.withNewNames(placedGroups(LAYOUT, this.options.mutate));
     this.backups.restores.set(volume, { shares: {} });
     this.#startActor({ volume, actor: CLONER });
-    const order = { name, existing, source: from.name, to, groups };
+    const order = { name, existing, source: from.name, to, now: this.clock.wallTime(), groups };
     this.actors.give({ volume, actor: CLONER }, { type: "restore", order });
     return volume;
   }
 
+  get #backupEntries(): Record<VolumeId, BackupEntry> {
+    return this.registry.inventory.backups;
+  }
+
   /** Where the backups of a volume are. */
   backupOf(volume: VolumeId): BackupPlace {
-    return { bucket: this.settings.bucket, name: this.directory.volumes[volume]!.backup! };
+    return { bucket: this.settings.bucket, name: this.#backupEntries[volume]!.name };
   }
 
   /** Starts an archiver that knows no object, and so begins with a base, under a name of its own. */
-  #beginBackups(volume: VolumeId): void {
-    const entry = this.directory.volumes[volume]!;
-    entry.backup = this.options.contract.backupName(entry.name, this.#randomHex(4));
-    this.registry.touch();
-    this.actors.stop({ volume, actor: ARCHIVER });
+  #beginBackups(volume: VolumeId, former: BackupEntry["former"] = []): void {
+    const { name: ofVolume, groups } = this.directory.volumes[volume]!;
+    const name = this.options.contract.backupName(ofVolume, this.#randomHex(4));
+    this.#endBackups(volume);
+    this.#backupEntries[volume] = { name, volume: ofVolume, groups, former };
     this.#startActor({ volume, actor: ARCHIVER });
     this.#mountArchiver(volume);
   }
 
-  /** If the bucket was emptied meanwhile, nothing that continued the last manifest could be restored. */
-  #resumeBackups(volume: VolumeId): void {
-    this.#mountArchiver(volume);
-    const state = this.actors.stateOf({ volume, actor: ARCHIVER });
-    const key = (state?.context as ArchiverContext | undefined)?.published?.key;
-    if (key === undefined) return;
-    const check = async () => {
-      const isLost = await this.backups.lacks(this.backupOf(volume), key);
-      if (!isLost || this.directory.volumes[volume] === undefined) return;
-      this.backups.forget(volume);
-      this.#beginBackups(volume);
-    };
-    this.options.platform.detach(check());
+  #endBackups(volume: VolumeId): void {
+    this.#stopActor({ volume, actor: ARCHIVER });
+    this.backups.forget(volume);
+    delete this.#backupEntries[volume];
+    this.registry.touch();
+  }
+
+  #leaveBackup(volume: VolumeId, { why, snapshots }: MessageOf<"leaveBackup">): void {
+    if (!Object.hasOwn(this.directory.volumes, volume)) return this.#endBackups(volume);
+    const { name, former } = this.#backupEntries[volume]!;
+    const uptime = uptimeOf(this.marksOf(volume).clock);
+    this.#beginBackups(volume, [...former.slice(-3), { name, why, snapshots, uptime }]);
   }
 
   #mountArchiver(volume: VolumeId): void {
@@ -270,7 +290,7 @@ export class ControlPlane extends Host {
   #provisionEmpty(volume: VolumeId, { at, groups }: ForkPoint): void {
     const { volumes } = this.directory;
     const of = Object.keys(volumes).find((one) =>
-      volumes[one]!.backup === volumes[volume]!.restoredFrom!.name
+      this.#backupEntries[one]?.name === volumes[volume]!.restoredFrom!.name
     );
     const { context } = this.actors.stateOf({ volume, actor: CLONER })!;
     this.trace.add(
@@ -307,16 +327,16 @@ export class ControlPlane extends Host {
     this.#provision(volume, groups);
   }
 
-  /** The cloner of a clone stays, because it may still have to release its pin. The backups stay too. */
+  /** The cloner of a clone stays, because it may still have to release its pin. So does the archiver. */
   #deprovision(volume: VolumeId): void {
     const { groups, restoredFrom } = this.directory.volumes[volume]!;
     if (Object.keys(groups).length > 0) this.trace.add({ kind: "delete-volume", name: volume });
-    const stays = ({ actor }: ActorId) => actor === CLONER && restoredFrom === undefined;
+    const stays = ({ actor }: ActorId) =>
+      actor === ARCHIVER || actor === CLONER && restoredFrom === undefined;
     for (const id of this.actors.all.filter((one) => one.volume === volume && !stays(one))) {
-      this.actors.stop(id);
-      this.#changed.delete(inVolume(volume, id.actor));
-      this.database.remove(inVolume(volume, id.actor));
+      this.#stopActor(id);
     }
+    this.actors.give({ volume, actor: ARCHIVER }, { type: "retire" });
     delete this.directory.volumes[volume];
     this.#marks.delete(volume);
     this.registry.touch();
@@ -324,7 +344,7 @@ export class ControlPlane extends Host {
 
   /** The targets of a backtrack, for the operator. */
   marksOf(volume: VolumeId): Marks {
-    return this.#marks.get(volume) ?? { marks: [], undoneMarks: [] };
+    return this.#marks.get(volume) ?? { marks: [], undoneMarks: [], clock: [] };
   }
 
   /** A name for a request for a mark, which no earlier start of this process has used. */
@@ -371,7 +391,12 @@ export class ControlPlane extends Host {
         return this.directory.volumes[volume]!.restoredFrom
           ? this.#provisionEmpty(volume, message.point)
           : this.#provisionClone(volume, message.source, message.point);
+      case "leaveBackup":
+        return this.#leaveBackup(volume, message);
+      case "exit":
+        return this.#endBackups(volume);
       case "put":
+      case "list":
       case "remove":
         return this.backups.request(from, this.backupOf(volume), message, this.#arriving);
       case "get":
@@ -386,8 +411,7 @@ export class ControlPlane extends Host {
       case "resumeClients":
         return this.#endBacktrack(volume, message);
       case "marks":
-        this.#marks.set(volume, message);
-        return;
+        return this.#noteMarks(volume, message);
       case "marked":
         return this.#noteMarked(volume, message);
       default:
@@ -395,16 +419,24 @@ export class ControlPlane extends Host {
     }
   }
 
-  #noteMarked(volume: VolumeId, answer: MessageOf<"marked">): void {
-    const { label = "", point: lsn, isLast, time = this.clock.wallTime() } = answer;
-    if (isLast) this.timeline.add(volume, { lsn, time, isLeft: true });
-    if (this.markAnswers.has(label)) this.markAnswers.set(label, { ...answer, time });
+  #noteMarks(volume: VolumeId, message: MessageOf<"marks">): void {
+    const { marks, undoneMarks, clock = [], latest } = message;
+    this.#marks.set(volume, { marks, undoneMarks, clock });
+    if (latest === undefined || latest.lsn === this.timeline.of(volume).at(-1)?.lsn) return;
+    const { lsn, uptime } = latest;
+    this.timeline.add(volume, { lsn, uptime, time: timeOf(clock, uptime) });
+  }
+
+  #noteMarked(volume: VolumeId, { label = "", point, isLast, stamp }: MessageOf<"marked">): void {
+    if (stamp === undefined) return;
+    const moment = { lsn: point, ...stamp };
+    if (isLast) this.timeline.add(volume, { ...moment, isLeft: true });
+    if (this.markAnswers.has(label)) this.markAnswers.set(label, moment);
   }
 
   /** No recovery can know whether it is the first to open after a backtrack, so the line is written here. */
   #endBacktrack(volume: VolumeId, { target, furthest }: MessageOf<"resumeClients">): void {
     this.trace.add({ kind: "backtrack", target, actual: target, furthest, volume });
-    this.timeline.add(volume, { lsn: target, time: this.clock.wallTime() });
     this.#setBacktracking(volume, false);
   }
 
@@ -451,5 +483,16 @@ export class ControlPlane extends Host {
     for (const [name, { endpoint }] of Object.entries(this.directory.members)) {
       if (this.registry.isUp(name)) this.network.post(endpoint, "updateDirectory", update);
     }
+  }
+}
+
+/** Up to version 0.7, marks had no uptimes. The volumes of such a disk begin their backups anew. */
+function dropOldBackups(database: Database): void {
+  if (database.load<Partial<Inventory>>("inventory")?.backups) return;
+  for (const name of database.names) {
+    if (name.startsWith("moments of ") || name.endsWith(`/${ARCHIVER}`)) database.remove(name);
+    if (!name.endsWith(`/${VOLUME}`)) continue;
+    const { value, context: { backlog: _, ...context } } = database.load<SavedState>(name)!;
+    database.save(name, { value, context });
   }
 }

@@ -8,19 +8,27 @@ import {
   ARCHIVER,
   CLONER,
   FAILOVER_MONITOR,
+  isIn,
+  MARK_INTERVAL,
   MAX_CLONES,
-  type Restorable,
+  type MessageOf,
+  type MessageTo,
+  PRECISION,
   type Time,
+  type Uptime,
+  uptimeAt,
+  uptimeOf,
   VOLUME,
   type VolumeId,
 } from "../../../model/protocol/mod.ts";
+import { doubtAbout, timeText } from "../backup/refusal.ts";
 import { FIRST_NODES } from "../directory.ts";
 import { Database } from "../disk/database.ts";
 import type { HostOptions } from "../host/host.ts";
 import type { MarkRequest } from "../instance/instance.ts";
 import { Refusal } from "../net/network.ts";
 import type { Clock } from "../platform/platform.ts";
-import type { RestoreProgress } from "./backups.ts";
+import { AUDIT_MS, type RestoreProgress } from "./backups.ts";
 import { ControlPlane, type ControlSettings } from "./control_plane.ts";
 import { type BacktrackTarget, OPERATION_MS, type OperatorRequests } from "./requests.ts";
 import { type ClusterStatus, statusOf } from "./status.ts";
@@ -29,14 +37,7 @@ import type { Backtracked, Moment, ReachableMoment, Timeline } from "./timeline.
 const POLL_MS = 4;
 const RECONCILE_MS = 100;
 
-/** How often a volume that changes gets a mark: the precision of a backtrack to a time. Unit: ms. */
-const MARK_MS = 1000;
-
-/** The longest time between two marks of a volume that does not change. Unit: milliseconds. */
-const IDLE_MARK_MS = 300_000;
-
-/** The name of a mark, and when it is not needed. */
-type MarkOptions = Pick<MarkRequest, "unlessAsAt"> & { readonly name?: string | undefined };
+type ClockFreeTarget = Exclude<BacktrackTarget, { time: Time }>;
 
 /** Starts the control plane. */
 export async function startControlPlane(
@@ -66,7 +67,13 @@ export async function startControlPlane(
     Object.fromEntries(requests.map((name) => [name, operator[name].bind(operator)])),
   );
   control.clock.every(RECONCILE_MS, () => operator.reconcile());
-  control.clock.every(MARK_MS, () => operator.keepMarks());
+  control.clock.every(MARK_INTERVAL, () => operator.keepMarks());
+  const waited = Math.min(AUDIT_MS, 1000 * settings.retention);
+  control.clock.every(waited, () => {
+    for (const volume of Object.keys(control.registry.inventory.backups)) {
+      control.actors.give({ volume, actor: ARCHIVER }, { type: "audit", waited });
+    }
+  });
 }
 
 /** The requests. Each throws a {@link Refusal} if it has had no effect. */
@@ -96,28 +103,18 @@ export class ClusterOperator {
     this.#control.flush();
   }
 
-  /** Marks each volume that has changed, and lets its window begin at the last mark before the window's time. */
+  /** Marks each volume, and lets its window begin at the last mark that is older than the window. */
   keepMarks(): void {
-    const start = this.#clock.wallTime() - 1000 * this.#settings.window;
     for (const volume of Object.keys(this.#control.directory.volumes)) {
       if (!this.#writerOf(volume)) continue;
-      const { marks, undoneMarks } = this.#control.marksOf(volume);
+      const { marks, undoneMarks, clock } = this.#control.marksOf(volume);
       this.#timeline.keepFromFirstOf(volume, [...marks, ...undoneMarks]);
       const moments = this.#inReach(volume);
-      const first = moments.findLastIndex(({ time }) => time < start);
+      const start = uptimeOf(clock) - 1000 * this.#settings.window;
+      const first = moments.findLastIndex(({ uptime }) => uptime < start);
       if (first >= 0) this.#retain(volume, moments.slice(first));
-      const unlessAsAt = this.#isIdleMarkDue(moments) ? undefined : moments.at(-1)?.lsn;
-      this.#trySetMark(volume, { unlessAsAt });
+      this.#trySetMark(volume);
     }
-  }
-
-  /** Only a later mark makes a time restorable, so an idle volume gets marks too, ever more rarely. */
-  #isIdleMarkDue(moments: readonly Moment[]): boolean {
-    const last = moments.at(-1);
-    if (last === undefined) return true;
-    const idleSince = moments[moments.findLastIndex(({ lsn }) => lsn !== last.lsn) + 1]!.time;
-    const pause = Math.min(last.time - idleSince, IDLE_MARK_MS, 1000 * this.#settings.retention);
-    return this.#clock.wallTime() - last.time > Math.max(pause, 2 * MARK_MS);
   }
 
   /** Lets the window of a volume shrink as far as it can without losing some moments. */
@@ -165,42 +162,42 @@ export class ClusterOperator {
   #markNow(volumeName: string, name?: string): Promise<Moment> {
     const volume = this.#idOf(volumeName);
     return this.#until(
-      () => this.#trySetMark(volume, { name }),
+      () => this.#trySetMark(volume, name),
       () => new Refusal(`${volumeName} has no writer`),
     );
   }
 
-  #trySetMark(volume: VolumeId, options: MarkOptions): Promise<Moment | undefined> {
-    return this.#setMark(volume, options).catch(() => undefined);
+  #trySetMark(volume: VolumeId, name?: string): Promise<Moment | undefined> {
+    return this.#setMark(volume, name).catch(() => undefined);
   }
 
-  async #setMark(
-    volume: VolumeId,
-    { unlessAsAt, name }: MarkOptions,
-  ): Promise<Moment | undefined> {
+  async #setMark(volume: VolumeId, name: string | undefined): Promise<Moment | undefined> {
     const { network, directory, markAnswers } = this.#control;
     const writer = this.#writerOf(volume);
     if (writer === undefined) return undefined;
     const label = this.#control.newLabel();
-    const request: MarkRequest = { volume, actor: writer.actor, label, unlessAsAt };
+    const request: MarkRequest = { volume, actor: writer.actor, label };
     markAnswers.set(label, undefined);
     using _ = { [Symbol.dispose]: () => markAnswers.delete(label) };
     const { endpoint } = directory.members[writer.process]!;
-    if (!await network.call<boolean>(endpoint, "mark", request)) return undefined;
-    const { point: lsn, time } = await this.#until(
+    await network.call(endpoint, "mark", request);
+    const moment = await this.#until(
       () => markAnswers.get(label),
       () => new Error("the mark is lost, or void"),
-      MARK_MS,
+      MARK_INTERVAL,
     );
-    const moment = { lsn, time, ...name !== undefined && { name } };
-    this.#timeline.add(volume, moment);
+    if (name === undefined) return moment;
+    this.#timeline.add(volume, { ...moment, name });
     this.#control.flush();
-    return moment;
+    return { ...moment, name };
   }
 
   /** Takes a volume back or forward. */
-  async backtrack({ volume: name, to }: OperatorRequests["backtrack"]): Promise<Backtracked> {
+  async backtrack(
+    { volume: name, to: target }: OperatorRequests["backtrack"],
+  ): Promise<Backtracked> {
     const volume = this.#idOf(name);
+    const to = await this.#withoutClock(name, target);
     this.#momentAt(name, to);
     const before = this.#control.registry.inventory.started[volume]!;
     const moment = await this.#until(
@@ -209,12 +206,34 @@ export class ClusterOperator {
     );
     await this.#untilWriter(volume, before, "the backtrack");
     const left = this.#timeline.of(volume).findLast(({ isLeft }) => isLeft);
-    const isInReach = this.#inReach(volume).some(({ lsn }) => lsn === left?.lsn);
-    return { ...moment, ...isInReach && { undoAt: left!.time } };
+    if (!this.#inReach(volume).some(({ lsn }) => lsn === left?.lsn)) return moment;
+    const { time, uptime } = left!;
+    return { ...moment, undo: this.#uptimeAt(volume, time) === uptime ? { time } : { uptime } };
+  }
+
+  #uptimeAt(volume: VolumeId, time: Time): Uptime | undefined {
+    return uptimeAt(this.#control.marksOf(volume).clock, time, this.#clock.wallTime());
+  }
+
+  /** Turns a time into an uptime. Only a later mark is evidence of a time, so this sets one. */
+  async #withoutClock(name: string, target: BacktrackTarget): Promise<ClockFreeTarget> {
+    if (!("time" in target)) return target;
+    const { time } = target;
+    const volume = this.#idOf(name);
+    const fresh = await this.#markNow(name);
+    const isPresent = isIn({ from: fresh.time, to: fresh.time + PRECISION }, time);
+    const uptime = this.#uptimeAt(volume, isPresent ? fresh.time : time);
+    if (uptime !== undefined) return { uptime };
+    const { clock } = this.#control.marksOf(volume);
+    const [first] = this.#inReach(volume);
+    const otherwise = time < (first?.time ?? Infinity)
+      ? `${name} cannot go back before ${timeText((first ?? fresh).time)}`
+      : `no mark shows the state of ${name} at ${timeText(time)}`;
+    throw new Refusal(doubtAbout(time, clock, this.#clock.wallTime()) ?? otherwise);
   }
 
   /** Returns the moment that a backtrack has begun to go to, unless the volume declines for now. */
-  async #tryToBacktrack(name: string, to: BacktrackTarget): Promise<Moment | undefined> {
+  async #tryToBacktrack(name: string, to: ClockFreeTarget): Promise<Moment | undefined> {
     const volume = this.#idOf(name);
     const { epoch } = await this.#until(
       () => this.#writerOf(volume),
@@ -227,32 +246,36 @@ export class ClusterOperator {
     return undefined;
   }
 
-  #momentAt(volume: string, target: BacktrackTarget): ReachableMoment {
+  #momentAt(volume: string, target: ClockFreeTarget): ReachableMoment {
     const moments = this.marks({ volume });
-    const wanted = this.#timeline.of(this.#idOf(volume)).findLast(({ name, time }) =>
-      "mark" in target ? name === target.mark : time <= target.time
+    if (
+      "uptime" in target &&
+      target.uptime > uptimeOf(this.#control.marksOf(this.#idOf(volume)).clock)
+    ) {
+      throw new Refusal(`${volume} has not reached @${target.uptime} yet`);
+    }
+    const wanted = this.#timeline.of(this.#idOf(volume)).findLast(({ name, uptime }) =>
+      "mark" in target ? name === target.mark : uptime <= target.uptime
     );
     const reachable = moments.find(({ lsn }) => lsn === wanted?.lsn);
     if (reachable !== undefined) return { ...wanted!, isUndone: reachable.isUndone };
     if ("mark" in target) throw new Refusal(`${volume} has no mark ${target.mark} within reach`);
-    if (target.time >= (moments[0]?.time ?? Infinity)) {
+    if (target.uptime >= (moments[0]?.uptime ?? Infinity)) {
       throw new Refusal(`a later backtrack of ${volume} has given up the state of that time`);
     }
-    throw new Refusal(
-      `${volume} cannot go back before ${
-        new Date(moments[0]?.time ?? this.#clock.wallTime()).toISOString()
-      }`,
-    );
+    const earliest = moments[0]?.time ?? this.#clock.wallTime();
+    throw new Refusal(`${volume} cannot go back before ${timeText(earliest)}`);
   }
 
   /** Makes the volume `as` from the present state of a volume, or from an earlier one. */
   async clone({ volume: name, as, at }: OperatorRequests["clone"]): Promise<void> {
+    const target = at && await this.#withoutClock(name, at);
     const source = this.#idOf(name);
     const { volumes } = this.#control.directory;
     if (Object.values(volumes).some((one) => one.name === as)) {
       throw new Refusal(`there is already a volume ${as}`);
     }
-    const moment = at && this.#momentAt(name, at);
+    const moment = target && this.#momentAt(name, target);
     if (moment?.isUndone) {
       throw new Refusal("a backtrack has undone that state, so it is out of reach for a clone");
     }
@@ -310,51 +333,70 @@ export class ClusterOperator {
 
   /** Names the present state of a volume in its bucket. Returns the time of that state. */
   async snapshot({ volume: name, snapshot }: OperatorRequests["snapshot"]): Promise<Time> {
-    await this.#archiveNow(name);
-    const archiver = { volume: this.#idOf(name), actor: ARCHIVER };
-    if (!this.#control.actors.give(archiver, { type: "snapshot", name: snapshot })) {
+    const { uptime: since } = await this.#archiveNow(name);
+    const volume = this.#idOf(name);
+    if (this.#hasSnapshot(volume, snapshot)) {
       throw new Refusal(`${name} already has a snapshot ${snapshot}`);
     }
-    const { snapshots } = await this.#publish(name, (listed) => Object.hasOwn(listed, snapshot));
-    return snapshots[snapshot]!.time;
+    await this.#changeSnapshots(volume, { type: "snapshot", name: snapshot, since });
+    return this.#control.backups.reports.get(volume)!.restorable.snapshots[snapshot]!.time;
   }
 
+  /** The volume may be deleted, and may be given by the name of its backup. */
   async deleteSnapshot({ volume: name, snapshot }: OperatorRequests["deleteSnapshot"]) {
-    const { snapshots } = await this.#archiveNow(name);
-    if (!Object.hasOwn(snapshots, snapshot)) {
-      throw new Refusal(`${name} has no snapshot ${snapshot}`);
+    const { directory: { volumes }, registry: { inventory } } = this.#control;
+    const named = Object.entries(inventory.backups)
+      .filter(([, entry]) => entry.volume === name || entry.name === name);
+    if (named.length === 0) this.#idOf(name);
+    for (const [id, { volume }] of named) if (volumes[id]) await this.#archiveNow(volume);
+    const [owner, other] = named.filter(([id]) => this.#hasSnapshot(id, snapshot));
+    if (owner === undefined) throw new Refusal(`${name} has no snapshot ${snapshot}`);
+    if (other !== undefined) {
+      const names = [owner, other].map(([, entry]) => entry.name).join(" or ");
+      throw new Refusal(`several backups have a snapshot ${snapshot}; give --volume ${names}`);
     }
-    const archiver = { volume: this.#idOf(name), actor: ARCHIVER };
-    this.#control.actors.give(archiver, { type: "deleteSnapshot", name: snapshot });
-    await this.#publish(name, (listed) => !Object.hasOwn(listed, snapshot));
+    await this.#changeSnapshots(owner[0], { type: "deleteSnapshot", name: snapshot });
   }
 
-  /** Waits until the snapshots in the bucket pass a test. The archiver goes on if that takes too long. */
-  #publish(name: string, isDone: (snapshots: Restorable["snapshots"]) => boolean) {
-    const published = async () => {
-      const restorable = await this.#archiveNow(name).catch(() => undefined);
-      return restorable && isDone(restorable.snapshots) ? restorable : undefined;
-    };
-    return this.#until(
-      published,
-      () => new Error("the change reaches the bucket with the next backup"),
+  #hasSnapshot(volume: VolumeId, snapshot: string): boolean {
+    const report = this.#control.backups.reports.get(volume);
+    return Object.hasOwn(report?.restorable.snapshots ?? {}, snapshot);
+  }
+
+  /** Repeats a request until an audit has confirmed it. The archiver drops a snapshot that is not whole. */
+  async #changeSnapshots(volume: VolumeId, request: MessageOf<"snapshot" | "deleteSnapshot">) {
+    const isDone = () => this.#hasSnapshot(volume, request.name) === (request.type === "snapshot");
+    await this.#until(
+      () => this.#urgeArchiver(volume, request, isDone),
+      () => new Error("the bucket has not confirmed the change yet; `status` will show it"),
     );
   }
 
-  /** Sets a mark, and waits until the bucket has it. */
-  async #archiveNow(name: string): Promise<Restorable> {
-    const { time } = await this.#markNow(name);
+  async #urgeArchiver(volume: VolumeId, request: MessageTo<"archiver">, isDone: () => boolean) {
+    const archiver = { volume, actor: ARCHIVER };
+    const hasEnded = isDone();
+    if (!hasEnded) this.#control.actors.give(archiver, request);
+    // The last poll tells the volume that it need not hold the log any longer.
+    this.#control.actors.give(archiver, { type: "poll" });
+    await this.#clock.sleep(RECONCILE_MS / 2);
+    return hasEnded;
+  }
+
+  /** Sets a mark, and waits until an audit has found that state, or a later one, whole in the bucket. */
+  async #archiveNow(name: string): Promise<Moment> {
+    const moment = await this.#markNow(name);
     const volume = this.#idOf(name);
-    const { actors, backups } = this.#control;
-    const archived = async () => {
-      const restorable = backups.restorable.get(volume);
-      // The last poll tells the volume that it need not hold the log any longer.
-      actors.give({ volume, actor: ARCHIVER }, { type: "poll" });
-      await this.#clock.sleep(RECONCILE_MS / 2);
-      return restorable && restorable.periods.at(-1)!.to >= time ? restorable : undefined;
+    const { backups } = this.#control;
+    const isArchived = () => {
+      const { audited = 0, restorable } = backups.reports.get(volume) ?? {};
+      return audited >= moment.uptime && !restorable!.lost.some((period) => isIn(period, audited));
     };
     const why = () => backups.errorOf(volume) ?? "it is still being written";
-    return await this.#until(archived, () => new Refusal(`the backup of ${name} lags: ${why()}`));
+    await this.#until(
+      () => this.#urgeArchiver(volume, { type: "audit" }, isArchived),
+      () => new Refusal(`the backup of ${name} lags: ${why()}`),
+    );
+    return moment;
   }
 
   /** Begins to make the volume `as` from backups. Returns its id, for {@link restoreStatus}. */

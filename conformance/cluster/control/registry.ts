@@ -29,6 +29,7 @@ import {
 import type { ActorId } from "../host/actors.ts";
 import type { PeerConnection } from "../net/connection.ts";
 import type { Clock } from "../platform/platform.ts";
+import type { BackupEntry } from "./backups.ts";
 
 /** A process counts as down once it has been silent for this long. Unit: milliseconds. */
 const SILENCE_MS = 1500;
@@ -42,6 +43,8 @@ export interface Inventory {
   readonly started: Record<VolumeId, Epoch>;
   /** The storage nodes that are to hold no segment. */
   drained: string[];
+  /** The backup of each volume that has an archiver. */
+  readonly backups: Record<VolumeId, BackupEntry>;
 }
 
 /** The last report of a process, with the time of its arrival by `clock.now()`. */
@@ -63,7 +66,7 @@ export class Registry {
   constructor(clock: Clock, saved?: Inventory) {
     this.#clock = clock;
     const directory = { version: 0, members: {}, volumes: {} };
-    this.inventory = saved ?? { directory, counts: {}, started: {}, drained: [] };
+    this.inventory = { directory, counts: {}, started: {}, drained: [], backups: {}, ...saved };
   }
 
   get directory(): Directory {

@@ -3,14 +3,17 @@
  *
  * @module
  */
-import type { RestoreOrder, VolumeId } from "../../../model/protocol/mod.ts";
+import type { RestoreOrder, Time, Uptime, VolumeId } from "../../../model/protocol/mod.ts";
 import type { BackupPlace } from "../directory.ts";
 
 /** How long a request waits for the cluster. Unit: milliseconds. */
 export const OPERATION_MS = 15_000;
 
-/** A mark by its name, or the last one before a time in milliseconds since 1970. */
-export type BacktrackTarget = { readonly mark: string } | { readonly time: number };
+/** A mark by its name, or the last one before a time or an uptime. */
+export type BacktrackTarget =
+  | { readonly mark: string }
+  | { readonly time: Time }
+  | { readonly uptime: Uptime };
 
 /** A request about one volume. */
 export interface VolumeRequest {

@@ -9,10 +9,16 @@ import {
   type Lsn,
   minLsn,
   NO_LSN,
+  NOTHING_RESTORABLE,
+  type Period,
   type PgId,
   type Restorable,
+  restorableTimes,
+  timeOf,
+  uptimeOf,
   type VolumeId,
 } from "../../../model/protocol/mod.ts";
+import { warningsAbout } from "../backup/refusal.ts";
 import { type BackupPlace, GROUPS, type VolumeEntry } from "../directory.ts";
 import type { Endpoint } from "../net/network.ts";
 import type { ControlPlane } from "./control_plane.ts";
@@ -54,9 +60,13 @@ export interface InstanceStatus {
   readonly vdl: Lsn;
 }
 
-/** The backups of a volume. Its periods are empty until its first base is in the bucket. */
-export interface BackupStatus extends Restorable, BackupPlace {
-  /** The age of the latest restorable time. Unit: milliseconds. */
+/** The backups of a volume. */
+export interface BackupStatus extends Pick<Restorable, "snapshots">, BackupPlace {
+  /** The restorable times, oldest first. There are none until the first base is in the bucket. */
+  readonly periods: readonly Period[];
+  /** What is no longer restorable although it should be, a sentence each. */
+  readonly warnings: readonly string[];
+  /** The age of the last mark in the bucket. Unit: milliseconds. */
   readonly lag?: number;
   /** Why the last request to the bucket has failed. */
   readonly error?: string;
@@ -86,6 +96,8 @@ export interface ClusterStatus {
   readonly processes: Readonly<Record<string, boolean>>;
   /** The volumes, oldest first. */
   readonly volumes: readonly VolumeStatus[];
+  /** The deleted volumes whose backups have not expired. */
+  readonly deleted: readonly { readonly name: string; readonly backup: BackupStatus }[];
 }
 
 /** The status now. */
@@ -96,6 +108,8 @@ export function statusOf(control: ControlPlane): ClusterStatus {
       Object.keys(members).sort().map((name) => [name, control.registry.isUp(name)]),
     ),
     volumes: Object.entries(volumes).map(([id, entry]) => volumeStatusOf(control, id, entry)),
+    deleted: Object.entries(control.registry.inventory.backups).filter(([id]) => !volumes[id])
+      .map(([id, { volume: name }]) => ({ name, backup: backupStatusOf(control, id) })),
   };
 }
 
@@ -121,20 +135,34 @@ function volumeStatusOf(control: ControlPlane, volume: VolumeId, entry: VolumeEn
     ...writer ? { writer } : latest && { recoveredBy: latest.process },
     replicas: replicas.flatMap(serving),
     groups: GROUPS.flatMap((pg) => groupStateOf(control, volume, pg, pgcls?.[pg])),
-    ...entry.backup !== undefined && { backup: backupStatusOf(control, volume) },
+    ...registry.inventory.backups[volume] && { backup: backupStatusOf(control, volume) },
   };
 }
 
+const WHY_LEFT = {
+  gone: "is gone from the bucket",
+  rival: "is also used by a copy of this cluster",
+};
+
 function backupStatusOf(control: ControlPlane, volume: VolumeId): BackupStatus {
-  const { periods, snapshots } = control.backups.restorable.get(volume) ??
-    { periods: [], snapshots: {} };
-  const latest = periods.at(-1)?.to;
+  const { restorable = NOTHING_RESTORABLE } = control.backups.reports.get(volume) ?? {};
+  const { periods, clock, snapshots } = restorable;
+  const now = control.clock.wallTime();
   const error = control.backups.errorOf(volume);
+  const earliest = uptimeOf(control.marksOf(volume).clock) - 1000 * control.settings.retention;
+  const left = control.registry.inventory.backups[volume]!.former
+    .filter(({ uptime, snapshots }) => uptime >= earliest || snapshots.length > 0)
+    .map(({ name, why, snapshots }) =>
+      `The backup ${name} ${WHY_LEFT[why]}, so a new one was begun, without the earlier times${
+        snapshots.length > 0 ? ` and without these snapshots: ${snapshots.join(", ")}` : ""
+      }.`
+    );
   return {
     ...control.backupOf(volume),
-    periods,
+    periods: restorableTimes(restorable, now),
     snapshots,
-    ...latest !== undefined && { lag: Math.max(0, control.clock.wallTime() - latest) },
+    warnings: [...left, ...warningsAbout(restorable, now)],
+    ...periods.length > 0 && { lag: Math.max(0, now - timeOf(clock, periods.at(-1)!.to)) },
     ...error !== undefined && { error },
   };
 }

@@ -1,16 +1,18 @@
 /**
- * When each mark of a volume was set, and under which name. The machines know marks only as LSNs.
+ * The states in a volume's backtrack window, each with its uptime and any name. The metadata service
+ * keeps the record of the clock, which turns a time into an uptime.
  *
  * @module
  */
-import type { Lsn, VolumeId } from "../../../model/protocol/mod.ts";
+import type { Lsn, Time, Uptime, VolumeId } from "../../../model/protocol/mod.ts";
 import type { Database } from "../disk/database.ts";
 
 /** A state of a volume that a backtrack or a clone can go to. */
 export interface Moment {
   readonly lsn: Lsn;
-  /** When the mark was set. The state has no later commit. Unit: milliseconds since 1970. */
-  readonly time: number;
+  /** When the mark was set, and what the wall clock showed then. The state has no later commit. */
+  readonly uptime: Uptime;
+  readonly time: Time;
   readonly name?: string;
   /** True for the state that a backtrack has left. */
   readonly isLeft?: true;
@@ -23,8 +25,8 @@ export interface ReachableMoment extends Moment {
 
 /** The moment that a backtrack has reached. */
 export interface Backtracked extends Moment {
-  /** The time that leads back to the state that was left. Absent if that state is out of reach. */
-  readonly undoAt?: number;
+  /** The target that leads back to the state that was left. Absent if that state is out of reach. */
+  readonly undo?: { readonly time: Time } | { readonly uptime: Uptime };
 }
 
 /** The moments of all volumes, oldest first. They are saved with the next turn of the control plane. */
@@ -46,13 +48,13 @@ export class Timeline {
   /** Adds a moment. An older moment of the same name keeps only its time. */
   add(volume: VolumeId, moment: Moment): void {
     if (moment.name !== undefined) this.unname(volume, moment.name);
-    this.#set(volume, [...this.of(volume), moment].sort((a, b) => a.time - b.time));
+    this.#set(volume, [...this.of(volume), moment].sort((a, b) => a.uptime - b.uptime));
   }
 
   /** Leaves the moment of a name only its time. */
   unname(volume: VolumeId, name: string): void {
     const moments = this.of(volume).map((one) =>
-      one.name === name ? { lsn: one.lsn, time: one.time } : one
+      one.name === name ? { lsn: one.lsn, uptime: one.uptime, time: one.time } : one
     );
     this.#set(volume, moments);
   }

@@ -4,7 +4,13 @@
  *
  * @module
  */
-import type { Lsn, RedoRecord, Time, TxnId, WorkloadRecord } from "../../../model/protocol/mod.ts";
+import type {
+  ClockReading,
+  Lsn,
+  RedoRecord,
+  TxnId,
+  WorkloadRecord,
+} from "../../../model/protocol/mod.ts";
 import { type ClusterLimits, groupOfPage, GROUPS } from "../directory.ts";
 import { type Piece, redoBetween } from "../redo.ts";
 
@@ -19,7 +25,7 @@ export class PageBatch {
   readonly txn: TxnId;
   readonly changes = new Map<number, Change>();
   /** When the batch has got its LSNs, and the last of them. */
-  stamp: { readonly time: Time; readonly lsn: Lsn } | undefined;
+  stamp: ClockReading & { readonly lsn: Lsn } | undefined;
   readonly #durability = Promise.withResolvers<void>();
   /** The pages of each record: in the order of the last `cut`, and by LSN once they have one. */
   #parts: readonly (readonly number[])[] = [];

@@ -41,8 +41,6 @@ import { WriterStorage } from "./writer_storage.ts";
 export interface MarkRequest extends ActorId {
   /** Names the request in the answer of the metadata service. */
   readonly label: string;
-  /** The control plane's latest mark. No mark is set if that still has the present pages. */
-  readonly unlessAsAt?: Lsn | undefined;
 }
 
 /** A writer with its recovery and its watchdog, or a replica. */
@@ -200,6 +198,8 @@ class Instance extends Worker {
     tenant.service = { storage, closing, engine: new SqlEngine(storage, this.#pool) };
     this.clock.after(0, () => {
       if (storage instanceof WriterStorage && !closing.signal.aborted) {
+        // A mark before the first commit shows that the volume has not changed while it had no writer.
+        give({ type: "tellMark" });
         this.#closeReplicaOf(tenant.volume);
         this.options.platform.detach(storage.readSize());
       }
@@ -234,9 +234,13 @@ class Instance extends Worker {
   protected override pack(from: ActorId, event: Message): PackedMessage | undefined {
     const storage = this.#tenantOf(from)?.service?.storage as WriterStorage | undefined;
     if (event.type === "stream") return { event, pieces: storage?.pagesOf(event.records) ?? [] };
-    if (event.type === "mark") return { event: { ...event, time: storage!.timeAt(event.point) } };
-    // A backtrack annuls the commits in flight, so the sealed log has ended at VDL until now.
-    if (event.type === "sealed") return { event: { ...event, time: storage!.now() } };
+    if (event.type === "mark" || event.type === "sealed") {
+      const readings = { atVdl: () => storage!.readingAt(event.point), now: () => storage!.now() };
+      const reading = event.type === "mark"
+        ? readings.atVdl()
+        : this.options.contract.dateSeal(readings);
+      return { event: { ...event, reading } };
+    }
     if (event.type !== "store" && event.type !== "receive") return { event };
     const pieces = storage?.redoOf(event.record.lsn);
     return pieces && { event, pieces };
@@ -253,12 +257,11 @@ class Instance extends Worker {
     };
   }
 
-  /** Has a writer send a mark. Returns false if no mark is needed. */
-  #mark({ unlessAsAt, label, ...id }: MarkRequest): boolean {
+  /** Has a writer send a mark. */
+  #mark({ label, ...id }: MarkRequest): void {
     const storage = this.#tenantOf(id)?.service?.storage;
     if (!(storage instanceof WriterStorage)) throw new Refusal("the writer is not open");
-    if (unlessAsAt !== undefined && unlessAsAt === storage.currentMark) return false;
-    return this.actors.give(id, { type: "tellMark", label });
+    this.actors.give(id, { type: "tellMark", label });
   }
 
   /** The engine of a volume: that of the newest writer here, or else that of a replica. */

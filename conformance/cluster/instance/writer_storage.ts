@@ -4,6 +4,7 @@
  * @module
  */
 import type {
+  ClockReading,
   Lsn,
   Message,
   MessageTo,
@@ -32,8 +33,6 @@ type PageOf = PageSnapshot["page"];
 export class WriterStorage implements Storage {
   readonly isReadOnly = false;
   readonly closed: AbortSignal;
-  /** The point of this writer's last mark, unless pages have changed since. */
-  currentMark: Lsn | undefined;
   /** The size of the volume, once page 0 has been read. Unit: pages. */
   pageCount: number | undefined;
   readonly #name: string;
@@ -57,8 +56,8 @@ export class WriterStorage implements Storage {
   readonly #unconfirmed = new Set<PageBatch>();
   /** When VCL has last advanced, by `clock.now()`. */
   #lastProgress = 0;
-  /** The last time that a commit or a mark has got. The next commit gets a later one. */
-  #lastTime: Time = 0;
+  /** The last reading that a commit or a mark has got, and what the wall clock really showed then. */
+  #last = { time: 0, serial: 0, shown: 0 };
 
   /** @param name Distinguishes this writer's batches from those of all other writers. */
   constructor(
@@ -222,7 +221,6 @@ export class WriterStorage implements Storage {
   /** Notes the mark or the LSNs of a step of the writer, before its messages are sent. */
   follow({ sent, before, after }: ProtocolStep): void {
     if (after.context.vcl !== before.context.vcl) this.#lastProgress = this.#clock.now();
-    for (const message of sent) if (message.type === "mark") this.currentMark = message.point;
     const allocated = sent.find((message) => message.type === "allocated");
     if (allocated === undefined) return this.#submitSoon();
     for (const [lsn, pages] of this.#open!.allocate(allocated.records)) {
@@ -230,8 +228,7 @@ export class WriterStorage implements Storage {
       // The writer streams from its log and its backlog, and each is about as long as LAL at most.
       this.#pagesByLsn.delete(lsn - 2n * this.#limits.lal);
     }
-    this.#lastTime = Math.max(this.#lastTime + 1, Math.ceil(this.#clock.wallTime()));
-    this.#open!.stamp = { time: this.#lastTime, lsn: allocated.records.at(-1)!.lsn };
+    this.#open!.stamp = { ...this.#read(1), lsn: allocated.records.at(-1)!.lsn };
     this.#inFlight.push(this.#open!);
     this.#open = undefined;
   }
@@ -242,15 +239,22 @@ export class WriterStorage implements Storage {
   }
 
   /** The latest time at which the log has ended at VDL: just before the next commit, or else now. */
-  timeAt(vdl: Lsn): Time {
-    const next = this.#inFlight.find(({ stamp }) => stamp!.lsn > vdl);
-    return next === undefined ? this.now() : next.stamp!.time - 1;
+  readingAt(vdl: Lsn): ClockReading {
+    const next = this.#inFlight.find(({ stamp }) => stamp!.lsn > vdl)?.stamp;
+    return next === undefined ? this.now() : { time: next.time - 1, serial: next.serial };
   }
 
   /** The present time, which is not before any commit so far, and is before the next commit. */
-  now(): Time {
-    this.#lastTime = Math.max(this.#lastTime, Math.floor(this.#clock.wallTime()));
-    return this.#lastTime;
+  now(): ClockReading {
+    return this.#read(0);
+  }
+
+  /** Reads the clock, at least some milliseconds after the last reading, unless the clock has gone back. */
+  #read(distance: number): ClockReading {
+    const shown = Math.floor(this.#clock.wallTime());
+    const time = shown < this.#last.shown ? shown : Math.max(shown, this.#last.time + distance);
+    this.#last = { time, serial: this.#last.serial + 1, shown };
+    return { time, serial: this.#last.serial };
   }
 
   /** The pages that some records change, without their bytes. None if they would fill a cache. */
@@ -283,7 +287,6 @@ export class WriterStorage implements Storage {
   #onCommitted(txn: TxnId): void {
     const batch = this.#inFlight.find((one) => one.txn === txn)!;
     this.#inFlight = this.#inFlight.filter((one) => one !== batch);
-    this.currentMark = undefined;
     batch.end();
     this.#submitSoon();
   }

@@ -71,7 +71,7 @@ export interface ProcessStatus {
 }
 
 /** The status of a cluster, with its processes and the URLs of its endpoints. */
-export interface LocalStatus {
+export interface LocalStatus extends Pick<ClusterStatus, "deleted"> {
   /** The bug that the machines run with. */
   readonly mutant?: string;
   readonly processes: readonly ProcessStatus[];
@@ -116,6 +116,14 @@ export async function listBucket(location: string): Promise<string[]> {
   });
 }
 
+/** What the backups of a cluster cannot restore although they should. Each sentence names its volume. */
+export function warningsIn(
+  { volumes, deleted }: Pick<ClusterStatus, "volumes" | "deleted">,
+): string[] {
+  return [...volumes, ...deleted]
+    .flatMap(({ name, backup }) => backup?.warnings.map((warning) => `${name}: ${warning}`) ?? []);
+}
+
 /** A running cluster. */
 export class LocalCluster {
   /** Resolves when the cluster has stopped. */
@@ -129,7 +137,7 @@ export class LocalCluster {
   readonly #endpoints = new Map<string, Promise<Record<EndpointKind, SqlEndpoint>>>();
   readonly #stopping = Promise.withResolvers<void>();
   #control = ANY_PORT;
-  #last: ClusterStatus = { processes: {}, volumes: [] };
+  #last: ClusterStatus = { processes: {}, volumes: [], deleted: [] };
   #isControlUp = false;
   #refreshing: ReturnType<typeof setInterval> | undefined;
   #isStopped = false;
@@ -309,6 +317,9 @@ export class LocalCluster {
       : await this.#network.call<ClusterStatus>(this.#control, "status", {}).catch(() => undefined);
     this.#isControlUp = status !== undefined;
     if (status === undefined || this.#isStopped) return;
+    const known = warningsIn(this.#last).length;
+    const warnings = warningsIn(status);
+    if (warnings.length > known) warnings.forEach((warning) => this.#options.say?.(warning));
     this.#last = status;
     for (const name of this.#endpoints.keys()) {
       if (!status.volumes.some((volume) => volume.name === name)) await this.#closeEndpoints(name);
@@ -377,6 +388,7 @@ export class LocalCluster {
     return {
       ...mutant !== undefined && { mutant },
       processes: Array.from(this.#children, ([name, child]) => this.#statusOf(name, child)),
+      deleted: this.#last.deleted,
       volumes: this.#last.volumes.map((volume) => ({
         ...volume,
         urls: { writer: urlOf(volume.name, "writer"), reader: urlOf(volume.name, "reader") },

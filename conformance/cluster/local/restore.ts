@@ -5,12 +5,7 @@
  * @module
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import {
-  isIn,
-  type RestoreOrder,
-  type TimedMark,
-  type VolumeId,
-} from "../../../model/protocol/mod.ts";
+import type { Lsn, MessageOf, RestoreOrder, Time, VolumeId } from "../../../model/protocol/mod.ts";
 import { Interrupted } from "../../cli/processes.ts";
 import { BackupObjects, volumeOfBackup } from "../backup/bucket.ts";
 import { type BackupOffer, offerLines, refusalText } from "../backup/refusal.ts";
@@ -24,7 +19,7 @@ import { FIRST_VOLUME, listBucket, LocalCluster, type LocalOptions } from "./loc
 
 /** What to restore. */
 export interface RestoreOptions extends Pick<LocalOptions, "say"> {
-  /** `s3://BUCKET/PREFIX`, or the absolute path of a folder. */
+  /** `s3://BUCKET/PREFIX`, or the absolute path of a folder. It may end with the name of a backup. */
   readonly bucket: string;
   /** The name of a volume, or that of its backups. Default: the first volume. */
   readonly volume?: string | undefined;
@@ -34,19 +29,25 @@ export interface RestoreOptions extends Pick<LocalOptions, "say"> {
   readonly signal?: AbortSignal;
 }
 
+/** What a restore has reached: an LSN, and a time at which the source was there. */
+export interface Restored {
+  readonly backup: string;
+  readonly lsn: Lsn;
+  readonly time: Time;
+}
+
 const POLL_MS = 100;
 
 /** The segments of a volume that must be filled: a write quorum of each of two groups. */
 const NEEDED_SEGMENTS = 8;
 
 /**
- * Restores a volume as the first volume of a new cluster, which is left stopped. Returns the mark that it
- * has reached. Only reads the bucket.
+ * Restores a volume as the first volume of a new cluster, which is left stopped. Only reads the bucket.
  *
  * @param dir A folder that is empty or absent, or in which an earlier restore was killed.
  * @throws {Refusal} If the restore cannot be exact. The folder is then as it was, or empty.
  */
-export async function restoreCluster(dir: string, options: RestoreOptions): Promise<TimedMark> {
+export async function restoreCluster(dir: string, options: RestoreOptions): Promise<Restored> {
   const folder = new ClusterFolder(dir);
   folder.assertTakesRestore();
   if (folder.contains(options.bucket)) {
@@ -54,7 +55,7 @@ export async function restoreCluster(dir: string, options: RestoreOptions): Prom
   }
   const from = await backupsIn(options);
   const undo = await folder.beginRestore();
-  let mark: TimedMark;
+  let reached: Restored;
   try {
     await using cluster = await LocalCluster.start(dir, {
       ...options,
@@ -62,55 +63,68 @@ export async function restoreCluster(dir: string, options: RestoreOptions): Prom
       isEmpty: true,
     });
     await cluster.started();
-    mark = await restoreVolume(cluster, { from, as: FIRST_VOLUME, to: options.to }, options);
+    reached = await restoreVolume(cluster, { from, as: FIRST_VOLUME, to: options.to }, options);
   } catch (error) {
     await undo();
     throw error;
   }
   folder.endRestore();
-  return mark;
+  return reached;
 }
 
 /**
- * The backups of a volume in a bucket. Two volumes have one name if one was deleted or restored, and the
- * target must then be in only one.
+ * The one backup of a volume in a bucket. Several have one name if clusters share the bucket, or if a volume
+ * was deleted, restored or copied. A time does not tell them apart, because the backup that is meant may
+ * be the one that lacks it.
  */
-async function backupsIn({ bucket, volume = FIRST_VOLUME, to }: RestoreOptions) {
-  const all = await offersIn(bucket);
-  const named = all.filter(({ name }) => name === volume || volumeOfBackup(name) === volume);
-  const fitting = named.length === 1 ? named : named.filter((offer) => hasTarget(offer, to));
+async function backupsIn({ bucket: given, volume, to: { snapshot } }: RestoreOptions) {
+  const { bucket, offers } = await offersIn(given);
+  const wanted = volume ?? (bucket === given ? FIRST_VOLUME : offers[0]!.name);
+  const named = offers.filter(({ name }) => name === wanted || volumeOfBackup(name) === wanted);
+  const mayFit = ({ restorable, damaged }: BackupOffer) =>
+    damaged ||
+    restorable && (snapshot === undefined || Object.hasOwn(restorable.snapshots, snapshot));
+  const fitting = named.length === 1 ? named : named.filter(mayFit);
   if (fitting.length === 1) return { bucket, name: fitting[0]!.name };
-  const problem = named.length === 0 ? `no volume ${volume}` : `several volumes named ${volume}`;
+  const problem = named.length === 0
+    ? `no volume ${wanted}`
+    : `several backups of a volume ${wanted}${
+      snapshot && fitting.length === 0 ? `, and none has a snapshot ${snapshot}` : ""
+    }`;
+  const lines = offerLines(offers, Date.now());
   throw new Refusal(
-    [`${bucket} has ${problem}; give --volume with one of these:`, ...offerLines(all)].join("\n  "),
+    [`${given} has ${problem}; give --volume with one of these:`, ...lines].join("\n  "),
   );
 }
 
-function hasTarget({ restorable }: BackupOffer, { snapshot, time }: RestoreOrder["to"]): boolean {
-  if (restorable === undefined) return true;
-  if (snapshot !== undefined) return Object.hasOwn(restorable.snapshots, snapshot);
-  return time === undefined || restorable.periods.some((period) => isIn(period, time));
-}
-
-/** What the last manifest of each volume in a bucket offers. Throws a {@link Refusal} if there is none. */
-export async function offersIn(bucket: string): Promise<BackupOffer[]> {
-  const names = await listBucket(bucket);
-  if (!names.some(volumeOfBackup)) {
-    const others = names.length > 0 ? `, but it has ${names.slice(0, 10).join(", ")}` : "";
-    throw new Refusal(`${bucket} has no backups${others}`);
+/**
+ * What each backup at a location offers. The location is a bucket, or one backup in a bucket.
+ *
+ * @throws {Refusal} If there is no backup.
+ */
+export async function offersIn(
+  location: string,
+): Promise<{ bucket: string; offers: BackupOffer[] }> {
+  const inside = await listBucket(location);
+  const [, parent = "", last = ""] = /^(.*)\/([^/]+)$/.exec(location) ?? [];
+  const isBackup = volumeOfBackup(last) !== undefined && inside.includes("manifests");
+  const [bucket, names] = isBackup ? [parent, [last]] : [location, inside.filter(volumeOfBackup)];
+  if (names.length === 0) {
+    const others = inside.length > 0 ? `, but it has ${inside.slice(0, 10).join(", ")}` : "";
+    throw new Refusal(`${location} has no backups${others}`);
   }
   const store = REAL_PLATFORM.openBucket(bucket);
-  return await Promise.all(
-    names.filter(volumeOfBackup).map(async (name) => {
-      const { event } = await new BackupObjects(store, name).serve({ type: "find" })
-        .catch(({ message }: Error) => Promise.reject(new Refusal(message)));
-      return { name, restorable: "manifest" in event ? event.manifest : undefined };
-    }),
-  );
+  const offerOf = async (name: string): Promise<BackupOffer> => {
+    const { event } = await new BackupObjects(store, name).serve({ type: "find" })
+      .catch(({ message }: Error) => Promise.reject(new Refusal(message)));
+    const { manifest, damaged } = event as MessageOf<"found">;
+    return { name, restorable: manifest, damaged };
+  };
+  return { bucket, offers: await Promise.all(names.map(offerOf)) };
 }
 
 /**
- * Restores backups as the volume `as` of a running cluster, and returns the mark that it has reached.
+ * Restores backups as the volume `as` of a running cluster.
  *
  * @throws {Refusal} If the restore cannot be exact.
  */
@@ -118,15 +132,17 @@ export async function restoreVolume(
   cluster: LocalCluster,
   { from, as, to }: OperatorRequests["restore"] & { readonly from: BackupPlace },
   { onProgress, signal }: Pick<RestoreOptions, "onProgress" | "signal"> = {},
-): Promise<TimedMark> {
+): Promise<Restored> {
   const id = await cluster.ask<VolumeId>({ verb: "restore", from, as, to });
   while (!signal?.aborted) {
     const { shares, end, error } = await cluster.ask<RestoreProgress>({
       verb: "restoreStatus",
       id,
     });
-    if (end?.type === "restored") return end.mark;
-    if (end?.type === "refused") throw new Refusal(refusalText(end, { from, to, error }));
+    if (end?.type === "restored") return { backup: from.name, lsn: end.lsn, time: end.time };
+    if (end?.type === "refused") {
+      throw new Refusal(refusalText(end, { from, to, now: Date.now(), error }));
+    }
     const fullest = Object.values(shares).sort((a, b) => b - a).slice(0, NEEDED_SEGMENTS);
     onProgress?.(fullest.reduce((sum, share) => sum + share, 0) / NEEDED_SEGMENTS);
     await sleep(POLL_MS);

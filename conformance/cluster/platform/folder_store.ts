@@ -3,15 +3,16 @@
  *
  * @module
  */
-import { mkdir, open, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
+import { mkdir, open, readdir, readFile, rename, rm, stat, writeFile } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
 import type { ObjectStore } from "./object_store.ts";
 
 /** The end of a file's name until the file is whole. */
 const UNFINISHED = ".new";
 
+/** A stray file in the place of a folder holds no objects, and a stray folder is no object. */
 function unlessMissing(error: Error & { code?: string }): undefined {
-  if (error.code !== "ENOENT") throw error;
+  if (!["ENOENT", "ENOTDIR", "EISDIR"].includes(error.code!)) throw error;
 }
 
 async function syncFolder(path: string): Promise<void> {
@@ -41,6 +42,8 @@ export function folderStore(root: string): ObjectStore {
     },
     get: (name) => readFile(join(root, name)).catch(unlessMissing),
     async *list(folder, after = "") {
+      const isFile = !folder && (await stat(root).catch(unlessMissing))?.isFile();
+      if (isFile) throw new Error("it is a file, not a directory");
       const names = await readdir(join(root, folder)).catch(unlessMissing) ?? [];
       yield* names.filter((name) => name > after && !name.endsWith(UNFINISHED)).sort();
     },

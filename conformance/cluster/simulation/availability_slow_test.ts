@@ -109,9 +109,9 @@ it("going forward brings back every commit that was acknowledged while a backtra
     const client = insertUntilError().catch(() => {});
     await cluster.outside.sleep(100);
     cluster.pause(otherThan(writer));
-    const { undoAt } = await ask<Backtracked>(cluster, "backtrack", { to: { mark: "one row" } });
+    const { undo } = await ask<Backtracked>(cluster, "backtrack", { to: { mark: "one row" } });
     await client;
-    await ask(cluster, "backtrack", { to: { time: undoAt } });
+    await ask(cluster, "backtrack", { to: undo });
     assertGreater(rows, 5n);
     assertEquals(await runOn(cluster, writer, "select count(*) from t"), rows);
   }));
@@ -120,11 +120,11 @@ it("a backtrack to a time is refused if going forward has given up the state of 
   withTable(async (cluster, writer) => {
     await ask(cluster, "mark", { mark: "one row" });
     await runOn(cluster, writer, "insert into t values (2)");
-    const { undoAt } = await ask<Backtracked>(cluster, "backtrack", { to: { mark: "one row" } });
+    const { undo } = await ask<Backtracked>(cluster, "backtrack", { to: { mark: "one row" } });
     await runOn(cluster, writer, "insert into t values (3)");
     const { time } = await ask<Moment>(cluster, "mark", { mark: "new branch" });
-    const forward = await ask<Backtracked>(cluster, "backtrack", { to: { time: undoAt } });
-    assertEquals(forward.undoAt, undefined);
+    const forward = await ask<Backtracked>(cluster, "backtrack", { to: undo });
+    assertEquals(forward.undo, undefined);
     await cluster.outside.sleep(2000);
     await assertRejects(() => ask(cluster, "backtrack", { to: { time } }), Error, "has given up");
   }));

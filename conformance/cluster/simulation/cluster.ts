@@ -68,6 +68,8 @@ export class VirtualCluster implements Disposable {
   readonly #random: Random;
   /** The latest life of each process that should run. */
   readonly #processes = new Map<string, VirtualProcess>();
+  /** How far each wrong wall clock is ahead, by the name of its process. Unit: milliseconds. */
+  readonly #clockOffsets = new Map<string, number>();
   readonly #sessions = new Map<string, SqlSessions>();
   readonly #disks = new Map<string, VirtualDisk>();
   readonly #files = new Map<string, VirtualFile>();
@@ -129,6 +131,7 @@ export class VirtualCluster implements Disposable {
     const running = this.#processes.get(name);
     if (running?.isDead === false) return running.resume();
     const process = new VirtualProcess(name, this.time, (error) => this.#onError(process, error));
+    process.clockOffset = this.#clockOffsets.get(name) ?? 0;
     this.#processes.set(name, process);
     this.network.poweredOff.delete(name);
     process.after(around(this.#random, START_MS), () => {
@@ -144,6 +147,13 @@ export class VirtualCluster implements Disposable {
     this.time.at(this.time.now + RESTART_MS, () => {
       if (this.#processes.get(name) === process) this.start(name);
     });
+  }
+
+  /** Sets the wall clock of a process ahead of the true time, also for its later lives. Unit: milliseconds. */
+  setClock(name: string, offset: number): void {
+    this.#clockOffsets.set(name, offset);
+    const running = this.#processes.get(name);
+    if (running) running.clockOffset = offset;
   }
 
   pause(name: string): void {

@@ -18,6 +18,8 @@ export class VirtualObjects {
   readonly objects = new Map<string, Uint8Array>();
   /** The share of requests that fail. Most of those take effect all the same. */
   failures = 0;
+  /** How many requests there have been. */
+  requests = 0;
   /** While true, every request fails without an effect. */
   isDown = false;
   readonly #time: VirtualTime;
@@ -48,6 +50,7 @@ export class VirtualObjects {
   }
 
   async #request<Result>(process: VirtualProcess, apply: () => Result): Promise<Result> {
+    this.requests++;
     await process.sleep(around(this.#random, REQUEST_MS));
     if (this.isDown) throw new Error("the bucket does not answer");
     if (this.#random.fraction() >= this.failures) return apply();

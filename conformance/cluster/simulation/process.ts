@@ -21,6 +21,8 @@ export class VirtualProcess implements Clock {
   /** The name of the process, and of its machine. */
   readonly name: string;
   isDead = false;
+  /** How far the wall clock is ahead. Unit: milliseconds. */
+  clockOffset = 0;
   /** How many tasks have begun. */
   tasks = 0;
   /** The functions to call at the end of the process. */
@@ -47,7 +49,7 @@ export class VirtualProcess implements Clock {
   }
 
   wallTime(): number {
-    return FIRST_WALL_TIME + Math.floor(this.now());
+    return FIRST_WALL_TIME + Math.floor(this.now()) + this.clockOffset;
   }
 
   spend(ms: number): void {

@@ -19,7 +19,7 @@ export function actorsOf(volume: SimulatedVolume): string[] {
     instanceActors(epoch).filter((actor) => actor !== recoveryAddress(FIRST_EPOCH))
   );
   const groups = volume.groups.flatMap((pg) => [pg, `${pg}-control`]);
-  const services = ["volume", "failover", "clone", "archiver"];
+  const services = ["volume", "failover", "clone", "archiver", "twin"];
   return [...servers, ...volume.segments.keys(), ...volume.replicas, ...groups, ...services]
     .filter((name) => volume.actors.has(name));
 }

@@ -53,7 +53,7 @@ const PLANS: Readonly<Record<string, Plan>> = {
     ...STORY_PLAN,
     pages: 1,
     coldLog: true,
-    backup: { retention: 1000, grace: 100, mostMarks: 10, mostManifests: 10 },
+    backup: { retention: 100_000, grace: 10_000, mostMarks: 10, mostManifests: 10 },
   },
 };
 
@@ -216,7 +216,7 @@ export class ClusterRun implements ClusterObserver {
       actors: [...stopped, ...actorsOf(volume)],
       replicas,
       ...volume.options.backup &&
-        { restorable: findManifest(volume.bucket)?.marks.at(-1)?.lsn ?? NO_LSN },
+        { restorable: findManifest(volume.backup.objects)?.marks.at(-1)?.lsn ?? NO_LSN },
       cutOff: instances.map(writerAddress).filter((one) => cuts.has(`${one}>${STORAGE}`)),
       local: (actor) => actor === deposed?.actor ? deposed.after : inspect(volume).local(actor),
       segments: [...segments].map(([name, group]) => ({ name, group, membership: group })),

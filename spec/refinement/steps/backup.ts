@@ -3,13 +3,14 @@
  *
  * @module
  */
-import type {
-  ArchiverContext,
-  Part,
-  Period,
-  RestoreContext,
-  Time,
-  VolumeId,
+import {
+  type ArchiverContext,
+  type Part,
+  restorableTimes,
+  type RestoreContext,
+  type Time,
+  timeOf,
+  type VolumeId,
 } from "../../../model/protocol/mod.ts";
 import type { EventOf, TraceEvent } from "../../../traces/mod.ts";
 import type { Step } from "./step.ts";
@@ -27,10 +28,17 @@ export function archiveLines(part: Part): TraceEvent[] {
   return part.chunk.end === undefined ? [{ kind: "archive", pg, upto: part.upto }] : [];
 }
 
-/** A trace has one window, so the line names the times since the last gap. */
-export function restorableLine(periods: readonly Period[]): TraceEvent {
-  const { from, to } = periods.at(-1)!;
-  return { kind: "restorable", earliest: microsOf(from), latest: microsOf(to) };
+/** A trace has one window, so the line names the times since the last gap, if there are any. */
+export function restorableLines({ published }: ArchiverContext): TraceEvent[] {
+  if (published === undefined) return [];
+  const latest = timeOf(published.clock, published.latest.uptime);
+  return restorableTimes({ ...published, lost: [] }, Infinity)
+    .filter(({ from, to }) => from <= latest && latest <= to)
+    .map(({ from }) => ({
+      kind: "restorable",
+      earliest: microsOf(from),
+      latest: microsOf(latest),
+    }));
 }
 
 /** The lines of the snapshots that an archiver has. */
@@ -43,10 +51,10 @@ export function archiverLines({ event, old, now }: Step<ArchiverContext>): Trace
   const lacking = (one: ArchiverContext, other: ArchiverContext) =>
     snapshotLines(one).filter(({ name }) => !snapshotLines(other).some((it) => it.name === name));
   return [
-    ...event.type === "stored" && "part" in event && now.parts !== old.parts
+    ...event.type === "stored" && "part" in event && now.batch?.parts !== old.batch?.parts
       ? archiveLines(event.part)
       : [],
-    ...now.published !== old.published ? [restorableLine(now.published!.periods)] : [],
+    ...now.published !== old.published ? restorableLines(now) : [],
     ...lacking(now, old),
     ...lacking(old, now).map(({ name }) => ({ kind: "delete-volume", name }) as const),
   ];
@@ -58,7 +66,7 @@ export function restoreLine(
   names: { readonly of: VolumeId; readonly as: VolumeId },
 ): TraceEvent {
   const target = to.snapshot === undefined
-    ? { time: microsOf(Math.min(time!, mark!.time)) }
+    ? { time: microsOf(Math.min(to.time ?? Infinity, time!)) }
     : { snapshot: nameOf(to.snapshot) };
   return { kind: "restore", ...names, at: mark!.lsn, ...target };
 }

@@ -43,8 +43,6 @@ export function referenceCluster(mutant?: string): StoreDefinition {
     name: mutant ? `cluster with ${mutant}` : "cluster",
     ...CLUSTER_DECLARATIONS,
     padding: true,
-    // The backup takes its times from the wall clock.
-    needsSynchronizedClocks: true,
     connections: true,
     roles: { instance: { nodes: CLUSTER_INSTANCES, holdsData: false, start } },
     // Ten processes compile their modules at their first start.

@@ -143,16 +143,20 @@ export class ControlClient {
     await this.ask("clone", { volume, as, ...mark !== undefined && { at: { mark } } });
   }
 
-  /** Makes a clone from the bucket: of a mark by its time, or else of a snapshot. False if the time has expired. */
+  /** Makes a clone from the bucket: of a mark by its uptime, or else of a snapshot. False if the mark has expired. */
   async #restore({ volume, as, mark }: { volume: string; as: string; mark?: string | undefined }) {
     const snapshot = `s${this.#clones}`;
     const moments = await this.ask("marks", { volume }) as Moment[];
-    const time = moments.find(({ name }) => mark !== undefined && name === mark)?.time;
+    const uptime = moments.find(({ name }) => mark !== undefined && name === mark)?.uptime;
     if (mark === undefined) await this.ask("snapshot", { volume, snapshot });
-    else if (time === undefined) return false;
-    const end = await this.#fromBucket(volume, as, time === undefined ? { snapshot } : { time });
+    else if (uptime === undefined) return false;
+    const end = await this.#fromBucket(
+      volume,
+      as,
+      uptime === undefined ? { snapshot } : { uptime },
+    );
     if (end?.type !== "refused") return true;
-    if (end.reason === "target" && time !== undefined) return false;
+    if (end.reason === "target" && uptime !== undefined) return false;
     throw refusalOf(end);
   }
 

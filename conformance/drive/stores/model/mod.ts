@@ -95,6 +95,10 @@ export function open({ mutant }: { readonly mutant?: string | undefined } = {}):
     pause: ({ node }) => store.harm(node, (cluster) => cluster.pause(node)),
     "cut-power": ({ node }) => store.cutPower(node),
     "slow-sync": ({ node }) => store.slowDown(node),
+    "step-clock"({ node, offset }) {
+      store.cluster.setClock(node, 1000 * offset);
+      return OK;
+    },
     isolate: ({ node }) => store.isolate(node),
     partition: (request) => store.partition(request),
     wipe: ({ node }) => store.empty(node, (cluster) => cluster.wipe(node)),
