@@ -1,6 +1,6 @@
 /**
  * The backups of the reference cluster, in a folder. `commits` runs 16 clients beside the revision that is
- * checked out in FOLDER. `restore` restores 200 MB and 10 MB. `idle` counts the objects of an idle cluster,
+ * checked out in FOLDER. `restore` restores 200 MB and 10 MB. `idle` counts the requests of an idle cluster,
  * in virtual time. Fails if a figure misses its bound.
  *
  *     deno run -A bench/backup_bench.ts FOLDER [commits] [restore] [idle]
@@ -64,7 +64,7 @@ async function commits(): Promise<void> {
   console.log(
     `  ${Math.round(here.rate)} commits a second; other revision ${Math.round(there.rate)}`,
   );
-  bound("ratio", here.rate / there.rate, { least: 0.8 });
+  bound("ratio", here.rate / there.rate, { least: 0.9 });
   bound("longest lag of the latest restorable time, s", here.lag, { most: 10 });
 }
 
@@ -120,19 +120,19 @@ async function restore(): Promise<void> {
   bound("memory of a process, times that on 10 MB", Math.max(...growth), { most: 2 });
 }
 
-/** Marks are five minutes apart after ten idle minutes, so the next ten stand for the rest of a day. */
+/** Manifests and audits are five minutes apart after ten idle minutes, so the next ten stand for the rest of a day. */
 function idle(): Promise<void> {
   console.log("An idle cluster");
   return withCluster(async (cluster, writer) => {
-    const addedIn = async (ms: number) => {
-      const { size } = cluster.bucket.objects;
+    const requestsIn = async (ms: number) => {
+      const { requests } = cluster.bucket;
       await cluster.outside.sleep(ms);
-      return cluster.bucket.objects.size - size;
+      return cluster.bucket.requests - requests;
     };
     await runOn(cluster, writer, "create table t (v)");
-    const [first, next] = [await addedIn(10 * MINUTE), await addedIn(10 * MINUTE)];
-    console.log(`  ${first} objects in ten minutes, and ${next} in the next ten`);
-    bound("objects in a day at that rate", first + 143 * next, { most: 1000 });
+    const [first, next] = [await requestsIn(10 * MINUTE), await requestsIn(10 * MINUTE)];
+    console.log(`  ${first} requests in ten minutes, and ${next} in the next ten`);
+    bound("requests in a day at that rate", first + 143 * next, { most: 2000 });
   }, { retention: 86_400 });
 }
 

@@ -13,9 +13,41 @@ Deno.test("`cluster` reads the target of a backtrack as a mark, an age, a time o
   assertEquals(targetOf("14:59:30", now), { time: now.getTime() - 30_000 });
   assertEquals(targetOf("2025-12-01T10:00:00Z", now), { time: Date.UTC(2025, 11, 1, 10) });
   assertEquals(targetOf("999999999d", now), { time: 0 });
+  assertEquals(targetOf("@5000", now), { uptime: 5000 });
   assertThrows(() => targetOf("12", now), UsageError, "12 is no time");
   assertThrows(() => targetOf("15:01", now), UsageError, "in the future");
 });
+
+Deno.test("`cluster` refuses a time that does not exist, or that its zone has twice", () => {
+  using _ = inTimeZone("Europe/Berlin");
+  const now = new Date("2027-11-08T20:00:00Z");
+  const refusals = {
+    "14:75": "is no time",
+    "2027-02-30T10:00:00Z": "is no time",
+    "2027-11-07 14:30:05 (UTC)": "is no time",
+    "2027-10-31 02:30:00": "occurs twice",
+    "2027-03-28 02:30:00": "does not exist",
+  };
+  for (const [text, why] of Object.entries(refusals)) {
+    assertThrows(() => targetOf(text, now), UsageError, why);
+  }
+  const time = Date.UTC(2027, 9, 31, 1, 30);
+  assertEquals(targetOf("2027-10-31 02:30+01:00", now), { time });
+  assertEquals(targetOf("2027-10-31 03:30", now), { time: time + 3_600_000 });
+});
+
+function inTimeZone(zone: string): Disposable {
+  const before = Deno.env.get("TZ");
+  Deno.env.set("TZ", zone);
+  return { [Symbol.dispose]: () => before ? Deno.env.set("TZ", before) : Deno.env.delete("TZ") };
+}
+
+Deno.test("`cluster restore` passes over a stray file that is named like a backup", () =>
+  inTempFolder(async (folder) => {
+    Deno.writeTextFileSync(`${folder}/main-01234567`, "");
+    const { err } = await runCli("cluster", "restore", `${folder}/new`, "--from", folder);
+    assertStringIncludes(err, "main-01234567  has no manifest");
+  }));
 
 Deno.test("`cluster restore` into the folder of a killed restore deletes nothing that it has not made", () =>
   inTempFolder(async (folder) => {

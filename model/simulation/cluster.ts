@@ -69,7 +69,7 @@ export type ClusterEvent =
   | { readonly type: "loseAz" | "regainAz"; readonly az: AzId }
   /** `create`: the volume has got its nodes. A clone that fails before that has neither event. */
   | { readonly type: "create" | "delete"; readonly volume: SimulatedVolume }
-  /** The bucket has carried out a request of an archiver. */
+  /** The bucket has carried out a write or a removal. */
   | { readonly type: "bucket"; readonly volume: SimulatedVolume; readonly backup: SimulatedBackup }
   /** An instance or a replica is killed, or ends by itself. */
   | {
@@ -274,7 +274,8 @@ export class SimulatedCluster {
     const { backup } = session;
     const answer = answerOf(backup.objects, request);
     backup.objects = objectsAfter(backup.objects, request);
-    if (actor !== CLONER) this.#observer.onEvent({ type: "bucket", volume, backup });
+    const isWrite = request.type === "put" || request.type === "remove";
+    if (isWrite) this.#observer.onEvent({ type: "bucket", volume, backup });
     if (answer.type === "got" && "part" in answer) {
       const { restoredFrom, name, origin } = volume;
       this.disks.restore(restoredFrom!.name, name, answer.part, origin!.point.at);

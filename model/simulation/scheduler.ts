@@ -426,9 +426,10 @@ export class Scheduler {
       { do: "fire", volume: name, actor: replicas[0]!, timer: "poll" };
   }
 
-  /** A timer of the archiver fires early, or it gets a mark to archive. A short run has no time for either. */
+  /** A timer of the archiver fires early, or it gets a mark or a snapshot. A short run has no time for those. */
   #hurryBackup(volume: SimulatedVolume): Proposal {
     if (this.#chance(0.5)) return this.#keepMarks(volume);
+    if (this.#chance(0.06)) return this.#snapshot(volume);
     const timer = this.#pick(["poll", "poll", "probe", "timeout"] as const)!;
     return { do: "fire", ...this.#anyArchiver(volume), timer };
   }
@@ -526,7 +527,7 @@ export class Scheduler {
 
   /** The operator takes a snapshot, or deletes one. */
   #snapshot({ name: volume, clients: { restorable } }: SimulatedVolume): Proposal {
-    const snapshot = this.#chance(0.3) && this.#pick(Object.keys(restorable.snapshots));
+    const snapshot = this.#chance(0.6) && this.#pick(Object.keys(restorable.snapshots));
     return snapshot
       ? { do: "delete-snapshot", volume, snapshot }
       : { do: "snapshot", volume, snapshot: `s${this.#steps}` };

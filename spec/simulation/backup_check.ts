@@ -43,6 +43,8 @@ class Promises {
   /** The snapshots that are confirmed, and those that the operator has ever asked to delete. */
   readonly confirmed = new Set<string>();
   readonly deleted = new Set<string>();
+  /** True once the archiver of a deleted volume has ended the backup, which then offers nothing. */
+  hasEnded = false;
   /** The objects at the first request for each listing. */
   readonly beforeListings = new Map<string, BucketObjects>();
 }
@@ -64,10 +66,10 @@ export class BackupCheck implements ClusterObserver {
   onEvent(event: ClusterEvent): void {
     if (event.type !== "bucket" || event.backup.harmed.size > 0) return;
     const { volume, backup, backup: { objects } } = event;
+    const { confirmed, deleted, hasEnded } = this.#of(backup);
     const newest = findManifest(objects);
-    const lacking = newest && lackingIn(objects, newest);
+    const lacking = newest && !hasEnded && lackingIn(objects, newest);
     if (lacking) this.#fail(volume, "announced-is-whole", `the bucket offers ${lacking}`);
-    const { confirmed, deleted } = this.#of(backup);
     const gone = confirmed.difference(deleted).values().find((name) => !newest?.snapshots[name]);
     if (gone) this.#fail(volume, "confirmed-snapshots-stay", `the bucket no longer lists ${gone}`);
   }
@@ -79,6 +81,7 @@ export class BackupCheck implements ClusterObserver {
     this.#noteRequest(backup, step);
     this.#checkBacklog(volume, step);
     for (const message of step.sent) {
+      if (message.type === "exit") this.#of(backup).hasEnded = true;
       if (message.type === "put") this.#checkPut(volume, backup, message.key);
       if (message.type === "leaveBackup") this.#checkLeaving(volume, backup, message);
       if (message.type === "restorable") this.#checkReport(volume, backup, message, step);
@@ -130,7 +133,7 @@ export class BackupCheck implements ClusterObserver {
     { event, before }: ProtocolStep,
   ): void {
     const { confirmed, archivers, beforeListings } = this.#of(backup);
-    const { life, term, attempt, audited }: ArchiverContext = before.context;
+    const { life, term, attempt }: ArchiverContext = before.context;
     const isAudit = event.type === "listed";
     const earlier = beforeListings.get(`${life} ${term} ${attempt}`) ?? {};
     const lacking = isAudit && lackingIn({ ...earlier, ...backup.objects }, restorable);
@@ -141,8 +144,8 @@ export class BackupCheck implements ClusterObserver {
       this.#fail(volume, "backup-is-kept", "the archiver reports a loss, and nothing is lost");
     }
     for (const [name, { key }] of Object.entries(restorable.snapshots)) {
+      if (confirmed.has(name)) continue;
       confirmed.add(name);
-      if (name in audited.snapshots) continue;
       const intact = { ...intactIn(earlier), ...intactIn(backup.objects) };
       if (isAudit && hasAllOf(intact, manifestAt(intact, key))) continue;
       this.#fail(volume, "losses-are-noticed", `${name} is confirmed, and was not found whole`);

@@ -15,7 +15,7 @@ import {
   FAULTS,
   type Plan,
 } from "../../model/simulation/mod.ts";
-import { type AimedFault, type Focus, FOCUSES } from "./focuses.ts";
+import { type AimedFault, BACKUPS, type Focus, FOCUSES } from "./focuses.ts";
 
 /** The system of one run. */
 export interface Draw {
@@ -156,10 +156,32 @@ const focusedRuns = plansOf(shortRun).chain((plan) =>
   oneOf(...FOCUSES.filter(({ isIn }) => isIn(plan))).chain((focus) => focused(plan, focus))
 );
 
+/**
+ * A generation takes many marks to expire, and a rival many steps to take over. So some runs spend their
+ * steps on the backup: they have a small system, few commits, and no readers.
+ */
+const backupRuns = fc.tuple(plansOf(shortRun), backups, ratesAmong(20, 40), oneOf(0.1, 0.5))
+  .chain(([drawn, backup, all, load]) => {
+    const rates = { ...all, resize: 0, clone: 0 };
+    const small = { groups: 1, copies: 3, reads: false, replicas: 0, queues: false } as const;
+    const plan = {
+      ...drawn,
+      ...small,
+      coldLog: true,
+      backup,
+      rates,
+      load,
+      haste: 0.3,
+      steps: 2500,
+    };
+    return fc.oneof(fc.constant(plan), focused(plan, BACKUPS));
+  });
+
 /** The kinds of runs, which the seeds take in turn. Those without a focus take over a third of the time. */
 const KINDS: readonly fc.Arbitrary<Draw>[] = [
   ...[focusedRuns, focusedRuns, plansOf(shortRun), focusedRuns],
   ...[focusedRuns, focusedRuns, focusedRuns, plansOf(longRun)],
+  backupRuns,
 ].map((plans) => fc.noBias(plans.map((plan): Draw => ({ plan }))));
 
 const drawsOf = (seed: number) => KINDS[(seed + KINDS.length - 1) % KINDS.length]!;

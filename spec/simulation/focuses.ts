@@ -79,7 +79,7 @@ const MEMBERS: Focus = {
 };
 
 /** The bucket gets requests late, and its answers are lost, while the volume goes on. */
-const BACKUPS: Focus = {
+export const BACKUPS: Focus = {
   isIn: ({ backup }) => backup !== undefined,
   messages: [
     ...["mark", "backlog", "tellRun", "tellChunk", "part", "put", "stored"] as const,

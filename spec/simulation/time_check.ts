@@ -110,10 +110,12 @@ export class TimeCheck implements ClusterObserver {
   #checkNoneMissing(volume: SimulatedVolume, restorable: Restorable, latest: Uptime): void {
     const history = this.#historyOf(volume);
     const offered = restorableTimes(restorable, volume.wallClock.now);
-    const earliest = history.markAt(latest)!.time - volume.options.backup!.retention;
+    // A step of the clock may add up to the precision to the uptime.
+    const slack = history.marks.some(({ time, shown }) => time !== shown) ? 2 * PRECISION : 0;
+    const earliest = history.markAt(latest)!.time - volume.options.backup!.retention + slack;
     const missing = history
       .evidentTimes(this.#archivedSince.get(volume)!, latest, uptimeOf(restorable.clock))
-      .find((time) => time > earliest + 2 * PRECISION && !offered.some((one) => isIn(one, time)));
+      .find((time) => time > earliest && !offered.some((one) => isIn(one, time)));
     if (missing === undefined) return;
     const why = `time ${missing} is within the retention and has its marks, and is not offered`;
     this.#fail(volume, "evident-times-restore", why);

@@ -13,11 +13,11 @@ import {
   writeFileSync,
 } from "node:fs";
 import process from "node:process";
+import { type Period, PRECISION, restorableTimes, without } from "../../../model/protocol/mod.ts";
 import { temporaryFolder } from "../../cli/file_system.ts";
 import { sleep } from "../../cli/processes.ts";
 import { seededRandom } from "../../cli/random.ts";
 import { runCli } from "../../cli/testing/commands.ts";
-import type { Moment } from "../control/timeline.ts";
 import type { BackupPlace } from "../directory.ts";
 import { FIRST_VOLUME as volume, type LocalCluster } from "../local/local_cluster.ts";
 import { query } from "../local/query.ts";
@@ -38,7 +38,7 @@ interface Span {
 interface History {
   readonly from: BackupPlace;
   readonly commits: readonly Span[];
-  readonly marks: readonly number[];
+  readonly periods: readonly Period[];
   /** The mark of the backtrack's target, and the backtrack. */
   readonly target: Span;
   readonly backtrack: Span;
@@ -98,23 +98,19 @@ async function commitThroughFaults(dir: string, minio: Minio, said: string[]): P
   await after(async () => await clients[Symbol.asyncDispose]());
   await untilStatus(cluster, "the backup", ({ volumes }) => volumes[0]!.backup!.lag! < 3000);
   await cluster.ask({ verb: "snapshot", volume, snapshot: "last" });
-  const marks = (await cluster.ask<Moment[]>({ verb: "marks", volume })).map(({ time }) => time);
   const { bucket, name, periods } = (await cluster.status()).volumes[0]!.backup!;
-  assertEquals(periods.length, 1);
-  const archived = marks.filter((time) => time <= periods[0]!.to);
-  return { from: { bucket, name }, commits, marks: archived, target, backtrack };
+  return { from: { bucket, name }, commits, periods, target, backtrack };
 }
 
-/** Asserts that some rows are those of a time, give or take the commits of the last mark before it. */
+/** Asserts that some rows are those of a time, but for commits within the precision before it. */
 function assertRowsAt(time: number, rows: readonly number[], history: History): void {
-  const { commits, marks, target, backtrack } = history;
-  const markBefore = marks.filter((mark) => mark <= time).at(-2) ?? 0;
+  const { commits, target, backtrack } = history;
   const mayBeUndone = ({ began, acked }: Span) =>
     time >= backtrack.began && acked >= target.began && began <= backtrack.acked;
   const isUndone = ({ began, acked }: Span) =>
     time > backtrack.acked && began > target.acked && acked < backtrack.began;
   const missing = [...commits.keys()].filter((row) =>
-    commits[row]!.acked < markBefore && !mayBeUndone(commits[row]!) && !rows.includes(row)
+    commits[row]!.acked < time - PRECISION && !mayBeUndone(commits[row]!) && !rows.includes(row)
   );
   const surplus = rows.filter((row) => commits[row]!.began > time || isUndone(commits[row]!));
   assertEquals({ missing, surplus }, { missing: [], surplus: [] }, `at ${timeText(time)}`);
@@ -157,8 +153,8 @@ Deno.test(
     await using minio = await Minio.create(`${folder.path}/minio`);
     const said: string[] = [];
     const history = await commitThroughFaults(old, minio, said);
-    const { from, commits, marks, backtrack } = history;
-    const first = marks.find((mark) => mark > commits[0]!.began + 1000)!;
+    const { from, commits, periods, backtrack } = history;
+    const first = commits[0]!.began + PRECISION;
     const objects = await objectsOf(from);
 
     await t.step("no key of the bucket is in a file of the cluster, or in what it prints", () => {
@@ -177,8 +173,8 @@ Deno.test(
     await t.step(
       "a restore refuses a time outside the window, and a folder with files",
       async () => {
-        const early = await restoreTo(timeText(marks[0]! - 5000), other, from.bucket);
-        assertMatch(early.err, /is not restorable: .* is backed up from/);
+        const early = await restoreTo(timeText(periods[0]!.from - 5000), other, from.bucket);
+        assertMatch(early.err, /is not restorable: .* is restorable from/);
         assertEquals([early.code, existsSync(other)], [3, false]);
         mkdirSync(other);
         writeFileSync(`${other}/notes.txt`, "");
@@ -212,8 +208,10 @@ Deno.test(
     await t.step(
       "each of 20 drawn times has the commits before it, and none after it",
       async () => {
+        const afterFirst = periods.flatMap((period) => without(period, [{ from: 0, to: first }]));
         for (let count = 0; count < 20; count++) {
-          const time = first + below(marks.at(-1)! - first);
+          const { from: start, to } = afterFirst[below(afterFirst.length)]!;
+          const time = start + below(to - start + 1);
           assertRowsAt(time, await rowsAt(time, cluster, from), history);
         }
         assertEquals(await objectsOf(from), objects);
@@ -234,25 +232,30 @@ Deno.test(
         else assertEquals(outcome, exact, name);
         await store.put(name, bytes);
       }
-      for (const text of refusals) assertMatch(text, /is missing|is damaged|lacks the manifest/);
+      for (const text of refusals) {
+        assertMatch(text, /is missing|is damaged|lacks the manifest|is not restorable/);
+      }
     });
 
     await t.step(
-      "`stop` backs up the last commit, and a time selects among volumes of one name",
+      "`stop` backs up the last commit, and only a snapshot selects among backups of one name",
       async () => {
         await cluster.stop();
         await using again = await started(fresh, { bucket: from.bucket });
         await query(again.writer, "delete from t");
         const deleted = Date.now();
         assertEquals((await runCli("cluster", "stop", fresh)).out, "the cluster has stopped\n");
-        const offers = await offersIn(from.bucket);
-        assert(offers.some(({ restorable }) => restorable!.periods.at(-1)!.to >= deleted));
+        const { offers } = await offersIn(from.bucket);
+        const times = offers.flatMap(({ restorable }) => restorableTimes(restorable!, Date.now()));
+        assert(times.some(({ to }) => to >= deleted));
         rmSync(other, { recursive: true });
         assertMatch(
-          (await restoreTo("latest", other, from.bucket)).err,
+          (await restoreTo(timeText(first), other, from.bucket)).err,
           /several.*snapshot last at/s,
         );
         assertEquals((await restoreTo("last", other, from.bucket)).code, 0);
+        const byPath = await restoreTo("nothing", `${other}2`, `${from.bucket}/${from.name}`);
+        assertMatch(byPath.err, /has no snapshot nothing; its snapshots are last/);
       },
     );
   },

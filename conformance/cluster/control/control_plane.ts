@@ -71,7 +71,8 @@ export interface ControlSettings {
   readonly bucket: string;
   /**
    * Stands for the bucket and for the cluster that writes to it. When that changes, the backups begin
-   * anew under other names, so that a copy of a cluster never touches those of its original.
+   * anew under other names, so that a copy of a cluster does not take over from its original. The archiver
+   * notices any other copy by itself.
    */
   readonly backupOwner: string;
   /** How far back a restore can go. Unit: seconds. */

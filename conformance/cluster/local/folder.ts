@@ -85,6 +85,11 @@ export class ClusterFolder {
     return realpathSync(this.path);
   }
 
+  /** Tells this folder from most copies, also from one that takes its place. */
+  get identity(): string {
+    return `${this.realPath} ${statSync(this.path, { bigint: true }).ino}`;
+  }
+
   /** Where the cluster of this folder has listened last. A copy of a folder has its original's. */
   get supervisor(): Endpoint | undefined {
     const supervisor = this.load()?.supervisor;

@@ -210,7 +210,7 @@ export class LocalCluster {
       window: this.#settings.window,
       bucket,
       // A bucket in the folder is copied and moved with it.
-      backupOwner: bucket === this.#folder.bucket ? "" : `${bucket} ${this.#folder.realPath}`,
+      backupOwner: bucket === this.#folder.bucket ? "" : `${bucket} ${this.#folder.identity}`,
       retention: this.#settings.retention ?? RETENTION,
     });
     const journal = this.#folder.isRestoring ? "truncate" : "wal";

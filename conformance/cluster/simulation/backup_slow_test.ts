@@ -12,7 +12,7 @@ import type { OperatorRequest } from "../control/requests.ts";
 import type { ClusterStatus } from "../control/status.ts";
 import { type BackupPlace, FIRST_NODES } from "../directory.ts";
 import { VIRTUAL_CONTROL, type VirtualCluster, type VirtualOptions } from "./cluster.ts";
-import { runOn, statusOfVolume, valueOn, withCluster } from "./testing/operator.ts";
+import { PROCESSES, runOn, statusOfVolume, valueOn, withCluster } from "./testing/operator.ts";
 
 const volume = "main";
 const COUNT = "select count(*) from t";
@@ -99,7 +99,10 @@ async function verdictsOnRestores(options: Partial<VirtualOptions> = {}): Promis
 
 it("the traces of a cluster trigger T1 to T4, and violate T1 if a restore goes past its time", async () => {
   assertEquals(await verdictsOnRestores(), ["T1 holds", "T2 holds", "T3 holds", "T4 holds"]);
-  const noteMark = assign(({ event }) => ({ mark: event["manifest"].marks.at(-1) }));
+  const noteMark = assign(({ event }) => ({
+    mark: event["manifest"].marks.at(-1),
+    time: Infinity,
+  }));
   const mutate = (machine: Machine) =>
     machine.id === "restore"
       ? (machine as AnyStateMachine).provide({ actions: { noteMark } }) as Machine
@@ -148,7 +151,7 @@ it("what is older than the retention is deleted, but a snapshot only after it is
   withCluster(async (cluster, writer) => {
     const [time] = await insertRows(cluster, writer, 2);
     await ask(cluster, { verb: "snapshot", volume, snapshot: "kept" });
-    const first = [...cluster.bucket.objects.keys()];
+    const first = [...cluster.bucket.objects.keys()].filter((name) => !name.includes("/claims/"));
     await insertRows(cluster, writer, 12);
     const from = await backupOf(cluster);
     assertEquals(await restored(cluster, from, { time: time! }), "target");
@@ -173,26 +176,136 @@ it("a clone has backups of its own, which need no object of its source", () =>
     assertEquals(await restored(cluster, volumes[1]!.backup!, {}), 3n);
   }));
 
-it("after a restart with an emptied bucket, or as another cluster, the backups begin anew", async () => {
-  const changes = [
-    ({ bucket }: VirtualCluster) => bucket.objects.clear(),
-    ({ settings }: VirtualCluster) => Object.assign(settings, { backupOwner: "a copy" }),
-  ];
-  for (const change of changes) {
+it("after its bucket is emptied, or as another cluster, a volume begins a new backup", async () => {
+  const emptied = ({ bucket }: VirtualCluster) => bucket.objects.clear();
+  const moved = (cluster: VirtualCluster) => {
+    cluster.kill("control");
+    Object.assign(cluster.settings, { backupOwner: "a copy" });
+    cluster.start("control");
+  };
+  for (const change of [emptied, moved]) {
     await withCluster(async (cluster, writer) => {
       await insertRows(cluster, writer, 3);
+      await ask(cluster, { verb: "snapshot", volume, snapshot: "old" });
       const { name } = await backupOf(cluster);
-      cluster.kill("control");
       change(cluster);
-      cluster.start("control");
       await cluster.outside.sleep(2000);
       await ask(cluster, { verb: "snapshot", volume, snapshot: "constructor" });
       const from = await backupOf(cluster);
       assertNotEquals(from.name, name);
       assertEquals(await restored(cluster, from, { snapshot: "constructor" }), 3n);
+      if (change === emptied) assertMatch(from.warnings.join(), /is gone .* snapshots: old/);
     });
   }
 });
+
+/** The name of the oldest part in a bucket, which belongs to the first base or log. */
+const oldestPartIn = ({ bucket }: VirtualCluster) =>
+  bucket.objects.keys().find((name) => name.includes("/parts/"))!;
+
+it("an idle archiver notices a lost object by itself, says so, and takes a new base", () =>
+  withCluster(async (cluster, writer) => {
+    await insertRows(cluster, writer, 2);
+    await ask(cluster, { verb: "snapshot", volume, snapshot: "old" });
+    cluster.bucket.objects.delete(oldestPartIn(cluster));
+    await cluster.outside.sleep(25_000);
+    const from = await backupOf(cluster);
+    assertMatch(from.warnings.join(), /lost objects of the times .* of the snapshot old/);
+    assertEquals(await restored(cluster, from, { time: from.periods.at(-1)!.from }), 2n);
+  }, { retention: 20 }));
+
+it("a snapshot is confirmed only with a new base if an object that it would need is damaged", () =>
+  withCluster(async (cluster, writer) => {
+    await insertRows(cluster, writer, 2);
+    await ask(cluster, { verb: "archive", volume });
+    const { objects } = cluster.bucket;
+    const name = oldestPartIn(cluster);
+    objects.set(name, objects.get(name)!.slice(1));
+    await ask(cluster, { verb: "snapshot", volume, snapshot: "s" });
+    assertEquals(await restored(cluster, await backupOf(cluster), { snapshot: "s" }), 2n);
+  }));
+
+it("a damaged last manifest refuses the latest state, and no earlier time or snapshot", () =>
+  withCluster(async (cluster, writer) => {
+    const [time] = await insertRows(cluster, writer, 2);
+    await ask(cluster, { verb: "snapshot", volume, snapshot: "s" });
+    await insertRows(cluster, writer, 2);
+    await cluster.outside.sleep(5000);
+    const from = await backupOf(cluster);
+    const { objects } = cluster.bucket;
+    for (
+      const [to, wanted] of [[{}, "target"], [{ time: time! }, 1n], [
+        { snapshot: "s" },
+        2n,
+      ]] as const
+    ) {
+      const [last] = [...objects.keys()].filter((one) => one.includes(`${from.name}/manifests`))
+        .sort();
+      objects.set(last!, objects.get(last!)!.slice(1));
+      assertEquals(await restored(cluster, from, to), wanted);
+    }
+  }));
+
+it("a clock that was ahead by more than the retention expires nothing, and spoils no later time", () =>
+  withCluster(async (cluster, writer) => {
+    const [before] = await insertRows(cluster, writer, 1);
+    const setClocks = (offset: number) => PROCESSES.forEach((one) => cluster.setClock(one, offset));
+    setClocks(7_200_000);
+    const [, during] = await insertRows(cluster, writer, 4);
+    setClocks(0);
+    const [, after] = await insertRows(cluster, writer, 3);
+    await ask(cluster, { verb: "archive", volume });
+    const from = await backupOf(cluster);
+    assertMatch(from.warnings.join(), /The clock may have been wrong/);
+    const outcomes = [];
+    for (const time of [before!, during!, during! + 7_200_000, after!]) {
+      outcomes.push(await restored(cluster, from, { time }));
+    }
+    assertEquals(outcomes, [1n, "target", "target", 7n]);
+    const backtrack = (time: number) => ask(cluster, { verb: "backtrack", volume, to: { time } });
+    await assertRejects(() => backtrack(during!), Error, "no mark shows the state");
+    await assertRejects(() => backtrack(during! + 7_200_000), Error, "may have been wrong");
+    await backtrack(before!);
+    assertEquals(await runOnNewest(cluster, COUNT), 1n);
+  }));
+
+it("a time without marks is restored if the volume was idle, and refused if it has changed", () =>
+  withCluster(async (cluster, writer) => {
+    await insertRows(cluster, writer, 1);
+    const outcomes = [];
+    for (const sql of ["select 1", "insert into t values (1)"]) {
+      cluster.pause("control");
+      await runOn(cluster, writer, sql);
+      await cluster.outside.sleep(5000);
+      const time = cluster.outside.wallTime();
+      cluster.start("control");
+      await cluster.outside.sleep(2000);
+      await ask(cluster, { verb: "archive", volume });
+      outcomes.push(await restored(cluster, await backupOf(cluster), { time }));
+    }
+    assertEquals(outcomes, [1n, "target"]);
+  }));
+
+it("the backup of a deleted volume expires, and its snapshot stays until it is deleted", () =>
+  withCluster(async (cluster, writer) => {
+    const [time] = await insertRows(cluster, writer, 2);
+    await ask(cluster, { verb: "snapshot", volume, snapshot: "kept" });
+    const from = await backupOf(cluster);
+    await ask(cluster, { verb: "clone", volume, as: "copy" });
+    await ask(cluster, { verb: "delete", volume });
+    assertEquals(await restored(cluster, from, { time: time! }), 1n);
+    cluster.kill("control");
+    cluster.start("control");
+    await cluster.outside.sleep(35_000);
+    assertEquals(await restored(cluster, from, { time: time! }), "target");
+    assertEquals(await restored(cluster, from, { snapshot: "kept" }), 2n);
+    await ask(cluster, { verb: "deleteSnapshot", volume, snapshot: "kept" });
+    await cluster.outside.sleep(2000);
+    const names = [...cluster.bucket.objects.keys()].filter((one) => one.includes(from.name));
+    assertEquals(names.filter((name) => !name.includes("/claims/")), []);
+    const { deleted } = await ask<ClusterStatus>(cluster, { verb: "status" });
+    assertEquals(deleted.filter(({ name }) => name === volume), []);
+  }, { retention: 10 }));
 
 it("a volume that does not change adds ever fewer objects", () =>
   withCluster(async (cluster, writer) => {

@@ -9,7 +9,7 @@ import { dirname, join } from "node:path";
 import { FIRST_VOLUME, isWrite, nodesWithoutData, REMEDIES } from "../../../spec/history/mod.ts";
 import { HistoryCheck } from "../../check/check_history.ts";
 import { type FileReport, type InvariantReport, violatedIn } from "../../check/report/report.ts";
-import { requestOf } from "../faults/of_nodes.ts";
+import { clockBack, clockForward, requestOf } from "../faults/of_nodes.ts";
 import { AdapterError, type BucketReport, type NodeReport } from "../api/adapter.ts";
 import { mechanismsOf, REFUSED_RESTORE } from "./mechanisms.ts";
 import { Operator, RESTORED_MARK, type StepExecutions } from "./operator.ts";
@@ -371,8 +371,9 @@ export class Run {
     }
     this.commits = clients.totalCommits;
     this.lacksLargeValues = !connection.can("tick") && !clients.workload.values.isPadded;
+    const hasWrongTimes = [clockBack, clockForward].some(({ name }) => this.happened.has(name));
     try {
-      if (this.#options.wantsEvents) this.protocol = await monitored(connection);
+      if (this.#options.wantsEvents) this.protocol = await monitored(connection, hasWrongTimes);
     } catch (error) {
       if (!(error instanceof AdapterError)) throw error;
       this.#errorOfEvents = error;
@@ -483,7 +484,16 @@ async function eventsOf(connection: AdapterConnection): Promise<readonly string[
   return lines;
 }
 
-async function monitored(connection: AdapterConnection): Promise<Run["protocol"]> {
+/** The invariants that compare the times of commits in a trace, which a wrong clock has made up. */
+const ON_COMMIT_TIMES = [
+  "restore-has-the-commits-of-its-time",
+  "backups-do-not-run-ahead-of-staging",
+];
+
+async function monitored(
+  connection: AdapterConnection,
+  hasWrongTimes: boolean,
+): Promise<Run["protocol"]> {
   const events = await eventsOf(connection);
   if (events === undefined) return undefined;
   const { checkTrace } = await import("../../check/check_trace.ts");
@@ -491,7 +501,8 @@ async function monitored(connection: AdapterConnection): Promise<Run["protocol"]
     throw connection.error(`sent events that are not a trace: ${message}`);
   });
   const source = typeof trace === "string" ? trace : trace.stream();
-  const report = (await checkTrace(source, { file: TRACE_FILE })).files[0]!;
+  const except = hasWrongTimes ? ON_COMMIT_TIMES : [];
+  const report = (await checkTrace(source, { file: TRACE_FILE, except })).files[0]!;
   if (report.error) {
     throw connection.error(`sent events that are not a trace: ${report.error.message}`);
   }

@@ -56,7 +56,7 @@ describe("`drive model` passes the correct cluster, and catches mutants", () => 
           "feeds",
           "held-transactions",
         ],
-        ...["clocks", "versions", "forced-recoveries"],
+        ...["versions", "forced-recoveries"],
         ...[
           "catch-up-sample",
           "catch-up-at-calls-of-the-member",
