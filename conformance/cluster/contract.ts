@@ -24,8 +24,6 @@ export interface HostContract {
   endOfRun(ends: { readonly wanted: Lsn; readonly packed: Lsn }): Lsn;
   /** Ends a baseline, which has no empty pages. So the segment's other pages are outdated. */
   endBaseline(pages: { emptyOthers(): void }): void;
-  /** A name for one volume's backups alone, because a clone reuses LSNs. `random` has 8 hexadecimal digits. */
-  backupName(volume: string, random: string): string;
   /**
    * The time of a writer's last mark before a backtrack. That annuls the commits in flight, so the log has
    * ended at VDL until now, and not only until the first of them.
@@ -57,6 +55,5 @@ export const HOST_CONTRACT: HostContract = {
   checksumOf: (label, bytes) => bytes.length === 0 ? crc32(label) : crc32(bytes, crc32(label)),
   endOfRun: ({ packed }) => packed,
   endBaseline: ({ emptyOthers }) => emptyOthers(),
-  backupName: (volume, random) => `${volume}-${random}`,
   dateSeal: ({ now }) => now(),
 };

@@ -51,11 +51,6 @@ export const HOST_MUTANTS: readonly HostMutant[] = [
     breach: { endBaseline() {} },
   },
   {
-    name: "backups-share-a-name",
-    summary: "The backups of a clone go among those of its source.",
-    breach: { backupName: () => "main-00000000" },
-  },
-  {
     name: "backtrack-dated-too-early",
     summary: "A backtrack takes effect in the backup just before the first commit that it annuls.",
     breach: { dateSeal: ({ atVdl }) => atVdl() },

@@ -230,7 +230,7 @@ export class ControlPlane extends Host {
   /** Starts an archiver that knows no object, and so begins with a base, under a name of its own. */
   #beginBackups(volume: VolumeId, former: BackupEntry["former"] = []): void {
     const { name: ofVolume, groups } = this.directory.volumes[volume]!;
-    const name = this.options.contract.backupName(ofVolume, this.#randomHex(4));
+    const name = `${ofVolume}-${this.#randomHex(4)}`;
     this.#endBackups(volume);
     this.#backupEntries[volume] = { name, volume: ofVolume, groups, former };
     this.#startActor({ volume, actor: ARCHIVER });

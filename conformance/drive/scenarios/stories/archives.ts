@@ -56,6 +56,11 @@ function stopsAround(trims: readonly string[], random: Random): string {
   return `clients 0; bulk-insert 128; bulk-delete?; ${rounds.join("; ")}`;
 }
 
+/** A time is noted while commits wait for their syncs, and a backtrack then annuls those commits. */
+const stalledThenUndone = (nth: number) =>
+  `mark v1 m${nth}; commit 5; begin-moment t${nth}; commit 1; slow-sync all; wait 20; moment t${nth}; ` +
+  `during backtrack v1 m${nth} at 10% wait 10; heal all; commit 2`;
+
 /** The scenarios that need a restore to a time. */
 export const OF_ARCHIVES: readonly Scenario[] = [
   story(
@@ -84,6 +89,13 @@ export const OF_ARCHIVES: readonly Scenario[] = [
     "clients 0; commit 5; moment t1; stop-archiver; commit 5; moment t2; commit 5; start-archiver; " +
       "commit 5; moment t3",
     { ...RESTORES, earnedBy: ["plain stop-archiver", "loss in Litestream"] },
+  ),
+  story(
+    "restore-to-a-time-before-a-backtrack",
+    [BACKTRACK],
+    "A backtrack comes while commits are in flight. A time before it still has the undone commits.",
+    [1, 2].map(stalledThenUndone).join("; "),
+    { ...RESTORES, seeds: 3, earnedBy: ["mutant backtrack-dated-too-early"] },
   ),
   fittedStory(
     "restore-without-an-object",

@@ -207,14 +207,6 @@ export const OF_MECHANISMS: readonly Scenario[] = [
     { seeds: FEW, earnedBy: ["mutant clone-rewound-with-its-source"] },
   ),
   story(
-    "restores-of-a-source-and-its-clone",
-    [BACKTRACK, CLONES],
-    "A source and its clone have marks of one time. Each mark gives the state of its own volume.",
-    "clients 0; commit 3; clone v1 v2; commit 3; mark v1 m1; mark v2 m2; commit 3; wait 400; " +
-      "clone v1 v3 m1; clone v2 v4 m2; commit 1",
-    { seeds: 6, earnedBy: ["mutant backups-share-a-name"] },
-  ),
-  story(
     "writer-in-the-minority",
     [QUORUM, FAILOVER],
     "A complete partition cuts off the first writer's AZ, and the other side keeps committing.",
