@@ -3,12 +3,11 @@
  * marks and collects its log while the archiver copies it.
  *
  * A record reaches a write quorum in one step, and the last segment of a group gets nothing. The bucket
- * answers at once. A restore is one step, up to the recovery of its volume, after which only the source's
- * writer goes on. The nth commit is at n seconds.
+ * answers at once. A backtrack is one step. So is a restore, up to the recovery of its volume, after
+ * which only the source's writer goes on. The nth commit is at n seconds.
  *
  * @module
  */
-import { assign, setup } from "xstate";
 import {
   type Delivery,
   emittedBy,
@@ -18,14 +17,11 @@ import {
   type Move,
   type System,
 } from "../../checker/mod.ts";
-import { answerOf, type BucketObjects, objectsAfter } from "../hosting/bucket.ts";
 import { archiver } from "../protocol/archiver.ts";
 import { type BackupLimits, nextRequest } from "../protocol/archiver_state.ts";
-import { emitAll } from "../protocol/chart.ts";
 import {
   ARCHIVER,
   BUCKET,
-  type BucketRequest,
   CLONER,
   type Emitted,
   type MessageOf,
@@ -34,19 +30,31 @@ import {
   VOLUME,
 } from "../protocol/messages.ts";
 import type { Group } from "../protocol/quorum.ts";
+import { recovery } from "../protocol/recovery.ts";
 import { restore } from "../protocol/restore.ts";
 import { segment } from "../protocol/segment.ts";
-import { type Lsn, NO_LSN, type PgId, type SegmentId, type VolumeId } from "../protocol/terms.ts";
+import {
+  FIRST_EPOCH,
+  type Lsn,
+  NO_LSN,
+  type PgId,
+  type SegmentId,
+  type TxnId,
+  type VolumeId,
+} from "../protocol/terms.ts";
 import { volume } from "../protocol/volume.ts";
 import type { Time } from "../protocol/wall_clock.ts";
 import { writer } from "../protocol/writer.ts";
 import { NEW_VOLUME, type WriterContext } from "../protocol/writer_state.ts";
+import { backupFaults, bucket } from "./backup_faults.ts";
 import { lossy, type Machines, type Scopes } from "./bounded_system.ts";
-import { type Bounds, tiny } from "./bounds.ts";
+import { type Bounds, ONCE, tiny } from "./bounds.ts";
 import { give, type Routes } from "./deliveries.ts";
+import type { WriterRole } from "./network.ts";
 import { type SegmentLocation, segmentLocations } from "./segment_locations.ts";
 import { lsnsOf } from "./segment_moves.ts";
 import { writerConfig } from "./system.ts";
+import { newWriterLsns } from "./writer_moves.ts";
 
 /** The name of the volume that is backed up. */
 export const BACKUP_SOURCE: VolumeId = "source";
@@ -62,14 +70,26 @@ export interface BackupBounds extends Bounds {
   readonly backup: Pick<BackupLimits, "retention" | "mostManifests">;
   /** Whether the operator may take a snapshot. */
   readonly hasSnapshot: boolean;
-  /** Whether a mark may be set while a commit waits for its quorums. */
-  readonly hasEarlyMarks: boolean;
+  /**
+   * When marks are set. `early`: at any time. `durable`: while no commit waits for its quorums.
+   * `regular`: between any two commits, and a restore then asks only for the time of a mark.
+   */
+  readonly marks: "early" | "durable" | "regular";
+  /** Whether the bucket may fail once, and the archiver may restart once and audit. No log is collected then. */
+  readonly hasBackupFaults?: true;
 }
 
 /** The machines of a volume with backups. */
 export type BackupMachines = Machines<
   "volume" | "writer" | "segment" | "archiver" | "restore" | "bucket"
 >;
+
+const regular: BackupBounds = {
+  ...tiny,
+  backup: { retention: 10_000, mostManifests: 10 },
+  hasSnapshot: false,
+  marks: "regular",
+};
 
 /** The scopes of backups. */
 export const backupScopes: Scopes<BackupBounds> = {
@@ -81,7 +101,7 @@ export const backupScopes: Scopes<BackupBounds> = {
       workload: [[{ pg: "p1", commits: "T1" }], [{ pg: "p2" }, { pg: "p1", commits: "T2" }]],
       backup: { retention: 10_000, mostManifests: 10 },
       hasSnapshot: false,
-      hasEarlyMarks: true,
+      marks: "early",
     },
   },
   "backup-retention": {
@@ -92,42 +112,36 @@ export const backupScopes: Scopes<BackupBounds> = {
       lal: 1n,
       backup: { retention: 500, mostManifests: 2 },
       hasSnapshot: true,
-      hasEarlyMarks: false,
+      marks: "durable",
+    },
+  },
+  "backup-faults": {
+    summary:
+      "The bucket loses an object or an answer, or damages an object; the archiver restarts.",
+    bounds: { ...regular, hasBackupFaults: true },
+  },
+  "backup-backtrack": {
+    summary: "A segment crashes, and a backtrack undoes a commit; both branches are restored.",
+    bounds: {
+      ...regular,
+      workload: [[{ pg: "p1", commits: "T1" }], [{ pg: "p1", page: "undone", commits: "T2" }]],
+      faults: { azs: 0, copies: 1 },
+      recovery: { ...ONCE, backtrackTo: 1n, workload: [[{ pg: "p1", commits: "T3" }]] },
     },
   },
 };
-
-/** A bucket that carries out each request at once. */
-const bucket = setup({
-  types: {
-    context: {} as { readonly objects: BucketObjects },
-    events: {} as BucketRequest,
-    emitted: {} as Emitted,
-  },
-  actions: {
-    answer: emitAll(({ context, event }): Emitted[] => [
-      { ...answerOf(context.objects, event), address: senderOf(event) },
-    ]),
-    apply: assign(({ context, event }) => ({ objects: objectsAfter(context.objects, event) })),
-  },
-}).createMachine({
-  id: "bucket",
-  context: { objects: {} },
-  on: {
-    put: { actions: ["apply", "answer"] },
-    remove: { actions: ["apply", "answer"] },
-    get: { actions: "answer" },
-    list: { actions: "answer" },
-    find: { actions: "answer" },
-  },
-});
 
 /** The correct machines. */
 export function backupMachines(bounds: BackupBounds): BackupMachines {
   const config = { ...writerConfig(bounds), hasColdLog: true };
   const limits = { ...bounds.backup, grace: 0, mostMarks: Infinity };
   const archiving = archiver({ groups: config.groups, ...limits });
-  return { volume, segment, restore, bucket, writer: writer(config), archiver: archiving };
+  const backtracking = bounds.recovery && {
+    recovery: recovery(config),
+    newWriter: writer({ ...config, workload: bounds.recovery.workload }),
+  };
+  const machines = { volume, segment, restore, bucket, ...backtracking };
+  return { ...machines, writer: writer(config), archiver: archiving };
 }
 
 /** The segment of the restored volume that stands for a segment of the source. */
@@ -138,11 +152,16 @@ export function writtenSegments(bounds: BackupBounds): SegmentLocation[] {
   return segmentLocations(bounds).filter(({ segment }) => !segment.startsWith("c"));
 }
 
-/** The time of the commit that ends with a record. Undefined for any other record. */
-export function timeOfCommit({ workload }: BackupBounds, lsn: Lsn): Time | undefined {
-  const ends = workload.map((_, nth) => BigInt(workload.slice(0, nth + 1).flat().length));
-  return ends.includes(lsn) ? 1000 * (ends.indexOf(lsn) + 1) : undefined;
-}
+const commitsOf = ({ workload, recovery }: Bounds): TxnId[] =>
+  [...workload, ...recovery?.workload ?? []].map((mtr) => mtr.at(-1)!.commits!);
+
+/** The time at which a transaction commits. */
+export const timeOfCommit = (bounds: Bounds, txn: TxnId): Time =>
+  1000 * (commitsOf(bounds).indexOf(txn) + 1);
+
+/** The writer, and its successor if the bounds have a backtrack. */
+export const writersOf = ({ recovery }: Bounds): WriterRole[] =>
+  recovery ? ["writer", "newWriter"] : ["writer"];
 
 /** Builds a volume with backups from the correct machines, or from mutated machines. */
 export function backupSystem(name: string, bounds: BackupBounds, machines: BackupMachines): System {
@@ -152,18 +171,41 @@ export function backupSystem(name: string, bounds: BackupBounds, machines: Backu
   for (const location of writtenSegments(bounds)) {
     actors[restoredSegment(location.segment)] = segment;
   }
-  const untilRestored = [...sourceMoves(bounds), ...archiverMoves(bounds), ...restoreMoves(bounds)];
+  const archiving = archiverMoves(bounds);
+  const untilRestored = [
+    ...writersOf(bounds).flatMap((role) => sourceMoves(bounds, role)),
+    ...bounds.recovery ? [backtracking(bounds, bounds.recovery.backtrackTo!)] : [],
+    ...bounds.faults.copies > 0 ? crashes(writtenSegments(bounds)[0]!) : [],
+    ...archiving,
+    ...bounds.hasBackupFaults ? backupFaults(archiving) : [],
+    ...restoreMoves(bounds),
+  ];
   const moves = [
     always("source.creates", ...creation(bounds)),
-    always("writer.allocates", give("writer", { type: "allocate" })),
-    ...untilRestored.map(({ name, plan }): Move => (
-      { name, plan: (state) => state.part(CLONER, isAbsent) ? plan(state) : undefined }
-    )),
+    ...writersOf(bounds).map((role) =>
+      onlyIf(
+        (state) => bounds.marks !== "regular" || isMarked(state, role),
+        always(`${role}.allocates`, give(role, { type: "allocate" })),
+      )
+    ),
+    ...untilRestored.map((move) => onlyIf((state) => state.part(CLONER, isAbsent), move)),
   ];
   return { name, actors, moves };
 }
 
 const isAbsent = (restore: LocalState) => restore.matches("absent");
+
+const isOpen = (writer: LocalState) => writer.matches("open");
+
+/** Does the volume have a mark at the end of a writer's log? */
+function isMarked(state: GlobalState, role: WriterRole): boolean {
+  const { log, vdl }: WriterContext = state.local(role).context;
+  return state.local(VOLUME).context.marks.includes(log.at(-1)?.lsn ?? vdl);
+}
+
+const onlyIf = (isEnabled: (state: GlobalState) => boolean, move: Move): Move => (
+  { ...move, plan: (state) => isEnabled(state) ? move.plan(state) : undefined }
+);
 
 const always = (name: string, ...deliveries: Delivery[]): Move => ({
   name,
@@ -194,45 +236,82 @@ function creation(bounds: BackupBounds): Delivery[] {
 
 const groupsOf = (bounds: Bounds): PgId[] => Object.keys(bounds.volume.groups);
 
-function sourceMoves(bounds: BackupBounds): Move[] {
+function sourceMoves(bounds: BackupBounds, role: WriterRole): Move[] {
   const written = writtenSegments(bounds);
   const stores = groupsOf(bounds).flatMap((pg) => {
     const store = written.filter((one) => one.pg === pg).map(({ segment }) => segment);
-    return lsnsOf(pg, bounds.workload).map((lsn) =>
+    const lsns = role === "writer"
+      ? lsnsOf(pg, bounds.workload)
+      : newWriterLsns(bounds, (draft) => draft.pg === pg);
+    return lsns.map((lsn) =>
       always(
         `${pg}.stores.${lsn}`,
-        give("writer", { type: "tellRecord", lsn, pg, as: "store" }, { store, ack: "writer" }),
+        give(role, { type: "tellRecord", lsn, pg, as: "store" }, { store, ack: role }),
       )
     );
   });
-  const narrowing: Routes = { tellWindow: "writer", narrowWindow: VOLUME, keep: "writer" };
+  const narrowing: Routes = { tellWindow: role, narrowWindow: VOLUME, keep: role };
   const collections = groupsOf(bounds).map((pg) => {
     const collect = written.filter((one) => one.pg === pg).map(({ segment }) => segment);
     return always(
-      `${pg}.collects`,
+      role === "writer" ? `${pg}.collects` : `${pg}.collects.after.the.backtrack`,
       give(VOLUME, { type: "retain", marks: [] }, narrowing),
       ...collect.map((segment) => give(segment, { type: "compact" }, { build: segment })),
-      give("writer", { type: "tellPgmrpl", pg }, { collect }),
+      give(role, { type: "tellPgmrpl", pg }, { collect }),
     );
   });
-  return [
-    ...stores,
-    { name: "writer.marks", plan: (state) => marking(bounds, state) },
-    ...collections,
-  ];
+  const marks: Move = {
+    name: `${role}.marks`,
+    plan: (state) => marking(bounds, state.local(role)),
+  };
+  return [...stores, marks, ...bounds.hasBackupFaults ? [] : collections]
+    .map((move) => onlyIf((state) => state.part(role, isOpen), move));
+}
+
+const crashes = ({ segment }: SegmentLocation): Move[] => [
+  { ...always(`${segment}.crashes`, give(segment, { type: "crash" })), fault: true },
+  always(`${segment}.restarts`, give(segment, { type: "restart" })),
+];
+
+/** The volume goes back from a mark, and the recovery reaches the segments that have the records. */
+function backtracking(bounds: BackupBounds, target: Lsn): Move {
+  const epoch = FIRST_EPOCH + 1;
+  const asking = (request: (location: SegmentLocation) => Delivery) =>
+    writtenSegments(bounds).map(request);
+  const move = always(
+    `volume.backtracks.to.${target}`,
+    give(VOLUME, { type: "backtrack", target, seenEpoch: FIRST_EPOCH }, {
+      seal: "writer",
+      sealed: VOLUME,
+      start: "recovery",
+    }),
+    ...asking(({ segment, pg }) =>
+      give("recovery", { type: "tellFence", epoch, pg }, { fence: segment, fenced: "recovery" })
+    ),
+    ...asking(({ segment, pg }) =>
+      give("recovery", { type: "askForLog", pg }, { report: segment, answer: "recovery" })
+    ),
+    give("recovery", { type: "compute" }),
+    ...asking(({ segment: truncate, pg }) =>
+      give("recovery", { type: "tellTruncation", epoch, pg }, { truncate, truncated: "recovery" })
+    ),
+    give("recovery", { type: "open" }, { open: "newWriter", opened: VOLUME }),
+  );
+  return onlyIf((state) => state.part("writer", isOpen) && isMarked(state, "writer"), move);
 }
 
 /** A mark has a time just before the first commit that it lacks, or else a while after its last. */
-function marking(bounds: BackupBounds, state: GlobalState): Delivery[] | undefined {
-  const writing = state.local("writer");
-  if (!writing.matches("open")) return undefined;
-  const { log, vdl }: WriterContext = writing.context;
+function marking(bounds: BackupBounds, writing: LocalState): Delivery[] | undefined {
+  const { log, vdl, start }: WriterContext = writing.context;
+  // The backtrack itself has marked its target.
+  if (start.epoch > FIRST_EPOCH && vdl === start.vdl) return undefined;
   const [{ address: _, ...mark }] = emittedBy(writing, { type: "tellMark" }) as [
     Emitted & MessageOf<"mark">,
   ];
   const isEarly = log.some(({ lsn }) => lsn > vdl);
-  if (isEarly && !bounds.hasEarlyMarks) return undefined;
-  const time = (timeOfCommit(bounds, vdl) ?? 0) + (isEarly ? 900 : 500);
+  if (isEarly && bounds.marks !== "early") return undefined;
+  const last = log.find(({ lsn }) => lsn === vdl)?.commits;
+  const time = (last ? timeOfCommit(bounds, last) : 0) + (isEarly ? 900 : 500);
   return [give(VOLUME, { ...mark, reading: { time, serial: time } })];
 }
 
@@ -272,7 +351,11 @@ function archiverMoves(bounds: BackupBounds): Move[] {
 }
 
 function restoreMoves(bounds: BackupBounds): Move[] {
-  const times = Array.from({ length: 2 * bounds.workload.length + 1 }, (_, nth) => 500 + 500 * nth);
+  const times = Array.from(
+    { length: 2 * commitsOf(bounds).length + 1 },
+    (_, nth) => 500 + 500 * nth,
+  )
+    .filter((time) => bounds.marks !== "regular" || time % 1000 === 500);
   return [
     restoring(bounds, "restores.the.latest", RESTORED, {}),
     restoring(bounds, "restores.over.the.source", BACKUP_SOURCE, {}),
@@ -304,7 +387,7 @@ function restoring(bounds: BackupBounds, name: string, as: VolumeId, to: Restore
   };
   const reading: Routes = { find: BUCKET, found: CLONER, get: BUCKET, got: CLONER };
   const repeated = (delivery: Delivery) =>
-    Array.from({ length: 2 * bounds.workload.length + 2 }, () => lossy(delivery));
+    Array.from({ length: 2 * commitsOf(bounds).length + 2 }, () => lossy(delivery));
   const filling = writtenSegments(bounds).flatMap((location) => {
     const actor = restoredSegment(location.segment);
     const members = { [actor]: true, [CLONER]: true } as const;

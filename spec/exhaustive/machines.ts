@@ -11,7 +11,8 @@ import { messageFlawsIn } from "../testing/traffic.ts";
 const SCOPES = "undo-alone failover-narrow replica reads scrub hydration repair pipeline " +
   "recovery-joint backtrack-window backup-retention clone-rewound " +
   "life-stops life-deletion life-instances life-statuses growth backup cold-write " +
-  "failover-follow reads-replacement failover-endpoints small undo-reads az-given-up az-plus-one";
+  "failover-follow reads-replacement failover-endpoints small undo-reads az-given-up az-plus-one " +
+  "backup-faults backup-backtrack";
 
 /**
  * A system that backtracks to the start of the log, since short walks rarely reach later targets.

@@ -4,7 +4,14 @@
  * @module
  */
 import { type GlobalState, type LocalState, memoizeRule } from "../../checker/mod.ts";
-import { describeBounds, NO_LSN, pageOfRecord, type ProtocolStep } from "../../model/basics.ts";
+import {
+  describeBounds,
+  FIRST_EPOCH,
+  NO_LSN,
+  pageOfRecord,
+  type ProtocolStep,
+  type RedoRecord,
+} from "../../model/basics.ts";
 import {
   BACKUP_SOURCE,
   type BackupBounds,
@@ -15,10 +22,17 @@ import {
   restoredSegment,
   timeOfCommit,
   writerConfig,
+  writersOf,
   writtenSegments,
 } from "../../model/mod.ts";
 import type { BucketObjects } from "../../model/hosting/mod.ts";
-import { ARCHIVER, BUCKET, CLONER, type RestoreContext } from "../../model/protocol/mod.ts";
+import {
+  ARCHIVER,
+  BUCKET,
+  CLONER,
+  isInRuns,
+  type RestoreContext,
+} from "../../model/protocol/mod.ts";
 import type { EventKind, TraceEvent } from "../../traces/mod.ts";
 import { groupEvents, type ObservableSystem, type SystemKind } from "./observable_system.ts";
 import {
@@ -29,12 +43,13 @@ import {
   snapshotLines,
 } from "./steps/backup.ts";
 import { linesOf, type RecordedVolume } from "./steps/mod.ts";
-import { promisesOf, writeEventsOf } from "./storage_summary.ts";
+import { promisesOf, recoveryEvent, writeEventsOf } from "./storage_summary.ts";
 
 /** The event kinds that the scopes of backups can produce. */
 export const BACKUP_EVENT_KINDS: readonly EventKind[] = [
   ...["group", "write", "vdl", "commit-acked", "collect"] as const,
   ...["archive", "restorable", "snapshot", "restore", "read"] as const,
+  ...["start", "recovery", "backtrack"] as const,
 ];
 
 /** Builds the systems of the backup scopes. */
@@ -50,7 +65,7 @@ const RECORDED: RecordedVolume = {
   instanceOf: () => "writer",
   instanceIn: () => "writer",
   lastRecovery: () => undefined,
-  latestBacktrack: () => undefined,
+  latestBacktrack: () => FIRST_EPOCH + 1,
 };
 
 function observableBackup(
@@ -60,12 +75,16 @@ function observableBackup(
 ): ObservableSystem {
   const timed = (event: TraceEvent): TraceEvent =>
     event.kind === "write" && event.commit
-      ? { ...event, time: microsOf(timeOfCommit(bounds, event.lsn)!) }
+      ? { ...event, time: microsOf(timeOfCommit(bounds, event.txn!)) }
       : event;
-  const history = memoizeRule((state) => historyOf(state).map(timed));
+  const history = memoizeRule((state) => historyOf(bounds, state).map(timed));
   const linesOfStep = (step: ProtocolStep, after: GlobalState): TraceEvent[] => {
-    if (step.sent.some(({ type }) => type === "provision")) return restoreEvents(step.after);
-    if (step.sent.some(({ type }) => type === "forked")) return readEvents(bounds, after);
+    if (step.sent.some(({ type }) => type === "provision")) {
+      return restoreEvents(bounds, step.after.context);
+    }
+    if (step.sent.some(({ type }) => type === "forked")) {
+      return readEvents(bounds, step.before.context, after);
+    }
     return linesOf(step, RECORDED);
   };
   const { retention, mostManifests } = bounds.backup;
@@ -74,7 +93,9 @@ function observableBackup(
     size: `${describeBounds(bounds)}; cold logs; commits 1000 apart, kept for ${retention}; ` +
       `${mostManifests} manifests in a generation; ${
         bounds.hasSnapshot ? 1 : "no"
-      } snapshot; 1 restore`,
+      } snapshot; 1 restore${
+        bounds.hasBackupFaults ? "; 1 fault of the bucket; 1 restart of the archiver" : ""
+      }`,
     eventKinds: BACKUP_EVENT_KINDS,
     header: [{ kind: "initial", lsn: NO_LSN }, ...groupEvents(writerConfig(bounds).groups)],
     eventsOf: (transition) =>
@@ -92,22 +113,35 @@ function observableBackup(
 }
 
 /** The events that lead to a state. A restored volume is never written to. */
-function historyOf(state: GlobalState): TraceEvent[] {
+function historyOf(bounds: BackupBounds, state: GlobalState): TraceEvent[] {
   return [
     ...state.part("writer", writerEvents),
+    ...bounds.recovery ? state.part("recovery", backtrackEvents) : [],
+    ...bounds.recovery ? state.part("newWriter", writerEvents) : [],
     ...state.part(ARCHIVER, snapshotEvents),
-    ...state.part(CLONER, restoreEvents),
+    ...restoreEvents(bounds, state.local(CLONER).context),
   ];
 }
 
+const ownRecords = ({ context: { log, start } }: LocalState): readonly RedoRecord[] =>
+  log.slice(start.records.length);
+
 const writerEvents = (writer: LocalState): TraceEvent[] =>
-  writer.matches("closed") ? [] : [...writeEventsOf(writer.context.log), ...promisesOf(writer)];
+  writer.matches("closed") ? [] : [...writeEventsOf(ownRecords(writer)), ...promisesOf(writer)];
+
+function backtrackEvents({ context: { finished: [recovery], order } }: LocalState): TraceEvent[] {
+  if (recovery === undefined) return [];
+  const { target, furthest } = order.rewind;
+  return [recoveryEvent(recovery), { kind: "backtrack", target, actual: recovery.vdl, furthest }];
+}
 
 const snapshotEvents = ({ context }: LocalState): TraceEvent[] => snapshotLines(context);
 
-function restoreEvents({ context }: LocalState): TraceEvent[] {
-  const { mark, order }: RestoreContext = context;
-  return mark ? [restoreLine(context, { of: BACKUP_SOURCE, as: order.name })] : [];
+/** With regular marks a restore must reach exactly the time that it was asked for. */
+function restoreEvents({ marks }: BackupBounds, context: RestoreContext): TraceEvent[] {
+  const { mark, order: { name, to: { time } } } = context;
+  const exact = marks === "regular" && time !== undefined && { time };
+  return mark ? [restoreLine({ ...context, ...exact }, { of: BACKUP_SOURCE, as: name })] : [];
 }
 
 function collectEvents(state: GlobalState, seg: string): TraceEvent[] {
@@ -126,14 +160,32 @@ function windowEvents({ context }: LocalState): TraceEvent[] {
     : [];
 }
 
-/** A group has one page, which a filled segment has up to its SCL. The source's pages are read too. */
-function readEvents(bounds: BackupBounds, state: GlobalState): TraceEvent[] {
-  const { mark, order }: RestoreContext = state.local(CLONER).context;
-  const { vdl, pgcl } = state.local("writer").context;
+/**
+ * A filled segment builds each page from its base and its log. The source's last record is read too.
+ */
+function readEvents(
+  bounds: BackupBounds,
+  { mark, order, parts }: RestoreContext,
+  state: GlobalState,
+): TraceEvent[] {
+  const writers = writersOf(bounds).filter((role) => !state.local(role).matches("closed"));
+  const records = writers.flatMap((role) => state.part(role, ownRecords));
+  const { vdl, pgcl } = state.local(writers.at(-1)!).context;
   return writtenSegments(bounds).flatMap(({ segment, pg }): TraceEvent[] => {
-    const read = { kind: "read", page: pageOfRecord({ pg }) } as const;
-    const { scl: lsn } = state.local(restoredSegment(segment)).context;
-    const ofSource = pgcl[pg] <= vdl ? [{ ...read, at: vdl, lsn: pgcl[pg] }] : [];
-    return [{ ...read, at: mark!.lsn, lsn, volume: order.name }, ...ofSource];
+    const { collected, coldLog } = state.local(restoredSegment(segment)).context;
+    const base = parts
+      .flatMap((part) =>
+        "spans" in part && part.pg === pg && part.upto <= collected ? part.spans : []
+      );
+    const own = records.filter((record) => record.pg === pg);
+    const held = own.filter(({ lsn }) => isInRuns([...base, ...coldLog], lsn));
+    const restored = [...new Set([{ pg }, ...own].map(pageOfRecord))].map((page): TraceEvent => {
+      const lsn = held.findLast((record) => pageOfRecord(record) === page)?.lsn ?? NO_LSN;
+      return { kind: "read", page, at: mark!.lsn, lsn, volume: order.name };
+    });
+    const page = pageOfRecord(own.find(({ lsn }) => lsn === pgcl[pg]) ?? { pg });
+    return pgcl[pg] > vdl
+      ? restored
+      : [...restored, { kind: "read", page, at: vdl, lsn: pgcl[pg] }];
   });
 }

@@ -40,7 +40,8 @@ const ENVIRONMENT: Readonly<Record<string, string>> = {
     `add remove attend write takeOver halt run ${CLUSTER_TASKS.join(" ")}`,
   instance: "settle",
   clock: "tick mark",
-  archiver: "mount poll timeout snapshot",
+  archiver: "mount poll timeout snapshot audit",
+  bucket: "lose damage",
   restore: "restore resend",
   // A search knows a segment of a clone by another name than the fork point does.
   clone: "begin forked",
