@@ -26,7 +26,6 @@ import {
   type Emitted,
   type MessageOf,
   type RestoreOrder,
-  senderOf,
   VOLUME,
 } from "../protocol/messages.ts";
 import type { Group } from "../protocol/quorum.ts";

@@ -33,26 +33,54 @@ const CAUGHT: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     "fork-without-the-log": "K6",
     "fork-taken-twice": "K7",
   },
+  "backup-faults": {
+    "restore-stops-at-a-gap": "P1a",
+    "restore-without-a-later-mark": "T1",
+    "latest-restorable-time-is-now": "T3",
+  },
+  "backup-backtrack": { "branches-spliced": "P1a", "restore-goes-on-to-the-end": "T1" },
 };
 
+type Steps = Readonly<Record<string, (step: ProtocolStep) => boolean>>;
+
 /** The steps that only cold logs have. */
-const COLD_STEPS: Readonly<Record<string, (step: ProtocolStep) => boolean>> = {
-  cools: ({ event, after }) => event.type === "store" && after.context.coldLog?.length > 0,
-  "gets a run": ({ event, before, after }) =>
+const COLD_STEPS: Steps = {
+  "a record cools": ({ event, after }) =>
+    event.type === "store" && after.context.coldLog?.length > 0,
+  "a segment gets a run": ({ event, before, after }) =>
     ["gossipRun", "inherit"].includes(event.type) &&
     after.context.coldLog.length > before.context.coldLog.length,
-  trims: ({ event, before, after }) =>
+  "a writer trims its log": ({ event, before, after }) =>
     event.type === "trim" && after.context.log.length < before.context.log.length,
+};
+
+/** The steps that a scope of backups must have instead, since its writers keep their logs. */
+const BACKUP_STEPS: Readonly<Record<string, Steps>> = {
+  "backup-faults": {
+    "an audit notices a loss": ({ machine, after }) =>
+      machine === "archiver" && after.context.generations.at(-1)?.loss !== undefined,
+    "a restore meets a damaged object": ({ event }) => "flaw" in event && event.flaw === "damaged",
+    "an answer is lost": ({ machine, event }) => machine === "bucket" && event.type === "stored",
+    "a restarted archiver publishes": ({ machine, after }) =>
+      machine === "archiver" && after.context.published?.key.term > 1,
+  },
+  "backup-backtrack": {
+    "a segment crashes": ({ event }) => event.type === "crash",
+    "a commit of the new writer is restored": ({ machine, after }) =>
+      machine === "restore" && after.matches("opening") && after.context.time > 3000,
+  },
 };
 
 describe("each mechanism has a scope with cold logs that catches its main mutants", () => {
   for (const [scope, caught] of Object.entries(CAUGHT)) {
-    it(`in the scope ${scope}, records cool and travel as runs, and the writer trims its log`, () => {
-      const steps = Object.values(COLD_STEPS);
+    const sought = BACKUP_STEPS[scope] ?? COLD_STEPS;
+    const names = Object.keys(sought);
+    it(`in the scope ${scope}, ${new Intl.ListFormat("en").format(names)}`, () => {
+      const steps = Object.values(sought);
       const { witnesses } = explore(systemOfScope(scope), {
         properties: {
           always: [],
-          sometimes: Object.keys(COLD_STEPS),
+          sometimes: names,
           onTransition: (transition, isSought) => ({
             checks: [],
             witnessed: [...steps.keys()]
@@ -60,7 +88,7 @@ describe("each mechanism has a scope with cold logs that catches its main mutant
           }),
         },
       });
-      assertEquals(Object.keys(COLD_STEPS).filter((name) => !witnesses[name]), []);
+      assertEquals(names.filter((name) => !witnesses[name]), []);
     });
 
     for (const [name, code] of Object.entries(caught)) {

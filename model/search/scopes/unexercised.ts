@@ -24,7 +24,7 @@ export const ONLY_SIMULATED: Readonly<Record<string, string>> = {
   replica: "configure located rejected close skip tellRead isForView promote " +
     "resend poll probe timeout lease",
   membership: "tellStatus resend timeout",
-  archiver: "learn isTooLong deleteSnapshot probe storing",
+  archiver: "left retire learn backlog deleteSnapshot always probe",
   restore: "restored refused timeout placed resend",
 };
 
