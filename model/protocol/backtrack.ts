@@ -227,7 +227,7 @@ export const backtrackActions = {
     const { type, point, epoch, label } = event as MarkReport;
     const cause = type === "sealed" ? { isLast: true } as const : label && { label };
     const uptime = uptimeOf(clock ?? []);
-    const stamp = backlog?.at(-1)!.lsn === point &&
+    const stamp = backlog?.at(-1)?.lsn === point &&
       { stamp: { uptime, time: timeOf(clock!, uptime) } };
     return [{ type: "marked", point, epoch, ...cause, ...stamp, address: [CLIENT] }];
   }),

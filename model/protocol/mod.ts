@@ -6,7 +6,15 @@
  */
 export * from "./archive.ts";
 export { archiver } from "./archiver.ts";
-export type { ArchiverContext, BackupLimits } from "./archiver_state.ts";
+export {
+  type ArchiverContext,
+  type BackupLimits,
+  type Generation,
+  keyOf,
+  manifestOf,
+  nextRequest,
+  withLosses,
+} from "./archiver_state.ts";
 export type { GroupStatus, Spare } from "./changes.ts";
 export { clone } from "./clone.ts";
 export { allMembers, type Placement } from "./configuration.ts";

@@ -1,6 +1,6 @@
 /**
- * Mutants of backups: bugs in the backlog, the archiver and the restore. The scopes have no faults of the
- * bucket and no backtracks, so the swarm catches the mutants that need one.
+ * Mutants of backups: bugs in the backlog, the archiver and the restore. No scope has a wrong clock or a
+ * second archiver, and the swarm catches the mutants that need one.
  *
  * @module
  */
@@ -9,18 +9,15 @@ import type { Emitted, MessageOf } from "../../model/basics.ts";
 import { type BackupBounds, type BackupMachines, emit, emitAll } from "../../model/mod.ts";
 import {
   type ArchiverContext,
-  type Generation,
-  keyOf,
-  manifestOf,
-  nextRequest,
-  withLosses,
-} from "../../model/protocol/archiver_state.ts";
-import {
   BUCKET,
   type ClockRecord,
+  type Generation,
   goalIn,
   isIn,
+  keyOf,
   type Manifest,
+  manifestOf,
+  nextRequest,
   type PartRequest,
   type RestoreContext,
   senderOf,
@@ -29,6 +26,7 @@ import {
   type TimedMark,
   timeOf,
   uptimeOf,
+  withLosses,
   withMarkAt,
 } from "../../model/protocol/mod.ts";
 import { type Mutant, type MutantOf, type Replacement, SWARM } from "./mutant.ts";

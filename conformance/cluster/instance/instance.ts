@@ -10,7 +10,6 @@ import {
   FIRST_EPOCH,
   instanceActors,
   inVolume,
-  type Lsn,
   type Message,
   type ProtocolStep,
   recovery,

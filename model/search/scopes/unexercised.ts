@@ -116,11 +116,6 @@ export const unexercised: readonly Unexercised[] = [
     why: "nothing is decrypted without its key: only a mutant passes the guard",
   },
   {
-    machine: "archiver",
-    part: "archiver --mount--> archiver",
-    why: "only the real cluster's control plane restarts",
-  },
-  {
     machine: "restore",
     part: "absent --restore--> refused",
     why: "a scope leaves out a restore that is refused, and the simulator uses no name twice",
