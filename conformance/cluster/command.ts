@@ -70,7 +70,11 @@ const options = {
     summary: "For start: how far back a restore can go, such as 90s, 2h or 7d (default: 1d)",
   },
   from: { type: "string", value: "BUCKET", summary: "For restore: the bucket with the backups" },
-  to: { type: "string", value: "TIME|SNAPSHOT|latest", summary: "For restore: the state to reach" },
+  to: {
+    type: "string",
+    value: "TIME|SNAPSHOT|latest",
+    summary: "For restore: the state to reach, or the @N that a refusal names",
+  },
   "trace-size": {
     type: "number",
     value: "MB",
@@ -197,7 +201,7 @@ const VERBS: Readonly<Record<string, Verb>> = {
     options: ["volume"],
     summary: "Goes back, or forward again. TIME is an age (90s, 5m, 1h), 14:30:05, or ISO 8601",
     async run({ ask, volume, words: [to] }) {
-      const reached = await ask<Backtracked>({ verb: "backtrack", volume, to: targetOf(to!) });
+      const reached = await ask<Backtracked>({ verb: "backtrack", volume, to: targetWithNow(to!) });
       return [reached, ...backtrackLines(volume, reached)];
     },
   },
@@ -210,7 +214,7 @@ const VERBS: Readonly<Record<string, Verb>> = {
         verb: "clone",
         volume,
         as: checkedName("volume", name!),
-        ...at !== undefined && { at: targetOf(at) },
+        ...at !== undefined && { at: targetWithNow(at) },
       });
       const clone = (await tell<LocalStatus>("status")).volumes.find((one) => one.name === name)!;
       return [clone, ...endpointLines(clone, style)];
@@ -379,6 +383,12 @@ function bucketOf(text: string): string {
 export function targetOf(text: string, now = new Date()): BacktrackTarget {
   if (/^@\d{1,13}$/.test(text)) return { uptime: Number(text.slice(1)) };
   return /^\d/.test(text) ? { time: timeIn(text, now) } : { mark: text };
+}
+
+/** A target for a running cluster, whose clock may differ from this one. */
+function targetWithNow(text: string): BacktrackTarget {
+  const target = targetOf(text);
+  return "time" in target ? { ...target, now: Date.now() } : target;
 }
 
 function print(io: Io, { json }: Values, [result, ...lines]: Outcome): void {

@@ -46,7 +46,25 @@ Deno.test("`cluster restore` passes over a stray file that is named like a backu
   inTempFolder(async (folder) => {
     Deno.writeTextFileSync(`${folder}/main-01234567`, "");
     const { err } = await runCli("cluster", "restore", `${folder}/new`, "--from", folder);
-    assertStringIncludes(err, "main-01234567  has no manifest");
+    assertStringIncludes(err, "has no backups, but it has main-01234567");
+  }));
+
+Deno.test("`cluster restore` does not choose among backups of one name, though all have lost their manifests", () =>
+  inTempFolder(async (folder) => {
+    for (const name of ["main-01234567", "main-89abcdef"]) {
+      Deno.mkdirSync(`${folder}/${name}/parts`, { recursive: true });
+      Deno.writeTextFileSync(`${folder}/${name}/parts/one`, "");
+    }
+    const { err } = await runCli(
+      "cluster",
+      "restore",
+      `${folder}/new`,
+      "--from",
+      folder,
+      "--to",
+      "s",
+    );
+    assertStringIncludes(err, "several backups of a volume main; give --volume");
   }));
 
 Deno.test("`cluster restore` into the folder of a killed restore deletes nothing that it has not made", () =>

@@ -63,7 +63,7 @@ function sizeOf(pages: number): string {
 
 function backupLines(backup: BackupStatus, style: Style): string[] {
   const { bucket, name, periods, snapshots, warnings, lag, error } = backup;
-  const times = lag === undefined
+  const times = lag === undefined || periods.length === 0
     ? style.unsure("at no time")
     : `${periodsText(periods)} (${Math.round(lag / 1000)} s ago)`;
   return [

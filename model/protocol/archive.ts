@@ -12,8 +12,10 @@ import { type GroupEnds, type Lsn, NO_LSN, type PgId } from "./terms.ts";
 import {
   type ClockRecord,
   knownTimes,
+  overlap,
   type Period,
   type Time,
+  unionOf,
   type Uptime,
   without,
 } from "./wall_clock.ts";
@@ -159,15 +161,10 @@ export function withPeriod(
 export function restorableTimes({ periods, lost, clock }: Restorable, now: Time): Period[] {
   const whole = periods.flatMap((period) => without(period, lost));
   const pieces = knownTimes(clock, now).flatMap(({ stretch, ...known }) =>
-    whole.filter(({ from, to }) => from <= stretch.to && stretch.from <= to).map((period) => ({
+    whole.filter((period) => overlap(period, stretch)).map((period) => ({
       from: Math.max(known.from, period.from + stretch.offset),
       to: period.to < stretch.to ? Math.min(known.to, period.to + stretch.offset) : known.to,
     }))
-  ).filter(({ from, to }) => from <= to);
-  const joined: Period[] = [];
-  for (const { from, to } of pieces.sort((a, b) => a.from - b.from)) {
-    const continued = joined.at(-1)?.to === from - 1 ? joined.pop() : undefined;
-    joined.push({ from: continued?.from ?? from, to });
-  }
-  return joined;
+  );
+  return unionOf(pieces.filter(({ from, to }) => from <= to));
 }

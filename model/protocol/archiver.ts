@@ -51,21 +51,18 @@ import { omit } from "./terms.ts";
 import { PRECISION, timeOf } from "./wall_clock.ts";
 
 const LEAVING = [
-  {
-    description: "another archiver has written: leave the backup to it",
-    guard: and(["isThisListing", "hasRival"]),
-    target: "left",
-    actions: "leaveToRival",
-    meta,
-  },
-  {
-    description: "the backup is gone: begin another",
-    guard: and(["isThisListing", "isGone"]),
-    target: "left",
-    actions: "leaveAsGone",
-    meta,
-  },
+  { guard: and(["isThisListing", "hasRival"]), target: "left", actions: "leaveToRival" },
+  { guard: and(["isThisListing", "isGone"]), target: "left", actions: "leaveAsGone" },
 ] as const;
+
+/** The marks that wait are given up, and the backup has a gap. */
+const GIVING_UP = {
+  guard: or(["isTooLong", "isOvertaken"]),
+  target: "idle",
+  actions: ["giveUpMarks", "requestBacklog"],
+} as const;
+
+const PUBLISHED = ["noteGeneration", "notePublished", "sendRestorable"] as const;
 
 /** The archiver machine of a volume. */
 export const archiver = (config: VolumeGroups & BackupLimits) =>
@@ -103,10 +100,10 @@ export const archiver = (config: VolumeGroups & BackupLimits) =>
       surveying: {
         description: "Has started, and audits the bucket before it writes.",
         tags: "timeout",
-        entry: "requestListing",
+        entry: ["forgetBatch", "requestListing"],
         on: {
           timeout: { actions: "requestListing" },
-          listed: [...LEAVING, { guard: "isThisListing", target: "claiming", meta }],
+          listed: [...LEAVING, { guard: "isThisListing", target: "claiming" }],
         },
       },
       claiming: {
@@ -115,17 +112,17 @@ export const archiver = (config: VolumeGroups & BackupLimits) =>
         entry: ["countAttempt", "putClaim"],
         on: {
           timeout: { target: "claiming", reenter: true },
-          stored: { guard: "isThisClaim", target: "auditing", meta },
+          stored: { guard: "isThisClaim", target: "auditing" },
         },
       },
       auditing: {
-        description: "Compares the bucket with what it has written.",
+        description: "Lists the bucket.",
         tags: "timeout",
-        entry: ["beginAudit", "requestListing"],
+        entry: ["forgetBatch", "beginAudit", "requestListing"],
         on: {
           timeout: { actions: "requestListing" },
           listed: [...LEAVING, {
-            description: "note losses, confirm snapshots, delete what has expired",
+            description: "note losses; expire",
             guard: "isThisListing",
             target: "idle",
             actions: [
@@ -141,19 +138,20 @@ export const archiver = (config: VolumeGroups & BackupLimits) =>
       },
       idle: {
         description: "Waits for marks.",
+        entry: "forgetBatch",
         on: {
           backlog: [
             {
-              description: "no whole history to continue",
+              description: "no history to continue",
               guard: "needsBase",
-              target: "archiving",
+              target: "copying",
               actions: "beginBase",
               meta,
             },
             {
               description: "new marks",
               guard: and(["hasNewMarks", or(["isAuditDue", "isBatchDue"])]),
-              target: "archiving",
+              target: "copying",
               actions: "beginBatch",
               meta,
             },
@@ -164,85 +162,70 @@ export const archiver = (config: VolumeGroups & BackupLimits) =>
           { guard: "isObsolete", target: "left", actions: "removeAll" },
           {
             guard: or(["hasOtherSnapshots", and(["isDeleted", "isAuditDue", "hasTimes"])]),
-            target: "archiving",
+            target: "copying",
             actions: "beginEmptyBatch",
           },
           { guard: and(["isDeleted", "isAuditDue"]), target: "auditing" },
         ],
       },
-      archiving: {
-        initial: "copying",
+      copying: {
+        description: "Copies a base or a log.",
+        initial: "choosing",
         on: {
-          backlog: {
-            description: "too many wait: record a gap",
-            guard: or(["isTooLong", "isOvertaken"]),
-            target: "idle",
-            actions: ["giveUpMarks", "requestBacklog"],
-            meta,
+          backlog: GIVING_UP,
+          stored: {
+            guard: and(["isOfBatch", "isNextPart"]),
+            target: ".choosing",
+            actions: "notePart",
           },
         },
-        exit: "forgetBatch",
+        always: {
+          description: "all parts are stored",
+          guard: "hasAllParts",
+          target: "publishing",
+          actions: ["countAttempt", "putManifest"],
+          meta,
+        },
         states: {
-          copying: {
-            description: "Copies a base, or the log up to the last mark.",
-            initial: "choosing",
+          choosing: {
+            always: { guard: not("hasAllParts"), target: "fetching", actions: "requestPart" },
+          },
+          fetching: {
+            tags: "probe",
             on: {
-              stored: {
-                guard: and(["isOfBatch", "isNextPart"]),
-                target: ".choosing",
-                actions: "notePart",
+              part: {
+                guard: "isNextPart",
+                target: "storing",
+                actions: ["countAttempt", "putPart"],
               },
+              probe: { actions: ["turnToNextMember", "requestPart", "requestMembers"] },
             },
-            always: {
-              description: "all parts are stored",
-              guard: "hasAllParts",
-              target: "publishing",
-              actions: ["countAttempt", "putManifest"],
+          },
+          storing: { tags: "timeout", on: { timeout: "choosing" } },
+        },
+      },
+      publishing: {
+        description: "Writes the manifest.",
+        tags: "timeout",
+        on: {
+          backlog: GIVING_UP,
+          timeout: { actions: ["countAttempt", "putManifest"] },
+          stored: [
+            {
+              description: "an audit is due",
+              guard: and(["isOfBatch", "isManifest", or(["isAuditDue", "changesSnapshots"])]),
+              target: "auditing",
+              actions: PUBLISHED,
               meta,
             },
-            states: {
-              choosing: {
-                always: { guard: not("hasAllParts"), target: "fetching", actions: "requestPart" },
-              },
-              fetching: {
-                tags: "probe",
-                on: {
-                  part: {
-                    guard: "isNextPart",
-                    target: "storing",
-                    actions: ["countAttempt", "putPart"],
-                  },
-                  probe: { actions: ["turnToNextMember", "requestPart", "requestMembers"] },
-                },
-              },
-              storing: { tags: "timeout", on: { timeout: "choosing" } },
+            {
+              description: "the marks can be restored",
+              guard: and(["isOfBatch", "isManifest"]),
+              target: "idle",
+              actions: PUBLISHED,
+              meta,
             },
-          },
-          publishing: {
-            description: "Writes the manifest.",
-            tags: "timeout",
-            on: {
-              timeout: { actions: ["countAttempt", "putManifest"] },
-              stored: {
-                description: "the marks can be restored",
-                guard: and(["isOfBatch", "isManifest"]),
-                target: "published",
-                actions: ["noteGeneration", "notePublished", "sendRestorable"],
-                meta,
-              },
-            },
-          },
-          published: {
-            always: [
-              {
-                description: "an audit is due, a snapshot is new, or something has expired",
-                guard: or(["isAuditDue", "hasUnconfirmedSnapshots", "hasExpired"]),
-                target: "#archiver.auditing",
-                meta,
-              },
-              { target: "#archiver.idle", meta },
-            ],
-          },
+          ],
         },
       },
       left: { description: "Writes to this backup no more." },
@@ -270,10 +253,8 @@ export const archiver = (config: VolumeGroups & BackupLimits) =>
       isAuditDue:
         "The operator, or the host's timer, has asked for an audit (a choice of the model).",
       hasOtherSnapshots: "Only a manifest adds or deletes a snapshot (a choice of the model).",
-      hasUnconfirmedSnapshots:
+      changesSnapshots:
         "A snapshot is confirmed only once an audit has read its objects (a choice of the model).",
-      hasExpired:
-        "Only an audit deletes objects, because a rival may need them (a choice of the model).",
       isDeleted: "The backup of a deleted volume gets no marks (User Guide: Retaining backups).",
       hasTimes: "The times of a deleted volume expire one by one (User Guide: Retaining backups).",
       isObsolete:
@@ -299,10 +280,6 @@ function markOfBase(step: ArchiverStep, { mostManifests, retention }: BackupLimi
 const listedIn = (event: ArchiverEvent) => (event as MessageOf<"listed">).runs;
 
 const clockIn = (event: ArchiverEvent) => (event as MessageOf<"backlog">).clock;
-
-/** The generations to delete. The last one has the last manifest, which lists the snapshots of all. */
-const removableIn = (context: ArchiverContext, { grace }: BackupLimits) =>
-  expiredIn(context, grace).filter((one) => one !== context.generations.at(-1));
 
 function rules(config: VolumeGroups & BackupLimits) {
   const groups = Object.keys(config.groups);
@@ -344,9 +321,8 @@ function rules(config: VolumeGroups & BackupLimits) {
       isAuditDue: ({ context }) => context.isAuditDue,
       hasOtherSnapshots: ({ context: { published, snapshots } }) =>
         published !== undefined && !areSameSnapshots(snapshots, published.snapshots),
-      hasUnconfirmedSnapshots: ({ context: { published, audited } }) =>
-        !areSameSnapshots(published!.snapshots, audited.snapshots),
-      hasExpired: ({ context }) => removableIn(context, config).length > 0,
+      changesSnapshots: ({ context: { audited }, event }) =>
+        "manifest" in event && !areSameSnapshots(event.manifest.snapshots, audited.snapshots),
       isDeleted: ({ context }) => context.deletedFor !== undefined,
       hasTimes: ({ context: { published } }) =>
         published!.earliest - config.grace <= published!.latest.uptime,
@@ -394,8 +370,9 @@ const auditActions = (config: BackupLimits) => ({
   noteLosses: update(({ context, event }) => ({
     generations: context.generations.map((one) => ({ ...one, loss: lossIn(one, listedIn(event)) })),
   })),
+  // The last generation stays, because its last manifest lists the snapshots of all.
   removeExpired: send(({ context }) =>
-    removableIn(context, config)
+    expiredIn(context, config.grace).filter((one) => one !== context.generations.at(-1))
       .map(({ attempts }) => ({ type: "remove", attempts, address: [BUCKET] }))
   ),
   removeAll: send(({ context }) => [

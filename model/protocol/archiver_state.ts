@@ -212,10 +212,12 @@ export const isHomeOf = ({ key }: Snapshot) => ({ attempts }: Generation): boole
 export const hasSnapshot = (snapshots: Restorable["snapshots"], name: string, { key }: Snapshot) =>
   Object.hasOwn(snapshots, name) && snapshots[name]!.key.attempt === key.attempt;
 
-/** Do two lists name the same snapshots? */
+/** Do two lists have the same snapshots, and the same losses? */
 export function areSameSnapshots(a: Restorable["snapshots"], b: Restorable["snapshots"]): boolean {
   return Object.keys(a).length === Object.keys(b).length &&
-    Object.entries(a).every(([name, snapshot]) => hasSnapshot(b, name, snapshot));
+    Object.entries(a).every(([name, snapshot]) =>
+      hasSnapshot(b, name, snapshot) && b[name]!.isLost === snapshot.isLost
+    );
 }
 
 /** Some snapshots, of which those that need a lost object are flagged, or dropped if they are new. */

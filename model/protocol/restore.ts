@@ -81,7 +81,7 @@ export const restore = rules().createMachine({
       on: {
         got: {
           guard: "isUnreadable",
-          description: "missing or damaged",
+          description: "unreadable",
           ...refusing("object"),
           meta,
         },
@@ -90,15 +90,13 @@ export const restore = rules().createMachine({
       },
       states: {
         choosing: {
-          description: "Learns what can be restored.",
+          description: "Learns what is offered.",
           on: {
             found: [
               {
-                description: "read the manifests of that snapshot",
                 guard: "isListedSnapshot",
                 target: "tracing",
                 actions: ["noteRestorable", "noteSnapshot", "noteProgress", "requestManifest"],
-                meta,
               },
               {
                 description: "find the manifest of that time",
@@ -108,7 +106,7 @@ export const restore = rules().createMachine({
                 meta,
               },
               {
-                description: "no evidence of that state",
+                description: "not offered",
                 target: "#restore.refused",
                 actions: [
                   "noteRestorable",
@@ -121,7 +119,7 @@ export const restore = rules().createMachine({
           },
         },
         seeking: {
-          description: "Turns the uptime into a mark.",
+          description: "Finds the mark.",
           on: {
             found: [
               {
@@ -136,7 +134,7 @@ export const restore = rules().createMachine({
           },
         },
         tracing: {
-          description: "Reads the manifests back to the base.",
+          description: "Reads back to the base.",
           on: {
             got: {
               guard: "isPreviousManifest",
@@ -152,7 +150,7 @@ export const restore = rules().createMachine({
           },
         },
         filling: {
-          description: "Segments copy the base and the log.",
+          description: "Segments copy the parts.",
           on: {
             placed: { actions: ["noteDisks", "sendProbes"] },
             resend: { actions: "sendProbes" },
@@ -174,7 +172,7 @@ export const restore = rules().createMachine({
       },
     },
     opening: {
-      description: "An ordinary recovery opens it.",
+      description: "A recovery opens it.",
       tags: "resend",
       on: {
         resend: { actions: "startVolume" },

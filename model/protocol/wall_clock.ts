@@ -57,6 +57,19 @@ export const OVERRULING = 10;
 export const isIn = ({ from, to }: Period, number: number): boolean =>
   from <= number && number <= to;
 
+/** Do two periods have a number in common? */
+export const overlap = (a: Period, b: Period): boolean => a.from <= b.to && b.from <= a.to;
+
+/** The numbers of some periods, in order and in as few periods as possible. */
+export function unionOf(periods: readonly Period[]): Period[] {
+  const union: Period[] = [];
+  for (const { from, to } of periods.toSorted((a, b) => a.from - b.from)) {
+    const last = from <= (union.at(-1)?.to ?? -Infinity) + 1 ? union.pop()! : { from, to };
+    union.push({ from: last.from, to: Math.max(last.to, to) });
+  }
+  return union;
+}
+
 /** The parts of a period that lie outside some others. */
 export function without<Kept extends Period>(period: Kept, others: readonly Period[]): Kept[] {
   const outside = (other: Period) => (part: Kept) =>

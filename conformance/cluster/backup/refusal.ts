@@ -8,7 +8,9 @@ import {
   isIn,
   knownTimes,
   type MessageOf,
+  NOTHING_RESTORABLE,
   type ObjectKey,
+  overlap,
   type Period,
   type Restorable,
   restorableTimes,
@@ -17,6 +19,7 @@ import {
   type Snapshot,
   type Time,
   timeOf,
+  unionOf,
   without,
 } from "../../../model/protocol/mod.ts";
 import type { BackupPlace } from "../directory.ts";
@@ -24,6 +27,8 @@ import { nameOfObject } from "./bucket.ts";
 
 /** A time in ISO 8601. */
 export const timeText = (time: Time): string => new Date(time).toISOString();
+
+const NO_MANIFEST = "has no manifest, or only those of version 0.7";
 
 /** The most periods that a sentence names. */
 const MOST_PERIODS = 4;
@@ -38,26 +43,32 @@ export function periodsText(periods: readonly Period[]): string {
 
 /** A snapshot, and whether it can be restored. */
 export const snapshotText = (name: string, { time, isLost }: Snapshot): string =>
-  `${name} at ${timeText(time)}${isLost ? " is lost: the bucket lacks some of its objects" : ""}`;
+  `${name} at ${timeText(time)}${isLost ? " is lost" : ""}`;
 
 /** What a backup cannot restore although it should, a sentence each. `now` is the present time. */
 export function warningsAbout(
   { periods, lost, clock, snapshots }: Restorable,
   now: Time,
 ): string[] {
-  const overlaps = (a: Period) => periods.some((b) => a.from <= b.to && b.from <= a.to);
+  const isRetained = (a: Period) => periods.some((b) => overlap(a, b));
   const known = knownTimes(clock, now);
-  const doubtful = clock.filter(overlaps).flatMap((stretch) =>
+  const doubtful = clock.filter(isRetained).flatMap((stretch) =>
     without(shownIn(stretch), known.filter((one) => one.stretch === stretch))
   );
-  const gone = lost.filter(overlaps)
+  const gone = lost.filter(isRetained)
     .map(({ from, to }) => ({ from: timeOf(clock, from), to: timeOf(clock, to) }));
   const names = Object.keys(snapshots).filter((name) => snapshots[name]!.isLost);
   return [
-    ...gone.length > 0 ? [`The bucket has lost objects of the times ${periodsText(gone)}.`] : [],
-    ...names.map((name) => `The bucket has lost objects of the snapshot ${name}.`),
+    ...gone.length > 0
+      ? [`Missing or damaged objects have cost the times ${periodsText(gone)}.`]
+      : [],
+    ...names.map((name) => `Missing or damaged objects have cost the snapshot ${name}.`),
     ...doubtful.length > 0
-      ? [`The clock may have been wrong ${periodsText(doubtful)}, so those times are refused.`]
+      ? [
+        `The clock may have been wrong ${
+          periodsText(unionOf(doubtful))
+        }, so those times are refused.`,
+      ]
       : [],
   ];
 }
@@ -72,13 +83,10 @@ export interface BackupOffer {
 /** The restorable times and the snapshots of some backups. */
 export function offerLines(offers: readonly BackupOffer[], now: Time): string[] {
   return offers.flatMap(({ name, restorable, damaged }) => [
-    `${name}  ${
-      restorable
-        ? periodsText(restorableTimes(restorable, now))
-        : "has no manifest that this version can read"
-    }`,
+    `${name}  ${restorable ? periodsText(restorableTimes(restorable, now)) : NO_MANIFEST}`,
     ...Object.entries(restorable?.snapshots ?? {})
       .map(([snapshot, taken]) => `  snapshot ${snapshotText(snapshot, taken)}`),
+    ...warningsAbout(restorable ?? NOTHING_RESTORABLE, now).map((warning) => `  ${warning}`),
     ...damaged ? ["  Its last manifest is damaged."] : [],
   ]);
 }
@@ -92,13 +100,12 @@ export function doubtAbout(time: Time, clock: ClockRecord, now: Time): string | 
   const targets = clock.filter((stretch) => isIn(shownIn(stretch), time))
     .map(({ offset }) => `@${time - offset}`);
   if (targets.length === 0) return undefined;
-  return targets.length > 1
-    ? `the clock has shown ${timeText(time)} more than once; those states are ${
-      targets.join(" and ")
-    }`
-    : `the clock may have been wrong at ${timeText(time)}; the state that it has dated so is ${
-      targets[0]
-    }`;
+  const doubt = targets.length > 1
+    ? `the clock has shown ${timeText(time)} more than once`
+    : `the clock may have been wrong when it showed ${timeText(time)}`;
+  return `${doubt}; to go by that clock all the same, give ${
+    targets.join(" or ")
+  } in place of the time`;
 }
 
 /** The request that was refused. `error` says why the bucket has failed last. */
@@ -119,7 +126,7 @@ export function refusalText(refusal: MessageOf<"refused">, asked: Asked): string
   }
   if (flaw !== undefined) return flaw;
   if (reason === "gap") return `${from.bucket}/${from.name} lacks the manifest of that time`;
-  return `${from.name} has no manifest that this version can read`;
+  return `${from.name} ${NO_MANIFEST}`;
 }
 
 function whyNotOffered(restorable: Restorable, { from, to, now }: Asked): string {
@@ -134,6 +141,6 @@ function whyNotOffered(restorable: Restorable, { from, to, now }: Asked): string
   const isLate = to.time > (times.at(-1)?.to ?? Infinity);
   return doubtAbout(to.time, restorable.clock, now) ??
     `${timeText(to.time)} is not restorable: ${offer}${
-      isLate ? "; --to latest goes to the end of that" : ""
+      isLate ? "; --to latest goes to its last mark" : ""
     }`;
 }

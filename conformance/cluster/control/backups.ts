@@ -51,8 +51,12 @@ export interface BackupEntry {
   readonly volume: string;
   readonly groups: Readonly<Record<PgId, Group>>;
   /** The backups that the volume has had to leave, each with its uptime then. */
-  readonly former:
-    readonly (Omit<MessageOf<"leaveBackup">, "type"> & { name: string; uptime: Uptime })[];
+  readonly former: readonly {
+    readonly name: string;
+    readonly why: MessageOf<"leaveBackup">["why"] | "moved";
+    readonly snapshots: readonly string[];
+    readonly uptime: Uptime;
+  }[];
 }
 
 /** How far a restore has come. */

@@ -115,15 +115,15 @@ export class ControlPlane extends Host {
   async start(service: Service): Promise<void> {
     const hasMoved = this.database.load<string>("backupOwner") !== this.settings.backupOwner;
     this.database.save("backupOwner", this.settings.backupOwner);
+    const archived = Object.keys(this.#backupEntries);
     for (const [volume, { groups }] of Object.entries(this.directory.volumes)) {
       this.actors.give({ volume, actor: VOLUME }, { type: "tellMarks" });
-      const isNew = hasMoved || !Object.hasOwn(this.#backupEntries, volume);
-      if (isNew && Object.keys(groups).length > 0) this.#beginBackups(volume);
-      else this.#mountArchiver(volume);
+      const lacksBackup = Object.keys(groups).length > 0 &&
+        !Object.hasOwn(this.#backupEntries, volume);
+      if (lacksBackup) this.#beginBackups(volume);
     }
-    for (const volume of Object.keys(this.#backupEntries)) {
-      if (Object.hasOwn(this.directory.volumes, volume)) continue;
-      if (hasMoved) this.#endBackups(volume);
+    for (const volume of archived) {
+      if (hasMoved) this.#leaveBackup(volume, { why: "moved", snapshots: [] });
       else this.#mountArchiver(volume);
     }
     await this.listen({
@@ -244,7 +244,10 @@ export class ControlPlane extends Host {
     this.registry.touch();
   }
 
-  #leaveBackup(volume: VolumeId, { why, snapshots }: MessageOf<"leaveBackup">): void {
+  #leaveBackup(
+    volume: VolumeId,
+    { why, snapshots }: Pick<BackupEntry["former"][number], "why" | "snapshots">,
+  ): void {
     if (!Object.hasOwn(this.directory.volumes, volume)) return this.#endBackups(volume);
     const { name, former } = this.#backupEntries[volume]!;
     const uptime = uptimeOf(this.marksOf(volume).clock);

@@ -208,28 +208,27 @@ export class ClusterOperator {
     const left = this.#timeline.of(volume).findLast(({ isLeft }) => isLeft);
     if (!this.#inReach(volume).some(({ lsn }) => lsn === left?.lsn)) return moment;
     const { time, uptime } = left!;
-    return { ...moment, undo: this.#uptimeAt(volume, time) === uptime ? { time } : { uptime } };
-  }
-
-  #uptimeAt(volume: VolumeId, time: Time): Uptime | undefined {
-    return uptimeAt(this.#control.marksOf(volume).clock, time, this.#clock.wallTime());
+    const found = uptimeAt(this.#control.marksOf(volume).clock, time, this.#clock.wallTime());
+    return { ...moment, undo: found === uptime ? { time } : { uptime } };
   }
 
   /** Turns a time into an uptime. Only a later mark is evidence of a time, so this sets one. */
   async #withoutClock(name: string, target: BacktrackTarget): Promise<ClockFreeTarget> {
     if (!("time" in target)) return target;
-    const { time } = target;
+    const { time, now: asked = this.#clock.wallTime() } = target;
     const volume = this.#idOf(name);
+    const began = this.#clock.now();
     const fresh = await this.#markNow(name);
-    const isPresent = isIn({ from: fresh.time, to: fresh.time + PRECISION }, time);
-    const uptime = this.#uptimeAt(volume, isPresent ? fresh.time : time);
-    if (uptime !== undefined) return { uptime };
+    const now = asked + this.#clock.now() - began;
     const { clock } = this.#control.marksOf(volume);
+    const isPresent = isIn({ from: fresh.time, to: fresh.time + PRECISION }, time);
+    const uptime = uptimeAt(clock, isPresent ? fresh.time : time, now);
+    if (uptime !== undefined) return { uptime };
     const [first] = this.#inReach(volume);
     const otherwise = time < (first?.time ?? Infinity)
       ? `${name} cannot go back before ${timeText((first ?? fresh).time)}`
       : `no mark shows the state of ${name} at ${timeText(time)}`;
-    throw new Refusal(doubtAbout(time, clock, this.#clock.wallTime()) ?? otherwise);
+    throw new Refusal(doubtAbout(time, clock, now) ?? otherwise);
   }
 
   /** Returns the moment that a backtrack has begun to go to, unless the volume declines for now. */

@@ -12,7 +12,8 @@ export const OPERATION_MS = 15_000;
 /** A mark by its name, or the last one before a time or an uptime. */
 export type BacktrackTarget =
   | { readonly mark: string }
-  | { readonly time: Time }
+  /** `now` is the time by the clock from which the operator has the target. */
+  | { readonly time: Time; readonly now?: Time }
   | { readonly uptime: Uptime };
 
 /** A request about one volume. */

@@ -140,8 +140,9 @@ function volumeStatusOf(control: ControlPlane, volume: VolumeId, entry: VolumeEn
 }
 
 const WHY_LEFT = {
-  gone: "is gone from the bucket",
+  gone: "was not found in the bucket",
   rival: "is also used by a copy of this cluster",
+  moved: "belongs to another bucket, or to another copy of this folder",
 };
 
 function backupStatusOf(control: ControlPlane, volume: VolumeId): BackupStatus {

@@ -13,6 +13,7 @@ import type { RestoreProgress } from "../control/backups.ts";
 import type { OperatorRequests } from "../control/requests.ts";
 import type { BackupPlace } from "../directory.ts";
 import { Refusal } from "../net/network.ts";
+import type { ObjectStore } from "../platform/object_store.ts";
 import { REAL_PLATFORM } from "../platform/real.ts";
 import { ClusterFolder } from "./folder.ts";
 import { FIRST_VOLUME, listBucket, LocalCluster, type LocalOptions } from "./local_cluster.ts";
@@ -82,8 +83,8 @@ async function backupsIn({ bucket: given, volume, to: { snapshot } }: RestoreOpt
   const wanted = volume ?? (bucket === given ? FIRST_VOLUME : offers[0]!.name);
   const named = offers.filter(({ name }) => name === wanted || volumeOfBackup(name) === wanted);
   const mayFit = ({ restorable, damaged }: BackupOffer) =>
-    damaged ||
-    restorable && (snapshot === undefined || Object.hasOwn(restorable.snapshots, snapshot));
+    damaged || !restorable || snapshot === undefined ||
+    Object.hasOwn(restorable.snapshots, snapshot);
   const fitting = named.length === 1 ? named : named.filter(mayFit);
   if (fitting.length === 1) return { bucket, name: fitting[0]!.name };
   const problem = named.length === 0
@@ -91,7 +92,7 @@ async function backupsIn({ bucket: given, volume, to: { snapshot } }: RestoreOpt
     : `several backups of a volume ${wanted}${
       snapshot && fitting.length === 0 ? `, and none has a snapshot ${snapshot}` : ""
     }`;
-  const lines = offerLines(offers, Date.now());
+  const lines = offerLines(named.length > 0 ? named : offers, Date.now());
   throw new Refusal(
     [`${given} has ${problem}; give --volume with one of these:`, ...lines].join("\n  "),
   );
@@ -109,18 +110,22 @@ export async function offersIn(
   const [, parent = "", last = ""] = /^(.*)\/([^/]+)$/.exec(location) ?? [];
   const isBackup = volumeOfBackup(last) !== undefined && inside.includes("manifests");
   const [bucket, names] = isBackup ? [parent, [last]] : [location, inside.filter(volumeOfBackup)];
-  if (names.length === 0) {
-    const others = inside.length > 0 ? `, but it has ${inside.slice(0, 10).join(", ")}` : "";
-    throw new Refusal(`${location} has no backups${others}`);
-  }
   const store = REAL_PLATFORM.openBucket(bucket);
-  const offerOf = async (name: string): Promise<BackupOffer> => {
-    const { event } = await new BackupObjects(store, name).serve({ type: "find" })
-      .catch(({ message }: Error) => Promise.reject(new Refusal(message)));
-    const { manifest, damaged } = event as MessageOf<"found">;
-    return { name, restorable: manifest, damaged };
-  };
-  return { bucket, offers: await Promise.all(names.map(offerOf)) };
+  const offers = await Promise.all(names.map((name) => offerOf(store, name)))
+    .catch(({ message }: Error) => Promise.reject(new Refusal(message)));
+  if (offers.flat().length > 0) return { bucket, offers: offers.flat() };
+  const others = inside.length > 0 ? `, but it has ${inside.slice(0, 10).join(", ")}` : "";
+  throw new Refusal(`${location} has no backups${others}`);
+}
+
+/** What a backup offers. One that has expired, or has only begun, has nothing but claims and is left out. */
+async function offerOf(store: ObjectStore, name: string): Promise<BackupOffer[]> {
+  const { event } = await new BackupObjects(store, name).serve({ type: "find" });
+  const { manifest, damaged } = event as MessageOf<"found">;
+  const offer = { name, restorable: manifest, damaged };
+  if (manifest || damaged) return [offer];
+  const parts = await Array.fromAsync(store.list(`${name}/parts`));
+  return parts.length > 0 ? [offer] : [];
 }
 
 /**

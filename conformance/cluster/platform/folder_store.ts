@@ -42,8 +42,8 @@ export function folderStore(root: string): ObjectStore {
     },
     get: (name) => readFile(join(root, name)).catch(unlessMissing),
     async *list(folder, after = "") {
-      const isFile = !folder && (await stat(root).catch(unlessMissing))?.isFile();
-      if (isFile) throw new Error("it is a file, not a directory");
+      const isFile = (await stat(root).catch(unlessMissing))?.isFile();
+      if (isFile) throw new Error(`${root} is a file, not a directory`);
       const names = await readdir(join(root, folder)).catch(unlessMissing) ?? [];
       yield* names.filter((name) => name > after && !name.endsWith(UNFINISHED)).sort();
     },

@@ -194,7 +194,7 @@ it("after its bucket is emptied, or as another cluster, a volume begins a new ba
       const from = await backupOf(cluster);
       assertNotEquals(from.name, name);
       assertEquals(await restored(cluster, from, { snapshot: "constructor" }), 3n);
-      if (change === emptied) assertMatch(from.warnings.join(), /is gone .* snapshots: old/);
+      if (change === emptied) assertMatch(from.warnings.join(), /was not found .* snapshots: old/);
     });
   }
 });
@@ -210,7 +210,7 @@ it("an idle archiver notices a lost object by itself, says so, and takes a new b
     cluster.bucket.objects.delete(oldestPartIn(cluster));
     await cluster.outside.sleep(25_000);
     const from = await backupOf(cluster);
-    assertMatch(from.warnings.join(), /lost objects of the times .* of the snapshot old/);
+    assertMatch(from.warnings.join(), /have cost the times .* the snapshot old/);
     assertEquals(await restored(cluster, from, { time: from.periods.at(-1)!.from }), 2n);
   }, { retention: 20 }));
 
@@ -252,6 +252,8 @@ it("a clock that was ahead by more than the retention expires nothing, and spoil
     const setClocks = (offset: number) => PROCESSES.forEach((one) => cluster.setClock(one, offset));
     setClocks(7_200_000);
     const [, during] = await insertRows(cluster, writer, 4);
+    const byRightClock = { time: during!, now: cluster.outside.wallTime() };
+    await assertRejects(() => ask(cluster, { verb: "backtrack", volume, to: byRightClock }));
     setClocks(0);
     const [, after] = await insertRows(cluster, writer, 3);
     await ask(cluster, { verb: "archive", volume });
