@@ -16,7 +16,7 @@ import {
   writerAddress,
 } from "../protocol/messages.ts";
 import type { Lsn, PgId, SegmentId, VolumeId } from "../protocol/terms.ts";
-import { shownIn } from "../protocol/wall_clock.ts";
+import { PRECISION, shownIn, timeOf } from "../protocol/wall_clock.ts";
 import { stepsOfFate } from "./ambush.ts";
 import { TWIN } from "./backups.ts";
 import { groupOfPage, type SimulatedCluster, STORAGE } from "./cluster.ts";
@@ -546,11 +546,21 @@ export class Scheduler {
   }
 
   /** The bucket is cut off, or only its answers are, or it loses or damages objects. */
-  #bucketFault({ name: volume, backup }: SimulatedVolume): Proposal {
-    const attempt = this.#chance(0.5) && this.#pick(Object.values(backup.objects))?.key.attempt;
-    if (!attempt) return { do: "cut", link: this.#pick([BUCKET, `${BUCKET}>${ARCHIVER}`])! };
+  #bucketFault({ name: volume, backup, clients }: SimulatedVolume): Proposal {
+    const key = this.#chance(0.5) && this.#pick(Object.values(backup.objects))?.key;
+    if (!key) return { do: "cut", link: this.#pick([BUCKET, `${BUCKET}>${ARCHIVER}`])! };
     if (this.#chance(0.15)) return { do: "empty-bucket", volume };
-    return { do: this.#chance(0.6) ? "lose-object" : "damage-object", volume, attempt };
+    // Few drawn times need a given object, so a restore often asks for a time of that object's batch.
+    const { clock } = clients.restorable;
+    if (clock.length > 0 && this.#chance(0.5) && this.#wantsVolume()) {
+      const to = `${timeOf(clock, key.uptime) + this.#pick([0, PRECISION])!}`;
+      this.#strikes.push(() => ({ do: "restore", volume, to }));
+    }
+    return {
+      do: this.#chance(0.6) ? "lose-object" : "damage-object",
+      volume,
+      attempt: key.attempt,
+    };
   }
 
   /** The clock steps, mostly back to the true time if it is wrong, or time passes without marks. */

@@ -8,7 +8,14 @@
 import { Random } from "../../checker/mod.ts";
 import type { Lsn, WriterContext } from "../../model/basics.ts";
 import type { ReplicaContext, SegmentContext, VolumeContext } from "../../model/mod.ts";
-import { ARCHIVER, isIn, restorableTimes, uptimeOf } from "../../model/protocol/mod.ts";
+import {
+  ARCHIVER,
+  isIn,
+  PRECISION,
+  restorableTimes,
+  timeOf,
+  uptimeOf,
+} from "../../model/protocol/mod.ts";
 import {
   type ClusterStep,
   inspect,
@@ -133,7 +140,7 @@ export class Audit {
 
   /**
    * Waits until the oldest volume's last commit can be restored, restores one of its times or snapshots,
-   * and uses the new volume. It may also harm an object, or ask for a time that is too early, and the
+   * and uses the new volume. It may also harm an object near the time that it asks for, or ask for a time that is too early, and the
    * restore may then be refused.
    *
    * @param seed Any number, which selects the target and the object.
@@ -150,9 +157,10 @@ export class Audit {
     const periods = restorableTimes(restorable, wallClock.now);
     const times = periods.flatMap(({ from, to }) => [from, Math.floor((from + to) / 2), to]);
     const tooEarly = (periods[0]?.from ?? 0) - 1;
-    const to = pick([...times, ...Object.keys(restorable.snapshots), "latest", tooEarly]);
+    let to = pick([...times, ...Object.keys(restorable.snapshots), "latest", tooEarly]);
     if (this.#plan.rates.bucket && random.fraction() < 0.5) {
-      const { attempt } = pick(Object.values(backup.objects)).key;
+      const { attempt, uptime } = pick(Object.values(backup.objects)).key;
+      to = timeOf(restorable.clock, uptime) + pick([0, PRECISION]);
       this.#run.take({ do: pick(["lose-object", "damage-object"] as const), volume, attempt });
     }
     if (!this.#run.take({ do: "restore", volume, to: `${to}` })) return false;
