@@ -19,13 +19,13 @@ import {
   type ArchiverStep,
   areSameSnapshots,
   attemptsToRead,
+  auditedGenerations,
   type BackupLimits,
   batchOf,
   expiredIn,
   generationsWith,
   heldMarks,
   keyOf,
-  lossIn,
   lostIn,
   manifestOf,
   nextRequest,
@@ -292,9 +292,9 @@ function rules(config: VolumeGroups & BackupLimits) {
         listedIn(event).some(({ term, life, attempts }) =>
           term >= (claim?.term ?? 0) && attempts.to > (lives[life] ?? 0)
         ),
-      isGone: ({ context: { claim, generations }, event }) =>
-        generations.some((one) => lossIn(one, listedIn(event))) &&
-        !runWith(listedIn(event), claim!),
+      isGone: (step) =>
+        auditedGenerations(step, config.grace).some(({ loss }) => loss) &&
+        !runWith(listedIn(step.event), step.context.claim!),
       isThisClaim: ({ context, event }) =>
         event.type === "stored" && event.key.kind === "claim" && event.key.term === context.term,
       isNewMembership: ({ context, event }) =>
@@ -367,9 +367,7 @@ const auditActions = (config: BackupLimits) => ({
     { type: "list", term, attempt, reads: attemptsToRead(context), address: [BUCKET] },
   ]),
   // An object that comes back is no loss any longer.
-  noteLosses: update(({ context, event }) => ({
-    generations: context.generations.map((one) => ({ ...one, loss: lossIn(one, listedIn(event)) })),
-  })),
+  noteLosses: update((step) => ({ generations: auditedGenerations(step, config.grace) })),
   // The last generation stays, because its last manifest lists the snapshots of all.
   removeExpired: send(({ context }) =>
     expiredIn(context, config.grace).filter((one) => one !== context.generations.at(-1))

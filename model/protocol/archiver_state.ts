@@ -193,7 +193,7 @@ export function runWith(
 }
 
 /** The first key of a generation that a listing lacks. */
-export function lossIn({ needed }: Generation, listed: readonly KeyRun[]): Generation["loss"] {
+function lossIn({ needed }: Generation, listed: readonly KeyRun[]): Generation["loss"] {
   for (const { life, attempts, uptimes } of needed) {
     const found = runWith(listed, { life, attempt: attempts.from });
     if (found === undefined) return { attempt: attempts.from, uptime: uptimes.from };
@@ -202,6 +202,14 @@ export function lossIn({ needed }: Generation, listed: readonly KeyRun[]): Gener
     }
   }
   return undefined;
+}
+
+/** The generations with the losses that a listing shows. Those that have expired may be half deleted. */
+export function auditedGenerations({ context, event }: ArchiverStep, grace: number): Generation[] {
+  const { runs } = event as MessageOf<"listed">;
+  const expired = expiredIn(context, grace);
+  return context.generations
+    .map((one) => ({ ...one, loss: expired.includes(one) ? undefined : lossIn(one, runs) }));
 }
 
 /** Does a generation have the objects of a snapshot? */

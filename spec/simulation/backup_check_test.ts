@@ -151,3 +151,8 @@ describe("a backup is restored exactly, or not at all, and each of its rules is 
     });
   }
 });
+
+it("an archiver reports no loss of a generation whose removal it has not heard of yet", () => {
+  const steps = [...times(7, ARCHIVED), "audit v1 archiver", [POLL, /:removed/] as const, ...AUDIT];
+  assertEquals(outcomeOfSchedule(PLAN, steps).failed, undefined);
+});
