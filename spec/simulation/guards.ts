@@ -28,8 +28,7 @@ const REASONS: Readonly<Record<string, string>> = {
     "failover.hasNoReader segment.isDuplicate",
   "the simulator's operator sets marks only on a volume with a window": "volume.hasWindow",
   "the simulator uses no name twice": "restore.isNewName",
-  "it refuses in fewer than one of a thousand runs":
-    "segment.knowsPeerTruncation watchdog.missesGroupUp",
+  "it refuses in fewer than one of a thousand runs": "segment.knowsPeerTruncation",
   "it refuses what only a host that breaks a promise would deliver":
     "layers.hasSource segment.isOnSourceDisk",
 };

@@ -66,9 +66,11 @@ export class TimeCheck implements ClusterObserver {
   #followArchiver(volume: SimulatedVolume, { event, before, after }: ProtocolStep): void {
     const [old, now] = [before.context as ArchiverContext, after.context as ArchiverContext];
     const { heldSince, published } = now;
-    this.#heldSince.set(volume, Math.max(heldSince, this.#heldSince.get(volume) ?? 0));
+    const released = Math.max(heldSince, this.#heldSince.get(volume) ?? 0);
+    this.#heldSince.set(volume, released);
+    // A late request of the archiver before this one may still release what that one has archived.
     const isGivenUp = event.type === "backlog" && heldSince > old.heldSince;
-    if (isGivenUp || published && !old.published) this.#archivedSince.set(volume, heldSince);
+    if (isGivenUp || published && !old.published) this.#archivedSince.set(volume, released);
     if (published === undefined || published === old.published) return;
     const restorable = { ...published, lost: [] };
     this.#checkOffered(volume, restorable, published.latest.uptime);

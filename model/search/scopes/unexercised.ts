@@ -64,11 +64,9 @@ export const unexercised: readonly Unexercised[] = [
     why: "only the simulator has timeouts, and it gives these events to no suspecting machine",
   })),
   ...[
-    "replacing --diskLost [hadDisk]--> gathering",
     "replacing --timeout [hasHopelessChange]--> watching",
     "draining --timeout--> watching",
     "draining --exit--> draining",
-    "replacing --heartbeat--> replacing",
     "draining --heartbeat--> draining",
     "draining --diskLost [hadDisk]--> gathering",
     "draining --status [isNoOlderStatus]--> draining",
@@ -119,11 +117,5 @@ export const unexercised: readonly Unexercised[] = [
     machine: "restore",
     part: "absent --restore--> refused",
     why: "a scope leaves out a restore that is refused, and the simulator uses no name twice",
-  },
-  {
-    machine: "watchdog",
-    part: "asking.overdue --timeout--> asking.waiting",
-    why:
-      "it needs one group to come within reach and another to stay out, which is too rare for a swarm",
   },
 ];
