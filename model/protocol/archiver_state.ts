@@ -140,11 +140,12 @@ export function keyOf(kind: ObjectKey["kind"], context: ArchiverContext): Object
   return { kind, term, life, attempt, uptime };
 }
 
-/** The uptimes of which the last audit has missed an object. */
+/** The uptimes of which the last audit has missed an object. The next base may have the last of them. */
 export const lostIn = (generations: readonly Generation[]): Period[] =>
-  generations.flatMap(({ loss, uptimes }) =>
-    loss && loss.uptime <= uptimes.to ? [{ from: loss.uptime, to: uptimes.to }] : []
-  );
+  generations.flatMap(({ loss, uptimes }, nth) => {
+    const to = Math.min(uptimes.to, (generations[nth + 1]?.base.uptime ?? Infinity) - 1);
+    return loss && loss.uptime <= to ? [{ from: loss.uptime, to }] : [];
+  });
 
 /** The manifest of the batch, as of the present attempt. A deleted volume ages without marks. */
 export function manifestOf(context: ArchiverContext, retention: number): Manifest {
@@ -176,12 +177,9 @@ export function generationsWith(
   });
   if (previous) return generations.with(-1, extended(generations.at(-1)!));
   const base = marks[0]!;
-  const ended = generations.map(({ uptimes: { from, to }, ...others }) => (
-    { ...others, uptimes: { from, to: Math.min(to, base.uptime - 1) } }
-  ));
   const uptimes = { from: base.uptime, to: base.uptime };
-  const attempts = { from: (ended.at(-1)?.attempts.to ?? 0) + 1, to: key.attempt };
-  return [...ended, extended({ base, manifests: 0, uptimes, attempts, needed: [] })];
+  const attempts = { from: (generations.at(-1)?.attempts.to ?? 0) + 1, to: key.attempt };
+  return [...generations, extended({ base, manifests: 0, uptimes, attempts, needed: [] })];
 }
 
 /** The run of a listing that has a key. */

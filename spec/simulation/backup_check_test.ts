@@ -156,3 +156,9 @@ it("an archiver reports no loss of a generation whose removal it has not heard o
   const steps = [...times(7, ARCHIVED), "audit v1 archiver", [POLL, /:removed/] as const, ...AUDIT];
   assertEquals(outcomeOfSchedule(PLAN, steps).failed, undefined);
 });
+
+it("expiry spares a restore to the last time of a generation, at which the next base begins too", () => {
+  const plan = { ...PLAN, backup: { ...PLAN.backup!, retention: 2000, grace: 0 } };
+  const steps = [...TWO_MANIFESTS, "restore v1 2000", ...times(2, ARCHIVED), ...AUDIT, "settle"];
+  assertEquals(outcomeOfSchedule(plan, steps).failed, undefined);
+});
