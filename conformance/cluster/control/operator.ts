@@ -15,7 +15,6 @@ import {
   type MessageTo,
   PRECISION,
   type Time,
-  type Uptime,
   uptimeAt,
   uptimeOf,
   VOLUME,

@@ -260,6 +260,7 @@ class Instance extends Worker {
   #mark({ label, ...id }: MarkRequest): void {
     const storage = this.#tenantOf(id)?.service?.storage;
     if (!(storage instanceof WriterStorage)) throw new Refusal("the writer is not open");
+    if (storage.hasOldCommit) this.actors.give(id, { type: "tellMark" });
     this.actors.give(id, { type: "tellMark", label });
   }
 

@@ -3,15 +3,16 @@
  *
  * @module
  */
-import type {
-  ClockReading,
-  Lsn,
-  Message,
-  MessageTo,
-  ProtocolStep,
-  RedoRecord,
-  Time,
-  TxnId,
+import {
+  type ClockReading,
+  type Lsn,
+  MARK_INTERVAL,
+  type Message,
+  type MessageTo,
+  type ProtocolStep,
+  type RedoRecord,
+  type Time,
+  type TxnId,
 } from "../../../model/protocol/mod.ts";
 import type { ClusterLimits } from "../directory.ts";
 import type { Extent } from "../page_request.ts";
@@ -58,6 +59,8 @@ export class WriterStorage implements Storage {
   #lastProgress = 0;
   /** The last reading that a commit or a mark has got, and what the wall clock really showed then. */
   #last = { time: 0, serial: 0, shown: 0 };
+  /** The stamp of the last commit, until a mark has that commit. */
+  #unmarked: PageBatch["stamp"];
 
   /** @param name Distinguishes this writer's batches from those of all other writers. */
   constructor(
@@ -238,10 +241,22 @@ export class WriterStorage implements Storage {
     return this.#inFlight.find((one) => one.txn === txn)?.stamp?.time;
   }
 
-  /** The latest time at which the log has ended at VDL: just before the next commit, or else now. */
+  /**
+   * True if the last commit is old and has no mark, as after a slow commit or a long statement. The next
+   * mark then has the time of that commit, so that the mark after it shows the times since to be idle.
+   */
+  get hasOldCommit(): boolean {
+    return this.#unmarked !== undefined &&
+      this.#clock.wallTime() - this.#unmarked.time > MARK_INTERVAL;
+  }
+
+  /** A time at which the log has ended at VDL: that of an old commit, just before the next, or else now. */
   readingAt(vdl: Lsn): ClockReading {
+    const old = this.hasOldCommit && this.#unmarked;
+    this.#unmarked = undefined;
+    if (old && old.lsn === vdl) return { time: old.time, serial: old.serial };
     const next = this.#inFlight.find(({ stamp }) => stamp!.lsn > vdl)?.stamp;
-    return next === undefined ? this.now() : { time: next.time - 1, serial: next.serial };
+    return next === undefined ? this.now() : { time: next.time - 1, serial: next.serial - 1 };
   }
 
   /** The present time, which is not before any commit so far, and is before the next commit. */
@@ -253,7 +268,8 @@ export class WriterStorage implements Storage {
   #read(distance: number): ClockReading {
     const shown = Math.floor(this.#clock.wallTime());
     const time = shown < this.#last.shown ? shown : Math.max(shown, this.#last.time + distance);
-    this.#last = { time, serial: this.#last.serial + 1, shown };
+    // The number in between is for the moment just before a commit.
+    this.#last = { time, serial: this.#last.serial + 2, shown };
     return { time, serial: this.#last.serial };
   }
 
@@ -287,6 +303,7 @@ export class WriterStorage implements Storage {
   #onCommitted(txn: TxnId): void {
     const batch = this.#inFlight.find((one) => one.txn === txn)!;
     this.#inFlight = this.#inFlight.filter((one) => one !== batch);
+    this.#unmarked = batch.stamp;
     batch.end();
     this.#submitSoon();
   }

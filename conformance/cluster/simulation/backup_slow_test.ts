@@ -3,7 +3,7 @@ import { it } from "@std/testing/bdd";
 import { writeFileSync } from "node:fs";
 import { type AnyStateMachine, assign } from "xstate";
 import type { Machine } from "../../../checker/mod.ts";
-import type { RestoreOrder } from "../../../model/protocol/mod.ts";
+import { PRECISION, type RestoreOrder } from "../../../model/protocol/mod.ts";
 import type { FileReport } from "../../check/report/report.ts";
 import { temporaryFolder } from "../../cli/file_system.ts";
 import { runCli } from "../../cli/testing/commands.ts";
@@ -12,7 +12,14 @@ import type { OperatorRequest } from "../control/requests.ts";
 import type { ClusterStatus } from "../control/status.ts";
 import { type BackupPlace, FIRST_NODES } from "../directory.ts";
 import { VIRTUAL_CONTROL, type VirtualCluster, type VirtualOptions } from "./cluster.ts";
-import { PROCESSES, runOn, statusOfVolume, valueOn, withCluster } from "./testing/operator.ts";
+import {
+  PROCESSES,
+  runOn,
+  statusOfVolume,
+  valueOn,
+  withCluster,
+  writerOf,
+} from "./testing/operator.ts";
 
 const volume = "main";
 const COUNT = "select count(*) from t";
@@ -271,21 +278,36 @@ it("a clock that was ahead by more than the retention expires nothing, and spoil
     assertEquals(await runOnNewest(cluster, COUNT), 1n);
   }));
 
-it("a time without marks is restored if the volume was idle, and refused if it has changed", () =>
+it("a time without marks is restored if the volume was idle, and refused if it was written to", () =>
   withCluster(async (cluster, writer) => {
     await insertRows(cluster, writer, 1);
     const outcomes = [];
     for (const sql of ["select 1", "insert into t values (1)"]) {
+      const present = (await writerOf(cluster))!;
       cluster.pause("control");
-      await runOn(cluster, writer, sql);
+      await runOn(cluster, present, sql);
       await cluster.outside.sleep(5000);
       const time = cluster.outside.wallTime();
+      await runOn(cluster, present, sql);
       cluster.start("control");
       await cluster.outside.sleep(2000);
       await ask(cluster, { verb: "archive", volume });
       outcomes.push(await restored(cluster, await backupOf(cluster), { time }));
     }
     assertEquals(outcomes, [1n, "target"]);
+  }));
+
+it("a commit that takes longer than the precision leaves no gap in the restorable times", () =>
+  withCluster(async (cluster, writer) => {
+    await insertRows(cluster, writer, 1);
+    for (const node of FIRST_NODES) cluster.slowSyncs.set(node, PRECISION + 300);
+    const slow = runOn(cluster, writer, "insert into t values (1)");
+    await cluster.outside.sleep(200);
+    cluster.slowSyncs.clear();
+    await slow;
+    await cluster.outside.sleep(1500);
+    await ask(cluster, { verb: "archive", volume });
+    assertEquals((await backupOf(cluster)).periods.length, 1);
   }));
 
 it("the backup of a deleted volume expires, and its snapshot stays until it is deleted", () =>
