@@ -113,7 +113,7 @@ export class ControlPlane extends Host {
 
   /** Begins to listen. `service` has the operator's requests. */
   async start(service: Service): Promise<void> {
-    const hasMoved = this.database.load<string>("backupOwner") !== this.settings.backupOwner;
+    const lastOwner = this.database.load<string>("backupOwner");
     this.database.save("backupOwner", this.settings.backupOwner);
     const archived = Object.keys(this.#backupEntries);
     for (const [volume, { groups }] of Object.entries(this.directory.volumes)) {
@@ -123,8 +123,10 @@ export class ControlPlane extends Host {
       if (lacksBackup) this.#beginBackups(volume);
     }
     for (const volume of archived) {
-      if (hasMoved) this.#leaveBackup(volume, { why: "moved", snapshots: [] });
-      else this.#mountArchiver(volume);
+      if (lastOwner === this.settings.backupOwner) this.#mountArchiver(volume);
+      // To leave the folder's own bucket for another is the usual step after a restore, and no warning.
+      else if (lastOwner === "" && this.directory.volumes[volume]) this.#beginBackups(volume);
+      else this.#leaveBackup(volume, { why: "moved", snapshots: [] });
     }
     await this.listen({
       ...service,

@@ -110,7 +110,7 @@ function readXml(text: string): void {
 const drawn = { ...modelMachines, copier, awkward };
 
 const WIDE = new Set(
-  "lifecycle instance primary membership controlPlane recovery writer".split(" "),
+  "lifecycle instance primary membership controlPlane recovery writer archiver".split(" "),
 );
 
 describe("the layout of a state chart places every state and arrow, and no text or boxes overlap", () => {

@@ -40,9 +40,10 @@ describe("`simulate --swarm` saves a run that finds a mutant, and exits with 2 i
 describe("saved runs and scopes can be checked with a mutant, or against the proof's rules", () => {
   it("`simulate --swarm` states a property of backups that a mutant breaks", () =>
     inTempFolder(async (folder) => {
-      const options = `--mutant mark-time-goes-back --seed 11 --runs 1 --out ${folder}/run.json`;
+      const options =
+        `--mutant time-without-marks-counts --seed 54 --runs 1 --out ${folder}/run.json`;
       const { code, out } = await simulate(`--swarm ${options}`);
-      assertStringIncludes(out, "VIOLATED  time-advances\n  Each mark has a later time");
+      assertStringIncludes(out, "VIOLATED  time-is-evidence\n  A restorable time has the state");
       assertEquals(code, 1);
     }));
 

@@ -118,4 +118,10 @@ export const unexercised: readonly Unexercised[] = [
     part: "absent --restore--> refused",
     why: "a scope leaves out a restore that is refused, and the simulator uses no name twice",
   },
+  {
+    machine: "watchdog",
+    part: "asking.overdue --timeout--> asking.waiting",
+    why:
+      "it needs one group to come within reach and another to stay out, which is too rare for a swarm",
+  },
 ];

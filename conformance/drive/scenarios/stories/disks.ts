@@ -96,7 +96,7 @@ export const ON_DISKS: readonly Scenario[] = [
     [QUORUM, FAILOVER],
     "All nodes crash, and the first to return have a damaged file. Their data must not win.",
     "commit 20; crash all; damage losable1; heal losable1; heal all; commit 10",
-    { earnedBy: ["plain damage", "mutant damaged-pages-served"] },
+    { seeds: 6, earnedBy: ["plain damage", "mutant damaged-pages-served"] },
   ),
   story(
     "older-disk-meets-a-lagging-node",
