@@ -246,14 +246,22 @@ export class ControlPlane extends Host {
     this.registry.touch();
   }
 
+  /** A deleted volume gets no new backup, so the oldest volume keeps the warning. */
   #leaveBackup(
     volume: VolumeId,
     { why, snapshots }: Pick<BackupEntry["former"][number], "why" | "snapshots">,
   ): void {
-    if (!Object.hasOwn(this.directory.volumes, volume)) return this.#endBackups(volume);
-    const { name, former } = this.#backupEntries[volume]!;
-    const uptime = uptimeOf(this.marksOf(volume).clock);
-    this.#beginBackups(volume, [...former.slice(-3), { name, why, snapshots, uptime }]);
+    const { volumes } = this.directory;
+    const heir = volumes[volume]
+      ? volume
+      : Object.keys(this.#backupEntries).find((one) => volumes[one])!;
+    const { name } = this.#backupEntries[volume]!;
+    const uptime = uptimeOf(this.marksOf(heir).clock);
+    const entry = this.#backupEntries[heir]!;
+    const former = [...entry.former.slice(-3), { name, why, snapshots, uptime }];
+    if (heir === volume) return this.#beginBackups(volume, former);
+    this.#backupEntries[heir] = { ...entry, former };
+    this.#endBackups(volume);
   }
 
   #mountArchiver(volume: VolumeId): void {

@@ -154,8 +154,10 @@ function backupStatusOf(control: ControlPlane, volume: VolumeId): BackupStatus {
   const left = control.registry.inventory.backups[volume]!.former
     .filter(({ uptime, snapshots }) => uptime >= earliest || snapshots.length > 0)
     .map(({ name, why, snapshots }) =>
-      `The backup ${name} ${WHY_LEFT[why]}, so a new one was begun, without the earlier times${
-        snapshots.length > 0 ? ` and without these snapshots: ${snapshots.join(", ")}` : ""
+      `The backup ${name} ${
+        WHY_LEFT[why]
+      }, and is not continued. The present backups lack its times${
+        snapshots.length > 0 ? ` and these snapshots: ${snapshots.join(", ")}` : ""
       }.`
     );
   return {

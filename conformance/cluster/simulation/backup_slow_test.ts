@@ -331,6 +331,19 @@ it("the backup of a deleted volume expires, and its snapshot stays until it is d
     assertEquals(deleted.filter(({ name }) => name === volume), []);
   }, { retention: 10 }));
 
+it("the status warns if the backup of a deleted volume is gone with its snapshot", () =>
+  withCluster(async (cluster, writer) => {
+    await insertRows(cluster, writer, 1);
+    await ask(cluster, { verb: "snapshot", volume, snapshot: "kept" });
+    const { name } = await backupOf(cluster);
+    await ask(cluster, { verb: "clone", volume, as: "copy" });
+    await ask(cluster, { verb: "delete", volume });
+    const { objects } = cluster.bucket;
+    for (const object of objects.keys()) if (object.includes(name)) objects.delete(object);
+    await cluster.outside.sleep(6000);
+    assertMatch((await backupOf(cluster)).warnings.join(), /was not found .* snapshots: kept/);
+  }, { retention: 5 }));
+
 it("a volume that does not change adds ever fewer objects", () =>
   withCluster(async (cluster, writer) => {
     await insertRows(cluster, writer, 1);
