@@ -45,6 +45,8 @@ class Promises {
   readonly deleted = new Set<string>();
   /** True once the archiver of a deleted volume has ended the backup, which then offers nothing. */
   hasEnded = false;
+  /** The latest start of the retention that a manifest has had. */
+  earliest = -Infinity;
   /** The objects at the first request for each listing. */
   readonly beforeListings = new Map<string, BucketObjects>();
 }
@@ -53,6 +55,8 @@ class Promises {
 export class BackupCheck implements ClusterObserver {
   /** The first broken promise. */
   wrong: BrokenProperty | undefined;
+  /** The objects that each restore has had at its beginning. */
+  readonly #beforeRestores = new WeakMap<SimulatedVolume, BucketObjects>();
   readonly #promises = new WeakMap<SimulatedBackup, Promises>();
 
   #of(backup: SimulatedBackup): Promises {
@@ -64,10 +68,13 @@ export class BackupCheck implements ClusterObserver {
   }
 
   onEvent(event: ClusterEvent): void {
-    if (event.type !== "bucket" || event.backup.harmed.size > 0) return;
-    const { volume, backup, backup: { objects } } = event;
-    const { confirmed, deleted, hasEnded } = this.#of(backup);
+    if (event.type !== "bucket") return;
+    const { volume, backup: { objects, harmed } } = event;
+    const promises = this.#of(event.backup);
+    const { confirmed, deleted, hasEnded } = promises;
     const newest = findManifest(objects);
+    promises.earliest = Math.max(promises.earliest, newest?.earliest ?? -Infinity);
+    if (harmed.size > 0) return;
     const lacking = newest && !hasEnded && lackingIn(objects, newest);
     if (lacking) this.#fail(volume, "announced-is-whole", `the bucket offers ${lacking}`);
     const gone = confirmed.difference(deleted).values().find((name) => !newest?.snapshots[name]);
@@ -155,6 +162,7 @@ export class BackupCheck implements ClusterObserver {
   #checkRestore(volume: SimulatedVolume, backup: SimulatedBackup, step: ProtocolStep): void {
     const context: RestoreContext = step.after.context;
     const { snapshot } = context.order.to;
+    getOrAdd(this.#beforeRestores, volume, () => backup.objects);
     for (const message of step.sent) {
       if (message.type === "refused") this.#checkRefusal(volume, backup, message, context);
       if (message.type === "forked") this.#checkFilled(volume, context);
@@ -177,15 +185,16 @@ export class BackupCheck implements ClusterObserver {
   /** A restore may outlast the grace of its time, lose its snapshot to the operator, or need a harmed object. */
   #checkRefusal(
     volume: SimulatedVolume,
-    { objects, harmed }: SimulatedBackup,
+    backup: SimulatedBackup,
     { reason, restorable, object }: MessageOf<"refused">,
     { goal }: RestoreContext,
   ): void {
     if (reason === "silence" || reason === "target" && (restorable || !object)) return;
+    const { objects, harmed } = backup;
+    const before = Object.entries(this.#beforeRestores.get(volume)!);
     const spared = Object.fromEntries(
-      Object.entries(objects).filter(([name]) => !harmed.has(name)),
+      before.filter(([name]) => name in objects && !harmed.has(name)),
     );
-    const newest = findManifest(spared);
     if (reason === "target") {
       const isOlder = ({ key }: { key: ObjectKey }) =>
         key.kind === "manifest" && key.life === object!.key.life &&
@@ -193,8 +202,8 @@ export class BackupCheck implements ClusterObserver {
       if (!Object.values(spared).some(isOlder)) return;
       return this.#fail(volume, "harm-stays-local", "one damaged manifest refuses every restore");
     }
-    if (goal === undefined || newest === undefined) return;
-    if (harmed.size === 0 && goal.uptime >= newest.earliest - volume.options.backup!.grace) {
+    if (!goal || goal.uptime < this.#of(backup).earliest - volume.options.backup!.grace) return;
+    if (harmed.size === 0) {
       this.#fail(volume, "expiry-spares-restores", `uptime ${goal.uptime} lacks an object`);
     } else if (isWhole(spared, goal) && (!object || !harmed.has(nameOfKey(object.key)))) {
       this.#fail(volume, "harm-stays-local", `uptime ${goal.uptime} is whole, and is refused`);
