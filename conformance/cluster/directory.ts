@@ -138,6 +138,8 @@ export interface ActorReport {
   readonly pages?: number;
   /** The PGCL of each group, from a writer. */
   readonly pgcl?: Readonly<Record<PgId, Lsn>>;
+  /** The mark that a writer's recovery has not found on the disks. The volume then stays closed. */
+  readonly missingMark?: Lsn;
 }
 
 /** The sign of life of a process. */

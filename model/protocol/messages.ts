@@ -355,6 +355,8 @@ type HostMessage =
     readonly replica?: InstanceId;
     readonly isBacktrack?: true;
   }
+  /** A recovery has stopped, because the log on the segments lacks the volume's last mark. */
+  | { readonly type: "logIsMissing"; readonly mark: Lsn }
   /** A replica has become the writer. `pages` is the part of its cache that the writer may use. */
   | { readonly type: "promoted"; readonly at: Lsn; readonly pages: Readonly<Record<PageId, Block>> }
   /** A backtrack has begun, and the volume takes no new connections. */
@@ -629,6 +631,8 @@ export type RecoveryEvent =
 export interface RecoveryOrder
   extends Pick<WriterStart, "keepFrom" | "pins" | "windowEnds" | "pinEnds"> {
   readonly rewind?: Rewind;
+  /** With backups: the last mark, which the log must contain. PostgreSQL has the same name for it. */
+  readonly minRecoveryPoint?: Lsn;
   /** The replica that becomes the writer, if a replica is promoted. */
   readonly replica?: InstanceId;
 }

@@ -22,6 +22,7 @@ import { isMetBy, meets } from "./quorum.ts";
 import {
   AFTER_CRASH,
   annulmentsAfter,
+  hasMinRecoveryPoint,
   hasSentTruncation,
   newWriterStart,
   recordsHeldBySegment,
@@ -141,13 +142,16 @@ export const recovery = (config: RecoveryConfig) =>
           ],
           resend: { actions: ["startFencing", "startWritingBack"] },
         },
-        always: {
-          description: "four have them",
-          guard: "isWrittenBack",
-          target: "truncating",
-          actions: ["decideTruncation", "startTruncating"],
-          meta,
-        },
+        always: [
+          { guard: "lacksLastMark", target: "closed", actions: ["reportMissingLog", "forget"] },
+          {
+            description: "four have them",
+            guard: "isWrittenBack",
+            target: "truncating",
+            actions: ["decideTruncation", "startTruncating"],
+            meta,
+          },
+        ],
       },
       truncating: {
         description: "Segments drop the rest.",
@@ -199,6 +203,8 @@ export const recovery = (config: RecoveryConfig) =>
         "A newcomer may have replied to an earlier request before it had caught up (derived from S18 §4.1).",
       isNotUnderRepair:
         "A group without a write quorum is repaired before it is recovered (S18 §2.4).",
+      lacksLastMark:
+        "Disks that lack the last mark are of another age than the metadata. A new writer would reuse the LSNs of marks and backups (a choice of the model).",
       isWrittenBack:
         "Each recovered record must be on a write quorum, or the next recovery could miss the record (derived from S18 §2.4).",
       isStuck:
@@ -268,6 +274,7 @@ function rules(config: RecoveryConfig) {
             members,
           );
         }),
+      lacksLastMark: ({ context }) => !hasMinRecoveryPoint(context),
       isStuck: ({ context }) => !context.hasProgressed,
       hasBegun: ({ context, event }) => "epoch" in event && event.epoch <= context.lastEpochAsked,
       isLacking: ({ context, event }) => lackingRecord(context, event) !== undefined,
@@ -283,7 +290,13 @@ function rules(config: RecoveryConfig) {
         const ends = config.hasColdLog &&
           { ...windowEnds && { windowEnds }, ...pinEnds && { pinEnds } };
         const retained = { ...window, ...pins && { pins }, ...ends };
-        const order = { ...rewind && { rewind }, ...replica && { replica }, ...retained };
+        const marked = event.minRecoveryPoint && { minRecoveryPoint: event.minRecoveryPoint };
+        const order = {
+          ...rewind && { rewind },
+          ...replica && { replica },
+          ...marked,
+          ...retained,
+        };
         return { epoch, lastEpochAsked: epoch, order };
       }),
       learnMembers: assign(({ context, event }) => {
@@ -397,6 +410,9 @@ function rules(config: RecoveryConfig) {
         return { type: "promote", epoch, vdl, records, collected, address };
       }),
       sendOpened: emit(({ context: { epoch } }) => ({ type: "opened", epoch, address: [VOLUME] })),
+      reportMissingLog: emit(({ context: { order } }) => (
+        { type: "logIsMissing", mark: order.minRecoveryPoint!, address: [HOST] }
+      )),
       exit: emit({ type: "exit", address: [HOST] }),
       forget: assign(() => AFTER_CRASH),
     },

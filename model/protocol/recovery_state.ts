@@ -17,6 +17,7 @@ import {
   isAnnulled,
   type Lsn,
   maxLsn,
+  minLsn,
   NO_LSN,
   type PgId,
   type RedoRecord,
@@ -272,6 +273,13 @@ function withRangesLifted(
   return { ...recovered, annulled, records, rewoundFrom };
 }
 
+/** Checks whether the segments' log contains the minimum recovery point, on the branch that is kept. */
+export function hasMinRecoveryPoint({ recovered, order }: RecoveryContext): boolean {
+  const { vdl, rewoundFrom = vdl, annulled } = recovered;
+  const { minRecoveryPoint: point = NO_LSN } = order;
+  return point <= minLsn(vdl, rewoundFrom) && !isAnnulled(annulled, point);
+}
+
 /** Annuls for good the hidden ranges below the backtrack window, which no backtrack can reach. */
 export function withOldRangesErased(
   { recovered, order: { keepFrom = NO_LSN } }: RecoveryContext,
@@ -305,7 +313,7 @@ export function annulmentsAfter(
 /** The initial state of the writer that opens after a recovery. */
 export function newWriterStart(context: RecoveryContext): WriterStart {
   const { epoch, recovered, sentTruncations, inFlight, order } = context;
-  const { rewind: _rewind, replica: _replica, ...retained } = order;
+  const { rewind: _rewind, replica: _replica, minRecoveryPoint: _point, ...retained } = order;
   const { vdl, records, collected, inBlocks } = recovered;
   const annulled = sentTruncations.at(-1)!.ranges;
   return {

@@ -188,7 +188,7 @@ function epochMessages(context: VolumeContext): Emitted[] {
 
 /** The request that starts the recovery of the latest epoch. */
 function startRequest(context: VolumeContext): Emitted {
-  const { epoch, keepFrom, rewind, pins, promoted } = context;
+  const { epoch, keepFrom, rewind, pins, promoted, backlog } = context;
   const points = Object.entries(pins).map(([clone, { at }]) => [clone, at]);
   const pinEnds = Object.entries(pins).map(([clone, { groupEnds }]) => [clone, groupEnds]);
   const windowEnds = endsAtMark(context, keepFrom).groupEnds;
@@ -197,6 +197,7 @@ function startRequest(context: VolumeContext): Emitted {
     epoch,
     ...keepFrom !== undefined && { keepFrom },
     ...rewind && { rewind },
+    ...backlog && { minRecoveryPoint: backlog.at(-1)!.lsn },
     ...promoted && { replica: promoted },
     ...windowEnds && { windowEnds },
     ...points.length > 0 &&

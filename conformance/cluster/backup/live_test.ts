@@ -1,8 +1,9 @@
 /** Backs a real cluster up to MinIO, and restores it. Only `deno task test:live` runs this. */
-import { assert, assertEquals, assertMatch } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import {
+  cpSync,
   existsSync,
   globSync,
   mkdirSync,
@@ -18,8 +19,8 @@ import { temporaryFolder } from "../../cli/file_system.ts";
 import { sleep } from "../../cli/processes.ts";
 import { seededRandom } from "../../cli/random.ts";
 import { runCli } from "../../cli/testing/commands.ts";
-import type { BackupPlace } from "../directory.ts";
-import { FIRST_VOLUME as volume, type LocalCluster } from "../local/local_cluster.ts";
+import { type BackupPlace, FIRST_NODES } from "../directory.ts";
+import { FIRST_VOLUME as volume, LocalCluster } from "../local/local_cluster.ts";
 import { query } from "../local/query.ts";
 import { offersIn, restoreVolume } from "../local/restore.ts";
 import { Refusal } from "../net/network.ts";
@@ -258,5 +259,29 @@ Deno.test(
         assertMatch(byPath.err, /has no snapshot nothing; its snapshots are last/);
       },
     );
+  },
+);
+
+Deno.test(
+  "a cluster refuses to open a volume whose disks are older than its last mark",
+  WITH_PROCESSES,
+  async () => {
+    await using folder = await temporaryFolder();
+    const [dir, early] = [`${folder.path}/data`, `${folder.path}/early`];
+    const commit = async (sql: string) => {
+      await using cluster = await started(dir);
+      await query(cluster.writer, sql);
+      await cluster.ask({ verb: "mark", volume, mark: "last" });
+    };
+    await commit("create table t (id integer)");
+    cpSync(dir, early, { recursive: true });
+    await commit("insert into t values (1)");
+    for (const node of FIRST_NODES) {
+      rmSync(`${dir}/${node}`, { recursive: true });
+      cpSync(`${early}/${node}`, `${dir}/${node}`, { recursive: true });
+    }
+
+    await using torn = await LocalCluster.start(dir);
+    await assertRejects(() => torn.ready(), Refusal, "the disks of main lack its last mark");
   },
 );

@@ -84,6 +84,8 @@ export interface VolumeStatus {
   readonly writer?: InstanceStatus;
   /** The instance that is recovering the volume, if one is. */
   readonly recoveredBy?: string;
+  /** The last mark, if the recovery has found that the disks lack it. The volume then stays closed. */
+  readonly missingMark?: Lsn;
   readonly replicas: readonly InstanceStatus[];
   readonly groups: readonly GroupState[];
   /** Absent while the volume has no segments yet. */
@@ -127,12 +129,14 @@ function volumeStatusOf(control: ControlPlane, volume: VolumeId, entry: VolumeEn
     entry.instances[actor]!.epoch === undefined
   );
   const { pgcl: pgcls, pages } = writer ? registry.reportOn(latest!)! : {};
+  const missingMark = latest && registry.reportOn(latest)?.missingMark;
   return {
     name: entry.name,
     id: volume,
     epoch: registry.inventory.started[volume] ?? 0,
     ...pages !== undefined && { pages },
     ...writer ? { writer } : latest && { recoveredBy: latest.process },
+    ...missingMark && { missingMark },
     replicas: replicas.flatMap(serving),
     groups: GROUPS.flatMap((pg) => groupStateOf(control, volume, pg, pgcls?.[pg])),
     ...registry.inventory.backups[volume] && { backup: backupStatusOf(control, volume) },

@@ -10,6 +10,7 @@ import {
   FIRST_EPOCH,
   instanceActors,
   inVolume,
+  type Lsn,
   type Message,
   type ProtocolStep,
   recovery,
@@ -48,6 +49,8 @@ interface Tenant extends ActorId {
   readonly epoch: Epoch | undefined;
   /** Present while the writer is open, or the replica is attached. */
   service?: Service | undefined;
+  /** The mark that the recovery has not found on the disks. */
+  missingMark?: Lsn;
 }
 
 interface Service {
@@ -146,6 +149,7 @@ class Instance extends Worker {
         lsn,
         ...pgcl && { pgcl },
         ...pages !== undefined && { pages },
+        ...tenant.missingMark && { missingMark: tenant.missingMark },
       };
     });
   }
@@ -220,6 +224,8 @@ class Instance extends Worker {
     if (message.type === "promoted") {
       // SQLite gets a new engine, so the cache that the replica offers is not used.
       this.#stop(tenant, "the instance has a new role");
+    } else if (message.type === "logIsMissing") {
+      tenant.missingMark = message.mark;
     } else if (message.type === "exit") {
       const isReplica = tenant.epoch === undefined;
       this.#stop(tenant, isReplica ? "the replica was closed" : "another writer has taken over");

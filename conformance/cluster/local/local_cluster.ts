@@ -253,15 +253,27 @@ export class LocalCluster {
     );
   }
 
-  /** Waits until every volume has a writer and its replicas. Throws if that takes longer than `ms`. */
+  /**
+   * Waits until every volume has a writer and its replicas. Throws if that takes longer than `ms`.
+   *
+   * @throws {Refusal} If the disks of a volume do not match its metadata.
+   */
   async ready(ms: number = 2 * OPERATION_MS): Promise<LocalStatus> {
     const isServed = ({ writer, replicas }: VolumeStatus) =>
       writer && replicas.length + 1 >= this.#liveInstances.length;
+    const isTorn = ({ missingMark }: VolumeStatus) => missingMark !== undefined;
     await this.#until(
       "the cluster is not ready",
-      ({ volumes }) => volumes.length > 0 && volumes.every(isServed),
+      ({ volumes }) => volumes.some(isTorn) || volumes.length > 0 && volumes.every(isServed),
       ms,
     );
+    const torn = this.#last.volumes.find(isTorn);
+    if (torn !== undefined) {
+      throw new Refusal(
+        `the disks of ${torn.name} lack its last mark, at LSN ${torn.missingMark}. ` +
+          "Was this directory copied while its cluster ran? Restore the volume from its backup",
+      );
+    }
     return await this.status();
   }
 

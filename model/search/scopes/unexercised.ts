@@ -20,7 +20,7 @@ export const ONLY_SIMULATED: Readonly<Record<string, string>> = {
   layers: "occupy",
   recovery: "rejected start resend probe timeout",
   failover: "raised ready exit heartbeat failOver suspecting resend timeout",
-  watchdog: "learn reachesWriteQuorums",
+  watchdog: "learn reachesWriteQuorums overdue",
   replica: "configure located rejected close skip tellRead isForView promote " +
     "resend poll probe timeout lease",
   membership: "tellStatus resend timeout",
@@ -83,6 +83,11 @@ export const unexercised: readonly Unexercised[] = [
       "only in the real cluster can a record's bytes be lost between an answer and its write-back",
   },
   {
+    machine: "recovery",
+    part: "repairing --always [lacksLastMark]--> closed",
+    why: "only in a copy of the real cluster are the disks and the metadata of different ages",
+  },
+  {
     machine: "volume",
     part: "available --tellMarks--> available",
     why: "only the real cluster's operator asks for the marks",
@@ -117,11 +122,5 @@ export const unexercised: readonly Unexercised[] = [
     machine: "restore",
     part: "absent --restore--> refused",
     why: "a scope leaves out a restore that is refused, and the simulator uses no name twice",
-  },
-  {
-    machine: "watchdog",
-    part: "asking.overdue --timeout--> asking.waiting",
-    why:
-      "it needs one group to come within reach and another to stay out, which is too rare for a swarm",
   },
 ];
