@@ -52,6 +52,13 @@ export {
   type Placement,
   type QuorumConfig,
 } from "./protocol/configuration.ts";
+export {
+  type GroupShape,
+  sixCopies,
+  sixWithTails,
+  sizeOf,
+  threeCopies,
+} from "./protocol/layout.ts";
 export { hasRequiredRecords, isCaughtUp, isMadeUp, type Requirement } from "./protocol/handover.ts";
 export type { RecoveryAnswer, RecoveryKnowledge, SegmentReport } from "./protocol/segment_state.ts";
 export type { MembershipContext } from "./protocol/membership.ts";

@@ -32,7 +32,8 @@ export {
 } from "./search/membership_moves.ts";
 export { hasBaselines } from "./search/member_network.ts";
 export { epochOfWriter, segmentIn, type WriterRole } from "./search/network.ts";
-export { type GroupLayout, groupOf, layoutOf, mapGroups } from "./protocol/layout.ts";
+export { AZS, type GroupLayout, groupOf, layoutOf, mapGroups } from "./protocol/layout.ts";
+export { protocolMachines } from "./protocol/machines.ts";
 export { volume } from "./protocol/volume.ts";
 export { type VolumeContext } from "./protocol/volume_state.ts";
 export { cachedLsn, reader, type ReaderContext, type ReadView, withSeen } from "./search/reader.ts";

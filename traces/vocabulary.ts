@@ -178,6 +178,14 @@ export const EVENTS = {
       write: ["quorum", "The write quorum."],
       read: ["quorum", "The read quorum, which recovery and repair need."],
       learners: ["names?", "Segments that store records and count in no quorum."],
+      azloss: [
+        "number?",
+        "How many AZs a commit must survive the loss of. Without this and `nodeloss`, both follow from the members' AZs.",
+      ],
+      nodeloss: [
+        "number?",
+        "How many segments a commit must survive the loss of, beside those AZs.",
+      ],
     },
   ],
   initial: [

@@ -5,5 +5,5 @@
  * @module
  */
 export { type BucketObjects, findManifest, nameOfKey } from "./bucket.ts";
-export { placement, placementFor } from "./nodes.ts";
+export { placementFor } from "./nodes.ts";
 export { placedGroups } from "./placed_groups.ts";

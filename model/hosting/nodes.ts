@@ -3,33 +3,32 @@
  *
  * @module
  */
+import { memoizeByName } from "../../checker/mod.ts";
 import type { Placement } from "../protocol/configuration.ts";
-import type { Group } from "../protocol/quorum.ts";
-import type { AzId, PgId, SegmentKind } from "../protocol/terms.ts";
+import { AZS, type GroupShape, type VolumeLayout } from "../protocol/layout.ts";
+import type { AzId, SegmentId } from "../protocol/terms.ts";
 
 /** How many nodes each AZ has. A node that is lost or replaced is not used again. */
 export const NODES_PER_AZ = 2000;
 
-/** The availability zones of the cluster. */
-export const AZS: readonly AzId[] = ["A", "B", "C"];
+/** The AZ of every node. As in the scopes, a node's name is its AZ letter and a number. */
+export const azOfNode: Readonly<Record<SegmentId, AzId>> = Object.fromEntries(
+  AZS.flatMap((az) =>
+    Array.from({ length: NODES_PER_AZ }, (_, nth) => [`${az.toLowerCase()}${nth + 1}`, az])
+  ),
+);
 
-/** As in the scopes, a node's name is its AZ letter and a number. */
-function placementBy(kindOf: (number: number) => SegmentKind): Placement {
-  return Object.fromEntries(AZS.flatMap((az) =>
-    Array.from({ length: NODES_PER_AZ }, (_, nth) => {
-      const name = `${az.toLowerCase()}${nth + 1}`;
-      return [name, { segment: name, az, kind: kindOf(nth + 1) }];
-    })
-  ));
-}
+const placementOfShape = memoizeByName((text): Placement => {
+  const shape: GroupShape = JSON.parse(text);
+  return Object.fromEntries(
+    Object.entries(azOfNode).map(([segment, az]) => {
+      const kind = shape.hasTails && Number(segment.slice(1)) % 2 === 0 ? "tail" : "full";
+      return [segment, { segment, az, kind, shape }];
+    }),
+  );
+});
 
-/** The placement of every node, in a cluster without tail segments. */
-export const placement: Placement = placementBy(() => "full");
-
-const PLACEMENT_WITH_TAILS = placementBy((number) => number % 2 === 0 ? "tail" : "full");
-
-/** The placement of every node. If the groups have tail segments, even numbers are tails. */
-export function placementFor(groups: Readonly<Record<PgId, Group>>): Placement {
-  const members = Object.values(groups).flatMap((group) => group.members);
-  return members.some(({ kind }) => kind === "tail") ? PLACEMENT_WITH_TAILS : placement;
+/** The placement of every node, for the shape of a volume's first group. Tails have even numbers. */
+export function placementFor({ groups }: VolumeLayout): Placement {
+  return placementOfShape(JSON.stringify(Object.values(groups)[0]));
 }

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { groupOf, layoutOf } from "./layout.ts";
+import { groupOf, layoutOf, threeCopies } from "./layout.ts";
 import type { RecoveryOrder, SegmentEvent } from "./messages.ts";
 import { volume } from "./volume.ts";
 import { reportOf } from "./segment_messages.ts";
@@ -22,7 +22,7 @@ const record = (lsn: Lsn, prev = lsn - 1n): RedoRecord => ({
   page: "x",
 });
 
-const create = { type: "create", plan: { groups: { "1": "threeCopies" } }, keepFrom: 1n };
+const create = { type: "create", plan: { groups: { "1": threeCopies } }, keepFrom: 1n };
 const mark = (point: Lsn, epoch = 1) => ({ type: "mark", point, epoch });
 const backtrack = (target: Lsn, seenEpoch = 9) => ({ type: "backtrack", target, seenEpoch });
 const sealed = (point: Lsn, epoch = 1) => ({ type: "sealed", point, epoch, from: `w${epoch}` });
@@ -148,7 +148,7 @@ describe("the metadata service starts a backtrack only to a mark that it can rea
 });
 
 describe("a recovery completes an interrupted backtrack, and keeps what was written after a finished one", () => {
-  const machine = recovery({ groups: { "1": groupOf(layoutOf("threeCopies", 0)) }, lal: 2n });
+  const machine = recovery({ groups: { "1": groupOf(layoutOf(threeCopies, 0)) }, lal: 2n });
   const recover = (log: Pick<RecoveryAnswer, "records" | "truncationEpoch" | "annulled">) => {
     const answer = { pg: "1", scl: 0n, collected: 0n, hidden: [], inBlocks: [], ...log };
     const { recovered, sentTruncations }: RecoveryContext = play(
@@ -177,7 +177,7 @@ describe("a recovery completes an interrupted backtrack, and keeps what was writ
 const UNDONE: Annulment = { from: 1n, to: 4n, hidden: true };
 
 describe("a recovery brings hidden records back for a forward backtrack, until they leave the window", () => {
-  const machine = recovery({ groups: { "1": groupOf(layoutOf("threeCopies", 0)) }, lal: 2n });
+  const machine = recovery({ groups: { "1": groupOf(layoutOf(threeCopies, 0)) }, lal: 2n });
   /** Recovers a volume that went back from LSN 2 to LSN 1, and may have written records since. */
   const recover = (order: RecoveryOrder, ...since: RedoRecord[]) => {
     const log = { records: [record(1n), ...since], hidden: [record(2n)], annulled: [UNDONE] };

@@ -3,7 +3,7 @@ import { describe, it } from "@std/testing/bdd";
 import { answers, mail, play } from "../search/testing/machines.ts";
 import { acks, commit, configOf } from "../search/testing/small_volumes.ts";
 import { clone } from "./clone.ts";
-import { groupOf, layoutOf } from "./layout.ts";
+import { groupOf, layoutOf, sixWithTails, threeCopies } from "./layout.ts";
 import { segment } from "./segment.ts";
 import type { SegmentContext } from "./segment_state.ts";
 import type { Lsn } from "./terms.ts";
@@ -18,7 +18,7 @@ const point: ForkPoint = {
   epoch: 1,
   ranges: [],
   groupEnds: { "1": 1n },
-  groups: { "1": groupOf(layoutOf("fullAndTail", 0)) },
+  groups: { "1": groupOf(layoutOf(sixWithTails, 0)) },
   hasWindow: false,
 };
 
@@ -65,7 +65,7 @@ describe("the pin of a clone holds back the garbage collection of its source", (
   const machine = writer(configOf([commit("1", "T1"), commit("1", "T2")]));
   const commits = (lsn: Lsn) => [{ type: "allocate" }, ...acks("1", lsn, lsn, "a1 a2 b1 b2")];
   const hold = { type: "hold", clone: "v2" };
-  const create = { type: "create", plan: { groups: { "1": "threeCopies" } } };
+  const create = { type: "create", plan: { groups: { "1": threeCopies } } };
   const held = { type: "held", clone: "v2", point };
   const raiseEpoch = { type: "raiseEpoch" };
 

@@ -5,14 +5,12 @@
  * @module
  */
 import {
-  fourOfSix,
-  fullAndTail,
   type Group,
   type QuorumRule,
   type QuorumRules,
   type Replacement,
+  rulesOf,
   threeOfFour,
-  twoOfThree,
 } from "./quorum.ts";
 import {
   type AzId,
@@ -23,6 +21,7 @@ import {
   type SegmentId,
   type SegmentSet,
 } from "./terms.ts";
+import { type GroupShape, sizeOf } from "./layout.ts";
 
 /** The memberships in effect in a group, and how a write must meet them. */
 export interface QuorumConfig {
@@ -34,8 +33,8 @@ export interface QuorumConfig {
   readonly isUnderRepair?: true;
 }
 
-/** The placement of each past, current or potential member. */
-export type Placement = Readonly<Record<SegmentId, Member>>;
+/** Each past, current or potential member, with the shape of its group. */
+export type Placement = Readonly<Record<SegmentId, Member & { readonly shape: GroupShape }>>;
 
 export function segmentSet(segments: Iterable<SegmentId>): SegmentSet {
   return Object.fromEntries([...segments].sort().map((segment) => [segment, true as const]));
@@ -49,7 +48,10 @@ export function isSameSet(one: SegmentSet, other: SegmentSet): boolean {
 
 /** The members of one membership, in the order of their names. */
 function membersOf(membership: SegmentSet, placement: Placement): Member[] {
-  return Object.keys(membership).sort().map((segment) => placement[segment]!);
+  return Object.keys(membership).sort().map((segment) => {
+    const { shape: _, ...member } = placement[segment]!;
+    return member;
+  });
 }
 
 /** Every segment that is a member in some membership. */
@@ -57,10 +59,10 @@ export function allMembers({ memberships }: Pick<QuorumConfig, "memberships">): 
   return segmentSet(memberships.flatMap((membership) => Object.keys(membership)));
 }
 
-/** The quorum rules of a membership, by the number of its segments and by their kinds. */
-function rulesFor(members: readonly Member[]): QuorumRules {
-  if (members.some(({ kind }) => kind === "tail")) return fullAndTail;
-  return { 3: twoOfThree, 4: threeOfFour }[members.length] ?? fourOfSix;
+/** A group keeps the rules of its shape, unless it has given up an AZ. */
+function rulesFor(members: readonly Member[], placement: Placement): QuorumRules {
+  const { shape } = placement[members[0]!.segment]!;
+  return members.length === sizeOf(shape) ? rulesOf(shape) : threeOfFour;
 }
 
 const groups = new WeakMap<Placement, Map<string, Group>>();
@@ -89,12 +91,13 @@ export function groupFor(configuration: QuorumConfig, placement: Placement): Gro
   const members = membersOf(allMembers(configuration), placement);
   const rules = configuration.memberships.map((membership) => {
     const own = membersOf(membership, placement);
-    return { own, ...rulesFor(own) };
+    return { own, ...rulesFor(own, placement) };
   });
   const [only, ...others] = rules;
   const writes = rules.map(({ write, own }) => restrictedTo(write, own));
-  const group = others.length === 0 ? { members, write: only!.write, read: only!.read } : {
+  const group = others.length === 0 ? { members, ...rulesOf(only!) } : {
     members,
+    ...rulesOf(only!),
     write: configuration.writes === "every" ? { and: writes } : { or: writes },
     read: { or: rules.map(({ read, own }) => restrictedTo(read, own)) },
   };

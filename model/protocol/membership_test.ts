@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { groupOf, layoutOf } from "./layout.ts";
+import { groupOf, layoutOf, sixCopies, sixWithTails, threeCopies } from "./layout.ts";
 import type { MembershipEvent, RecoveryEvent } from "./messages.ts";
 import { recovery } from "./recovery.ts";
 import type { RecoveryContext } from "./recovery_state.ts";
@@ -18,7 +18,7 @@ const SIX = of("a1 a2 b1 b2 c1 c2");
 const REPLACED = of("a1 a2 b1 b2 c1 c3");
 const REPAIRED = of("a1 a2 b1 b3 c3 c4");
 const FOUR = of("a1 a2 b1 b2");
-const placement = { ...EIGHT_SEGMENTS, c4: { segment: "c4", az: "C", kind: "full" } } as const;
+const placement = placementFor({ groups: { p1: sixCopies } });
 
 const NOTHING: SegmentReport = {
   scl: 0n,
@@ -112,7 +112,7 @@ describe("new members take over once the segments that are caught up make up for
   }
 
   it("tail segments do not make up for a full segment", () => {
-    const withTails = placementFor({ p1: groupOf(layoutOf("fullAndTail", 1)) });
+    const withTails = placementFor({ groups: { p1: sixWithTails } });
     const next = of("a1 a2 b1 b2 c2 c3");
     assert(!isMadeUp(SIX, next, of("a1 a2 b1 b2 c2"), withTails));
     assert(isMadeUp(SIX, next, of("c3"), withTails));
@@ -206,7 +206,7 @@ describe("each change of a protection group's members takes a new epoch, which a
   });
 
   it("tail segments do not count towards the write quorum that lets a former member be deleted", () => {
-    const placement = placementFor({ p1: groupOf(layoutOf("fullAndTail", 1)) });
+    const placement = placementFor({ groups: { p1: sixWithTails } });
     const withTails = membership({ pg: "p1", members: Object.keys(SIX), placement });
     const next = of("a1 a2 b1 b2 c2 c3");
     const replaced = [
@@ -244,7 +244,7 @@ const answer = (records: RecoveryAnswer["records"]): RecoveryAnswer => ({
 
 describe("a recovery that learns of a membership change continues safely with the new members", () => {
   const groups = {
-    p1: groupOf(layoutOf("threeCopies", 0)),
+    p1: groupOf(layoutOf(threeCopies, 0)),
   };
   const machine = recovery({ groups, lal: 1n, placement: EIGHT_SEGMENTS });
   const after = {

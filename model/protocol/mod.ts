@@ -22,7 +22,7 @@ export { controlPlane } from "./control_plane.ts";
 export { failover } from "./failover.ts";
 export { layers } from "./layers.ts";
 export * from "./layers_state.ts";
-export { groupOf, layoutOf, mapGroups, type VolumeLayout } from "./layout.ts";
+export { groupOf, layoutOf, mapGroups, sixCopies, type VolumeLayout } from "./layout.ts";
 export { membership } from "./membership.ts";
 export * from "./messages.ts";
 export type { Group } from "./quorum.ts";

@@ -18,14 +18,32 @@ export type QuorumRule =
 /** The segments that a part of a rule counts. */
 export type CountedCopies = "all" | "full" | "tail" | readonly SegmentId[];
 
-/** The members of one protection group, with the group's write and read rules. */
-export interface Group {
-  /** The segments, each in its AZ. */
-  readonly members: readonly Member[];
+/** A write rule, the matching read rule, and the losses that a commit must survive under them. */
+export interface QuorumRules {
   /** The write quorum rule. */
   readonly write: QuorumRule;
   /** The read quorum rule, used by recovery and repair. */
   readonly read: QuorumRule;
+  /** How many AZs may be lost at once. Without it and `nodeloss`, both follow from the placement. */
+  readonly azloss?: number;
+  /** How many segments may be lost in addition to those AZs. */
+  readonly nodeloss?: number;
+}
+
+/** The members of one protection group, with the group's write and read rules. */
+export interface Group extends QuorumRules {
+  /** The segments, each in its AZ. */
+  readonly members: readonly Member[];
+}
+
+/** The rules of a group or a shape, without its other fields. */
+export function rulesOf({ write, read, azloss, nodeloss }: QuorumRules): QuorumRules {
+  return {
+    write,
+    read,
+    ...azloss !== undefined && { azloss },
+    ...nodeloss !== undefined && { nodeloss },
+  };
 }
 
 /**
@@ -95,9 +113,6 @@ export function countedBy(of: CountedCopies, members: readonly Member[]): Set<Se
 }
 
 // The published quorum rules, as data.
-
-/** A write rule and the matching read rule. */
-export type QuorumRules = Pick<Group, "write" | "read">;
 
 /** The rules of a healthy volume: write 4 of 6, read 3 of 6. Source: S17 §2.1. */
 export const fourOfSix: QuorumRules = {

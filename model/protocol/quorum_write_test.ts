@@ -3,7 +3,7 @@ import { describe, it } from "@std/testing/bdd";
 import { answers, mail, play } from "../search/testing/machines.ts";
 import { acks, commit, configOf, EIGHT_SEGMENTS } from "../search/testing/small_volumes.ts";
 import { segmentSet } from "./configuration.ts";
-import { groupOf, layoutOf } from "./layout.ts";
+import { groupOf, layoutOf, sixWithTails } from "./layout.ts";
 import { segment } from "./segment.ts";
 import { reportOf } from "./segment_messages.ts";
 import type { Lsn, SegmentKind } from "./terms.ts";
@@ -194,7 +194,7 @@ describe("a segment sends its peers a digest, and they send what it lacks", () =
 });
 
 it("in a group with tails, the writer allows garbage collection only once all full segments have the log", () => {
-  const group = groupOf(layoutOf("fullAndTail", 0));
+  const group = groupOf(layoutOf(sixWithTails, 0));
   const tailed = writer({ ...config, groups: { "1": group } });
   const collects = (segments: string) =>
     mail(tailed, [...WROTE_ONE, ...acks("1", 1n, 1n, segments)], { type: "tellPgmrpl", pg: "1" });

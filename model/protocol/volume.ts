@@ -205,7 +205,7 @@ function startRequest(context: VolumeContext): Emitted {
   }, [recoveryAddress(epoch)]);
 }
 
-function layoutOfGroup({ members, write, read }: Group): GroupLayout {
+function layoutOfGroup({ members, ...rules }: Group): GroupLayout {
   const placed = members.map(({ segment, az, kind }) => [segment, { az, kind }]);
-  return { members: Object.fromEntries(placed), write, read };
+  return { members: Object.fromEntries(placed), ...rules };
 }

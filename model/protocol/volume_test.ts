@@ -15,11 +15,18 @@ import {
   threeOfFour,
   twoOfThree,
 } from "./quorum.ts";
-import { groupOf, type GroupShape, type VolumeLayout } from "./layout.ts";
+import {
+  groupOf,
+  type GroupShape,
+  sixCopies,
+  sixWithTails,
+  threeCopies,
+  type VolumeLayout,
+} from "./layout.ts";
 import { volume } from "./volume.ts";
 import { type VolumeContext } from "./volume_state.ts";
 
-const shapes: readonly GroupShape[] = ["sixCopies", "fullAndTail", "threeCopies"];
+const shapes: readonly GroupShape[] = [sixCopies, sixWithTails, threeCopies];
 const create = (plan: VolumeLayout) => ({ type: "create", plan });
 const created = (groups: VolumeLayout["groups"]): VolumeContext =>
   play(volume, create({ groups })).context;
@@ -35,7 +42,7 @@ function perAz(shape: GroupShape, which: (kind: string) => boolean): number[] {
 describe("a new volume spreads its segments evenly over AZs, and sets quorum sizes to match", () => {
   it("a volume has no storage before it is created, and can be created only once", () => {
     assertEquals(play(volume).context.groups, {});
-    assertFalse(play(volume, create({ groups: {} })).can(create({ groups: { "1": "sixCopies" } })));
+    assertFalse(play(volume, create({ groups: {} })).can(create({ groups: { "1": sixCopies } })));
   });
 
   it("a volume spreads the six or three segments of a protection group evenly over three AZs", () => {
@@ -47,7 +54,8 @@ describe("a new volume spreads its segments evenly over AZs, and sets quorum siz
   });
 
   it("a protection group of five has one segment in each of five AZs, with 3-of-5 quorums", () => {
-    const { members, ...rules } = groupOf(created({ "1": "fiveCopies" }).groups["1"]!);
+    const five = { summary: "", copies: [1, 1, 1, 1, 1], ...threeOfFive };
+    const { members, ...rules } = groupOf(created({ "1": five }).groups["1"]!);
     assertEquals(
       members.map(({ segment, az }) => `${segment}@${az}`).join(" "),
       "a1@A b1@B c1@C d1@D e1@E",
@@ -56,8 +64,8 @@ describe("a new volume spreads its segments evenly over AZs, and sets quorum siz
   });
 
   it("a protection group of three full and three tail segments has one of each kind in each AZ", () => {
-    assertEquals(perAz("fullAndTail", (kind) => kind === "full"), [1, 1, 1]);
-    assertEquals(perAz("fullAndTail", (kind) => kind === "tail"), [1, 1, 1]);
+    assertEquals(perAz(sixWithTails, (kind) => kind === "full"), [1, 1, 1]);
+    assertEquals(perAz(sixWithTails, (kind) => kind === "tail"), [1, 1, 1]);
   });
 
   it("a new volume gives each protection group the quorum rules that match its number and kinds of segments", () => {
@@ -69,7 +77,7 @@ describe("a new volume spreads its segments evenly over AZs, and sets quorum siz
   });
 
   it("each segment of a volume has a unique name that starts with its AZ", () => {
-    const { groups } = created({ "1": "sixCopies", "2": "fullAndTail", "3": "sixCopies" });
+    const { groups } = created({ "1": sixCopies, "2": sixWithTails, "3": sixCopies });
     const members = Object.values(groups).flatMap(({ members }) => Object.entries(members));
     assertEquals(new Set(members.map(([name]) => name)).size, 18);
     for (const [name, { az }] of members) assertEquals(name[0]!.toUpperCase(), az);

@@ -28,7 +28,7 @@ import {
   type RestoreOrder,
   VOLUME,
 } from "../protocol/messages.ts";
-import type { Group } from "../protocol/quorum.ts";
+import { type Group, isMetBy, type QuorumRule } from "../protocol/quorum.ts";
 import { recovery } from "../protocol/recovery.ts";
 import { restore } from "../protocol/restore.ts";
 import { segment } from "../protocol/segment.ts";
@@ -54,6 +54,7 @@ import { type SegmentLocation, segmentLocations } from "./segment_locations.ts";
 import { lsnsOf } from "./segment_moves.ts";
 import { writerConfig } from "./system.ts";
 import { newWriterLsns } from "./writer_moves.ts";
+import { type GroupShape, threeCopies } from "../protocol/layout.ts";
 
 /** The name of the volume that is backed up. */
 export const BACKUP_SOURCE: VolumeId = "source";
@@ -96,7 +97,7 @@ export const backupScopes: Scopes<BackupBounds> = {
     summary: "Two groups are archived while the volume writes and collects; any time is restored.",
     bounds: {
       ...tiny,
-      volume: { groups: { p1: "threeCopies", p2: "threeCopies" } },
+      volume: { groups: { p1: threeCopies, p2: threeCopies } },
       workload: [[{ pg: "p1", commits: "T1" }], [{ pg: "p2" }, { pg: "p1", commits: "T2" }]],
       backup: { retention: 10_000, mostManifests: 10 },
       hasSnapshot: false,
@@ -146,10 +147,20 @@ export function backupMachines(bounds: BackupBounds): BackupMachines {
 /** The segment of the restored volume that stands for a segment of the source. */
 export const restoredSegment = (segment: SegmentId): SegmentId => `${segment}0`;
 
-/** The segments that get records: a write quorum of each group. */
-export function writtenSegments(bounds: BackupBounds): SegmentLocation[] {
-  return segmentLocations(bounds).filter(({ segment }) => !segment.startsWith("c"));
+/** The first segments of each group that meet a rule. */
+function firstToMeet(bounds: Bounds, ruleOf: (shape: GroupShape) => QuorumRule): SegmentLocation[] {
+  return segmentLocations(bounds).filter(({ pg, shape }, nth, all) =>
+    !isMetBy(ruleOf(shape), all.slice(0, nth).filter((one) => one.pg === pg))
+  );
 }
+
+/** The segments that get records: a write quorum of each group, which a backtrack can also read. */
+const writtenSegments = (bounds: Bounds) =>
+  firstToMeet(bounds, ({ write, read }) => ({ and: [write, read] }));
+
+/** The segments that a restore fills: a write quorum of each group. */
+export const filledSegments = (bounds: Bounds): SegmentLocation[] =>
+  firstToMeet(bounds, ({ write }) => write);
 
 const commitsOf = ({ workload, recovery }: Bounds): TxnId[] =>
   [...workload, ...recovery?.workload ?? []].map((mtr) => mtr.at(-1)!.commits!);
@@ -167,7 +178,7 @@ export function backupSystem(name: string, bounds: BackupBounds, machines: Backu
   const { segment, restore, ...others } = machines;
   const actors: Record<string, Machine> = { ...others, [CLONER]: restore };
   for (const location of segmentLocations(bounds)) actors[location.segment] = segment;
-  for (const location of writtenSegments(bounds)) {
+  for (const location of filledSegments(bounds)) {
     actors[restoredSegment(location.segment)] = segment;
   }
   const archiving = archiverMoves(bounds);
@@ -387,7 +398,7 @@ function restoring(bounds: BackupBounds, name: string, as: VolumeId, to: Restore
   const reading: Routes = { find: BUCKET, found: CLONER, get: BUCKET, got: CLONER };
   const repeated = (delivery: Delivery) =>
     Array.from({ length: 2 * commitsOf(bounds).length + 2 }, () => lossy(delivery));
-  const filling = writtenSegments(bounds).flatMap((location) => {
+  const filling = filledSegments(bounds).flatMap((location) => {
     const actor = restoredSegment(location.segment);
     const members = { [actor]: true, [CLONER]: true } as const;
     const routes: Routes = { digest: CLONER, ...reading, hydrate: actor, gossipRun: actor };

@@ -7,7 +7,7 @@
 import type { ClusterConfig, CustomEndpoint } from "../protocol/failover_candidates.ts";
 import type { FaultBudget } from "./faults.ts";
 import type { Replacement } from "../protocol/quorum.ts";
-import type { VolumeLayout } from "../protocol/layout.ts";
+import { threeCopies, type VolumeLayout } from "../protocol/layout.ts";
 import type { AzId, Epoch, InstanceId, Lsn, PageId, PgId, SegmentId } from "../protocol/terms.ts";
 import type { WorkloadRecord } from "../protocol/writer_state.ts";
 
@@ -155,7 +155,7 @@ export interface ClusterBounds extends ClusterConfig {
 
 /** Two commits on three segments, without faults. Most scopes are variations of these bounds. */
 export const tiny: Bounds = {
-  volume: { groups: { p1: "threeCopies" } },
+  volume: { groups: { p1: threeCopies } },
   workload: [[{ pg: "p1", commits: "T1" }], [{ pg: "p1", commits: "T2" }]],
   lal: 10n,
   faults: { azs: 0, copies: 0 },
@@ -183,7 +183,7 @@ export function isLeftOut({ leftOut = [] }: Bounds, name: string): boolean {
 export function describeBounds(bounds: Bounds): string {
   const { volume, workload, lal, faults, steps, background, recovery, cluster } = bounds;
   const { replicas, reads, damage, membership, silent, destroyed, leftOut } = bounds;
-  const groups = Object.entries(volume.groups).map(([pg, shape]) => `${pg} (${SHAPE_TEXT[shape]})`);
+  const groups = Object.entries(volume.groups).map(([pg, shape]) => `${pg} (${shape.summary})`);
   const records = workload.flat().length;
   return [
     `group ${groups.join(", ")}`,
@@ -279,12 +279,4 @@ const BACKGROUND_TEXT = {
   true: "coalesce, stage and collect",
   paired: "coalesce and stage in one step, and collect",
   merged: "coalesce, stage and collect in one step",
-} as const;
-
-const SHAPE_TEXT = {
-  sixCopies: "6 copies, 4/6",
-  fullAndTail: "3 full, 3 tail",
-  threeCopies: "3 copies, 2/3",
-  fiveCopies: "5 copies, 3/5",
-  unequalAzs: "5 copies in AZs of 2, 2 and 1, 3/5",
 } as const;

@@ -1,11 +1,11 @@
 import { assertEquals, assertFalse } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { azPlusOne, segmentsByAz } from "../protocol/quorum.ts";
-import { groupOf, layoutOf } from "../protocol/layout.ts";
+import { groupOf, layoutOf, sixCopies } from "../protocol/layout.ts";
 import { play } from "./testing/machines.ts";
 import { type FaultBudget, type FaultEvent, faults, type FaultsContext } from "./faults.ts";
 
-const sixMembers = groupOf(layoutOf("sixCopies", 0)).members;
+const sixMembers = groupOf(layoutOf(sixCopies, 0)).members;
 const crash = (segment: string): FaultEvent => ({ type: "crash", segment, az: azOf(segment) });
 const restart = (segment: string): FaultEvent => ({ type: "restart", segment, az: azOf(segment) });
 const lose = (az: string): FaultEvent => ({ type: "loseAz", az });

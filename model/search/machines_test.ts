@@ -25,6 +25,7 @@ import { deadParts, eventsOf, machineLaws, play } from "./testing/machines.ts";
 import { configOf, EIGHT_SEGMENTS } from "./testing/small_volumes.ts";
 import { watchdog } from "../protocol/watchdog.ts";
 import { writer } from "../protocol/writer.ts";
+import { sixCopies } from "../protocol/layout.ts";
 
 const records = [
   { lsn: 1n, prev: 0n, pg: "1", cpl: true, page: "x" },
@@ -101,7 +102,7 @@ describe("the state machines that model a storage volume are deterministic and h
     "volume",
     volume,
     eventsOf("create", {
-      plan: [{ groups: { "1": "sixCopies" } }, { groups: {} }],
+      plan: [{ groups: { "1": sixCopies } }, { groups: {} }],
       keepFrom: [0n],
     }),
     eventsOf("raiseEpoch backtrack", { target: lsns, seenEpoch: [1] }),

@@ -128,7 +128,7 @@ function ackFromPastEpoch(epoch: Epoch, { segment, pg }: SegmentLocation, lsn: L
 
 /** Can a segment fall behind garbage collection for good, as a newcomer or a tail can? */
 export function hasBaselines({ background, membership, volume }: Bounds): boolean {
-  const hasTails = Object.values(volume.groups).includes("fullAndTail");
+  const hasTails = Object.values(volume.groups).some((shape) => shape.hasTails);
   return background !== false && (membership !== undefined || hasTails);
 }
 

@@ -43,7 +43,7 @@ export function membershipIn(state: GlobalState): MembershipContext {
 /** Where the segments of the first group are placed. */
 export function placementOf(locations: readonly SegmentLocation[]): Placement {
   const members = locations.filter(({ pg }) => pg === locations[0]!.pg)
-    .map(({ segment, az, kind }): [SegmentId, Member] => [segment, { segment, az, kind }]);
+    .map(({ segment, az, kind, shape }) => [segment, { segment, az, kind, shape }]);
   return Object.fromEntries(members);
 }
 

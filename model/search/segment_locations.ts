@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { layoutOf } from "../protocol/layout.ts";
+import { type GroupShape, layoutOf } from "../protocol/layout.ts";
 import type { AzId, PgId, SegmentId, SegmentKind } from "../protocol/terms.ts";
 import { type Bounds, replacementsIn } from "./bounds.ts";
 
@@ -12,6 +12,7 @@ export interface SegmentLocation {
   readonly segment: SegmentId;
   /** The segment's protection group. */
   readonly pg: PgId;
+  readonly shape: GroupShape;
   /** The other segments of the group. */
   readonly peers: readonly SegmentId[];
   /** The segment's availability zone. */
@@ -34,7 +35,7 @@ export function segmentLocations(bounds: Bounds): SegmentLocation[] {
     }
     for (const [segment, { az, kind }] of Object.entries(members)) {
       const peers = Object.keys(members).filter((peer) => peer !== segment);
-      locations.push({ segment, az, kind, pg, peers, isNewcomer: !(segment in first) });
+      locations.push({ segment, az, kind, pg, shape, peers, isNewcomer: !(segment in first) });
     }
   }
   return locations;

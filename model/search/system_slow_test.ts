@@ -11,7 +11,7 @@ import {
   stateProperties,
   walkPath,
 } from "../../checker/mod.ts";
-import { layoutOf } from "../protocol/layout.ts";
+import { layoutOf, sixCopies, sixWithTails } from "../protocol/layout.ts";
 import { storageScopes } from "./scopes/scopes.ts";
 import { commits, six, three, withoutSymmetry } from "./testing/small_systems.ts";
 import type { Bounds } from "./bounds.ts";
@@ -80,7 +80,7 @@ describe("the storage model has exactly the state counts that were derived by ha
 it("the model checker's symmetry reduction never treats a full segment and a tail segment as interchangeable", () => {
   const bounds: Bounds = {
     ...six,
-    volume: { groups: { "1": "fullAndTail" } },
+    volume: { groups: { "1": sixWithTails } },
     workload: commits(1),
   };
   const alike = exchanges.filter((to) => to.every((copy, from) => (copy & 1) === (from & 1)));
@@ -91,7 +91,7 @@ it("the model checker's symmetry reduction never treats a full segment and a tai
 
 it("in every model state, exactly the crashed segments and those of a lost AZ are down, at most three of six", () => {
   const bounds: Bounds = { ...six, workload: commits(1), faults: { azs: 1, copies: 1 } };
-  const members = Object.entries(layoutOf("sixCopies", 0).members);
+  const members = Object.entries(layoutOf(sixCopies, 0).members);
 
   const isDown = (state: Parameters<typeof segmentIn>[0], segment: string) =>
     state.local(segment).matches("crashed");
@@ -118,7 +118,7 @@ it("in every model state, exactly the crashed segments and those of a lost AZ ar
 });
 
 it("a tail segment backs up its log, but never builds pages or garbage-collects", () => {
-  const bounds: Bounds = { ...six, volume: { groups: { "1": "fullAndTail" } }, background: true };
+  const bounds: Bounds = { ...six, volume: { groups: { "1": sixWithTails } }, background: true };
   const inBackground = (copy: string) =>
     storageSystem("full and tail", bounds).moves.flatMap(({ label }) =>
       "segment" in label && label.segment === copy &&

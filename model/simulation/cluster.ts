@@ -11,7 +11,7 @@ import type { Machine } from "../../checker/mod.ts";
 import { clone } from "../protocol/clone.ts";
 import type { Priority } from "../protocol/failover_candidates.ts";
 import { layers } from "../protocol/layers.ts";
-import { type VolumeLayout } from "../protocol/layout.ts";
+import { AZS, type VolumeLayout } from "../protocol/layout.ts";
 import {
   ARCHIVER,
   BUCKET,
@@ -53,7 +53,7 @@ import { NEW_VOLUME, type WorkloadRecord } from "../protocol/writer_state.ts";
 import { answerOf, objectsAfter } from "../hosting/bucket.ts";
 import { type BucketSession, SimulatedBackup, TWIN } from "./backups.ts";
 import { Disks } from "./disks.ts";
-import { NODES_PER_AZ, placement } from "../hosting/nodes.ts";
+import { azOfNode, NODES_PER_AZ, placementFor } from "../hosting/nodes.ts";
 import { placedGroups } from "../hosting/placed_groups.ts";
 import {
   type Envelope,
@@ -87,8 +87,8 @@ export interface ClusterObserver {
 
 /** The options for creating a cluster. */
 export interface ClusterOptions
-  extends Pick<VolumeOptions, "lal">, Partial<Omit<VolumeOptions, "lal">> {
-  /** The groups of the first volume, `v1`: at most two groups, of three or six segments each. */
+  extends Pick<VolumeOptions, "lal">, Partial<Omit<VolumeOptions, "lal" | "placement">> {
+  /** The groups of the first volume, `v1`: at most two groups, of one shape. */
   readonly volume: VolumeLayout;
   /** Whether the cluster's volumes have a backtrack window. */
   readonly hasWindow: boolean;
@@ -110,15 +110,12 @@ export const STORAGE = "storage";
 function separates(cut: string, sender: string, receiver: string): boolean {
   if (cut.includes(">")) {
     return cut === `${sender}>${receiver}` ||
-      receiver in placement && cut === `${sender}>${STORAGE}`;
+      receiver in azOfNode && cut === `${sender}>${STORAGE}`;
   }
   if (!cut.includes("+")) return cut === sender || cut === receiver;
   const side = cut.split("+");
   return side.includes(sender) !== side.includes(receiver);
 }
-
-/** The number of the first spare node in each AZ. Lower numbers are for the first volume. */
-const FIRST_SPARE = 5;
 
 /** Volumes on shared nodes. */
 export class SimulatedCluster {
@@ -146,7 +143,8 @@ export class SimulatedCluster {
     const { lal, hasQueues = false, hasColdLog = false, mutate = (machine: Machine) => machine } =
       options;
     const window = options.hasWindow && { keepFrom: NO_LSN };
-    this.#options = { lal, hasQueues, hasColdLog, backup: options.backup, mutate };
+    const placement = placementFor(options.volume);
+    this.#options = { placement, lal, hasQueues, hasColdLog, backup: options.backup, mutate };
     this.#observer = observer;
     this.disks = new Disks(mutate(layers), (step) => {
       observer.onStep(this.#volumeNamed(step.event.from!.split("/")[0]!), step);
@@ -168,6 +166,12 @@ export class SimulatedCluster {
     const count = this.#counts.get(prefix) ?? first;
     this.#counts.set(prefix, count + 1);
     return `${prefix}${count}`;
+  }
+
+  /** The next unused node of an AZ. The lowest numbers are for two groups of the first volume. */
+  #spareIn(az: AzId): SegmentId {
+    const { copies } = this.#options.placement["a1"]!.shape;
+    return this.#next(az.toLowerCase(), 2 * Math.max(2, ...copies) + 1);
   }
 
   #addVolume(): SimulatedVolume {
@@ -257,7 +261,7 @@ export class SimulatedCluster {
 
   /** Delivers a message that has left the network. */
   deliver({ volume, from, to, event, session }: Envelope): void {
-    if (this.down.size > 0 && to in placement && this.#isDown(to)) return;
+    if (this.down.size > 0 && to in azOfNode && this.#isDown(to)) return;
     if (to === BUCKET) return this.#askBucket(volume, from, event as BucketRequest, session!);
     if (session && session !== volume.sessions.get(to)) return;
     // A twin would have a volume of its own, so it releases no log of this one.
@@ -356,7 +360,7 @@ export class SimulatedCluster {
 
   /** True if every AZ has enough unused nodes for the repairs that may be needed. */
   get hasSpares(): boolean {
-    return ["a", "b", "c"].every((az) => (this.#counts.get(az) ?? 0) < NODES_PER_AZ - 20);
+    return AZS.every((az) => (this.#counts.get(az.toLowerCase()) ?? 0) < NODES_PER_AZ - 20);
   }
 
   /** Starts a segment for each spare that there is a node for: an AZ that is down has none. */
@@ -371,8 +375,8 @@ export class SimulatedCluster {
     if (!this.hasSpares || isUseless) return;
     const newcomers = spares.map(({ az, kind, replaces }) => {
       if (this.down.has(az)) return null;
-      let node = this.#next(az.toLowerCase(), FIRST_SPARE);
-      while (volume.placement[node]!.kind !== kind) node = this.#next(az.toLowerCase());
+      let node = this.#spareIn(az);
+      while (volume.placement[node]!.kind !== kind) node = this.#spareIn(az);
       volume.addSegment(node, pg);
       if (replaces !== undefined) volume.suspects.set(node, replaces);
       return node;
@@ -516,9 +520,7 @@ export class SimulatedCluster {
     if (owner?.options.backup === undefined || !this.hasSpares) return false;
     const onNewNodes = (group: Group): Group => ({
       ...group,
-      members: group.members.map((member) => (
-        { ...member, segment: this.#next(member.az!.toLowerCase(), FIRST_SPARE) }
-      )),
+      members: group.members.map((member) => ({ ...member, segment: this.#spareIn(member.az!) })),
     });
     const groups = Object.entries(this.#firstGroups).map(([pg, group]) => [pg, onNewNodes(group)]);
     const existing = [...this.volumes.keys()];
@@ -564,7 +566,7 @@ export class SimulatedCluster {
   }
 
   #isDown(node: SegmentId): boolean {
-    return this.down.has(node) || this.down.has(placement[node]!.az!);
+    return this.down.has(node) || this.down.has(azOfNode[node]!);
   }
 
   /** A node or an AZ goes down, or comes back. */
@@ -573,13 +575,13 @@ export class SimulatedCluster {
     if (isDown) this.down.add(name);
     else this.down.delete(name);
     this.#observer.onEvent(
-      name in placement
+      name in azOfNode
         ? { type: isDown ? "crash" : "restart", node: name }
         : { type: isDown ? "loseAz" : "regainAz", az: name },
     );
     for (const volume of this.volumes.values()) {
       for (const node of volume.segments.keys()) {
-        const isConcerned = node === name || placement[node]!.az === name;
+        const isConcerned = node === name || azOfNode[node] === name;
         if (isConcerned) {
           this.give(volume, node, { type: this.#isDown(node) ? "crash" : "restart" });
         }

@@ -7,7 +7,7 @@
  */
 import { memoizeByName, type Random } from "../../checker/mod.ts";
 import type { AzId } from "../protocol/terms.ts";
-import { AZS, placement } from "../hosting/nodes.ts";
+import { azOfNode } from "../hosting/nodes.ts";
 import type { ClusterStep } from "./steps.ts";
 import { type Envelope, instanceOf } from "./volume.ts";
 
@@ -60,6 +60,7 @@ function actorOf(step: ClusterStep): string {
 export class Pace {
   readonly #unevenness: Unevenness;
   readonly #random: Random;
+  readonly #azs: readonly AzId[];
   /** When a message of each kind last arrived. */
   readonly #arrivals = new Map<string, number>();
   #time = 0;
@@ -76,7 +77,8 @@ export class Pace {
   /** A message depends on its kind, its receiver, its link, and its kind at its receiver. */
   readonly #spellsOfMessage = new Map<string, readonly Spell[]>();
 
-  constructor(unevenness: Unevenness, random: Random) {
+  constructor(unevenness: Unevenness, random: Random, azs: readonly AzId[]) {
+    this.#azs = azs;
     this.#unevenness = unevenness;
     this.#random = random;
     this.#lag = this.#drawLag();
@@ -117,12 +119,12 @@ export class Pace {
     this.#arrivals.set(type, this.#time);
     if (pause >= PAUSE) this.#phases++;
     if (!this.#isAmong(this.#unevenness.risky * Math.min(1, pause / PAUSE))) return false;
-    this.#lag = this.#drawLag(placement[to]?.az);
+    this.#lag = this.#drawLag(azOfNode[to]);
     return true;
   }
 
   #isBehind({ to }: Envelope): boolean {
-    return this.#lag.az !== undefined && this.#lag.az === placement[to]?.az;
+    return this.#lag.az !== undefined && this.#lag.az === azOfNode[to];
   }
 
   #spellsOf(message: Envelope): readonly Spell[] {
@@ -166,7 +168,7 @@ export class Pace {
   }
 
   /** The messages to an AZ that is left behind are all lost, or all wait. */
-  #drawLag(az = AZS[Math.floor(this.#random.fraction() * AZS.length)]!): Lag {
+  #drawLag(az = this.#azs[Math.floor(this.#random.fraction() * this.#azs.length)]!): Lag {
     const spell = this.#draw();
     if (!this.#isAmong(this.#unevenness.behind)) return spell;
     const fate = this.#isAmong(75) ? { speed: 1, loss: 1 } : { speed: 0, loss: 0 };

@@ -6,9 +6,10 @@
 import { plural } from "../search/bounded_system.ts";
 import type { BackupLimits } from "../protocol/archiver_state.ts";
 import type { Message, Timer } from "../protocol/messages.ts";
-import type { PageId, PgId } from "../protocol/terms.ts";
+import type { AzId, PageId, PgId } from "../protocol/terms.ts";
 import type { ClusterOptions } from "./cluster.ts";
 import type { Unevenness } from "./pace.ts";
+import { AZS, type GroupShape, sixCopies, sixWithTails, threeCopies } from "../protocol/layout.ts";
 
 /**
  * The kinds of injected faults and operations: message loss and duplication, node crash, AZ outage,
@@ -51,6 +52,8 @@ export interface Plan {
   readonly copies: 3 | 6;
   /** Whether three of six segments are tail segments. */
   readonly tails?: boolean;
+  /** The shape of a user's design, which replaces `copies` and `tails`. */
+  readonly shape?: GroupShape;
   /** Whether segments queue, persist and sort a record in three steps instead of one. */
   readonly queues?: boolean;
   /** Whether durable records leave the machines for the disks, as in the real cluster. No tails. */
@@ -186,10 +189,20 @@ export const backupOf = ({ coldLog, backup }: Plan): BackupLimits | undefined =>
 /** Do the volumes of a plan have marks, and so a backtrack window? */
 export const hasMarks = (plan: Plan): boolean => Boolean(plan.rates.backtrack || backupOf(plan));
 
+/** The shape of a plan's groups. */
+export function shapeOf({ shape, copies, tails, coldLog }: Plan): GroupShape {
+  if (shape !== undefined) return shape;
+  if (copies === 3) return threeCopies;
+  return tails && !coldLog ? sixWithTails : sixCopies;
+}
+
+/** The AZs of a plan's groups. */
+export const azsOf = (plan: Plan): AzId[] => AZS.slice(0, shapeOf(plan).copies.length);
+
 /** The cluster that a plan runs on. */
 export function clusterOptionsOf(plan: Plan): ClusterOptions {
-  const { groups, copies, tails, queues = false, coldLog = false, lal } = plan;
-  const shape = copies === 3 ? "threeCopies" : tails && !coldLog ? "fullAndTail" : "sixCopies";
+  const { groups, queues = false, coldLog = false, lal } = plan;
+  const shape = shapeOf(plan);
   return {
     volume: { groups: groups === 1 ? { p1: shape } : { p1: shape, p2: shape } },
     lal: BigInt(lal),
@@ -217,8 +230,8 @@ export function describePlan(plan: Plan): string {
   } = plan;
   const faults = FAULTS.filter((fault) => rates[fault]).map((fault) => `${fault} ${rates[fault]}`);
   return [
-    `${plural(groups, "group")} of ${copies}`,
-    ...plan.tails && copies === 6 && !plan.coldLog ? ["3 of them tails"] : [],
+    `${plural(groups, "group")} of ${plan.shape?.summary ?? copies}`,
+    ...shapeOf(plan).hasTails ? ["3 of them tails"] : [],
     ...plan.queues ? ["queues"] : [],
     ...plan.coldLog ? ["cold logs"] : [],
     ...backupOf(plan) ? ["backups"] : [],

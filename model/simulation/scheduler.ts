@@ -20,10 +20,11 @@ import { PRECISION, shownIn, timeOf } from "../protocol/wall_clock.ts";
 import { stepsOfFate } from "./ambush.ts";
 import { TWIN } from "./backups.ts";
 import { groupOfPage, type SimulatedCluster, STORAGE } from "./cluster.ts";
-import { AZS, placement } from "../hosting/nodes.ts";
+import { azOfNode } from "../hosting/nodes.ts";
 import { Pace } from "./pace.ts";
 import {
   type Ambush,
+  azsOf,
   backupOf,
   DEFAULT_STEPS,
   type Fault,
@@ -116,7 +117,7 @@ export class Scheduler {
     this.#cluster = cluster;
     this.#plan = plan;
     this.#random = new Random(seed);
-    this.#uneven = plan.pace && new Pace(plan.pace, this.#random);
+    this.#uneven = plan.pace && new Pace(plan.pace, this.#random, azsOf(plan));
     this.#window = plan.window ?? WINDOW;
     this.#lastingFaults = FAULTS.filter((fault) =>
       plan.rates[fault] && fault !== "loss" && fault !== "duplicate"
@@ -488,10 +489,10 @@ export class Scheduler {
     const { down } = this.#cluster;
     switch (fault) {
       case "crash":
-        return ![...down].some((one) => one in placement) && { do: "crash", place: segment };
+        return ![...down].some((one) => one in azOfNode) && { do: "crash", place: segment };
       case "az":
-        return [...down].every((one) => one in placement) &&
-          { do: "crash", place: placement[segment]!.az! };
+        return [...down].every((one) => one in azOfNode) &&
+          { do: "crash", place: azOfNode[segment]! };
       case "partition":
         return this.#partition(volume, pg, instance, segment);
       case "disk":
@@ -635,9 +636,9 @@ export class Scheduler {
 
   /** Proposes to give up an AZ, or to take back the AZ that has no member. */
   #resize(group: GroupName, members: readonly SegmentId[]): Proposal {
-    const absent = AZS.find((az) => !members.some((one) => placement[one]!.az === az));
+    const absent = azsOf(this.#plan).find((az) => !members.some((one) => azOfNode[one] === az));
     if (absent) return { do: "take-az-back", ...group, az: absent };
-    return { do: "give-up-az", ...group, az: this.#pick(AZS)! };
+    return { do: "give-up-az", ...group, az: this.#pick(azsOf(this.#plan))! };
   }
 
   /** The operator asks for a clone of the present state, or of a mark. */
@@ -656,8 +657,8 @@ export class Scheduler {
 
   /** Picks the nodes of a random AZ, plus one more node. */
   #azPlusOne(nodes: readonly SegmentId[]): SegmentId[] {
-    const az = placement[this.#pick(nodes)!]!.az;
-    const others = nodes.filter((one) => placement[one]!.az !== az);
+    const az = azOfNode[this.#pick(nodes)!];
+    const others = nodes.filter((one) => azOfNode[one] !== az);
     return [...nodes.filter((one) => !others.includes(one)), this.#pick(others)!];
   }
 
@@ -670,8 +671,8 @@ export class Scheduler {
     const nodes = [...volume.segments.keys()].filter((one) => !destroyed.has(one));
     const one = this.#pick(nodes.filter((node) => volume.segments.get(node) === pg));
     if (one === undefined) return false;
-    const az = this.#pick(AZS);
-    const inAz = nodes.filter((node) => placement[node]!.az === az);
+    const az = this.#pick(azsOf(this.#plan));
+    const inAz = nodes.filter((node) => azOfNode[node] === az);
     return this.#lossOf(this.#pick([[one], [one], inAz, [...new Set([...inAz, one])]])!);
   }
 

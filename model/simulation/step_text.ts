@@ -7,9 +7,10 @@
 import { TIMERS } from "../protocol/messages.ts";
 import type { PgId } from "../protocol/terms.ts";
 import { groupOfPage, STORAGE } from "./cluster.ts";
-import { placement } from "../hosting/nodes.ts";
+import { azOfNode } from "../hosting/nodes.ts";
 import { clusterOptionsOf, type Plan } from "./plan.ts";
 import type { ClusterStep } from "./steps.ts";
+import { AZS } from "../protocol/layout.ts";
 
 type Verb = ClusterStep["do"];
 
@@ -84,12 +85,12 @@ export function formatStep(step: ClusterStep): string {
   return [step.do, ...names.map((name) => values[name] ?? ANY)].join(" ");
 }
 
-const HOST = /([abcpwr]\d+|p\d+-control|volume|failover|clone|archiver|twin|bucket)/.source;
+const HOST = /([a-fpwr]\d+|p\d+-control|volume|failover|clone|archiver|twin|bucket)/.source;
 const ACTOR = new RegExp(`^(${HOST}|(recovery|watchdog)\\d+)$`);
 const LINK = new RegExp(`^${HOST}((\\+${HOST})*|>${HOST}|>${STORAGE})$`);
 
-const isAz = (word: string) => /^[ABC]$/.test(word);
-const isNode = (word: string) => Object.hasOwn(placement, word);
+const isAz = (word: string) => AZS.includes(word);
+const isNode = (word: string) => Object.hasOwn(azOfNode, word);
 const isPage = (word: string, groups: readonly PgId[]) =>
   /^\w+\.\d+$/.test(word) && groups.includes(groupOfPage(word));
 

@@ -41,7 +41,6 @@ import { type Actors, newActors } from "./actors.ts";
 import { type BucketSession, SimulatedBackup, WallClock } from "./backups.ts";
 import { Clients } from "./clients.ts";
 import type { Disks } from "./disks.ts";
-import { placement, placementFor } from "../hosting/nodes.ts";
 import { Timers } from "./timers.ts";
 
 /** A message in flight. */
@@ -60,6 +59,8 @@ export interface Envelope {
 
 /** What all volumes of a cluster have in common. */
 export interface VolumeOptions {
+  /** The nodes of the cluster. */
+  readonly placement: Placement;
   /** LSN Allocation Limit. Unit: records. */
   readonly lal: Lsn;
   /** Whether segments queue, persist and sort a record in three steps instead of one. */
@@ -102,7 +103,6 @@ export class SimulatedVolume {
   firstGroups: Readonly<Record<PgId, Group>> = {};
   /** The names of the groups. */
   groups: readonly PgId[] = [];
-  placement: Placement = placement;
   origin: Origin | undefined;
   readonly wallClock = new WallClock();
   /** The backup that the volume's archiver writes to. */
@@ -137,14 +137,16 @@ export class SimulatedVolume {
     this.actors = newActors(onStep);
   }
 
+  get placement(): Placement {
+    return this.options.placement;
+  }
+
   /** Starts the metadata service and the control planes, and an empty segment for each member. */
   provision(groups: Readonly<Record<PgId, Group>>): void {
-    const { lal, hasQueues, hasColdLog, backup, mutate } = this.options;
-    const placement = placementFor(groups);
+    const { lal, hasQueues, hasColdLog, backup, mutate, placement } = this.options;
     const config = { groups, lal, placement, hasQueues, hasColdLog, workload: [] };
     this.firstGroups = groups;
     this.groups = Object.keys(groups);
-    this.placement = placement;
     this.#machines.set("segment", mutate(segment));
     this.#machines.set("writer", mutate(writer(config)));
     this.#machines.set("recovery", mutate(recovery(config)));

@@ -45,23 +45,19 @@ export class GroupConfig implements Group {
    * The memberships that a change in progress may end in; otherwise only the current membership.
    */
   readonly memberships: readonly (readonly Member[])[];
-  /**
-   * Whether the group must tolerate the loss of an AZ. True only with at least three AZs: with two,
-   * no majority survives the loss of either. This also exempts a group that has given up an AZ.
-   */
-  readonly toleratesAzLoss: boolean;
-  /**
-   * Whether the group must tolerate losing an AZ and one more segment. Requires at least two
-   * members in each AZ, and enough members outside the largest AZ.
-   */
-  readonly toleratesAzPlusOne: boolean;
+  /** How many AZs the group must tolerate losing at once. */
+  readonly azloss: number;
+  /** How many segments the group must tolerate losing, in addition to those AZs. */
+  readonly nodeloss: number;
+  /** No tolerated loss takes more segments than this. */
+  readonly #largestLoss: number;
 
   /** The configuration that a `group` line states. */
   static of(line: GroupLine): GroupConfig {
     return getOrAdd(configs, line, () => new GroupConfig(line));
   }
 
-  private constructor({ pg, members, write, read }: GroupLine) {
+  private constructor({ pg, members, write, read, azloss, nodeloss }: GroupLine) {
     this.pg = pg;
     this.members = [...new Map(members.map((member) => [member.segment, member])).values()];
     this.write = write;
@@ -71,9 +67,22 @@ export class GroupConfig implements Group {
     this.azs = segmentsByAz(this.members);
     this.memberships = membershipsOf(this);
     const placements = this.isJoint ? this.memberships.map(segmentsByAz) : [this.azs];
-    this.toleratesAzLoss = members.every(({ az }) => az !== undefined) &&
-      placements.every(({ size }) => size >= 3);
-    this.toleratesAzPlusOne = this.toleratesAzLoss && placements.every(allowsAzPlusOne);
+    const isStated = azloss !== undefined || nodeloss !== undefined;
+    const losses = isStated ? { azloss, nodeloss } : usualLosses(this.members, placements);
+    this.azloss = losses.azloss ?? 0;
+    this.nodeloss = losses.nodeloss ?? 0;
+    const largestAz = Math.max(0, ...this.azs.values().map(({ length }) => length));
+    this.#largestLoss = this.azloss * largestAz + this.nodeloss;
+  }
+
+  /** Must the group tolerate the loss of an AZ? */
+  get toleratesAzLoss(): boolean {
+    return this.azloss > 0;
+  }
+
+  /** Must the group tolerate the loss of an AZ and one more segment? */
+  get toleratesAzPlusOne(): boolean {
+    return this.azloss > 0 && this.nodeloss > 0;
   }
 
   /** Is a membership change in progress, so that the rules name several memberships? */
@@ -131,22 +140,28 @@ export class GroupConfig implements Group {
     return decide(passes, (has) => this.lossOfAll(this.#readable.filter(has)) === undefined);
   }
 
-  /**
-   * Finds a loss that the group must tolerate and that destroys all these segments: an AZ plus one
-   * segment, an AZ, or a single segment. A group of one member tolerates no loss.
-   */
+  /** Finds a loss that the group must tolerate and that destroys all these segments. */
   lossOfAll(segments: readonly SegmentId[]): SegmentId[] | undefined {
-    if (!this.toleratesAzLoss) {
-      return segments.length > Math.min(1, this.segments.length - 1) ? undefined : [...segments];
-    }
-    const more = this.toleratesAzPlusOne ? 1 : 0;
-    for (const inAz of this.azs.values()) {
-      if (segments.length > inAz.length + more) continue;
-      const others = segments.filter((segment) => !inAz.includes(segment));
-      if (others.length <= more) return [...inAz, ...others];
-    }
-    return undefined;
+    if (segments.length > this.#largestLoss) return undefined;
+    const countIn = (inAz: readonly SegmentId[]) =>
+      inAz.filter((one) => segments.includes(one)).length;
+    const inAzs = [...this.azs.values()].sort((a, b) => countIn(b) - countIn(a))
+      .slice(0, this.azloss).flat();
+    const others = segments.filter((segment) => !inAzs.includes(segment));
+    return others.length <= this.nodeloss ? [...inAzs, ...others] : undefined;
   }
+}
+
+/**
+ * The losses that a group must tolerate if its line states none: an AZ and one more segment, an AZ,
+ * or one segment, as far as its placement allows. An AZ needs at least three AZs: with two, no
+ * majority survives the loss of either. This also exempts a group that has given up an AZ.
+ */
+function usualLosses(members: readonly Member[], placements: readonly GroupConfig["azs"][]) {
+  const hasAzs = members.every(({ az }) => az !== undefined) &&
+    placements.every(({ size }) => size >= 3);
+  if (!hasAzs) return { azloss: 0, nodeloss: Math.min(1, members.length - 1) };
+  return { azloss: 1, nodeloss: placements.every(allowsAzPlusOne) ? 1 : 0 };
 }
 
 /**

@@ -14,6 +14,7 @@ import { storageSystem } from "../system.ts";
 import { onlyHearing, withExplicitMessages } from "../testing/explicit_network.ts";
 import { type LocalView, Names, reachableSets, whole } from "../testing/reachable.ts";
 import { commits, six, three, withoutSymmetry } from "../testing/small_systems.ts";
+import { sixWithTails, threeCopies } from "../../protocol/layout.ts";
 
 /**
  * Projects a segment (an actor with a two-character name) to its state and durable records, which
@@ -49,10 +50,10 @@ describe("symmetry reduction keeps one of all states that differ only in the nam
     "three segments, one down": { ...three, faults: { azs: 0, copies: 1 } },
     "three segments, garbage collection": { ...three, workload: commits(1), background: true },
     "six segments": { volume, ...rest },
-    "full and tail segments": { ...rest, volume: { groups: { "1": "fullAndTail" } } },
+    "full and tail segments": { ...rest, volume: { groups: { "1": sixWithTails } } },
     "two shards": {
       ...rest,
-      volume: { groups: { "1": "threeCopies", "2": "threeCopies" } },
+      volume: { groups: { "1": threeCopies, "2": threeCopies } },
       workload: [...commits(1), [{ pg: "2", commits: "T2" }]],
     },
   };
@@ -111,7 +112,7 @@ const cases: Case[] = [
     summary: "merged steps, two groups",
     bounds: {
       ...three,
-      volume: { groups: { "1": "threeCopies", "2": "threeCopies" } },
+      volume: { groups: { "1": threeCopies, "2": threeCopies } },
       workload: [[{ pg: "1" }], [{ pg: "2" }], [{ pg: "1" }]],
     },
     heard: ["a1", "b1", "a2"],

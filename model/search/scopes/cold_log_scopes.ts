@@ -6,6 +6,7 @@
  */
 import type { Scopes } from "../bounded_system.ts";
 import { type Bounds, ONCE, tiny } from "../bounds.ts";
+import { threeCopies } from "../../protocol/layout.ts";
 
 const cold: Bounds = { ...tiny, hasColdLog: true, lal: 2n };
 
@@ -23,7 +24,7 @@ export const coldLogScopes: Scopes<Bounds> = {
     summary: "A commit waits for the end of its MTR in another group, and the writer dies.",
     bounds: {
       ...cold,
-      volume: { groups: { p1: "threeCopies", p2: "threeCopies" } },
+      volume: { groups: { p1: threeCopies, p2: threeCopies } },
       workload: [[{ pg: "p1", commits: "T1" }, { pg: "p2" }], [{ pg: "p1", commits: "T2" }]],
       lal: 3n,
       silent: ["c2"],

@@ -8,6 +8,7 @@
 import type { Scopes } from "../bounded_system.ts";
 import { type Bounds, type MembershipBounds, ONCE, ONE_COMMIT, tiny } from "../bounds.ts";
 import type { SegmentId } from "../../protocol/terms.ts";
+import { sixCopies, sixWithTails } from "../../protocol/layout.ts";
 
 const replacedBy = (newcomers: Readonly<Record<SegmentId, SegmentId>>) =>
   Object.entries(newcomers).map(([suspect, newcomer]) => ({ suspect, newcomer }));
@@ -33,7 +34,7 @@ const ONE_CHANGE: MembershipBounds = {
 };
 
 const one: Bounds = { ...tiny, workload: ONE_COMMIT, lal: 1n };
-const six: Bounds = { ...one, volume: { groups: { p1: "sixCopies" } } };
+const six: Bounds = { ...one, volume: { groups: { p1: sixCopies } } };
 const replacing = { ...ONE_CHANGE, replacements: replacedBy({ c1: "c2" }) };
 
 /** The first recovery annuls a record and tells only c2. The second recovery keeps the record. */
@@ -157,7 +158,7 @@ export const lossScopes: Scopes<Bounds> = {
     summary: "Tails skip to a baseline, while two of the three full segments may lack a record.",
     bounds: {
       ...tiny,
-      volume: { groups: { p1: "fullAndTail" } },
+      volume: { groups: { p1: sixWithTails } },
       background: "merged",
       leftOut: [
         // The first record goes to a1 and the tails, and the second to the full segments.

@@ -7,11 +7,13 @@
  */
 import type { Scopes } from "../bounded_system.ts";
 import { type Bounds, ONCE, ONE_COMMIT, tiny } from "../bounds.ts";
+import { threeOfFive } from "../../protocol/quorum.ts";
+import { sixCopies, sixWithTails, threeCopies } from "../../protocol/layout.ts";
 
 const oneGroup: Bounds = { ...tiny, workload: ONE_COMMIT, silent: ["c1"] };
 const twoGroups: Bounds = {
   ...tiny,
-  volume: { groups: { p1: "threeCopies", p2: "threeCopies" } },
+  volume: { groups: { p1: threeCopies, p2: threeCopies } },
   silent: ["c1", "c2"],
 };
 
@@ -23,7 +25,12 @@ export const narrowScopes: Scopes<Bounds> = {
     summary: "Two groups have different quorums, and one of them AZs of different sizes.",
     bounds: {
       ...tiny,
-      volume: { groups: { p1: "threeCopies", p2: "unequalAzs" } },
+      volume: {
+        groups: {
+          p1: threeCopies,
+          p2: { summary: "5 copies in AZs of 2, 2 and 1, 3/5", copies: [2, 2, 1], ...threeOfFive },
+        },
+      },
       workload: [[{ pg: "p2", commits: "T1" }]],
       faults: { azs: 1, copies: 0 },
     },
@@ -32,7 +39,7 @@ export const narrowScopes: Scopes<Bounds> = {
     summary: "A record is recovered from three copies of six, and must be written back to four.",
     bounds: {
       ...oneGroup,
-      volume: { groups: { p1: "sixCopies" } },
+      volume: { groups: { p1: sixCopies } },
       silent: ["c1", "c2"],
       lal: 1n,
       recovery: ONCE,
@@ -243,7 +250,7 @@ export const narrowScopes: Scopes<Bounds> = {
     summary: "A damaged block is repaired from a full segment: a tail segment has none.",
     bounds: {
       ...tiny,
-      volume: { groups: { p1: "fullAndTail" } },
+      volume: { groups: { p1: sixWithTails } },
       silent: ["c2"],
       workload: PAGE_COMMIT,
       background: "merged",
@@ -360,7 +367,7 @@ export const narrowScopes: Scopes<Bounds> = {
     summary: "One of only four segments that know of a recovery is replaced.",
     bounds: {
       ...tiny,
-      volume: { groups: { p1: "sixCopies" } },
+      volume: { groups: { p1: sixCopies } },
       workload: [],
       lal: 1n,
       silent: ["b2", "c2"],

@@ -10,6 +10,8 @@ import { clusterScopes } from "./cluster_scopes.ts";
 import { coldLogScopes } from "./cold_log_scopes.ts";
 import { lossScopes } from "./loss_scopes.ts";
 import { narrowScopes } from "./narrow_scopes.ts";
+import { threeOfFive } from "../../protocol/quorum.ts";
+import { sixCopies, sixWithTails, threeCopies } from "../../protocol/layout.ts";
 
 // Recovery scopes. Each scope targets one situation that a crash can leave behind.
 
@@ -178,7 +180,7 @@ const readScopes: Scopes<Bounds> = {
     summary: "The pages of an MTR lie in two groups: no copy of one has the LSNs of the other.",
     bounds: {
       ...tiny,
-      volume: { groups: { p1: "threeCopies", p2: "threeCopies" } },
+      volume: { groups: { p1: threeCopies, p2: threeCopies } },
       workload: [[{ pg: "p1", page: "x" }, { pg: "p2", page: "y", commits: "T1" }]],
       reads: { pages: { x: "p1", y: "p2" } },
     },
@@ -196,7 +198,7 @@ const readScopes: Scopes<Bounds> = {
     summary: "A copy of each group is away while the volume is recovered: what it has is annulled.",
     bounds: {
       ...tiny,
-      volume: { groups: { p1: "threeCopies", p2: "threeCopies" } },
+      volume: { groups: { p1: threeCopies, p2: threeCopies } },
       workload: [[{ pg: "p1", page: "x", commits: "T1" }]],
       lal: 1n,
       reads: { pages: { x: "p1", y: "p2" } },
@@ -234,8 +236,8 @@ const TWO_SUSPECTS = [{ suspect: "c1", newcomer: "c2" }, { suspect: "b1", newcom
 
 const one: Bounds = { ...tiny, workload: ONE_COMMIT };
 const replacing = { ...MERGED, replacements: [{ suspect: "c1", newcomer: "c2" }] };
-const fullTail: Bounds = { ...one, volume: { groups: { p1: "fullAndTail" } } };
-const six: Bounds = { ...one, volume: { groups: { p1: "sixCopies" } } };
+const fullTail: Bounds = { ...one, volume: { groups: { p1: sixWithTails } } };
+const six: Bounds = { ...one, volume: { groups: { p1: sixCopies } } };
 
 const membershipScopes: Scopes<Bounds> = {
   replacement: {
@@ -359,7 +361,9 @@ const largeScopes: Scopes<Bounds> = {
     large: true,
     bounds: {
       ...tiny,
-      volume: { groups: { p1: "fiveCopies" } },
+      volume: {
+        groups: { p1: { summary: "5 copies, 3/5", copies: [1, 1, 1, 1, 1], ...threeOfFive } },
+      },
       workload: ONE_COMMIT,
       lal: 1n,
       recovery: { attempts: 2, writer: "dead", workload: [] },
@@ -391,7 +395,7 @@ export const storageScopes: Scopes<Bounds> = {
   },
   "full-tail": {
     summary: "Three full and three tail segments: the quorum rules that tell them apart.",
-    bounds: { ...tiny, volume: { groups: { p1: "fullAndTail" } }, workload: ONE_COMMIT },
+    bounds: { ...tiny, volume: { groups: { p1: sixWithTails } }, workload: ONE_COMMIT },
   },
   outage: {
     summary: "A write quorum of two, and one of three copies may be down, again and again.",
@@ -405,7 +409,7 @@ export const storageScopes: Scopes<Bounds> = {
     summary: "Order across protection groups: a commit waits for the other group.",
     bounds: {
       ...tiny,
-      volume: { groups: { p1: "sixCopies", p2: "sixCopies" } },
+      volume: { groups: { p1: sixCopies, p2: sixCopies } },
       workload: [[{ pg: "p1", commits: "T1" }], [{ pg: "p2", commits: "T2" }]],
     },
   },
@@ -413,7 +417,7 @@ export const storageScopes: Scopes<Bounds> = {
     summary: "Two groups of three copies each, small enough to check liveness.",
     bounds: {
       ...tiny,
-      volume: { groups: { p1: "threeCopies", p2: "threeCopies" } },
+      volume: { groups: { p1: threeCopies, p2: threeCopies } },
       workload: [[{ pg: "p1", commits: "T1" }], [{ pg: "p2", commits: "T2" }]],
     },
   },
@@ -466,7 +470,7 @@ export const storageScopes: Scopes<Bounds> = {
     summary: "One commit on six copies in three AZs, of which an AZ and one more may be down.",
     bounds: {
       ...tiny,
-      volume: { groups: { p1: "sixCopies" } },
+      volume: { groups: { p1: sixCopies } },
       workload: ONE_COMMIT,
       faults: { azs: 1, copies: 1 },
     },
@@ -474,7 +478,7 @@ export const storageScopes: Scopes<Bounds> = {
   small: {
     summary:
       "Six copies in three AZs; an AZ and one more copy may be down at once, again and again.",
-    bounds: { ...tiny, volume: { groups: { p1: "sixCopies" } }, faults: { azs: 1, copies: 1 } },
+    bounds: { ...tiny, volume: { groups: { p1: sixCopies } }, faults: { azs: 1, copies: 1 } },
   },
   ...largeScopes,
 };

@@ -5,6 +5,7 @@
  */
 import type { Bounds } from "../bounds.ts";
 import { storageSystem } from "../system.ts";
+import { sixCopies, threeCopies } from "../../protocol/layout.ts";
 
 /** A workload of `count` transactions, each with one record. */
 export const commits = (count: number) =>
@@ -12,7 +13,7 @@ export const commits = (count: number) =>
 
 /** Two commits on three segments, without faults. */
 export const three: Bounds = {
-  volume: { groups: { "1": "threeCopies" } },
+  volume: { groups: { "1": threeCopies } },
   workload: commits(2),
   lal: 10n,
   faults: { azs: 0, copies: 0 },
@@ -21,7 +22,7 @@ export const three: Bounds = {
 };
 
 /** Two commits on six segments, without faults. */
-export const six: Bounds = { ...three, volume: { groups: { "1": "sixCopies" } } };
+export const six: Bounds = { ...three, volume: { groups: { "1": sixCopies } } };
 
 /** Builds a system without symmetry reduction. */
 export function withoutSymmetry(name: string, bounds: Bounds) {

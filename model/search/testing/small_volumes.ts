@@ -4,7 +4,7 @@
  * @module
  */
 import type { Placement } from "../../protocol/configuration.ts";
-import { groupOf, layoutOf } from "../../protocol/layout.ts";
+import { groupOf, layoutOf, sixCopies } from "../../protocol/layout.ts";
 import type { WriterEvent } from "../../protocol/messages.ts";
 import type { Lsn, Member, PgId, RedoRecord, SegmentId } from "../../protocol/terms.ts";
 import type { WorkloadRecord, WriterConfig, WriterContext } from "../../protocol/writer_state.ts";
@@ -43,7 +43,7 @@ export function configOf(
   workload: readonly (readonly WorkloadRecord[])[],
   lal: Lsn = 100n,
 ): WriterConfig {
-  const group = (nth: number) => groupOf(layoutOf("sixCopies", nth));
+  const group = (nth: number) => groupOf(layoutOf(sixCopies, nth));
   return { groups: { "1": group(0), "2": group(1) }, workload, lal };
 }
 
@@ -84,5 +84,6 @@ export const EIGHT_SEGMENTS: Placement = Object.fromEntries(
     segment,
     az: segment[0]!.toUpperCase(),
     kind: "full",
+    shape: sixCopies,
   }]),
 );
