@@ -1,5 +1,5 @@
 /**
- * The model of the storage, with its scopes and mutants. See `docs/library.md`.
+ * The model of the storage, with its scopes and mutants, and designs of your own. See `docs/library.md`.
  *
  * @module
  */
@@ -14,6 +14,11 @@ import {
 import type { Invariant } from "../spec/mod.ts";
 import * as spec from "../spec/verification.ts";
 import type { TraceEvent } from "../traces/mod.ts";
+import { type DesignDefinition } from "../spec/designs/mod.ts";
+import { validDesign } from "../conformance/cli/design_file.ts";
+import { searchDesign } from "../conformance/verify/search/design.ts";
+
+export { defineDesign, type DesignDefinition, type GuardArguments } from "../spec/designs/mod.ts";
 
 /** Bounds within which the model can be explored exhaustively. */
 export interface Scope {
@@ -99,6 +104,50 @@ export function verifyScope(scope: string, options: ScopeOptions = {}): ScopeRep
   if (undecided.length > 0) return { verdict: "unknown", states, undecided };
   const isConclusive = complete && Object.values(checks).some((count) => count > 0);
   return { verdict: isConclusive ? "holds" : "unknown", states };
+}
+
+/** How a design is checked. */
+export interface DesignOptions {
+  /** The mechanisms to check, such as `failover`. Default: all six. */
+  readonly mechanisms?: readonly string[];
+  /** The codes or names of the invariants to check. Default: all that the design keeps or adds. */
+  readonly only?: readonly string[];
+  /** The most states of each scope. Default: 300,000, or 20,000 with more than four copies. */
+  readonly maxStates?: number;
+}
+
+/** What {@link verifyDesign} found. */
+export interface DesignReport {
+  /** `unknown` means that a mechanism is incomplete, that none is affected, or that `unchecked` is not empty. */
+  readonly verdict: "holds" | "violated" | "unknown";
+  /** The verdict on each mechanism, by its name. */
+  readonly mechanisms: Readonly<
+    Record<string, "holds" | "violated" | "incomplete" | "not affected">
+  >;
+  /** The rules of the proof that the design was seen to break. Undefined if it covers none of the scopes. */
+  readonly brokenAssumptions: readonly string[] | undefined;
+  /** The replaced rules that never ran, and the added invariants that were never triggered. */
+  readonly unchecked: readonly string[];
+  /** A shortest counterexample. One that breaks a promise of durability is preferred. */
+  readonly violation?: ScopeReport["violation"];
+}
+
+/**
+ * Checks a design in the small scopes of each mechanism, as `verify DESIGN.ts` does. Throws for a
+ * wrong field, for an unknown name, and if a rule or an invariant of the design throws.
+ */
+export function verifyDesign(
+  definition: DesignDefinition,
+  options: DesignOptions = {},
+): DesignReport {
+  const design = validDesign(definition);
+  const { violation, mechanisms, ...result } = searchDesign(design, options);
+  const verdicts = mechanisms.map(({ mechanism, verdict }) => [mechanism, verdict]);
+  const report = { ...result, mechanisms: Object.fromEntries(verdicts) };
+  if (violation === undefined) return report;
+  const { scope, property: invariant, path, inTerminalState } = violation;
+  const trace = spec.traceOfPath(spec.systemOfScope(scope, design), path, inTerminalState);
+  return { ...report, violation: { invariant, path, trace } };
 }
 
 /** A scope's machines and moves, for the checker and the charts. Throws for an unknown name. */

@@ -12,6 +12,7 @@ import {
   type Invariant,
   invariantsFor,
   isFalse,
+  isNamed,
   Unknown,
 } from "../../spec/mod.ts";
 import { type EventOf, KINDS, print, type TraceEvent } from "../../traces/mod.ts";
@@ -130,10 +131,7 @@ export function namedIn<T extends { readonly id: string; readonly code: string }
     throw new UsageError(`expected an array of ${what} names, not ${JSON.stringify(names)}`);
   }
   return names.flatMap((name) => {
-    const found = all.filter(({ id, code }) =>
-      [id, code, code.replace(/(?<=\d)[a-z]$/, "")]
-        .some((known) => known.toLowerCase() === name.toLowerCase())
-    );
+    const found = all.filter((one) => isNamed(one, name));
     if (found.length > 0) return found;
     if (what === "invariant" && Object.hasOwn(RULES, name)) {
       throw new UsageError(

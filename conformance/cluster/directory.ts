@@ -4,21 +4,22 @@
  *
  * @module
  */
-import type {
-  Epoch,
-  Group,
-  Lsn,
-  PgId,
-  Placement,
-  SegmentId,
-  VolumeId,
-  VolumeLayout,
-  WriterConfig,
+import {
+  type Epoch,
+  type Group,
+  type Lsn,
+  type PgId,
+  type Placement,
+  type SegmentId,
+  sixCopies,
+  type VolumeId,
+  type VolumeLayout,
+  type WriterConfig,
 } from "../../model/protocol/mod.ts";
 import type { Endpoint } from "./net/network.ts";
 
 /** The protection groups of a volume. */
-export const LAYOUT: VolumeLayout = { groups: { p1: "sixCopies", p2: "sixCopies" } };
+export const LAYOUT: VolumeLayout = { groups: { p1: sixCopies, p2: sixCopies } };
 
 /** The names of the groups. */
 export const GROUPS: readonly PgId[] = Object.keys(LAYOUT.groups);
@@ -53,7 +54,7 @@ export const groupOfPage = (page: number): PgId => GROUPS[page % GROUPS.length]!
 
 /** The placement of every segment that there may ever be. It follows from the segment's name. */
 export const PLACEMENT: Placement = new Proxy({}, {
-  get: (_, segment: string) => ({ segment, az: azOf(segment), kind: "full" }),
+  get: (_, segment: string) => ({ segment, az: azOf(segment), kind: "full", shape: sixCopies }),
 });
 
 /** The configuration of the writers and recoveries of a volume that was created with some groups. */

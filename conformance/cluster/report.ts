@@ -80,7 +80,10 @@ function backupLines(backup: BackupStatus, style: Style): string[] {
 
 function volumeLines(volume: Volume, style: Style): string[] {
   const { id, writer, recoveredBy, replicas, groups, epoch, pages } = volume;
-  const noWriter = recoveredBy ? `no writer until ${recoveredBy} has recovered it` : "no writer";
+  const waiting = recoveredBy ? `no writer until ${recoveredBy} has recovered it` : "no writer";
+  const noWriter = volume.missingMark
+    ? `no writer: the disks lack the last mark, at LSN ${volume.missingMark}; restore the volume from its backup`
+    : waiting;
   const instances = [
     ...writer ? [[writer.instance, "writer", writer.actor, `${writer.vdl}`, ""]] : [],
     ...replicas.map((

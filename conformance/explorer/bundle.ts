@@ -6,9 +6,11 @@
 import { createRequire, isBuiltin } from "node:module";
 import { basename, isAbsolute, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { build, type BuildOptions, type Plugin, stop } from "esbuild";
+import { build, type BuildFailure, type BuildOptions, type Plugin, stop } from "esbuild";
 import importMap from "../../import_map.json" with { type: "json" };
 import type { Parts } from "./html.ts";
+import { UsageError } from "../cli/command.ts";
+import { DESIGN_LOADER } from "./frame.ts";
 
 const ENTRIES: Parts = {
   page: "page/app.tsx",
@@ -91,6 +93,29 @@ export async function bundledParts(): Promise<Parts> {
   ]);
   try {
     return Object.fromEntries(await Promise.all(parts));
+  } finally {
+    await stop();
+  }
+}
+
+/**
+ * Bundles a user's design as a script that defines {@link DESIGN_LOADER}.
+ *
+ * @throws {UsageError} If the file needs something that a browser lacks.
+ */
+export async function bundledDesign(file: string): Promise<string> {
+  const external = ["xstate", "@redoubt/redoubt", "npm:@redoubt/redoubt*"];
+  try {
+    const code = await bundled({
+      entryPoints: [resolve(file)],
+      format: "cjs",
+      minify: true,
+      external,
+    });
+    return `function ${DESIGN_LOADER}(require){const module={};${code}\nreturn module.exports}`;
+  } catch (cause) {
+    const reason = (cause as BuildFailure).errors?.[0]?.text ?? cause;
+    throw new UsageError(`${file} cannot run in a browser: ${reason}`, { cause });
   } finally {
     await stop();
   }

@@ -20,10 +20,13 @@ import { redoubt } from "../cli/installation.ts";
 import type { Io } from "../cli/terminal.ts";
 import { ClusterFolder } from "../cluster/local/folder.ts";
 import { addressOf, evidencePlace } from "./address.ts";
-import { isRun, type PageContent, recordings, writePage } from "./write.ts";
+import { designPage, isRun, type PageContent, recordings, writePage } from "./write.ts";
 import { tryOutput } from "../cli/files.ts";
 import { scopesNamed } from "../cli/model_names.ts";
 import process from "node:process";
+import { designAmong } from "../cli/design_file.ts";
+import { searchDesign } from "../verify/search/design.ts";
+import { withProgress } from "../verify/search/progress.ts";
 
 /** The options of `explore`. */
 const options = {
@@ -53,6 +56,14 @@ async function run(args: string[], io: Io): Promise<ExitCode> {
 
 async function contentFor(name: string | undefined, io: Io): Promise<PageContent> {
   if (name === undefined) return {};
+  const { design } = await designAmong([name]);
+  if (design) {
+    const { violation } = searchDesign(design, {}, {
+      searching: (scope, search) => withProgress(scope, io, search),
+      onResult() {},
+    });
+    return designPage(design, violation);
+  }
   // Names of scopes and claims contain no dot and no slash.
   if (/[./\\]/.test(name) || isRun(name) || new ClusterFolder(name).hasCluster) {
     return await recordings([name], io);

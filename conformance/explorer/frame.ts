@@ -17,7 +17,12 @@ export interface Opening {
   readonly traces: readonly { readonly name: string; readonly files: readonly TextFile[] }[];
   /** The command line that replays a path, without the path. */
   readonly replay: string;
+  /** The user's design that the page has, and the command line that replays its paths. */
+  readonly design?: { readonly name: string; readonly replay: string };
 }
+
+/** The global function of the engine's worker that runs a user's design, and returns its exports. */
+export const DESIGN_LOADER = "loadDesign";
 
 export interface TextFile {
   readonly name: string;

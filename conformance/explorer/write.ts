@@ -17,13 +17,24 @@ import { redoubt, ROOT } from "../cli/installation.ts";
 import type { Level } from "../../spec/history/mod.ts";
 import { checkHistoryBytes } from "../check/check_history.ts";
 import type { FileReport } from "../check/report/report.ts";
-import type { Io } from "../cli/terminal.ts";
+import { type Io, shellQuoted } from "../cli/terminal.ts";
 import { addressOf } from "./address.ts";
 import type { Opening, TextFile } from "./frame.ts";
 import { explorerHtml, type Parts } from "./html.ts";
+import { type DesignFile } from "../cli/design_file.ts";
 
 /** The content of a page in addition to the model and the examples. */
-export type PageContent = Partial<Opening>;
+export interface PageContent extends Partial<Omit<Opening, "design">> {
+  readonly design?: DesignFile;
+}
+
+/** The content of a page that runs a design, and opens at its counterexample if it has one. */
+export function designPage(
+  design: DesignFile,
+  { scope, path }: { scope: string; path: readonly string[] } = { scope: "one-commit", path: [] },
+): PageContent {
+  return { design, start: addressOf({ trail: { system: scope, variant: design.name, path } }) };
+}
 
 const EXAMPLES = {
   "PostgreSQL: a lagging standby is promoted": "docs/examples/postgresql/lagging_promoted.trace",
@@ -34,14 +45,19 @@ const EXAMPLES = {
 
 /** Writes the explorer. Throws a {@link UsageError} if the file cannot be written. */
 export async function writePage(path: string, content: PageContent, io: Io): Promise<void> {
-  const { traces = [], ...opening } = content;
+  const { traces = [], design, ...opening } = content;
   const read = (file: string) => readFile(new URL(file, ROOT), "utf8");
   const examples = Object.entries(EXAMPLES).map(async ([name, file]) => ({
     name,
     files: [{ name: file, text: await read(file) }],
   }));
-  const html = explorerHtml(await pageParts(), {
+  const parts = await pageParts();
+  const ofDesign = design ? await (await import("./bundle.ts")).bundledDesign(design.file) : "";
+  const html = explorerHtml({ ...parts, engine: ofDesign + parts.engine }, {
     replay: redoubt("verify --replay"),
+    ...design && {
+      design: { name: design.name, replay: redoubt(`verify ${shellQuoted(design.file)} --replay`) },
+    },
     ...opening,
     traces: [...traces, ...await Promise.all(examples)],
   });

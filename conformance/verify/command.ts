@@ -16,6 +16,7 @@ import {
   resultsAsJson,
   SHARD_OPTIONS,
   SHARDING,
+  UsageError,
 } from "../cli/command.ts";
 import { redoubt } from "../cli/installation.ts";
 import { type Io, pageFor, shellQuoted } from "../cli/terminal.ts";
@@ -23,20 +24,25 @@ import { exportPath, tryExports } from "./report/export_formats.ts";
 import { ownRows, ownVerdict } from "./report/own_invariants.ts";
 import { replayText, replayToJson } from "./report/replay.ts";
 import { reportingBeside, reportWritten, tryOutput } from "../cli/files.ts";
-import { parseTrail, playPath } from "./search/counterexamples.ts";
+import { parseTrail, playPath, writeCounterexample } from "./search/counterexamples.ts";
 import { writeLedger } from "./search/ledger.ts";
 import { livenessSearch } from "./search/liveness.ts";
 import { mutantNamed, scopeNames, scopesNamed } from "../cli/model_names.ts";
 import { loadOwnInvariants, selectBuiltIn, watchInvariants } from "./search/own_invariants.ts";
 import { safetySearch } from "./search/safety.ts";
 import { searchScopes } from "./search/scope_search.ts";
+import { keptBy } from "../../spec/designs/mod.ts";
+import { designAmong, type DesignFile } from "../cli/design_file.ts";
+import { designConclusion, designHeading, designToJson, mechanismText } from "./report/design.ts";
+import { searchDesign } from "./search/design.ts";
+import { withProgress } from "./search/progress.ts";
 
 const options = {
   mutant: {
     type: "string",
     value: "NAME",
     summary:
-      "Explores a mutant: the model with one rule replaced. Exit code 2 if nothing catches it",
+      "Checks a mutant: the model with a known bug. Exits with 2 if no invariant catches the bug",
   },
   only: { type: "list", value: "NAME,...", summary: "Checks only these invariants" },
   invariants: {
@@ -48,7 +54,7 @@ const options = {
   "max-states": {
     type: "number",
     value: "N",
-    summary: "Stops after N states, with exit code 2",
+    summary: "Stops each search after N states, with exit code 2",
   },
   all: {
     type: "boolean",
@@ -58,8 +64,8 @@ const options = {
   },
   liveness: {
     type: "boolean",
-    summary: "Checks liveness under the listed fairness assumptions; a counterexample " +
-      "is a path into a cycle",
+    summary: "Checks liveness under the listed fairness assumptions. A counterexample " +
+      "is a path that ends in a cycle",
     besides: ["json", "max-states", "mutant", "only", ...SHARDING],
   },
   rules: {
@@ -91,7 +97,7 @@ const options = {
     summary: "Records the sizes of the explored scopes, and keeps the entries of other scopes",
     besides: ["all", "json", "out"],
   },
-  json: { type: "boolean", summary: "Prints one JSON document" },
+  json: { type: "boolean", summary: "Prints the report as JSON" },
   ...SHARD_OPTIONS,
 } as const satisfies Options;
 
@@ -105,13 +111,16 @@ export const verifyCommand: CommandModule = { options, names, run };
 
 /** Explores the named scopes, or all but the large scopes, and returns the exit code. */
 async function run(args: string[], terminal: Io): Promise<ExitCode> {
-  const { values, positionals: names } = readArguments(args, options);
+  const { values, positionals } = readArguments(args, options);
+  const { design, others: names } = await designAmong(positionals);
+  if (design) assertSuitsDesign(values);
   const { out = [], ledger, html, replay } = values;
   const io = reportingBeside([...out, ledger, html], terminal);
   await tryExports(out);
-  if (replay !== undefined) return await replayTrail(replay, names, values, io);
+  if (replay !== undefined) return await replayTrail(replay, names, design, values, io);
   if (html !== undefined) await tryOutput(html, "page of the explorer");
   if (ledger !== undefined) await tryOutput(ledger, "ledger of scopes");
+  if (design) return await verifyDesign(design, names, values, io);
 
   const mutant = values.mutant === undefined ? undefined : mutantNamed(values.mutant);
   const how = { ...values, mutant, maxStates: values["max-states"] };
@@ -133,20 +142,60 @@ async function run(args: string[], terminal: Io): Promise<ExitCode> {
   return code;
 }
 
+/** The options that go with a design. */
+const OF_DESIGNS = ["only", "max-states", "replay", "out", "html", "json"];
+
+function assertSuitsDesign(values: VerifyValues): void {
+  const other = Object.keys(values).find((name) => !OF_DESIGNS.includes(name));
+  if (other === undefined) return;
+  throw new UsageError(
+    `--${other} does not go with a design; these do: --${OF_DESIGNS.join(", --")}`,
+  );
+}
+
+/** Checks a user's design, and prints the line of each mechanism as soon as it is known. */
+async function verifyDesign(
+  design: DesignFile,
+  mechanisms: readonly string[],
+  values: VerifyValues,
+  io: Io,
+): Promise<ExitCode> {
+  const { only, json, html } = values;
+  const page = pageFor(io);
+  const print = (text: string) => json || io.out(text);
+  print(designHeading(design, page));
+  const result = searchDesign(design, { mechanisms, only, maxStates: values["max-states"] }, {
+    searching: (scope, search) => withProgress(scope, io, search),
+    onResult: (one) => print(mechanismText(one, design, page)),
+  });
+  const { violation } = result;
+  const counterexample = violation &&
+    await writeCounterexample({ scope: violation.scope, design }, violation, values, io);
+  if (json) io.out(resultsAsJson(designToJson(design, result)));
+  else io.out(designConclusion(design, result, counterexample, page));
+  if (html !== undefined) {
+    const { designPage, writePage } = await import("../explorer/write.ts");
+    await writePage(html, designPage(design, violation), io);
+  }
+  return EXIT[result.verdict];
+}
+
 async function replayTrail(
   text: string,
   names: readonly string[],
+  design: DesignFile | undefined,
   values: VerifyValues,
   io: Io,
 ): Promise<ExitCode> {
   const { out = [], json } = values;
-  const trail = parseTrail(text, names, values.mutant);
+  const trail = parseTrail(text, names, { mutant: values.mutant, design });
   if (values.rules) {
     const { rulesOnPath } = await import("./search/rules.ts");
     return (await searchScopes(rulesOnPath(trail, io), ["verify"], values, io)).code;
   }
-  const { invariants: own } = await loadOwnInvariants(values.invariants, values.only);
-  const builtIn = selectBuiltIn(own, values.only) ?? invariantsFor(systemOfScope(trail.scope));
+  const { invariants: own } = await loadOwnInvariants(values.invariants, values.only, design);
+  const builtIn = selectBuiltIn(own, values.only) ??
+    keptBy(design, invariantsFor(systemOfScope(trail.scope)));
   const { invariants, undecided } = watchInvariants(own);
   const request = { ...trail, invariants: [...builtIn, ...invariants] };
   const { verdict, shown } = playPath(request);

@@ -129,7 +129,7 @@ const onTheLogAsDatabase = claimsOf("a course lesson on Aurora PostgreSQL storag
   ],
   "1-5 The write quorum is four of six.": [
     that("Every set of four copies is a write quorum, and no set of three.").counted(() => {
-      const { members, write } = shared.sixCopies();
+      const { members, write } = shared.groupOfSix();
       const names = members.map(({ segment }) => segment);
       const [four, three] = [4, 3]
         .map((size) =>

@@ -4,7 +4,7 @@
  * @module
  */
 import { type Group, meets, segmentsByAz } from "../../model/basics.ts";
-import { groupOf, layoutOf } from "../../model/mod.ts";
+import { groupOf, layoutOf, sixCopies } from "../../model/mod.ts";
 import type { EventOf } from "../../traces/mod.ts";
 import {
   each,
@@ -22,7 +22,7 @@ import {
 import { type Count, on, that } from "./claim.ts";
 
 /** The model's protection group of six segments. */
-export const sixCopies = (): Group => groupOf(layoutOf("sixCopies", 0));
+export const groupOfSix = (): Group => groupOf(layoutOf(sixCopies, 0));
 
 /** All subsets of `names` that have `size` elements. */
 export function setsOf(size: number, names: readonly string[]): string[][] {
@@ -34,7 +34,7 @@ export function setsOf(size: number, names: readonly string[]): string[][] {
 
 /** Whether every write quorum overlaps every read quorum, for these quorum sizes. */
 export function overlap(copies: number, write: number, read: number): Count {
-  const names = sixCopies().members.slice(0, copies).map(({ segment }) => segment);
+  const names = groupOfSix().members.slice(0, copies).map(({ segment }) => segment);
   const pairs = setsOf(write, names).flatMap((one) =>
     setsOf(read, names).map((other) => one.some((name) => other.includes(name)))
   );
@@ -74,7 +74,7 @@ export function isOnDemand(facts: Facts, { seg, lsn = 0n }: EventOf<"read">): Tr
 }
 
 export const TWO_IN_EACH_AZ = that("A group has two copies in each of three AZs.").counted(() => {
-  const sizes = [...segmentsByAz(sixCopies().members).values()].map(({ length }) => length);
+  const sizes = [...segmentsByAz(groupOfSix().members).values()].map(({ length }) => length);
   return [
     `${sizes}` === "2,2,2",
     `the layout that every search of six copies uses has ${sizes.join(" + ")}`,

@@ -69,3 +69,9 @@ export function onEach<K extends EventKind>(
 ): EventChecks {
   return Object.fromEntries(kinds.map((kind) => [kind, check]));
 }
+
+/** Does an invariant have a name or a code, in any case? `D1` also means D1a, D1b and so on. */
+export function isNamed({ id, code }: Pick<Invariant, "id" | "code">, name: string): boolean {
+  return [id, code, code.replace(/(?<=\d)[a-z]$/, "")]
+    .some((known) => known.toLowerCase() === name.toLowerCase());
+}

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { storageScopes } from "../../model/basics.ts";
+import { sixCopies, storageScopes, threeCopies } from "../../model/basics.ts";
 import recorded from "./caught.json" with { type: "json" };
 import { backtrackMutants } from "./backtrack.ts";
 import { backupMutants } from "./backup.ts";
@@ -78,7 +78,7 @@ function needsAnotherFeature({ name, scope }: Mutant): boolean {
     membership || reads || replicas && !cluster ||
       background && !BESIDE_BACKGROUND_WORK.includes(name) ||
       workload.flat().some(({ txn }) => txn) ||
-      Object.values(volume.groups).some((shape) => !/^(six|three)Copies$/.test(shape)),
+      Object.values(volume.groups).some((shape) => shape !== sixCopies && shape !== threeCopies),
   );
 }
 

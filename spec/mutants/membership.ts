@@ -5,6 +5,7 @@
  */
 import { assign } from "xstate";
 import {
+  type Bounds,
   hasRequiredRecords,
   isCaughtUp,
   isMadeUp,
@@ -13,7 +14,7 @@ import {
   type SegmentReport,
   type SegmentSet,
 } from "../../model/basics.ts";
-import { placement } from "../../model/hosting/mod.ts";
+import { placementFor } from "../../model/hosting/mod.ts";
 import type { Replacement, StorageMutant } from "./mutant.ts";
 
 /** Replaces the test of whether a segment is caught up. */
@@ -25,12 +26,13 @@ const caughtUpIf = (
 /** Lets the next members take over by the correct rule, and also if a test passes. */
 const alsoMadeUpIf = (
   test: (old: SegmentSet, next: SegmentSet, caughtUp: SegmentSet) => boolean,
-): Replacement<StorageMutant, "membership.isMadeUp"> =>
+) =>
+({ volume }: Bounds): Replacement<StorageMutant, "membership.isMadeUp"> =>
 ({ context: { configuration, caughtUp }, event }) => {
   if (event.type !== "propose") return false;
   const old = configuration.memberships[0]!;
   const next = event.to[0]!;
-  return test(old, next, caughtUp) || isMadeUp(old, next, caughtUp, placement);
+  return test(old, next, caughtUp) || isMadeUp(old, next, caughtUp, placementFor(volume));
 };
 
 /** Proposes another configuration than the one that the control plane has requested. */
@@ -114,7 +116,7 @@ export const membershipMutants: readonly StorageMutant[] = [
     scope: "repair-by-halves",
     caughtBy: "M3",
     rule: "membership.isMadeUp",
-    replacement: alsoMadeUpIf((old, next) =>
+    replacementFor: alsoMadeUpIf((old, next) =>
       Object.keys(next).filter((one) => !old[one]).length > 2
     ),
   },
@@ -191,7 +193,7 @@ export const membershipMutants: readonly StorageMutant[] = [
     caughtBy: "R9",
     rule: "membership.isMadeUp",
     // Half of the members, rounded up, are a read quorum: 3 of 6, 2 of 4, 2 of 3.
-    replacement: alsoMadeUpIf((_, next, caughtUp) =>
+    replacementFor: alsoMadeUpIf((_, next, caughtUp) =>
       2 * Object.keys(next).filter((one) => caughtUp[one]).length >= sizeOf(next)
     ),
   },
@@ -202,7 +204,7 @@ export const membershipMutants: readonly StorageMutant[] = [
     scope: "az-given-up",
     caughtBy: "M3",
     rule: "membership.isMadeUp",
-    replacement: alsoMadeUpIf((old, next) => sizeOf(next) < sizeOf(old)),
+    replacementFor: alsoMadeUpIf((old, next) => sizeOf(next) < sizeOf(old)),
   },
   {
     name: "az-back-without-hydration",
@@ -211,7 +213,7 @@ export const membershipMutants: readonly StorageMutant[] = [
     scope: "az-given-up",
     caughtBy: "M3",
     rule: "membership.isMadeUp",
-    replacement: alsoMadeUpIf((old, next) => sizeOf(next) > sizeOf(old)),
+    replacementFor: alsoMadeUpIf((old, next) => sizeOf(next) > sizeOf(old)),
   },
   {
     name: "handover-to-dead-members",

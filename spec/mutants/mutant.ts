@@ -4,45 +4,28 @@
  *
  * @module
  */
-import type { AnyStateMachine } from "xstate";
 import type { Bounds, WriterConfig } from "../../model/basics.ts";
 import type * as model from "../../model/mod.ts";
 import { writerConfig } from "../../model/mod.ts";
 import type * as neighbours from "../../model/neighbours/mod.ts";
 import type * as services from "../../model/service/mod.ts";
 import { placementFor } from "../../model/hosting/mod.ts";
+import { type Design } from "../designs/design.ts";
 
 /** The `scope` of a mutant that only a host of the protocol can run. */
 export const SWARM = "swarm";
 
-/** A rule of a machine, and what replaces it. */
-export interface Rule {
-  /** The replaced guard or action, prefixed with its machine: `writer.advancePgcl`. */
+/** A design with a bug in one rule of one machine, and the invariant that catches the bug. */
+export interface Mutant extends Design {
   readonly rule: string;
-  /** The XState guard or action that replaces the rule. */
-  readonly replacement?: unknown;
-  /** Builds the replacement guard or action, if that depends on the bounds of the scope. */
-  replacementFor?(bounds: never): unknown;
-  /** A second rule to replace as well, if that rule would otherwise mask the bug. */
-  readonly also?: Rule;
-}
-
-/** A bug in one rule of one machine, and the invariant that catches the bug. */
-export interface Mutant extends Rule {
-  /** The name of the mutant: a few words joined by hyphens. */
-  readonly name: string;
   /** The bug's number in the catalogue of mutations; absent if the bug is not listed there. */
   readonly number?: number;
-  /** The bug, in one sentence. */
-  readonly summary: string;
   /** The smallest scope in which the bug is caught, or `swarm` if only a simulation catches it. */
   readonly scope: string;
   /** The code of the invariant or liveness requirement that must catch the mutant. */
   readonly caughtBy: string;
   /** True if the bug violates only liveness: no single state or transition is wrong. */
   readonly liveness?: true;
-  /** True if the bug names a segment or an AZ: symmetry reduction would be unsound. */
-  readonly namesCopies?: true;
 }
 
 /**
@@ -88,20 +71,5 @@ type ReplacedRule<Name extends string, Rules, Bounds> = {
 
 /** The configuration of a writer or a recovery, also for membership changes beyond the bounds. */
 export function configOf(bounds: Bounds): WriterConfig {
-  const config = writerConfig(bounds);
-  return { placement: placementFor(config.groups), ...config };
-}
-
-/** Applies a mutant: returns the machines with the mutant's rule replaced. */
-export function withMutant<Machines extends object>(
-  machines: Machines,
-  bounds: unknown,
-  { rule, replacement, replacementFor, also }: Rule,
-): Machines {
-  const [machineName, ruleName] = rule.split(".") as [keyof Machines, string];
-  const others = also ? withMutant(machines, bounds, also) : machines;
-  const machine = others[machineName] as AnyStateMachine;
-  const kind = ruleName in machine.implementations.guards ? "guards" : "actions";
-  const mutated = replacementFor ? replacementFor(bounds as never) : replacement;
-  return { ...others, [machineName]: machine.provide({ [kind]: { [ruleName]: mutated } }) };
+  return { placement: placementFor(bounds.volume), ...writerConfig(bounds) };
 }

@@ -13,7 +13,8 @@ import {
   withLsns,
   type WriterContext,
 } from "../../model/basics.ts";
-import { type Mutant, type Rule, withMutant } from "./mutant.ts";
+import { type Mutant } from "./mutant.ts";
+import { replacedRules, type Rule, withRules } from "../designs/design.ts";
 
 /** The machines that a host runs. */
 const HOSTED_MACHINES =
@@ -25,22 +26,23 @@ export function isHosted({ rule, scope }: Pick<Mutant, "rule" | "scope">): boole
 }
 
 /**
- * Returns a function that applies a mutant to the machine that it targets, and leaves other
- * machines unchanged. `newWriter` mutants target `writer`, the one machine of all writers.
+ * Returns a function that replaces the rules of a design in a machine, and leaves other machines
+ * unchanged. The rules of `newWriter` apply to `writer`, the one machine of all writers.
  */
 export function mutating(
-  mutant: Rule,
+  design: Partial<Rule>,
   { volume, lal }: Pick<Bounds, "volume" | "lal">,
 ): (machine: Machine) => Machine {
   const bounds = { ...storageScopes["tiny"]!.bounds, volume, lal };
-  const rule = mutant.rule.replace("newWriter.", "writer.");
-  const { also, ...own } = mutant;
-  return (correct) => {
-    const machine = also ? mutating(also, bounds)(correct) : correct;
-    if (!rule.startsWith(`${machine.id}.`)) return machine;
-    const planted = rule === "writer.cutBatch" ? onSubmission(own, bounds) : { ...own, rule };
-    return withMutant({ [machine.id]: machine }, bounds, planted)[machine.id]!;
-  };
+  const rules = replacedRules(design).map((one) => {
+    const rule = one.rule.replace("newWriter.", "writer.");
+    return rule === "writer.cutBatch" ? onSubmission(one, bounds) : { ...one, rule };
+  });
+  return (correct) =>
+    rules.reduce(
+      (machine, rule) => withRules({ [machine.id]: machine }, bounds, rule)[machine.id]!,
+      correct,
+    );
 }
 
 /**

@@ -27,7 +27,8 @@ import {
   type WriterContext,
 } from "../../model/basics.ts";
 import { emit, newWriterConfig, writerConfig } from "../../model/mod.ts";
-import { configOf, type Replacement, type Rule, type StorageMutant } from "./mutant.ts";
+import { configOf, type Replacement, type StorageMutant } from "./mutant.ts";
+import { type Rule } from "../designs/design.ts";
 
 const committed = ({ txn, scn }: PendingCommit): Emitted => (
   { type: "committed", txn, scn, address: [CLIENT] }

@@ -9,15 +9,17 @@ import {
   layoutOf,
   type Member,
   type QuorumRule,
+  sixCopies,
+  sixWithTails,
   threeOfFour,
 } from "../../model/mod.ts";
 
-const SIX = groupOf(layoutOf("sixCopies", 0));
+const SIX = groupOf(layoutOf(sixCopies, 0));
 
 /** The published quorum configurations. Source: S17 §2.1, S18 §4.2, S18 §4.1. */
 const GROUPS: Readonly<Record<string, Group>> = {
   "four-and-three-of-six": SIX,
-  "full-and-tail": groupOf(layoutOf("fullAndTail", 0)),
+  "full-and-tail": groupOf(layoutOf(sixWithTails, 0)),
   "three-and-two-of-four": { members: SIX.members.slice(0, 4), ...threeOfFour },
 };
 

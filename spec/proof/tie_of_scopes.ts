@@ -21,7 +21,7 @@ import {
   writerConfig,
 } from "../../model/mod.ts";
 import { getOrAdd } from "../monitor/collections.ts";
-import type { Mutant } from "../mutants/mutant.ts";
+import type { Design } from "../designs/design.ts";
 import type { ObservableStorage } from "../refinement/storage.ts";
 import { systemOfScope } from "../search/scopes.ts";
 import { checkStart, checkStep, COUNTED, type StepResult } from "./tie.ts";
@@ -150,9 +150,9 @@ function ruleProperties(system: StorageSystem): Properties {
  */
 export function tieOfScope(
   scope: string,
-  mutant?: Mutant,
+  design?: Design,
 ): { system: System; properties: Properties } {
-  const system = systemOfScope(scope, mutant) as ObservableStorage;
+  const system = systemOfScope(scope, design) as ObservableStorage;
   const moves = system.moves.filter(({ name }) => !name.startsWith("volume.goes.forward."));
   return { system: { ...system, moves }, properties: ruleProperties(system) };
 }

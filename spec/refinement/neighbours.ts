@@ -10,7 +10,6 @@ import { type Delivery, emittedBy, type GlobalState, routed } from "../../checke
 import type { Design, Shown } from "../../model/neighbours/mod.ts";
 import { type EventKind, NEIGHBOUR_EVENTS, type TraceEvent } from "../../traces/mod.ts";
 import type { Summary } from "../monitor/state_facts.ts";
-import { type Mutant, withMutant } from "../mutants/mutant.ts";
 import type { ObservableSystem } from "./observable_system.ts";
 import { startingFrom } from "../monitor/facts/neighbours.ts";
 import {
@@ -19,6 +18,7 @@ import {
   type Neighbours,
   noNeighbours,
 } from "../monitor/facts/neighbour_state.ts";
+import { type Rule, withRules } from "../designs/design.ts";
 
 /** The name of the actor that keeps the state for the invariants. No design has this actor. */
 export const OBSERVER = "observer";
@@ -79,8 +79,12 @@ export function machinesOf({ actors }: Design) {
 }
 
 /** Builds the system of a design and its observer, with a mutant applied if one is given. */
-export function observed(name: string, design: Design, mutant?: Mutant): ObservableSystem {
-  const machines = mutant ? withMutant(machinesOf(design), {}, mutant) : machinesOf(design);
+export function observed(
+  name: string,
+  design: Design,
+  mutant: Partial<Rule> = {},
+): ObservableSystem {
+  const machines = withRules(machinesOf(design), {}, mutant);
   const actors = Object.entries(design.actors).map(([actor, { id }]) => [actor, machines[id]]);
   const header = (design.header ?? []).map((line) => eventOf(line, name));
   const kinds = new Set([...header.map(({ kind }) => kind), ...design.shows.split(" ")]);

@@ -22,11 +22,17 @@ import {
   type StorageMove,
   type VolumeId,
 } from "../../model/basics.ts";
-import { groupOf, layoutOf, type Scopes, type StorageSystem } from "../../model/mod.ts";
+import {
+  groupOf,
+  layoutOf,
+  type Scopes,
+  type StorageSystem,
+  threeCopies,
+} from "../../model/mod.ts";
 import { type EventKind, type TraceEvent, VERSION } from "../../traces/mod.ts";
-import { type Mutant, withMutant } from "../mutants/mutant.ts";
 import type { Facts } from "../monitor/mod.ts";
 import { StateFacts, type Summary } from "../monitor/state_facts.ts";
+import { type Design, withRules, withShape } from "../designs/design.ts";
 
 /** A system whose steps and states can be described as trace events. */
 export interface ObservableSystem extends System {
@@ -90,8 +96,8 @@ export interface Scope {
   readonly isLarge: boolean;
   /** The unmutated machines of the scope, by name. */
   machines(): Readonly<Record<string, Machine>>;
-  /** Builds the system of the scope, with a mutant applied if one is given. */
-  system(mutant?: Mutant): ObservableSystem;
+  /** Builds the system of the scope, with a design or a mutant applied if one is given. */
+  system(design?: Design): ObservableSystem;
 }
 
 /** How to build the systems of one kind from their bounds. */
@@ -107,15 +113,15 @@ export interface SystemKind<
   system(name: string, bounds: Bounds, machines: Machines): Made;
 }
 
-/** Builds the system of a scope, with a mutant applied if one is given. */
+/** Builds the system of a scope, with a design or a mutant applied if one is given. */
 export function buildSystem<Bounds, Machines extends object, Made extends ObservableSystem>(
   { machinesFor, system }: SystemKind<Bounds, Machines, Made>,
   name: string,
-  bounds: Bounds,
-  mutant?: Mutant,
+  given: Bounds,
+  design?: Design,
 ): Made {
-  const machines = machinesFor(bounds);
-  return system(name, bounds, mutant ? withMutant(machines, bounds, mutant) : machines);
+  const bounds = design ? withShape(given, design) : given;
+  return system(name, bounds, withRules(machinesFor(bounds), bounds, design ?? {}));
 }
 
 /** Wraps the scopes of one kind of system in the common {@link Scope} interface. */
@@ -129,7 +135,7 @@ export function scopesOf<Bounds, Machines extends object, Made extends Observabl
       kind: kind.kind,
       isLarge: large,
       machines: () => kind.machinesFor(bounds) as Record<string, Machine>,
-      system: (mutant) => buildSystem(kind, name, bounds, mutant),
+      system: (design) => buildSystem(kind, name, bounds, design),
     };
     return [name, scope] as const;
   });
@@ -175,7 +181,7 @@ export function threeCopyGroups(names: readonly PgId[]): Readonly<Record<PgId, G
   return Object.fromEntries(
     names.map((pg, nth) => [
       pg,
-      groupOf(layoutOf("threeCopies", nth)),
+      groupOf(layoutOf(threeCopies, nth)),
     ]),
   );
 }

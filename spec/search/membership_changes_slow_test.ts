@@ -13,6 +13,7 @@ import {
   membershipConfig,
   membershipIn,
   recoveryIn,
+  sixCopies,
   storageMachines,
   type StorageSystem,
   storageSystem,
@@ -114,7 +115,7 @@ const each = (action: string, copies: string) =>
 describe("a recovery during the replacement of a segment finds every durable record", () => {
   const system = storageSystem("joint", {
     ...bounds,
-    volume: { groups: { p1: "sixCopies" } },
+    volume: { groups: { p1: sixCopies } },
     membership: { ...bounds.membership!, replacements: [{ suspect: "c2", newcomer: "c3" }] },
     recovery: { ...bounds.recovery!, absent: [] },
   });

@@ -29,6 +29,7 @@ import {
   type SystemKind,
 } from "../refinement/observable_system.ts";
 import { type ObservableStorage, observableStorage } from "../refinement/storage.ts";
+import { type Design } from "../designs/design.ts";
 
 const storageKind: SystemKind<Bounds, StorageMachines, ObservableStorage> = {
   kind: "storage",
@@ -59,13 +60,13 @@ export function storageSystemOfScope(scope: string, mutant?: Mutant): Observable
 }
 
 /**
- * Builds the system of a scope, with a mutant applied if one is given.
+ * Builds the system of a scope, with a design or a mutant applied if one is given.
  *
  * @param symmetry If false, states that differ only in segment names count as different.
  */
-export function systemOfScope(scope: string, mutant?: Mutant, symmetry = true): ObservableSystem {
-  const system = scopes[scope]!.system(mutant);
-  return mutant?.namesCopies || !symmetry ? { ...system, symmetry: [] } : system;
+export function systemOfScope(scope: string, design?: Design, symmetry = true): ObservableSystem {
+  const system = scopes[scope]!.system(design);
+  return design?.namesCopies || !symmetry ? { ...system, symmetry: [] } : system;
 }
 
 // The recorded size of every scope. Tests search the small scopes again and compare the counts;

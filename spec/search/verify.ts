@@ -33,6 +33,8 @@ import { withoutShortcuts } from "./own_invariants.ts";
 import { modelProperties } from "./properties.ts";
 import { storageSystemOfScope, systemOfScope } from "./scopes.ts";
 import { witnessesOf } from "../witnesses/catalogue.ts";
+import { type Design } from "../designs/design.ts";
+import { type Witness } from "../witnesses/witness.ts";
 
 /** What the results of all kinds of searches have in common. */
 export interface ScopeRun {
@@ -46,6 +48,10 @@ export interface ScopeRun {
 export interface VerifyOptions extends Omit<ExploreOptions, "properties"> {
   /** A mutant to verify instead of the correct machines. */
   readonly mutant?: Mutant | undefined;
+  /** A user's design to verify instead. */
+  readonly design?: Design | undefined;
+  /** The situations that the search must reach. Default: those of the scope. */
+  readonly witnesses?: readonly Witness[];
   /** The invariants that are checked. Default: those of the scope's profile. */
   readonly invariants?: readonly Invariant[] | undefined;
   /** Whether to use symmetry reduction. Default: true. */
@@ -66,13 +72,14 @@ export interface Verification extends ScopeRun {
 
 /** Explores a scope to the end, or to the first violation. */
 export function verify(scope: string, options: VerifyOptions = {}): Verification {
-  const { mutant, invariants, symmetry, shortcuts = true, ...explored } = options;
-  const usual = systemOfScope(scope, mutant, symmetry);
+  const { mutant, design, invariants, symmetry, shortcuts = true, ...others } = options;
+  const { witnesses = witnessesOf(scope), ...explored } = others;
+  const usual = systemOfScope(scope, design ?? mutant, symmetry);
   const system = shortcuts ? usual : withoutShortcuts(usual);
   const properties = modelProperties(
     system,
     invariants ?? invariantsFor(system),
-    witnessesOf(scope),
+    witnesses,
   );
   const exploration = explore(system, { ...explored, properties });
   const { violation } = exploration;
@@ -81,15 +88,15 @@ export function verify(scope: string, options: VerifyOptions = {}): Verification
     size: system.size,
     ...mutant && { mutant },
     exploration,
-    missing: violation || !exploration.complete ? [] : missingWitnesses(scope, exploration),
+    missing: violation || !exploration.complete ? [] : missingWitnesses(witnesses, exploration),
     ...violation && {
       counterexample: traceOfPath(system, violation.path, violation.inTerminalState),
     },
   };
 }
 
-function missingWitnesses(scope: string, { witnesses: seen }: Exploration): string[] {
-  return witnessesOf(scope).map(({ id }) => id).filter((id) => seen[id] === undefined);
+function missingWitnesses(sought: readonly Witness[], { witnesses: seen }: Exploration): string[] {
+  return sought.map(({ id }) => id).filter((id) => seen[id] === undefined);
 }
 
 /**

@@ -34,11 +34,14 @@ import { OperatorCheck } from "./operator_check.ts";
 import { PageCheck } from "./page_check.ts";
 import { Recorder } from "./recorder.ts";
 import { TimeCheck } from "./time_check.ts";
+import { type Design } from "../designs/design.ts";
 
 /** How a run is checked. */
 export interface RunOptions {
   /** A mutant to run. Default: the correct machines. */
   readonly mutant?: Mutant | undefined;
+  /** A user's design to run instead. The plan must have its shape. */
+  readonly design?: Design | undefined;
   /** The invariants to check. Default: all invariants of a store. */
   readonly invariants?: readonly Invariant[] | undefined;
   /** Whether steps are checked against the rules of the proof too. Default: true. */
@@ -94,7 +97,7 @@ export class CheckedRun {
 
   /** @throws {RangeError} If a field of the plan is missing or out of range. */
   constructor(plan: Plan, run: RunOptions = {}) {
-    const { mutant, rules = true, invariants = allOfStorage, observer, onLine } = run;
+    const { mutant, design, rules = true, invariants = allOfStorage, observer, onLine } = run;
     assertIsPlan(plan);
     this.#monitor = new Monitor(invariants);
     let line = 0;
@@ -105,7 +108,7 @@ export class CheckedRun {
     }, { hasColdLog: plan.coldLog, hasClones: Boolean(plan.rates.clone) });
     this.#recorder = recorder;
     const options = clusterOptionsOf(plan);
-    const planted = mutant ? mutating(mutant, options) : (machine: Machine) => machine;
+    const planted = mutating(design ?? mutant ?? {}, options);
     const mutate = (machine: Machine) => this.#guards.watch(planted(machine));
     this.#plan = plan;
     const observers: ClusterObserver[] = [recorder, this.#pages, this.#operator, this.#baselines];

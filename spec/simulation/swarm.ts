@@ -17,6 +17,7 @@ import type { TraceEvent } from "../../traces/mod.ts";
 import { type Draw, drawOf, shrunkDraw } from "./draws.ts";
 import type { GuardResults } from "./guards.ts";
 import { CheckedRun, type Failure, type RunOptions, STALLED } from "./run.ts";
+import { type Design } from "../designs/design.ts";
 
 /** The result of one run. */
 export interface Outcome {
@@ -48,11 +49,12 @@ const MAX_REPLAYED = 150_000;
 
 /** Takes random steps in a plan's cluster, then ends the faults and audits the cluster. */
 export function runPlan(
-  plan: Plan,
+  given: Plan,
   seed: number,
   keepGoing: (run: CheckedRun) => boolean,
   options: RunOptions = {},
 ): Outcome {
+  const plan = withShapeOf(options.design, given);
   const run = new CheckedRun(plan, options);
   run.walk(seed, () => keepGoing(run));
   const walked = run.path.length;
@@ -71,6 +73,12 @@ export function runPlan(
     pagesRead: run.pagesRead,
     ...failure && { failure: { ...failure, path: kept.map(formatStep) } },
   };
+}
+
+/** A plan with the shape of a design. Such a shape has no rules for giving up an AZ. */
+function withShapeOf(design: Design | undefined, plan: Plan): Plan {
+  if (design?.shape === undefined) return plan;
+  return { ...plan, shape: design.shape, tails: false, rates: { ...plan.rates, resize: 0 } };
 }
 
 function countVerbs(path: readonly ClusterStep[]): Record<string, number> {
@@ -134,7 +142,7 @@ export function shrinkPath(outcome: Outcome, options: RunOptions = {}): Outcome 
 export function replayDraw(
   draw: Draw,
   path: readonly string[],
-  options: Pick<RunOptions, "mutant" | "invariants" | "rules"> = {},
+  options: Pick<RunOptions, "mutant" | "design" | "invariants" | "rules"> = {},
 ): { lines: TraceEvent[]; skipped: number[]; failure?: Failure } {
   const lines: TraceEvent[] = [];
   const run = new CheckedRun(draw.plan, { ...options, onLine: (line) => lines.push(line) });

@@ -5,25 +5,10 @@
  */
 import { extname } from "node:path";
 import type { AnyStateMachine } from "xstate";
-import {
-  clone,
-  controlPlane,
-  failover,
-  faults,
-  layers,
-  membership,
-  reader,
-  recovery,
-  replica,
-  restore,
-  segment,
-  volume,
-  watchdog,
-  writer,
-} from "../../../model/mod.ts";
+import { faults, protocolMachines, reader } from "../../../model/mod.ts";
 import { clock, engine, geometry, instance, lifecycle, store } from "../../../model/service/mod.ts";
 import { scopes } from "../../../spec/verification.ts";
-import { AN_ARCHIVER, mechanismCharts } from "./mechanisms.ts";
+import { mechanismCharts } from "./mechanisms.ts";
 import { type Chart, chartOf, toJson, toMermaid, toSvg } from "./mod.ts";
 import {
   type CommandModule,
@@ -37,6 +22,8 @@ import {
 } from "../../cli/command.ts";
 import type { Io } from "../../cli/terminal.ts";
 import { isStandardOutput, reportWritten, writeOutput } from "../../cli/files.ts";
+import { designAmong } from "../../cli/design_file.ts";
+import { chartOfDesign } from "./design.ts";
 
 /** The function that draws a chart, for each extension of the output file. */
 const WRITERS: Readonly<Record<string, (chart: Chart) => string | Promise<string>>> = {
@@ -61,20 +48,8 @@ const options = {
 
 /** Every machine of the model. The charts do not depend on the volume, workload or fault budget. */
 export const modelMachines: Readonly<Record<string, AnyStateMachine>> = {
-  volume,
-  segment,
-  layers,
-  writer: writer({ groups: {}, workload: [], lal: 0n }),
+  ...protocolMachines(),
   reader,
-  recovery: recovery({ groups: {}, lal: 0n }),
-  watchdog: watchdog({ groups: {} }),
-  failover: failover({ instances: {}, writer: "" }),
-  clone,
-  archiver: AN_ARCHIVER,
-  restore,
-  replica,
-  controlPlane: controlPlane({ pg: "p1", members: [], placement: {} }),
-  membership: membership({ pg: "p1", members: [], placement: {} }),
   faults: faults({ azs: 1, copies: 1 }),
   geometry: geometry({ groups: 1, limit: 6400 }),
   engine: engine(1),
@@ -108,7 +83,7 @@ async function run(args: string[], io: Io): Promise<number> {
   const { values: { out = "-", machine }, positionals } = readArguments(args, options);
   const draw = isStandardOutput(out) ? toMermaid : WRITERS[extname(out).toLowerCase()];
   if (!draw) throw new UsageError(`${out} has no known extension: use one of ${EXTENSIONS}`);
-  const [name, other] = positionals;
+  const { design, others: [name, other] } = await designAmong(positionals);
   const offered = machine ? {} : mechanisms;
   const known = Object.keys({ ...offered, ...modelMachines });
   const noun = machine ? "machine" : "chart";
@@ -116,7 +91,12 @@ async function run(args: string[], io: Io): Promise<number> {
   if (other !== undefined) throw new UsageError(`one ${noun} at a time, not ${name} and ${other}`);
   if (!known.includes(name)) throw unknownName(noun, name, known);
   const chart = offered[name] ?? chartOf(modelMachines[name]!);
-  await writeOutput(out, "state chart", await draw(chart), io);
+  await writeOutput(
+    out,
+    "state chart",
+    await draw(design ? chartOfDesign(chart, design) : chart),
+    io,
+  );
   reportWritten([out], io);
   return EXIT.holds;
 }

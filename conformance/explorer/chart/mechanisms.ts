@@ -4,19 +4,7 @@
  *
  * @module
  */
-import type { AnyStateMachine } from "xstate";
-import {
-  archiver,
-  clone,
-  failover,
-  layers,
-  type Mechanism,
-  recovery,
-  restore,
-  segment,
-  volume,
-  writer,
-} from "../../../model/mod.ts";
+import { type Mechanism, protocolMachines } from "../../../model/mod.ts";
 import { type Chart, chartOf, type ChartState } from "./chart.ts";
 import { excerptOf } from "./excerpt.ts";
 import { recordView } from "./views.ts";
@@ -29,30 +17,26 @@ interface Recipe {
   readonly views?: readonly ChartState[];
 }
 
-/** An archiver to draw. Its chart does not depend on its volume or on its limits. */
-export const AN_ARCHIVER: AnyStateMachine = archiver(
-  { groups: {}, retention: 1, grace: 1, mostMarks: 1, mostManifests: 1 },
-);
-
 /** Builds the chart of each mechanism, by name. */
 export function mechanismCharts(): Readonly<Record<Mechanism, Chart>> {
-  const aWriter = writer({ groups: {}, workload: [], lal: 0n });
+  const { archiver, clone, failover, layers, recovery, restore, segment, volume, writer } =
+    protocolMachines();
   return {
     "quorum-write": chartFrom("quorum-write", {
       summary: "A writer sends each log record to six segments, and waits until four have it. " +
         "A segment rejects a writer of an older epoch, so a replaced writer gets no quorum.",
-      machines: [aWriter, segment],
+      machines: [writer, segment],
     }),
     "ordered-commit": chartFrom("ordered-commit", {
       summary: "A client is told that its commit is durable once the commit's record, and every " +
         "record before it, is on four of six segments. The chart follows the oldest waiting commit.",
-      machines: [aWriter],
+      machines: [writer],
     }),
     failover: chartFrom("failover", {
       summary: "A writer that is silent, or cut off from its disks, is replaced by an instance " +
         "with a higher epoch. Its recovery " +
         "fences the segments against the old writer, reads their logs, and keeps what is durable.",
-      machines: [failover({ instances: {}, writer: "" }), recovery({ groups: {}, lal: 0n })],
+      machines: [failover, recovery],
     }),
     backtrack: chartFrom("backtrack", {
       summary: "A backtrack is a recovery that cuts the log at an earlier point, within a " +
@@ -70,7 +54,7 @@ export function mechanismCharts(): Readonly<Record<Mechanism, Chart>> {
       summary:
         "The archiver copies the durable log to a bucket all the time, and a manifest makes " +
         "each batch restorable. A restore fills new segments from the bucket alone, and is exact or refused.",
-      machines: [AN_ARCHIVER, restore],
+      machines: [archiver, restore],
     }),
   };
 }

@@ -35,6 +35,7 @@ import { termsOf } from "./conditions.ts";
 import { historyOverview, isHistory } from "./history_overview.ts";
 import { ModelSubject, type SubjectSearch } from "./model_subject.ts";
 import { OpenTrace, runsAmong } from "./open_trace.ts";
+import { type Design, MECHANISM_SCOPES } from "../../../spec/designs/mod.ts";
 
 /** A system, or a mutant of one. */
 export type SystemVariant = Omit<Trail, "path">;
@@ -62,14 +63,23 @@ export class ExplorerEngine {
   #trace: OpenTrace | undefined;
   #comparison: ComparisonSheet | undefined;
 
+  /** @param design A user's design, which is offered beside the mutants of its scopes. */
+  constructor(readonly design?: Design) {}
+
+  #designNamed(variant: string | undefined): Design | undefined {
+    return variant === this.design?.name ? this.design : undefined;
+  }
+
   catalogue(): CatalogueEntry[] {
+    const ofDesigns = Object.values(MECHANISM_SCOPES).flatMap(({ scopes }) => scopes);
+    const variantsOf = (name: string) => [
+      ...this.design && ofDesigns.includes(name) ? [this.design] : [],
+      ...mutants.filter(({ scope }) => scope === name),
+    ];
     return Object.entries(scopes).map(([name, { summary }]) => ({
       name,
       summary,
-      mutants: mutants.filter(({ scope }) => scope === name).map(({ name, summary }) => ({
-        name,
-        summary,
-      })),
+      mutants: variantsOf(name).map(({ name, summary }) => ({ name, summary })),
     }));
   }
 
@@ -96,6 +106,8 @@ export class ExplorerEngine {
    * none.
    */
   counterexample({ system, variant }: SystemVariant): readonly string[] | undefined {
+    // The scopes of a design can be too large to wait for. The search panel shows its progress.
+    if (this.#designNamed(variant)) return undefined;
     const mutant = mutantNamed(variant)!;
     const invariants = allInvariants.filter((one) => one.code === mutant.caughtBy);
     return verify(system, { mutant, invariants }).exploration.violation?.path;
@@ -178,11 +190,12 @@ export class ExplorerEngine {
     if (!names.includes(system)) {
       throw new Error(`There is no scope "${system}"; this page has ${names.join(", ")}`);
     }
-    const mutant = mutantNamed(variant);
+    const design = this.#designNamed(variant);
+    const mutant = design ? undefined : mutantNamed(variant);
     if (mutant && scopes[mutant.scope]!.kind !== scopes[system]!.kind) {
       throw new Error(`${variant} is a mutant of scopes such as ${mutant.scope}, not of ${system}`);
     }
-    const subject = new ModelSubject(system, mutant);
+    const subject = new ModelSubject(system, design ?? mutant);
     this.#subjects.set(key, subject);
     return subject;
   }

@@ -16,13 +16,19 @@ import {
   stateProperties,
 } from "../../../checker/mod.ts";
 import { type ProtocolStep, protocolStepsOf, type StorageSystem } from "../../../model/mod.ts";
-import { invariantsFor, Monitor, type Mutant, type ObservableSystem } from "../../../spec/mod.ts";
+import {
+  type Invariant,
+  invariantsFor,
+  Monitor,
+  type ObservableSystem,
+} from "../../../spec/mod.ts";
 import {
   headerOf,
   modelProperties,
   OBSERVER,
   scopes,
   systemOfScope,
+  withoutShortcuts,
   witnessesOf,
 } from "../../../spec/verification.ts";
 import type { TraceEvent } from "../../../traces/mod.ts";
@@ -33,6 +39,7 @@ import { actorFrameOf, fieldsOf, lampOf } from "./actor_frame.ts";
 import { ActorStage, type Cast } from "./actor_stage.ts";
 import { exampleOf, type Term } from "./conditions.ts";
 import { changeIn, changesBy, sentenceOf, wordsOf } from "./words.ts";
+import { type Design, keptBy } from "../../../spec/designs/mod.ts";
 
 /** An incremental search whose partial results can be inspected. */
 export interface SubjectSearch extends Pick<Search, "pathTo" | "neighbours"> {
@@ -54,12 +61,16 @@ interface PastStep {
 
 export class ModelSubject {
   readonly #system: ObservableSystem;
+  readonly #invariants: readonly Invariant[];
   readonly #replay: (path: readonly string[]) => Replay;
   /** The steps of the path that was shown last. The next path usually begins with most of them. */
   #past: readonly PastStep[] = [];
 
-  constructor(scope: string, mutant?: Mutant) {
-    this.#system = systemOfScope(scope, mutant);
+  constructor(scope: string, design?: Design) {
+    const system = systemOfScope(scope, design);
+    const adds = design?.adds ?? [];
+    this.#system = adds.length > 0 ? withoutShortcuts(system) : system;
+    this.#invariants = [...keptBy(design, invariantsFor(system)), ...adds];
     this.#replay = memoizedReplay(this.#system);
   }
 
@@ -96,7 +107,7 @@ export class ModelSubject {
       changes: last ? changesOf(system, last, actors) : [],
       choices: [...steps, ...reads].map(choiceOf),
       actors,
-      lamps: lampsOf(system, past, steps.every(({ move }) => move.fault)),
+      lamps: lampsOf(system, this.#invariants, past, steps.every(({ move }) => move.fault)),
       example: exampleOf(shownActors(system).map((name) => [name, start.local(name)])),
     };
   }
@@ -120,7 +131,7 @@ export class ModelSubject {
     const system = this.#system;
     const witnesses = witnessesOf(system.name);
     const search = startSearch(system, {
-      properties: modelProperties(system, invariantsFor(system), witnesses),
+      properties: modelProperties(system, this.#invariants, witnesses),
     });
     return {
       advance: () => ({ isOver: !search.advance(1024), ...search.progress }),
@@ -166,10 +177,11 @@ export class ModelSubject {
 /** The invariants that the steps of a path have triggered. */
 function lampsOf(
   system: ObservableSystem,
+  invariants: readonly Invariant[],
   past: readonly PastStep[],
   isOver: boolean,
 ): Lamp[] {
-  const monitor = new Monitor(invariantsFor(system));
+  const monitor = new Monitor(invariants);
   const events = [headerOf(system), ...past.map((step) => [...step.events])];
   if (isOver) events.at(-1)!.push({ kind: "end" });
   const stepOfLine = events.flatMap((own, step) => own.map(() => step));

@@ -6,6 +6,7 @@
 import { and, not, or } from "xstate";
 import { serve } from "../remote.ts";
 import { ExplorerEngine } from "./engine.ts";
+import { designOfPage } from "./user_design.ts";
 
 // Restore the function names that minification removed. Charts need them to tell `and` from `or`.
 const guards = { checkAnd: and([]), checkOr: or([]), checkNot: not("") };
@@ -13,4 +14,4 @@ for (const [value, guard] of Object.entries(guards)) {
   Object.defineProperty(Reflect.get(guard, "check"), "name", { value });
 }
 
-serve(new ExplorerEngine());
+serve(new ExplorerEngine(designOfPage()));

@@ -52,7 +52,10 @@ interface StepsProps {
 }
 
 export function Steps({ steps, trail, show }: StepsProps) {
-  const command = `${opening.replay} ${addressOf({ trail })}`;
+  const { replay } = opening.design && opening.design.name === trail.variant
+    ? opening.design
+    : opening;
+  const command = `${replay} ${addressOf({ trail })}`;
   const [copied, setCopied] = useState("");
   const copy = navigator.clipboard &&
     (() => navigator.clipboard.writeText(command).then(() => setCopied(command)));

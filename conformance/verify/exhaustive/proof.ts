@@ -5,7 +5,7 @@
 import { assert, assertEquals, assertGreater } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { storageScopes } from "../../../model/basics.ts";
-import { groupOf, layoutOf } from "../../../model/mod.ts";
+import { groupOf, layoutOf, sixCopies } from "../../../model/mod.ts";
 import { FULL } from "../../../model/simulation/mod.ts";
 import type { Mutant } from "../../../spec/mod.ts";
 import {
@@ -92,7 +92,7 @@ Deno.test("the SMT proof of durability is not vacuous, and needs each protocol r
     "Z3 finds that write quorums of three of six segments need not overlap",
     async () => {
       const group = {
-        ...groupOf(layoutOf("sixCopies", 0)),
+        ...groupOf(layoutOf(sixCopies, 0)),
         write: { count: 3, of: "all" },
       } as const;
       assertEquals(await solver.check(quorumObligation("halves", group).script), "sat");

@@ -75,13 +75,14 @@ function stepText(
 
 /** Converts a replayed path to the `--json` format. */
 export function replayToJson(
-  { scope, mutant, path, invariants }: ReplayRequest,
+  { scope, mutant, design, path, invariants }: ReplayRequest,
   verdict: PathVerdict,
   own: readonly InvariantRow[] = [],
 ): unknown {
   return {
     scope,
     ...mutant && { mutant: mutant.name },
+    ...design && { design: design.name },
     path,
     invariants: invariants.map(({ code }) => code),
     checks: verdict.checks,

@@ -26,7 +26,14 @@ import {
   type Undecided,
   unsettledLines,
 } from "./own_invariants.ts";
-import { invariantWithCode, pathText, replayCommand, scopeTitle } from "./scopes.ts";
+import {
+  addedIn,
+  invariantWithCode,
+  pathText,
+  replayCommand,
+  scopeTitle,
+  type ScopeVariant,
+} from "./scopes.ts";
 import { type InvariantRow, type TextOptions, verdictLines } from "../../check/report/text.ts";
 import {
   titleOf,
@@ -153,17 +160,20 @@ function witnessRows(
   return rows.length > 0 ? ["", ...rows] : [];
 }
 
-function violationOf(run: SafetyRun, counterexample: CheckedCounterexample): Violation {
-  const { property, why, path, report } = counterexample;
+/** Explains a counterexample, with its path and the command that replays it. */
+export function counterexampleOf(
+  variant: ScopeVariant,
+  { property, why, path, report }: CheckedCounterexample,
+): Violation {
   const found: Violation = report
     ? violationInTrace(report, violatedIn(report)[0]!)
-    : { invariant: invariantWithCode(property, run.own), argument: [["Why", why]] };
-  return {
-    ...found,
-    argument: [...found.argument, ["Also", expectedViolation(run)]],
-    steps: [["Path", pathText(path)]],
-    replay: replayCommand(run, path),
-  };
+    : { invariant: invariantWithCode(property, addedIn(variant)), argument: [["Why", why]] };
+  return { ...found, steps: [["Path", pathText(path)]], replay: replayCommand(variant, path) };
+}
+
+function violationOf(run: SafetyRun, counterexample: CheckedCounterexample): Violation {
+  const found = counterexampleOf(run, counterexample);
+  return { ...found, argument: [...found.argument, ["Also", expectedViolation(run)]] };
 }
 
 /** Names the invariant that a mutant was written for, if the search stopped at another one. */
@@ -190,7 +200,7 @@ function conclusion(run: OwnVerification, page: Page): string[] {
       : `; it is made for scope ${mutant.scope}`;
     const by = isSummedUp(checks)
       ? ""
-      : ` by ${asked.map((code) => titleOf(invariantWithCode(code, own))).join(", ")}`;
+      : ` by ${asked.map((code) => titleOf(invariantWithCode(code, own?.invariants))).join(", ")}`;
     return say(
       `Not caught${by}: e${reached}, and the mutant violates no invariant there${made}.`,
       "unsure",

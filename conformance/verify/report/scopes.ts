@@ -7,20 +7,22 @@ import { encodeTrail } from "../../../checker/mod.ts";
 import { allInvariants, type Invariant, type Mutant } from "../../../spec/mod.ts";
 import { scopes } from "../../../spec/verification.ts";
 import { redoubt } from "../../cli/installation.ts";
-import { countOf, type Page, wrap } from "../../cli/terminal.ts";
+import { countOf, type Page, shellQuoted, wrap } from "../../cli/terminal.ts";
 import { invariantsOptions, type OwnInvariants } from "./own_invariants.ts";
+import { type DesignFile } from "../../cli/design_file.ts";
 
-/** A scope, optionally with a mutant applied. */
+/** A scope, optionally with a mutant or a user's design applied. */
 export interface ScopeVariant {
   readonly scope: string;
   readonly mutant?: Mutant | undefined;
+  readonly design?: DesignFile | undefined;
   /** The user's own invariants, if they are checked in the scope. */
   readonly own?: OwnInvariants | undefined;
 }
 
 /** Formats the name and summary of a scope or mutant. */
 export function scopeTitle(variant: ScopeVariant, page: Page): string[] {
-  const { summary } = variant.mutant ?? scopes[variant.scope]!;
+  const { summary } = variant.design ?? variant.mutant ?? scopes[variant.scope]!;
   return titleLines(variantName(variant), summary, page);
 }
 
@@ -31,18 +33,24 @@ export function titleLines(name: string, summary: string, { style, width }: Page
 }
 
 /** Returns a name such as `tiny` or `tiny, mutant vdl-is-vcl`. */
-export function variantName({ scope, mutant }: ScopeVariant): string {
+export function variantName({ scope, mutant, design }: ScopeVariant): string {
+  if (design) return `${scope}, design ${design.name}`;
   return mutant ? `${scope}, mutant ${mutant.name}` : scope;
 }
 
 /** Returns the command line that replays a path. */
 export function replayCommand(
-  { scope, mutant, own }: ScopeVariant,
+  { scope, mutant, design, own }: ScopeVariant,
   path: readonly string[],
 ): string {
-  const variant = mutant ? { variant: mutant.name } : {};
-  const trail = encodeTrail({ system: scope, ...variant, path });
-  return `${redoubt("verify")}${invariantsOptions(own)} --replay ${trail}`;
+  const variant = (design ?? mutant)?.name;
+  const trail = encodeTrail({ system: scope, ...variant && { variant }, path });
+  return `${redoubt("verify")}${designArgument(design)}${invariantsOptions(own)} --replay ${trail}`;
+}
+
+/** The argument that loads the same design in another command, with a space before it. */
+export function designArgument(design: DesignFile | undefined): string {
+  return design ? ` ${shellQuoted(design.file)}` : "";
 }
 
 /** Formats the length and the steps of a path. */
@@ -51,6 +59,11 @@ export function pathText(path: readonly string[]): string {
 }
 
 /** The invariant with this code, built in or the user's own. */
-export function invariantWithCode(code: string, own?: OwnInvariants): Invariant {
-  return [...allInvariants, ...own?.invariants ?? []].find((one) => one.code === code)!;
+export function invariantWithCode(code: string, own: readonly Invariant[] = []): Invariant {
+  return [...allInvariants, ...own].find((one) => one.code === code)!;
+}
+
+/** The invariants of the user, from a design and from `--invariants`. */
+export function addedIn({ design, own }: Omit<ScopeVariant, "scope">): Invariant[] {
+  return [...design?.adds ?? [], ...own?.invariants ?? []];
 }

@@ -23,9 +23,11 @@ import { type Io, textOf } from "../../cli/terminal.ts";
 import { type ExportedPath, exportPath, isDiagram } from "../report/export_formats.ts";
 import type { ReplayRequest } from "../report/replay.ts";
 import type { CheckedCounterexample } from "../report/safety.ts";
-import { type ScopeVariant, variantName } from "../report/scopes.ts";
+import { addedIn, type ScopeVariant, variantName } from "../report/scopes.ts";
 import { isStandardOutput, reportWritten } from "../../cli/files.ts";
 import { mutantNamed, scopesNamed } from "../../cli/model_names.ts";
+import { blamingDesign, type DesignFile } from "../../cli/design_file.ts";
+import { scopeOfDesign } from "./design.ts";
 
 /**
  * Parses the value of `--replay`: a trail (scope, optional mutant and path), or only a path. The
@@ -34,14 +36,15 @@ import { mutantNamed, scopesNamed } from "../../cli/model_names.ts";
 export function parseTrail(
   text: string,
   scopes: readonly string[],
-  mutantName: string | undefined,
+  { mutant: mutantName, design }: { mutant?: string | undefined; design?: DesignFile | undefined },
 ): ScopeVariant & Pick<Trail, "path"> {
   const { system, variant, path } = decodedTrail(text);
   const scope = onlyName("scope", [system, ...scopes]);
-  const name = onlyName("mutant", [variant, mutantName]);
-  if (scope === undefined && name === undefined) {
+  const name = onlyName(design ? "design" : "mutant", [variant, design?.name ?? mutantName]);
+  if (scope === undefined && (design || name === undefined)) {
     throw new UsageError("--replay needs a scope: SCOPE/PATH, or verify SCOPE --replay PATH");
   }
+  if (design) return { scope: scopeOfDesign(scope!, design), design, path };
   const mutant = name === undefined ? undefined : mutantNamed(name);
   return { scope: scopesNamed(scope === undefined ? [] : [scope], mutant)[0]!, mutant, path };
 }
@@ -72,9 +75,9 @@ interface PlayedPath {
 
 /** Replays a path. Throws a {@link UsageError} if a step is not enabled. */
 export function playPath(request: ReplayRequest): PlayedPath {
-  const { scope, mutant, path, invariants } = request;
-  const system = systemOfScope(scope, mutant);
-  const verdict = verifyPath(system, path, invariants);
+  const { scope, mutant, design, path, invariants } = request;
+  const system = systemOfScope(scope, design ?? mutant);
+  const verdict = blamingDesign(design, () => verifyPath(system, path, invariants));
   const { replay } = verdict;
   if (replay.impossible) throw impossibleStepError(replay.impossible, replay.possible());
   const [first] = verdict.violations;
@@ -128,13 +131,14 @@ export async function writeCounterexample(
   io: Io,
 ): Promise<CheckedCounterexample> {
   const { property: code, path, inTerminalState } = violation;
-  const { scope, mutant, own } = variant;
+  const { scope } = variant;
+  const design = variant.design ?? variant.mutant;
   const traces = out.filter((file) => !isDiagram(file));
-  if (traces.length === 0) traces.push(`counterexamples/${mutant?.name ?? scope}.trace`);
+  if (traces.length === 0) traces.push(`counterexamples/${design?.name ?? scope}.trace`);
   const files = [...traces, ...out.filter(isDiagram)].map((file) =>
     all && !isStandardOutput(file) ? file.replace(/(\.[^./]*)?(\.gz)?$/, `.${code}$&`) : file
   );
-  const system = systemOfScope(scope, mutant);
+  const system = systemOfScope(scope, design);
   const title = `scope ${variantName(variant)}`;
   for (const file of files) {
     await exportPath(file, { system, title, path, inTerminalState, ending: violation }, io);
@@ -142,7 +146,7 @@ export async function writeCounterexample(
   reportWritten(files, io);
   const file = files[0]!;
   const text = textOf(traceOfPath(system, path, inTerminalState).map((event) => print(event)));
-  const report = await checkTrace(text, { file, only: [code], invariants: own?.invariants ?? [] });
+  const report = await checkTrace(text, { file, only: [code], invariants: addedIn(variant) });
   if (report.verdict === "violated") return { ...violation, report: report.files[0]! };
   io.err(
     `warning: the states of the model violate ${code}: ${violation.why}\n` +

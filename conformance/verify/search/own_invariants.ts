@@ -25,17 +25,20 @@ import { loadInvariants } from "../../check/invariant_file.ts";
 import { guarded, mapChecks, selectInvariants } from "../../check/selection.ts";
 import { UsageError } from "../../cli/command.ts";
 import type { OwnInvariants, Undecided } from "../report/own_invariants.ts";
+import { type Design } from "../../../spec/designs/mod.ts";
 
 /**
- * Loads the invariants of these files, and keeps the ones that `only` names.
+ * Loads the invariants of these files, adds those of a design, and keeps the ones that `only` names.
  *
  * @throws {UsageError} If a file, an invariant or a name is wrong.
  */
 export async function loadOwnInvariants(
   files: readonly string[] = [],
   only?: readonly string[],
+  design?: Design,
 ): Promise<OwnInvariants> {
-  return { files, invariants: selectOwn(await loadInvariants(files), only) };
+  const all = new Set([...design?.adds ?? [], ...await loadInvariants(files)]);
+  return { files, invariants: selectOwn([...all], only) };
 }
 
 /**
@@ -126,7 +129,7 @@ export function verifyWithOwn(
     );
   }
   const { invariants, undecided } = watchInvariants(restricted);
-  const system = systemOfScope(scope, options.mutant);
+  const system = systemOfScope(scope, options.design ?? options.mutant);
   const builtIn = options.invariants ?? invariantsFor(system);
   const run = verify(scope, {
     ...options,

@@ -19,9 +19,14 @@ import {
   UsageError,
 } from "../../cli/command.ts";
 import { type Io, pageFor, PLAIN_PAGE, textOf } from "../../cli/terminal.ts";
-import { type OwnInvariants, ownRows, ownVerdict } from "../report/own_invariants.ts";
+import { ownRows, ownVerdict } from "../report/own_invariants.ts";
 import { hasChecks } from "../report/safety.ts";
-import { savedRunText, simulationText, simulationToJson } from "./report.ts";
+import {
+  savedRunText,
+  type SimulationOptions,
+  simulationText,
+  simulationToJson,
+} from "./report.ts";
 import { reportWritten, writeOutput } from "../../cli/files.ts";
 import { type JobResult, openShard, verdictOfJobs } from "../../cli/shards.ts";
 import { mutantToSimulate } from "../../cli/model_names.ts";
@@ -34,6 +39,7 @@ import {
   simulateFull,
   simulateSwarm,
 } from "./simulation.ts";
+import { designAmong } from "../../cli/design_file.ts";
 
 const options = {
   seed: { type: "number", value: "N", from: 0, summary: "The random seed; default 1" },
@@ -42,7 +48,7 @@ const options = {
   mutant: {
     type: "string",
     value: "NAME",
-    summary: "Simulates a mutant: the model with one rule replaced",
+    summary: "Simulates a mutant: the model with a known bug",
   },
   only: {
     type: "list",
@@ -63,7 +69,7 @@ const options = {
   swarm: {
     type: "boolean",
     summary:
-      "Runs the simulated cluster many times on all cores, each seed with other features, faults and speeds",
+      "Makes many short runs on all cores. Each seed selects its own features, faults and speeds",
     besides: [
       "seed",
       "runs",
@@ -80,12 +86,11 @@ const options = {
   replay: {
     type: "string",
     value: "FILE",
-    summary:
-      "Replays the saved file of a failed run of `full` or of a swarm, and writes its trace beside the file",
+    summary: "Replays a failed run from its saved file, and writes the trace next to that file",
     besides: ["json", "mutant", "only", "invariants"],
   },
   ...SHARD_OPTIONS,
-  json: { type: "boolean", summary: "Prints one JSON document" },
+  json: { type: "boolean", summary: "Prints the report as JSON" },
 } as const satisfies Options;
 
 const DEFAULT_STEPS = 100_000;
@@ -97,12 +102,16 @@ export const simulateCommand: CommandModule = { options, run };
 /** Simulates the full system or a swarm, or replays a saved run, and returns the exit code. */
 async function run(args: string[], io: Io): Promise<ExitCode> {
   const { values, positionals } = readArguments(args, options);
-  assertConsistent(values, positionals);
+  const { design, others } = await designAmong(positionals);
+  assertConsistent(values, others);
+  if (design && values.mutant) throw new UsageError("--mutant does not go with a design");
   const { seed = 1, seconds = Infinity, swarm = false, only, json } = values;
-  const own = await loadOwnInvariants(values.invariants, only);
-  if (values.replay !== undefined) return await replayFile(values.replay, own, values, io);
+  const own = await loadOwnInvariants(values.invariants, only, design);
+  if (values.replay !== undefined) {
+    return await replayFile(values.replay, { own, design }, values, io);
+  }
   const mutant = values.mutant === undefined ? undefined : mutantToSimulate(values.mutant);
-  const how = { mutant, own, only };
+  const how = { mutant, design, own, only };
   assertIsSimulated(how);
   assertRepeatable(own.invariants);
 
@@ -157,17 +166,27 @@ function assertConsistent(values: SimulateValues, positionals: readonly string[]
 /** Replays a saved run, writes its trace next to the saved file, and checks the trace. */
 async function replayFile(
   path: string,
-  own: OwnInvariants,
+  { own, design }: Pick<SimulationOptions, "own" | "design">,
   { json, mutant, only }: SimulateValues,
   io: Io,
 ): Promise<ExitCode> {
-  const { saved, lines, skipped, failure } = await replaySavedRun(path, mutant, { own, only });
+  const { saved, lines, skipped, failure } = await replaySavedRun(path, mutant, {
+    own,
+    design,
+    only,
+  });
   const file = `${path.replace(/\.json$/, "")}.trace`;
   const text = textOf(lines.map((line) => print(line)));
   await writeOutput(file, "trace", text, io);
-  const checked = await checkTrace(text, { file, invariants: own.invariants, ...only && { only } });
+  const checked = await checkTrace(text, {
+    file,
+    invariants: own.invariants,
+    ...only ? { only } : { except: design?.givesUp ?? [] },
+  });
   if (json) io.out(resultsAsJson({ ...checked, skipped, failure }));
-  else io.out(savedRunText(saved, checked.files[0]!, { skipped, failure, only }, pageFor(io)));
+  else {io.out(
+      savedRunText(saved, checked.files[0]!, { skipped, failure, only, design }, pageFor(io)),
+    );}
   reportWritten([file], io);
   return failure ? EXIT.violated : EXIT[checked.verdict];
 }

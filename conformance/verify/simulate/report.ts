@@ -37,9 +37,11 @@ import {
 } from "../report/own_invariants.ts";
 import { ruleNamed, sumOfChecks, triggeredRules } from "../report/rules.ts";
 import { checkRows } from "../report/safety.ts";
-import { invariantWithCode, titleLines } from "../report/scopes.ts";
+import { invariantWithCode, titleLines, variantName } from "../report/scopes.ts";
 import { type InvariantRow, verdictLines } from "../../check/report/text.ts";
 import { type Violation, violationInTrace, violationLines } from "../../check/report/violation.ts";
+import { type DesignFile } from "../../cli/design_file.ts";
+import { designRows } from "../report/design.ts";
 
 /** One seed of a simulation. */
 export interface TriedSeed {
@@ -51,6 +53,7 @@ export interface TriedSeed {
 
 /** What is simulated, and what is checked. */
 export interface SimulationOptions extends Pick<RunOptions, "mutant"> {
+  readonly design?: DesignFile | undefined;
   readonly own: OwnInvariants;
   /** The names of the only invariants to check. With them, no rule of the proof is checked. */
   readonly only?: readonly string[] | undefined;
@@ -74,6 +77,7 @@ export interface Simulation extends SimulationOptions {
 export interface SavedRun {
   readonly simulation: Draw;
   readonly mutant?: string;
+  readonly design?: string;
   readonly path: readonly string[];
 }
 
@@ -130,16 +134,17 @@ export function simulationText(
   replay: string | undefined,
   page: Page,
 ): string {
-  const { mutant, tried, shrunk } = simulation;
+  const { mutant, design, tried, shrunk } = simulation;
   const name = simulationName(simulation);
   const faults = Object.entries(faultsOf(simulation))
     .map(([verb, count]) => `${verb} ${formatCount(count)}`);
   const lines = [
     ...titleLines(
-      mutant ? `${name}, mutant ${mutant.name}` : name,
-      mutant?.summary ?? TITLES[name],
+      variantName({ scope: name, mutant, design }),
+      (design ?? mutant)?.summary ?? TITLES[name],
       page,
     ),
+    ...labelledRows(design ? designRows(design) : [], page),
     ...labelledRows(simulation.full ? fullRows(simulation) : swarmRows(simulation), page),
     ...labelled("Injected", faults.join(", "), page),
   ];
@@ -176,8 +181,16 @@ function passedLines(simulation: Simulation, page: Page): string[] {
   const pages = `${formatCount(totalOf(simulation, "pagesRead"))} read and compared with the log`;
   return [
     ...labelled("Charts", transitionCounts(simulation), page),
-    ...labelled("Guards", simulation.full ? [] : silentGuardsText(simulation), page),
-    ...labelled("Rules", simulation.only ? [] : triggeredRules(ruleChecksOf(simulation)), page),
+    ...labelled(
+      "Guards",
+      simulation.full || simulation.design ? [] : silentGuardsText(simulation),
+      page,
+    ),
+    ...labelled(
+      "Rules",
+      simulation.only || simulation.design ? [] : triggeredRules(ruleChecksOf(simulation)),
+      page,
+    ),
     ...labelled("Pages", pages, page),
     ...verdictLines([...checkRows(checks), ...own], page, { held: "unbroken" }),
     "",
@@ -187,16 +200,16 @@ function passedLines(simulation: Simulation, page: Page): string[] {
 }
 
 /** The last sentences of a report without a failure. */
-function conclusion({ mutant, only }: Simulation): string {
-  if (!mutant) return `${notViolatedText(only)}. ${AUDITED}`;
+function conclusion(simulation: Simulation): string {
+  const { mutant, only } = simulation;
+  if (!mutant) return `${notViolatedText(simulation)}. ${AUDITED}`;
   const why = only ? ` by ${only.join(", ")}` : "";
   return `The mutant was not caught${why}. Try other seeds, or more.`;
 }
 
-function notViolatedText(only: SimulationOptions["only"]): string {
-  return only
-    ? `No selected invariant (${only.join(", ")}) was violated`
-    : "No invariant and no rule of the proof was violated";
+function notViolatedText({ only, design }: Pick<SimulationOptions, "only" | "design">): string {
+  if (only) return `No selected invariant (${only.join(", ")}) was violated`;
+  return `No invariant${design ? "" : " and no rule of the proof"} was violated`;
 }
 
 /** Counts the transitions of each machine that some run took. Only `--json` names the others. */
@@ -229,7 +242,7 @@ function violationOf({ property, why }: Failure, own?: OwnInvariants): Violation
   const statement = statements[property];
   const invariant: InvariantStatement = statement
     ? { id: property, code: property, statement, source: "" }
-    : ruleNamed(property) ?? invariantWithCode(property, own);
+    : ruleNamed(property) ?? invariantWithCode(property, own?.invariants);
   return { invariant, argument: [["Why", why]] };
 }
 
@@ -240,11 +253,12 @@ function pathRow(path: readonly string[]): Row {
 
 /** Converts a simulation to the `--json` format. */
 export function simulationToJson(simulation: Simulation, replay: string | undefined): unknown {
-  const { mutant, tried, shrunk } = simulation;
+  const { mutant, design, tried, shrunk } = simulation;
   const outcomes = outcomesOf(simulation);
   return {
     scope: simulationName(simulation),
     mutant: mutant?.name,
+    design: design?.name,
     runs: outcomes.length,
     steps: totalOf(simulation, "steps"),
     commits: totalOf(simulation, "commits"),
@@ -271,10 +285,9 @@ export function simulationToJson(simulation: Simulation, replay: string | undefi
 export function savedRunText(
   saved: SavedRun,
   checked: FileReport,
-  { skipped, failure, only }: {
+  { skipped, failure, ...options }: Pick<SimulationOptions, "only" | "design"> & {
     skipped: readonly number[];
     failure: Failure | undefined;
-    only: SimulationOptions["only"];
   },
   page: Page,
 ): string {
@@ -282,7 +295,7 @@ export function savedRunText(
   const violation = first
     ? violationInTrace(checked, first, others)
     : failure && violationOf(failure);
-  const passed = `${notViolatedText(only)} ` +
+  const passed = `${notViolatedText(options)} ` +
     `on this path, nor once the faults end: ${checked.verdict}.`;
   return textOf([
     ...labelled("Bounds", describePlan(saved.simulation.plan), page),

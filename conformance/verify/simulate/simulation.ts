@@ -9,6 +9,7 @@ import { type ChartCoverage, mergeCoverage } from "../../../checker/mod.ts";
 import { FULL } from "../../../model/simulation/mod.ts";
 import { type Invariant, Monitor } from "../../../spec/mod.ts";
 import {
+  type CheckedRun,
   type GuardResults,
   isHosted,
   mergeGuardResults,
@@ -34,6 +35,8 @@ import { readable, reportWritten, writeOutput } from "../../cli/files.ts";
 import { mutantToSimulate } from "../../cli/model_names.ts";
 import { watchInvariants } from "../search/own_invariants.ts";
 import { runOnAllCores, runOptionsOf, type Seeds } from "./swarm_threads.ts";
+import { blamingDesign } from "../../cli/design_file.ts";
+import { designArgument } from "../report/scopes.ts";
 
 /** Throws a {@link UsageError} if the mutant changes a machine that the simulation does not run. */
 export function assertIsSimulated({ mutant }: RunOptions): void {
@@ -99,10 +102,11 @@ export function simulateFull(
   const progress = statusLine(io);
   const passed = stopwatch();
   const { run, undecided } = runOptionsOf(options);
-  const outcome = runPlan(FULL, seed, ({ path, cluster: { commits } }) => {
+  const keepGoing = ({ path, cluster: { commits } }: CheckedRun) => {
     progress.show(() => `full  ${formatCount(path.length)} steps  ${countOf(commits, "commit")}`);
     return path.length < steps && passed() < seconds;
-  }, run);
+  };
+  const outcome = blamingDesign(options.design, () => runPlan(FULL, seed, keepGoing, run));
   progress.done();
   const full = { seconds: passed() };
   const shrunk = outcome.failure && shrinkPath(outcome, run);
@@ -151,17 +155,20 @@ export async function saveFailedRun(
   out: string | undefined,
   io: Io,
 ): Promise<string> {
-  const { mutant, own, only, tried, shrunk } = simulation;
-  const file = out ?? `counterexamples/${simulationName(simulation)}-${tried.at(-1)!.seed}.json`;
+  const { mutant, design, own, only, tried, shrunk } = simulation;
+  const file = out ??
+    `counterexamples/${design?.name ?? simulationName(simulation)}-${tried.at(-1)!.seed}.json`;
   const saved: SavedRun = {
     simulation: shrunk!.draw,
     ...mutant && { mutant: mutant.name },
+    ...design && { design: design.name },
     path: shrunk!.failure!.path,
   };
   await writeOutput(file, "simulated run", resultsAsJson(saved), io);
   reportWritten([file], io);
   const selection = only ? ` --only ${shellQuoted(only.join(","))}` : "";
-  return redoubt(`simulate${invariantsOptions(own)}${selection} --replay ${shellQuoted(file)}`);
+  const loading = designArgument(design) + invariantsOptions(own);
+  return redoubt(`simulate${loading}${selection} --replay ${shellQuoted(file)}`);
 }
 
 /**
@@ -171,7 +178,7 @@ export async function saveFailedRun(
 export async function replaySavedRun(
   file: string,
   mutant: string | undefined,
-  checked: Pick<SimulationOptions, "own" | "only">,
+  checked: Omit<SimulationOptions, "mutant">,
 ): Promise<ReturnType<typeof replayDraw> & { saved: SavedRun }> {
   const text = await readable(file, readFile(file, "utf8"));
   try {
@@ -179,6 +186,9 @@ export async function replaySavedRun(
     const { simulation, path } = saved;
     if (!(simulation instanceof Object) || !Array.isArray(path)) {
       throw new TypeError("expected the file that a failed run has written");
+    }
+    if (saved.design !== undefined && checked.design === undefined) {
+      throw new TypeError(`it is a run of the design ${saved.design}; name that design's file too`);
     }
     const { run } = runOptionsOf({
       ...checked,

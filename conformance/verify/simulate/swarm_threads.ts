@@ -13,6 +13,8 @@ import { UsageError } from "../../cli/command.ts";
 import type { Undecided } from "../report/own_invariants.ts";
 import type { SimulationOptions, TriedSeed } from "./report.ts";
 import { selectBuiltIn, watchInvariants } from "../search/own_invariants.ts";
+import { keptBy } from "../../../spec/designs/mod.ts";
+import { blamingDesign } from "../../cli/design_file.ts";
 
 /** The seeds `first`, `first + stride` and so on. `count` may be infinite. */
 export interface Seeds {
@@ -27,7 +29,8 @@ export interface SwarmTask {
   /** One number in shared memory: how many seeds have been taken. Negative once the swarm ends. */
   readonly taken: Int32Array;
   readonly mutant: string | undefined;
-  /** The files of the user's own invariants, which each thread loads for itself. */
+  /** The files of the user's design and invariants, which each thread loads for itself. */
+  readonly design: string | undefined;
   readonly files: readonly string[];
   readonly only: SimulationOptions["only"];
 }
@@ -37,11 +40,13 @@ export type SwarmMessage = TriedSeed | { readonly error: unknown; readonly isUsa
 
 /** The options of one run, and the user's invariants that this run turns out not to decide. */
 export function runOptionsOf(
-  { mutant, own, only }: SimulationOptions,
+  { mutant, design, own, only }: SimulationOptions,
 ): { readonly run: RunOptions; readonly undecided: Undecided } {
   const { invariants, undecided } = watchInvariants(own.invariants);
-  const builtIn = selectBuiltIn(own.invariants, only) ?? allOfStorage;
-  const run = { mutant, invariants: [...builtIn, ...invariants], rules: only === undefined };
+  const builtIn = selectBuiltIn(own.invariants, only) ?? keptBy(design, allOfStorage);
+  // A design may be safe although the proof does not apply to it.
+  const rules = only === undefined && design === undefined;
+  const run = { mutant, design, invariants: [...builtIn, ...invariants], rules };
   return { run, undecided };
 }
 
@@ -58,7 +63,7 @@ export function* runSeeds(
     if (nth < 0 || nth >= count) return;
     const seed = first + nth * stride;
     const { run, undecided } = runOptionsOf(options);
-    yield { seed, outcome: runSeed(seed, run), undecided };
+    yield { seed, outcome: blamingDesign(options.design, () => runSeed(seed, run)), undecided };
   }
 }
 
@@ -73,8 +78,9 @@ export async function runOnAllCores(
   keepGoing: () => boolean,
 ): Promise<void> {
   const taken = new Int32Array(new SharedArrayBuffer(4));
-  const { mutant, own, only } = options;
-  const task: SwarmTask = { seeds, taken, mutant: mutant?.name, files: own.files, only };
+  const { mutant, design, own, only } = options;
+  const names = { mutant: mutant?.name, design: design?.file, files: own.files };
+  const task: SwarmTask = { seeds, taken, only, ...names };
   const errors: unknown[] = [];
   let finished = 0;
   const note = (message: SwarmMessage) => {

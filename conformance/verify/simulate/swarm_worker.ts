@@ -8,6 +8,7 @@ import { UsageError } from "../../cli/command.ts";
 import { mutantToSimulate } from "../../cli/model_names.ts";
 import { loadOwnInvariants } from "../search/own_invariants.ts";
 import { runSeeds, type SwarmMessage, type SwarmTask } from "./swarm_threads.ts";
+import { designAmong } from "../../cli/design_file.ts";
 
 const task: SwarmTask = workerData;
 const send = (message: SwarmMessage) => parentPort!.postMessage(message);
@@ -15,8 +16,9 @@ const send = (message: SwarmMessage) => parentPort!.postMessage(message);
 try {
   const mutant = task.mutant === undefined ? undefined : mutantToSimulate(task.mutant);
   const { files, only } = task;
-  const own = await loadOwnInvariants(files, only);
-  for (const run of runSeeds(task, { mutant, own, only })) send(run);
+  const { design } = await designAmong(task.design ? [task.design] : []);
+  const own = await loadOwnInvariants(files, only, design);
+  for (const run of runSeeds(task, { mutant, design, own, only })) send(run);
 } catch (error) {
   send({ error, isUsageError: error instanceof UsageError });
 }
