@@ -11,7 +11,7 @@ import { it } from "@std/testing/bdd";
 import { type Located, TraceError, TraceValidator } from "../../traces/mod.ts";
 import { invariants } from "../invariants/catalogue.ts";
 import { Monitor, type MonitorOptions } from "../monitor/mod.ts";
-import { Dice } from "../testing/simulators/run.ts";
+import { RandomChoices } from "../testing/simulators/run.ts";
 import { correctTrace, type SwarmTrace } from "../testing/swarm_traces.ts";
 import { FullRecording, skewedBy, type Weakening } from "../testing/weakenings.ts";
 
@@ -45,7 +45,7 @@ function violationsIn(lines: readonly Located[], options: MonitorOptions): strin
  */
 function falseAlarmsIn({ seed, text }: SwarmTrace): string[] {
   const { lines, weakenings: { kinds, clocks, cuts } } = new FullRecording(text);
-  const dice = new Dice(seed);
+  const random = new RandomChoices(seed);
   const check = (weakenings: readonly Weakening[], options: MonitorOptions = {}) => {
     const names = [`seed ${seed}`, ...weakenings.map(({ name }) => name)];
     if (options.retain) names.push("pruned");
@@ -53,15 +53,15 @@ function falseAlarmsIn({ seed, text }: SwarmTrace): string[] {
     return violationsIn(weaker, options).map((violation) => `${names.join(", ")}: ${violation}`);
   };
   const mixture = () => {
-    const share = dice.pick([0.05, 0.15, 0.4]);
-    return kinds.filter(() => dice.chance(share));
+    const share = random.pick([0.05, 0.15, 0.4]);
+    return kinds.filter(() => random.chance(share));
   };
-  const singles = [...kinds, ...clocks, skewedBy(dice), ...dice.shuffled(cuts).slice(0, DRAWS)];
+  const singles = [...kinds, ...clocks, skewedBy(random), ...random.shuffled(cuts).slice(0, DRAWS)];
   return [
     ...check([]),
     ...singles.flatMap((weakening) => check([weakening])),
     ...Array.from({ length: DRAWS }, mixture).flatMap((omissions) => check(omissions)),
-    ...check([...mixture(), skewedBy(dice)]),
+    ...check([...mixture(), skewedBy(random)]),
     ...check([], { retain: 1 }),
     ...check(mixture(), { retain: 1 }),
   ];

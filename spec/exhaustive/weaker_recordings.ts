@@ -1,7 +1,7 @@
 import { describe, it } from "@std/testing/bdd";
 import fc from "fast-check";
 import { histories } from "../testing/simulators/branching_store.ts";
-import { Dice } from "../testing/simulators/run.ts";
+import { RandomChoices } from "../testing/simulators/run.ts";
 import { STORES, Trial } from "../testing/simulators/trials.ts";
 import { CATCHES, faultyTrace } from "../testing/swarm_traces.ts";
 import { FullRecording } from "../testing/weakenings.ts";
@@ -9,33 +9,33 @@ import { FullRecording } from "../testing/weakenings.ts";
 /**
  * Asserts that no verdict is reversed by two random weakenings (less exact traces) of each kind.
  */
-function assertSomeKeepVerdicts(trace: string, dice: Dice, name: string): void {
+function assertSomeKeepVerdicts(trace: string, random: RandomChoices, name: string): void {
   const full = new FullRecording(trace);
-  const some = Object.values(full.weakenings).flatMap((all) => dice.shuffled(all).slice(0, 2));
+  const some = Object.values(full.weakenings).flatMap((all) => random.shuffled(all).slice(0, 2));
   full.assertNoReversal(some, name);
 }
 
 describe("omitting events or widening the clock error reverses no verdict", () => {
   it("omitting events reverses no verdict on clones, backtracks and restores", () => {
     fc.sample(histories, { numRuns: 300, seed: 1 }).forEach(({ lines }, i) => {
-      assertSomeKeepVerdicts(`${lines.join("\n")}\n`, new Dice(i), `history ${i}`);
+      assertSomeKeepVerdicts(`${lines.join("\n")}\n`, new RandomChoices(i), `history ${i}`);
     });
   });
 
   it("omitting events or widening the clock error reverses no verdict on swarm runs with mutants", () => {
     for (const { seed, text, violated } of CATCHES.map(faultyTrace)) {
-      assertSomeKeepVerdicts(text, new Dice(seed), `seed ${seed}, ${violated}`);
+      assertSomeKeepVerdicts(text, new RandomChoices(seed), `seed ${seed}, ${violated}`);
     }
   });
 
   for (const [name, store] of Object.entries(STORES)) {
     it(`omitting events or widening the clock error reverses no verdict on simulated ${name} traces`, () => {
       for (let seed = 1; seed <= 200; seed++) {
-        const dice = new Dice(seed);
+        const random = new RandomChoices(seed);
         const clock = seed % 4 === 0 ? "wall" as const : "order" as const;
-        for (const fault of [undefined, dice.pick(store.faults)]) {
+        for (const fault of [undefined, random.pick(store.faults)]) {
           const { trace } = new Trial({ store, seed, clock, fault });
-          assertSomeKeepVerdicts(trace, dice, `seed ${seed}, ${fault ?? "no fault"}`);
+          assertSomeKeepVerdicts(trace, random, `seed ${seed}, ${fault ?? "no fault"}`);
         }
       }
     });

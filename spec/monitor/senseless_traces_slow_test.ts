@@ -3,7 +3,7 @@ import { it } from "@std/testing/bdd";
 import { locate, TraceError } from "../../traces/mod.ts";
 import { invariants } from "../invariants/catalogue.ts";
 import { Monitor } from "./mod.ts";
-import { Dice } from "../testing/simulators/run.ts";
+import { RandomChoices } from "../testing/simulators/run.ts";
 
 /** Line templates. `N` is a number, `S` a segment and `G` a group; brackets mark optional parts. */
 const LINES = [
@@ -32,19 +32,19 @@ const LINES = [
 ];
 
 /** A random trace with few kinds of lines and few values, so that the lines interact. */
-function senselessTrace(dice: Dice): string {
-  const forms = LINES.filter((_, nth) => dice.chance(nth < 3 ? 0.8 : 0.3));
-  const values = { N: [..."0123456"], S: [..."abc"], G: dice.pick([["p"], ["p", "q"]]) };
-  const hasTerms = dice.chance(0.5);
+function senselessTrace(random: RandomChoices): string {
+  const forms = LINES.filter((_, nth) => random.chance(nth < 3 ? 0.8 : 0.3));
+  const values = { N: [..."0123456"], S: [..."abc"], G: random.pick([["p"], ["p", "q"]]) };
+  const hasTerms = random.chance(0.5);
   const lines = Array.from(
     { length: forms.length > 0 ? 30 : 0 },
     () =>
-      `${dice.pick(forms)}[ by=S]${hasTerms ? " term=N" : ""} t=N`
-        .replace(/\[(.*?)\]/g, (_, field) => dice.chance(0.5) ? field : "")
-        .replace(/[NSG]/g, (letter) => dice.pick(values[letter as keyof typeof values])),
+      `${random.pick(forms)}[ by=S]${hasTerms ? " term=N" : ""} t=N`
+        .replace(/\[(.*?)\]/g, (_, field) => random.chance(0.5) ? field : "")
+        .replace(/[NSG]/g, (letter) => random.pick(values[letter as keyof typeof values])),
   );
   return [
-    `trace version=2 clock=${dice.pick(["order", "wall error=2"])} ${
+    `trace version=2 clock=${random.pick(["order", "wall error=2"])} ${
       hasTerms ? "terms" : "profile=aurora"
     }`,
     `declares kinds=${["end", ...new Set(forms.map((form) => /^[a-z-]+/.exec(form)![0]))]}`,
@@ -56,9 +56,9 @@ function senselessTrace(dice: Dice): string {
 it("the monitor never crashes on a trace of random lines: it checks the trace or rejects it", () => {
   let checked = 0;
   for (let seed = 1; seed <= 600; seed++) {
-    const dice = new Dice(seed);
-    const monitor = new Monitor(invariants, { retain: dice.pick([2, 1000]) });
-    const trace = senselessTrace(dice);
+    const random = new RandomChoices(seed);
+    const monitor = new Monitor(invariants, { retain: random.pick([2, 1000]) });
+    const trace = senselessTrace(random);
     try {
       for (const line of locate(trace)) monitor.take(line);
       checked += Math.sign(monitor.finish().length);

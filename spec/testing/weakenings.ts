@@ -18,7 +18,7 @@ import {
 import { invariants } from "../invariants/catalogue.ts";
 import { getOrAdd } from "../monitor/collections.ts";
 import { and, type Finding, isFalse, Monitor, Violation } from "../monitor/mod.ts";
-import type { Dice } from "./simulators/run.ts";
+import type { RandomChoices } from "./simulators/run.ts";
 
 /** A way to record less. Each remaining line keeps its number. */
 export interface Weakening {
@@ -126,12 +126,12 @@ function widenedBy(micros: number): Weakening {
  * Gives each node a wall clock with a random offset. The monitor sorts lines by time, so it takes
  * the lines of different nodes in another order than they happened.
  */
-export function skewedBy(dice: Dice): Weakening {
+export function skewedBy(random: RandomChoices): Weakening {
   const error = 3 * TICK;
   const offsets = new Map<string, bigint>();
   const skew = (event: TraceEvent): TraceEvent => {
     if (event.t === undefined || event.kind === "trace") return event;
-    const offset = getOrAdd(offsets, recorderOf(event), () => BigInt(dice.below(error)));
+    const offset = getOrAdd(offsets, recorderOf(event), () => BigInt(random.below(error)));
     return { ...event, t: event.t + offset };
   };
   const apply = (lines: readonly Located[]) => mapEvents(widenedBy(error).apply(lines), skew);

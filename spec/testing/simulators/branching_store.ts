@@ -5,7 +5,7 @@
  * @module
  */
 import fc from "fast-check";
-import { Dice } from "./run.ts";
+import { RandomChoices } from "./run.ts";
 
 /** The state of a volume after one write. */
 interface State {
@@ -103,18 +103,18 @@ export class BranchingStore {
   }
 
   /** Applies an operation to a random volume. */
-  apply(operation: Operation, dice: Dice): void {
-    this[operation](dice.pick(this.#volumes), dice);
+  apply(operation: Operation, random: RandomChoices): void {
+    this[operation](random.pick(this.#volumes), random);
   }
 
-  write(volume: Volume, dice: Dice): void {
+  write(volume: Volume, random: RandomChoices): void {
     const { hasTerms, repeatsValues } = this.#options;
     const { tip: parent, term } = volume;
-    const page = dice.pick(PAGES);
+    const page = random.pick(PAGES);
     const time = this.#nextNumber();
     if (!hasTerms) volume.highestLsn++;
     const lsn = hasTerms ? parent.lsn + 1 : volume.highestLsn;
-    const version = { lsn, value: `a${repeatsValues ? dice.below(3) : time}` };
+    const version = { lsn, value: `a${repeatsValues ? random.below(3) : time}` };
     volume.tip = { lsn, term, parent, time, pages: new Map(parent.pages).set(page, version) };
     volume.undecided.push(volume.tip);
     volume.waiting.push(volume.tip);
@@ -125,7 +125,7 @@ export class BranchingStore {
     const fields =
       `page=${page} txn=t${time} cpl commit time=${time}${pterm} value=${version.value}`;
     this.#record(volume, `write lsn=${lsn} pg=g prev=${parent.lsn} ${fields}`, volume.tip);
-    if (dice.chance(0.7)) this.#commit(volume);
+    if (random.chance(0.7)) this.#commit(volume);
   }
 
   /** A number that no time or name has used yet. */
@@ -149,8 +149,8 @@ export class BranchingStore {
    * Recovers a volume, keeping some uncommitted writes. With terms, writes that an earlier election
    * dropped may return.
    */
-  recover(volume: Volume, dice: Dice): void {
-    const from = dice.pick([volume.committed, ...volume.undecided]);
+  recover(volume: Volume, random: RandomChoices): void {
+    const from = random.pick([volume.committed, ...volume.undecided]);
     if (!this.#options.hasTerms) volume.undecided = path(volume.committed, from).slice(1);
     volume.tip = from;
     volume.waiting = [];
@@ -161,8 +161,8 @@ export class BranchingStore {
   }
 
   /** Backtracks a volume to an earlier state, a later state, or an abandoned branch. */
-  backtrack(volume: Volume, dice: Dice): void {
-    const state = dice.pick([...volume.history]);
+  backtrack(volume: Volume, random: RandomChoices): void {
+    const state = random.pick([...volume.history]);
     volume.tip = state;
     volume.committed = state;
     volume.undecided = [];
@@ -173,24 +173,24 @@ export class BranchingStore {
     this.#record(volume, `backtrack target=${state.lsn} actual=${state.lsn}`, state);
   }
 
-  clone(source: Volume, dice: Dice): void {
+  clone(source: Volume, random: RandomChoices): void {
     const name = `v${this.#nextNumber()}`;
-    const state = this.#somePoint(source, dice);
+    const state = this.#somePoint(source, random);
     this.lines.push(`clone of=${source.name} as=${name} at=${state.lsn}${this.#termOf(state)}`);
-    this.#add(new Volume(name, state, source.term + dice.below(2)));
+    this.#add(new Volume(name, state, source.term + random.below(2)));
   }
 
-  snapshot(volume: Volume, dice: Dice): void {
+  snapshot(volume: Volume, random: RandomChoices): void {
     const name = `s${this.#nextNumber()}`;
-    const state = this.#somePoint(volume, dice);
+    const state = this.#somePoint(volume, random);
     this.#snapshots.push({ name, of: volume, state });
     this.#record(volume, `snapshot name=${name} at=${state.lsn}`, state);
   }
 
   /** Restores a snapshot, whose volume may have been deleted, or restores `volume` to a time. */
-  restore(volume: Volume, dice: Dice): void {
-    const snapshot = dice.chance(0.7) ? dice.pick(this.#snapshots) : undefined;
-    const { of, state } = snapshot ?? { of: volume, state: this.#somePoint(volume, dice) };
+  restore(volume: Volume, random: RandomChoices): void {
+    const snapshot = random.chance(0.7) ? random.pick(this.#snapshots) : undefined;
+    const { of, state } = snapshot ?? { of: volume, state: this.#somePoint(volume, random) };
     if (!snapshot && state === volume.origin) return;
     const name = `v${this.#nextNumber()}`;
     const fields = snapshot ? `snapshot=${snapshot.name}` : `time=${state.time}`;
@@ -201,26 +201,26 @@ export class BranchingStore {
   }
 
   /** Deletes a snapshot or a volume, but never the only remaining volume. */
-  delete(volume: Volume, dice: Dice): void {
-    const [deleted] = this.#volumes.length > 1 && dice.chance(0.7)
+  delete(volume: Volume, random: RandomChoices): void {
+    const [deleted] = this.#volumes.length > 1 && random.chance(0.7)
       ? this.#volumes.splice(this.#volumes.indexOf(volume), 1)
-      : this.#snapshots.splice(dice.below(this.#snapshots.length), 1);
+      : this.#snapshots.splice(random.below(this.#snapshots.length), 1);
     if (deleted) this.lines.push(`delete-volume name=${deleted.name}`);
   }
 
-  readOnWriter(volume: Volume, dice: Dice): void {
+  readOnWriter(volume: Volume, random: RandomChoices): void {
     const { committed, tip, name } = volume;
-    const instance = dice.chance(0.5) ? ` instance=${name}-writer` : "";
-    this.#read(volume, dice, instance, committed, path(committed, tip));
+    const instance = random.chance(0.5) ? ` instance=${name}-writer` : "";
+    this.#read(volume, random, instance, committed, path(committed, tip));
   }
 
-  readOnReplica(volume: Volume, dice: Dice): void {
+  readOnReplica(volume: Volume, random: RandomChoices): void {
     const { replica, committed, tip, name } = volume;
-    replica.shows = dice.pick(path(replica.shows, committed));
+    replica.shows = random.pick(path(replica.shows, committed));
     const possible = path(replica.atLeast, tip);
     replica.atLeast = this.#read(
       volume,
-      dice,
+      random,
       ` instance=${name}-replica`,
       replica.shows,
       possible,
@@ -231,10 +231,16 @@ export class BranchingStore {
    * Records a read of `state`. Without a read point, a checker only knows that the read saw one of
    * the `possible` states. Returns the earliest possible state that fits the recorded line.
    */
-  #read(volume: Volume, dice: Dice, instance: string, state: State, possible: State[]): State {
-    const page = dice.pick(PAGES);
-    const hasPoint = dice.chance(0.3);
-    const form = dice.pick<(keyof Version)[]>([["value"], ["value"], ["lsn"], ["lsn", "value"]]);
+  #read(
+    volume: Volume,
+    random: RandomChoices,
+    instance: string,
+    state: State,
+    possible: State[],
+  ): State {
+    const page = random.pick(PAGES);
+    const hasPoint = random.chance(0.3);
+    const form = random.pick<(keyof Version)[]>([["value"], ["value"], ["lsn"], ["lsn", "value"]]);
     const start = `read page=${page}${hasPoint ? ` at=${state.lsn}` : ""}${instance}`;
     const lineOf = (version: Version) => {
       const found = form.map((field) => `${field}=${JSON.stringify(version[field])}`).join(" ");
@@ -251,8 +257,8 @@ export class BranchingStore {
   }
 
   /** The committed state of a volume, or an earlier one on its current branch. */
-  #somePoint({ origin, committed }: Volume, dice: Dice): State {
-    return dice.chance(0.5) ? committed : dice.pick(path(origin, committed));
+  #somePoint({ origin, committed }: Volume, random: RandomChoices): State {
+    return random.chance(0.5) ? committed : random.pick(path(origin, committed));
   }
 
   #add(volume: Volume): void {
@@ -302,6 +308,6 @@ export const histories: fc.Arbitrary<BranchingStore> = fc.tuple(
   fc.array(fc.tuple(operations, fc.noShrink(fc.noBias(fc.nat()))), { maxLength: 80, size: "max" }),
 ).map(([options, steps]) => {
   const store = new BranchingStore(options);
-  for (const [operation, seed] of steps) store.apply(operation, new Dice(seed));
+  for (const [operation, seed] of steps) store.apply(operation, new RandomChoices(seed));
   return store;
 });

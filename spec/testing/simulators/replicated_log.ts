@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { type Dice, Process, Run } from "./run.ts";
+import { Process, type RandomChoices, Run } from "./run.ts";
 
 /** The faults that can be planted in a simulator: each breaks one rule of the protocol. */
 export type LogFault =
@@ -82,8 +82,8 @@ abstract class ReplicatedLog extends Run {
   #mepoch = 1;
   #txns = 0;
 
-  constructor(dice: Dice, protected readonly fault: LogFault | undefined) {
-    super(dice);
+  constructor(random: RandomChoices, protected readonly fault: LogFault | undefined) {
+    super(random);
     this.maySee("recovery");
     if (fault === "failed-in-doubt") this.needed.add("commit-failed");
     this.mayHave("zombies", fault === "no-fence" ? 1 : 0.5);
@@ -101,7 +101,7 @@ abstract class ReplicatedLog extends Run {
     this.leader.say(`open instance=${this.leader} role=writer vepoch=1`);
     for (const member of this.members) member.follows = this.leader;
     for (let step = 0; step < steps; step++) this.#step();
-    if (this.dice.chance(0.7) || this.fault) this.#finish();
+    if (this.random.chance(0.7) || this.fault) this.#finish();
     // A trace may not name a spare server that no `group` line has.
     const spares = this.servers.filter((server) => !this.#everMembers.has(server));
     this.events = this.events.filter(({ line }) => !spares.some((it) => line.includes(`=${it}`)));
@@ -109,12 +109,12 @@ abstract class ReplicatedLog extends Run {
   }
 
   #step(): void {
-    const { dice } = this;
-    const server = dice.pick(this.servers);
-    const leader = dice.pick(this.#leaders.filter(({ isUp }) => isUp)) ?? this.leader;
-    dice.takeOne(
-      [14, () => this.#write(leader, dice.chance(0.8))],
-      [31, () => this.#stream(server, 1 + dice.below(3))],
+    const { random } = this;
+    const server = random.pick(this.servers);
+    const leader = random.pick(this.#leaders.filter(({ isUp }) => isUp)) ?? this.leader;
+    random.takeOne(
+      [14, () => this.#write(leader, random.chance(0.8))],
+      [31, () => this.#stream(server, 1 + random.below(3))],
       [25, () => this.#hearAcks(leader, 2)],
       [8, () => this.#follow(server, server.isRefilling ? this.leader : leader)],
       [5, () => this.elect()],
@@ -124,7 +124,7 @@ abstract class ReplicatedLog extends Run {
       [2, () => this.#loseDisk(server)],
       [6, () => this.#changeMembers(server)],
     );
-    if (this.fault && dice.chance(0.5)) this.#electAtWorst();
+    if (this.fault && random.chance(0.5)) this.#electAtWorst();
   }
 
   /** Restarts all servers and commits once more, then records which promises were broken. */
@@ -140,7 +140,7 @@ abstract class ReplicatedLog extends Run {
     if (lost) this.broken.set("D1a", `${lost.txn} at ${lost.lsn} is lost`);
     const kept = this.#failed.find((entry) => this.leader.log.includes(entry));
     if (kept) this.broken.set("C6", `${kept.txn} has failed, and is in the log`);
-    this.hasEnded = this.dice.chance(0.5);
+    this.hasEnded = this.random.chance(0.5);
   }
 
   /** The latest leader, which may be down. */
@@ -162,7 +162,7 @@ abstract class ReplicatedLog extends Run {
   #write(leader: Leader, isCommit: boolean): void {
     if (!leader.isUp) return;
     const { log, epoch } = leader;
-    const position = (log.at(-1)?.position ?? this.origin) + this.dice.pick(this.entrySizes);
+    const position = (log.at(-1)?.position ?? this.origin) + this.random.pick(this.entrySizes);
     const lsn = this.lsnOf(leader, position);
     if (isCommit) this.#txns++;
     const txn = isCommit ? `t${this.#txns}` : undefined;
@@ -172,7 +172,7 @@ abstract class ReplicatedLog extends Run {
     const pterm = log.length === leader.inherited ? this.#termAt(log, log.length, "pterm") : "";
     leader.say(`write lsn=${lsn} pg=g prev=${this.#lsnAt(log)} ${marks} vepoch=${epoch}${pterm}`);
     log.push(entry);
-    if (txn && this.has("async-commits") && this.dice.chance(0.3)) {
+    if (txn && this.has("async-commits") && this.random.chance(0.3)) {
       leader.say(`commit-acked txn=${txn} scn=${lsn} async${this.#termAt(log)}`);
     } else if (txn) leader.waiting.push(entry);
   }
@@ -185,7 +185,7 @@ abstract class ReplicatedLog extends Run {
     server.highWatermark = Math.min(committed, log.length);
     if (log.length >= leader.log.length) return;
     const isSnapshot = this.has("snapshots") && committed > log.length + 1 &&
-      host!.log.length >= committed && this.dice.chance(0.7);
+      host!.log.length >= committed && this.random.chance(0.7);
     for (const entry of leader.log.slice(log.length, isSnapshot ? committed : log.length + most)) {
       log.push(entry);
       entry.holders.add(server);
@@ -260,8 +260,8 @@ abstract class ReplicatedLog extends Run {
     if (this.optional.has("promote")) leader.say(`promote instance=${leader}`);
     leader.say(`open instance=${leader} role=writer vepoch=${leader.epoch}`);
     this.#follow(winner, leader);
-    if (this.dice.chance(0.5)) this.#write(leader, false);
-    for (const voter of fenced) if (this.dice.chance(0.7)) this.#follow(voter, leader);
+    if (this.random.chance(0.5)) this.#write(leader, false);
+    for (const voter of fenced) if (this.random.chance(0.7)) this.#follow(voter, leader);
   }
 
   /**
@@ -275,7 +275,7 @@ abstract class ReplicatedLog extends Run {
 
   #someVoters(): Server[] {
     const mayVote = (it: Server) => it.isUp && (!it.isRefilling || this.fault === "empty-voter");
-    return this.dice.shuffled(this.members.filter(mayVote)).slice(0, this.votersAsked());
+    return this.random.shuffled(this.members.filter(mayVote)).slice(0, this.votersAsked());
   }
 
   #fence(server: Server, epoch: number): void {
@@ -404,7 +404,7 @@ abstract class ReplicatedLog extends Run {
   }
 
   protected votersAsked(): number {
-    return this.readQuorum(this.members) + this.dice.below(2);
+    return this.readQuorum(this.members) + this.random.below(2);
   }
 
   /** The number of committed entries, given the members' log lengths in descending order. */
@@ -429,12 +429,12 @@ abstract class ReplicatedLog extends Run {
  * and "pg_rewind".
  */
 export class PostgresLog extends ReplicatedLog {
-  constructor(dice: Dice, fault?: LogFault) {
-    super(dice, fault);
+  constructor(random: RandomChoices, fault?: LogFault) {
+    super(random, fault);
     this.mayHave("lost-disks", 0.3, "disk-loss");
     this.mayHave("async-commits", 0.4);
-    this.addServers(dice.pick([3, 3, 5, 6]));
-    this.origin = dice.pick([0, 1000]);
+    this.addServers(random.pick([3, 3, 5, 6]));
+    this.origin = random.pick([0, 1000]);
     this.entrySizes = [8, 16, 24];
     this.firstHost = undefined;
     this.maySee("promote");
@@ -447,14 +447,14 @@ export class PostgresLog extends ReplicatedLog {
  * systems", 2011; Shraer and others, "Dynamic Reconfiguration of Primary/Backup Clusters", 2012.
  */
 export class ZooKeeperLog extends ReplicatedLog {
-  constructor(dice: Dice, fault?: LogFault) {
-    super(dice, fault);
+  constructor(random: RandomChoices, fault?: LogFault) {
+    super(random, fault);
     this.mayHave("lost-disks", fault === "empty-voter" ? 1 : 0.3, "disk-loss");
     this.mayHave("changes", fault === "members-jump" ? 1 : 0.6);
     this.mayHave("snapshots", 0.4, "baseline");
-    this.addServers(dice.pick([3, 3, 4]), this.has("changes") ? 2 : 0);
+    this.addServers(random.pick([3, 3, 4]), this.has("changes") ? 2 : 0);
     // No zxid is used twice, so a recorder need not know of terms.
-    this.hasTerms = dice.chance(0.7);
+    this.hasTerms = random.chance(0.7);
   }
 
   protected override lsnOf({ epoch, log, inherited }: Leader): string {
@@ -464,7 +464,7 @@ export class ZooKeeperLog extends ReplicatedLog {
   protected override nextMembers(wanted: Server[]): Server[] | undefined {
     const { host, committed, inherited } = this.leader;
     if (this.fault === "members-jump") {
-      return [host!, ...this.dice.shuffled(this.servers.filter((it) => it !== host)).slice(0, 2)];
+      return [host!, ...this.random.shuffled(this.servers.filter((it) => it !== host)).slice(0, 2)];
     }
     const hasQuorum = (members: Server[]) =>
       members.filter((it) => this.isInSync(it)).length >= this.writeQuorum(members);
@@ -480,11 +480,11 @@ export class ZooKeeperLog extends ReplicatedLog {
  * truncating to the high watermark.
  */
 export class KafkaLog extends ReplicatedLog {
-  constructor(dice: Dice, fault?: LogFault) {
-    super(dice, fault);
+  constructor(random: RandomChoices, fault?: LogFault) {
+    super(random, fault);
     this.traits.add("changes");
     this.commitsOldEntries = true;
-    this.addServers(dice.pick([3, 3, 4]));
+    this.addServers(random.pick([3, 3, 4]));
   }
 
   protected override writeQuorum(members: readonly Server[]): number {

@@ -7,7 +7,7 @@
 import { Random } from "../../../checker/search/random.ts";
 
 /** A seeded source of random choices. */
-export class Dice extends Random {
+export class RandomChoices extends Random {
   below(limit: number): number {
     return Math.floor(this.fraction() * limit);
   }
@@ -63,7 +63,7 @@ export class Run {
   /** The ground truth: the code of each invariant that the run violated, with the reason. */
   readonly broken = new Map<string, string>();
 
-  constructor(readonly dice: Dice) {}
+  constructor(readonly random: RandomChoices) {}
 
   has(trait: Trait): boolean {
     return this.traits.has(trait);
@@ -75,7 +75,7 @@ export class Run {
 
   /** Gives the run a trait with some probability. Every recorder of such a run records `kind`. */
   protected mayHave(trait: Trait, probability: number, kind?: string): void {
-    if (!this.dice.chance(probability)) return;
+    if (!this.random.chance(probability)) return;
     this.traits.add(trait);
     if (kind !== undefined) this.needed.add(kind);
   }
@@ -127,16 +127,16 @@ export function showsHolders(kinds: readonly string[]): boolean {
 }
 
 /** A recorder that records a random subset of the event kinds. */
-export function randomRecorder(run: Run, dice: Dice, clock: Clock): Recorder {
-  const share = dice.pick([0.3, 0.6, 0.9]);
-  const kinds = new Set([...run.needed, ...[...run.optional].filter(() => dice.chance(share))]);
-  if (dice.chance(0.85)) kinds.add("write");
-  if (!showsHolders([...kinds])) kinds.add(dice.pick(["scl", "ack"]));
+export function randomRecorder(run: Run, random: RandomChoices, clock: Clock): Recorder {
+  const share = random.pick([0.3, 0.6, 0.9]);
+  const kinds = new Set([...run.needed, ...[...run.optional].filter(() => random.chance(share))]);
+  if (random.chance(0.85)) kinds.add("write");
+  if (!showsHolders([...kinds])) kinds.add(random.pick(["scl", "ack"]));
   // Names are required to distinguish two clocks, or two concurrent writers.
-  const names = dice.chance(0.8) || clock === "wall" || run.has("zombies");
-  const seed = dice.next();
-  const repeatsTerms = dice.chance(0.3);
-  if (dice.chance(0.5)) kinds.add("start");
+  const names = random.chance(0.8) || clock === "wall" || run.has("zombies");
+  const seed = random.next();
+  const repeatsTerms = random.chance(0.3);
+  if (random.chance(0.5)) kinds.add("start");
   return { kinds: [...kinds], names, clock, seed, repeatsTerms };
 }
 
@@ -155,12 +155,12 @@ const CLOCK_ERROR = 300;
 
 /** The trace that a recorder writes of a run. */
 export function traceOf(run: Run, { kinds, names, repeatsTerms, clock, seed }: Recorder): string {
-  const dice = new Dice(seed);
+  const random = new RandomChoices(seed);
   const skews = new Map<string, number>();
   const seen = new Set(["group", ...kinds.join().split(",")]);
   const isWall = clock === "wall";
   const lines = run.events.flatMap(({ by, line }, i) => {
-    if (!skews.has(by)) skews.set(by, isWall ? dice.below(CLOCK_ERROR) : 0);
+    if (!skews.has(by)) skews.set(by, isWall ? random.below(CLOCK_ERROR) : 0);
     const time = (i + 1) * TICK + skews.get(by)!;
     const fields = repeatsTerms ? line : withoutRedundantTerms(line, run, seen);
     const text = `${fields}${names ? ` by=${by}` : ""}${isWall ? ` t=${time}` : ""}`;

@@ -9,7 +9,7 @@ import { verdictsOn } from "../verdicts.ts";
 import { KafkaLog, type LogFault, PostgresLog, ZooKeeperLog } from "./replicated_log.ts";
 import {
   type Clock,
-  Dice,
+  RandomChoices,
   randomRecorder,
   type Recorder,
   type Run,
@@ -20,21 +20,21 @@ import {
 /** A simulator, and the faults that can be planted in it. */
 export interface Store {
   readonly faults: readonly LogFault[];
-  simulate(dice: Dice, steps: number, fault?: LogFault): Run;
+  simulate(random: RandomChoices, steps: number, fault?: LogFault): Run;
 }
 
 export const STORES: Readonly<Record<string, Store>> = {
   PostgreSQL: {
     faults: ["early-ack", "lagging-leader", "no-fence", "failed-in-doubt"],
-    simulate: (dice, steps, fault) => new PostgresLog(dice, fault).play(steps),
+    simulate: (random, steps, fault) => new PostgresLog(random, fault).play(steps),
   },
   ZooKeeper: {
     faults: ["early-ack", "lagging-leader", "no-fence", "empty-voter", "members-jump"],
-    simulate: (dice, steps, fault) => new ZooKeeperLog(dice, fault).play(steps),
+    simulate: (random, steps, fault) => new ZooKeeperLog(random, fault).play(steps),
   },
   Kafka: {
     faults: ["early-ack", "unclean-election", "cut-to-watermark", "cold-join"],
-    simulate: (dice, steps, fault) => new KafkaLog(dice, fault).play(steps),
+    simulate: (random, steps, fault) => new KafkaLog(random, fault).play(steps),
   },
 };
 
@@ -56,12 +56,12 @@ export class Trial {
   #outcome: readonly Verdict[] | TraceError | undefined;
 
   constructor(readonly plan: Plan) {
-    const dice = new Dice(plan.seed);
-    const steps = dice.pick([10, 20, 30, 50, 90]);
-    const recorderDice = new Dice(dice.next());
+    const random = new RandomChoices(plan.seed);
+    const steps = random.pick([10, 20, 30, 50, 90]);
+    const recorderRandom = new RandomChoices(random.next());
     this.steps = plan.steps ?? steps;
-    this.run = plan.store.simulate(dice, this.steps, plan.fault);
-    this.recorder = plan.recorder ?? randomRecorder(this.run, recorderDice, plan.clock);
+    this.run = plan.store.simulate(random, this.steps, plan.fault);
+    this.recorder = plan.recorder ?? randomRecorder(this.run, recorderRandom, plan.clock);
   }
 
   get trace(): string {

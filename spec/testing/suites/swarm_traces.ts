@@ -10,7 +10,7 @@ import { invariants } from "../../invariants/catalogue.ts";
 import type { MonitorOptions, Verdict } from "../../monitor/mod.ts";
 import { nameOf } from "../case_table.ts";
 import { once } from "../runs.ts";
-import { type Clock, Dice } from "../simulators/run.ts";
+import { type Clock, RandomChoices } from "../simulators/run.ts";
 import {
   CATCHES,
   correctTraces,
@@ -39,16 +39,16 @@ function checkPartial(
   options: MonitorOptions = {},
 ): Checked[] {
   const lines = locate(trace.text);
-  const dice = new Dice(2 * trace.seed + Number(clock === "wall"));
+  const random = new RandomChoices(2 * trace.seed + Number(clock === "wall"));
   // A violation need not show without its line, or without the range that a recovery annulled.
   const keepsViolation = ({ loses, apply }: Weakening) =>
     loses !== "recovery" && apply(lines).some(({ line }) => line === trace.line);
   const omissions = omissionsOf(lines).filter((one) => !trace.violated || keepsViolation(one));
   return Array.from({ length: count }, () => {
-    const share = dice.pick([0.05, 0.15, 0.4]);
+    const share = random.pick([0.05, 0.15, 0.4]);
     const weakenings = [
-      ...omissions.filter(() => dice.chance(share)),
-      ...clock === "wall" ? [skewedBy(dice)] : [],
+      ...omissions.filter(() => random.chance(share)),
+      ...clock === "wall" ? [skewedBy(random)] : [],
     ];
     const name = [`seed ${trace.seed}`, ...weakenings.map(({ name }) => name)].join(", ");
     const partial = weakenings.reduce((weaker, { apply }) => apply(weaker), lines)
