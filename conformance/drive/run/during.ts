@@ -38,10 +38,10 @@ import {
 import { awaitCatchUp } from "./catch_up.ts";
 import { type Durations, outlastsRequest } from "./durations.ts";
 import { reactionOfMember, reactionTo } from "./reactions.ts";
-import { type Hands, SingleAttempts } from "./single_attempts.ts";
+import { type RequestSenders, SingleAttempts } from "./single_attempts.ts";
 
 /** The system calls and requests intercepted during a run. */
-export interface Sightings {
+export interface InterceptedCalls {
   /** The points of the last step `watch`. */
   watched?: { readonly calls: readonly FileCall[]; readonly requests: readonly BucketRequest[] };
   /** How each step `during` has ended, in order. */
@@ -49,9 +49,9 @@ export interface Sightings {
 }
 
 /** What `during` and `watch` need of the operator. */
-export interface OperatorParts extends Hands {
+export interface OperatorParts extends RequestSenders {
   readonly durations: Durations;
-  readonly sightings: Sightings;
+  readonly interceptedCalls: InterceptedCalls;
   /** Receives an operation that the store did not carry out. */
   repeatLater(operation: Step): void;
 }
@@ -96,24 +96,24 @@ export function actionAtPoint(step: During): string {
 /** Takes a step `during` or `watch`. Returns why the step did not happen, if it did not. */
 export async function takeCompound(
   step: CompoundStep,
-  stage: OperatorParts,
+  operator: OperatorParts,
 ): Promise<Miss | undefined> {
-  const { session } = stage;
+  const { session } = operator;
   using _ = isQuiet(step) ? session.clients.resting() : undefined;
   if (isQuiet(step)) await session.drain();
-  const scene = new Scene(step, stage);
-  if (isWatch(step)) return await scene.watch(step);
-  const miss = await scene.act(step);
-  stage.sightings.trials.push({ hasHappened: miss === undefined, hit: scene.hit });
+  const stepRunner = new CompoundStepRunner(step, operator);
+  if (isWatch(step)) return await stepRunner.watch(step);
+  const miss = await stepRunner.act(step);
+  operator.interceptedCalls.trials.push({ hasHappened: miss === undefined, hit: stepRunner.hit });
   return miss;
 }
 
-/** One compound step while it is taken. */
-class Scene {
+/** Executes one `during` or `watch` step. */
+class CompoundStepRunner {
   /** The system call that has failed, once the store has reacted. */
   hit: CallHit | undefined;
   readonly #step: CompoundStep;
-  readonly #stage: OperatorParts;
+  readonly #operator: OperatorParts;
   readonly #attempts: SingleAttempts;
   /** The connection of the outer operation. */
   readonly #outer: OnConnection;
@@ -123,17 +123,17 @@ class Scene {
   readonly #lingers: boolean;
   readonly #operations: readonly Step[];
 
-  constructor(step: CompoundStep, stage: OperatorParts) {
+  constructor(step: CompoundStep, operator: OperatorParts) {
     this.#step = step;
-    this.#stage = stage;
-    this.#attempts = new SingleAttempts(stage, () => this.#drawWrite());
-    [this.#outer, this.#inner] = stage.session.clients.connections.both();
+    this.#operator = operator;
+    this.#attempts = new SingleAttempts(operator, () => this.#drawWrite());
+    [this.#outer, this.#inner] = operator.session.clients.connections.both();
     this.#lingers = !isQuiet(step) && outlastsRequest(step.outer);
     this.#operations = [step.outer, ...isDuring(step) ? operationsInside(step) : []];
   }
 
   async watch(step: Watch): Promise<Miss | undefined> {
-    const { session, nodes, sightings } = this.#stage;
+    const { session, nodes, interceptedCalls } = this.#operator;
     const set = nodesAtPoint(step);
     const [node] = set ? await nodes.select(set) : [];
     const trap: InterceptRequest = needsBucket(step)
@@ -143,13 +143,13 @@ class Scene {
     const miss = await this.#begin().result;
     if (this.#lingers) await awaitCatchUp(session);
     const { calls = [], requests = [] } = await interception.release();
-    sightings.watched = { calls, requests };
+    interceptedCalls.watched = { calls, requests };
     session.count("watch");
     return this.#settle(step.outer, miss);
   }
 
   async act(step: During): Promise<Miss | undefined> {
-    const { session, nodes, durations } = this.#stage;
+    const { session, nodes, durations } = this.#operator;
     const targets = new Map<Step, readonly string[]>();
     const inner = innerStepsOf(step);
     const selectTargets = async () => {
@@ -204,7 +204,7 @@ class Scene {
 
   /** Two commits write one key if the store allows that, so that they conflict. */
   #drawWrite(): ListOperation {
-    const { clients: { workload }, connection: { store } } = this.#stage.session;
+    const { clients: { workload }, connection: { store } } = this.#operator.session;
     // An overwrite would bring back the values that a backtrack beside it undoes.
     if (store.overwrites && this.#hasBacktrack) return workload.writeTo(FIRST_VOLUME);
     // Only the system calls of a large write can be short.
@@ -218,7 +218,7 @@ class Scene {
 
   /** @param node The node whose calls are intercepted, if the step names a node. */
   #setBreakpoint(step: During, node: string | undefined): Breakpoint {
-    const { session, nodes, durations } = this.#stage;
+    const { session, nodes, durations } = this.#operator;
     const { outer: operation, at, error } = step;
     if (at.kind === "time") {
       const delay = durations.delayOf(operation, at.percent);
@@ -250,13 +250,13 @@ class Scene {
 
   #begin(): Running {
     const step = this.#step;
-    const { session } = this.#stage;
+    const { session } = this.#operator;
     const { outer: operation } = step;
     if (!isQuiet(step)) {
       // A member need not start while its calls fail, so the operator does not insist.
       const work = isDuring(step) && step.error !== undefined && operation.do === "heal"
         ? this.#attempts.restart(operation.on!)
-        : this.#stage.perform(operation);
+        : this.#operator.perform(operation);
       return new Running(session, work);
     }
     const isAlone = isWatch(step) || innerStepsOf(step).length === 0;
@@ -274,7 +274,7 @@ class Scene {
     step: Step,
     targets: readonly string[] = [],
   ): Promise<Taken> {
-    const { session, nodes } = this.#stage;
+    const { session, nodes } = this.#operator;
     const wasOpen = this.#isOpen(outer);
     const work = step.do === "wait"
       ? session.work(step.count! / 100 * session.timeout).then(() => undefined)
@@ -298,7 +298,7 @@ class Scene {
   /** Is an operation under way? If it lingers, it ends with the next commit or its last system call. */
   #isOpen({ endedOn }: Running): boolean {
     if (endedOn === undefined) return true;
-    const { clients } = this.#stage.session;
+    const { clients } = this.#operator.session;
     return this.#lingers && (this.#isIntercepted || !clients.hasCommittedAfter(endedOn));
   }
 
@@ -308,7 +308,7 @@ class Scene {
   }
 
   async #heal(targets: readonly string[], operation: Running): Promise<Miss | undefined> {
-    const { session, nodes } = this.#stage;
+    const { session, nodes } = this.#operator;
     if (targets.length === 0) return undefined;
     // The operation may be unable to end until the fault does.
     await session.work(Math.min(session.patience, session.timeout), operation.hasEnded);
@@ -321,7 +321,7 @@ class Scene {
     ofOperation: Miss | undefined,
     taken: readonly Taken[],
   ): Miss | undefined {
-    const { clients } = this.#stage.session;
+    const { clients } = this.#operator.session;
     const miss = this.#settle(step.outer, ofOperation);
     for (const one of taken) if (isOnVolume(one.step)) this.#settle(one.step, one.miss);
     // The clients cannot know on which side of a backtrack a clone was made, so they only read the clone.
@@ -336,10 +336,10 @@ class Scene {
     if (!isRefusal(miss)) return miss;
     if (operation.do === "commit" || operation.do === "read") return undefined;
     // An operation may lose a conflict, but a volume is unusable until its backtrack has ended.
-    const { volumes } = this.#stage.session.clients;
+    const { volumes } = this.#operator.session.clients;
     const isHalfDone = operation.do === "backtrack" && !volumes.includes(operation.volume!);
     if (isHalfDone || !isDuring(this.#step) || actionAtPoint(this.#step) !== "overlap") {
-      this.#stage.repeatLater(operation);
+      this.#operator.repeatLater(operation);
     }
     return undefined;
   }

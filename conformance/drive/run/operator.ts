@@ -20,7 +20,7 @@ import { awaitCommits } from "./commits.ts";
 import type { CpuShare } from "./concurrent_runs.ts";
 import { assertEmpty, findBrokenShape } from "./sanity_checks.ts";
 import { Durations } from "./durations.ts";
-import type { Sightings } from "./during.ts";
+import type { InterceptedCalls } from "./during.ts";
 import { discardedDuring, readAll } from "./final_reads.ts";
 import type { Journal } from "./journal.ts";
 import {
@@ -93,7 +93,7 @@ export class Operator {
   readonly nodes: Nodes;
   readonly volumes: Volumes;
   readonly misses: MissedStep[] = [];
-  readonly sightings: Sightings = { trials: [] };
+  readonly interceptedCalls: InterceptedCalls = { trials: [] };
   /** A shape of transaction that the store fails even alone, while it commits others. */
   brokenShape: BrokenShape | undefined;
   openWork: OpenWork | undefined;

@@ -51,7 +51,7 @@ export async function reactionTo(
   attempts: SingleAttempts,
   where: OnConnection,
 ): Promise<CallHit["reaction"]> {
-  const { session, nodes } = attempts.hands;
+  const { session, nodes } = attempts.senders;
   const { hasSucceeded } = aftermath;
   let hasFailed = !hasSucceeded;
   for (const operation of isIgnoredSync(aftermath) ? [READ] : [COMMIT, READ]) {

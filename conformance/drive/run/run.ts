@@ -32,7 +32,7 @@ import { type Positions, positionsIn } from "../testbed/strace.ts";
 import { Answers } from "./answers.ts";
 import { type CpuShare, WHOLE_CPU } from "./concurrent_runs.ts";
 import { brokenShapeText, miscountText, UNUSED_BUCKET, unusedDisksText } from "./sanity_checks.ts";
-import type { Sightings } from "./during.ts";
+import type { InterceptedCalls } from "./during.ts";
 import { Journal } from "./journal.ts";
 import { LogPositions } from "./log_positions.ts";
 import { ResetError } from "./starts.ts";
@@ -95,7 +95,7 @@ export class Run {
   /** The steps that did not happen. */
   misses: readonly MissedStep[] = [];
   /** The system calls and requests intercepted during the run. */
-  sightings: Sightings = { trials: [] };
+  interceptedCalls: InterceptedCalls = { trials: [] };
   /** How many transactions with a write were acknowledged. */
   commits = 0;
   /** How much longer than its `seconds` the plan was followed, because the store is slow at takeovers. */
@@ -199,7 +199,7 @@ export class Run {
       doubt: this.commits === 0
         ? "nothing was committed"
         : this.doubt ?? (isSilent ? "the store's `events` have triggered no invariant" : undefined),
-      hasActedInside: this.sightings.trials.some(({ hasHappened }) => hasHappened),
+      hasActedInside: this.interceptedCalls.trials.some(({ hasHappened }) => hasHappened),
       hasNewWriter: this.exercised.includes("failover"),
       whyNotHeld: (rule) => {
         const open = this.values!.invariants.find(({ id, verdict }) =>
@@ -246,7 +246,7 @@ export class Run {
     };
     this.answers = session.clients.answers;
     this.misses = operator.misses;
-    this.sightings = operator.sightings;
+    this.interceptedCalls = operator.interceptedCalls;
     await operator.begin();
     const taken = yield* this.#takeSteps();
     this.#hasLostWriter = session.hasStalled &&

@@ -13,7 +13,7 @@ import type { Sending, Volumes } from "./volumes.ts";
 import { isOnVolume, type Step } from "../schedule/step.ts";
 
 /** The parts of the operator that make requests. */
-export interface Hands {
+export interface RequestSenders {
   readonly session: OperatorSession;
   readonly nodes: Nodes;
   readonly volumes: Volumes;
@@ -28,26 +28,26 @@ export class SingleAttempts {
   /** True once the store has given no answer for its whole time to recover. */
   hasHung = false;
 
-  constructor(readonly hands: Hands, readonly drawWrite: () => ListOperation) {}
+  constructor(readonly senders: RequestSenders, readonly drawWrite: () => ListOperation) {}
 
   /** Makes one attempt. A restart includes reads, because a store may recover only at its first request. */
   async perform(
     operation: Step,
     { overlaps, ...where }: Sending,
   ): Promise<Miss | undefined> {
-    const { volumes } = this.hands;
+    const { volumes } = this.senders;
     if (operation.do === "read") return await this.#readAll(where);
     if (operation.do === "commit") return await this.#transact([this.drawWrite()], where);
     if (isOnVolume(operation)) {
       return await volumes.performOnce(operation, { ...where, ...overlaps && { overlaps } });
     }
-    if (operation.do !== "heal") return await this.hands.perform(operation);
+    if (operation.do !== "heal") return await this.senders.perform(operation);
     return await this.restart(operation.on!) ?? await this.#readAll(where);
   }
 
   /** Asks once for the return of some nodes. */
   async restart(set: NodeSet): Promise<Miss | undefined> {
-    const { session, nodes } = this.hands;
+    const { session, nodes } = this.senders;
     const named = await nodes.selectToHeal(set);
     return await nodes.tryToHeal(named.filter((node) => session.health.faulty.has(node)));
   }
@@ -57,7 +57,7 @@ export class SingleAttempts {
     operation: Step,
     where: OnConnection,
   ): Promise<Miss | undefined> {
-    const { session } = this.hands;
+    const { session } = this.senders;
     const { answers } = session.clients;
     const miss = await this.perform(operation, where);
     if (miss === undefined || !answers.isSilent) return miss;
@@ -72,7 +72,7 @@ export class SingleAttempts {
 
   /** Reads every key of the first volume, until a read fails. */
   async #readAll(where: OnConnection): Promise<Miss | undefined> {
-    for (const operations of this.hands.session.clients.workload.readsOfAll(FIRST_VOLUME)) {
+    for (const operations of this.senders.session.clients.workload.readsOfAll(FIRST_VOLUME)) {
       const miss = await this.#transact(operations, where);
       if (miss !== undefined) return miss;
     }
@@ -80,7 +80,7 @@ export class SingleAttempts {
   }
 
   async #transact(operations: readonly ListOperation[], where: OnConnection) {
-    const { session, session: { clients } } = this.hands;
+    const { session, session: { clients } } = this.senders;
     if (!clients.volumes.includes(FIRST_VOLUME)) return impossible(`there is no ${FIRST_VOLUME}`);
     let isOk: boolean | undefined;
     clients.run({ volume: FIRST_VOLUME, operations, ...where }, (end) => isOk = end !== undefined);

@@ -46,7 +46,7 @@ export function timedStepsOf(run: Run, rule: string): TimedStep[] {
 
 /** The parts of a failure that depend on when a rule was violated. */
 export function momentOf(run: Run, rule: string): Moment {
-  const { takenSteps, sightings: { trials } } = run;
+  const { takenSteps, interceptedCalls: { trials } } = run;
   const before = stepsBeforeViolation(run, rule);
   // After several trials, any of their calls may be the cause.
   const hit = duringsIn(before).length === 1 ? trials[0]?.hit : undefined;

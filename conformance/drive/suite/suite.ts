@@ -19,7 +19,11 @@ import type { Plan, WorkloadSettings } from "../schedule/plan.ts";
 import type { Scenario } from "../scenarios/scenario.ts";
 import { assertListed, varied } from "../schedule/variants.ts";
 import type { FileSystem } from "../testbed/disk.ts";
-import { Examination, type ExaminationOptions, type Team } from "./examination.ts";
+import {
+  ScenarioRunner,
+  type ScenarioRunnerOptions,
+  type SharedSuiteState,
+} from "./scenario_runner.ts";
 import { testbedCommand } from "./launch.ts";
 import type { ScenarioResult } from "./result.ts";
 import { STEPS } from "../steps/mod.ts";
@@ -28,7 +32,7 @@ import { STEPS } from "../steps/mod.ts";
 export const SHRINK_SECONDS = 100;
 
 /** How scenarios are run. */
-export interface SuiteOptions extends RunnerOptions, ExaminationOptions {
+export interface SuiteOptions extends RunnerOptions, ScenarioRunnerOptions {
   /** The time after which the suite ends. Until then it repeats with new seeds. Unit: seconds. */
   readonly seconds?: number | undefined;
   /** The settings that replace those of each scenario's workload. */
@@ -59,9 +63,9 @@ export class Suite implements AsyncDisposable {
   readonly store: Store;
   readonly #runner: Runner;
   readonly #options: SuiteOptions;
-  readonly #team: Team;
+  readonly #suiteState: SharedSuiteState;
 
-  private constructor(runner: Runner, options: SuiteOptions, team: Team) {
+  private constructor(runner: Runner, options: SuiteOptions, suiteState: SharedSuiteState) {
     const { skip = [], damageFiles, expected = [] } = options;
     const chosen = STEPS.withoutGroups(runner.connection.store, skip, "left out by --skip");
     const off = damageFiles ? [] : ["damaged-files"];
@@ -69,7 +73,7 @@ export class Suite implements AsyncDisposable {
     this.store = { ...store, knownFailures: [...expected, ...store.knownFailures] };
     this.#runner = runner;
     this.#options = options;
-    this.#team = team;
+    this.#suiteState = suiteState;
   }
 
   /** @throws {AdapterError} If the adapter does not start, or its hello is wrong. */
@@ -78,7 +82,7 @@ export class Suite implements AsyncDisposable {
     const target = isSource
       ? await testbedCommand(subject as StoreSource, options.fileSystem)
       : subject as Target;
-    const team = {
+    const suiteState = {
       table: STEPS,
       // Only the testbed has the permission to measure the load.
       concurrentRuns: new ConcurrentRuns(undefined, isSource ? () => new IdlePeriods() : undefined),
@@ -89,7 +93,7 @@ export class Suite implements AsyncDisposable {
       causes: [],
       isOnTestbed: isSource,
     };
-    const suite = new Suite(await Runner.open(team, options), options, team);
+    const suite = new Suite(await Runner.open(suiteState, options), options, suiteState);
     const mistake = mistakeInKnownFailures(suite.store.knownFailures, suite.store);
     if (mistake === undefined && !suite.#runner.connection.can("start")) return suite;
     await suite[Symbol.asyncDispose]();
@@ -101,17 +105,25 @@ export class Suite implements AsyncDisposable {
 
   /** Starts another instance of the adapter, which must be a program, to run concurrently. */
   async openAnother(): Promise<Suite> {
-    return new Suite(await Runner.open(this.#team, this.#options), this.#options, this.#team);
+    return new Suite(
+      await Runner.open(this.#suiteState, this.#options),
+      this.#options,
+      this.#suiteState,
+    );
   }
 
   /** Lets each scenario start up to `most` further instances, which `admit` lets in, for runs side by side. */
   allowSpareRunners(most: number, admit: SpareRunners["admit"]): void {
-    this.#team.spareRunners = { most, admit, open: () => Runner.open(this.#team, this.#options) };
+    this.#suiteState.spareRunners = {
+      most,
+      admit,
+      open: () => Runner.open(this.#suiteState, this.#options),
+    };
   }
 
   /** Has the suite put the store on a testbed, of which it can make any number? */
   get isOnTestbed(): boolean {
-    return this.#team.isOnTestbed;
+    return this.#suiteState.isOnTestbed;
   }
 
   /** The seed of the suite's first round. */
@@ -162,11 +174,11 @@ export class Suite implements AsyncDisposable {
     const setting = {
       runner: this.#runner,
       store,
-      team: this.#team,
+      suiteState: this.#suiteState,
       options: this.#options,
       onPartial,
     };
-    const result = await new Examination(scenario, setting).run(plans, later);
+    const result = await new ScenarioRunner(scenario, setting).run(plans, later);
     const failedStarts = this.#runner.failedStarts.splice(0);
     return { ...result, ...failedStarts.length > 0 && { failedStarts } };
   }

@@ -104,7 +104,7 @@ export class Tally {
     }
     if (verdict !== "passed" && verdict !== "violated") return;
     this.runs++;
-    for (const { hit } of run.sightings.trials) {
+    for (const { hit } of run.interceptedCalls.trials) {
       if (hit !== undefined && NOTED.includes(hit.reaction)) this.#notedCalls.push(hit);
     }
     this.#hasUsedBucket ||= run.bucket?.hasWritten ?? false;

@@ -39,7 +39,7 @@ import { Tally } from "./tally.ts";
 import { blamedFor, type RunVerdict, whyNoControl } from "./verdict.ts";
 
 /** How each scenario is tested. */
-export interface ExaminationOptions extends Budget {
+export interface ScenarioRunnerOptions extends Budget {
   /** The time for shrinking a failure, in seconds. Absent: no shrinking. */
   readonly shrinkSeconds?: number | undefined;
   /** True to keep the last run of every scenario, and not only failures. */
@@ -55,7 +55,7 @@ export interface ExaminationOptions extends Budget {
 }
 
 /** The state that concurrent suites share. */
-export interface Team extends Group {
+export interface SharedSuiteState extends Group {
   /** The first failure of each cause. Only these are shrunk. */
   readonly causes: Failure[];
   readonly isOnTestbed: boolean;
@@ -67,14 +67,14 @@ export interface Team extends Group {
 export interface Setting {
   readonly runner: Runner;
   readonly store: Store;
-  readonly team: Team;
-  readonly options: ExaminationOptions;
+  readonly suiteState: SharedSuiteState;
+  readonly options: ScenarioRunnerOptions;
   /** Receives each provisional result, which counts if an error or an interrupt ends the scenario. */
   readonly onPartial?: ((result: ScenarioResult) => void) | undefined;
 }
 
-/** One scenario under test. */
-export class Examination {
+/** Runs one scenario, and collects its result. */
+export class ScenarioRunner {
   readonly #scenario: Scenario;
   readonly #setting: Setting;
   readonly #tally: Tally;
@@ -109,8 +109,8 @@ export class Examination {
    */
   async run(plans: readonly Plan[] | string, later: readonly Plan[]): Promise<ScenarioResult> {
     if (typeof plans === "string") return this.#tally.skipped(plans);
-    const { runner, team } = this.#setting;
-    const pool = new RunnerPool(runner, team.spareRunners);
+    const { runner, suiteState } = this.#setting;
+    const pool = new RunnerPool(runner, suiteState.spareRunners);
     try {
       return await this.#runAll(this.#testable(plans), later, pool);
     } catch (error) {
@@ -146,7 +146,7 @@ export class Examination {
     for (const run of this.#recorded) {
       if (result.verdict !== "passed") break;
       result = await withCrashStates(result, run, this.#crashOptions);
-      if (result.verdict === "failed") this.#setting.team.causes.push(result.failure!);
+      if (result.verdict === "failed") this.#setting.suiteState.causes.push(result.failure!);
     }
     return result;
   }
@@ -234,7 +234,7 @@ export class Examination {
     const shared = await this.#attempts.settle([{ ...trials[0]!, steps }], place);
     const { run, verdict } = shared;
     const outcomes = trials.map((_, i) => {
-      const { hasHappened = false, hit } = run.sightings.trials[i] ?? {};
+      const { hasHappened = false, hit } = run.interceptedCalls.trials[i] ?? {};
       return { hasHappened: hasHappened && counts(verdict), hasFailed: false, hit };
     });
     if (verdict.verdict !== "violated") {
@@ -257,7 +257,7 @@ export class Examination {
   }
 
   async #record({ run, verdict }: Attempt): Promise<TrialOutcome> {
-    const { watched, trials } = run.sightings;
+    const { watched, trials } = run.interceptedCalls;
     this.#tally.add(run, verdict);
     if (watched !== undefined && run.violated.length === 0) {
       this.#watched.push({ plan: run.plan, ...watched });
@@ -270,7 +270,7 @@ export class Examination {
 
   /** Finds the cause of a run's violations, and saves the failure. Returns true if it is unexpected. */
   async #explain(run: Run): Promise<boolean> {
-    const { store, team, options, onPartial } = this.#setting;
+    const { store, suiteState, options, onPartial } = this.#setting;
     const cause = await causeOf(run, store.knownFailures, this.#experiment);
     for (const known of cause.known) this.#tally.seen.add(known);
     if (cause.rerunOf !== undefined) this.#tally.undecided.add(cause.rerunOf);
@@ -280,7 +280,7 @@ export class Examination {
     if (rule === undefined) return false;
     // A server's error says little, because it often comes from a client that cannot connect.
     const error = store.batches && kindOf(rule) === "stall" && errorOfStall(cause.run);
-    if (error) team.lastingErrors.add(gistOf(error));
+    if (error) suiteState.lastingErrors.add(gistOf(error));
     const result = await this.#result();
     onPartial?.(result);
     options.onFailure?.(result);
@@ -318,7 +318,7 @@ export class Examination {
 
   /** Shrinks the first unexpected failure, unless another scenario has shown its cause. */
   async #shrink(pool: RunnerPool): Promise<void> {
-    const { team: { causes }, options } = this.#setting;
+    const { suiteState: { causes }, options } = this.#setting;
     const { shrinkSeconds: seconds, variant = {}, failFast, onShrinking } = options;
     if (!this.#failures.hasUnexpected) return;
     const { failure } = this.#failures.first!;
