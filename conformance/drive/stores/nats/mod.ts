@@ -21,7 +21,7 @@ const AFTER_FULL_DISK =
   "A follower whose disk was full for a moment goes on acknowledging messages, and then deletes " +
   "its Raft log. Until it has fetched that again, it can elect a leader without those messages.";
 
-/** `docs/real_bugs.md` lists this stall as seen, and not confirmed. */
+/** `docs/real_bugs.md` lists this stall as seen, but not confirmed. */
 const WITHOUT_LEADER =
   "After a server has had a full disk, two of three servers may elect no leader.";
 
