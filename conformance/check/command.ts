@@ -83,7 +83,7 @@ const options = {
   },
   merge: {
     type: "boolean",
-    summary: "Merges the traces, one for each node; the default if they look like one run",
+    summary: "Merges per-node traces into one (default if they appear to come from the same run)",
   },
   separate: { type: "boolean", summary: "Checks each trace on its own" },
   retain: {
@@ -96,7 +96,8 @@ const options = {
   html: {
     type: "string",
     value: "FILE",
-    summary: "Also writes the explorer with the traces inside, opened at the violation",
+    summary:
+      "Also writes an HTML explorer page that contains the traces and opens at the violation",
   },
   shrink: {
     type: "boolean",

@@ -149,7 +149,7 @@ export const SHARD_OPTIONS = {
   results: {
     type: "string",
     value: "DIR",
-    summary: "The folder for the report of --shard (default: shards)",
+    summary: "The directory for --shard reports (default: shards)",
   },
 } as const satisfies Options;
 

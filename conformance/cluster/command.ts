@@ -51,9 +51,9 @@ const options = {
   volume: {
     type: "string",
     value: "NAME",
-    summary: `The volume of a verb (default: ${FIRST_VOLUME})`,
+    summary: `The volume to act on (default: ${FIRST_VOLUME})`,
   },
-  at: { type: "string", value: "MARK|TIME", summary: "For clone: an earlier state to start from" },
+  at: { type: "string", value: "MARK|TIME", summary: "For clone: the earlier state to clone" },
   window: {
     type: "number",
     value: "SECONDS",
@@ -62,39 +62,40 @@ const options = {
   bucket: {
     type: "string",
     value: "BUCKET",
-    summary: "For start: a folder or s3://BUCKET/PREFIX for the backups (default: DIR/bucket)",
+    summary: "For start: a directory or s3://BUCKET/PREFIX for the backups (default: DIR/bucket)",
   },
   retention: {
     type: "string",
     value: "DURATION",
-    summary: "For start: how far back a restore can go, such as 90s, 2h or 7d (default: 1d)",
+    summary:
+      "For start: the retention period for point-in-time restore, such as 90s, 2h or 7d (default: 1d)",
   },
   from: { type: "string", value: "BUCKET", summary: "For restore: the bucket with the backups" },
   to: {
     type: "string",
     value: "TIME|SNAPSHOT|latest",
-    summary: "For restore: the state to reach, or the @N that a refusal names",
+    summary: "For restore: the target time or snapshot, or an @N suggested by a rejected restore",
   },
   "trace-size": {
     type: "number",
     value: "MB",
-    summary: `For start: the most that each process keeps of its trace (default: ${TRACE_SIZE})`,
+    summary: `For start: the maximum trace size per process (default: ${TRACE_SIZE})`,
   },
   port: {
     type: "number",
     value: "N",
     to: 65534,
-    summary: "For start: the writer endpoint's port; the reader's is the next",
+    summary: "For start: the port of the writer endpoint; the reader endpoint uses N+1",
   },
   host: {
     type: "string",
     value: "ADDRESS",
-    summary: "For start: where the endpoints listen (default: 127.0.0.1)",
+    summary: "For start: the address that the endpoints listen on (default: 127.0.0.1)",
   },
   mutant: {
     type: "string",
     value: "NAME",
-    summary: "For start: injects this bug, which may lose the data",
+    summary: "For start: injects this bug, which may lose data",
   },
   json: { type: "boolean", summary: "Prints the result as JSON" },
 } as const satisfies Options;
@@ -140,21 +141,20 @@ function onNodes(method: string, summary: string, done: string): Verb {
 const START = {
   takes: "",
   options: ["window", "bucket", "retention", "trace-size", "port", "host", "mutant"],
-  summary: "Starts a cluster in DIR, with the data that it had, until Ctrl-C",
+  summary: "Starts a cluster in DIR, keeping any existing data, and runs until Ctrl-C",
 } as const;
 
 const RESTORE = {
   takes: "",
   options: ["from", "to", "volume"],
-  summary:
-    "Makes a new cluster in DIR from a bucket alone: --from BUCKET --to TIME|SNAPSHOT|latest",
+  summary: "Restores a backup into a new cluster in DIR: --from BUCKET --to TIME|SNAPSHOT|latest",
 } as const;
 
 const VERBS: Readonly<Record<string, Verb>> = {
   status: {
     takes: "",
     options: ["volume"],
-    summary: "Shows the endpoints, and each node with its log points and its lag",
+    summary: "Shows the endpoints, and each node's log positions and lag",
     async run({ tell, values: { volume }, style }) {
       const all = await tell<LocalStatus>("status");
       const volumes = all.volumes.filter(({ name }) => volume === undefined || name === volume);
@@ -169,7 +169,7 @@ const VERBS: Readonly<Record<string, Verb>> = {
   failover: {
     takes: "",
     options: ["volume"],
-    summary: "Replaces the writer, by a replica if there is one",
+    summary: "Replaces the writer, promoting a replica if there is one",
     async run({ ask, volume }) {
       const writer = await ask<string>({ verb: "failOver", volume });
       return [{ writer }, `${writer} now writes ${volume}`];
@@ -178,7 +178,7 @@ const VERBS: Readonly<Record<string, Verb>> = {
   mark: {
     takes: "NAME",
     options: ["volume"],
-    summary: "Names the present state, for as long as it is in the window",
+    summary: "Names the current state. The mark expires with the backtrack window",
     async run({ ask, volume, words: [name] }) {
       const moments = await ask<Moment[]>({ verb: "marks", volume });
       const older = moments.find((one) => one.name === name);
@@ -190,7 +190,7 @@ const VERBS: Readonly<Record<string, Verb>> = {
   marks: {
     takes: "",
     options: ["volume"],
-    summary: "Lists the marks, and how far back the volume can go",
+    summary: "Lists the marks, and how far the volume can backtrack",
     async run({ ask, volume, style }) {
       const moments = await ask<Parameters<typeof markLines>[0]>({ verb: "marks", volume });
       return [moments, ...markLines(moments, style)];
@@ -199,7 +199,8 @@ const VERBS: Readonly<Record<string, Verb>> = {
   backtrack: {
     takes: "MARK|TIME",
     options: ["volume"],
-    summary: "Goes back, or forward again. TIME is an age (90s, 5m, 1h), 14:30:05, or ISO 8601",
+    summary:
+      "Rewinds the volume, or undoes a rewind. TIME is an age (90s, 5m, 1h), 14:30:05, or ISO 8601",
     async run({ ask, volume, words: [to] }) {
       const reached = await ask<Backtracked>({ verb: "backtrack", volume, to: targetWithNow(to!) });
       return [reached, ...backtrackLines(volume, reached)];
@@ -208,7 +209,7 @@ const VERBS: Readonly<Record<string, Verb>> = {
   clone: {
     takes: "NAME",
     options: ["volume", "at"],
-    summary: "Makes a volume that shares its source's pages, with endpoints of its own",
+    summary: "Creates a copy-on-write clone of the volume, with its own endpoints",
     async run({ ask, tell, volume, values: { at }, words: [name], style }) {
       await ask({
         verb: "clone",
@@ -223,7 +224,7 @@ const VERBS: Readonly<Record<string, Verb>> = {
   delete: {
     takes: "NAME",
     options: [],
-    summary: "Deletes a volume. Its clones stay",
+    summary: "Deletes a volume, but not its clones",
     async run({ ask, words: [volume] }) {
       await ask({ verb: "delete", volume: volume! });
       return [{ volume }, `${volume} is deleted`];
@@ -232,7 +233,7 @@ const VERBS: Readonly<Record<string, Verb>> = {
   snapshot: {
     takes: "NAME",
     options: ["volume"],
-    summary: "Names the present state in the bucket, where it outlives the retention",
+    summary: "Creates a named snapshot in the bucket, kept beyond the retention period",
     async run({ ask, tell, volume, words: [name] }) {
       if (name === LATEST) throw new UsageError(`${LATEST} is no name for a snapshot`);
       const snapshot = checkedName("snapshot", name!);
@@ -248,7 +249,7 @@ const VERBS: Readonly<Record<string, Verb>> = {
   "delete-snapshot": {
     takes: "NAME",
     options: ["volume"],
-    summary: "Lets the state of a snapshot expire like any other",
+    summary: "Deletes a snapshot. Its data then expires with the retention period",
     async run({ ask, volume, words: [snapshot] }) {
       await ask({ verb: "deleteSnapshot", volume, snapshot: snapshot! });
       return [{ snapshot }, `${snapshot} is deleted`];
@@ -257,7 +258,7 @@ const VERBS: Readonly<Record<string, Verb>> = {
   "add-replica": {
     takes: "",
     options: [],
-    summary: "Starts an instance, which is a replica of every volume",
+    summary: "Starts an instance that serves as a replica of every volume",
     async run({ tell }) {
       const instance = await tell<string>("addReplica");
       return [{ instance }, `${instance} is a replica`];
@@ -266,17 +267,17 @@ const VERBS: Readonly<Record<string, Verb>> = {
   "remove-replica": {
     takes: "[NODE]",
     options: [],
-    summary: "Stops an instance that writes no volume",
+    summary: "Stops an instance that is not the writer of any volume",
     async run({ tell, words: [name] }) {
       const instance = await tell<string>("removeReplica", name);
       return [{ instance }, `${instance} is removed`];
     },
   },
-  kill: onNodes("kill", "Kills nodes, which keep their disks", "killed"),
-  restart: onNodes("restart", "Starts nodes again", "restarted"),
+  kill: onNodes("kill", "Kills nodes, but keeps their disks", "killed"),
+  restart: onNodes("restart", "Restarts nodes", "restarted"),
   destroy: onNodes(
     "destroy",
-    "Erases the disks of nodes. They are replaced and repaired",
+    "Erases the disks of nodes. The cluster then replaces and repairs them",
     "destroyed, and started empty; segments are repaired from the other copies",
   ),
   stop: {

@@ -41,8 +41,8 @@ import { print } from "../../traces/mod.ts";
 import { redoubt } from "../cli/installation.ts";
 
 const options = {
-  ledger: { type: "string", value: "FILE", summary: "Records the verdicts of all claims" },
-  json: { type: "boolean", summary: "Prints one JSON document" },
+  ledger: { type: "string", value: "FILE", summary: "Writes the verdicts of all claims to FILE" },
+  json: { type: "boolean", summary: "Prints the report as JSON" },
 } as const satisfies Options;
 
 /** The command `claims`. */

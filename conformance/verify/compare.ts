@@ -19,7 +19,7 @@ import { shipped } from "../cli/installation.ts";
 
 const options = {
   out: { type: "string", value: "FILE", summary: "Also writes the figures as an SVG chart" },
-  json: { type: "boolean", summary: "Prints one JSON document" },
+  json: { type: "boolean", summary: "Prints the report as JSON" },
 } as const satisfies Options;
 
 /** The command `compare`. */

@@ -28,8 +28,8 @@ import { allInvariants, type Mutant } from "../../spec/mod.ts";
 import { withProgress } from "./search/progress.ts";
 
 const options = {
-  ledger: { type: "string", value: "FILE", summary: "Records the counterexample lengths" },
-  json: { type: "boolean", summary: "Prints one JSON document" },
+  ledger: { type: "string", value: "FILE", summary: "Writes the counterexample lengths to FILE" },
+  json: { type: "boolean", summary: "Prints the report as JSON" },
   ...SHARD_OPTIONS,
 } as const satisfies Options;
 

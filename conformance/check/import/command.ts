@@ -30,7 +30,8 @@ const options = {
   out: {
     type: "string",
     value: "FILE",
-    summary: "Writes the trace to FILE, compressed if the name ends in .gz. Replaces only a file " +
+    summary:
+      "Writes the trace to FILE, compressed if the name ends in .gz. Overwrites only a file " +
       "that import wrote. Default: standard output",
   },
   text: {

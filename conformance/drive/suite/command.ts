@@ -61,7 +61,7 @@ const options = {
     type: "string",
     value: "DURATION",
     summary:
-      "Runs for this long (90s, 10m, 2h): the drawn scenarios take turns with new seeds, beside as many others as fit. Limits a replay (default: 5m for a saved failure)",
+      "Runs for this long (90s, 10m, 2h). Randomized scenarios repeat with new seeds, and the others run as time allows. Also limits a replay (default: 5m for a saved failure)",
   },
   only: {
     type: "list",
@@ -71,36 +71,43 @@ const options = {
         TOPICS.join(", ")
       }, named or random`,
   },
-  skip: { type: "list", value: "NAME,...", summary: "Skips these; takes the names of --only" },
+  skip: {
+    type: "list",
+    value: "NAME,...",
+    summary: "Skips these scenarios; accepts the same names as --only",
+  },
   runs: {
     type: "number",
     value: "N",
     to: 1_000_000,
     summary:
-      "The number of runs of each drawn scenario or of a replay (default: depends on the store)",
+      "The number of runs of each randomized scenario or of a replay (default: depends on the store)",
   },
   shrink: {
     type: "number",
     value: "SECONDS",
     from: 0,
     summary:
-      `The time for shrinking a failure and measuring its rate (default: ${SHRINK_SECONDS}; none for a replay or a soak)`,
+      `The time limit for shrinking a failure and measuring how often it recurs (default: ${SHRINK_SECONDS}; none for a replay or a soak)`,
   },
   states: {
     type: "number",
     value: "N",
     to: 1_000_000,
-    summary: "The limit on a scenario's crash states or a sweep's trials (default: 6 to 300)",
+    summary:
+      "The maximum number of crash states or fault injection trials per scenario (default: 6 to 300)",
   },
   "allow-unknown": {
     type: "boolean",
-    summary: "Exits with 0 even if a scenario is unknown, or this machine cannot inject a fault",
+    summary:
+      "Exits with 0 even if a scenario is inconclusive, or this machine cannot inject a fault",
   },
   seed: { type: "number", value: "N", from: 0, summary: "The random seed (default: 1)" },
   soak: {
     type: "string",
     value: "DURATION",
-    summary: "Replaces the scenarios by one long run with full load and faults (90s, 10m, 2h)",
+    summary:
+      "Runs one long test under full load with faults, instead of the scenarios (90s, 10m, 2h)",
   },
   keys: {
     type: "number",
@@ -123,7 +130,7 @@ const options = {
   variant: {
     type: "list",
     value: "NAME=VALUE,...",
-    summary: "Fixes the values of the store's variants (default: they vary between runs)",
+    summary: "Pins the store's variants to these values (default: they vary between runs)",
   },
   mutant: {
     type: "string",
@@ -136,20 +143,27 @@ const options = {
     summary: "For a real store: uses this unsafe setting",
   },
   disk: { type: "string", value: "ext4|xfs", summary: "The testbed's file system (default: ext4)" },
-  "damage-files": { type: "boolean", summary: "Also damages files on nodes that may be wiped" },
+  "damage-files": {
+    type: "boolean",
+    summary: "Also corrupts files on nodes whose disks the store can afford to lose",
+  },
   jobs: {
     type: "number",
     value: "N",
     to: 256,
-    summary: "Runs N scenarios at once (default: on the testbed as many as fit, otherwise 1)",
+    summary:
+      "Runs N scenarios at once (default: as many as fit if the store uses the testbed, otherwise 1)",
   },
-  "values-only": { type: "boolean", summary: "Ignores the store's protocol events" },
+  "values-only": {
+    type: "boolean",
+    summary: "Checks only the client history, and ignores the store's protocol events",
+  },
   "fail-fast": { type: "boolean", summary: "Stops after the first unexpected failure" },
   replay: {
     type: "string",
     value: "DIR",
     summary:
-      "Runs a saved schedule again: a saved failure until it fails, or would have failed with a probability of 99%",
+      "Runs a saved schedule again. A saved failure is repeated until it recurs, or until it would have recurred with 99% probability",
     besides: [
       "variant",
       "runs",
@@ -171,21 +185,29 @@ const options = {
       "junit",
     ],
   },
-  out: { type: "string", value: "DIR", summary: "Where runs are saved (default: counterexamples)" },
+  out: {
+    type: "string",
+    value: "DIR",
+    summary: "The directory for saved runs (default: counterexamples)",
+  },
   keep: { type: "boolean", summary: "Also saves runs that pass, each with its history for Jepsen" },
-  verbose: { type: "boolean", summary: "Also says what was skipped and why, as --only does" },
+  verbose: { type: "boolean", summary: "Also reports what was skipped and why, as --only does" },
   json: { type: "boolean", summary: "Prints the report as JSON" },
   junit: { type: "string", value: "FILE", summary: "Also writes the report as JUnit XML" },
   list: {
     type: "boolean",
-    summary: "Lists the scenarios; with a store, those that apply to it, and their schedules",
+    summary:
+      "Lists the scenarios. Given a store, lists the applicable scenarios and their schedules",
     besides: [
       ..."only skip quick time fail-fast verbose json seed runs variant".split(" "),
       ..."mutant misconfig disk damage-files".split(" "),
     ],
   },
   ...SHARD_OPTIONS,
-  campaign: { type: "boolean", summary: "Gives each shard all scenarios and a seed of its own" },
+  campaign: {
+    type: "boolean",
+    summary: "Runs all scenarios on every shard, with a different seed per shard",
+  },
 } as const satisfies Options;
 
 const names: NamedArguments = {

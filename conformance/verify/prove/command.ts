@@ -33,7 +33,7 @@ const options = {
     type: "string",
     value: "RULE",
     summary:
-      "Drops one rule, and shows a run that then breaks the invariant and a theorem; exit code 1",
+      "Omits one rule, shows a run that then violates the invariant and a theorem, and exits with 1",
     besides: ["json", "seconds"],
   },
   out: {
@@ -49,7 +49,7 @@ const options = {
     to: 86_400,
     summary: "Gives up on an obligation after N seconds, with exit code 2; default 60",
   },
-  json: { type: "boolean", summary: "Prints one JSON document" },
+  json: { type: "boolean", summary: "Prints the report as JSON" },
 } as const satisfies Options;
 
 const DROPPABLE: readonly Statement[] = [QUORUMS_MEET, ...RULES];
