@@ -123,3 +123,14 @@ Deno.test("the example store code in docs/test_your_store.md matches the example
     assertStringIncludes(text, Deno.readTextFileSync(file));
   }
 });
+
+Deno.test("the designs in docs/check_a_design.md match the example files, of at most 25 lines", () => {
+  const { text } = pages.find(({ path }) => path === "docs/check_a_design.md")!;
+  for (const name of ["three_of_six", "flexible_quorums", "early_ack"]) {
+    const design = Deno.readTextFileSync(
+      new URL(`../docs/examples/designs/${name}.ts`, import.meta.url),
+    );
+    assertStringIncludes(text, design);
+    assert(design.split("\n").length <= 25);
+  }
+});

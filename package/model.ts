@@ -14,11 +14,11 @@ import {
 import type { Invariant } from "../spec/mod.ts";
 import * as spec from "../spec/verification.ts";
 import type { TraceEvent } from "../traces/mod.ts";
-import { type DesignDefinition } from "../spec/designs/mod.ts";
 import { validDesign } from "../conformance/cli/design_file.ts";
 import { searchDesign } from "../conformance/verify/search/design.ts";
+import { type DesignDefinition } from "../spec/verification.ts";
 
-export { defineDesign, type DesignDefinition, type GuardArguments } from "../spec/designs/mod.ts";
+export { defineDesign, type DesignDefinition, type GuardArguments } from "../spec/verification.ts";
 
 /** Bounds within which the model can be explored exhaustively. */
 export interface Scope {

@@ -1,5 +1,5 @@
 /**
- * Model checking of the invariants: scopes, mutants, witnesses and searches. Separate from
+ * Model checking of the invariants: scopes, designs, mutants, witnesses and searches. Separate from
  * `mod.ts`, so that checking a trace loads no machines.
  *
  * @module
@@ -12,6 +12,9 @@ export {
   mutants,
   mutantsOfFiveMechanisms,
 } from "./mutants/catalogue.ts";
+export * from "./designs/definition.ts";
+export { type Design, keptBy } from "./designs/design.ts";
+export * from "./designs/mechanisms.ts";
 export { simulatedMutants } from "./mutants/simulated.ts";
 export { allInvariants as checkableInvariants } from "./invariants/catalogue.ts";
 export { headerOf } from "./refinement/observable_system.ts";

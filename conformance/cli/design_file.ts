@@ -4,12 +4,12 @@
  * @module
  */
 import { AZS, protocolMachines, sizeOf } from "../../model/mod.ts";
-import { type DefinedDesign, type DesignDefinition, designOf } from "../../spec/designs/mod.ts";
 import { allInvariants } from "../../spec/mod.ts";
 import { namedIn, selectInvariants } from "../check/selection.ts";
 import { importFile } from "../check/user_module.ts";
 import { nameList, suggestion, unknownName, UsageError } from "./command.ts";
 import { allMutants } from "./model_names.ts";
+import { type DefinedDesign, type DesignDefinition, designOf } from "../../spec/verification.ts";
 
 /** A design, with the path of its file as the command line gives it. */
 export interface DesignFile extends DefinedDesign {

@@ -5,7 +5,7 @@
  */
 import { encodeTrail } from "../../checker/mod.ts";
 import { invariantsFor } from "../../spec/mod.ts";
-import { systemOfScope, type Verification } from "../../spec/verification.ts";
+import { keptBy, systemOfScope, type Verification } from "../../spec/verification.ts";
 import {
   type CommandModule,
   EXIT,
@@ -31,7 +31,6 @@ import { mutantNamed, scopeNames, scopesNamed } from "../cli/model_names.ts";
 import { loadOwnInvariants, selectBuiltIn, watchInvariants } from "./search/own_invariants.ts";
 import { safetySearch } from "./search/safety.ts";
 import { searchScopes } from "./search/scope_search.ts";
-import { keptBy } from "../../spec/designs/mod.ts";
 import { designAmong, type DesignFile } from "../cli/design_file.ts";
 import { designConclusion, designHeading, designToJson, mechanismText } from "./report/design.ts";
 import { searchDesign } from "./search/design.ts";

@@ -1,13 +1,12 @@
 /**
- * `deno task docs`: regenerates the pages of `docs/reference/`, the charts and diagrams in other
- * pages, and the types of the adapter protocol, from the code that they describe.
+ * `deno task docs`: regenerates the pages of `docs/reference/`, the table of losses in the
+ * README, and the types of the adapter protocol, from the code that they describe.
  *
  * @module
  */
 import { basename } from "node:path";
-import { decodeTrail } from "../../checker/mod.ts";
 import { storageScopes } from "../../model/mod.ts";
-import { allInvariants, invariantsFor } from "../../spec/mod.ts";
+import { allInvariants } from "../../spec/mod.ts";
 import {
   counterexampleLengths,
   largeScopes,
@@ -41,10 +40,7 @@ import { type Chart, chartOf } from "../../conformance/explorer/chart/chart.ts";
 import { commands } from "../../conformance/cli.ts";
 import { commandHelp, overviewHelp } from "../../conformance/cli/command.ts";
 import { modelMachines } from "../../conformance/explorer/chart/command.ts";
-import { mutantNamed } from "../../conformance/cli/model_names.ts";
-import { playPath } from "../../conformance/verify/search/counterexamples.ts";
 import { comparisonSvg, tablesOf } from "../../conformance/explorer/chart/comparison.ts";
-import { exportText } from "../../conformance/verify/report/export_formats.ts";
 import { formatCount, styleFor } from "../../conformance/cli/terminal.ts";
 import type { Effect } from "../../spec/history/mod.ts";
 import { HOST_MUTANTS } from "../../conformance/cluster/mutants.ts";
@@ -60,9 +56,6 @@ import { stepsPage } from "./steps.ts";
 
 /** The root of the repository. */
 const root = new URL("../../", import.meta.url);
-
-/** The pages with diagrams in their text. */
-const PAGES_WITH_DIAGRAMS: readonly string[] = ["docs/read_a_counterexample.md"];
 
 /** The pages of `docs/reference/`, by file name. */
 const PAGES: Readonly<Record<string, () => string | Promise<string>>> = {
@@ -96,9 +89,6 @@ export async function currentPages(): Promise<ReadonlyMap<string, string>> {
     pages.set(`docs/reference/${name}`, `${(await page()).trim()}\n`);
   }
   pages.set("docs/reference/README.md", `${indexPage(pages)}\n`);
-  for (const path of PAGES_WITH_DIAGRAMS) {
-    pages.set(path, withCurrentDiagrams(await Deno.readTextFile(new URL(path, root))));
-  }
   pages.set("README.md", withCurrentHeadlines(await Deno.readTextFile(new URL("README.md", root))));
   return pages;
 }
@@ -405,20 +395,6 @@ function chartsPage(): string {
       "`--machine` to draw a machine that has the name of a mechanism.",
     ...machines,
   );
-}
-
-const DIAGRAM = /<!-- diagram (\S+) -->(?:(?!<!-- diagram )[^])*?<!-- \/diagram -->/g;
-
-/** Redraws each diagram that is marked with `<!-- diagram SCOPE/MUTANT/MOVE,... -->` in a page. */
-export function withCurrentDiagrams(text: string): string {
-  return text.replace(DIAGRAM, (_, trail: string) => {
-    const { system: scope, variant, path } = decodeTrail(trail);
-    const mutant = variant === undefined ? undefined : mutantNamed(variant);
-    const invariants = invariantsFor(systemOfScope(scope));
-    const { shown } = playPath({ scope, mutant, path, invariants });
-    const drawn = exportText("path.mmd", shown);
-    return `<!-- diagram ${trail} -->\n\n\`\`\`mermaid\n${drawn}\`\`\`\n\n<!-- /diagram -->`;
-  });
 }
 
 if (import.meta.main) {

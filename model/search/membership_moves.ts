@@ -26,7 +26,6 @@ import {
   type AzId,
   type Epoch,
   FIRST_EPOCH,
-  type Member,
   type SegmentId,
   type SegmentSet,
 } from "../protocol/terms.ts";

@@ -51,6 +51,7 @@ const FILES: Readonly<Record<string, string>> = {
   "commonjs/package.json": '{ "type": "commonjs" }',
   "commonjs/store.ts": Deno.readTextFileSync("docs/examples/log_file_store.ts"),
   "src/own.ts": Deno.readTextFileSync("docs/examples/own_invariants.ts"),
+  "src/design.ts": Deno.readTextFileSync("docs/examples/designs/early_ack.ts"),
   "test/own.mts": Deno.readTextFileSync("docs/examples/own_invariants.ts"),
   "test/types.mts": `
     import { print } from "@redoubt/redoubt/traces";
@@ -189,6 +190,12 @@ async function testCommand(t: Deno.TestContext, sh: Shell, redoubt: string): Pro
     const trace = `${INSTALLED}/traces/conforming/first_commit.trace`;
     const printed = await sh(`${redoubt} check ${trace} --invariants src/own.ts`);
     assertMatch(printed, /holds +commit-reaches-zone-c/);
+  });
+  await t.step(`\`${redoubt}\` checks a design from the user's project`, async () => {
+    const found = await sh(`${redoubt} verify src/design.ts ordered-commit --html design.html`, 1);
+    assertMatch(found, /ordered-commit +violated/);
+    await sh("grep -q isOnWriteQuorum design.html");
+    assertMatch(await sh(`${redoubt} simulate src/design.ts --swarm`, 1), /VIOLATED/);
   });
   await t.step(`\`${redoubt}\` handles a full disk, and a slow or closed output pipe`, async () => {
     const long = `${redoubt} check ${INSTALLED}/traces/violating --json`;

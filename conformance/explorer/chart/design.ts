@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { DefinedDesign } from "../../../spec/designs/mod.ts";
 import type { Chart, ChartState, ChartTransition } from "./chart.ts";
+import { type DefinedDesign } from "../../../spec/verification.ts";
 
 /**
  * Marks the guards and actions that a design replaces. The descriptions tell of Aurora's rules and

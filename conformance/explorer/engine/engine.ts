@@ -15,7 +15,13 @@ import {
   recordedClaims,
 } from "../../../spec/trial.ts";
 import { allInvariants, type Mutant } from "../../../spec/mod.ts";
-import { mutants, scopes, verify } from "../../../spec/verification.ts";
+import {
+  type Design,
+  MECHANISM_SCOPES,
+  mutants,
+  scopes,
+  verify,
+} from "../../../spec/verification.ts";
 import { mechanismCharts } from "../chart/mechanisms.ts";
 import type { Chart } from "../chart/mod.ts";
 import { comparisonSvg, figureText } from "../chart/comparison.ts";
@@ -35,7 +41,6 @@ import { termsOf } from "./conditions.ts";
 import { historyOverview, isHistory } from "./history_overview.ts";
 import { ModelSubject, type SubjectSearch } from "./model_subject.ts";
 import { OpenTrace, runsAmong } from "./open_trace.ts";
-import { type Design, MECHANISM_SCOPES } from "../../../spec/designs/mod.ts";
 
 /** A system, or a mutant of one. */
 export type SystemVariant = Omit<Trail, "path">;

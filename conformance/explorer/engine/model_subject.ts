@@ -23,7 +23,9 @@ import {
   type ObservableSystem,
 } from "../../../spec/mod.ts";
 import {
+  type Design,
   headerOf,
+  keptBy,
   modelProperties,
   OBSERVER,
   scopes,
@@ -39,7 +41,6 @@ import { actorFrameOf, fieldsOf, lampOf } from "./actor_frame.ts";
 import { ActorStage, type Cast } from "./actor_stage.ts";
 import { exampleOf, type Term } from "./conditions.ts";
 import { changeIn, changesBy, sentenceOf, wordsOf } from "./words.ts";
-import { type Design, keptBy } from "../../../spec/designs/mod.ts";
 
 /** An incremental search whose partial results can be inspected. */
 export interface SubjectSearch extends Pick<Search, "pathTo" | "neighbours"> {

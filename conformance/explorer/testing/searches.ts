@@ -6,6 +6,7 @@
 import { assert, assertEquals } from "@std/assert";
 import type { Page } from "playwright-core";
 import { verify } from "../../../spec/verification.ts";
+import { runCli } from "../../cli/testing/commands.ts";
 import { addressIn, button, click, sees, type Tests, textIn, visit } from "./chromium.ts";
 import { VIEWS } from "./views.ts";
 
@@ -22,6 +23,22 @@ async function find(page: Page, condition: string): Promise<void> {
 }
 
 export const SEARCHES: Tests = {
+  async "the explorer steps through the counterexample of a user's design"(_, { folderOf, open }) {
+    const folder = folderOf({ "page.html": "" });
+    for (const name of ["three_of_six", "early_ack"]) {
+      const design = `docs/examples/designs/${name}.ts`;
+      const files = ["--html", `${folder}/page.html`, "--out", `${folder}/path.trace`];
+      await runCli("verify", design, "quorum-write", "ordered-commit", ...files);
+      await using page = await open("", {}, `${folder}/page.html`);
+      const lost = page.locator(".lamp.violated summary", { hasText: "survives-az-plus-one" });
+      await lost.waitFor();
+      await click(page, "Back");
+      await click(page, "Invariants");
+      assertEquals(await lost.count(), 0);
+      await click(page, "Next");
+      await lost.waitFor();
+    }
+  },
   async "the explorer's state search pauses, resumes, and counts the same states as `verify`"(
     page,
   ) {

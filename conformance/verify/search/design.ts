@@ -5,15 +5,15 @@
  */
 import { type Counterexample, explore, type Progress } from "../../../checker/mod.ts";
 import { sizeOf } from "../../../model/mod.ts";
+import { type Invariant, invariants as allOfStorage } from "../../../spec/mod.ts";
+import { tieOfScope } from "../../../spec/proof/mod.ts";
 import {
   type DefinedDesign,
   keptBy,
   MECHANISM_SCOPES,
+  scopes as allScopes,
   type ScopeSet,
-} from "../../../spec/designs/mod.ts";
-import { type Invariant, invariants as allOfStorage } from "../../../spec/mod.ts";
-import { tieOfScope } from "../../../spec/proof/mod.ts";
-import { scopes as allScopes } from "../../../spec/verification.ts";
+} from "../../../spec/verification.ts";
 import { unknownName, UsageError } from "../../cli/command.ts";
 import { blamingDesign } from "../../cli/design_file.ts";
 import { formatCount } from "../../cli/terminal.ts";

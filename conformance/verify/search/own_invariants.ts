@@ -11,6 +11,7 @@ import {
   Unknown,
 } from "../../../spec/mod.ts";
 import {
+  type Design,
   findDisagreement,
   stateQuestionsOnly,
   systemOfScope,
@@ -25,7 +26,6 @@ import { loadInvariants } from "../../check/invariant_file.ts";
 import { guarded, mapChecks, selectInvariants } from "../../check/selection.ts";
 import { UsageError } from "../../cli/command.ts";
 import type { OwnInvariants, Undecided } from "../report/own_invariants.ts";
-import { type Design } from "../../../spec/designs/mod.ts";
 
 /**
  * Loads the invariants of these files, adds those of a design, and keeps the ones that `only` names.
