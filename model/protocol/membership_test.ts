@@ -8,7 +8,6 @@ import type { RecoveryAnswer, SegmentReport } from "./segment_state.ts";
 import { placementFor } from "../hosting/nodes.ts";
 import type { SegmentSet } from "./terms.ts";
 import { play } from "../search/testing/machines.ts";
-import { EIGHT_SEGMENTS } from "../search/testing/small_volumes.ts";
 import { segmentSet } from "./configuration.ts";
 import { isCaughtUp, isMadeUp, NOTHING_REQUIRED, withReport } from "./handover.ts";
 import { membership } from "./membership.ts";
@@ -246,7 +245,11 @@ describe("a recovery that learns of a membership change continues safely with th
   const groups = {
     p1: groupOf(layoutOf(threeCopies, 0)),
   };
-  const machine = recovery({ groups, lal: 1n, placement: EIGHT_SEGMENTS });
+  const machine = recovery({
+    groups,
+    lal: 1n,
+    placement: placementFor({ groups: { p1: threeCopies } }),
+  });
   const after = {
     membership: 2,
     configuration: {

@@ -1,6 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { groupFor, segmentSet, withReplacement } from "./configuration.ts";
+import { sixCopies } from "./layout.ts";
 import type { Member } from "./terms.ts";
 import { disjointPairs, minimalSets } from "../search/testing/quorum_sets.ts";
 import { runs } from "../search/testing/samples.ts";
@@ -26,7 +27,9 @@ const seven = membersDrawn("AB CD EF G");
 const eight = membersDrawn("AB CD EF G H");
 const fReplaced = withReplacement([segmentSet("ABCDEF")], { suspect: "F", newcomer: "G" });
 const eReplacedToo = withReplacement(fReplaced, { suspect: "E", newcomer: "H" });
-const placement = Object.fromEntries(eight.map((member) => [member.segment, member]));
+const placement = Object.fromEntries(
+  eight.map((member) => [member.segment, { ...member, shape: sixCopies }]),
+);
 const oneFault = groupFor({ memberships: fReplaced, writes: "every" }, placement);
 const twoFaults = groupFor({ memberships: eReplacedToo, writes: "every" }, placement);
 

@@ -244,6 +244,7 @@ const ofTheBacklog: readonly BackupMutant[] = [
             : { pg, upto, chunk: { first: request.first }, spans: [{ first: 1n, last: upto }] };
           return { type: "part", part, address: senderOf(request) };
         }),
+        also: { rule: "recovery.lacksLastMark", replacement: () => false },
       },
     },
   },

@@ -166,6 +166,7 @@ describe("durability", () => {
       const { storage, a, b } = await start();
       storage.hold();
       const insert = run(a, "insert into t (k) values (1)");
+      await untilWrites(storage, 2);
       assert(await isPending(run(b, sql)));
       storage.release();
       await insert;
