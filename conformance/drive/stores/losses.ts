@@ -347,7 +347,7 @@ export const LOSSES: readonly Loss[] = [
     system: "Galera",
     version: "for MariaDB 10.11.19",
     title: "the other nodes apply a statement that has failed",
-    headline: "the undo of a failed statement, on the other nodes",
+    headline: "a rollback: other nodes apply a failed statement",
     settings: "atomic statements and equal nodes, without a binary log, which is the default",
     breaks: "promise",
     cause: "A large statement fails inside a transaction, which is then committed. Only its own " +
@@ -735,7 +735,7 @@ export const LOSSES: readonly Loss[] = [
     system: "MinIO",
     version: "2025-01-20",
     title: "a write that is rejected or abandoned destroys the old object",
-    headline: "an object, by a write that is rejected",
+    headline: "an existing object, when an overwrite is rejected",
     error: FAILED_SYNC,
     settings: "strict read-after-write consistency, on six drives with XFS",
     breaks: "promise",
@@ -942,7 +942,7 @@ export const LOSSES: readonly Loss[] = [
     system: "PostgreSQL",
     version: "15.18",
     title: "after a failover, commits are acknowledged that no standby has",
-    headline: "the standby's copy of commits, after a failover",
+    headline: "synchronous replication, briefly after a failover",
     settings: "a synchronous commit waits for its standby",
     breaks: "promise",
     cause: "A standby that is ahead on the old timeline calls the new primary once. Its position " +
