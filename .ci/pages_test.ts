@@ -128,7 +128,7 @@ Deno.test("the designs in docs/check_a_design.md match the example files, of at 
   const { text } = pages.find(({ path }) => path === "docs/check_a_design.md")!;
   for (const name of ["three_of_six", "flexible_quorums", "early_ack"]) {
     const design = Deno.readTextFileSync(
-      new URL(`../docs/examples/designs/${name}.ts`, import.meta.url),
+      new URL(`../docs/examples/${name}.ts`, import.meta.url),
     );
     assertStringIncludes(text, design);
     assert(design.split("\n").length <= 25);

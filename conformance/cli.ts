@@ -6,6 +6,7 @@
  */
 import process from "node:process";
 import type { PrepareTracePage } from "./check/command.ts";
+import type { FindCounterexample } from "./explorer/command.ts";
 import {
   type CliCommand,
   commandHelp,
@@ -31,6 +32,10 @@ import {
 /** The explorer builds on `check`, so the page of `check --html` is passed to that command here. */
 const tracePage: PrepareTracePage = async (...args) =>
   (await import("./explorer/write.ts")).tracePage(...args);
+
+/** `verify` builds on the explorer, so its search of a design is passed to `explore` here. */
+const findCounterexample: FindCounterexample = async (...args) =>
+  (await import("./verify/search/design.ts")).counterexampleToExplore(...args);
 
 /** Every command, in the order of the help. */
 export const commands: readonly CliCommand[] = [
@@ -70,15 +75,15 @@ export const commands: readonly CliCommand[] = [
     name: "explore",
     group: "Explore",
     summary: "Steps through the model, a trace or a run of drive in a browser.",
-    usage: "[SCOPE|DESIGN.ts|FILE|RUN|CLAIM|claims|compare] [options]",
+    usage: "[SCOPE|FILE|RUN|CLAIM|claims|compare] [options] | DESIGN.ts [MECHANISM...] [options]",
     example: "explore --out redoubt.html",
-    load: async () => (await import("./explorer/command.ts")).exploreCommand,
+    load: async () => (await import("./explorer/command.ts")).exploreCommand(findCounterexample),
   },
   {
     name: "verify",
     group: "For designers",
     summary: "Checks every invariant in every state of small models (scopes).",
-    usage: "[SCOPE...] [options] | DESIGN.ts [MECHANISM...] [options]",
+    usage: "[SCOPE...] [options] | DESIGN.ts [MECHANISM|SCOPE...] [options]",
     example: "verify tiny",
     load: async () => (await import("./verify/command.ts")).verifyCommand,
   },

@@ -14,7 +14,7 @@ import {
 import type { Invariant } from "../spec/mod.ts";
 import * as spec from "../spec/verification.ts";
 import type { TraceEvent } from "../traces/mod.ts";
-import { validDesign } from "../conformance/cli/design_file.ts";
+import { validDesign } from "../conformance/check/design_file.ts";
 import { searchDesign } from "../conformance/verify/search/design.ts";
 import { type DesignDefinition } from "../spec/verification.ts";
 
@@ -108,7 +108,7 @@ export function verifyScope(scope: string, options: ScopeOptions = {}): ScopeRep
 
 /** How a design is checked. */
 export interface DesignOptions {
-  /** The mechanisms to check, such as `failover`. Default: all six. */
+  /** The mechanisms or scopes to check, such as `failover`. Default: all that suit the design. */
   readonly mechanisms?: readonly string[];
   /** The codes or names of the invariants to check. Default: all that the design keeps or adds. */
   readonly only?: readonly string[];
@@ -126,7 +126,7 @@ export interface DesignReport {
   >;
   /** The rules of the proof that the design was seen to break. Undefined if it covers none of the scopes. */
   readonly brokenAssumptions: readonly string[] | undefined;
-  /** The replaced rules that never ran, and the added invariants that were never triggered. */
+  /** The replaced rules that the scopes do not test, and the added invariants that were never triggered. */
   readonly unchecked: readonly string[];
   /** A shortest counterexample. One that breaks a promise of durability is preferred. */
   readonly violation?: ScopeReport["violation"];
@@ -141,7 +141,7 @@ export function verifyDesign(
   options: DesignOptions = {},
 ): DesignReport {
   const design = validDesign(definition);
-  const { violation, mechanisms, ...result } = searchDesign(design, options);
+  const { violation, mechanisms, isPartial: _, ...result } = searchDesign(design, options);
   const verdicts = mechanisms.map(({ mechanism, verdict }) => [mechanism, verdict]);
   const report = { ...result, mechanisms: Object.fromEntries(verdicts) };
   if (violation === undefined) return report;

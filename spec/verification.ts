@@ -14,7 +14,7 @@ export {
 } from "./mutants/catalogue.ts";
 export * from "./designs/definition.ts";
 export { type Design, keptBy } from "./designs/design.ts";
-export * from "./designs/mechanisms.ts";
+export * from "./search/design_scopes.ts";
 export { simulatedMutants } from "./mutants/simulated.ts";
 export { allInvariants as checkableInvariants } from "./invariants/catalogue.ts";
 export { headerOf } from "./refinement/observable_system.ts";

@@ -1,13 +1,13 @@
 import { assertEquals, assertMatch, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { assign } from "xstate";
-import earlyAck from "../../docs/examples/designs/early_ack.ts";
-import threeOfSix from "../../docs/examples/designs/three_of_six.ts";
+import earlyAck from "../../docs/examples/early_ack.ts";
+import threeOfSix from "../../docs/examples/three_of_six.ts";
 import { type DesignDefinition, verifyDesign } from "../../package/model.ts";
 import { conforms, defineInvariant } from "../../package/monitor.ts";
 import { inTempFolder, runCli } from "../../conformance/cli/testing/commands.ts";
 
-const EXAMPLES = "docs/examples/designs";
+const EXAMPLES = "docs/examples";
 
 /** Checks the quorum writes of a design with some fields. */
 const checked = (fields: object, mechanisms = ["quorum-write"]) =>
@@ -17,7 +17,7 @@ describe("a wrong design is rejected with the name of its field", () => {
   for (
     const [fields, message] of [
       [{ name: "My Design" }, 'field "name": expected lower-case words'],
-      [{ name: "ack-at-three" }, "a name that no mutant has"],
+      [{ name: "ack-at-three" }, "a name that no built-in mutant has"],
       [{ wirte: 3 }, "there is no field wirte; did you mean write?"],
       [{ copies: 6 }, 'field "copies": expected the number of copies in each AZ'],
       [{ copies: [1, 1, 1] }, 'field "write": expected a number of copies from 1 to 3'],
@@ -26,6 +26,7 @@ describe("a wrong design is rejected with the name of its field", () => {
       [{ guards: { "writer.isAtOrBelowVDL": () => true } }, "did you mean writer.isAtOrBelowVdl?"],
       [{ guards: { isFenced: () => true } }, "did you mean recovery.isFenced?"],
       [{ guards: { "writer.tellClient": () => true } }, 'belongs in "actions"'],
+      [{ guards: { "recovery.isFenced": "recovery.isClean" } }, "a name without its machine"],
       [{ guards: { "recovery.isFenced": "isFenced" } }, "is not replaced"],
       [{ actions: { "writer.tellClient": () => {} } }, "XState's assign, emit or enqueueActions"],
       [{ givesUp: ["write-quorum-meet"] }, "did you mean write-quorums-meet?"],
@@ -48,6 +49,28 @@ describe("the verdict on a design says what was checked", () => {
     const shape = { copies: [1, 1, 1, 1, 1], write: 3, read: 3 };
     assertEquals(checked({ ...shape, survives: { azs: 0, nodes: 2 } }).verdict, "holds");
     assertEquals(checked({ ...shape, survives: { azs: 0, nodes: 3 } }).violation?.invariant, "D1b");
+  });
+
+  it("a read quorum must remain after the losses that a design states", () => {
+    const shape = { copies: [1, 1, 1, 1], write: 3, read: 3 };
+    for (const survives of [{ azs: 2, nodes: 0 }, { azs: 0, nodes: 2 }, { azs: 1, nodes: 1 }]) {
+      assertEquals(checked({ ...shape, survives }).violation?.invariant, "Q6");
+    }
+    assertEquals(checked({ copies: [1, 1], write: 2, read: 2 }).violation?.invariant, "Q6");
+  });
+
+  it("a rule is also checked in the scopes that catch its mutants", () => {
+    const actions = { "segment.dropOlderWrites": assign({}) };
+    assertEquals(checked({ actions }, ["other-scopes"]).verdict, "violated");
+  });
+
+  it("the simulator runs a design whose commits wait beyond the trimming of the log", async () => {
+    await inTempFolder(async (folder) => {
+      const design = '{ name: "idle", guards: { "writer.isAtOrBelowVdl": () => false } }';
+      await Deno.writeTextFile(`${folder}/idle.ts`, `export default ${design};`);
+      const options = ["--swarm", "--runs", "2", "--out", `${folder}/run.json`];
+      assertEquals((await runCli("simulate", `${folder}/idle.ts`, ...options)).code, 1);
+    });
   });
 
   it("an invariant is violated unless the design gives it up", () => {
@@ -77,7 +100,7 @@ describe("the verdict on a design says what was checked", () => {
 
   it("a replaced action runs in place of the original", () => {
     const actions = { "recovery.cutAtTarget": assign({}) };
-    assertEquals(checked({ actions }, ["backtrack-collected"]).verdict, "violated");
+    assertEquals(checked({ actions }, ["backtrack"]).verdict, "violated");
   });
 
   it("a design that never commits is incomplete", () => {
@@ -86,10 +109,11 @@ describe("the verdict on a design says what was checked", () => {
     assertEquals(mechanisms, { "quorum-write": "incomplete" });
   });
 
-  it("a rule that throws, or that makes a machine loop, is reported as the design's fault", () => {
+  it("a rule that throws, returns a promise, or that makes a machine loop, is reported as the design's fault", () => {
     const throwing = { "writer.isAtOrBelowVdl": ({ context }: never) => context["no"]["such"] };
     const looping = { "writer.acknowledgeCommit": assign({}) };
-    for (const fields of [{ guards: throwing }, { actions: looping }]) {
+    const waiting = { "writer.isAtOrBelowVdl": () => Promise.resolve(false) };
+    for (const fields of [{ guards: throwing }, { guards: waiting }, { actions: looping }]) {
       assertThrows(() => checked(fields), Error, "the machines fail once mine replaces writer.");
     }
   });

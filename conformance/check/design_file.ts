@@ -5,10 +5,10 @@
  */
 import { AZS, protocolMachines, sizeOf } from "../../model/mod.ts";
 import { allInvariants } from "../../spec/mod.ts";
-import { namedIn, selectInvariants } from "../check/selection.ts";
-import { importFile } from "../check/user_module.ts";
-import { nameList, suggestion, unknownName, UsageError } from "./command.ts";
-import { allMutants } from "./model_names.ts";
+import { namedIn, selectInvariants } from "./selection.ts";
+import { importFile } from "./user_module.ts";
+import { nameList, suggestion, unknownName, UsageError } from "../cli/command.ts";
+import { allMutants } from "../cli/model_names.ts";
 import { type DefinedDesign, type DesignDefinition, designOf } from "../../spec/verification.ts";
 
 /** A design, with the path of its file as the command line gives it. */
@@ -64,7 +64,7 @@ const FIELDS: Readonly<
   name(name) {
     const isPlain = typeof name === "string" && /^[a-z\d]+(-[a-z\d]+)*$/.test(name);
     expect(isPlain, 'lower-case words joined by hyphens, such as "flexible-quorums"');
-    expect(!allMutants.some((one) => one.name === name), "a name that no mutant has");
+    expect(!allMutants.some((one) => one.name === name), "a name that no built-in mutant has");
   },
   summary: (summary = "") => expect(typeof summary === "string", "a sentence"),
   copies(copies = [1]) {
@@ -127,6 +127,7 @@ function checkRules(rules: unknown, kind: "guards" | "actions"): void {
   for (const [rule, replacement] of Object.entries(rules as object)) {
     checkRuleName(rule, kind);
     if (typeof replacement === "string") {
+      expect(!replacement.includes("."), `a name without its machine in place of ${replacement}`);
       const other = `${rule.split(".")[0]}.${replacement}`;
       checkRuleName(other, kind);
       expect(

@@ -24,26 +24,37 @@ import { designPage, isRun, type PageContent, recordings, writePage } from "./wr
 import { tryOutput } from "../cli/files.ts";
 import { scopesNamed } from "../cli/model_names.ts";
 import process from "node:process";
-import { designAmong } from "../cli/design_file.ts";
-import { searchDesign } from "../verify/search/design.ts";
-import { withProgress } from "../verify/search/progress.ts";
+import { designAmong, type DesignFile } from "../check/design_file.ts";
 
 /** The options of `explore`. */
 const options = {
   out: { type: "string", value: "FILE", summary: "Writes the page to FILE instead of opening it" },
 } as const satisfies Options;
 
+/** Searches some mechanisms of a design, or all, and returns the counterexample to open at. */
+export type FindCounterexample = (
+  design: DesignFile,
+  mechanisms: readonly string[],
+  io: Io,
+) => Promise<Parameters<typeof designPage>[1]>;
+
 /** The command `explore`. */
-export const exploreCommand: CommandModule = { options, run };
+export function exploreCommand(find: FindCounterexample): CommandModule {
+  return { options, run: (args, io) => run(args, find, io) };
+}
 
 /** Writes the page. Throws a {@link UsageError} for wrong arguments. */
-async function run(args: string[], io: Io): Promise<ExitCode> {
-  const { values, positionals: [name, other] } = readArguments(args, options);
-  if (other !== undefined) {
+async function run(args: string[], find: FindCounterexample, io: Io): Promise<ExitCode> {
+  const { values, positionals } = readArguments(args, options);
+  const { design, others } = await designAmong(positionals);
+  const [name, other] = others;
+  if (!design && other !== undefined) {
     throw new UsageError(`one scope or file at a time, not ${name} and ${other}`);
   }
   if (values.out !== undefined) await tryOutput(values.out, "page of the explorer");
-  const content = await contentFor(name, io);
+  const content = design
+    ? designPage(design, await find(design, others, io))
+    : await contentFor(name, io);
   const path = values.out ?? join(await mkdtemp(join(tmpdir(), "redoubt-")), "explorer.html");
   await writePage(path, content, io);
   if (values.out === undefined) {
@@ -56,14 +67,6 @@ async function run(args: string[], io: Io): Promise<ExitCode> {
 
 async function contentFor(name: string | undefined, io: Io): Promise<PageContent> {
   if (name === undefined) return {};
-  const { design } = await designAmong([name]);
-  if (design) {
-    const { violation } = searchDesign(design, {}, {
-      searching: (scope, search) => withProgress(scope, io, search),
-      onResult() {},
-    });
-    return designPage(design, violation);
-  }
   // Names of scopes and claims contain no dot and no slash.
   if (/[./\\]/.test(name) || isRun(name) || new ClusterFolder(name).hasCluster) {
     return await recordings([name], io);

@@ -21,7 +21,7 @@ import { type Io, shellQuoted } from "../cli/terminal.ts";
 import { addressOf } from "./address.ts";
 import type { Opening, TextFile } from "./frame.ts";
 import { explorerHtml, type Parts } from "./html.ts";
-import { type DesignFile } from "../cli/design_file.ts";
+import { type DesignFile } from "../check/design_file.ts";
 
 /** The content of a page in addition to the model and the examples. */
 export interface PageContent extends Partial<Omit<Opening, "design">> {

@@ -31,7 +31,7 @@ import { mutantNamed, scopeNames, scopesNamed } from "../cli/model_names.ts";
 import { loadOwnInvariants, selectBuiltIn, watchInvariants } from "./search/own_invariants.ts";
 import { safetySearch } from "./search/safety.ts";
 import { searchScopes } from "./search/scope_search.ts";
-import { designAmong, type DesignFile } from "../cli/design_file.ts";
+import { designAmong, type DesignFile } from "../check/design_file.ts";
 import { designConclusion, designHeading, designToJson, mechanismText } from "./report/design.ts";
 import { searchDesign } from "./search/design.ts";
 import { withProgress } from "./search/progress.ts";
@@ -53,7 +53,8 @@ const options = {
   "max-states": {
     type: "number",
     value: "N",
-    summary: "Stops each search after N states, with exit code 2",
+    summary:
+      "Stops each search after N states, with exit code 2. The default for a design is 300,000, or 20,000 with more than four copies",
   },
   all: {
     type: "boolean",

@@ -75,8 +75,10 @@ export const ORDERED_COMMIT_GUARDS = {
 export const orderedCommitGuards = (config: WriterConfig) => ({
   hasWaitingCommit: ({ context }: WriterStep) => context.commitQueue.length > 0,
   isOnWriteQuorum: ({ context, context: { log, pgcl, commitQueue: [oldest] } }: WriterStep) => {
-    const record = log.findLast(({ lsn }) => lsn === oldest!.scn)!;
-    return record.lsn <= pgcl[record.pg]! || hasQuorum(context, config, record);
+    const record = log.findLast(({ lsn }) => lsn === oldest!.scn);
+    // Only a durable record has left the log.
+    return record === undefined || record.lsn <= pgcl[record.pg]! ||
+      hasQuorum(context, config, record);
   },
   isAtOrBelowVdl: ({ context: { commitQueue: [oldest], vdl } }: WriterStep) => oldest!.scn <= vdl,
 });

@@ -154,12 +154,8 @@ function firstToMeet(bounds: Bounds, ruleOf: (shape: GroupShape) => QuorumRule):
   );
 }
 
-/** The segments that get records: a write quorum of each group, which a backtrack can also read. */
-const writtenSegments = (bounds: Bounds) =>
-  firstToMeet(bounds, ({ write, read }) => ({ and: [write, read] }));
-
-/** The segments that a restore fills: a write quorum of each group. */
-export const filledSegments = (bounds: Bounds): SegmentLocation[] =>
+/** The segments that get records: a write quorum of each group. */
+export const writtenSegments = (bounds: Bounds): SegmentLocation[] =>
   firstToMeet(bounds, ({ write }) => write);
 
 const commitsOf = ({ workload, recovery }: Bounds): TxnId[] =>
@@ -178,7 +174,7 @@ export function backupSystem(name: string, bounds: BackupBounds, machines: Backu
   const { segment, restore, ...others } = machines;
   const actors: Record<string, Machine> = { ...others, [CLONER]: restore };
   for (const location of segmentLocations(bounds)) actors[location.segment] = segment;
-  for (const location of filledSegments(bounds)) {
+  for (const location of writtenSegments(bounds)) {
     actors[restoredSegment(location.segment)] = segment;
   }
   const archiving = archiverMoves(bounds);
@@ -283,11 +279,11 @@ const crashes = ({ segment }: SegmentLocation): Move[] => [
   always(`${segment}.restarts`, give(segment, { type: "restart" })),
 ];
 
-/** The volume goes back from a mark, and the recovery reaches the segments that have the records. */
+/** The volume goes back from a mark, and the recovery reaches the segments that have the records, and a read quorum. */
 function backtracking(bounds: BackupBounds, target: Lsn): Move {
   const epoch = FIRST_EPOCH + 1;
   const asking = (request: (location: SegmentLocation) => Delivery) =>
-    writtenSegments(bounds).map(request);
+    firstToMeet(bounds, ({ write, read }) => ({ and: [write, read] })).map(request);
   const move = always(
     `volume.backtracks.to.${target}`,
     give(VOLUME, { type: "backtrack", target, seenEpoch: FIRST_EPOCH }, {
@@ -398,7 +394,7 @@ function restoring(bounds: BackupBounds, name: string, as: VolumeId, to: Restore
   const reading: Routes = { find: BUCKET, found: CLONER, get: BUCKET, got: CLONER };
   const repeated = (delivery: Delivery) =>
     Array.from({ length: 2 * commitsOf(bounds).length + 2 }, () => lossy(delivery));
-  const filling = filledSegments(bounds).flatMap((location) => {
+  const filling = writtenSegments(bounds).flatMap((location) => {
     const actor = restoredSegment(location.segment);
     const members = { [actor]: true, [CLONER]: true } as const;
     const routes: Routes = { digest: CLONER, ...reading, hydrate: actor, gossipRun: actor };

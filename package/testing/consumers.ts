@@ -51,7 +51,7 @@ const FILES: Readonly<Record<string, string>> = {
   "commonjs/package.json": '{ "type": "commonjs" }',
   "commonjs/store.ts": Deno.readTextFileSync("docs/examples/log_file_store.ts"),
   "src/own.ts": Deno.readTextFileSync("docs/examples/own_invariants.ts"),
-  "src/design.ts": Deno.readTextFileSync("docs/examples/designs/early_ack.ts"),
+  "src/design.ts": Deno.readTextFileSync("docs/examples/early_ack.ts"),
   "test/own.mts": Deno.readTextFileSync("docs/examples/own_invariants.ts"),
   "test/types.mts": `
     import { print } from "@redoubt/redoubt/traces";

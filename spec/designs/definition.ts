@@ -10,7 +10,7 @@ import type { Design, Rule } from "./design.ts";
 
 /** What a guard is given: the context of its machine, and the event. */
 export interface GuardArguments {
-  /** The state of the machine. `explore` shows its fields. */
+  /** The state of the machine, such as `WriterContext` in `model/protocol/writer_state.ts`. */
   // deno-lint-ignore no-explicit-any
   readonly context: any;
   /** The message or timer that the machine has received. */
@@ -32,6 +32,7 @@ export interface DesignDefinition {
   readonly read?: number;
   /**
    * The losses that an acknowledged commit must survive at once: whole AZs, and nodes besides.
+   * A read quorum must remain after them too.
    * Default: an AZ and one node for `[2, 2, 2]`, an AZ for fewer copies in three or more AZs, and
    * otherwise one node.
    */
@@ -75,7 +76,7 @@ export function designOf(definition: DesignDefinition): DefinedDesign {
         ran.add(rule);
         return true;
       };
-      return [rule, and([noting, guard as never])] as const;
+      return [rule, and([noting, strict(guard) as never])] as const;
     }),
     ...Object.entries(actions).map(([rule, action]) => {
       const noting = enqueueActions(({ enqueue }) => {
@@ -107,14 +108,30 @@ export function designOf(definition: DesignDefinition): DefinedDesign {
   };
 }
 
+/** Makes a guard throw unless it returns a boolean. XState would take a promise for true. */
+function strict(guard: string | ((step: GuardArguments) => boolean)) {
+  // XState evaluates a combination, such as `and`, by the guards that it is made of.
+  if (typeof guard === "string" || "check" in guard) return guard;
+  return (step: GuardArguments) => {
+    const answer = guard(step);
+    if (typeof answer === "boolean") return answer;
+    throw new TypeError(`a guard must return true or false, not ${answer}`);
+  };
+}
+
 function shapeOf(definition: DesignDefinition): GroupShape | undefined {
   const { copies = sixCopies.copies, write = 4, read = 3, survives } = definition;
   if (!(definition.copies ?? definition.write ?? definition.read ?? survives)) return undefined;
+  const size = sizeOf({ copies });
+  // With three AZs, the monitor's own default applies, which also covers a change of members.
+  const losses = survives ?? (copies.length < 3 && { azs: 0, nodes: Math.min(1, size - 1) });
   return {
-    summary: `${sizeOf({ copies })} copies as ${copies.join("+")}, write ${write}, read ${read}`,
+    summary: `${size} ${size === 1 ? "copy" : "copies"} as ${
+      copies.join("+")
+    }, write ${write}, read ${read}`,
     copies,
     write: { count: write, of: "all" },
     read: { count: read, of: "all" },
-    ...survives && { azloss: survives.azs, nodeloss: survives.nodes },
+    ...losses && { azloss: losses.azs, nodeloss: losses.nodes },
   };
 }

@@ -18,12 +18,12 @@ import {
   type BackupMachines,
   backupMachines,
   backupSystem,
-  filledSegments,
   protocolStepsOf,
   restoredSegment,
   timeOfCommit,
   writerConfig,
   writersOf,
+  writtenSegments,
 } from "../../model/mod.ts";
 import type { BucketObjects } from "../../model/hosting/mod.ts";
 import {
@@ -171,7 +171,7 @@ function readEvents(
   const writers = writersOf(bounds).filter((role) => !state.local(role).matches("closed"));
   const records = writers.flatMap((role) => state.part(role, ownRecords));
   const { vdl, pgcl } = state.local(writers.at(-1)!).context;
-  return filledSegments(bounds).flatMap(({ segment, pg }): TraceEvent[] => {
+  return writtenSegments(bounds).flatMap(({ segment, pg }): TraceEvent[] => {
     const { collected, coldLog } = state.local(restoredSegment(segment)).context;
     const base = parts
       .flatMap((part) =>

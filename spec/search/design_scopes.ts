@@ -1,10 +1,15 @@
 /**
- * The small scopes in which each mechanism of a design is checked. They take any shape of group.
+ * The small scopes in which each mechanism of a design is checked.
  *
  * @module
  */
-import type { Mechanism } from "../../model/mod.ts";
+import { type Bounds, forkScopes, type Mechanism, storageScopes } from "../../model/mod.ts";
 import type { EventKind } from "../../traces/mod.ts";
+import type { DefinedDesign } from "../designs/definition.ts";
+import { type Design, replacedRules } from "../designs/design.ts";
+import { mutants } from "../mutants/catalogue.ts";
+import { type Mutant, SWARM } from "../mutants/mutant.ts";
+import { simulatedMutants } from "../mutants/simulated.ts";
 
 /** The scopes that give one line of the report on a design. */
 export interface ScopeSet {
@@ -14,9 +19,9 @@ export interface ScopeSet {
   readonly reaches: readonly EventKind[];
 }
 
-/** The scopes of each mechanism. */
+/** The scopes of each mechanism. They take any shape of group. */
 export const MECHANISM_SCOPES: Readonly<Record<Mechanism, ScopeSet>> = {
-  "quorum-write": { scopes: ["one-commit", "outage"], reaches: ["commit-acked"] },
+  "quorum-write": { scopes: ["one-commit"], reaches: ["commit-acked"] },
   "ordered-commit": {
     scopes: ["two-of-three-each", "mtr", "reads-two-groups"],
     reaches: ["commit-acked"],
@@ -32,3 +37,36 @@ export const MECHANISM_SCOPES: Readonly<Record<Mechanism, ScopeSet>> = {
   clone: { scopes: ["clone", "fork"], reaches: ["commit-acked", "inherit"] },
   backup: { scopes: ["backup-backtrack"], reaches: ["commit-acked", "restore"] },
 };
+
+/** Can a design run in a scope? One that replaces or destroys segments names those of its own shape. */
+export function takesDesign(scope: string, { shape }: Design): boolean {
+  const all: Record<string, { bounds: Bounds }> = { ...storageScopes, ...forkScopes };
+  const { membership, destroyed } = all[scope]?.bounds ?? {};
+  return scope !== SWARM && (shape === undefined || !(membership ?? destroyed));
+}
+
+/** The mutants that replace a rule. Their scopes are known to tell a wrong rule from the right one. */
+function mutantsOf(rule: string): Mutant[] {
+  return [...mutants, ...simulatedMutants].filter((mutant) =>
+    replacedRules(mutant).some((one) => one.rule.replace("newWriter.", "writer.") === rule)
+  );
+}
+
+/**
+ * The scopes of each mechanism, and `other-scopes` if the design's rules need more. A rule may run in
+ * a scope without making a difference there, as one that empties a queue which is always empty.
+ */
+export function scopeSetsOf(design: DefinedDesign): Readonly<Record<string, ScopeSet>> {
+  const usual = Object.values(MECHANISM_SCOPES).flatMap(({ scopes }) => scopes);
+  const needed = new Set(design.replaces.flatMap(mutantsOf).map(({ scope }) => scope));
+  const scopes = [...needed].filter((one) => !usual.includes(one) && takesDesign(one, design));
+  return {
+    ...MECHANISM_SCOPES,
+    ...scopes.length > 0 && { "other-scopes": { scopes, reaches: [] } },
+  };
+}
+
+/** Has a rule a mutant that no scope of the design would catch? */
+export function needsSimulation(rule: string, design: Design): boolean {
+  return mutantsOf(rule).some(({ scope }) => !takesDesign(scope, design));
+}

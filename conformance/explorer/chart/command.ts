@@ -22,7 +22,7 @@ import {
 } from "../../cli/command.ts";
 import type { Io } from "../../cli/terminal.ts";
 import { isStandardOutput, reportWritten, writeOutput } from "../../cli/files.ts";
-import { designAmong } from "../../cli/design_file.ts";
+import { designAmong } from "../../check/design_file.ts";
 import { chartOfDesign } from "./design.ts";
 
 /** The function that draws a chart, for each extension of the output file. */

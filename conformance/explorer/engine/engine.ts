@@ -16,10 +16,11 @@ import {
 } from "../../../spec/trial.ts";
 import { allInvariants, type Mutant } from "../../../spec/mod.ts";
 import {
+  type DefinedDesign,
   type Design,
-  MECHANISM_SCOPES,
   mutants,
   scopes,
+  scopeSetsOf,
   verify,
 } from "../../../spec/verification.ts";
 import { mechanismCharts } from "../chart/mechanisms.ts";
@@ -69,14 +70,16 @@ export class ExplorerEngine {
   #comparison: ComparisonSheet | undefined;
 
   /** @param design A user's design, which is offered beside the mutants of its scopes. */
-  constructor(readonly design?: Design) {}
+  constructor(readonly design?: DefinedDesign) {}
 
   #designNamed(variant: string | undefined): Design | undefined {
     return variant === this.design?.name ? this.design : undefined;
   }
 
   catalogue(): CatalogueEntry[] {
-    const ofDesigns = Object.values(MECHANISM_SCOPES).flatMap(({ scopes }) => scopes);
+    const ofDesigns = Object.values(this.design ? scopeSetsOf(this.design) : {}).flatMap((
+      { scopes },
+    ) => scopes);
     const variantsOf = (name: string) => [
       ...this.design && ofDesigns.includes(name) ? [this.design] : [],
       ...mutants.filter(({ scope }) => scope === name),

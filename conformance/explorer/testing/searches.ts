@@ -26,7 +26,7 @@ export const SEARCHES: Tests = {
   async "the explorer steps through the counterexample of a user's design"(_, { folderOf, open }) {
     const folder = folderOf({ "page.html": "" });
     for (const name of ["three_of_six", "early_ack"]) {
-      const design = `docs/examples/designs/${name}.ts`;
+      const design = `docs/examples/${name}.ts`;
       const files = ["--html", `${folder}/page.html`, "--out", `${folder}/path.trace`];
       await runCli("verify", design, "quorum-write", "ordered-commit", ...files);
       await using page = await open("", {}, `${folder}/page.html`);

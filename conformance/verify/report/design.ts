@@ -3,11 +3,11 @@
  *
  * @module
  */
+import type { Counterexample } from "../../../checker/mod.ts";
 import { allInvariants, isNamed } from "../../../spec/mod.ts";
 import { titleOf, violationLines } from "../../check/report/violation.ts";
-import type { DesignFile } from "../../cli/design_file.ts";
+import type { DesignFile } from "../../check/design_file.ts";
 import { redoubt } from "../../cli/installation.ts";
-import { allMutants } from "../../cli/model_names.ts";
 import {
   countOf,
   formatCount,
@@ -18,10 +18,43 @@ import {
   textOf,
   wrap,
 } from "../../cli/terminal.ts";
-import { type DesignResult, type MechanismResult, STATES_FOR_THE_PROOF } from "../search/design.ts";
 import { ruleNamed } from "./rules.ts";
 import { type CheckedCounterexample, counterexampleOf } from "./safety.ts";
 import { invariantWithCode, replayCommand, titleLines } from "./scopes.ts";
+
+/** A shortest path of a scope to the violation of an invariant. */
+export interface ScopeViolation extends Counterexample {
+  readonly scope: string;
+}
+
+/** The result for one mechanism. */
+export interface MechanismResult {
+  readonly mechanism: string;
+  readonly verdict: "holds" | "violated" | "incomplete" | "not affected";
+  /** The states of all scopes that were searched. */
+  readonly states: number;
+  /** Why the verdict is `incomplete`. */
+  readonly reason?: string;
+  /** One counterexample of each violated invariant, those of durability first. */
+  readonly violations: readonly ScopeViolation[];
+}
+
+/** The result for a whole design. */
+export interface DesignResult {
+  readonly verdict: "holds" | "violated" | "unknown";
+  readonly mechanisms: readonly MechanismResult[];
+  /** The rules of the proof that some step has broken. Undefined if it covers none of the scopes. */
+  readonly brokenAssumptions: readonly string[] | undefined;
+  /** The replaced rules that these scopes do not test, and the added invariants that were never triggered. */
+  readonly unchecked: readonly string[];
+  /** True if only some mechanisms were asked for. */
+  readonly isPartial: boolean;
+  /** The counterexample to show. */
+  readonly violation?: ScopeViolation | undefined;
+}
+
+/** How many states of each scope are checked against the rules of the proof, which is slower. */
+export const STATES_FOR_THE_PROOF = 3000;
 
 /** The rows that say what a design changes. */
 export function designRows({ shape, replaces, givesUp = [], adds = [] }: DesignFile): Row[] {
@@ -77,7 +110,7 @@ export function designConclusion(
   counterexample: CheckedCounterexample | undefined,
   page: Page,
 ): string {
-  const { verdict, violation, brokenAssumptions, unchecked } = result;
+  const { verdict, violation, brokenAssumptions, unchecked, isPartial } = result;
   const rows = labelledRows([
     ["Proof", proofLines(brokenAssumptions)],
     ["Unchecked", unchecked.map((name) => uncheckedText(name, design))],
@@ -85,22 +118,33 @@ export function designConclusion(
   const file = shellQuoted(design.file);
   if (violation && counterexample) {
     const shown = counterexampleOf({ scope: violation.scope, design }, counterexample);
-    const explore = labelledRows([["Explore", redoubt(`explore ${file}`)]], {
-      ...page,
-      width: Infinity,
-    });
-    return textOf(["", ...rows, "", ...violationLines(shown, page), ...explore]);
+    // The path may violate other invariants first.
+    const replay = `${shown.replay} --only ${violation.property}`;
+    const { mechanism } = result.mechanisms.find((one) => one.violations.includes(violation))!;
+    const explore = `  ${page.style.strong("Explore")}   ${
+      redoubt(`explore ${file} ${shellQuoted(mechanism)}`)
+    }`;
+    return textOf(["", ...rows, "", ...violationLines({ ...shown, replay }, page), explore]);
   }
-  const sentence = verdict === "holds"
-    ? "No invariant is violated in any state of these scopes."
-    : "No violation was found, but the check is incomplete.";
   return textOf([
     "",
     ...rows,
     "",
-    ...wrap(sentence, page.width).map(page.style[verdict === "holds" ? "good" : "unsure"]),
-    `${page.style.strong("Next")}  ${redoubt(`simulate ${file} --swarm`)}`,
+    ...wrap(conclusionOf(result), page.width).map(
+      page.style[verdict === "holds" ? "good" : "unsure"],
+    ),
+    `${page.style.strong("Next")}  ${
+      redoubt(isPartial ? `verify ${file}` : `simulate ${file} --swarm`)
+    }`,
   ]);
+}
+
+function conclusionOf({ verdict, mechanisms, isPartial }: DesignResult): string {
+  const others = isPartial ? " The other mechanisms were not checked." : "";
+  if (verdict === "holds") return `No invariant is violated in any state of these scopes.${others}`;
+  return mechanisms.every((one) => one.verdict === "not affected")
+    ? `The design changes nothing in these scopes.${others}`
+    : `No violation was found, but the check is incomplete.${others}`;
 }
 
 function proofLines(broken: readonly string[] | undefined): string | string[] {
@@ -116,13 +160,9 @@ function proofLines(broken: readonly string[] | undefined): string | string[] {
   ];
 }
 
-/** Says what was not checked. The mutants of a rule show which other scopes run that rule. */
-function uncheckedText(name: string, design: DesignFile): string {
-  if (!design.replaces.includes(name)) return `${name} was never triggered`;
-  const scope = allMutants.find(({ rule }) => rule === name)?.scope;
-  if (scope === undefined || design.shape) return `${name} never ran in these scopes`;
-  return `${name} never ran in these scopes; try ${
-    redoubt(`verify ${shellQuoted(design.file)} ${scope}`)
+function uncheckedText(name: string, { replaces }: DesignFile): string {
+  return `${name} ${
+    replaces.includes(name) ? "is not tested by these scopes" : "was never triggered"
   }`;
 }
 

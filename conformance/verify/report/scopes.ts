@@ -9,7 +9,7 @@ import { scopes } from "../../../spec/verification.ts";
 import { redoubt } from "../../cli/installation.ts";
 import { countOf, type Page, shellQuoted, wrap } from "../../cli/terminal.ts";
 import { invariantsOptions, type OwnInvariants } from "./own_invariants.ts";
-import { type DesignFile } from "../../cli/design_file.ts";
+import { type DesignFile } from "../../check/design_file.ts";
 
 /** A scope, optionally with a mutant or a user's design applied. */
 export interface ScopeVariant {

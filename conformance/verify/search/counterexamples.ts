@@ -26,7 +26,7 @@ import type { CheckedCounterexample } from "../report/safety.ts";
 import { addedIn, type ScopeVariant, variantName } from "../report/scopes.ts";
 import { isStandardOutput, reportWritten } from "../../cli/files.ts";
 import { mutantNamed, scopesNamed } from "../../cli/model_names.ts";
-import { blamingDesign, type DesignFile } from "../../cli/design_file.ts";
+import { blamingDesign, type DesignFile } from "../../check/design_file.ts";
 import { scopeOfDesign } from "./design.ts";
 
 /**

@@ -11,13 +11,24 @@ import {
   type DefinedDesign,
   keptBy,
   MECHANISM_SCOPES,
+  needsSimulation,
   scopes as allScopes,
   type ScopeSet,
+  scopeSetsOf,
+  takesDesign,
 } from "../../../spec/verification.ts";
 import { unknownName, UsageError } from "../../cli/command.ts";
-import { blamingDesign } from "../../cli/design_file.ts";
-import { formatCount } from "../../cli/terminal.ts";
+import { blamingDesign, type DesignFile } from "../../check/design_file.ts";
+import { formatCount, type Io, PLAIN_PAGE } from "../../cli/terminal.ts";
 import { selectBuiltIn, selectOwn, verifyWithOwn } from "./own_invariants.ts";
+import {
+  type DesignResult,
+  type MechanismResult,
+  mechanismText,
+  type ScopeViolation,
+  STATES_FOR_THE_PROOF,
+} from "../report/design.ts";
+import { withProgress } from "./progress.ts";
 
 /** How a design is checked. */
 export interface DesignOptions {
@@ -29,35 +40,6 @@ export interface DesignOptions {
   readonly maxStates?: number | undefined;
 }
 
-/** A shortest path of a scope to the violation of an invariant. */
-export interface ScopeViolation extends Counterexample {
-  readonly scope: string;
-}
-
-/** The result for one mechanism. */
-export interface MechanismResult {
-  readonly mechanism: string;
-  readonly verdict: "holds" | "violated" | "incomplete" | "not affected";
-  /** The states of all scopes that were searched. */
-  readonly states: number;
-  /** Why the verdict is `incomplete`. */
-  readonly reason?: string;
-  /** One counterexample of each violated invariant, in the order of {@link byImportance}. */
-  readonly violations: readonly ScopeViolation[];
-}
-
-/** The result for a whole design. */
-export interface DesignResult {
-  readonly verdict: "holds" | "violated" | "unknown";
-  readonly mechanisms: readonly MechanismResult[];
-  /** The rules of the proof that some step has broken. Undefined if it covers none of the scopes. */
-  readonly brokenAssumptions: readonly string[] | undefined;
-  /** The replaced rules that never ran, and the added invariants that were never triggered. */
-  readonly unchecked: readonly string[];
-  /** The counterexample to show. */
-  readonly violation?: ScopeViolation | undefined;
-}
-
 /** What a caller learns while a design is checked. */
 export interface DesignObserver {
   /** Runs the search of a scope, and may show its progress. */
@@ -67,9 +49,6 @@ export interface DesignObserver {
 
 const SILENT: DesignObserver = { searching: (_, search) => search(() => {}), onResult() {} };
 
-/** How many states of each scope are checked against the rules of the proof, which is slower. */
-export const STATES_FOR_THE_PROOF = 3000;
-
 /** Is the invariant a promise of durability to clients, and not a rule that serves such a promise? */
 const isPromise = ({ property }: Counterexample) => /^D\d/.test(property);
 
@@ -78,7 +57,7 @@ const byImportance = (a: Counterexample, b: Counterexample) =>
   Number(isPromise(b)) - Number(isPromise(a)) || a.path.length - b.path.length;
 
 /** The built-in invariants that are checked with a design, and the design's own. */
-export function invariantsOfDesign(
+function invariantsOfDesign(
   design: DefinedDesign,
   only?: readonly string[],
 ): { readonly builtIn: readonly Invariant[]; readonly own: readonly Invariant[] } {
@@ -86,22 +65,25 @@ export function invariantsOfDesign(
   return { builtIn: selectBuiltIn(own, only) ?? keptBy(design, allOfStorage), own };
 }
 
-const SETS: Readonly<Record<string, ScopeSet>> = MECHANISM_SCOPES;
-
 /** Returns the name of a scope. Throws a {@link UsageError} unless a design can run in that scope. */
-export function scopeOfDesign(name: string, { shape }: DefinedDesign): string {
+export function scopeOfDesign(name: string, design: DefinedDesign): string {
   if (!/^(storage|backups|clones|forks)$/.test(allScopes[name]?.kind ?? "")) {
-    throw unknownName("mechanism", name, Object.keys(SETS));
+    throw unknownName("mechanism", name, Object.keys(MECHANISM_SCOPES));
   }
-  if (shape && !Object.values(SETS).some(({ scopes }) => scopes.includes(name))) {
-    throw new UsageError(`scope ${name} is written for its own copies and quorums`);
-  }
-  return name;
+  if (takesDesign(name, design)) return name;
+  throw new UsageError(`scope ${name} is written for its own copies and quorums`);
 }
 
-function scopeSetNamed(name: string, design: DefinedDesign): ScopeSet {
-  if (Object.hasOwn(SETS, name)) return SETS[name]!;
-  return { scopes: [scopeOfDesign(name, design)], reaches: [] };
+/** The scopes of the mechanisms or scopes with some names. Default: all that suit the design. */
+function scopeSetsNamed(names: readonly string[], design: DefinedDesign): [string, ScopeSet][] {
+  const sets = scopeSetsOf(design);
+  if (names.length === 0) return Object.entries(sets);
+  return names.map((name) => [
+    name,
+    Object.hasOwn(sets, name)
+      ? sets[name]!
+      : { scopes: [scopeOfDesign(name, design)], reaches: [] },
+  ]);
 }
 
 /** The checks of one design, which collect what they have triggered. */
@@ -208,8 +190,8 @@ export function searchDesign(
   options: DesignOptions = {},
   observer = SILENT,
 ): DesignResult {
-  const names = options.mechanisms?.length ? options.mechanisms : Object.keys(MECHANISM_SCOPES);
-  const sets = names.map((name) => [name, scopeSetNamed(name, design)] as const);
+  const { mechanisms: names = [] } = options;
+  const sets = scopeSetsNamed(names, design);
   const search = new DesignSearch(design, options, observer);
   const mechanisms = sets.map(([name, set]) => {
     const result = blamingDesign(design, () => search.check(name, set));
@@ -217,7 +199,7 @@ export function searchDesign(
     return result;
   });
   const unchecked = [
-    ...design.replaces.filter((rule) => !search.ran.has(rule)),
+    ...design.replaces.filter((rule) => !search.ran.has(rule) || needsSimulation(rule, design)),
     ...search.invariants.own.filter(({ code }) => !search.triggered.has(code)).map(({ id }) => id),
   ];
   const violations = mechanisms.flatMap(({ violations }) => violations.slice(0, 1));
@@ -230,6 +212,15 @@ export function searchDesign(
     mechanisms,
     brokenAssumptions: search.brokenAssumptions && [...search.brokenAssumptions],
     unchecked,
+    isPartial: names.length > 0,
     violation,
   };
+}
+
+/** Finds the counterexample of a design for the explorer, and says how far the search has come. */
+export function counterexampleToExplore(design: DesignFile, mechanisms: readonly string[], io: Io) {
+  return searchDesign(design, { mechanisms }, {
+    searching: (scope, search) => withProgress(scope, io, search),
+    onResult: (one) => io.err(mechanismText(one, design, PLAIN_PAGE)),
+  }).violation;
 }

@@ -39,7 +39,7 @@ import {
   simulateFull,
   simulateSwarm,
 } from "./simulation.ts";
-import { designAmong } from "../../cli/design_file.ts";
+import { designAmong } from "../../check/design_file.ts";
 
 const options = {
   seed: { type: "number", value: "N", from: 0, summary: "The random seed; default 1" },

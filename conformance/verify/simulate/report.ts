@@ -40,7 +40,7 @@ import { checkRows } from "../report/safety.ts";
 import { invariantWithCode, titleLines, variantName } from "../report/scopes.ts";
 import { type InvariantRow, verdictLines } from "../../check/report/text.ts";
 import { type Violation, violationInTrace, violationLines } from "../../check/report/violation.ts";
-import { type DesignFile } from "../../cli/design_file.ts";
+import { type DesignFile } from "../../check/design_file.ts";
 import { designRows } from "../report/design.ts";
 
 /** One seed of a simulation. */

@@ -35,7 +35,7 @@ import { readable, reportWritten, writeOutput } from "../../cli/files.ts";
 import { mutantToSimulate } from "../../cli/model_names.ts";
 import { watchInvariants } from "../search/own_invariants.ts";
 import { runOnAllCores, runOptionsOf, type Seeds } from "./swarm_threads.ts";
-import { blamingDesign } from "../../cli/design_file.ts";
+import { blamingDesign } from "../../check/design_file.ts";
 import { designArgument } from "../report/scopes.ts";
 
 /** Throws a {@link UsageError} if the mutant changes a machine that the simulation does not run. */
@@ -187,8 +187,12 @@ export async function replaySavedRun(
     if (!(simulation instanceof Object) || !Array.isArray(path)) {
       throw new TypeError("expected the file that a failed run has written");
     }
-    if (saved.design !== undefined && checked.design === undefined) {
-      throw new TypeError(`it is a run of the design ${saved.design}; name that design's file too`);
+    if (saved.design !== checked.design?.name) {
+      throw new TypeError(
+        saved.design
+          ? `it is a run of ${saved.design}; name that design's file`
+          : "it is not the run of a design",
+      );
     }
     const { run } = runOptionsOf({
       ...checked,

@@ -13,7 +13,7 @@ import { UsageError } from "../../cli/command.ts";
 import type { Undecided } from "../report/own_invariants.ts";
 import type { SimulationOptions, TriedSeed } from "./report.ts";
 import { selectBuiltIn, watchInvariants } from "../search/own_invariants.ts";
-import { blamingDesign } from "../../cli/design_file.ts";
+import { blamingDesign } from "../../check/design_file.ts";
 import { keptBy } from "../../../spec/verification.ts";
 
 /** The seeds `first`, `first + stride` and so on. `count` may be infinite. */

@@ -8,7 +8,7 @@ import { UsageError } from "../../cli/command.ts";
 import { mutantToSimulate } from "../../cli/model_names.ts";
 import { loadOwnInvariants } from "../search/own_invariants.ts";
 import { runSeeds, type SwarmMessage, type SwarmTask } from "./swarm_threads.ts";
-import { designAmong } from "../../cli/design_file.ts";
+import { designAmong } from "../../check/design_file.ts";
 
 const task: SwarmTask = workerData;
 const send = (message: SwarmMessage) => parentPort!.postMessage(message);

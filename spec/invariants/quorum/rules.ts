@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type SegmentId, segmentsByAz } from "../../../model/basics.ts";
+import { blockingRule, type SegmentId, segmentsByAz } from "../../../model/basics.ts";
 import {
   and,
   defineInvariant,
@@ -116,8 +116,9 @@ export const membersAreSpreadOverAzs = defineInvariant({
 export const azLossLeavesAQuorum = defineInvariant({
   id: "az-loss-leaves-a-quorum",
   code: "Q5",
-  statement: "A protection group in three or more AZs keeps a read quorum, and in Aurora a write " +
-    "quorum, when any one AZ is lost.",
+  statement:
+    "A protection group that must tolerate the loss of an AZ keeps a read quorum, and in " +
+    "Aurora a write quorum, when any one AZ is lost.",
   source: "S17 §2.1, S18 §1, §4.1",
 }, {
   group({ log }, event) {
@@ -135,16 +136,41 @@ export const azLossLeavesAQuorum = defineInvariant({
   },
 });
 
+/** All ways to choose some items, or all of them if there are fewer. */
+function choices<Item>(items: readonly Item[], count: number): Item[][] {
+  if (count === 0 || count >= items.length) return [items.slice(0, count)];
+  const [first, ...rest] = items;
+  return [...choices(rest, count - 1).map((some) => [first!, ...some]), ...choices(rest, count)];
+}
+
+/** Checks that no set of survivors of a stated loss misses a set that every read quorum needs. */
+function checkStatedLosses({ pg, members, read, segments, azs, azloss, nodeloss }: GroupConfig) {
+  const needed = { rule: blockingRule(read, members), members };
+  return each(choices([...azs.values()], azloss), (lostAzs) => {
+    const others = segments.filter((one) => !lostAzs.flat().includes(one));
+    const survivors = {
+      rule: { count: Math.max(0, others.length - nodeloss), of: others },
+      members,
+    };
+    return checkOverlap(needed, survivors, (_, left) =>
+      violation("read")`
+        A loss that group ${pg} must tolerate leaves it without a read quorum
+        given: the members that remain: ${left}
+        so: the group can be neither recovered nor repaired`);
+  });
+}
+
 /** After the loss of an AZ and one more segment, no data is lost and the group can be repaired. */
 export const azPlusOneLeavesAReadQuorum = defineInvariant({
   id: "az-plus-one-leaves-a-read-quorum",
   code: "Q6",
   statement: "In Aurora, a protection group with two members in each AZ keeps a read quorum and " +
-    "a full segment when any AZ and one more segment (AZ+1) are lost.",
+    "a full segment when any AZ and one more segment (AZ+1) are lost. A group that states its losses keeps a read quorum after those.",
   source: "S17 §2.1, S18 §1, §4.2",
 }, {
   group({ log }, event) {
     const group = GroupConfig.of(event);
+    if (event.azloss !== undefined || event.nodeloss !== undefined) return checkStatedLosses(group);
     if (!log.isAurora || !group.toleratesAzPlusOne) return undefined;
     const losses = [...group.azs.values()].flatMap((inAz) =>
       group.segments.filter((one) => !inAz.includes(one)).map((one) => [...inAz, one])
