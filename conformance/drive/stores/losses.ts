@@ -347,7 +347,7 @@ export const LOSSES: readonly Loss[] = [
     system: "Galera",
     version: "for MariaDB 10.11.19",
     title: "the other nodes apply a statement that has failed",
-    headline: "a rollback: other nodes apply a failed statement",
+    headline: "consistency: other nodes apply a failed statement",
     settings: "atomic statements and equal nodes, without a binary log, which is the default",
     breaks: "promise",
     cause: "A large statement fails inside a transaction, which is then committed. Only its own " +
@@ -942,7 +942,7 @@ export const LOSSES: readonly Loss[] = [
     system: "PostgreSQL",
     version: "15.18",
     title: "after a failover, commits are acknowledged that no standby has",
-    headline: "synchronous replication, briefly after a failover",
+    headline: "the standby's copy of new commits, after a failover",
     settings: "a synchronous commit waits for its standby",
     breaks: "promise",
     cause: "A standby that is ahead on the old timeline calls the new primary once. Its position " +
@@ -955,7 +955,7 @@ export const LOSSES: readonly Loss[] = [
     system: "PyIceberg",
     version: "0.11.1",
     title: "expiry on a stale handle removes a branch",
-    headline: "a table, when a stale handle expires snapshots",
+    headline: "a table, when an outdated client deletes snapshots",
     settings: "expiry keeps the head of every branch",
     breaks: "promise",
     cause: "Expiry protects only the heads that its own handle knows, and its commit does not " +

@@ -165,7 +165,7 @@ export const azPlusOneLeavesAReadQuorum = defineInvariant({
   id: "az-plus-one-leaves-a-read-quorum",
   code: "Q6",
   statement: "In Aurora, a protection group with two members in each AZ keeps a read quorum and " +
-    "a full segment when any AZ and one more segment (AZ+1) are lost. A group that states its losses keeps a read quorum after those.",
+    "a full segment when any AZ and one more segment (AZ+1) are lost, and any group keeps a read quorum after the losses that it states.",
   source: "S17 §2.1, S18 §1, §4.2",
 }, {
   group({ log }, event) {
