@@ -64,12 +64,15 @@ export const CLUSTER_MUTANTS: Readonly<Record<string, string>> = Object.fromEntr
   [...MACHINE_MUTANTS, ...HOST_MUTANTS].map(({ name, summary }) => [name, summary]),
 );
 
+/** A recovery that misses the last mark waits for other segments, which would mask a mutant's loss. */
+const WITHOUT_MARK_CHECK = { rule: "recovery.lacksLastMark", replacement: () => false };
+
 /** The rules of a cluster with a mutant. `lal` is the cluster's LSN Allocation Limit. */
 export function rulesWith(mutant: string, lal: Lsn): HostRules {
   const ofMachine = MACHINE_MUTANTS.find(({ name }) => name === mutant);
   const ofHost = HOST_MUTANTS.find(({ name }) => name === mutant);
   return {
-    mutate: ofMachine ? mutating(ofMachine, { volume: LAYOUT, lal }) : (machine) => machine,
+    mutate: mutating({ ...WITHOUT_MARK_CHECK, also: ofMachine }, { volume: LAYOUT, lal }),
     contract: { ...HOST_CONTRACT, ...ofHost?.breach },
   };
 }

@@ -33,8 +33,7 @@ export const SEARCHES: Tests = {
       const lost = page.locator(".lamp.violated summary", { hasText: "survives-az-plus-one" });
       await lost.waitFor();
       await click(page, "Back");
-      await click(page, "Invariants");
-      assertEquals(await lost.count(), 0);
+      await lost.waitFor({ state: "detached" });
       await click(page, "Next");
       await lost.waitFor();
     }
