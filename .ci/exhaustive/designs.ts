@@ -64,6 +64,12 @@ describe("the verdict on a design says what was checked", () => {
     assertEquals(checked({ actions }, ["other-scopes"]).verdict, "violated");
   });
 
+  it("a rule without a mutant is checked in the scopes of its machine's mutants", () => {
+    const guards = { "recovery.isOfThisEpoch": () => true };
+    const options = { mechanisms: ["other-scopes"], maxStates: 20_000 };
+    assertEquals(verifyDesign({ name: "mine", guards }, options).verdict, "violated");
+  });
+
   it("the simulator runs a design whose commits wait beyond the trimming of the log", async () => {
     await inTempFolder(async (folder) => {
       const design = '{ name: "idle", guards: { "writer.isAtOrBelowVdl": () => false } }';

@@ -6,7 +6,7 @@
 import { type Bounds, forkScopes, type Mechanism, storageScopes } from "../../model/mod.ts";
 import type { EventKind } from "../../traces/mod.ts";
 import type { DefinedDesign } from "../designs/definition.ts";
-import { type Design, replacedRules } from "../designs/design.ts";
+import { type Design, replacedRules, type Rule } from "../designs/design.ts";
 import { mutants } from "../mutants/catalogue.ts";
 import { type Mutant, SWARM } from "../mutants/mutant.ts";
 import { simulatedMutants } from "../mutants/simulated.ts";
@@ -45,11 +45,17 @@ export function takesDesign(scope: string, { shape }: Design): boolean {
   return scope !== SWARM && (shape === undefined || !(membership ?? destroyed));
 }
 
-/** The mutants that replace a rule. Their scopes are known to tell a wrong rule from the right one. */
-function mutantsOf(rule: string): Mutant[] {
-  return [...mutants, ...simulatedMutants].filter((mutant) =>
-    replacedRules(mutant).some((one) => one.rule.replace("newWriter.", "writer.") === rule)
-  );
+/** The mutants that replace a rule, or any rule of a machine. */
+function mutantsOf(name: string): Mutant[] {
+  const isNamed = ({ rule }: Rule) =>
+    `${rule.replace("newWriter.", "writer.")}.`.startsWith(`${name}.`);
+  return [...mutants, ...simulatedMutants].filter((one) => replacedRules(one).some(isNamed));
+}
+
+/** The scopes that are known to catch a bug in a rule. If none is known, those of its whole machine. */
+function scopesOfRule(rule: string): string[] {
+  const own = mutantsOf(rule);
+  return (own.length > 0 ? own : mutantsOf(rule.split(".")[0]!)).map(({ scope }) => scope);
 }
 
 /**
@@ -58,7 +64,7 @@ function mutantsOf(rule: string): Mutant[] {
  */
 export function scopeSetsOf(design: DefinedDesign): Readonly<Record<string, ScopeSet>> {
   const usual = Object.values(MECHANISM_SCOPES).flatMap(({ scopes }) => scopes);
-  const needed = new Set(design.replaces.flatMap(mutantsOf).map(({ scope }) => scope));
+  const needed = new Set(design.replaces.flatMap(scopesOfRule));
   const scopes = [...needed].filter((one) => !usual.includes(one) && takesDesign(one, design));
   return {
     ...MECHANISM_SCOPES,

@@ -111,9 +111,10 @@ export function designConclusion(
   page: Page,
 ): string {
   const { verdict, violation, brokenAssumptions, unchecked, isPartial } = result;
+  // Beside a violation, what was not seen to fail is no news.
   const rows = labelledRows([
-    ["Proof", proofLines(brokenAssumptions)],
-    ["Unchecked", unchecked.map((name) => uncheckedText(name, design))],
+    ["Proof", violation && !brokenAssumptions?.length ? [] : proofLines(brokenAssumptions)],
+    ["Unchecked", violation ? [] : unchecked.map((name) => uncheckedText(name, design))],
   ], page);
   const file = shellQuoted(design.file);
   if (violation && counterexample) {
@@ -124,7 +125,12 @@ export function designConclusion(
     const explore = `  ${page.style.strong("Explore")}   ${
       redoubt(`explore ${file} ${shellQuoted(mechanism)}`)
     }`;
-    return textOf(["", ...rows, "", ...violationLines({ ...shown, replay }, page), explore]);
+    return textOf([
+      ...rows.length > 0 ? ["", ...rows] : [],
+      "",
+      ...violationLines({ ...shown, replay }, page),
+      explore,
+    ]);
   }
   return textOf([
     "",
@@ -141,7 +147,9 @@ export function designConclusion(
 
 function conclusionOf({ verdict, mechanisms, isPartial }: DesignResult): string {
   const others = isPartial ? " The other mechanisms were not checked." : "";
-  if (verdict === "holds") return `No invariant is violated in any state of these scopes.${others}`;
+  if (verdict === "holds") {
+    return `No invariant is violated in any state of these scopes. Most of them have only one or two commits.${others}`;
+  }
   return mechanisms.every((one) => one.verdict === "not affected")
     ? `The design changes nothing in these scopes.${others}`
     : `No violation was found, but the check is incomplete.${others}`;
@@ -150,7 +158,7 @@ function conclusionOf({ verdict, mechanisms, isPartial }: DesignResult): string 
 function proofLines(broken: readonly string[] | undefined): string | string[] {
   if (broken === undefined) return "does not cover these scopes";
   if (broken.length === 0) {
-    return `no assumption is broken in the first ${
+    return `may apply: no assumption was seen to break in the first ${
       formatCount(STATES_FOR_THE_PROOF)
     } states of each scope`;
   }

@@ -124,7 +124,9 @@ class DesignSearch {
       for (const [code, count] of Object.entries(exploration.checks)) {
         if (count) triggered.add(code);
       }
-      for (const [code, why] of undecided) reasons.push(`${code} is unknown in ${scope}: ${why}`);
+      for (const code of undecided.keys()) {
+        reasons.push(`${code} needs events that scope ${scope} does not record`);
+      }
       if (!exploration.complete) {
         reasons.push(
           `stopped after ${formatCount(this.#maxStates)} states of scope ${scope} (--max-states)`,
