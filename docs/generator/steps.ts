@@ -103,6 +103,11 @@ const OF_THE_SIMULATOR: Examples<simulation.ClusterStep["do"]> = {
     "a second archiver starts from the last copy, on the same backup",
   ],
   "retire-twin": ["retire-twin v1", "the second archiver learns that its volume is deleted"],
+  "copy-disks": ["copy-disks v1", "the disks of a volume's segments are copied"],
+  "roll-back-disks": [
+    "roll-back-disks v1",
+    "the writer stops, and the segments go back to that copy; the metadata does not",
+  ],
   "set-clock": ["set-clock v1 -5000", "the wall clock is five seconds behind from now on"],
   wait: ["wait v1 5000", "five seconds pass without a mark"],
 };

@@ -69,6 +69,8 @@ export type ClusterEvent =
   | { readonly type: "loseAz" | "regainAz"; readonly az: AzId }
   /** `create`: the volume has got its nodes. A clone that fails before that has neither event. */
   | { readonly type: "create" | "delete"; readonly volume: SimulatedVolume }
+  /** The segments of a volume are about to go back to an old copy of their disks. */
+  | { readonly type: "rollBack"; readonly volume: SimulatedVolume }
   /** The bucket has carried out a write or a removal. */
   | { readonly type: "bucket"; readonly volume: SimulatedVolume; readonly backup: SimulatedBackup }
   /** An instance or a replica is killed, or ends by itself. */
@@ -330,6 +332,9 @@ export class SimulatedCluster {
         return this.#launch(volume, request.epoch);
       case "leaveBackup":
         return actor === TWIN ? volume.stop(TWIN) : this.#beginBackup(volume);
+      case "logIsMissing":
+        volume.lacksLastMark = true;
+        return;
       case "promoted":
       case "exit":
         return this.#exit(volume, actor);
@@ -563,6 +568,16 @@ export class SimulatedCluster {
     volume.instances = volume.instances.filter((one) => one !== epoch);
     volume.replicas = volume.replicas.filter((name) => name !== instance);
     this.#observer.onEvent({ type, volume, instance });
+  }
+
+  /** Stops a volume, and starts its segments from the copy of their disks. The metadata stays as it is. */
+  rollBack(volume: SimulatedVolume): boolean {
+    if (volume.copiedDisks === undefined) return false;
+    for (const epoch of volume.instances) this.kill(volume, writerAddress(epoch));
+    volume.inFlight.length = 0;
+    this.#observer.onEvent({ type: "rollBack", volume });
+    for (const [segment, saved] of volume.copiedDisks) volume.rollBackSegment(segment, saved);
+    return true;
   }
 
   #isDown(node: SegmentId): boolean {

@@ -60,6 +60,8 @@ const FORMS: { readonly [Each in Verb]: readonly ArgumentOf<Each>[] } = {
   "copy-archiver": ["volume"],
   "start-twin": ["volume"],
   "retire-twin": ["volume"],
+  "copy-disks": ["volume"],
+  "roll-back-disks": ["volume"],
   "set-clock": ["volume", "ms"],
   wait: ["volume", "ms"],
   "narrow-window": ["volume", "instance", "lsn"],

@@ -82,6 +82,8 @@ type BackupStep =
   | { readonly do: "lose-object" | "damage-object"; readonly attempt: number }
   /** A twin starts from the last copy of the archiver's disk. Its own volume may then be deleted. */
   | { readonly do: "empty-bucket" | "copy-archiver" | "start-twin" | "retire-twin" }
+  /** The segments go back to the last copy of their disks, and the volume's metadata does not. */
+  | { readonly do: "copy-disks" | "roll-back-disks" }
   /** The wall clock gets an offset, or true time passes. Unit: milliseconds. */
   | { readonly do: "set-clock" | "wait"; readonly ms: number };
 
@@ -231,6 +233,13 @@ function takeOnBackup(
       return cluster.mount(volume, TWIN);
     case "retire-twin":
       return cluster.give(volume, TWIN, { type: "retire" });
+    case "copy-disks":
+      volume.copiedDisks = new Map(
+        volume.segments.keys().map((segment) => [segment, volume.actors.save(segment)]),
+      );
+      return true;
+    case "roll-back-disks":
+      return cluster.rollBack(volume);
     case "set-clock":
       wallClock.offset = step.ms;
       return true;

@@ -111,6 +111,10 @@ export class SimulatedVolume {
   readonly sessions = new Map<string, BucketSession>();
   /** A copy of the archiver's disk, from which a twin can start. */
   copy: { readonly saved: object; readonly backup: SimulatedBackup } | undefined;
+  /** A copy of the segments' disks, to which they can be rolled back. */
+  copiedDisks: ReadonlyMap<SegmentId, object> | undefined;
+  /** True once a recovery has reported that the disks lack the last mark. */
+  lacksLastMark = false;
   /** The volume from whose bucket this volume is made, if it is restored. */
   restoredFrom: SimulatedVolume | undefined;
   /** The volume epochs of the instances that run, oldest first. */
@@ -165,9 +169,9 @@ export class SimulatedVolume {
     }
   }
 
-  /** Starts an actor and its timers. */
-  start(actor: string, machine: Machine): void {
-    this.actors.spawn(actor, machine);
+  /** Starts an actor and its timers, in its first state or in one that was saved. */
+  start(actor: string, machine: Machine, saved?: object): void {
+    this.actors.spawn(actor, machine, saved);
     this.timers.arm(actor, this.actors.tagsOf(actor));
   }
 
@@ -190,6 +194,11 @@ export class SimulatedVolume {
     this.start(name, this.#machines.get("segment")!);
     this.actors.give(name, { type: "mount", disk });
     this.actors.give(controlPlaneAddress(pg), { type: "placed", disks: { [name]: disk } });
+  }
+
+  /** Starts a segment again, from a copy of its disk. */
+  rollBackSegment(name: SegmentId, saved: object): void {
+    this.start(name, this.#machines.get("segment")!, saved);
   }
 
   addInstance(epoch: Epoch): void {

@@ -121,6 +121,7 @@ const SEEDS_OF_SIMULATED: Readonly<Record<string, number>> = {
   "damaged-manifest-refuses-all": 54,
   "restore-without-a-later-mark": 450,
   "restore-stops-at-a-gap": 9,
+  "opens-on-old-disks": 9,
 };
 
 for (const mutant of simulatedMutants.filter(({ name }) => name in SEEDS_OF_SIMULATED)) {

@@ -29,7 +29,13 @@ import {
   withLosses,
   withMarkAt,
 } from "../../model/protocol/mod.ts";
-import { type Mutant, type MutantOf, type Replacement, SWARM } from "./mutant.ts";
+import {
+  type Mutant,
+  type MutantOf,
+  type Replacement,
+  type StorageMutant,
+  SWARM,
+} from "./mutant.ts";
 
 type BackupMutant = MutantOf<BackupMachines, BackupBounds>;
 
@@ -442,12 +448,22 @@ const ofTheRestore: readonly BackupMutant[] = [
   },
 ];
 
+const ofTheRecovery: StorageMutant = {
+  name: "opens-on-old-disks",
+  summary: "A recovery opens a volume whose disks are older than its last mark.",
+  scope: SWARM,
+  caughtBy: "opens-with-its-last-mark",
+  rule: "recovery.lacksLastMark",
+  replacement: () => false,
+};
+
 const all: readonly Mutant[] = [
   ...ofTheClock,
   ...ofTheBacklog,
   ...ofTheArchiver,
   ...ofTheAudit,
   ...ofTheRestore,
+  ofTheRecovery,
 ];
 
 /** The mutants that a scope catches. */

@@ -172,6 +172,22 @@ export class Audit {
       (isRefused() || this.#commit(restored) && this.#readAll(restored));
   }
 
+  /** If the plan has restarts from old copies, copies the disks of the oldest volume. */
+  copyDisks(): boolean {
+    const volume = [...this.#cluster.volumes.keys()][0]!;
+    return !this.#plan.rates.twin || this.#run.take({ do: "copy-disks", volume });
+  }
+
+  /** Rolls back the disks of {@link copyDisks}, and waits until a recovery opens or refuses the volume. */
+  checkOldDisks(): boolean {
+    const volume = [...this.#cluster.volumes.values()][0]!;
+    if (volume.copiedDisks === undefined) return true;
+    const state = inspect(volume);
+    const isOver = () => volume.lacksLastMark || state.writer(state.latestWriter) !== undefined;
+    return this.#run.take({ do: "roll-back-disks", volume: volume.name }) &&
+      this.#run.runUntil(`${volume.name} is neither opened nor refused on old disks`, isOver);
+  }
+
   /** Sets a mark at the tip with a right clock, and waits until an audit has found that mark whole. */
   #archive(volume: SimulatedVolume): boolean {
     const { name, clients } = volume;

@@ -61,6 +61,13 @@ const SCHEDULES: Readonly<Record<string, readonly ScriptedStep[]>> = {
     ...ARCHIVED,
     "restore v1 62000",
   ],
+  "opens-on-old-disks": [
+    ...ARCHIVED,
+    "copy-disks v1",
+    ...ARCHIVED,
+    "roll-back-disks v1",
+    "fail-over v1",
+  ],
   "log-gone-before-it-is-staged": [
     ...times(2, MARKED),
     "narrow-window v1 w1 2",

@@ -34,6 +34,8 @@ export const SIMULATED_PROPERTIES = {
   "confirmed-snapshots-stay":
     "A bucket lists a confirmed snapshot until the operator deletes it, " +
     "whatever a copy of the archiver does.",
+  "opens-with-its-last-mark": "A volume whose disks are older than its metadata opens only if " +
+    "they have its last mark.",
   "backup-is-kept": "An archiver leaves its backup, or reports a loss, only for a cause.",
   "harm-stays-local": "A lost or damaged object refuses only the restores that need it.",
   "exact-restore": "A restore goes to the mark that was asked for, and stays within the window.",

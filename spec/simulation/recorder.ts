@@ -209,6 +209,7 @@ function clusterLines(event: ClusterEvent): TraceEvent[] {
     case "close":
       return [{ kind: "close", instance: event.instance, volume: event.volume.name }];
     case "bucket":
+    case "rollBack":
       return [];
     case "delete":
       return [{ kind: "delete-volume", name: event.volume.name }];

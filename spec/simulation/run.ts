@@ -30,6 +30,7 @@ import { BaselineCheck } from "./baseline_check.ts";
 import { type GuardResults, GuardWatch } from "./guards.ts";
 import { HiddenCheck } from "./hidden_check.ts";
 import { LeaseCheck } from "./lease_check.ts";
+import { OldDisksCheck } from "./old_disks_check.ts";
 import { OperatorCheck } from "./operator_check.ts";
 import { PageCheck } from "./page_check.ts";
 import { Recorder } from "./recorder.ts";
@@ -91,6 +92,7 @@ export class CheckedRun {
   readonly #baselines = new BaselineCheck();
   readonly #backups = new BackupCheck();
   readonly #times = new TimeCheck();
+  readonly #oldDisks = new OldDisksCheck(this.#pages);
   readonly #guards = new GuardWatch();
   #scheduler: Scheduler | undefined;
   #stall: Failure | undefined;
@@ -111,7 +113,7 @@ export class CheckedRun {
     const planted = mutating(design ?? mutant ?? {}, options);
     const mutate = (machine: Machine) => this.#guards.watch(planted(machine));
     this.#plan = plan;
-    const observers: ClusterObserver[] = [recorder, this.#pages, this.#operator, this.#baselines];
+    let observers: ClusterObserver[] = [recorder, this.#pages, this.#operator, this.#baselines];
     observers.push(this.#backups, this.#times, this.#leases, this.#hidden);
     if (rules) observers.push(this.#tie);
     if (observer) observers.push(observer);
@@ -120,7 +122,11 @@ export class CheckedRun {
         this.#volumes.add(volume);
         observers.forEach((one) => one.onStep(volume, step));
       },
-      onEvent: (event) => observers.forEach((one) => one.onEvent(event)),
+      onEvent: (event) => {
+        // Every other check assumes that a disk keeps what it has stored, or is lost as a whole.
+        if (event.type === "rollBack") observers = [this.#oldDisks];
+        observers.forEach((one) => one.onEvent(event));
+      },
     });
   }
 
@@ -134,7 +140,7 @@ export class CheckedRun {
   get otherFailure(): Failure | undefined {
     return this.#tie.broken ?? this.#pages.wrong ?? this.#operator.wrong ?? this.#baselines.wrong ??
       this.#backups.wrong ?? this.#times.wrong ?? this.#leases.wrong ?? this.#hidden.wrong ??
-      this.#stall;
+      this.#oldDisks.wrong ?? this.#stall;
   }
 
   /** How often each invariant was triggered, by its code. */
@@ -215,11 +221,14 @@ export class CheckedRun {
    * Like {@link settle}, and then uses each feature of the plan once more, and reads every page after
    * each: replaces a writer that is cut off, makes a clone, goes back to every mark and forward again, collects the whole log, and restores a backup.
    * A run with clones then ends its trace, by which every unused page must be freed.
+   * A run with restarts from old copies ends with such a restart of the segments.
    */
   audit(): void {
+    if (this.#oldDisks.rolledBack) return;
     const audit = this.#audit();
     const checks = [
       () => audit.checkService(),
+      () => audit.copyDisks(),
       () => audit.checkCutOff(),
       () => audit.checkClone(),
       () => audit.checkMarks(),
@@ -228,6 +237,7 @@ export class CheckedRun {
     ];
     for (const check of checks) if (!check()) return;
     if (this.#plan.rates.clone && audit.awaitSilence()) this.#recorder.end();
+    audit.checkOldDisks();
   }
 
   /** An audit depends only on the path so far, so that a replay ends as its run did. */

@@ -18,7 +18,7 @@ export const ONLY_SIMULATED: Readonly<Record<string, string>> = {
   segment: "digest hide expire receive checkEpoch isOutdated poll compact " +
     "isGcHeld hydrate",
   layers: "occupy",
-  recovery: "rejected start resend probe timeout",
+  recovery: "rejected start lacksLastMark resend probe timeout",
   failover: "raised ready exit heartbeat failOver suspecting resend timeout",
   watchdog: "learn reachesWriteQuorums overdue",
   replica: "configure located rejected close skip tellRead isForView promote " +
@@ -81,11 +81,6 @@ export const unexercised: readonly Unexercised[] = [
     part: "repairing --timeout [isStuck]--> closed",
     why:
       "only in the real cluster can a record's bytes be lost between an answer and its write-back",
-  },
-  {
-    machine: "recovery",
-    part: "repairing --always [lacksLastMark]--> closed",
-    why: "only in a copy of the real cluster are the disks and the metadata of different ages",
   },
   {
     machine: "volume",
