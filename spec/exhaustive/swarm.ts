@@ -135,6 +135,10 @@ it("the audit accepts a volume with tail segments whose members change after its
   assertEquals(runSeed(1209).failure, undefined);
 });
 
+it("a hidden record counts as held once a forward backtrack has written it back to the log", () => {
+  assertEquals(runSeed(706636).failure, undefined);
+});
+
 it("a failing run of the swarm is shrunk to under 40 steps that still show the same violation", () => {
   const options = { mutant: mutantNamed("recovery-from-one-copy"), rules: false };
   const seed = failingSeed(options, 20);

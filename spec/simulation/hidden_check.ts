@@ -33,10 +33,12 @@ export class HiddenCheck implements ClusterObserver {
       this.#undone.set(group, branch.filter(({ pg }) => pg === actor).map(({ lsn }) => lsn));
     }
     if (event.type !== "reported" || !after.context.caughtUp[event.from!]) return;
-    const { annulled, hidden, cold } = event.report;
+    const { annulled, hidden, lsns, cold } = event.report;
+    // A forward backtrack writes a record back to the log before it lifts the range that hides it.
+    const held = [...hidden, ...lsns];
     const lacked = this.#undone.get(group)!
       .filter((lsn) => lsn > keepFrom && isHidden(annulled, lsn))
-      .find((lsn) => !hidden.includes(lsn) && !isInRuns(cold?.runs ?? [], lsn));
+      .find((lsn) => !held.includes(lsn) && !isInRuns(cold?.runs ?? [], lsn));
     if (lacked === undefined) return;
     const why =
       `in ${volume.name}, ${event.from} counts as caught up without the hidden LSN ${lacked}`;
