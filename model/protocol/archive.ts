@@ -62,9 +62,10 @@ export interface BasePart {
   readonly spans: readonly Span[];
 }
 
-/** Some records of a group. */
+/** Some records of a group, on the branch that leads to its record `upto`. */
 export interface LogPart {
   readonly pg: PgId;
+  readonly upto: Lsn;
   readonly run: Run;
 }
 

@@ -260,7 +260,8 @@ export const archiver = (config: VolumeGroups & BackupLimits) =>
       isObsolete:
         "The backup of a deleted volume ends with its last time and its last snapshot (User Guide: Retaining backups).",
       isOfBatch: "A late answer of the bucket says nothing of this batch (a choice of the model).",
-      isNextPart: "The parts of a batch leave out no page and no record (derived from S17 §3.3).",
+      isNextPart:
+        "The parts of a batch leave out no page and no record, and are of one branch of the log (derived from S17 §3.3).",
       hasAllParts:
         "A time is restorable only once every group's log up to it is in the bucket (User Guide: LatestRestorableTime).",
       isManifest: "Only its manifest completes a batch (a choice of the model).",

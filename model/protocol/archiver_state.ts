@@ -123,10 +123,10 @@ export function nextRequest({ batch }: ArchiverContext, groups: readonly string[
 
 /** Is a part the answer to a request? */
 export function answers(part: Part, request: PartRequest | undefined): boolean {
-  if (part.pg !== request?.pg) return false;
+  if (part.pg !== request?.pg || part.upto !== request.upto) return false;
   return request.type === "tellRun"
-    ? "run" in part && part.run.prev === request.after && part.run.last <= request.upto
-    : "chunk" in part && part.upto === request.upto && part.chunk.first === request.first;
+    ? "run" in part && part.run.prev === request.after
+    : "chunk" in part && part.chunk.first === request.first;
 }
 
 /**

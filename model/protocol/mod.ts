@@ -7,6 +7,7 @@
 export * from "./archive.ts";
 export { archiver } from "./archiver.ts";
 export {
+  answers,
   type ArchiverContext,
   type BackupLimits,
   type Generation,

@@ -165,7 +165,7 @@ export function runsOfPart(copy: SegmentContext, request: PartRequest): Run[] | 
 export function partReply(copy: SegmentContext, request: PartRequest): MessageTo<"archiver"> {
   const { pg, upto } = request;
   const runs = runsOfPart(copy, request)!;
-  if (request.type === "tellRun") return { type: "part", part: { pg, run: runs[0]! } };
+  if (request.type === "tellRun") return { type: "part", part: { pg, upto, run: runs[0]! } };
   const logged = runs.map(({ first, last }) => ({ first, last }));
   const spans = [...spansUpTo(copy.collected, copy.annulled), ...logged];
   return { type: "part", part: { pg, upto, chunk: { first: request.first }, spans } };

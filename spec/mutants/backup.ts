@@ -8,6 +8,7 @@ import { assign } from "xstate";
 import type { Emitted, MessageOf } from "../../model/basics.ts";
 import { type BackupBounds, type BackupMachines, emit, emitAll } from "../../model/mod.ts";
 import {
+  answers,
   type ArchiverContext,
   BUCKET,
   type ClockRecord,
@@ -246,7 +247,7 @@ const ofTheBacklog: readonly BackupMutant[] = [
           const request = event as PartRequest;
           const { pg, upto } = request;
           const part = request.type === "tellRun"
-            ? { pg, run: { prev: request.after, first: request.after + 1n, last: upto } }
+            ? { pg, upto, run: { prev: request.after, first: request.after + 1n, last: upto } }
             : { pg, upto, chunk: { first: request.first }, spans: [{ first: 1n, last: upto }] };
           return { type: "part", part, address: senderOf(request) };
         }),
@@ -291,6 +292,21 @@ const ofTheArchiver: readonly BackupMutant[] = [
         ...periods && { published: { ...published!, periods, latest } },
       };
     }),
+  },
+  {
+    name: "late-run-of-an-undone-branch",
+    summary:
+      "A segment's late answer from before a backtrack counts for the new branch of the log.",
+    scope: SWARM,
+    caughtBy: "progress",
+    rule: "archiver.isNextPart",
+    replacement: ({ context, event }) => {
+      const request = nextRequest(context, ["p1", "p2"]);
+      if (!("part" in event) || request === undefined) return false;
+      const { part } = event;
+      const isEarlierRun = "run" in part && part.upto < request.upto;
+      return answers(isEarlierRun ? { ...part, upto: request.upto } : part, request);
+    },
   },
   {
     name: "key-written-again",

@@ -11,7 +11,7 @@ import { CheckedRun } from "../simulation/run.ts";
 
 /**
  * A step, and the messages that are lost after it, or delayed until a step resumes them. `settle` runs
- * until every volume serves all pages.
+ * until every volume serves all pages, and `audit` runs the whole audit.
  */
 export type ScriptedStep = string | readonly [step: string, lost: RegExp, fate?: "delay"];
 
@@ -30,6 +30,7 @@ export function outcomeOfSchedule(plan: Plan, steps: readonly ScriptedStep[], mu
   for (const scripted of steps) {
     const [text, lost, fate] = typeof scripted === "string" ? [scripted, /^$/] : scripted;
     if (text === "settle") run.settle();
+    else if (text === "audit") run.audit();
     else run.take(run.parse(text));
     deliverAll(run, lost, fate);
     if (run.failure) break;
