@@ -239,13 +239,14 @@ export function recoverFrom(
 
 /**
  * Rewinds the recovered volume to the backtrack target, unless an earlier recovery already did so.
- * Every truncation since the backtrack's epoch annuls the records above the target.
+ * Every truncation since the backtrack's epoch annuls the records above the target. A result whose
+ * truncation was sent is final, whichever segments answer after a restart.
  */
-export function rewound(
-  { recovered, answers, order: { rewind } }: RecoveryContext,
-): RecoveredVolume {
-  const isDone = ({ truncationEpoch }: RecoveryAnswer) => truncationEpoch >= rewind!.epoch;
-  if (rewind === undefined || Object.values(answers).some(isDone)) return recovered;
+export function rewound(context: RecoveryContext): RecoveredVolume {
+  const { recovered, answers, order: { rewind } } = context;
+  if (rewind === undefined || hasSentTruncation(context)) return recovered;
+  const isDone = ({ truncationEpoch }: RecoveryAnswer) => truncationEpoch >= rewind.epoch;
+  if (Object.values(answers).some(isDone)) return recovered;
   const { target, groupEnds } = rewind;
   const reopened = withRangesLifted(recovered, Object.values(answers), target);
   const { vdl, rewoundFrom = vdl } = reopened;

@@ -139,6 +139,10 @@ it("a hidden record counts as held once a forward backtrack has written it back 
   assertEquals(runSeed(706636).failure, undefined);
 });
 
+it("a recovery that restarts after sending its truncation does not backtrack a second time", () => {
+  assertEquals(runSeed(712835).failure, undefined);
+});
+
 it("a failing run of the swarm is shrunk to under 40 steps that still show the same violation", () => {
   const options = { mutant: mutantNamed("recovery-from-one-copy"), rules: false };
   const seed = failingSeed(options, 20);
