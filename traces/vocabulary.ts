@@ -267,7 +267,13 @@ export const EVENTS = {
   ],
   gossip: [
     "A segment fetched a record from a peer; it is durable there now.",
-    { seg: SEGMENT, from: ["name", "The peer."], lsn: RECORD, ...EPOCHS },
+    {
+      seg: SEGMENT,
+      from: ["name", "The peer."],
+      lsn: RECORD,
+      hidden: ["flag", "The record is on the disk but not in the log, for a forward backtrack."],
+      ...EPOCHS,
+    },
   ],
   baseline: [
     "A segment fetched the pages of its group from a peer, in place of the log up to `upto`. It cannot serve reads at earlier points. A tail segment keeps no pages: it skips that log, and holds none of it.",

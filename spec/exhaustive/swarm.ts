@@ -143,6 +143,10 @@ it("a recovery that restarts after sending its truncation does not backtrack a s
   assertEquals(runSeed(712835).failure, undefined);
 });
 
+it("a hidden record from a peer counts for a read quorum after a forward backtrack", () => {
+  assertEquals(runSeed(720333).failure, undefined);
+});
+
 it("a failing run of the swarm is shrunk to under 40 steps that still show the same violation", () => {
   const options = { mutant: mutantNamed("recovery-from-one-copy"), rules: false };
   const seed = failingSeed(options, 20);

@@ -71,8 +71,8 @@ function withoutKind(kind: EventKind, declared: readonly string[]): Weakening {
   const removed: readonly string[] = kind === "store" ? [kind, "gossip", "baseline"] : [kind];
   const change = (event: TraceEvent): TraceEvent | undefined => {
     if (event.kind === "gossip" && kind === "gossip" && declared.includes("store")) {
-      const { from: _, ...fields } = event;
-      return { ...fields, kind: "store" };
+      const { from: _, hidden, ...fields } = event;
+      return hidden ? undefined : { ...fields, kind: "store" };
     }
     if (event.kind === "promote" && kind === "promote" && declared.includes("open")) {
       const { asked: _, ...fields } = event;

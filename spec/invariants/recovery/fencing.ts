@@ -83,9 +83,11 @@ export const annulledRecordsAreNotUsed = defineInvariant({
   source: "S17 §4.2.3, §4.3; S18 §2.4 (Figure 4)",
 }, {
   ...onEach(
-    ["store", "gossip", "coalesce", "scl"],
+    ["store", "coalesce", "scl"],
     (facts, { lsn }) => checkNotAnnulled(facts, "lsn", lsn, segmentKnows),
   ),
+  gossip: (facts, { lsn, hidden }) =>
+    hidden ? undefined : checkNotAnnulled(facts, "lsn", lsn, segmentKnows),
   ...onEach(
     ["baseline", "stage"],
     (facts, { upto }) => checkNotAnnulled(facts, "upto", upto, segmentKnows),

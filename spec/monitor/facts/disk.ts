@@ -80,8 +80,10 @@ export class Disk extends Part {
         return this.#addPrefix(position!);
       case "store":
       case "gossip":
-        if (position!.lsn === event.lsn) this.#add(withRecord, position!);
-        return;
+        if (position!.lsn !== event.lsn) return;
+        return "hidden" in event && event.hidden
+          ? this.#addHidden(position!)
+          : this.#add(withRecord, position!);
       case "baseline":
         return this.#isTail ? this.#skip(position!) : this.#addPrefix(position!);
       case "collect":
@@ -117,6 +119,12 @@ export class Disk extends Part {
     this.#log.set(this.#log.latest === now ? added : add(this.#log.latest, position));
     this.#ever.set(this.#ever.latest === now ? added : add(this.#ever.latest, position));
     this.#covered.set(this.#covered.latest === now ? added : add(this.#covered.latest, position));
+  }
+
+  #addHidden(record: Position): void {
+    for (const set of [this.#now, this.#ever, this.#covered]) {
+      set.set(withRecord(set.latest, record));
+    }
   }
 
   get #isTail(): boolean {

@@ -83,10 +83,11 @@ function logLines(step: SegmentStep, volume: RecordedVolume): TraceEvent[] {
     if (now.collected === old.collected) return [];
     return [{ kind: "baseline", seg, upto: now.collected, ...peerOf(event) }];
   }
+  if (event.type === "hide") return hiddenLines(step, volume);
   if (event.type === "gossipRun") {
-    // A peer that has missed a forward backtrack holds the run hidden, which no line has said.
-    if (event.truncationEpoch < now.truncationEpoch) return revealLines(step, volume);
-    return newColdLsns(step, volume).map((lsn) => ({ kind: "gossip", seg, lsn, ...peerOf(event) }));
+    const visible = newColdLsns(step, volume)
+      .map((lsn) => ({ kind: "gossip", seg, lsn, ...peerOf(event) }) as const);
+    return [...visible, ...hiddenLines(step, volume)];
   }
   const isSame = now.updateQueue === old.updateQueue && now.hotLog === old.hotLog;
   const stored = isSame ? [] : newLsns(onDisk(old), onDisk(now));
@@ -125,6 +126,15 @@ function newColdLsns({ actor, old, now }: SegmentStep, { disks }: RecordedVolume
     visibleRuns(old.coldLog, old.annulled),
   );
   return disks?.lsnsIn(actor, runs).filter((lsn) => !holds(old, lsn)) ?? [];
+}
+
+/** The lines for the hidden records that a segment gets from a peer, singly or as a run. */
+function hiddenLines(step: SegmentStep, { disks }: RecordedVolume): TraceEvent[] {
+  const { actor: seg, event, old, now } = step;
+  const runs = runsWithout(now.coldLog, old.coldLog)
+    .filter(({ last }) => isHidden(now.annulled, last));
+  return [...newLsns(old.hidden, now.hidden), ...disks?.lsnsIn(seg, runs) ?? []]
+    .map((lsn) => ({ kind: "gossip", seg, from: event.from!, lsn, hidden: true }));
 }
 
 /** The `truncate` lines for the annulled ranges that a segment has just learned. */

@@ -1,21 +1,23 @@
 import { assertEquals } from "@std/assert";
 import { it } from "@std/testing/bdd";
-import { NEW_SEGMENT } from "../../../model/protocol/mod.ts";
+import { type Annulment, NEW_SEGMENT, type Span } from "../../../model/protocol/mod.ts";
 import { segmentLines } from "./segment.ts";
 import type { RecordedVolume } from "./step.ts";
 
-/** The kinds of the lines of a segment that knows truncation 3, and takes a run of one record. */
-function kindsOfGossip(truncationEpoch: number): string[] {
+it("a run from a peer is recorded as hidden if a backtrack has undone it", () => {
   const run = { prev: 0n, first: 1n, last: 1n };
-  const old = { ...NEW_SEGMENT, epoch: 3, truncationEpoch: 3 };
-  const event = { type: "gossipRun", from: "b1", run, truncationEpoch } as const;
-  const step = { actor: "a1", event, old, now: { ...old, coldLog: [run] }, sent: [] };
-  const volume = { disks: { lsnsIn: () => [1n] } } as unknown as RecordedVolume;
-  return segmentLines(step, volume).map(({ kind }) => kind);
-}
-
-it("a run from a peer with an older truncation, which may hold it hidden, is recorded without its sender", () => {
-  assertEquals([kindsOfGossip(3), kindsOfGossip(2)], [["gossip"], ["store"]]);
+  const event = { type: "gossipRun", from: "b1", run, truncationEpoch: 3 } as const;
+  const volume = {
+    disks: { lsnsIn: (_: string, spans: readonly Span[]) => spans.map(({ last }) => last) },
+  } as unknown as RecordedVolume;
+  const linesWith = (annulled: readonly Annulment[]) => {
+    const old = { ...NEW_SEGMENT, epoch: 3, truncationEpoch: 3, annulled };
+    const step = { actor: "a1", event, old, now: { ...old, coldLog: [run] }, sent: [] };
+    return segmentLines(step, volume);
+  };
+  const line = { kind: "gossip", seg: "a1", from: "b1", lsn: 1n } as const;
+  assertEquals(linesWith([]), [{ ...line, mepoch: 1 }]);
+  assertEquals(linesWith([{ from: 0n, to: 5n, hidden: true }]), [{ ...line, hidden: true }]);
 });
 
 it("a rejected truncation gets no `scl` line, although the segment holds records of two branches", () => {
