@@ -21,7 +21,7 @@ const ALLOWED_IMPORTS: Readonly<Record<string, RegExp>> = {
   checker: /^xstate$/,
   model: /^xstate$/,
   traces: /^(leven|ohm-js(\/.*)?|node:(stream|zlib))$/,
-  spec: /^(xstate|fast-check|ohm-js)$/,
+  spec: /^(xstate|fast-check|pure-rand\/.*|ohm-js)$/,
 };
 
 /** Additional imports that are allowed in tests. */

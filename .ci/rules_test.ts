@@ -61,6 +61,10 @@ const EXAMPLES: Readonly<Record<string, { rejects: Example[]; accepts: Example[]
     rejects: [["model/z_test.ts", "Deno.test('it', () => {});"]],
     accepts: [["model/z_test.ts", "ass~ertEquals(1, 1);"], ["model/z.ts", "export const x = 1;"]],
   },
+  "property tests are awaited": {
+    rejects: [["model/z_test.ts", "  fc.ass~ert(law);"]],
+    accepts: [["model/z_test.ts", "  await fc.assert(law);"]],
+  },
   "package-imports": {
     rejects: [
       ["model/z.ts", `import { x } from "../spec/mod.ts";`, "model/ comes before spec/"],

@@ -78,6 +78,9 @@ const asserts: TextRule = (path, text) => {
   return tests && !/\bassert\w*\(/.test(text) ? ["asserts nothing"] : [];
 };
 
+/** fast-check reports a failure by a promise, so a test that does not await it cannot fail. */
+const awaitsProperties: TextRule = forbidPattern(/(?<!await )\bfc\.assert\(/, "await this");
+
 /** The rules, each under a phrase that says what it requires. */
 export const textRules: Readonly<Record<string, TextRule>> = {
   "the file name is in snake_case": isSnakeCase,
@@ -89,6 +92,7 @@ export const textRules: Readonly<Record<string, TextRule>> = {
   "no issue or pull request is mentioned": namesNoIssue,
   "code says LSN, and not a synonym": saysLsn,
   "tests come with an assertion": asserts,
+  "property tests are awaited": awaitsProperties,
 };
 
 /** Creates a rule that reports every line that matches the pattern. */

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { assert, assertEquals } from "@std/assert";
 import { it } from "@std/testing/bdd";
 import { DeltaDebugger } from "./delta_debugger.ts";
@@ -26,8 +26,8 @@ function assertShrinksToMinimum(items: readonly number[], fails: Fails): void {
   for (const at of shortest.keys()) assert(!fails(shortest.toSpliced(at, 1)));
 }
 
-it("delta debugging keeps only the items that cause the failure, in order", () => {
-  fc.assert(
+it("delta debugging keeps only the items that cause the failure, in order", async () => {
+  await fc.assert(
     fc.property(fc.array(fc.boolean(), { maxLength: 60, size: "max" }), (isNeeded) => {
       const items = upTo(isNeeded.length);
       const needed = items.filter((item) => isNeeded[item]);
@@ -37,15 +37,17 @@ it("delta debugging keeps only the items that cause the failure, in order", () =
   );
 });
 
-it("delta debugging leaves no removable item, even if several subsets cause the failure", () => {
+it("delta debugging leaves no removable item, even if several subsets cause the failure", async () => {
   const fails: Fails = (items) => items.reduce((sum, item) => sum + item, 0) >= 10;
   const lists = fc.array(fc.nat(9), { maxLength: 30 }).map((items) => [...items, 5, 5]);
-  fc.assert(fc.property(lists, (items) => assertShrinksToMinimum(items, fails)), { seed: SEED });
+  await fc.assert(fc.property(lists, (items) => assertShrinksToMinimum(items, fails)), {
+    seed: SEED,
+  });
 });
 
-it("delta debugging leaves no removable item, even if some items depend on others", () => {
+it("delta debugging leaves no removable item, even if some items depend on others", async () => {
   const dependencies = fc.array(fc.tuple(fc.nat(11), fc.nat(11)), { maxLength: 12 });
-  fc.assert(
+  await fc.assert(
     fc.property(dependencies, fc.nat(11), (needs, culprit) => {
       const fails: Fails = (items) =>
         items.includes(culprit) &&

@@ -58,6 +58,7 @@ const npmManifest = {
       "ohm-js",
       "pg",
       "protobufjs",
+      "pure-rand",
       "wrap-ansi",
       "xstate",
       "zod",

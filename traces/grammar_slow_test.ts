@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { assert, assertEquals } from "@std/assert";
 import { extractExamples } from "ohm-js/extras";
 import jsonSource from "./json.ohm" with { type: "text" };
@@ -89,7 +89,7 @@ function matchesAndAgrees(first: string, other: string): boolean {
   return true;
 }
 
-Deno.test("the trace parser's fast path agrees with the full grammar when a line's numbers and names change", () => {
+Deno.test("the trace parser's fast path agrees with the full grammar when a line's numbers and names change", async () => {
   const pairs = anyEvent.chain((event) => fc.tuple(fc.constant(event), eventOfKind(event.kind)));
   const law = fc.property(pairs, fc.boolean(), ([event, donor], isHex) => {
     const other: Record<string, unknown> = { ...event };
@@ -100,17 +100,17 @@ Deno.test("the trace parser's fast path agrees with the full grammar when a line
     const line = print(other as unknown as TraceEvent, { lsn: isHex ? "hex" : "decimal" });
     assert(matchesAndAgrees(print(event), `\t${line} # a note`));
   });
-  fc.assert(law, { seed: SEED, numRuns: 500 });
+  await fc.assert(law, { seed: SEED, numRuns: 500 });
 });
 
-Deno.test("the trace parser's fast path agrees with the full grammar on corrupted lines", () => {
+Deno.test("the trace parser's fast path agrees with the full grammar on corrupted lines", async () => {
   const counts = { matched: 0, unmatched: 0 };
   const pairs = anyEvent.map((event) => print(event))
     .chain((line) => fc.tuple(fc.constant(line), damaged(line)));
   const law = fc.property(pairs, ([line, other]) => {
     counts[matchesAndAgrees(line, other) ? "matched" : "unmatched"]++;
   });
-  fc.assert(law, { seed: SEED, numRuns: 2500 });
+  await fc.assert(law, { seed: SEED, numRuns: 2500 });
   assert(counts.matched > 200 && counts.unmatched > 1000, JSON.stringify(counts));
 });
 
@@ -126,14 +126,14 @@ Deno.test("the trace parser's fast path reports an oversized LSN at the right co
   assertEquals(column, 20);
 });
 
-Deno.test("the fields of a trace line are parsed in any order, and printed in a fixed order", () => {
+Deno.test("the fields of a trace line are parsed in any order, and printed in a fixed order", async () => {
   const shuffled = anyEvent.chain((event) => {
     const [kind, ...fields] = print(event).match(/(?:[^ "]|"(?:[^"\\]|\\.)*")+/g)!;
     const order = fc.shuffledSubarray(fields, { minLength: fields.length });
     return fc.tuple(fc.constant(event), order.map((fields) => [kind, ...fields].join(" ")));
   });
   const law = fc.property(shuffled, ([event, line]) => assertEquals(parseLine(line), event));
-  fc.assert(law, { seed: SEED, numRuns: 300 });
+  await fc.assert(law, { seed: SEED, numRuns: 300 });
   assertEquals(print(parseLine("scl x-a=1 t=5 lsn=1 seg=a")!), "scl seg=a lsn=1 t=5 x-a=1");
 });
 

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { assertEquals, assertLess } from "@std/assert";
 import { Names } from "./names.ts";
 
@@ -9,11 +9,11 @@ Deno.test("the compact set of names compresses 9,000 numbered names into fewer t
   assertLess(names.entries, 100);
 });
 
-Deno.test("a compact name set contains exactly the names that were added to it", () => {
+Deno.test("a compact name set contains exactly the names that were added to it", async () => {
   const stem = fc.constantFrom("t", "t0", "t1", "", "900719925474099");
   const name = fc.tuple(stem, fc.option(fc.nat(40), { nil: "" })).map((parts) => parts.join(""));
   const first = Array.from({ length: 64 }, (_, i) => `first-${i}`);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(name, { minLength: 300, maxLength: 300 }), (added) => {
       const names = new Names();
       const listed = new Set<string>();

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { assertEquals, assertRejects } from "@std/assert";
 import { TraceError } from "./error.ts";
 import { printJson } from "./json.ts";
@@ -44,7 +44,7 @@ function rejection(bytes: Uint8Array<ArrayBuffer>, size = 1000): Promise<TraceEr
 const jsonl = parse(TEXT).map((event) => `${printJson(event)}\n`).join("");
 
 Deno.test("the trace reader yields the same events however its input stream is split into chunks", async () => {
-  const law = fc.asyncProperty(
+  const law = fc.property(
     fc.constantFrom(TEXT, jsonl),
     fc.integer({ min: 1, max: 40 }),
     async (text, size) => {

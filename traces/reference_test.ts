@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import readme from "./README.md" with { type: "text" };
 import file from "./trace.schema.json" with { type: "text" };
 import { assert, assertEquals, assertThrows } from "@std/assert";
@@ -88,9 +88,9 @@ function isRead(json: unknown): boolean {
   }
 }
 
-Deno.test("the JSON Schema of traces and the trace parser agree on valid and corrupted events", () => {
+Deno.test("the JSON Schema of traces and the trace parser agree on valid and corrupted events", async () => {
   const taken = fc.property(anyEvent, (event) => fits(whole, JSON.parse(printJson(event))));
-  fc.assert(taken, { seed: SEED, numRuns: 200 });
+  await fc.assert(taken, { seed: SEED, numRuns: 200 });
   const counts = { read: 0, rejected: 0 };
   const same = fc.property(spoiled, (json) => {
     const plain = JSON.parse(JSON.stringify(json));
@@ -98,7 +98,7 @@ Deno.test("the JSON Schema of traces and the trace parser agree on valid and cor
     counts[read ? "read" : "rejected"]++;
     assertEquals(fits(whole, plain), read);
   });
-  fc.assert(same, { seed: SEED, numRuns: 600 });
+  await fc.assert(same, { seed: SEED, numRuns: 600 });
   assertEquals(counts.read > 50 && counts.rejected > 50, true, JSON.stringify(counts));
 });
 

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { dieHard, litresIn } from "../examples/die_hard.ts";
@@ -280,8 +280,8 @@ const kinds: readonly [what: string, cases: fc.Arbitrary<Case>, numRuns: number]
 
 describe("the liveness checker gives the same verdicts as a brute-force search on random graphs", () => {
   for (const [what, cases, numRuns] of kinds) {
-    it(`the liveness checker agrees with a brute-force search on random graphs with ${what}`, () => {
-      fc.assert(fc.property(cases, compare), { seed: 19720, numRuns });
+    it(`the liveness checker agrees with a brute-force search on random graphs with ${what}`, async () => {
+      await fc.assert(fc.property(cases, compare), { seed: 19720, numRuns });
     });
   }
 

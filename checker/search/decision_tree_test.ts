@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { explore } from "./breadth_first_search.ts";
@@ -79,9 +79,9 @@ function plainCounts(system: System, properties: Properties) {
 }
 
 describe("the decision tree does not change the model checker's results", () => {
-  it("the model checker gives the same state counts with and without the decision tree", () => {
+  it("the model checker gives the same state counts with and without the decision tree", async () => {
     let most = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(cases, (moves) => {
         const system: System = {
           name: "counters",

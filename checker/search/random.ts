@@ -38,6 +38,11 @@ export class Random {
     return sum >>> 0;
   }
 
+  /** The next `length` whole numbers below 2^32. */
+  take(length: number): number[] {
+    return Array.from({ length }, () => this.next());
+  }
+
   /** A number in [0, 1). */
   fraction(): number {
     return this.next() / 2 ** 32;

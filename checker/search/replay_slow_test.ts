@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { assertEquals, assertMatch, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { explore } from "./breadth_first_search.ts";
@@ -24,9 +24,9 @@ import { plainSteps, plainWalk, printState } from "../testing/plain_search.ts";
 import { machine, smallExamples, withoutSymmetry } from "../testing/systems.ts";
 
 describe("replaying a recorded path reproduces its states and reports each step accurately", () => {
-  it("replaying a path gives the same states and next steps as a naive implementation", () => {
+  it("replaying a path gives the same states and next steps as a naive implementation", async () => {
     const systems = fc.constantFrom(...smallExamples.map(withoutSymmetry));
-    fc.assert(
+    await fc.assert(
       fc.property(systems, fc.array(fc.nat(1000), { maxLength: 30 }), (system, choices) => {
         const print = (state: GlobalState) => {
           const locals = Object.keys(system.actors).map((name) => [name, state.local(name)]);
@@ -56,7 +56,7 @@ describe("replaying a recorded path reproduces its states and reports each step 
     );
   });
 
-  it("replaying a path gives the same states with and without a cache, whatever was replayed before", () => {
+  it("replaying a path gives the same states with and without a cache, whatever was replayed before", async () => {
     for (const system of smallExamples) {
       const memoized = memoizedReplay(system);
       const seen = ({ transitions, outlook }: Replay) =>
@@ -64,7 +64,7 @@ describe("replaying a recorded path reproduces its states and reports each step 
           const locals = Object.keys(system.actors).map((name) => [name, after.local(name)]);
           return [move.name, printState({ actors: Object.fromEntries(locals), sent: {} })];
         });
-      fc.assert(
+      await fc.assert(
         fc.property(fc.array(fc.nat(1000), { maxLength: 12 }), (choices) => {
           const path = randomWalk(withoutSymmetry(system), choices).map(({ move }) => move.name);
           assertEquals(seen(memoized(path)), seen(replay(system, path)));
@@ -290,12 +290,12 @@ describe("a path is encoded as URL-safe text that decodes to the same steps", ()
   const name = fc.oneof(word.filter((text) => text !== ""), fc.constantFrom(...special));
   const path = fc.array(name, { maxLength: 12 });
 
-  it("a path with arbitrary names survives encoding as URL-safe text and decoding", () => {
+  it("a path with arbitrary names survives encoding as URL-safe text and decoding", async () => {
     const trail: fc.Arbitrary<Trail> = fc.record(
       { system: word, variant: word, path },
       { requiredKeys: ["system", "path"], noNullPrototype: true },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(trail, (trail) => {
         assertEquals(decodePath(encodePath(trail.path)), trail.path);
         const text = encodeTrail(trail);

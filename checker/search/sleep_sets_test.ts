@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { StateExpansion } from "./breadth_first_search.ts";
@@ -138,10 +138,10 @@ describe("sleep sets save the model checker work, and lose no state", () => {
     [...smallExamples, symmetricCounters(5, 2), followers(sample(4, 5))].forEach(compare);
   });
 
-  it("sleep sets do not change the states the model checker finds in random models", () => {
+  it("sleep sets do not change the states the model checker finds in random models", async () => {
     const friends = friendsCases("nothing").map(friendsSystem);
     for (const systems of [randomSystems(4, 3, 8), friends]) {
-      fc.assert(fc.property(systems, compare), { seed: 20261122, numRuns: sample(15, 100) });
+      await fc.assert(fc.property(systems, compare), { seed: 20261122, numRuns: sample(15, 100) });
     }
     assert(fewer > sample(10, 50), `only ${fewer} systems have fewer states looked up`);
   });
@@ -161,7 +161,7 @@ describe("sleep sets save the model checker work, and lose no state", () => {
   });
 });
 
-it("two transitions that the model checker treats as independent never disable each other", () => {
+it("two transitions that the model checker treats as independent never disable each other", async () => {
   const times = { undisturbed: 0, disturbed: 0 };
 
   /** In up to 200 states, asserts that a transition survives any step that does not disturb it. */
@@ -193,6 +193,6 @@ it("two transitions that the model checker treats as independent never disable e
 
   smallExamples.forEach(tryPairs);
   const options = { seed: 20261122, numRuns: sample(15, 100) };
-  fc.assert(fc.property(randomSystems(3, 3, 6), tryPairs), options);
+  await fc.assert(fc.property(randomSystems(3, 3, 6), tryPairs), options);
   assert(times.undisturbed > 1000 && times.disturbed > 1000, JSON.stringify(times));
 });

@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { compressionOf, PairTable } from "../system/state_compression.ts";
 import { ParentLinks } from "./state_store.ts";
 import { sample } from "../testing/sample_size.ts";
@@ -8,8 +8,8 @@ import { sample } from "../testing/sample_size.ts";
 const number = fc.oneof(fc.nat(30), fc.nat(2 ** 30));
 
 describe("the model checker's hash table gives each pair of numbers one stable id", () => {
-  it("the model checker's hash table assigns the same ids to pairs of numbers as a plain `Map`", () => {
-    fc.assert(
+  it("the model checker's hash table assigns the same ids to pairs of numbers as a plain `Map`", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.tuple(number, number), { maxLength: 3000, size: "max" }), (given) => {
         const pairs = new PairTable();
         const plain = new Map<string, number>();
@@ -40,12 +40,12 @@ describe("the model checker's hash table gives each pair of numbers one stable i
   });
 });
 
-it("a state that the model checker compresses gets one id and decodes exactly, however it was reached", () => {
+it("a state that the model checker compresses gets one id and decodes exactly, however it was reached", async () => {
   const changes = fc.array(fc.tuple(fc.nat(4), fc.constantFrom(0, 1, 3, 4, 63, 64, 2 ** 20)), {
     maxLength: 200,
     size: "max",
   });
-  fc.assert(
+  await fc.assert(
     fc.property(changes, fc.constantFrom(0, 2, undefined), (changes, bits) => {
       const compression = compressionOf([3, 0, 4, 1, 2], bits);
       const vector = new Int32Array(5);
@@ -62,12 +62,12 @@ it("a state that the model checker compresses gets one id and decodes exactly, h
   );
 });
 
-it("the model checker's state store returns the right predecessor of a state, even among many siblings", () => {
+it("the model checker's state store returns the right predecessor of a state, even among many siblings", async () => {
   const families = fc.array(fc.tuple(fc.nat(3), fc.oneof(fc.nat(4), fc.nat(900))), {
     maxLength: 100,
     size: "max",
   });
-  fc.assert(
+  await fc.assert(
     fc.property(families, (told) => {
       const parents = new ParentLinks();
       const plain = [-1];

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { dieHard } from "../examples/die_hard.ts";
@@ -11,12 +11,12 @@ import { randomWalk, walkPath } from "./walks.ts";
 import { sample } from "../testing/sample_size.ts";
 
 describe("stepping through a model behaves like the XState library, and takes only steps that are possible", () => {
-  it("random and scripted runs of a model are deterministic, and visit the same states as XState itself", () => {
+  it("random and scripted runs of a model are deterministic, and visit the same states as XState itself", async () => {
     const cases = fc.tuple(
       fc.constantFrom(...smallExamples.map(withoutSymmetry)),
       fc.array(fc.nat(99), { maxLength: 25 }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(cases, ([system, choices]) => {
         const transitions = randomWalk(system, choices);
         const path = transitions.map(({ move }) => move.name);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { assign, createMachine } from "xstate";
@@ -186,10 +186,10 @@ describe("the model checker maps states that differ only in node names to one ca
   for (const [title, [symmetric, symmetry]] of Object.entries(groups)) {
     const all = [...new Set([...symmetric, ...symmetry.flatMap(Object.keys)])];
     const renamings = allRenamings(all, symmetry);
-    it(`states that differ only in node names map to one canonical state, under ${title}`, () => {
+    it(`states that differ only in node names map to one canonical state, under ${title}`, async () => {
       const talk = new Talk(talking(symmetric, symmetry));
       assertEquals(talk.order, renamings.length);
-      fc.assert(
+      await fc.assert(
         fc.property(talks(symmetric, all), fc.nat(), (said, n) => {
           const least = talk.least(said);
           // A fresh instance, with empty caches, finds the same canonical state.

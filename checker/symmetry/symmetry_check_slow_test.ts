@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { assert, assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { explore } from "../search/breadth_first_search.ts";
@@ -265,8 +265,8 @@ describe("symmetry reduction never silently changes the model checker's verdict 
   }
 
   for (const partial of ["nothing", "a rule", "the property", "the witness"] as const) {
-    it(`symmetry reduction keeps the model checker's verdicts or gives an error, if ${partial} singles out an actor`, () => {
-      fc.assert(
+    it(`symmetry reduction keeps the model checker's verdicts or gives an error, if ${partial} singles out an actor`, async () => {
+      await fc.assert(
         fc.property(friendsCases(partial), (one) => {
           try {
             const merged = found(one, false);

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { assertEquals, assertStrictEquals, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { MemoizedRule, ReadSets, type ReadVariable } from "./memoized_rule.ts";
@@ -23,11 +23,11 @@ function decide(tree: Tree, read: ReadVariable): number {
 }
 
 describe("memoizing a function of the model's state saves calls without changing its results", () => {
-  it("a memoized function of the state returns the same results as the original function", () => {
+  it("a memoized function of the state returns the same results as the original function", async () => {
     const vectors = fc.array(fc.array(fc.nat(2), { minLength: 4, maxLength: 4 }), {
       maxLength: 60,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(tree, vectors, (tree, vectors) => {
         const rule = new MemoizedRule((read) => decide(tree, read));
         for (const vector of vectors) {

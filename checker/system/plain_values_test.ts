@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { assert, assertEquals, assertMatch, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { isDeepStrictEqual } from "node:util";
@@ -50,20 +50,23 @@ const REFUSED: readonly (readonly [word: string, value: unknown])[] = [
 ];
 
 describe("the model checker gives plain values the same lookup key only if equal, and rejects other data", () => {
-  it("the model checker gives two values the same lookup key and id if and only if they are deeply equal", () => {
+  it("the model checker gives two values the same lookup key and id if and only if they are deeply equal", async () => {
     const values = new ValueTable();
     const compare = (one: unknown, other: unknown) => {
       const isSame = isDeepStrictEqual(one, other);
       assertEquals(keyOf(one) === keyOf(other), isSame);
       assertEquals(values.of(one) === values.of(other), isSame);
     };
-    fc.assert(fc.property(anyPlainValue, anyPlainValue, compare), { seed: 20261, numRuns: 1000 });
+    await fc.assert(fc.property(anyPlainValue, anyPlainValue, compare), {
+      seed: 20261,
+      numRuns: 1000,
+    });
     for (const one of UNLIKE) for (const other of UNLIKE) compare(one, other);
   });
 
-  it("the model checker's lookup key and id for a value do not depend on field order or on freezing", () => {
+  it("the model checker's lookup key and id for a value do not depend on field order or on freezing", async () => {
     const values = new ValueTable();
-    fc.assert(
+    await fc.assert(
       fc.property(anyPlainValue, (value) => {
         const key = keyOf(value);
         const number = values.of(value);

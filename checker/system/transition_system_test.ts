@@ -1,6 +1,6 @@
 import { assertEquals, assertInstanceOf, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { assign, emit, setup } from "xstate";
 import { explore } from "../search/breadth_first_search.ts";
 import { messageName } from "./message_set.ts";
@@ -124,7 +124,7 @@ describe("the model checker can deliver a sent message repeatedly, as a step wit
     });
   }
 
-  it("the model steps that deliver different messages never have the same name", () => {
+  it("the model steps that deliver different messages never have the same name", async () => {
     const word = fc.constantFrom("a", "b", "a.b", "", "1", "-1", "true", "null", '{"a":1}', "a.1");
     const value = fc.oneof(
       word,
@@ -137,7 +137,7 @@ describe("the model checker can deliver a sent message repeatedly, as a step wit
     });
     // Compare all names in one map, because a random pair would seldom collide.
     const names = new Map<string, string>();
-    fc.assert(
+    await fc.assert(
       fc.property(message, (message) => {
         const name = messageName(message);
         const key = keyOf(message);

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type AnyStateMachine, assign, createMachine } from "xstate";
 import { type Exploration, explore } from "../search/breadth_first_search.ts";
 import { allocator } from "../examples/allocator.ts";

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { completeUpto, type Link, pgclByRecord, vclOf, vdlOf } from "./log_points.ts";
@@ -56,8 +56,8 @@ describe("a segment's SCL is the last log record before its first missing one", 
     assertEquals(completeUpto(7n, [{ lsn: 9n, prev: 7n }, { lsn: 7n, prev: 9n }]), 9n);
   });
 
-  it("the SCL of a log is computed correctly from shuffled and duplicated records", () => {
-    fc.assert(
+  it("the SCL of a log is computed correctly from shuffled and duplicated records", async () => {
+    await fc.assert(
       fc.property(chainAndHeld, ({ chain, held }) => {
         const ends = chain.filter(({ lsn }) =>
           chain.every((record) => record.lsn > lsn || has(held, record.lsn))
@@ -119,13 +119,13 @@ const sclsOf = (records: readonly Stored[]) =>
     segments.map((copy) => [copy, completeUpto(0n, records.filter(({ on }) => on.includes(copy)))]),
   );
 
-function holdsFor(check: (log: Stored[]) => void): void {
-  fc.assert(fc.property(anyLog, check), { seed: 2018, numRuns: runs(1000) });
+async function holdsFor(check: (log: Stored[]) => void): Promise<void> {
+  await fc.assert(fc.property(anyLog, check), { seed: 2018, numRuns: runs(1000) });
 }
 
 describe("on random logs, the computed PGCL, VCL and VDL match their definitions", () => {
-  it("a protection group's PGCL is the last record up to which all its records are on a write quorum", () => {
-    holdsFor((log) => {
+  it("a protection group's PGCL is the last record up to which all its records are on a write quorum", async () => {
+    await holdsFor((log) => {
       const records = of(log, "pg1");
       const complete = records.filter(({ lsn }) =>
         records.every((record) => record.lsn > lsn || record.on.length >= 4)
@@ -134,14 +134,14 @@ describe("on random logs, the computed PGCL, VCL and VDL match their definitions
     });
   });
 
-  it("a PGCL from the SCLs is never higher than a PGCL from the segments that hold each record", () => {
-    holdsFor((log) => {
+  it("a PGCL from the SCLs is never higher than a PGCL from the segments that hold each record", async () => {
+    await holdsFor((log) => {
       assertEquals(pgclByScl(sclsOf(of(log, "pg1"))) <= byRecord(log, "pg1"), true);
     });
   });
 
-  it("VCL is the last record up to which all records are on a write quorum", () => {
-    holdsFor((log) => {
+  it("VCL is the last record up to which all records are on a write quorum", async () => {
+    await holdsFor((log) => {
       const complete = log.filter(({ lsn }) =>
         log.every((record) => record.lsn > lsn || record.on.length >= 4)
       );
@@ -149,8 +149,8 @@ describe("on random logs, the computed PGCL, VCL and VDL match their definitions
     });
   });
 
-  it("VCL stops just before the first record that any protection group has not made durable", () => {
-    holdsFor((log) => {
+  it("VCL stops just before the first record that any protection group has not made durable", async () => {
+    await holdsFor((log) => {
       const next = ["pg1", "pg2"]
         .map((pg) => of(log, pg).find(({ lsn }) => lsn > byRecord(log, pg)))
         .filter((record) => record !== undefined);
@@ -159,16 +159,16 @@ describe("on random logs, the computed PGCL, VCL and VDL match their definitions
     });
   });
 
-  it("VDL is the highest CPL at or below VCL", () => {
-    holdsFor((log) => {
+  it("VDL is the highest CPL at or below VCL", async () => {
+    await holdsFor((log) => {
       const vcl = vclOf(log, (pg) => byRecord(log, pg));
       const cpls = log.filter(({ lsn, cpl }) => cpl && lsn <= vcl).map(({ lsn }) => lsn);
       assertEquals(vdlOf(log, vcl), max(cpls));
     });
   });
 
-  it("dropping the log records up to VDL does not change the computed VCL and VDL", () => {
-    holdsFor((log) => {
+  it("dropping the log records up to VDL does not change the computed VCL and VDL", async () => {
+    await holdsFor((log) => {
       const pgcl = (pg: PgId) => byRecord(log, pg);
       const vcl = vclOf(log, pgcl);
       const vdl = vdlOf(log, vcl);
@@ -179,8 +179,8 @@ describe("on random logs, the computed PGCL, VCL and VDL match their definitions
     });
   });
 
-  it("a protection group's PGCL is the same when computed from a checkpoint without the earlier records", () => {
-    holdsFor((log) => {
+  it("a protection group's PGCL is the same when computed from a checkpoint without the earlier records", async () => {
+    await holdsFor((log) => {
       const records = of(log, "pg1");
       const pgcl = byRecord(log, "pg1");
       for (const from of records.map(({ lsn }) => lsn).filter((lsn) => lsn <= pgcl)) {

@@ -14,7 +14,7 @@ import {
   threeOfFour,
   twoOfThree,
 } from "./quorum.ts";
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 /**
  * A simple reference implementation: counts the segments of a set that are among the given letters.
@@ -127,8 +127,8 @@ describe("a quorum counts each current member once, and no other segment", () =>
 });
 
 describe("quorum rules combine by AND and OR, and adding a node never breaks a quorum", () => {
-  it("a quorum stays a quorum when a segment is added", () => {
-    fc.assert(
+  it("a quorum stays a quorum when a segment is added", async () => {
+    await fc.assert(
       fc.property(
         fc.constantFrom(...table),
         fc.subarray([..."ABCDEFGH"]),

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { it } from "@std/testing/bdd";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   isInRuns,
   joined,
@@ -31,15 +31,15 @@ const inRuns = (log: readonly RedoRecord[], runs: readonly Span[]) =>
 const endAt = (log: readonly RedoRecord[], point: Lsn) =>
   log.findLast(({ lsn }) => lsn <= point)?.lsn ?? 0n;
 
-it("joined runs name exactly their records, and an unbroken log is one run", () => {
-  fc.assert(fc.property(logs, ({ log, one }) => {
+it("joined runs name exactly their records, and an unbroken log is one run", async () => {
+  await fc.assert(fc.property(logs, ({ log, one }) => {
     assertEquals(inRuns(log, runsOf(one)), one);
     assertEquals(runsOf(log).length, 1);
   }));
 });
 
-it("runs without other runs are the runs of the records that the others lack", () => {
-  fc.assert(fc.property(logs, ({ log, one, other }) => {
+it("runs without other runs are the runs of the records that the others lack", async () => {
+  await fc.assert(fc.property(logs, ({ log, one, other }) => {
     const lacking = one.filter((record) => !other.includes(record));
     const left = runsWithout(runsOf(one), runsOf(other));
     assertEquals(inRuns(log, left), lacking);
@@ -50,8 +50,8 @@ it("runs without other runs are the runs of the records that the others lack", (
   }));
 });
 
-it("a backtrack into a run hides the records above its target, and a forward backtrack brings them back", () => {
-  fc.assert(fc.property(logs, fc.bigInt(0n, 30n), ({ log, one }, target) => {
+it("a backtrack into a run hides the records above its target, and a forward backtrack brings them back", async () => {
+  await fc.assert(fc.property(logs, fc.bigInt(0n, 30n), ({ log, one }, target) => {
     const annulled = [{
       from: target,
       to: 40n,

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { assert, assertEquals, assertFalse } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { completeUpto } from "./log_points.ts";
@@ -59,10 +59,10 @@ const anyEvent: fc.Arbitrary<SegmentEvent> = fc.oneof(
 const collects = [store(one), store(six), coalesce, stage, collect(1n), store(one), gossip(four)];
 
 /** Asserts a property on every step of random event sequences of a segment. */
-function always(
+async function always(
   check: (before: SegmentContext, event: SegmentEvent, after: SegmentContext) => void,
-): void {
-  fc.assert(
+): Promise<void> {
+  await fc.assert(
     fc.property(fc.array(anyEvent, { maxLength: 25 }), (events) => {
       const states = statesOf(segment, events);
       events.forEach((event, i) => check(states[i]!.context, event, states[i + 1]!.context));
@@ -86,8 +86,8 @@ describe("a segment acknowledges only persisted records, and keeps them through 
     assertEquals(acked(receive(one), persist, crash), [[1n, 0n]]);
   });
 
-  it("a segment that crashes loses only the received records that it has not yet written to disk", () => {
-    always((before, { type }, after) => {
+  it("a segment that crashes loses only the received records that it has not yet written to disk", async () => {
+    await always((before, { type }, after) => {
       if (type === "crash") assertEquals(after, { ...before, incoming: [], sender: null });
     });
     assertEquals(durable(after(receive(one), persist, receive(four), crash, restart)), [1n]);
@@ -122,8 +122,8 @@ describe("a segment's SCL covers exactly the part of its log with no missing rec
     assertEquals(after(receive(one), persist, sort).scl, 1n);
   });
 
-  it("under random events, a segment's SCL matches its stored log and never falls", () => {
-    always((before, _, after) => {
+  it("under random events, a segment's SCL matches its stored log and never falls", async () => {
+    await always((before, _, after) => {
       const collected = chain.filter(({ lsn }) => lsn <= after.collected);
       assertEquals(after.scl, completeUpto(NO_LSN, [...collected, ...after.hotLog]));
       assert(after.scl >= before.scl);
@@ -132,14 +132,14 @@ describe("a segment's SCL covers exactly the part of its log with no missing rec
 });
 
 describe("a segment keeps its durable records, however and in whatever order they arrive", () => {
-  it("under random writes, crashes and garbage collection, a segment never loses a durable record", () => {
-    always((before, _, after) => {
+  it("under random writes, crashes and garbage collection, a segment never loses a durable record", async () => {
+    await always((before, _, after) => {
       for (const lsn of lsns) assert(holds(after, lsn) || !holds(before, lsn), `lost ${lsn}`);
     });
   });
 
-  it("a duplicate of a durable record does not change a segment's state", () => {
-    always((before, event, after) => {
+  it("a duplicate of a durable record does not change a segment's state", async () => {
+    await always((before, event, after) => {
       assertEquals([...new Set(durable(after))], durable(after));
       if ("record" in event && holds(before, event.record.lsn)) assertEquals(after, before);
     });
@@ -164,8 +164,8 @@ describe("a segment keeps its durable records, however and in whatever order the
 });
 
 describe("a segment applies and backs up only up to its SCL, and deletes only what is no longer needed", () => {
-  it("a segment applies each log record to its pages once, in order, and stops at the first gap", () => {
-    always((_, __, after) => {
+  it("a segment applies each log record to its pages once, in order, and stops at the first gap", async () => {
+    await always((_, __, after) => {
       assertEquals(after.applied, lsns.slice(0, after.applied.length));
       assert((after.applied.at(-1) ?? NO_LSN) <= after.scl);
     });
@@ -174,8 +174,8 @@ describe("a segment applies and backs up only up to its SCL, and deletes only wh
     assertEquals(after(...whole).applied, [1n, 4n, 6n]);
   });
 
-  it("a segment backs up its log as far as the first gap and no further", () => {
-    always((_, __, { staged, scl }) => assert(staged <= scl));
+  it("a segment backs up its log as far as the first gap and no further", async () => {
+    await always((_, __, { staged, scl }) => assert(staged <= scl));
     assertEquals(after(store(one), store(six), stage).staged, 1n);
   });
 
@@ -184,13 +184,13 @@ describe("a segment applies and backs up only up to its SCL, and deletes only wh
     assertEquals([staged, scl], [1n, NO_LSN]);
   });
 
-  it("a segment garbage-collects only records that are applied, backed up and needed by no reader", () => {
+  it("a segment garbage-collects only records that are applied, backed up and needed by no reader", async () => {
     const ready = [store(one), store(four), store(six), coalesce, coalesce, stage];
     assertEquals(hot(after(...ready, collect(6n))), [6n]);
     assertEquals(hot(after(...ready, collect(1n))), [4n, 6n]);
     assertEquals(hot(after(store(one), stage, collect(6n))), [1n]);
     assertEquals(hot(after(store(one), coalesce, collect(6n))), [1n]);
-    always((before, event, after) => {
+    await always((before, event, after) => {
       const { applied, staged, collected } = before;
       const upto = event.type === "collect"
         ? minLsn(applied.at(-1) ?? NO_LSN, staged, event.pgmrpl)
@@ -199,8 +199,8 @@ describe("a segment applies and backs up only up to its SCL, and deletes only wh
     });
   });
 
-  it("a stale garbage collection request never lowers a segment's garbage-collected LSN", () => {
-    always((before, _, after) => assert(after.collected >= before.collected));
+  it("a stale garbage collection request never lowers a segment's garbage-collected LSN", async () => {
+    await always((before, _, after) => assert(after.collected >= before.collected));
     const ready = [store(one), coalesce, stage, collect(1n)];
     assertEquals(after(...ready, collect(0n)).collected, 1n);
   });

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { assert, assertEquals, assertFalse } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { completeUpto } from "./log_points.ts";
@@ -500,8 +500,8 @@ const eventsOf = ({ workload, acks }: Past): WriterEvent[] => [
   ...acks,
 ];
 
-const holdsFor = (check: (past: Past) => void) =>
-  fc.assert(fc.property(anyPast, check), { seed: 2018, numRuns: runs(200) });
+const holdsFor = async (check: (past: Past) => void) =>
+  await fc.assert(fc.property(anyPast, check), { seed: 2018, numRuns: runs(200) });
 
 /** A reference implementation that computes the log points directly from all acknowledgements. */
 function plainly(log: readonly RedoRecord[], acks: readonly WriterEvent[]) {
@@ -531,9 +531,9 @@ function plainly(log: readonly RedoRecord[], acks: readonly WriterEvent[]) {
 }
 
 describe("the writer computes the correct VDL however acknowledgements are ordered or duplicated", () => {
-  it("under random acknowledgements, the writer's VDL and commits match a reference implementation", () => {
+  it("under random acknowledgements, the writer's VDL and commits match a reference implementation", async () => {
     let moved = 0;
-    holdsFor((past) => {
+    await holdsFor((past) => {
       const states = statesOf(writer(configOf(past.workload)), eventsOf(past));
       past.acks.forEach((_, i) => {
         const context: WriterContext = states.at(i - past.acks.length)!.context;
@@ -544,8 +544,8 @@ describe("the writer computes the correct VDL however acknowledgements are order
     assert(moved > runs(300), `VDL moved in ${moved} states only`);
   });
 
-  it("under random acknowledgements, the writer never lowers its VDL or retracts a commit", () => {
-    holdsFor((past) => {
+  it("under random acknowledgements, the writer never lowers its VDL or retracts a commit", async () => {
+    await holdsFor((past) => {
       const told = statesOf(writer(configOf(past.workload)), eventsOf(past))
         .map(({ context }) => pointsShown(context));
       told.slice(1).forEach((now, i) => {
@@ -557,12 +557,12 @@ describe("the writer computes the correct VDL however acknowledgements are order
     });
   });
 
-  it("duplicated and reordered acknowledgements leave the writer in the same state", () => {
+  it("duplicated and reordered acknowledgements leave the writer in the same state", async () => {
     const shuffled = anyPast.chain((past) =>
       fc.shuffledSubarray([...past.acks, ...past.acks], { minLength: past.acks.length * 2 })
         .map((acks) => ({ past, again: { ...past, acks } }))
     );
-    fc.assert(
+    await fc.assert(
       fc.property(shuffled, ({ past, again }) => {
         const machine = writer(configOf(past.workload));
         const known = (context: WriterContext) => ({

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import type { Member } from "../protocol/terms.ts";
@@ -24,8 +24,8 @@ function crowd(size: number): Member[] {
 }
 
 describe("the search for disjoint quorums gives the right answer, or gives up on rules that are too complex", () => {
-  it("the search for disjoint quorums agrees with brute-force enumeration on random rules", () => {
-    fc.assert(
+  it("the search for disjoint quorums agrees with brute-force enumeration on random rules", async () => {
+    await fc.assert(
       fc.property(anyRule(six), anyRule(six), anyMembers, anyMembers, (write, read, old, next) => {
         const listed = disjointPairs(minimalSets(write, old), minimalSets(read, next));
         const found = disjointQuorums({ rule: write, members: old }, { rule: read, members: next });
@@ -82,8 +82,8 @@ describe("the search for disjoint quorums gives the right answer, or gives up on
   });
 });
 
-it("a set of failed segments counts as blocking exactly when the others cannot form a quorum", () => {
-  fc.assert(
+it("a set of failed segments counts as blocking exactly when the others cannot form a quorum", async () => {
+  await fc.assert(
     fc.property(anyRule(six), anyMembers, (rule, members) => {
       const blocking = blockingRule(rule, members);
       for (const set of subsetsOf(six)) {

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import {
@@ -238,14 +238,14 @@ describe("the storage model treats segments and AZs as interchangeable only if t
 describe("the XState library and the model checker reach the same states on random runs of the storage model", () => {
   const choices = fc.array(fc.nat(1000), { maxLength: 40 });
   for (const scope of Object.keys(storageScopes)) {
-    it(`the XState library and the model checker reach the same states on random runs of the scope "${scope}"`, () => {
+    it(`the XState library and the model checker reach the same states on random runs of the scope "${scope}"`, async () => {
       const system = storageSystem(scope, storageScopes[scope]!.bounds);
       const print = (state: GlobalState) =>
         Object.keys(system.actors).map((actor) => {
           const { value, context } = state.local(actor);
           return keyOf([actor, value, context]);
         });
-      fc.assert(
+      await fc.assert(
         fc.property(choices, (choices) => {
           const path = randomWalk(system, choices).map(({ move }) => move.name);
           const { start, transitions, impossible } = replay(system, path);

@@ -1,5 +1,5 @@
 import { describe, it } from "@std/testing/bdd";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { histories } from "../testing/simulators/branching_store.ts";
 import { RandomChoices } from "../testing/simulators/run.ts";
 import { STORES, Trial } from "../testing/simulators/trials.ts";
@@ -16,8 +16,9 @@ function assertSomeKeepVerdicts(trace: string, random: RandomChoices, name: stri
 }
 
 describe("omitting events or widening the clock error reverses no verdict", () => {
-  it("omitting events reverses no verdict on clones, backtracks and restores", () => {
-    fc.sample(histories, { numRuns: 300, seed: 1 }).forEach(({ lines }, i) => {
+  it("omitting events reverses no verdict on clones, backtracks and restores", async () => {
+    const drawn = await fc.sample(histories, { numRuns: 300, seed: 1 });
+    drawn.forEach(({ lines }, i) => {
       assertSomeKeepVerdicts(`${lines.join("\n")}\n`, new RandomChoices(i), `history ${i}`);
     });
   });

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { Column } from "./column.ts";
 
 function columnOf(items: readonly number[]): Column {
@@ -10,7 +10,7 @@ function columnOf(items: readonly number[]): Column {
 }
 
 describe("a column is a list of 32-bit integers", () => {
-  it("a column of several pages returns what was pushed or set", () => {
+  it("a column of several pages returns what was pushed or set", async () => {
     const length = 13_000;
     const changes = fc.array(fc.tuple(fc.nat(length - 1), fc.integer()), { maxLength: 4 });
     const property = fc.property(fc.integer({ min: -20, max: 20 }), changes, (slope, changes) => {
@@ -22,10 +22,10 @@ describe("a column is a list of 32-bit integers", () => {
       }
       return items.every((item, i) => column.get(i) === item);
     });
-    fc.assert(property, { numRuns: 20 });
+    await fc.assert(property, { numRuns: 20 });
   });
 
-  it("the search in a sorted column finds the first integer that is large enough", () => {
+  it("the search in a sorted column finds the first integer that is large enough", async () => {
     const small = fc.nat(30);
     const property = fc.property(fc.array(small), small, small, (items, wanted, start) => {
       const sorted = items.toSorted((a, b) => a - b);
@@ -33,6 +33,6 @@ describe("a column is a list of 32-bit integers", () => {
       const found = sorted.findIndex((item, i) => i >= from && item >= wanted);
       assertEquals(columnOf(sorted).firstAtLeast(wanted, from), found < 0 ? sorted.length : found);
     });
-    fc.assert(property);
+    await fc.assert(property);
   });
 });

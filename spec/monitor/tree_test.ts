@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { type RecordSet, runWith, truncated, withPrefix, withRecord } from "./record_set.ts";
 import { orderedMoment } from "./time.ts";
 import { Branch, commonLsn, contains, type LogRecord } from "./tree.ts";
@@ -34,8 +34,8 @@ const trees = fc.array(fc.tuple(fc.nat(), fc.nat(3), fc.nat(2)), { minLength: 1,
 const seed = 2017;
 
 describe("the monitor's tree of log records finds a record's ancestors and a page's last change", () => {
-  it("in a branching log, the monitor finds a record's ancestors and a page's last change among them", () => {
-    fc.assert(
+  it("in a branching log, the monitor finds a record's ancestors and a page's last change among them", async () => {
+    await fc.assert(
       fc.property(trees, (paths) => {
         for (const [tip, path] of paths) {
           for (const [other, otherPath] of paths) {
@@ -59,8 +59,8 @@ describe("the monitor's tree of log records finds a record's ancestors and a pag
     );
   });
 
-  it('after pruning old records, the monitor finds a page\'s last change or says "unknown"', () => {
-    fc.assert(
+  it('after pruning old records, the monitor finds a page\'s last change or says "unknown"', async () => {
+    await fc.assert(
       fc.property(trees, fc.nat(), (paths, choice) => {
         const records = [...paths.keys()];
         for (const { branch, lsn } of records.slice(0, choice % records.length)) branch.prune(lsn);
@@ -75,8 +75,8 @@ describe("the monitor's tree of log records finds a record's ancestors and a pag
   });
 });
 
-it("the monitor's set of stored log records holds exactly those that were added and not truncated", () => {
-  fc.assert(
+it("the monitor's set of stored log records holds exactly those that were added and not truncated", async () => {
+  await fc.assert(
     fc.property(trees, fc.array(fc.tuple(fc.nat(), fc.nat(4))), (paths, steps) => {
       const records = [...paths.keys()];
       let set: RecordSet;

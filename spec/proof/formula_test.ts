@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { type Binding, evaluatorOf, type Value, type World } from "./evaluate.ts";
@@ -68,11 +68,11 @@ const texts = fc.letrec<{ text: string }>((tie) => ({
 })).text;
 
 describe("the evaluator of proof formulas computes their truth, and gives counterexamples", () => {
-  it("the evaluator of logic formulas agrees with a naive reference evaluator on random formulas", () => {
+  it("the evaluator of logic formulas agrees with a naive reference evaluator on random formulas", async () => {
     const facts = fc.subarray(
       [..."pq"].flatMap((r) => LSNS.flatMap((x) => LSNS.map((y) => r + x + y))),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(texts, facts, facts, (text, before, after) => {
         const world = worldOf(before, after);
         const { counterexample } = evaluatorOf(text)(world);

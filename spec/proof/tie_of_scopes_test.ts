@@ -1,17 +1,17 @@
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { randomWalk } from "../../checker/mod.ts";
 import { mutantNamed } from "../mutants/catalogue.ts";
 import { tieOfScope } from "./tie_of_scopes.ts";
 
-Deno.test("the proof's rules give a step the same results, whichever runs they have checked before", () => {
+Deno.test("the proof's rules give a step the same results, whichever runs they have checked before", async () => {
   // With this mutant, whether an actor's step breaks a rule depends on what other actors have decided.
   const tie = () => tieOfScope("recovery", mutantNamed("annulled-up-to-what-was-seen"));
   const all = () => true;
   const { system, properties: used } = tie();
   const choices = fc.array(fc.nat(), { minLength: 60, maxLength: 60 });
   let isBroken = false;
-  for (const walk of fc.sample(choices, { seed: 1, numRuns: 20 })) {
+  for (const walk of await fc.sample(choices, { seed: 1, numRuns: 20 })) {
     const { properties: fresh } = tie();
     for (const step of randomWalk(system, walk)) {
       const results = fresh.onTransition(step, all, all);

@@ -7,8 +7,7 @@
  *
  * @module
  */
-import fc from "fast-check";
-import { randomWalk, type Transition } from "../../checker/mod.ts";
+import { Random, randomWalk, type Transition } from "../../checker/mod.ts";
 import { print, type TraceEvent } from "../../traces/mod.ts";
 import type { Subjects } from "../monitor/facts.ts";
 import type { Check } from "../monitor/invariant.ts";
@@ -104,8 +103,8 @@ export function findDisagreement(
   system: ObservableSystem,
   invariant: Invariant,
 ): string | undefined {
-  const choices = fc.array(fc.nat(), { minLength: STEPS_PER_WALK, maxLength: STEPS_PER_WALK });
-  const checked = fc.sample(choices, { seed: 1, numRuns: WALKS })
+  const random = new Random(1);
+  const checked = Array.from({ length: WALKS }, () => random.take(STEPS_PER_WALK))
     .flatMap((walk) => checkTraceOf(system, randomWalk(system, walk), invariant));
   const facts = new StateFacts(headerOf(system));
   for (const { step, events, finding } of checked.toReversed()) {

@@ -6,7 +6,8 @@
  *
  * @module
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
+import { xorshift128plus } from "pure-rand/generator/xorshift128plus";
 import {
   type Ambush,
   backupOf,
@@ -182,24 +183,33 @@ const KINDS: readonly fc.Arbitrary<Draw>[] = [
   ...[focusedRuns, focusedRuns, plansOf(shortRun), focusedRuns],
   ...[focusedRuns, focusedRuns, focusedRuns, plansOf(longRun)],
   backupRuns,
-].map((plans) => fc.noBias(plans.map((plan): Draw => ({ plan }))));
+].map((plans) => plans.map((plan): Draw => ({ plan })));
 
 const drawsOf = (seed: number) => KINDS[(seed + KINDS.length - 1) % KINDS.length]!;
 
-/** The system that a seed generates. */
-export function drawOf(seed: number): Draw {
-  return fc.sample(drawsOf(seed), { seed, numRuns: 1 })[0]!;
+/** Generates the system of a seed, with what fast-check needs to shrink it. `fc.sample` is asynchronous. */
+function generated(seed: number): fc.Value<Draw> {
+  const numbers = xorshift128plus(seed);
+  // Without a jump, neighbouring seeds begin with similar numbers.
+  numbers.jump();
+  return drawsOf(seed).generate(new fc.Random(numbers), undefined);
 }
 
-/**
- * Shrinks the system of a seed to the smallest variant that still fails, in at most `most` tries.
- */
+/** The system that a seed generates. */
+export function drawOf(seed: number): Draw {
+  return generated(seed).value;
+}
+
+/** Shrinks the system of a seed to the smallest variant that still fails, in at most `most` tries. */
 export function shrunkDraw(seed: number, fails: (draw: Draw) => boolean, most: number): Draw {
-  let tried = 0;
-  const holds = fc.property(drawsOf(seed), (draw) => {
-    if (tried > most) return true;
-    tried++;
-    return !fails(draw);
-  });
-  return fc.check(holds, { seed, numRuns: 1 }).counterexample?.[0] ?? drawOf(seed);
+  let left = most;
+  const shrunk = ({ value, context }: fc.Value<Draw>): Draw => {
+    for (const smaller of drawsOf(seed).shrink(value, context)) {
+      if (left === 0) break;
+      left--;
+      if (fails(smaller.value)) return shrunk(smaller);
+    }
+    return value;
+  };
+  return shrunk(generated(seed));
 }

@@ -3,15 +3,15 @@
  *
  * @module
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { AnyStateMachine } from "xstate";
-import { randomWalk, replay, type System } from "../../checker/mod.ts";
+import { Random, randomWalk, replay, type System } from "../../checker/mod.ts";
 import { machineLaws } from "../../model/search/testing/machines.ts";
 import type { Scope } from "../refinement/observable_system.ts";
 
 /** The events that actors receive on a random walk, each with the id of the actor's machine. */
 function eventsOnWalk(system: System, seed: number) {
-  const walk = randomWalk(system, fc.sample(fc.nat(), { seed, numRuns: 40 }));
+  const walk = randomWalk(system, new Random(seed).take(40));
   const { transitions } = replay(system, walk.map(({ move }) => move.name));
   const offered = system.moves.flatMap((move) => move.plan(walk[0]!.before) ?? []);
   return [...offered, ...transitions.flatMap(({ deliveries }) => deliveries)]

@@ -5,8 +5,7 @@
  * @module
  */
 import { assertEquals } from "@std/assert";
-import fc from "fast-check";
-import { randomWalk, type Transition } from "../../checker/mod.ts";
+import { Random, randomWalk, type Transition } from "../../checker/mod.ts";
 import type { EventOf, TraceEvent } from "../../traces/mod.ts";
 import { invariantsFor } from "../invariants/catalogue.ts";
 import type { Check } from "../monitor/invariant.ts";
@@ -60,7 +59,7 @@ export function agreedAlarms(system: ObservableSystem, path: Iterable<Transition
 
 /** Runs {@link agreedAlarms} on random walks with fixed seeds. */
 export function agreedAlarmsOnWalks(system: ObservableSystem, walks: number): string[] {
-  const choices = fc.array(fc.nat(), { minLength: 60, maxLength: 60 });
-  return fc.sample(choices, { seed: 20171, numRuns: walks })
+  const random = new Random(20171);
+  return Array.from({ length: walks }, () => random.take(60))
     .flatMap((walk) => agreedAlarms(system, randomWalk(system, walk)));
 }

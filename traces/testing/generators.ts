@@ -3,7 +3,7 @@
  *
  * @module
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import type { Member, QuorumRule } from "../../model/basics.ts";
 import { allFieldsOf, type Field, type FieldType, KINDS, type TraceEvent } from "../events.ts";
 import { NEIGHBOUR_EVENTS } from "../neighbour_events.ts";

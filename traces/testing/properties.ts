@@ -4,7 +4,7 @@
  *
  * @module
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { assertEquals } from "@std/assert";
 import { TraceError } from "../error.ts";
 import { fromJson, printJson, toJson } from "../json.ts";
@@ -17,26 +17,26 @@ export function testProperties(percent: number): void {
   const runs = (all: number) => ({ seed: SEED, numRuns: all * percent / 100 });
 
   for (const kind of ALL_KINDS) {
-    Deno.test(`a random \`${kind}\` trace event is unchanged by printing and parsing, as text and as JSON`, () => {
+    Deno.test(`a random \`${kind}\` trace event is unchanged by printing and parsing, as text and as JSON`, async () => {
       const law = fc.property(eventOfKind(kind), (event) => {
         assertEquals(parseLine(print(event)), event);
         assertEquals(parseLine(print(event, { lsn: "hex" })), event);
         assertEquals(parseLine(printJson(event)), event);
         assertEquals(fromJson(toJson(event)), event);
       });
-      fc.assert(law, runs(20));
+      await fc.assert(law, runs(20));
     });
   }
 
-  Deno.test("a trace line that is converted to JSON and back keeps its text", () => {
+  Deno.test("a trace line that is converted to JSON and back keeps its text", async () => {
     const law = fc.property(anyEvent, (event) => {
       const line = print(event);
       assertEquals(print(parseLine(printJson(parseLine(line)!))!), line);
     });
-    fc.assert(law, runs(300));
+    await fc.assert(law, runs(300));
   });
 
-  Deno.test("on randomly corrupted lines, the trace parser throws only syntax errors with a position, never crashes", () => {
+  Deno.test("on randomly corrupted lines, the trace parser throws only syntax errors with a position, never crashes", async () => {
     const written = anyEvent.chain((event) => fc.constantFrom(print(event), printJson(event)));
     const law = fc.property(written.chain(damaged), (line) => {
       try {
@@ -47,6 +47,6 @@ export function testProperties(percent: number): void {
         return error.column >= 1 && error.column <= line.length + 2 && caret !== undefined;
       }
     });
-    fc.assert(law, runs(3000));
+    await fc.assert(law, runs(3000));
   });
 }

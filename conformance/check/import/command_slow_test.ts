@@ -306,7 +306,7 @@ Map the row to an event, or ignore it like this:
       "node\na\n",
       `m.sql:5: Referenced column "nod" not found in FROM clause! Candidate bindings: "node", "row"
     SELECT row, nod AS seg, 1 AS lsn FROM log
-                ^
+                ^^^
 If only the logs of other nodes have this column, import all the logs together.
 If no log of this run has the column, declare it at the top of the mapping:
     ALTER TABLE log ADD COLUMN IF NOT EXISTS "nod" BIGINT;`,
@@ -317,7 +317,7 @@ If no log of this run has the column, declare it at the top of the mapping:
       "node\na\n",
       `log.csv, row 1, fails at m.sql:6: Could not convert string 'a' to INT64 when casting from source column node
      node::BIGINT AS seg, 1 AS lsn FROM log
-         ^`,
+         ^^^^^^^^`,
     ],
     [
       "a mapping without a query for the trace header",
@@ -490,18 +490,18 @@ describe("`import` either reads an unusual log correctly or rejects it", () => {
     }
   });
 
-  it("`import` accepts JSON nested 1,000 levels deep, and rejects deeper JSON", async () => {
+  it("`import` accepts JSON nested 128 levels deep, and rejects deeper JSON", async () => {
     const nested = (levels: number) =>
       `{"lsn":1,"text":"\\"${"[".repeat(2000)}\\\\","own":${"[".repeat(levels - 1)}${
         "]".repeat(levels - 1)
       }}\n`;
     assertStringIncludes(
-      (await imported(vdl("lsn"), { "a.json": nested(1000) })).out,
+      (await imported(vdl("lsn"), { "a.json": nested(128) })).out,
       "vdl lsn=1\n",
     );
-    const log = await gzipped(nested(2) + nested(1001));
+    const log = await gzipped(nested(2) + nested(129));
     const { code, err } = await imported(vdl("lsn"), { "a.json.gz": log });
-    assertStringIncludes(err, "a.json.gz, line 2: expected JSON of at most 1000 levels");
+    assertStringIncludes(err, "a.json.gz, line 2: expected JSON of at most 128 levels");
     assertEquals(code, 3);
   });
 

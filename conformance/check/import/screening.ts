@@ -7,8 +7,8 @@ import { inflated } from "../../../traces/mod.ts";
 import { openStream } from "../../cli/file_system.ts";
 import { writeChunks } from "../../cli/files.ts";
 
-/** The nesting limit for JSON. DuckDB's parser is recursive, and a stack overflow kills the process. */
-export const MAX_JSON_DEPTH = 1000;
+/** DuckDB's limit on the nesting of JSON. */
+export const MAX_JSON_DEPTH = 128;
 
 const [LF, CR, QUOTE, BACKSLASH, ...BRACKETS] = new TextEncoder().encode('\n\r"\\[{]}');
 const [OPEN_ARRAY, OPEN_OBJECT, CLOSE_ARRAY, CLOSE_OBJECT] = BRACKETS;

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { checkTrace } from "../check_trace.ts";
@@ -33,8 +33,8 @@ const anyCase: fc.Arbitrary<TestCase> = fc.record({
 });
 
 describe("a JUnit XML report lists and counts every result of a trace check", () => {
-  it("a JUnit report has one test case per result and no invalid character, for any text", () => {
-    fc.assert(fc.property(fc.array(fc.array(anyCase)), (files) => {
+  it("a JUnit report has one test case per result and no invalid character, for any text", async () => {
+    await fc.assert(fc.property(fc.array(fc.array(anyCase)), (files) => {
       const xml = toJunit(files);
       assertEquals(xml.split("<testcase ").length - 1, files.flat().length);
       // deno-lint-ignore no-control-regex

@@ -1,6 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { it } from "@std/testing/bdd";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { ActorNetwork } from "../../../checker/mod.ts";
 import {
   type Annulment,
@@ -149,7 +149,7 @@ function assertOwnPages(family: Family): void {
 
 it("a disk that obeys its layers serves each volume its own pages, and after garbage collection stores each once", async () => {
   await fc.assert(
-    fc.asyncProperty(steps, (all) =>
+    fc.property(steps, (all) =>
       withFamily((family) => {
         for (const [nth, [verb, choice, page]] of all.entries()) {
           const names = [...family.segments.keys()];

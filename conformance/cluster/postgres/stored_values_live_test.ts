@@ -3,7 +3,7 @@
  * differences that README.md lists.
  */
 import { assert, assertEquals } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import pg from "pg";
@@ -106,7 +106,7 @@ Deno.test("a write is refused, or its column reads and compares as in PostgreSQL
   await using cluster = await startCluster();
   await using postgresql = await startPostgresql();
   const accepted: DrawnWrite[] = [];
-  const property = fc.asyncProperty(WRITES, async (write) => {
+  const property = fc.property(WRITES, async (write) => {
     await cluster.client.query(DROP_ALL);
     if (await compare(cluster.client, postgresql.client, write)) accepted.push(write);
   });

@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { Buffer } from "node:buffer";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { openCall, recordingOf, sync, write } from "./testing/recordings.ts";
 import { FileContents } from "./contents.ts";
 import { DiskState, type Tree } from "./disk.ts";
@@ -24,13 +24,13 @@ function foldersAfter(script: readonly string[], kind: CrashKind): string[] {
 
 const SYNCED_LOG = [openCall("log", 3), write("log", 3, "ab"), sync("log", 3)];
 
-Deno.test("the contents of a file equal a plain buffer after any writes and truncations", () => {
+Deno.test("the contents of a file equal a plain buffer after any writes and truncations", async () => {
   const place = fc.nat(10_000);
   const change = fc.oneof(
     fc.tuple(place, fc.uint8Array({ minLength: 1, maxLength: 9000, size: "max" })),
     place,
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(change, { maxLength: 6 }), (changes) => {
       let contents = FileContents.EMPTY;
       let plain = Buffer.alloc(0);

@@ -1,6 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { FAULTS } from "../faults/of_nodes.ts";
 import { CALL_FAULTS } from "../faults/of_calls.ts";
 import { REQUEST_FAULTS } from "../faults/of_requests.ts";
@@ -96,9 +96,9 @@ const step = fc.oneof(
 ) as fc.Arbitrary<Step>;
 
 describe("the steps of a schedule have a text, from which they can be parsed again", () => {
-  it("parsing the text of any step gives that step", () => {
+  it("parsing the text of any step gives that step", async () => {
     const isRestored = (one: Step) => assertEquals(parseStep(stepText(one)), one);
-    fc.assert(fc.property(step, isRestored), { numRuns: 300, seed: 1 });
+    await fc.assert(fc.property(step, isRestored), { numRuns: 300, seed: 1 });
   });
 
   it("a schedule has steps between semicolons, and may have empty ones", () => {

@@ -7,7 +7,7 @@
  *
  * @module
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { toJunit } from "../../check/report/junit.ts";
 import { resultsAsJson } from "../../cli/command.ts";
 import { PLAIN_PAGE } from "../../cli/terminal.ts";
@@ -44,26 +44,33 @@ export async function checkCorrectStores(
   parameters: fc.Parameters<[StoreDraw]>,
 ): Promise<Map<string, number>> {
   const verdicts = new Map<string, number>();
-  const property = fc.asyncProperty(STORE_DRAWS, async (draw) => {
-    for (const { name, verdict, reason } of (await reportOfDraw(draw)).scenarios) {
+  // Shrinking goes on only from a draw that fails, so the last such draw is the smallest.
+  let lastFailed: StoreDraw | undefined;
+  const property = fc.property(fc.noBias(STORE_DRAWS), async (draw) => {
+    const { scenarios } = await reportOfDraw(draw).catch((error) => {
+      lastFailed = draw;
+      throw error;
+    });
+    for (const { name, verdict, reason } of scenarios) {
       const key = verdict === "unknown" ? `unknown: ${name}: ${reason}` : verdict;
       verdicts.set(key, (verdicts.get(key) ?? 0) + 1);
     }
   });
-  const { counterexample, errorInstance } = await fc.check(property, {
-    unbiased: true,
-    ...parameters,
-  });
-  if (counterexample === null) return verdicts;
-  const replay = "deno run -A conformance/drive/testing/any_store.ts";
-  const message = `A draw fails. To replay it:\n${replay} '${JSON.stringify(counterexample[0])}'`;
-  throw new Error(message, { cause: errorInstance });
+  try {
+    await fc.assert(property, parameters);
+  } catch (cause) {
+    const replay = "deno run -A conformance/drive/testing/any_store.ts";
+    throw new Error(`A draw fails. To replay it:\n${replay} '${JSON.stringify(lastFailed)}'`, {
+      cause,
+    });
+  }
+  return verdicts;
 }
 
 if (import.meta.main) {
   const given: number | StoreDraw = JSON.parse(Deno.args[0] ?? "60");
   if (typeof given === "number") {
-    const limits = { numRuns: Infinity, interruptAfterTimeLimit: 1000 * given };
+    const limits = { numRuns: Infinity, plugins: [fc.interruptAfterTimeLimit(1000 * given)] };
     const verdicts = await checkCorrectStores(limits);
     for (const key of [...verdicts.keys()].sort()) console.log(`${verdicts.get(key)} ${key}`);
   } else {

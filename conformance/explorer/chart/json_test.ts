@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { it } from "@std/testing/bdd";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import {
   and,
   type AnyStateMachine,
@@ -37,11 +37,11 @@ function factsOf(node: AnyStateNode): object {
   };
 }
 
-it("createMachine loads the JSON of a chart with the same states, transitions, guards and actions", () => {
+it("createMachine loads the JSON of a chart with the same states, transitions, guards and actions", async () => {
   const isSame = (machine: AnyStateMachine) =>
     assertEquals(factsOf(reloaded(machine).root), factsOf(machine.root));
   [copier, awkward, ...Object.values(modelMachines)].forEach(isSame);
-  fc.assert(fc.property(arbitraryMachine(), isSame), { seed: 22, numRuns: 50 });
+  await fc.assert(fc.property(arbitraryMachine(), isSame), { seed: 22, numRuns: 50 });
 });
 
 it("createMachine loads the JSON of each chart of a mechanism, with its states and named guards", () => {

@@ -1,4 +1,4 @@
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { setup } from "xstate";
@@ -15,7 +15,7 @@ const copierSvg = await toSvg(chartOf(copier));
 
 describe("a state chart drawn as SVG is well-formed and shows its whole machine", () => {
   it("the SVG chart of a random state machine is well-formed XML with finite coordinates", async () => {
-    const wellFormed = fc.asyncProperty(arbitraryMachine(), async (machine) => {
+    const wellFormed = fc.property(arbitraryMachine(), async (machine) => {
       const svg = await toSvg(chartOf(machine));
       readXml(svg);
       assertEquals(svg.match(/NaN|undefined|null|Infinity|\[object/), null);
@@ -130,7 +130,7 @@ describe("the layout of a state chart places every state and arrow, and no text 
   }
 
   it("the state chart of a random machine has no overlapping text or boxes", async () => {
-    const apart = fc.asyncProperty(arbitraryMachine(), async (machine) => {
+    const apart = fc.property(arbitraryMachine(), async (machine) => {
       assertEquals(faults(await layoutChart(chartOf(machine))), []);
     });
     await fc.assert(apart, { seed: 20, numRuns: 20 });

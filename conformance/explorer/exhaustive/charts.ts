@@ -5,7 +5,7 @@
  */
 import { spawnSync } from "node:child_process";
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { createMachine } from "xstate";
 import { labelOf, outgoingArrows, statesWithin } from "../chart/chart.ts";
 import { chartOf, toMermaid } from "../chart/mod.ts";
@@ -52,7 +52,7 @@ function chartNamed(word: string) {
 const word = fc.array(fc.constantFrom(...WORDS), { minLength: 1, maxLength: 2 }).map((parts) =>
   parts.join("")
 );
-const random = fc.sample(arbitraryMachine(word), { seed: 17, numRuns: 100 });
+const random = await fc.sample(arbitraryMachine(word), { seed: 17, numRuns: 100 });
 const charts = [
   ...WORDS.map(chartNamed),
   ...Object.values(mechanismCharts()),

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { assertEquals, assertNotEquals } from "@std/assert";
 import { it } from "@std/testing/bdd";
 import {
@@ -155,8 +155,9 @@ export function machineLaws(
 ): void {
   const any = fc.oneof(...events);
 
-  it(`the model's "${name}" state machine handles or explicitly ignores each of its events in every state`, () => {
-    const types = new Set(fc.sample(any, { seed: 33, numRuns: 2000 }).map(({ type }) => type));
+  it(`the model's "${name}" state machine handles or explicitly ignores each of its events in every state`, async () => {
+    const events = await fc.sample(any, { seed: 33, numRuns: 2000 });
+    const types = new Set(events.map(({ type }) => type));
     assertEquals([...machine.events].sort(), [...types].sort());
     assertEquals(unanswered(machine, [...types]), []);
     assertNotEquals(unanswered(machine, ["surprise"]), []);
@@ -168,8 +169,8 @@ export function machineLaws(
   });
 
   // Contexts and events are frozen, and `keyOf` takes plain values only.
-  it(`the model's "${name}" state machine is deterministic and never mutates a state in place`, () => {
-    fc.assert(
+  it(`the model's "${name}" state machine is deterministic and never mutates a state in place`, async () => {
+    await fc.assert(
       fc.property(fc.array(any, { maxLength: 20 }), (events) => {
         const keys = () =>
           statesOf(machine, events).map(({ value, context }) => keyOf([value, context]));

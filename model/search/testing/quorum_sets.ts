@@ -4,7 +4,7 @@
  *
  * @module
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { meets, type QuorumRule } from "../../protocol/quorum.ts";
 import type { Member, SegmentId } from "../../protocol/terms.ts";
 

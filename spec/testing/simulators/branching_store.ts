@@ -4,7 +4,7 @@
  *
  * @module
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { RandomChoices } from "./run.ts";
 
 /** The state of a volume after one write. */

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 /** A write to the column `t.v`. */
 export interface DrawnWrite {

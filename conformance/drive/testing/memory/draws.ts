@@ -4,7 +4,7 @@
  *
  * @module
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { LEVELS } from "../../../../spec/history/mod.ts";
 import type { Hello, Kinds, StorageNode, Tolerance } from "../../api/adapter.ts";
 import { SCENARIOS } from "../../scenarios/select.ts";

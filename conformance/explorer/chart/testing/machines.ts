@@ -3,7 +3,7 @@
  *
  * @module
  */
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { and, type AnyStateMachine, createMachine, not, setup } from "xstate";
 
 /** A copying job: nested states, a parallel one, guards, actions and `always`. */
