@@ -148,7 +148,7 @@ function missing(want: string, at: number, got: string | undefined): string {
 }
 
 function lineMatches(want: string, line: string): boolean {
-  const parts = want.split("...").map((part) => part.replace(/[.*+?^${}()|[\]\\]/g, "\\$&"));
+  const parts = want.split("...").map(RegExp.escape);
   return new RegExp(`^${parts.join(".*")}$`).test(line);
 }
 

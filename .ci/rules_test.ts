@@ -31,7 +31,7 @@ const EXAMPLES: Readonly<Record<string, { rejects: Example[]; accepts: Example[]
     ],
     accepts: [["model/z.ts", "// if a copy is late, wait; then ask (it may know)."]],
   },
-  "packaged code uses nothing that Node.js 22 lacks": {
+  "packaged code uses nothing that Node.js 26 lacks": {
     rejects: [["conformance/z.ts", "Deno.exit(1);"], [
       "conformance/z.ts",
       `out("deno task demo");`,

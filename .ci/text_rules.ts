@@ -31,7 +31,7 @@ const hasNoDeadCode: TextRule = (path, text) =>
     : [];
 
 /**
- * Packaged code must run on Node.js 22, and may only suggest commands that its user has.
+ * Packaged code must run on Node.js 26, and may only suggest commands that its user has.
  * A file that asks which runtime it is on may use both.
  */
 const runsInAnyProject: TextRule = (path, text) =>
@@ -40,7 +40,7 @@ const runsInAnyProject: TextRule = (path, text) =>
     !/\/(testing|exhaustive|reference)\/|(^conformance\/cli\/installation|_test)\.ts$/
       .test(path)
     ? forbidPattern(
-      /^(?!\s*(\/?\*|\/\/)).*(\bDeno\.\w|DisposableStack|\.(to|from)(Hex|Base64)\(|\.getOrInsert|RegExp\.escape|Promise\.try|Error\.isError|Math\.sumPrecise|Iterator\.concat|Float16Array|deno task)/,
+      /^(?!\s*(\/?\*|\/\/)).*(\bDeno\.\w|Math\.sumPrecise|deno task)/,
       "only for Deno: use a node: module, or redoubt() for a command",
     )(path, text)
     : [];
@@ -86,7 +86,7 @@ export const textRules: Readonly<Record<string, TextRule>> = {
   "the file name is in snake_case": isSnakeCase,
   "a to-do comment says what is left and why": saysWhyItIsLeft,
   "no code is commented out": hasNoDeadCode,
-  "packaged code uses nothing that Node.js 22 lacks": runsInAnyProject,
+  "packaged code uses nothing that Node.js 26 lacks": runsInAnyProject,
   "no path is specific to one machine": namesNoMachine,
   "no host of a package registry is named": namesNoRegistry,
   "no issue or pull request is mentioned": namesNoIssue,

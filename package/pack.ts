@@ -2,8 +2,8 @@
  * `deno task pack [FOLDER]`: builds the npm package.
  *
  * `deno pack` produces the types and documentation.
- * esbuild produces the JavaScript, because `deno pack` keeps `using` and text imports, which
- * Node.js 22 does not support.
+ * esbuild produces the JavaScript, because `deno pack` keeps text imports, which Node.js does not
+ * support.
  *
  * @module
  */
@@ -32,7 +32,7 @@ const npmManifest = {
   description: "A formal model of Aurora-style storage, and a conformance suite for stores",
   license: manifest.license,
   type: "module",
-  engines: { node: ">=22" },
+  engines: { node: ">=26" },
   bin: { redoubt: "dist/redoubt.js" },
   exports: Object.fromEntries(
     Object.entries(libraries).map(([entry, source]) => [entry, {
@@ -42,7 +42,7 @@ const npmManifest = {
   ),
   dependencies: {
     // `deno test` checks types, and needs these for any import of a `node:` module.
-    "@types/node": "22.20.8",
+    "@types/node": "26.6.13",
     ...versionsOf(
       "@journeyapps/wa-sqlite",
       "@nats-io/transport-node",
@@ -84,7 +84,7 @@ async function bundle(outdir: string): Promise<void> {
     splitting: true,
     format: "esm",
     platform: "node",
-    target: "node22",
+    target: "node26",
     packages: "external",
     // Keep identifiers and short lines: Node.js prints the source line of an uncaught error.
     minifyWhitespace: true,

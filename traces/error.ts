@@ -74,8 +74,7 @@ export function errorAtName(
   hint?: string,
 ): TraceError {
   const value = spotOf(place.text, field);
-  const literal = name.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
-  const word = new RegExp(`(?<![\\w.:/+-])${literal}(?![\\w.:/+-])`);
+  const word = new RegExp(`(?<![\\w.:/+-])${RegExp.escape(name)}(?![\\w.:/+-])`);
   const at = place.text.slice(value.column - 1).search(word);
   const spot = at < 0 ? value : { column: value.column + at, length: name.length };
   return new TraceError(place, { ...spot, expected, hint });

@@ -135,7 +135,7 @@ function moveMatcher(action: FairAction): (move: Move) => boolean {
 
 /** The regular expression for a name in which `*` matches any characters. */
 export function patternOf(name: string): RegExp {
-  const parts = name.split("*").map((part) => part.replace(/[\\^$.|?+()[\]{}]/g, "\\$&"));
+  const parts = name.split("*").map(RegExp.escape);
   return new RegExp(`^${parts.join(".*")}$`, "s");
 }
 

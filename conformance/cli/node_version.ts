@@ -8,6 +8,6 @@ import process from "node:process";
 /** Says what is needed if Node.js is too old. Call it before importing modules that need a newer one. */
 export function whyNodeIsTooOld(): string | undefined {
   const version = process.versions.node;
-  if (parseInt(version) >= 22) return undefined;
-  return `redoubt needs Node.js 22 or later; this is ${version}`;
+  if (parseInt(version) >= 26) return undefined;
+  return `redoubt needs Node.js 26 or later; this is ${version}`;
 }

@@ -34,7 +34,7 @@ export function urlOf(program: Program): URL {
 export function commandOf(program: Program, v8Flags: readonly string[] = []): string[] {
   const url = urlOf(program);
   if (!process.versions.deno) {
-    const flags = ["--experimental-strip-types", "--no-warnings", ...v8Flags];
+    const flags = ["--no-warnings", ...v8Flags];
     return [process.execPath, ...flags, fileURLToPath(url)];
   }
   const flags = [

@@ -92,7 +92,7 @@ function shellIn(cwd: string): Shell {
 Deno.test("the npm package works when it is installed in a fresh project", async (t) => {
   await using project = await temporaryFolder();
   const sh = shellIn(project.path);
-  assert(parseInt(await sh("node -p process.versions.node")) >= 22, "needs Node.js 22 or newer");
+  assert(parseInt(await sh("node -p process.versions.node")) >= 26, "needs Node.js 26 or newer");
   await writeFiles(project.path, FILES);
   await shellIn(".")(`deno task pack ${project.path}`);
   await sh("npm install --save-dev --no-audit ./*.tgz");
@@ -116,13 +116,13 @@ Deno.test("the npm package works when it is installed in a fresh project", async
   for (const redoubt of [NPX, DENO_RUN]) await testCommand(t, sh, redoubt);
   await testHeavyCommands(t, sh);
   await t.step(
-    "on Node.js 20, the installed command exits and says that it needs Node.js 22",
+    "on an older Node.js, the installed command exits and says that it needs Node.js 26",
     async () => {
       const older =
         `data:text/javascript,Object.defineProperty(process.versions,"node",{value:"20.1"});` +
         "delete Object.groupBy;delete Map.groupBy;delete globalThis.Iterator";
       const said = await sh(`node --import '${older}' node_modules/.bin/redoubt --version`, 3);
-      assertStringIncludes(said, "needs Node.js 22 or later; this is 20.1");
+      assertStringIncludes(said, "needs Node.js 26 or later; this is 20.1");
     },
   );
 });

@@ -18,23 +18,10 @@ export function countWhile<T>(list: readonly T[], passes: (element: T) => boolea
   return low;
 }
 
-/** Returns the value of a key. If the map has none, adds the result of `create` first. */
-export function getOrAdd<K, V>(
-  map: { get(key: K): V | undefined; set(key: K, value: V): unknown },
-  key: K,
-  create: () => NoInfer<V>,
-): V {
-  const known = map.get(key);
-  if (known !== undefined) return known;
-  const value = create();
-  map.set(key, value);
-  return value;
-}
-
 /** Memoizes a function of immutable values by object identity. */
 export function memoizeByIdentity<K extends object, V>(compute: (key: K) => V): (key: K) => V {
   const known = new WeakMap<K, V>();
-  return (key) => getOrAdd(known, key, () => compute(key));
+  return (key) => known.getOrInsertComputed(key, () => compute(key));
 }
 
 /** Appends an element to the list of a key, and starts the list if the map has none. */

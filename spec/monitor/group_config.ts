@@ -15,7 +15,6 @@ import {
   type SegmentId,
   segmentsByAz,
 } from "../../model/basics.ts";
-import { getOrAdd } from "./collections.ts";
 import { type Truth, Unknown } from "./truth.ts";
 
 /** What a `group` line states. */
@@ -54,7 +53,7 @@ export class GroupConfig implements Group {
 
   /** The configuration that a `group` line states. */
   static of(line: GroupLine): GroupConfig {
-    return getOrAdd(configs, line, () => new GroupConfig(line));
+    return configs.getOrInsertComputed(line, () => new GroupConfig(line));
   }
 
   private constructor({ pg, members, write, read, azloss, nodeloss }: GroupLine) {

@@ -4,7 +4,6 @@
  * @module
  */
 import type { Lsn, PgId } from "../../model/basics.ts";
-import { getOrAdd } from "./collections.ts";
 import type { PartContext } from "./part.ts";
 import { Timeline } from "./time.ts";
 import type { Branch, LogRecord, Position } from "./tree.ts";
@@ -38,7 +37,7 @@ export class Prefix {
 
   /** The first record up to a position, of one group or of all, that fails the test. */
   firstFailing(upto: Position, pg?: PgId): Known<LogRecord | undefined> {
-    const { certain, possible } = getOrAdd(this.#cursors, pg, newCursors);
+    const { certain, possible } = this.#cursors.getOrInsertComputed(pg, newCursors);
     const { branch, lsn } = upto;
     let after = passedBelow(certain, upto, this.context.volume.start?.lsn ?? 0n);
     if (after >= lsn) return undefined;
@@ -60,7 +59,7 @@ export class Prefix {
   }
 
   #advance(cursor: Cursor, branch: Branch, lsn: Lsn): void {
-    const timeline = getOrAdd(cursor, branch, () => new Timeline(this.context.clock, 0n));
+    const timeline = cursor.getOrInsertComputed(branch, () => new Timeline(this.context.clock, 0n));
     if (lsn > timeline.latest) timeline.set(lsn);
   }
 }

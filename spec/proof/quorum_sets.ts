@@ -4,7 +4,6 @@
  * @module
  */
 import { type Group, meets, type SegmentId } from "../../model/mod.ts";
-import { getOrAdd } from "../monitor/collections.ts";
 
 /** The relations of the proof that say whether a set of segments is a quorum. */
 export type QuorumKind = "writes" | "oldWrites" | "reads";
@@ -54,7 +53,10 @@ export class QuorumSets {
       write,
       read,
     }));
-    this.table = getOrAdd(tables, JSON.stringify(shape), () => tableOf(memberships, this.members));
+    this.table = tables.getOrInsertComputed(
+      JSON.stringify(shape),
+      () => tableOf(memberships, this.members),
+    );
   }
 
   /** Is a set of segments a quorum? Only `oldWrites` allows segments that are no members. */
@@ -70,8 +72,7 @@ export class QuorumSets {
     const isLeast = (mask: number) =>
       isQuorum[mask] &&
       !this.members.some((_, bit) => mask & 1 << bit && isQuorum[mask ^ 1 << bit]);
-    return getOrAdd(
-      this.#least,
+    return this.#least.getOrInsertComputed(
       kind,
       () => [...isQuorum.keys()].filter(isLeast).map((one) => new Set(subsetOf(this.members, one))),
     );

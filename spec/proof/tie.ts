@@ -18,7 +18,6 @@ import {
   type SegmentId,
   type VolumeContext,
 } from "../../model/mod.ts";
-import { getOrAdd } from "../monitor/collections.ts";
 import { ActorFacts, recordsIn } from "./actor_facts.ts";
 import { bit } from "./bits.ts";
 import { type Binding, evaluatorOf, type World } from "./evaluate.ts";
@@ -189,7 +188,7 @@ const quorumResults = new WeakMap<QuorumTable, StepResult>();
 /** Checks the quorum axiom for one membership epoch of a group. */
 function checkQuorums(history: VolumeHistory, g: PgId, c: Epoch): StepResult {
   const sets = history.quorumsOf(g, c)!;
-  return getOrAdd(quorumResults, sets.table, () => {
+  return quorumResults.getOrInsertComputed(sets.table, () => {
     const quorums = quorumsIn([sets], "writes", "oldWrites", "reads");
     const horizon = { groups: [g], memberships: [c], ...quorums };
     const side = { segments: {}, facts: new FactSet() };

@@ -10,7 +10,6 @@ import {
   inspect,
   type SimulatedVolume,
 } from "../../model/simulation/mod.ts";
-import { getOrAdd } from "../monitor/collections.ts";
 import { FactSet } from "./fact_set.ts";
 import {
   type BrokenRule,
@@ -67,7 +66,10 @@ export class ClusterTie implements ClusterObserver {
     if (goesForward(step)) this.#uncovered.add(volume);
     if (step.event.type === "mount") return;
     if (WITHOUT_FACTS.has(step.machine) || this.#uncovered.has(volume)) return;
-    const history = getOrAdd(this.#histories, volume, () => new VolumeHistory(settingOf(volume)));
+    const history = this.#histories.getOrInsertComputed(
+      volume,
+      () => new VolumeHistory(settingOf(volume)),
+    );
     const fork = this.#forks.get(volume);
     if (fork && step.machine === "segment") {
       if (step.event.type === "inherit") fork.votes.addAll(factsMadeBy(step, history));

@@ -20,7 +20,6 @@ import {
   type VolumeContext,
   writerConfig,
 } from "../../model/mod.ts";
-import { getOrAdd } from "../monitor/collections.ts";
 import type { Design } from "../designs/design.ts";
 import type { ObservableStorage } from "../refinement/storage.ts";
 import { systemOfScope } from "../search/scopes.ts";
@@ -64,10 +63,13 @@ function numbering(machine: string): (state: LocalState) => Numbered {
   const byValue = new Map<string, Numbered>();
   const byState = new WeakMap<LocalState, Numbered>();
   return (state) =>
-    getOrAdd(byState, state, () => {
+    byState.getOrInsertComputed(state, () => {
       const hasBacktracked = machine === "volume" && state.context.rewind !== undefined;
       const decisions = { ...DECISIONS_OF[machine]!(state), hasBacktracked };
-      return getOrAdd(byValue, keyOf(decisions), () => ({ ...decisions, number: byValue.size }));
+      return byValue.getOrInsertComputed(
+        keyOf(decisions),
+        () => ({ ...decisions, number: byValue.size }),
+      );
     });
 }
 
@@ -93,8 +95,11 @@ class ResultsOfSteps {
 
   /** The result of a step. Calls `check` if the step is new. */
   of({ actor, before, event }: ProtocolStep, check: () => StepResult): StepResult {
-    const byState = getOrAdd(this.#known, actor, () => new Map());
-    return getOrAdd(getOrAdd(byState, before, () => new Map()), keyOf(event), check);
+    const byState = this.#known.getOrInsertComputed(actor, () => new Map());
+    return byState.getOrInsertComputed(before, () => new Map()).getOrInsertComputed(
+      keyOf(event),
+      check,
+    );
   }
 }
 
@@ -125,7 +130,7 @@ function ruleProperties(system: StorageSystem): Properties {
       const resultsSoFar = () => {
         let key = `${layout === "{}"}`;
         for (const { number } of decided.values()) key += ` ${number}`;
-        return getOrAdd(results, key, () => new ResultsOfSteps());
+        return results.getOrInsertComputed(key, () => new ResultsOfSteps());
       };
       let known = resultsSoFar();
       return resultsOf(

@@ -29,7 +29,6 @@ import {
   type WriterConfig,
   type WriterContext,
 } from "../../model/mod.ts";
-import { getOrAdd } from "../monitor/collections.ts";
 import { bit, type Bits, bitsFromTo, bitsOf, bitsOfRanges, lsnsOf } from "./bits.ts";
 import { FactSet } from "./fact_set.ts";
 import { QuorumSets } from "./quorum_sets.ts";
@@ -180,7 +179,7 @@ export class VolumeHistory {
     this.#placement = placement;
     this.#epochs = [first.epoch, first.epoch];
     for (const [g, group] of Object.entries(groups)) {
-      const quorums = getOrAdd(quorumSets, group, () => new QuorumSets([group]));
+      const quorums = quorumSets.getOrInsertComputed(group, () => new QuorumSets([group]));
       this.#noteQuorums(g, FIRST_EPOCH, quorums, this.facts);
       this.facts.add("adopted", [g], bit(FIRST_EPOCH));
     }
@@ -250,7 +249,10 @@ export class VolumeHistory {
       if (records.at(-1)?.cpl === false) {
         this.conflict = { of: "mtr", why: `the log ends at LSN ${records.at(-1)!.lsn}, no CPL` };
       }
-      const annulled = getOrAdd(this.#annulledOnOpening, epoch, () => this.annulledIn(epoch));
+      const annulled = this.#annulledOnOpening.getOrInsertComputed(
+        epoch,
+        () => this.annulledIn(epoch),
+      );
       facts.add("opened", [], bit(epoch));
       facts.add("wrote", [epoch], lsnsOf(records));
       facts.add("durable", [epoch], bitsFromTo(1, vdl) & ~annulled);
@@ -259,11 +261,11 @@ export class VolumeHistory {
 
   #quorumsFor(memberships: readonly SegmentSet[]): QuorumSets {
     const groups = () => memberships.map((one) => groupOfMembership(one, this.#placement!));
-    return getOrAdd(quorumSets, memberships, () => new QuorumSets(groups()));
+    return quorumSets.getOrInsertComputed(memberships, () => new QuorumSets(groups()));
   }
 
   #noteQuorums(g: PgId, c: Epoch, quorums: QuorumSets, facts: FactSet): void {
-    const epochs = getOrAdd(this.#quorums, g, () => []);
+    const epochs = this.#quorums.getOrInsert(g, []);
     const known = epochs[c];
     if (known === undefined) {
       epochs[c] = quorums;

@@ -30,7 +30,6 @@ import {
   type SimulatedBackup,
   type SimulatedVolume,
 } from "../../model/simulation/mod.ts";
-import { getOrAdd } from "../monitor/collections.ts";
 import type { BrokenProperty, SimulatedProperty } from "./properties.ts";
 
 /** What the archivers of one backup have done and promised. Simulated operators use no name twice. */
@@ -60,7 +59,7 @@ export class BackupCheck implements ClusterObserver {
   readonly #promises = new WeakMap<SimulatedBackup, Promises>();
 
   #of(backup: SimulatedBackup): Promises {
-    return getOrAdd(this.#promises, backup, () => new Promises());
+    return this.#promises.getOrInsertComputed(backup, () => new Promises());
   }
 
   #fail({ name }: SimulatedVolume, property: SimulatedProperty, why: string): void {
@@ -101,10 +100,10 @@ export class BackupCheck implements ClusterObserver {
     archivers.add(actor);
     if (event.type === "deleteSnapshot") deleted.add(event.name);
     if (event.type === "snapshot") {
-      getOrAdd(named, event.name, () => []).push(published!.latest.lsn);
+      named.getOrInsert(event.name, []).push(published!.latest.lsn);
     }
     if (sent.some(({ type }) => type === "list")) {
-      getOrAdd(beforeListings, `${life} ${term} ${attempt}`, () => backup.objects);
+      beforeListings.getOrInsert(`${life} ${term} ${attempt}`, backup.objects);
     }
   }
 
@@ -162,7 +161,7 @@ export class BackupCheck implements ClusterObserver {
   #checkRestore(volume: SimulatedVolume, backup: SimulatedBackup, step: ProtocolStep): void {
     const context: RestoreContext = step.after.context;
     const { snapshot } = context.order.to;
-    getOrAdd(this.#beforeRestores, volume, () => backup.objects);
+    this.#beforeRestores.getOrInsert(volume, backup.objects);
     for (const message of step.sent) {
       if (message.type === "refused") this.#checkRefusal(volume, backup, message, context);
       if (message.type === "forked") this.#checkFilled(volume, context);

@@ -6,7 +6,6 @@
  */
 import type { AnyStateMachine } from "xstate";
 import type { Machine } from "../../checker/mod.ts";
-import { getOrAdd } from "../monitor/collections.ts";
 
 /** For each guard that was asked, named `MACHINE.GUARD`, whether it has refused at least once. */
 export type GuardResults = Readonly<Record<string, boolean>>;
@@ -45,7 +44,7 @@ export class GuardWatch {
 
   /** The same machine, with guards that report here. */
   watch(machine: Machine): Machine {
-    return getOrAdd(this.#watched, machine, () => {
+    return this.#watched.getOrInsertComputed(machine, () => {
       const guards = Object.entries((machine as AnyStateMachine).implementations.guards)
         .map(([name, guard]) => [name, this.#reporting(`${machine.id}.${name}`, guard!)]);
       return (machine as AnyStateMachine).provide({ guards: Object.fromEntries(guards) });

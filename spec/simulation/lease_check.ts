@@ -6,7 +6,6 @@
  */
 import { LEASE_TERMS, type ProtocolStep } from "../../model/basics.ts";
 import type { ClusterObserver, SimulatedVolume } from "../../model/simulation/mod.ts";
-import { getOrAdd } from "../monitor/collections.ts";
 import type { BrokenProperty } from "./properties.ts";
 
 /** Keeps a clock of its own for each replica. Unit: `lease` ticks. */
@@ -20,8 +19,7 @@ export class LeaseCheck implements ClusterObserver {
 
   onStep({ name }: SimulatedVolume, { machine, actor, event, after, sent }: ProtocolStep): void {
     if (machine !== "replica") return;
-    const clock = getOrAdd(
-      this.#clocks,
+    const clock = this.#clocks.getOrInsertComputed(
       `${name} ${actor}`,
       () => ({ now: 0, granted: 0, sent: new Map() }),
     );

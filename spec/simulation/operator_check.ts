@@ -18,7 +18,6 @@ import {
   priorityOf,
   type SimulatedVolume,
 } from "../../model/simulation/mod.ts";
-import { getOrAdd } from "../monitor/collections.ts";
 import type { PageCheck } from "./page_check.ts";
 import type { BrokenProperty } from "./properties.ts";
 
@@ -81,14 +80,14 @@ export class OperatorCheck implements ClusterObserver {
       this.#acknowledged.set(volume, nothingSince(after.context.epoch));
       return undefined;
     }
-    const known = getOrAdd(this.#acknowledged, volume, () => nothingSince(FIRST_EPOCH));
+    const known = this.#acknowledged.getOrInsertComputed(volume, () => nothingSince(FIRST_EPOCH));
     for (const message of sent) {
       if (message.type === "committed" && after.context.start.epoch >= known.since) {
         known.last = maxLsn(known.last, message.scn);
       }
       if (message.type !== "mark" && message.type !== "marked") continue;
       const { epoch, point } = message;
-      const needed = getOrAdd(known.beforeMarks, `${epoch} ${point}`, () => known.last);
+      const needed = known.beforeMarks.getOrInsert(`${epoch} ${point}`, known.last);
       if (message.type === "marked" && point < needed) {
         return `the mark at LSN ${point} lacks the earlier commit at LSN ${needed}`;
       }

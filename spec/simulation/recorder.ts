@@ -22,7 +22,6 @@ import {
   type SimulatedVolume,
 } from "../../model/simulation/mod.ts";
 import { type EventKind, type TraceEvent, VERSION } from "../../traces/mod.ts";
-import { getOrAdd } from "../monitor/collections.ts";
 import {
   layersLines,
   linesOf,
@@ -82,7 +81,7 @@ export class Recorder implements ClusterObserver {
   #record(line: TraceEvent): void {
     const node = storageNodeOf(line);
     if (node !== undefined && !this.#named.has(node)) {
-      getOrAdd(this.#heldBack, node, () => []).push(line);
+      this.#heldBack.getOrInsert(node, []).push(line);
       return;
     }
     this.#write(line);
@@ -100,7 +99,10 @@ export class Recorder implements ClusterObserver {
 
   onStep(volume: SimulatedVolume, step: ProtocolStep): void {
     if (volume.groups.length === 0 || descendsFromRestore(volume)) return;
-    const recorded = getOrAdd(this.#volumes, volume, () => new RecordedSimulation(volume));
+    const recorded = this.#volumes.getOrInsertComputed(
+      volume,
+      () => new RecordedSimulation(volume),
+    );
     if (step.machine === "layers") {
       const lines = this.#declared.has("page") ? layersLines(step, recorded.pagesIn) : [];
       for (const line of lines) this.#record(line);

@@ -20,7 +20,6 @@ import {
   uptimeOf,
 } from "../../model/protocol/mod.ts";
 import type { ClusterObserver, SimulatedVolume } from "../../model/simulation/mod.ts";
-import { getOrAdd } from "../monitor/collections.ts";
 import type { BrokenProperty, SimulatedProperty } from "./properties.ts";
 import { TrueHistory } from "./true_history.ts";
 
@@ -35,7 +34,7 @@ export class TimeCheck implements ClusterObserver {
   readonly #heldSince = new WeakMap<SimulatedVolume, Uptime>();
 
   #historyOf(volume: SimulatedVolume): TrueHistory {
-    return getOrAdd(this.#histories, volume, () => new TrueHistory(volume));
+    return this.#histories.getOrInsertComputed(volume, () => new TrueHistory(volume));
   }
 
   #fail({ name }: SimulatedVolume, property: SimulatedProperty, why: string): void {

@@ -16,7 +16,6 @@ import {
   TraceValidator,
 } from "../../traces/mod.ts";
 import { invariants } from "../invariants/catalogue.ts";
-import { getOrAdd } from "../monitor/collections.ts";
 import { and, type Finding, isFalse, Monitor, Violation } from "../monitor/mod.ts";
 import type { RandomChoices } from "./simulators/run.ts";
 
@@ -131,7 +130,10 @@ export function skewedBy(random: RandomChoices): Weakening {
   const offsets = new Map<string, bigint>();
   const skew = (event: TraceEvent): TraceEvent => {
     if (event.t === undefined || event.kind === "trace") return event;
-    const offset = getOrAdd(offsets, recorderOf(event), () => BigInt(random.below(error)));
+    const offset = offsets.getOrInsertComputed(
+      recorderOf(event),
+      () => BigInt(random.below(error)),
+    );
     return { ...event, t: event.t + offset };
   };
   const apply = (lines: readonly Located[]) => mapEvents(widenedBy(error).apply(lines), skew);

@@ -20,7 +20,7 @@ export function fieldRange(text: string, field?: string): TextRange {
   const event = { start: whole?.index ?? 0, length: whole?.[0].length ?? 0 };
   if (field === undefined) return event;
   const value = '(?:"(?:[^"\\\\]|\\\\.)*"|\\[[^\\]]*\\]|[^\\s,"}\\]]+)';
-  const name = field.replace(/[^\w-]/g, "\\$&");
+  const name = RegExp.escape(field);
   const found = text.trimStart().startsWith("{")
     ? new RegExp(`"${name}":\\s*${value}`).exec(text)
     : new RegExp(`(?<=\\s)${name}(?:=(?:[^\\s"]|"(?:[^"\\\\]|\\\\.)*")*)?(?=\\s|$)`).exec(text);

@@ -6,7 +6,7 @@
  */
 import type { PageId } from "../../../model/basics.ts";
 import type { EventOf } from "../../../traces/mod.ts";
-import { addToList, getOrAdd } from "../collections.ts";
+import { addToList } from "../collections.ts";
 import { Part } from "../part.ts";
 import { undeclared } from "../recording.ts";
 import type { Moment } from "../time.ts";
@@ -66,7 +66,7 @@ export class Changes extends Part {
       this.#hasCompensations = true;
     }
     this.#hasPages ||= page !== undefined;
-    const pages = getOrAdd(this.#steps, txn, () => new Map());
+    const pages = this.#steps.getOrInsertComputed(txn, () => new Map());
     addToList(pages, page, { position: record, at: record.at, remaining });
   }
 

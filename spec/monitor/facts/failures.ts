@@ -4,7 +4,6 @@
  * @module
  */
 import type { EventOf } from "../../../traces/mod.ts";
-import { getOrAdd } from "../collections.ts";
 import { Part } from "../part.ts";
 import type { Moment } from "../time.ts";
 import { type Branch, NO_LIMIT, type Position } from "../tree.ts";
@@ -35,7 +34,7 @@ export class Failures extends Part {
     if (this.part(Transactions).get(txn)?.answer?.event.kind !== "commit-failed") return;
     const position = written?.record ?? this.#positionOf(txn);
     if (position === undefined) return;
-    const failures = getOrAdd(this.#lowest, position.branch, () => []);
+    const failures = this.#lowest.getOrInsert(position.branch, []);
     const lowest = failures.at(-1)?.position.lsn ?? NO_LIMIT;
     if (position.lsn < lowest) failures.push({ txn, position, at });
   }

@@ -12,7 +12,7 @@ import { minLsn, type PageId, type PhysicalId, type SegmentId } from "../../../m
 import type { EventOf } from "../../../traces/mod.ts";
 import { Part } from "../part.ts";
 import { undeclared } from "../recording.ts";
-import { countWhile, getOrAdd } from "../collections.ts";
+import { countWhile } from "../collections.ts";
 import type { Moment, Timeline } from "../time.ts";
 import { contains, type Position } from "../tree.ts";
 import {
@@ -123,7 +123,10 @@ export class PhysicalPages extends Part {
 
   #allocationOf(family: Family, seg: SegmentId | undefined): Allocation {
     const empty = (): Allocation => ({ pages: new Set(), count: this.timeline(0) });
-    return getOrAdd(getOrAdd(this.#allocations, family, () => new Map()), seg, empty);
+    return this.#allocations.getOrInsertComputed(family, () => new Map()).getOrInsertComputed(
+      seg,
+      empty,
+    );
   }
 
   #allocate(name: PhysicalId, family: Family, seg: SegmentId | undefined): PhysicalPage {
@@ -141,13 +144,16 @@ export class PhysicalPages extends Part {
     const placement: Placement = { volume, physical, version, at: line.at };
     const unplaced = () => this.timeline<Placement | undefined>(undefined);
     const empty = () => ({ content: unplaced(), firsts: [placement] });
-    const { content, firsts } = getOrAdd(physical.slots, page, empty);
+    const { content, firsts } = physical.slots.getOrInsertComputed(page, empty);
     if (content.latest !== undefined) content.latest.next = placement;
     content.set(placement);
     if (!firsts.some((first) => first.volume === volume)) firsts.push(placement);
-    const tables = getOrAdd(this.#tables, volume, () => new Map());
-    const table = getOrAdd(tables, seg, (): PageTable => new Map());
-    const { all, last } = getOrAdd(table, page, () => ({ all: [placement], last: unplaced() }));
+    const tables = this.#tables.getOrInsertComputed(volume, () => new Map());
+    const table = tables.getOrInsertComputed(seg, (): PageTable => new Map());
+    const { all, last } = table.getOrInsertComputed(
+      page,
+      () => ({ all: [placement], last: unplaced() }),
+    );
     const place = countWhile(all, (other) => other.version.lsn <= version.lsn);
     if (all[0] !== placement) all.splice(place, 0, placement);
     last.set(placement);

@@ -6,7 +6,6 @@
  */
 import type { Lsn, PgId } from "../../../model/basics.ts";
 import type { EventOf, TraceEvent } from "../../../traces/mod.ts";
-import { getOrAdd } from "../collections.ts";
 import { Part, segmentOf, type Table } from "../part.ts";
 import { type Branch, isRecord, NO_LIMIT, type Position, UNKNOWN_START } from "../tree.ts";
 import { derive, type Known, type Truth, Unknown } from "../truth.ts";
@@ -28,7 +27,7 @@ export class Points extends Part {
 
   apply(event: EventOf<typeof Points.kinds[number]>, { writer }: Line): void {
     if (event.kind !== "recovery") {
-      const table = getOrAdd(this.#byWriter, writer, () => this.table([], undefined));
+      const table = this.#byWriter.getOrInsertComputed(writer, () => this.table([], undefined));
       table.set(event.kind === "pgcl" ? event.pg : KEYS[event.kind], event);
     } else if (event.to !== undefined) this.#annulled.set(writer, event.to);
   }

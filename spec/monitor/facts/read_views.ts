@@ -6,7 +6,7 @@
 import type { Lsn } from "../../../model/basics.ts";
 import type { EventOf } from "../../../traces/mod.ts";
 import { Part } from "../part.ts";
-import { countWhile, getOrAdd } from "../collections.ts";
+import { countWhile } from "../collections.ts";
 import type { Moment } from "../time.ts";
 import type { Branch, Position } from "../tree.ts";
 import { each, type Finding, given, type Known, unless, when } from "../truth.ts";
@@ -51,7 +51,7 @@ export class ReadViews extends Part {
     const view = { name, instance, lsn, point, opened: line.at, leader };
     this.#byName.set(keyOf(instance, name), closed ? undefined : view);
     if (closed) return;
-    const views = getOrAdd(this.#sorted, instance, () => []);
+    const views = this.#sorted.getOrInsert(instance, []);
     views.splice(countWhile(views, (other) => other.lsn <= lsn), 0, view);
   }
 
