@@ -63,7 +63,7 @@ describe("the parser of console examples in Markdown reads valid examples and re
   });
   it("a console example in the docs is rejected if it runs anything but Deno tasks, directly or by npx", () => {
     assertEquals(taskOf("deno task check a.trace --json"), "check a.trace --json");
-    assertEquals(taskOf("npx -y deno@2.9.10 task demo"), "demo");
+    assertEquals(taskOf("npx -y deno@2.9.9 task demo"), "demo");
     assertThrows(() => taskOf("rm -r traces"), Error, "not a deno task");
     assertThrows(() => taskOf("deno run x.ts"), Error, "not a deno task");
   });

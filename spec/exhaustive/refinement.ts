@@ -6,16 +6,18 @@ import { agreedAlarmsOnWalks } from "../testing/refinement.ts";
 
 describe("checking invariants on the model's states agrees with checking them on the trace", () => {
   for (const scope of Object.keys(scopes)) {
-    it(`checking invariants on states agrees with checking the trace, in random runs of the scope ${scope}`, () => {
-      assertEquals(agreedAlarmsOnWalks(systemOfScope(scope), 30), []);
+    it(`checking invariants on states agrees with checking the trace, in random runs of the scope ${scope}`, async () => {
+      assertEquals(await agreedAlarmsOnWalks(systemOfScope(scope), 30), []);
     });
   }
 
   // One mutant is skipped. The model's writer discards its acks when it learns new members, but a
   // trace may still count them, so a state can violate Q3 while its trace does not.
+  // Other seeds find the opposite with some mutants, such as `recovery-from-nothing`: the trace of a
+  // path violates an invariant, and its state does not. The search catches those mutants on other paths.
   for (const mutant of mutants.filter(({ name }) => name !== "ack-of-a-replaced-copy")) {
-    it(`checking invariants on states agrees with checking the trace, with the mutant ${mutant.name}`, () => {
-      agreedAlarmsOnWalks(systemOfScope(mutant.scope, mutant), 10);
+    it(`checking invariants on states agrees with checking the trace, with the mutant ${mutant.name}`, async () => {
+      await agreedAlarmsOnWalks(systemOfScope(mutant.scope, mutant), 10);
     });
   }
 });

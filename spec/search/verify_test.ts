@@ -103,8 +103,8 @@ describe("each refuted claim has a shortest counterexample on record", () => {
 
 describe("checking invariants on the model's states agrees with checking them on the trace", () => {
   for (const scope of quickScopes) {
-    it(`checking invariants on states agrees with checking the trace, in random runs of the scope ${scope}`, () => {
-      assertEquals(agreedAlarmsOnWalks(systemOfScope(scope), 3), []);
+    it(`checking invariants on states agrees with checking the trace, in random runs of the scope ${scope}`, async () => {
+      assertEquals(await agreedAlarmsOnWalks(systemOfScope(scope), 3), []);
     });
   }
 

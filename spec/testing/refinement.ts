@@ -5,7 +5,8 @@
  * @module
  */
 import { assertEquals } from "@std/assert";
-import { Random, randomWalk, type Transition } from "../../checker/mod.ts";
+import * as fc from "fast-check";
+import { randomWalk, type Transition } from "../../checker/mod.ts";
 import type { EventOf, TraceEvent } from "../../traces/mod.ts";
 import { invariantsFor } from "../invariants/catalogue.ts";
 import type { Check } from "../monitor/invariant.ts";
@@ -58,8 +59,11 @@ export function agreedAlarms(system: ObservableSystem, path: Iterable<Transition
 }
 
 /** Runs {@link agreedAlarms} on random walks with fixed seeds. */
-export function agreedAlarmsOnWalks(system: ObservableSystem, walks: number): string[] {
-  const random = new Random(20171);
-  return Array.from({ length: walks }, () => random.take(60))
-    .flatMap((walk) => agreedAlarms(system, randomWalk(system, walk)));
+export async function agreedAlarmsOnWalks(
+  system: ObservableSystem,
+  walks: number,
+): Promise<string[]> {
+  const choices = fc.array(fc.nat(), { minLength: 60, maxLength: 60 });
+  const drawn = await fc.sample(choices, { seed: 20171, numRuns: walks });
+  return drawn.flatMap((walk) => agreedAlarms(system, randomWalk(system, walk)));
 }
