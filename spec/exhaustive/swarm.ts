@@ -147,6 +147,10 @@ it("a hidden record from a peer counts for a read quorum after a forward backtra
   assertEquals(runSeed(720333).failure, undefined);
 });
 
+it("the trace has the SCL of a segment that a forward backtrack moves to another branch", () => {
+  assertEquals(runSeed(802655).failure, undefined);
+});
+
 it("a failing run of the swarm is shrunk to under 40 steps that still show the same violation", () => {
   const options = { mutant: mutantNamed("recovery-from-one-copy"), rules: false };
   const seed = failingSeed(options, 20);

@@ -165,7 +165,9 @@ function sclLines({ actor: seg, event, old, now }: SegmentStep, volume: Recorded
   if (now.scl === old.scl && !isTruncation) return [];
   const recovery = volume.lastRecovery();
   const lsn = survivingScl(now, recovery);
-  const isExpected = lsn === survivingScl(old, recovery) &&
+  // A `truncate` line does not imply an SCL on the branch that a forward backtrack brings back.
+  const isRevealed = isTruncation && isAnnulled(old.annulled, lsn);
+  const isExpected = !isRevealed && lsn === survivingScl(old, recovery) &&
     (!isTruncation || now.scl === withoutAnnulled(old, { ranges: now.annulled }).scl);
   return isExpected ? [] : [{ kind: "scl", seg, lsn } as const];
 }
