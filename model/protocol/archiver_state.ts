@@ -259,8 +259,11 @@ export function attemptsToRead({ generations, published, audited }: ArchiverCont
 export function expiredIn(context: ArchiverContext, grace: number): Generation[] {
   const { generations, published, snapshots } = context;
   const kept = [snapshots, published?.snapshots ?? {}].flatMap((all) => Object.values(all));
-  return generations.filter((generation) =>
-    generation.uptimes.to < published!.earliest - grace &&
+  // A manifest whose confirmation was lost may continue a generation until the next one begins.
+  const lastUptimeOf = ({ uptimes }: Generation, next?: Generation) =>
+    Math.max(uptimes.to, (next?.uptimes.from ?? 0) - 1);
+  return generations.filter((generation, nth) =>
+    lastUptimeOf(generation, generations[nth + 1]) < published!.earliest - grace &&
     !kept.some((snapshot) => isHomeOf(snapshot)(generation))
   );
 }

@@ -151,6 +151,10 @@ it("the trace has the SCL of a segment that a forward backtrack moves to another
   assertEquals(runSeed(802655).failure, undefined);
 });
 
+it("expiry spares a restore that reads a manifest which the bucket has never confirmed", () => {
+  assertEquals(runSeed(803898).failure, undefined);
+});
+
 it("a failing run of the swarm is shrunk to under 40 steps that still show the same violation", () => {
   const options = { mutant: mutantNamed("recovery-from-one-copy"), rules: false };
   const seed = failingSeed(options, 20);
