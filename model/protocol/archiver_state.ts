@@ -259,7 +259,8 @@ export function attemptsToRead({ generations, published, audited }: ArchiverCont
 export function expiredIn(context: ArchiverContext, grace: number): Generation[] {
   const { generations, published, snapshots } = context;
   const kept = [snapshots, published?.snapshots ?? {}].flatMap((all) => Object.values(all));
-  // A manifest whose confirmation was lost may continue a generation until the next one begins.
+  // The bucket may have a manifest whose acknowledgement was lost. A restore can read that manifest,
+  // so a generation may be needed for any time before the next generation begins.
   const lastUptimeOf = ({ uptimes }: Generation, next?: Generation) =>
     Math.max(uptimes.to, (next?.uptimes.from ?? 0) - 1);
   return generations.filter((generation, nth) =>

@@ -13,8 +13,8 @@ describe("checking invariants on the model's states agrees with checking them on
 
   // One mutant is skipped. The model's writer discards its acks when it learns new members, but a
   // trace may still count them, so a state can violate Q3 while its trace does not.
-  // Other seeds find the opposite with some mutants, such as `recovery-from-nothing`: the trace of a
-  // path violates an invariant, and its state does not. The search catches those mutants on other paths.
+  // A known gap: with some mutants, such as `recovery-from-nothing`, other random walks reach a step
+  // whose trace violates an invariant, and whose state does not. `verify` catches them on other paths.
   for (const mutant of mutants.filter(({ name }) => name !== "ack-of-a-replaced-copy")) {
     it(`checking invariants on states agrees with checking the trace, with the mutant ${mutant.name}`, async () => {
       await agreedAlarmsOnWalks(systemOfScope(mutant.scope, mutant), 10);

@@ -187,7 +187,10 @@ const KINDS: readonly fc.Arbitrary<Draw>[] = [
 
 const drawsOf = (seed: number) => KINDS[(seed + KINDS.length - 1) % KINDS.length]!;
 
-/** Generates the system of a seed, with what fast-check needs to shrink it. `fc.sample` is asynchronous. */
+/**
+ * Generates the system of a seed, with the context that fast-check needs to shrink it. This calls the
+ * generator directly, because `fc.sample` is asynchronous and a simulated run is not.
+ */
 function generated(seed: number): fc.Value<Draw> {
   const numbers = xorshift128plus(seed);
   // Without a jump, neighbouring seeds begin with similar numbers.
