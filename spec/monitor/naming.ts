@@ -94,23 +94,23 @@ export class Naming {
   hasPages: boolean;
   /** Whether a clone, a restored volume or a snapshot was made from this volume. */
   hasHeirs = false;
-  readonly #context: NamingContext;
+  private readonly context: NamingContext;
   /** The branches that were once the newest, oldest first. */
-  readonly #history: Branch[];
-  readonly #byTerm = new Map<number, Branch>();
-  readonly #byWriter = new Map<string, Branch>();
-  /** The records by LSN. Without terms, only the records that `#allocatorOf` does not find. */
-  #byLsn: Map<Lsn, LogRecord[]> | undefined;
+  private readonly history: Branch[];
+  private readonly byTerm = new Map<number, Branch>();
+  private readonly byWriter = new Map<string, Branch>();
+  /** The records by LSN. Without terms, only the records that `allocatorOf` does not find. */
+  private byLsn: Map<Lsn, LogRecord[]> | undefined;
   /** The index of the last line that named each term. */
-  readonly #lastNamed = new Map<number, number>();
-  #highestTerm = -1;
+  private readonly lastNamed = new Map<number, number>();
+  private highestTerm = -1;
   /** The highest LSN that a line has named. Used only without terms, while the start is unknown. */
-  #highestNamed: Lsn = 0n;
-  #firstWritten: Lsn | undefined;
+  private highestNamed: Lsn = 0n;
+  private firstWritten: Lsn | undefined;
   /** The line of the first record that was left out of the tree because of its LSN. */
-  #firstConflict: number | undefined;
+  private firstConflict: number | undefined;
   /** The moment of the last `backtrack` line. */
-  #rewoundAt: Moment | undefined;
+  private rewoundAt: Moment | undefined;
 
   /** Creates a volume that the trace starts with, or a volume made from a position of `source`. */
   constructor(
@@ -119,13 +119,13 @@ export class Naming {
     readonly source?: Naming,
     readonly origin?: Position,
   ) {
-    this.#context = context;
+    this.context = context;
     this.createdAt = context.clock.now;
     this.start = origin;
     this.groups = new Set(source?.groups);
     this.hasCpls = source?.hasCpls ?? false;
     this.hasPages = source?.hasPages ?? false;
-    this.#history = [this.#branchAt(origin)];
+    this.history = [this.branchAt(origin)];
     context.rank++;
     this.first.rank = context.rank;
     this.newest = new Timeline(context.clock, this.first);
@@ -133,32 +133,32 @@ export class Naming {
 
   /** The branch that the volume started on. */
   get first(): Branch {
-    return this.#history[0]!;
+    return this.history[0]!;
   }
 
   /** The branches that were once the newest, oldest first. */
   get branches(): readonly Branch[] {
-    return this.#history;
+    return this.history;
   }
 
-  get #latest(): Branch {
-    return this.#history[this.#history.length - 1]!;
+  private get latest(): Branch {
+    return this.history[this.history.length - 1]!;
   }
 
-  #branchAt(fork: Position | undefined): Branch {
-    const { recording } = this.#context;
+  private branchAt(fork: Position | undefined): Branch {
+    const { recording } = this.context;
     const unlisted = recording.gap("write") ?? (fork === undefined ? UNKNOWN_START : undefined);
     return new Branch(fork, recording.hasTerms, unlisted);
   }
 
   /** Sets the state before the first line: the log up to `lsn` is settled. */
   startAt(lsn: Lsn): void {
-    this.#listAbove(this.first, lsn);
+    this.listAbove(this.first, lsn);
     this.start = this.first.at(lsn);
     this.highest = maxLsn(this.highest, lsn);
   }
 
-  #listAbove(root: Branch, lsn: Lsn): void {
+  private listAbove(root: Branch, lsn: Lsn): void {
     if (root.unlisted !== UNKNOWN_START) return;
     root.checkpoint = lsn;
     if (lsn === 0n) root.unlisted = undefined;
@@ -167,7 +167,7 @@ export class Naming {
   /** May a record with this LSN have been written before the trace began, on any branch? */
   mayPrecede(lsn: Lsn): boolean {
     if (this.start !== undefined) return false;
-    return this.#context.recording.hasTerms || lsn < (this.#firstWritten ?? NO_LIMIT);
+    return this.context.recording.hasTerms || lsn < (this.firstWritten ?? NO_LIMIT);
   }
 
   /**
@@ -178,45 +178,45 @@ export class Naming {
    */
   resolve(lsn: Lsn, term: number | undefined, field = "lsn", remedy = "term"): Position {
     if (lsn === 0n) return this.first.at(0n);
-    const { recording } = this.#context;
+    const { recording } = this.context;
     if (!recording.hasTerms) {
       if (this.start === undefined) {
         // An LSN that a segment reports may lie beyond the last record, but an LSN that identifies
         // a record may not.
         const isName = term !== undefined || NAMING_FIELDS.has(field) || recording.isAurora;
-        if (isName && lsn > this.highest && this.#firstWritten) this.#requireStart(field);
-        if (lsn > this.#highestNamed) this.#highestNamed = lsn;
+        if (isName && lsn > this.highest && this.firstWritten) this.requireStart(field);
+        if (lsn > this.highestNamed) this.highestNamed = lsn;
       }
-      return this.#byLsn?.get(lsn)?.[0] ?? this.#allocatorOf(lsn).at(lsn);
+      return this.byLsn?.get(lsn)?.[0] ?? this.allocatorOf(lsn).at(lsn);
     }
-    const named = term === undefined ? undefined : this.#inTerm(lsn, term);
+    const named = term === undefined ? undefined : this.inTerm(lsn, term);
     if (named !== undefined) return named;
-    if (lsn <= (this.start?.lsn ?? 0n) && !this.#byLsn?.has(lsn)) return this.first.at(lsn);
-    const fitting = this.#fitting(lsn);
-    if (fitting.length <= 1) return fitting[0] ?? this.#latest.at(lsn);
+    if (lsn <= (this.start?.lsn ?? 0n) && !this.byLsn?.has(lsn)) return this.first.at(lsn);
+    const fitting = this.fitting(lsn);
+    if (fitting.length <= 1) return fitting[0] ?? this.latest.at(lsn);
     const terms = fitting.map(({ branch }) => branch.term ?? "an unnamed one").join(" and ");
     throw new Ambiguity(field, `\`${remedy}=\` on this line`, `the LSN exists in terms ${terms}`);
   }
 
   /** The branch that was the newest when the log reached an LSN. Only for logs without terms. */
-  #allocatorOf(lsn: Lsn): Branch {
-    if (this.mayPrecede(lsn) && this.#context.recording.hasWrites) return this.first;
-    if (this.#latest.floor < lsn) return this.#latest;
-    return this.#history[Math.max(0, countWhile(this.#history, ({ floor }) => floor < lsn) - 1)]!;
+  private allocatorOf(lsn: Lsn): Branch {
+    if (this.mayPrecede(lsn) && this.context.recording.hasWrites) return this.first;
+    if (this.latest.floor < lsn) return this.latest;
+    return this.history[Math.max(0, countWhile(this.history, ({ floor }) => floor < lsn) - 1)]!;
   }
 
   /**
    * Rejects a line that implies a second writer from before the trace, whose fork point is unknown.
    */
-  #requireStart(field: string): void {
+  private requireStart(field: string): void {
     if (this.start !== undefined) return;
     const hint = "the trace starts in the middle of the log, and more than one writer was active " +
       "by then: state the start, or start the trace while there is only one writer";
     throw new Ambiguity(field, "an `initial` line in the header", hint, 1);
   }
 
-  #fitting(lsn: Lsn): Position[] {
-    return this.#byLsn?.get(lsn) ?? this.#history
+  private fitting(lsn: Lsn): Position[] {
+    return this.byLsn?.get(lsn) ?? this.history
       .filter((branch) => branch.ownerOf(lsn) === branch && lsn <= branch.end.lsn)
       .map((branch) => branch.at(lsn));
   }
@@ -224,121 +224,125 @@ export class Naming {
   /** Has a `write` line listed the record that an LSN names? */
   isWritten(lsn: Lsn, term: number | undefined): boolean {
     if (lsn <= (this.start?.lsn ?? 0n)) return true;
-    const { hasTerms } = this.#context.recording;
-    if (hasTerms && term === undefined) return this.#byLsn?.has(lsn) ?? false;
+    const { hasTerms } = this.context.recording;
+    if (hasTerms && term === undefined) return this.byLsn?.has(lsn) ?? false;
     const position = hasTerms
-      ? this.#own(lsn, term!) ?? this.#byTerm.get(term!)?.at(lsn)
-      : this.#byLsn?.get(lsn)?.[0] ?? this.#allocatorOf(lsn).at(lsn);
+      ? this.own(lsn, term!) ?? this.byTerm.get(term!)?.at(lsn)
+      : this.byLsn?.get(lsn)?.[0] ?? this.allocatorOf(lsn).at(lsn);
     return position?.lsn === lsn && isRecord(position);
   }
 
   /** Whether a `write` without `pterm` has a new term, or does not continue its writer's log. */
   startsBranch(event: EventOf<"write">): boolean {
-    if (event.pterm !== undefined || this.#firstWritten === undefined) return false;
-    const isNewTerm = termOf(event)! > this.#highestTerm && this.#latest.term !== undefined;
+    if (event.pterm !== undefined || this.firstWritten === undefined) return false;
+    const isNewTerm = termOf(event)! > this.highestTerm && this.latest.term !== undefined;
     const link = event.vprev ?? (this.groups.size === 1 ? event.prev : undefined);
     return isNewTerm || link !== undefined && link !== this.writerOf(event).end.lsn;
   }
 
-  #own(lsn: Lsn, term: number): LogRecord | undefined {
-    return this.#byLsn?.get(lsn)?.find(({ branch }) => branch.term === term);
+  private own(lsn: Lsn, term: number): LogRecord | undefined {
+    return this.byLsn?.get(lsn)?.find(({ branch }) => branch.term === term);
   }
 
   /** The record with this name that the volume has inherited, if there is one. */
-  #inherited(lsn: Lsn, term: number): Position | undefined {
+  private inherited(lsn: Lsn, term: number): Position | undefined {
     const record = lsn <= (this.origin?.lsn ?? 0n) ? this.first.at(lsn) : undefined;
     return record?.lsn === lsn && record.branch.term === term ? record : undefined;
   }
 
-  #inTerm(lsn: Lsn, term: number): Position | undefined {
-    const { recording, clock } = this.#context;
-    if (recording.version === 1) this.#lastNamed.set(term, clock.now.index);
-    const known = this.#own(lsn, term) ?? this.#inherited(lsn, term) ??
-      this.#byTerm.get(term)?.at(lsn);
+  private inTerm(lsn: Lsn, term: number): Position | undefined {
+    const { recording, clock } = this.context;
+    if (recording.version === 1) this.lastNamed.set(term, clock.now.index);
+    const known = this.own(lsn, term) ?? this.inherited(lsn, term) ??
+      this.byTerm.get(term)?.at(lsn);
     if (known !== undefined) return known;
     if (this.start !== undefined && lsn <= this.start.lsn) return this.first.at(lsn);
     if (this.start !== undefined && recording.hasWrites) return undefined;
     // No line says where the log of this term forks, so the term starts a separate tree.
-    const claimed = lsn <= this.#latest.end.lsn ? this.#claim(term) : undefined;
-    return (claimed ?? this.#open(undefined, term)).at(lsn);
+    const claimed = lsn <= this.latest.end.lsn ? this.claim(term) : undefined;
+    return (claimed ?? this.open(undefined, term)).at(lsn);
   }
 
   /** The branch of the writer that a line names by its term or its node; by default the newest. */
   writerOf(event: TraceEvent): Branch {
     const term = termOf(event);
-    const latest = this.#latest;
+    const latest = this.latest;
     if (term !== undefined && term === latest.term) return latest;
-    if (term !== undefined && this.#byTerm.has(term)) return this.#writerIn(term)!;
-    if (term !== undefined && term < this.#highestTerm) return this.first;
+    if (term !== undefined && this.byTerm.has(term)) return this.writerIn(term)!;
+    if (term !== undefined && term < this.highestTerm) return this.first;
     if (event.by === undefined || latest.writer === event.by) return latest;
-    const own = this.#byWriter.get(event.by);
+    const own = this.byWriter.get(event.by);
     const isAnnulled = event.kind === "write" && event.lsn <= latest.floor;
     if (own === undefined) return isAnnulled && latest.writer !== undefined ? this.first : latest;
     // A former writer whose LSN exceeds all LSNs of its successor has been re-elected.
     const isReelected = event.kind === "write" && event.lsn > this.highest && !latest.isEmpty &&
-      !this.#context.recording.isComplete("recovery");
+      !this.context.recording.isComplete("recovery");
     if (isReelected) return latest;
     // A node that recovered the volume itself must reopen the volume before announcing anything.
     const isUnopened = event.kind !== "write" && latest.isEmpty &&
-      this.#context.recording.isComplete("open");
+      this.context.recording.isComplete("open");
     return latest.writer !== undefined || isAnnulled || isUnopened ? own : latest;
   }
 
   /** The branch of the writer of a term. The writer of the highest term follows a backtrack. */
-  #writerIn(term: number): Branch | undefined {
-    const isClaimable = this.#latest.term === undefined && term === this.#highestTerm;
-    return isClaimable ? this.#latest : this.#byTerm.get(term);
+  private writerIn(term: number): Branch | undefined {
+    const isClaimable = this.latest.term === undefined && term === this.highestTerm;
+    return isClaimable ? this.latest : this.byTerm.get(term);
   }
 
   /** The branch of a node that has written to the volume or opened it. */
   branchOf(writer: string): Branch | undefined {
-    return this.#byWriter.get(writer);
+    return this.byWriter.get(writer);
   }
 
   /**
    * Assigns a term to the newest branch, if the branch has no term yet and the term is not
    * outdated.
    */
-  #claim(term: number): Branch | undefined {
-    const latest = this.#latest;
-    if (latest.term !== undefined || term < this.#highestTerm) return undefined;
+  private claim(term: number): Branch | undefined {
+    const latest = this.latest;
+    if (latest.term !== undefined || term < this.highestTerm) return undefined;
     latest.term = term;
-    this.#highestTerm = term;
-    this.#byTerm.set(term, latest);
+    this.highestTerm = term;
+    this.byTerm.set(term, latest);
     return latest;
   }
 
   /** Starts a branch, which supersedes the newest branch unless the new term is lower. */
-  #open(fork: Position | undefined, term?: number, isOutdated = term! < this.#highestTerm): Branch {
-    const branch = this.#branchAt(fork);
+  private open(
+    fork: Position | undefined,
+    term?: number,
+    isOutdated = term! < this.highestTerm,
+  ): Branch {
+    const branch = this.branchAt(fork);
     branch.term = term;
-    if (term !== undefined) this.#byTerm.set(term, branch);
+    if (term !== undefined) this.byTerm.set(term, branch);
     if (isOutdated) return branch;
-    this.#highestTerm = term ?? this.#highestTerm;
-    this.#context.rank++;
-    branch.rank = this.#context.rank;
-    branch.floor = maxLsn(this.highest, this.#latest.floor, branch.floor);
-    this.#history.push(branch);
+    this.highestTerm = term ?? this.highestTerm;
+    this.context.rank++;
+    branch.rank = this.context.rank;
+    branch.floor = maxLsn(this.highest, this.latest.floor, branch.floor);
+    this.history.push(branch);
     this.newest.set(branch);
     return branch;
   }
 
-  #setWriter(branch: Branch, writer: string | undefined): void {
+  private setWriter(branch: Branch, writer: string | undefined): void {
     if (writer === undefined || branch.writer === writer) return;
     branch.writer = writer;
-    this.#byWriter.set(writer, branch);
+    this.byWriter.set(writer, branch);
   }
 
   /** Starts the branch of a recovery, unless its writer has started it already. */
   recover({ vepoch, to, by }: EventOf<"recovery">, from: Position): Branch {
-    const started = this.#byTerm.get(vepoch);
+    const started = this.byTerm.get(vepoch);
     const isStarted = started?.fork !== undefined && contains(from, started.fork) === true &&
       contains(started.end, from) === true;
-    const branch = isStarted ? started : this.#open(from, vepoch);
+    const branch = isStarted ? started : this.open(from, vepoch);
     if (!isStarted && to !== undefined) {
       branch.floor = branch.unlisted === undefined ? maxLsn(branch.floor, to) : to;
     }
-    this.#setWriter(branch, by);
+    this.setWriter(branch, by);
     return branch;
   }
 
@@ -348,26 +352,26 @@ export class Naming {
    * @throws {Ambiguity} If the records of the newest branch may be those that follow the backtrack.
    */
   rewind(to: Position): Branch {
-    const { clock } = this.#context;
-    const { writer, fork } = this.#latest;
-    const next = fork?.lsn === to.lsn ? this.#latest.find(to.lsn, NO_LIMIT, () => true) : undefined;
+    const { clock } = this.context;
+    const { writer, fork } = this.latest;
+    const next = fork?.lsn === to.lsn ? this.latest.find(to.lsn, NO_LIMIT, () => true) : undefined;
     if (next !== undefined && !clock.isBefore(next.at, clock.now)) {
       const hint = `the clocks cannot tell whether the backtrack undoes line ${next.at.line}`;
       throw new Ambiguity("actual", "this line on the writer's node (`by=`)", hint);
     }
-    this.#rewoundAt = clock.now;
-    const branch = this.#open(to, undefined, false);
-    this.#setWriter(branch, writer);
+    this.rewoundAt = clock.now;
+    const branch = this.open(to, undefined, false);
+    this.setWriter(branch, writer);
     return branch;
   }
 
   /** Records that an instance opens the volume as its writer. */
   openWriter({ instance, vepoch }: EventOf<"open">): Branch {
     const branch = vepoch === undefined
-      ? this.#latest
-      : this.#writerIn(vepoch) ?? (this.#latest.isEmpty ? this.#claim(vepoch) : undefined);
-    if (branch !== undefined) this.#setWriter(branch, instance);
-    return branch ?? this.#latest;
+      ? this.latest
+      : this.writerIn(vepoch) ?? (this.latest.isEmpty ? this.claim(vepoch) : undefined);
+    if (branch !== undefined) this.setWriter(branch, instance);
+    return branch ?? this.latest;
   }
 
   /**
@@ -376,57 +380,57 @@ export class Naming {
    * @throws {Ambiguity} If the record or its parent has no unique name.
    */
   write(event: EventOf<"write">): Written {
-    const { recording, clock } = this.#context;
+    const { recording, clock } = this.context;
     const { lsn, pg, txn } = event;
     const term = termOf(event);
-    this.#checkNamed(event, term);
+    this.checkNamed(event, term);
     this.groups.add(pg);
     this.hasCpls ||= event.cpl === true;
     this.hasPages ||= event.page !== undefined;
     const isTermless = term === undefined ||
-      this.#latest.term === undefined && !this.#latest.isEmpty;
+      this.latest.term === undefined && !this.latest.isEmpty;
     const mayBeNewWriter = isTermless && !recording.isComplete("recovery");
     const link = event.vprev ?? (this.groups.size === 1 ? event.prev : undefined);
-    const undone = this.#undoneLogOf(term, link);
-    const own = undone ?? this.#branchOfWrite(event, term);
+    const undone = this.undoneLogOf(term, link);
+    const own = undone ?? this.branchOfWrite(event, term);
     const isUnplaced = own?.checkpoint === NO_LIMIT;
     if (isUnplaced) {
       const unlisted = link! < lsn ? link! : lsn - 1n;
-      const startsEmpty = unlisted === 0n && this.#firstWritten === undefined;
-      if (!startsEmpty && this.#highestNamed >= lsn) this.#requireStart("lsn");
-      this.#listAbove(own, unlisted);
+      const startsEmpty = unlisted === 0n && this.firstWritten === undefined;
+      if (!startsEmpty && this.highestNamed >= lsn) this.requireStart("lsn");
+      this.listAbove(own, unlisted);
     }
     const end = own?.end;
     const parent = link === undefined
-      ? this.#impliedParent(event, end, mayBeNewWriter)
-      : this.#namedParent(event, link, own);
-    if (this.#firstWritten === undefined && parent.lsn === 0n && !this.origin) this.startAt(0n);
-    this.#firstWritten ??= lsn;
+      ? this.impliedParent(event, end, mayBeNewWriter)
+      : this.namedParent(event, link, own);
+    if (this.firstWritten === undefined && parent.lsn === 0n && !this.origin) this.startAt(0n);
+    this.firstWritten ??= lsn;
     const continues = end !== undefined && end.lsn === parent.lsn && end.branch === parent.branch;
     const previous = continues ? end : isUnplaced ? undefined : mayBeNewWriter ? NEW_WRITER : end;
-    const isOutdated = own === undefined ? term! < this.#highestTerm : own !== this.#latest;
+    const isOutdated = own === undefined ? term! < this.highestTerm : own !== this.latest;
     const isOtherNode = (own?.writer ?? event.by) !== (event.by ?? own?.writer);
     const isNewWriter = own === undefined || isOtherNode && (mayBeNewWriter || !own.isEmpty);
     // If every takeover is recorded, a new writer without a takeover line predates the trace.
     if (isNewWriter && !recording.hasTerms && (isOutdated || recording.isComplete("recovery"))) {
-      this.#requireStart("lsn");
+      this.requireStart("lsn");
     }
-    const conflict = this.#conflict(event, parent, isOutdated, isNewWriter);
-    if (conflict !== undefined && isNewWriter && !recording.hasTerms) this.#requireStart("lsn");
+    const conflict = this.conflict(event, parent, isOutdated, isNewWriter);
+    if (conflict !== undefined && isNewWriter && !recording.hasTerms) this.requireStart("lsn");
     const branch = conflict !== undefined
-      ? this.#branchAt(parent.branch.at(lsn - 1n < parent.lsn ? lsn - 1n : parent.lsn))
+      ? this.branchAt(parent.branch.at(lsn - 1n < parent.lsn ? lsn - 1n : parent.lsn))
       : continues && !(isNewWriter && mayBeNewWriter)
       ? own!
-      : this.#open(parent, term ?? own?.term, isOutdated);
+      : this.open(parent, term ?? own?.term, isOutdated);
     const inGroup = parent.branch.last("pg", pg, parent.lsn);
     const groupParent = inGroup instanceof Unknown ? event.prev : inGroup?.lsn ?? 0n;
     const record = { branch, lsn, write: event, at: clock.now, groupParent };
     const earlierCommit = event.commit && txn !== undefined ? this.commits.get(txn) : undefined;
     if (conflict !== undefined) {
-      this.#firstConflict ??= clock.now.line;
+      this.firstConflict ??= clock.now.line;
       return { record, parent, previous, conflict };
     }
-    this.#add(record);
+    this.add(record);
     return { record, parent, previous: undone ? LATE_WRITER : previous, earlierCommit };
   }
 
@@ -436,21 +440,21 @@ export class Naming {
    *
    * @throws {Ambiguity} If the record may continue either log.
    */
-  #undoneLogOf(term: number | undefined, link: Lsn | undefined): Branch | undefined {
-    const { recording, clock } = this.#context;
-    const latest = this.#latest;
-    if (term === undefined || latest.term !== undefined || !this.#rewoundAt) return undefined;
+  private undoneLogOf(term: number | undefined, link: Lsn | undefined): Branch | undefined {
+    const { recording, clock } = this.context;
+    const latest = this.latest;
+    if (term === undefined || latest.term !== undefined || !this.rewoundAt) return undefined;
     const mayBeReplaced = !recording.isComplete("recovery") ||
-      this.#rewoundAt.node !== clock.now.node;
-    const log = this.#byTerm.get(term);
+      this.rewoundAt.node !== clock.now.node;
+    const log = this.byTerm.get(term);
     if (!mayBeReplaced || log === undefined || log.end.lsn === latest.end.lsn) return undefined;
     if (link !== undefined) return link === log.end.lsn ? log : undefined;
     const hint = "the writer may or may not know of the backtrack";
     throw new Ambiguity("prev", "`vprev=` on this line", hint);
   }
 
-  #checkNamed(event: EventOf<"write">, term: number | undefined): void {
-    const { recording } = this.#context;
+  private checkNamed(event: EventOf<"write">, term: number | undefined): void {
+    const { recording } = this.context;
     if (!recording.hasWrites) {
       throw new Ambiguity("lsn", "`write` in `declares kinds=`", "the log needs all its records");
     }
@@ -458,17 +462,17 @@ export class Naming {
       const hint = "with `terms`, a record is a term and an LSN; drop `terms` if no LSN is reused";
       throw new Ambiguity("lsn", "`term=` on this line", hint);
     }
-    if (recording.hasTerms && this.#inherited(event.lsn, term!)) {
+    if (recording.hasTerms && this.inherited(event.lsn, term!)) {
       const hint = "the volume has inherited a record with this term and LSN";
       throw new Ambiguity("lsn", "a term above those of the source volume", hint);
     }
     // Format version 1 had no `pterm`, so there a missing `pterm` does not imply that the parent is
     // the writer's own record.
     if (recording.version > 1 || event.pterm !== undefined || term === undefined) return;
-    const own = this.#own(event.prev, term);
+    const own = this.own(event.prev, term);
     const rival = own &&
-      this.#byLsn!.get(event.prev)!.find(({ branch }) =>
-        branch.term !== term && this.#lastNamed.get(branch.term!)! > own.at.index
+      this.byLsn!.get(event.prev)!.find(({ branch }) =>
+        branch.term !== term && this.lastNamed.get(branch.term!)! > own.at.index
       );
     if (rival === undefined) return;
     const hint = `the LSN is in use in terms ${rival.branch.term} and ${term}`;
@@ -476,14 +480,14 @@ export class Naming {
   }
 
   /** The branch that the writer of a record has written so far; `undefined` for a new writer. */
-  #branchOfWrite(event: EventOf<"write">, term: number | undefined): Branch | undefined {
+  private branchOfWrite(event: EventOf<"write">, term: number | undefined): Branch | undefined {
     if (term === undefined) return this.writerOf(event);
     const isFirstWriter = !this.first.hasTerms && this.first.term === undefined &&
-      this.start !== undefined && term < this.#highestTerm;
-    return this.#claim(term) ?? this.#byTerm.get(term) ?? (isFirstWriter ? this.first : undefined);
+      this.start !== undefined && term < this.highestTerm;
+    return this.claim(term) ?? this.byTerm.get(term) ?? (isFirstWriter ? this.first : undefined);
   }
 
-  #namedParent(event: EventOf<"write">, link: Lsn, own: Branch | undefined): Position {
+  private namedParent(event: EventOf<"write">, link: Lsn, own: Branch | undefined): Position {
     const field = event.vprev === undefined ? "prev" : "vprev";
     const isUnnamed = this.first.hasTerms && event.pterm === undefined;
     // A term that may have started before the trace may have a record of its own with that LSN.
@@ -494,13 +498,13 @@ export class Naming {
       if (parent.lsn === link) return parent;
       if (own !== undefined || !this.mayPrecede(link)) return own?.end ?? parent;
     }
-    const root = this.#branchAt(undefined);
-    this.#listAbove(root, link);
+    const root = this.branchAt(undefined);
+    this.listAbove(root, link);
     return root.end;
   }
 
   /** With several groups and no `vprev`, a record follows the last record of the same writer. */
-  #impliedParent(
+  private impliedParent(
     { pg, prev, by }: EventOf<"write">,
     end: Position | undefined,
     mayBeNewWriter: boolean,
@@ -517,21 +521,21 @@ export class Naming {
   }
 
   /** The LSN that a new record fails to exceed, if there is one. */
-  #conflict(
+  private conflict(
     event: EventOf<"write">,
     parent: Position,
     isOutdated: boolean,
     isNewWriter: boolean,
   ): Lsn | undefined {
-    const { hasTerms, isAurora } = this.#context.recording;
+    const { hasTerms, isAurora } = this.context.recording;
     const { lsn } = event;
     if (lsn <= parent.lsn) return parent.lsn;
-    if (hasTerms) return this.#own(lsn, termOf(event)!)?.lsn;
-    const latest = this.#latest;
+    if (hasTerms) return this.own(lsn, termOf(event)!)?.lsn;
+    const latest = this.latest;
     const limit = maxLsn(this.highest, latest.floor);
     if (isOutdated ? !this.isWritten(lsn, undefined) : lsn > limit) return undefined;
     // Only a recovery or an epoch distinguishes a new writer from one that predates the trace.
-    const mayBeOlder = isNewWriter && lsn < this.#firstWritten!;
+    const mayBeOlder = isNewWriter && lsn < this.firstWritten!;
     if (isAurora && !mayBeOlder || !isNewWriter && !(latest.isEmpty && latest !== this.first)) {
       return limit;
     }
@@ -541,25 +545,25 @@ export class Naming {
       "lsn",
       "`terms` in the `trace` line, and `term=` on this line",
       hint,
-      this.#firstConflict,
+      this.firstConflict,
     );
   }
 
-  #add(record: LogRecord): void {
+  private add(record: LogRecord): void {
     const { branch, lsn, write: { txn, commit, by } } = record;
-    const latest = this.#latest;
+    const latest = this.latest;
     // The LSNs below the first record of a branch are left to the writers before it.
     if (latest.isEmpty && latest !== this.first) {
       latest.floor = maxLsn(latest.floor, branch === latest ? lsn - 1n : lsn);
     }
     branch.append(record);
-    this.#setWriter(branch, by);
+    this.setWriter(branch, by);
     if (lsn > this.highest) this.highest = lsn;
     if (commit && txn !== undefined) this.commits.set(txn, record);
-    const isIndexed = branch.hasTerms || branch !== latest && branch !== this.#allocatorOf(lsn);
+    const isIndexed = branch.hasTerms || branch !== latest && branch !== this.allocatorOf(lsn);
     if (!isIndexed) return;
-    this.#byLsn ??= new Map();
-    addToList(this.#byLsn, lsn, record);
+    this.byLsn ??= new Map();
+    addToList(this.byLsn, lsn, record);
   }
 
   /**
@@ -569,6 +573,6 @@ export class Naming {
   prune(record: LogRecord): void {
     const { lsn, write: { txn } } = record;
     if (txn !== undefined && this.commits.get(txn) === record) this.commits.delete(txn);
-    if (record.branch.hasTerms && this.#byLsn?.get(lsn)?.length === 1) this.#byLsn.delete(lsn);
+    if (record.branch.hasTerms && this.byLsn?.get(lsn)?.length === 1) this.byLsn.delete(lsn);
   }
 }

@@ -31,13 +31,13 @@ const newCursors = () => ({ certain: new Map() as Cursor, possible: new Map() as
  * unknown to true over time. The records that the volume started with count as passed.
  */
 export class Prefix {
-  readonly #cursors = new Map<PgId | undefined, ReturnType<typeof newCursors>>();
+  private readonly cursors = new Map<PgId | undefined, ReturnType<typeof newCursors>>();
 
   constructor(readonly context: PartContext, readonly test: (record: LogRecord) => Truth) {}
 
   /** The first record up to a position, of one group or of all, that fails the test. */
   firstFailing(upto: Position, pg?: PgId): Known<LogRecord | undefined> {
-    const { certain, possible } = this.#cursors.getOrInsertComputed(pg, newCursors);
+    const { certain, possible } = this.cursors.getOrInsertComputed(pg, newCursors);
     const { branch, lsn } = upto;
     let after = passedBelow(certain, upto, this.context.volume.start?.lsn ?? 0n);
     if (after >= lsn) return undefined;
@@ -48,17 +48,17 @@ export class Prefix {
         return truth !== true;
       }, pg);
       after = open === undefined ? lsn : open.lsn - 1n;
-      this.#advance(certain, branch, after);
+      this.advance(certain, branch, after);
       if (open === undefined || !truth) return open;
     }
     // The answer is unknown at best, but a later record may still fail.
     after = passedBelow(possible, upto, after);
     const failing = branch.find(after, lsn, (record) => this.test(record) === false, pg);
-    this.#advance(possible, branch, failing === undefined ? lsn : failing.lsn - 1n);
+    this.advance(possible, branch, failing === undefined ? lsn : failing.lsn - 1n);
     return failing ?? truth as Unknown<never>;
   }
 
-  #advance(cursor: Cursor, branch: Branch, lsn: Lsn): void {
+  private advance(cursor: Cursor, branch: Branch, lsn: Lsn): void {
     const timeline = cursor.getOrInsertComputed(branch, () => new Timeline(this.context.clock, 0n));
     if (lsn > timeline.latest) timeline.set(lsn);
   }

@@ -112,16 +112,16 @@ export class Branch {
   /** The reason why records up to the checkpoint were never listed; `undefined` if all were. */
   unlisted: Unknown<never> | undefined;
   /** The exclusive lower bound of the branch's own LSNs. */
-  readonly #base: Lsn;
+  private readonly base: Lsn;
   /**
    * An ancestor that makes searches logarithmic (Myers, "An applicative random-access stack",
    * 1983).
    */
-  readonly #jump: Branch;
-  #records: LogRecord[] = [];
-  readonly #indexes: { [I in Index]?: Map<string, LogRecord[]> } = {};
-  #inherited: Map<string, Known<LogRecord | undefined>> | undefined;
-  #pins: Set<Lsn> | undefined;
+  private readonly jump: Branch;
+  private records: LogRecord[] = [];
+  private readonly indexes: { [I in Index]?: Map<string, LogRecord[]> } = {};
+  private inherited: Map<string, Known<LogRecord | undefined>> | undefined;
+  private pins: Set<Lsn> | undefined;
 
   /** Creates a branch that starts after `fork`, or a root if there is no fork. */
   constructor(
@@ -134,22 +134,22 @@ export class Branch {
     const parent = fork?.branch;
     this.root = parent?.root ?? this;
     this.depth = parent === undefined ? 0 : parent.depth + 1;
-    this.#base = fork?.lsn ?? -1n;
+    this.base = fork?.lsn ?? -1n;
     this.floor = fork?.lsn ?? 0n;
     this.checkpoint = unlisted === undefined ? this.floor : NO_LIMIT;
     this.unlisted = unlisted;
-    this.#jump = parent === undefined ? this : parent.#jumpOfChild();
-    parent?.pin(this.#base);
+    this.jump = parent === undefined ? this : parent.jumpOfChild();
+    parent?.pin(this.base);
   }
 
-  #jumpOfChild(): Branch {
-    const jump = this.#jump;
-    return this.depth - jump.depth === jump.depth - jump.#jump.depth ? jump.#jump : this;
+  private jumpOfChild(): Branch {
+    const jump = this.jump;
+    return this.depth - jump.depth === jump.depth - jump.jump.depth ? jump.jump : this;
   }
 
   /** Whether no record has been written to the branch. */
   get isEmpty(): boolean {
-    return this.#records.length === 0 &&
+    return this.records.length === 0 &&
       (this.checkpoint <= (this.fork?.lsn ?? 0n) || this.unlisted !== undefined);
   }
 
@@ -161,8 +161,8 @@ export class Branch {
   /** The branch that an LSN of this branch's log was written on. */
   ownerOf(lsn: Lsn): Branch {
     let branch = this as Branch;
-    while (branch.#base >= lsn) {
-      branch = branch.#jump.#base >= lsn ? branch.#jump : branch.fork!.branch;
+    while (branch.base >= lsn) {
+      branch = branch.jump.base >= lsn ? branch.jump : branch.fork!.branch;
     }
     return branch;
   }
@@ -172,8 +172,8 @@ export class Branch {
     if (lsn < 0n) return this.at(0n);
     const branch = this.ownerOf(lsn);
     if (lsn <= branch.checkpoint) return { branch, lsn };
-    return branch.#records[recordsUpTo(branch.#records, lsn) - 1] ??
-      (branch.checkpoint > branch.#base ? { branch, lsn: branch.checkpoint } : branch.fork!);
+    return branch.records[recordsUpTo(branch.records, lsn) - 1] ??
+      (branch.checkpoint > branch.base ? { branch, lsn: branch.checkpoint } : branch.fork!);
   }
 
   /** Does the log have a record at an LSN? Below a checkpoint, the LSN may have been skipped. */
@@ -184,61 +184,61 @@ export class Branch {
   /** Appends a record, whose LSN must be above the end. */
   append(record: LogRecord): void {
     const { page, pg, commit } = record.write;
-    this.#records.push(record);
-    this.#addTo("pg", pg, record);
-    if (page !== undefined) this.#addTo("page", page, record);
-    if (commit) this.#addTo("commit", "", record);
-    if (this.#indexes.value !== undefined) this.#addByValue(record);
+    this.records.push(record);
+    this.addTo("pg", pg, record);
+    if (page !== undefined) this.addTo("page", page, record);
+    if (commit) this.addTo("commit", "", record);
+    if (this.indexes.value !== undefined) this.addByValue(record);
   }
 
-  #addByValue(record: LogRecord): void {
+  private addByValue(record: LogRecord): void {
     const { page, value } = record.write;
-    if (page !== undefined) this.#addTo("value", valueKey(page, value), record);
+    if (page !== undefined) this.addTo("value", valueKey(page, value), record);
   }
 
   /** The first unpruned record above an LSN in the branch's log that has this key in an index. */
   first(index: Index, key: string, after: Lsn): LogRecord | undefined {
-    for (const { branch, lsn } of this.#pieces(after, NO_LIMIT)) {
+    for (const { branch, lsn } of this.pieces(after, NO_LIMIT)) {
       // Few traces have reads without an LSN, so the index of values is built on first use.
-      if (index === "value" && branch.#indexes.value === undefined) {
-        branch.#indexes.value = new Map();
-        for (const record of branch.#records) branch.#addByValue(record);
+      if (index === "value" && branch.indexes.value === undefined) {
+        branch.indexes.value = new Map();
+        for (const record of branch.records) branch.addByValue(record);
       }
-      const list = branch.#indexes[index]?.get(key) ?? [];
+      const list = branch.indexes[index]?.get(key) ?? [];
       const record = list[recordsUpTo(list, after)];
       if (record !== undefined && record.lsn <= lsn) return record;
     }
     return undefined;
   }
 
-  #addTo(index: Index, key: string, record: LogRecord): void {
-    this.#indexes[index] ??= new Map();
-    addToList(this.#indexes[index], key, record);
+  private addTo(index: Index, key: string, record: LogRecord): void {
+    this.indexes[index] ??= new Map();
+    addToList(this.indexes[index], key, record);
   }
 
   /** The last record with this key in an index, in the branch's log up to an LSN. */
   last(index: Index, key: string, upto: Lsn): Known<LogRecord | undefined> {
     const branch = this.ownerOf(upto);
-    const own = branch.#lastOwn(index, key, upto);
+    const own = branch.lastOwn(index, key, upto);
     if (own !== undefined || branch.fork === undefined) return own;
     const name = `${index} ${key}`;
     let found: Known<LogRecord | undefined>;
     for (let child = branch; child.fork !== undefined && !found; child = child.fork.branch) {
-      if (child.#inherited?.has(name)) {
-        found = child.#inherited.get(name);
+      if (child.inherited?.has(name)) {
+        found = child.inherited.get(name);
         break;
       }
-      found = child.fork.branch.#lastOwn(index, key, child.fork.lsn);
+      found = child.fork.branch.lastOwn(index, key, child.fork.lsn);
     }
-    branch.#inherited ??= new Map();
-    branch.#inherited.set(name, found);
+    branch.inherited ??= new Map();
+    branch.inherited.set(name, found);
     return found;
   }
 
-  #lastOwn(index: Index, key: string, upto: Lsn): Known<LogRecord | undefined> {
+  private lastOwn(index: Index, key: string, upto: Lsn): Known<LogRecord | undefined> {
     if (upto === 0n) return undefined;
-    if (upto < this.checkpoint && !this.#pins?.has(upto)) return this.unlisted ?? PRUNED;
-    const list = this.#indexes[index]?.get(key);
+    if (upto < this.checkpoint && !this.pins?.has(upto)) return this.unlisted ?? PRUNED;
+    const list = this.indexes[index]?.get(key);
     return list?.[recordsUpTo(list, upto) - 1] ?? this.unlisted;
   }
 
@@ -254,8 +254,8 @@ export class Branch {
     test: (record: LogRecord) => boolean,
     pg?: string,
   ): LogRecord | undefined {
-    for (const { branch, lsn } of this.#pieces(after, upto)) {
-      const list = pg === undefined ? branch.#records : branch.#indexes.pg?.get(pg) ?? [];
+    for (const { branch, lsn } of this.pieces(after, upto)) {
+      const list = pg === undefined ? branch.records : branch.indexes.pg?.get(pg) ?? [];
       const first = recordsUpTo(list, after > branch.checkpoint ? after : branch.checkpoint);
       for (let i = first; i < list.length && list[i]!.lsn <= lsn; i++) {
         if (test(list[i]!)) return list[i];
@@ -266,9 +266,9 @@ export class Branch {
 
   /** Unknown, with the reason, if the log has unlisted records above `after` and up to `upto`. */
   gap(after: Lsn, upto: Lsn): Unknown<never> | undefined {
-    for (const { branch } of this.#pieces(after, upto)) {
+    for (const { branch } of this.pieces(after, upto)) {
       const { checkpoint, unlisted } = branch;
-      if (checkpoint > after && checkpoint > branch.#base) return unlisted ?? PRUNED;
+      if (checkpoint > after && checkpoint > branch.base) return unlisted ?? PRUNED;
     }
     return undefined;
   }
@@ -276,10 +276,10 @@ export class Branch {
   /**
    * Splits a range of the log by branch, oldest first, and returns the last position of each piece.
    */
-  #pieces(after: Lsn, upto: Lsn): Position[] {
+  private pieces(after: Lsn, upto: Lsn): Position[] {
     const pieces: Position[] = [];
     let piece: Position | undefined = { branch: this.ownerOf(upto), lsn: upto };
-    if (upto > after && piece.branch.#base <= after) return [piece];
+    if (upto > after && piece.branch.base <= after) return [piece];
     for (; piece !== undefined && piece.lsn > after; piece = piece.branch.fork) pieces.push(piece);
     return pieces.reverse();
   }
@@ -287,8 +287,8 @@ export class Branch {
   /** Keeps the page versions as of an LSN of this branch available when records are pruned. */
   pin(lsn: Lsn): void {
     if (lsn < this.checkpoint) return;
-    this.#pins ??= new Set();
-    this.#pins.add(lsn);
+    this.pins ??= new Set();
+    this.pins.add(lsn);
   }
 
   /**
@@ -297,15 +297,15 @@ export class Branch {
    */
   prune(checkpoint: Lsn): void {
     this.pin(checkpoint);
-    delete this.#indexes.value;
-    const pins = [...this.#pins!].sort((a, b) => a < b ? -1 : 1);
+    delete this.indexes.value;
+    const pins = [...this.pins!].sort((a, b) => a < b ? -1 : 1);
     const isKept = ({ lsn }: LogRecord, i: number, list: LogRecord[]) =>
       lsn > checkpoint ||
       pins[countWhile(pins, (pin) => pin < lsn)]! < (list[i + 1]?.lsn ?? NO_LIMIT);
-    for (const lists of Object.values(this.#indexes)) {
+    for (const lists of Object.values(this.indexes)) {
       for (const [key, list] of lists) if (list.length > 1) lists.set(key, list.filter(isKept));
     }
-    this.#records = this.#records.slice(recordsUpTo(this.#records, checkpoint));
+    this.records = this.records.slice(recordsUpTo(this.records, checkpoint));
     this.checkpoint = checkpoint;
   }
 }

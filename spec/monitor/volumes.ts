@@ -65,52 +65,52 @@ export class Volumes implements NamingContext {
   rank = 0;
   /** Whether the initial state of at least one volume is known. */
   hasKnownStart = false;
-  readonly #byName = new Map<string, Naming>();
+  private readonly byName = new Map<string, Naming>();
   /** The last `snapshot` line of each name. */
-  readonly #snapshots = new Map<string, Line>();
+  private readonly snapshots = new Map<string, Line>();
   /** The deleted volumes whose segments may still record their pages, until they hear of it. */
-  readonly #deleted = new Map<string, Naming>();
+  private readonly deleted = new Map<string, Naming>();
   /** With wall clocks, the latest deletions. */
-  #deletions: { readonly volume: Naming; readonly at: Moment }[] = [];
+  private deletions: { readonly volume: Naming; readonly at: Moment }[] = [];
 
   constructor(readonly recording: Recording, readonly clock: Clock) {}
 
   /** The volumes that exist. */
   all(): Naming[] {
-    return [...new Set(this.#byName.values())];
+    return [...new Set(this.byName.values())];
   }
 
   /** The volume with this name, if a line has named it and none has deleted it. */
   find(name: string): Naming | undefined {
-    return this.#byName.get(name);
+    return this.byName.get(name);
   }
 
   /**
    * The volume with this name. A volume that no line has named yet is created with an unknown past.
    */
   named(name: string): Naming {
-    let volume = this.#byName.get(name);
+    let volume = this.byName.get(name);
     if (volume === undefined) {
       volume = new Naming(name, this);
-      this.#byName.set(name, volume);
+      this.byName.set(name, volume);
     }
     return volume;
   }
 
-  #volumeOf(event: TraceEvent): Naming {
+  private volumeOf(event: TraceEvent): Naming {
     const { kind } = event;
     if (kind === "clone" || kind === "restore") {
-      const snapshot = this.#snapshotOf(event);
+      const snapshot = this.snapshotOf(event);
       if (snapshot !== undefined && snapshot.volume.name !== "") return snapshot.volume;
       // While the source is the only volume, its lines may omit the volume name.
       const unnamed = this.find("");
-      const isUnnamed = !this.#byName.has(event.of) && unnamed !== undefined &&
+      const isUnnamed = !this.byName.has(event.of) && unnamed !== undefined &&
         (unnamed.highest > 0n || unnamed.start !== undefined);
-      if (isUnnamed) this.#byName.set(event.of, unnamed);
+      if (isUnnamed) this.byName.set(event.of, unnamed);
       return this.named(event.of);
     }
     if ((kind === "page" || kind === "usage") && event.seg !== undefined) {
-      const deleted = this.#deleted.get(kind === "usage" ? event.of : event.volume ?? "");
+      const deleted = this.deleted.get(kind === "usage" ? event.of : event.volume ?? "");
       if (deleted !== undefined) return deleted;
     }
     const name = kind === "delete-volume" ? event.name : kind === "usage" && event.of;
@@ -118,9 +118,9 @@ export class Volumes implements NamingContext {
   }
 
   /** The snapshot that an event restores. A snapshot outlives its volume, and the volume's name. */
-  #snapshotOf(event: TraceEvent): Line | undefined {
+  private snapshotOf(event: TraceEvent): Line | undefined {
     if (event.kind !== "restore" || event.snapshot === undefined) return undefined;
-    const snapshot = this.#snapshots.get(event.snapshot);
+    const snapshot = this.snapshots.get(event.snapshot);
     const source = this.find(event.of);
     const isMeant = !source || source === snapshot?.volume || snapshot?.volume.name === event.of;
     return isMeant ? snapshot : undefined;
@@ -129,7 +129,7 @@ export class Volumes implements NamingContext {
   /** Does the event refer to a record, a branch or a volume that no line has created yet? */
   lacksCause(event: TraceEvent): boolean {
     const name = event.kind === "clone" || event.kind === "restore" ? undefined : event.volume;
-    const volume = name === undefined ? this.#volumeOf(event) : this.find(name);
+    const volume = name === undefined ? this.volumeOf(event) : this.find(name);
     const { recording } = this;
     if (volume === undefined) return recording.declares("clone") || recording.declares("restore");
     if (!recording.hasWrites) return false;
@@ -150,9 +150,9 @@ export class Volumes implements NamingContext {
   place(event: TraceEvent): Line {
     const { kind } = event;
     const at = this.clock.now;
-    if (kind === "trace" || kind === "declares") this.#byName.clear();
-    const volume = this.#deletedMeanwhile(event) ?? this.#volumeOf(event);
-    if (kind === "delete-volume" && volume.name === event.name) this.#noteDeletion(volume);
+    if (kind === "trace" || kind === "declares") this.byName.clear();
+    const volume = this.deletedMeanwhile(event) ?? this.volumeOf(event);
+    if (kind === "delete-volume" && volume.name === event.name) this.noteDeletion(volume);
     if (kind === "write") {
       const written = volume.write(event);
       const { record } = written;
@@ -161,56 +161,62 @@ export class Volumes implements NamingContext {
     }
     if (kind === "initial" && event.seg === undefined && event.page === undefined) {
       volume.startAt(event.lsn);
-      this.#deleted.delete(volume.name);
+      this.deleted.delete(volume.name);
       this.hasKnownStart = true;
     }
     const position = this.positionOf(event, volume);
     if (position && !this.recording.hasWrites) {
       volume.highest = maxLsn(volume.highest, position.lsn);
     }
-    const line = { event, at, volume, position, writer: this.#apply(event, volume, position!) };
+    const line = {
+      event,
+      at,
+      volume,
+      position,
+      writer: this.applyToTree(event, volume, position!),
+    };
     if (kind !== "clone" && kind !== "restore" && kind !== "snapshot") {
       return line;
     }
     volume.hasHeirs = true;
     if (kind === "snapshot") {
-      this.#snapshots.set(event.name, line);
+      this.snapshots.set(event.name, line);
       return line;
     }
     const created = new Naming(event.as, this, volume, position);
-    this.#byName.set(event.as, created);
-    this.#deleted.delete(event.as);
+    this.byName.set(event.as, created);
+    this.deleted.delete(event.as);
     return { ...line, created };
   }
 
-  #noteDeletion(volume: Naming): void {
+  private noteDeletion(volume: Naming): void {
     const { now: at, error } = this.clock;
     if (error === 0) return;
     // A line that has waited for its cause is at most one clock error behind.
-    const recent = this.#deletions.filter((one) => one.at.reached + 2 * error >= at.t);
-    this.#deletions = [...recent, { volume, at }];
+    const recent = this.deletions.filter((one) => one.at.reached + 2 * error >= at.t);
+    this.deletions = [...recent, { volume, at }];
   }
 
   /** The volume of a line that is processed after the volume's deletion, but may have preceded it. */
-  #deletedMeanwhile({ kind, volume: name }: TraceEvent): Naming | undefined {
-    if (name === undefined || kind === "initial" || this.#byName.has(name)) return undefined;
-    return this.#deletions.findLast(({ volume, at }) =>
+  private deletedMeanwhile({ kind, volume: name }: TraceEvent): Naming | undefined {
+    if (name === undefined || kind === "initial" || this.byName.has(name)) return undefined;
+    return this.deletions.findLast(({ volume, at }) =>
       volume.name === name && !this.clock.isPast(at)
     )
       ?.volume;
   }
 
   /** Applies an event to the tree, and returns the branch of its writer. */
-  #apply(event: TraceEvent, volume: Naming, position: Position): Branch {
+  private applyToTree(event: TraceEvent, volume: Naming, position: Position): Branch {
     const { kind } = event;
     if (kind === "recovery") return volume.recover(event, position);
     if (kind === "backtrack") return volume.rewind(position);
     if (kind === "open" && event.role === "writer") return volume.openWriter(event);
     if (kind === "group") volume.groups.add(event.pg);
     if (
-      kind === "delete-volume" && this.#byName.delete(event.name) && this.recording.declares("page")
+      kind === "delete-volume" && this.byName.delete(event.name) && this.recording.declares("page")
     ) {
-      this.#deleted.set(event.name, volume);
+      this.deleted.set(event.name, volume);
     }
     return volume.writerOf(event);
   }
@@ -224,7 +230,7 @@ export class Volumes implements NamingContext {
     const field = subjectOf(event);
     if (field === "") return undefined;
     const lsn = lsnIn(event, field);
-    const snapshot = field === "at" ? this.#snapshotOf(event) : undefined;
+    const snapshot = field === "at" ? this.snapshotOf(event) : undefined;
     if (snapshot && lsnIn(snapshot.event, "at") === lsn) return snapshot.position;
     const commit = field === "scn"
       ? volume.commits.get((event as EventOf<"commit-acked">).txn)

@@ -33,36 +33,36 @@ interface Acked {
 /** The acknowledgements that the writers of a volume have received. */
 export class Acks extends Part {
   static readonly kinds = ["ack", "membership-epoch", "pgcl"] as const;
-  readonly #acked = this.table<Acked | undefined>([], undefined);
-  readonly #learned = this.table<Learned>([], { epoch: 0 });
-  readonly #pgcl = this.table<Position | undefined>([], undefined);
-  readonly #isUsed = this.context.recording.declares("pgcl");
-  #hasEpochs = false;
+  private readonly acked = this.table<Acked | undefined>([], undefined);
+  private readonly learned = this.table<Learned>([], { epoch: 0 });
+  private readonly pgcl = this.table<Position | undefined>([], undefined);
+  private readonly isUsed = this.context.recording.declares("pgcl");
+  private hasEpochs = false;
 
   apply(event: TraceEvent, { position }: Line): void {
-    if (event.kind === "pgcl") this.#pgcl.set(event.pg, position);
-    else if (event.kind === "ack" && this.#isUsed) this.#count(event);
+    if (event.kind === "pgcl") this.pgcl.set(event.pg, position);
+    else if (event.kind === "ack" && this.isUsed) this.count(event);
     else if (event.kind === "membership-epoch" && event.instance !== undefined) {
       const key = `${event.pg} ${event.instance}`;
-      this.#learned.set(key, { epoch: event.mepoch, earlier: this.#learned.latest(key) });
-      this.#hasEpochs = true;
+      this.learned.set(key, { epoch: event.mepoch, earlier: this.learned.latest(key) });
+      this.hasEpochs = true;
     }
   }
 
-  #count({ seg, lsn, scl, mepoch = Infinity }: EventOf<"ack">): void {
+  private count({ seg, lsn, scl, mepoch = Infinity }: EventOf<"ack">): void {
     const log = this.part(Log);
-    const pg = this.#hasEpochs ? this.part(Groups).homeOf(seg) : undefined;
-    const epoch = typeof pg === "string" ? this.#learned.latest(this.#writerIn(pg)).epoch : 0;
+    const pg = this.hasEpochs ? this.part(Groups).homeOf(seg) : undefined;
+    const epoch = typeof pg === "string" ? this.learned.latest(this.writerIn(pg)).epoch : 0;
     if (mepoch < epoch) return;
-    const last = this.#acked.latest(seg);
+    const last = this.acked.latest(seg);
     const record = log.position(lsn);
     const complete = withPrefix(last?.records, log.position(scl));
     const records = record.lsn === lsn ? withRecord(complete, record) : complete;
-    this.#acked.set(seg, { epoch, records, earlier: last?.epoch === epoch ? last.earlier : last });
+    this.acked.set(seg, { epoch, records, earlier: last?.epoch === epoch ? last.earlier : last });
   }
 
   /** The key of the writer of the current line. A writer that no line names is called `writer`. */
-  #writerIn(pg: PgId): string {
+  private writerIn(pg: PgId): string {
     const writer = this.line.event.by ?? this.part(Instances).writer();
     return `${pg} ${typeof writer === "string" ? writer : "writer"}`;
   }
@@ -71,7 +71,7 @@ export class Acks extends Part {
    * Has a segment acknowledged a record while the writer's membership epoch was at most `epoch`?
    */
   has(segment: SegmentId, record: Position, epoch = Infinity): Truth {
-    return given(this.#acked.recorded(segment), (acked) => {
+    return given(this.acked.recorded(segment), (acked) => {
       while (acked !== undefined && acked.epoch > epoch) acked = acked.earlier;
       if (runWith(acked?.records, record) !== undefined) return true;
       const isUnrecorded = this.context.recording.unrecordedSegments.has(segment);
@@ -89,10 +89,10 @@ export class Acks extends Part {
       const truth = known ? isMet(known) : this.part(Groups).someSince(pg, record.at, isMet);
       return truth === true || earlier === undefined ? truth : or(truth, hasQuorumIn(earlier));
     };
-    if (!this.#hasEpochs) return hasQuorumIn({ epoch: 0 });
+    if (!this.hasEpochs) return hasQuorumIn({ epoch: 0 });
     const writer = this.line.event.by ?? this.part(Instances).writer();
     if (writer instanceof Unknown && writer.candidates) return new Unknown(writer.unknown);
-    return given(this.#learned.recorded(this.#writerIn(pg)), hasQuorumIn);
+    return given(this.learned.recorded(this.writerIn(pg)), hasQuorumIn);
   }
 
   /**
@@ -103,7 +103,7 @@ export class Acks extends Part {
     const { start } = this.context.volume;
     const inherited = maxLsn(start?.lsn ?? 0n, this.line.writer.fork?.lsn ?? 0n);
     return derive(
-      this.#pgcl.recorded(pg),
+      this.pgcl.recorded(pg),
       (pgcl) => maxLsn(inherited, pgcl === undefined ? 0n : commonLsn(pgcl, position)),
     );
   }

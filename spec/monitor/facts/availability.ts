@@ -20,35 +20,35 @@ export class Availability extends Part {
     ...["start", "promote", "volume-epoch", "recovery", "open", "backtrack"] as const,
     ...["crash", "close", "freeze", "partition"] as const,
   ];
-  readonly #isChangingWriter = this.timeline(false);
+  private readonly isChanging = this.timeline(false);
   /** The moment at which the current writer took over. */
-  #since: Moment | undefined;
-  #epoch = 0;
+  private since: Moment | undefined;
+  private epoch = 0;
   /** The nodes that ever had a fault or closed the volume, each with its last crash or `close`. */
-  readonly #faulty = new Map<string, Moment | undefined>();
+  private readonly faulty = new Map<string, Moment | undefined>();
 
   apply(event: EventOf<typeof Availability.kinds[number]>): void {
     const { clock, recording } = this.context;
     if (event.kind === "promote" || event.kind === "start") {
-      if (event.kind === "promote" || event.op !== "backtrack") this.#isChangingWriter.set(true);
+      if (event.kind === "promote" || event.op !== "backtrack") this.isChanging.set(true);
     } else if (event.kind === "volume-epoch") {
-      this.#epoch = Math.max(this.#epoch, event.vepoch);
+      this.epoch = Math.max(this.epoch, event.vepoch);
     } else if (event.kind === "crash" || event.kind === "close") {
-      this.#faulty.set(event.kind === "crash" ? event.node : event.instance, clock.now);
+      this.faulty.set(event.kind === "crash" ? event.node : event.instance, clock.now);
     } else if (event.kind === "freeze" || event.kind === "partition") {
       const nodes = event.kind === "freeze" ? [event.node] : event.nodes;
-      for (const node of nodes) this.#faulty.set(node, this.#faulty.get(node));
+      for (const node of nodes) this.faulty.set(node, this.faulty.get(node));
     } else if (event.kind !== "open" || event.role === "writer") {
-      this.#since = clock.now;
+      this.since = clock.now;
       // Where `open` is recorded, a writer serves only after it has opened the volume.
       const awaitsOpen = event.kind === "recovery" && !recording.hasTerms && !this.gap("open");
-      this.#isChangingWriter.set(awaitsOpen);
+      this.isChanging.set(awaitsOpen);
     }
   }
 
   /** Whether a recovery or a failover has started, and no writer has opened the volume since. */
   isChangingWriter(): Truth {
-    return given(this.#isChangingWriter.get(), Boolean);
+    return given(this.isChanging.get(), Boolean);
   }
 
   /**
@@ -62,14 +62,14 @@ export class Availability extends Part {
       ? this.gap("volume-epoch")
       : undefined;
     return not(or(
-      this.#epoch > term || (mayBeDeposed ?? false),
+      this.epoch > term || (mayBeDeposed ?? false),
       this.isChangingWriter(),
       this.part(Promises).isRewinding() === true,
-      writer === undefined ? this.#mayWriterBeDown() : this.#isGone(writer, this.#since),
+      writer === undefined ? this.mayWriterBeDown() : this.isGone(writer, this.since),
     ));
   }
 
-  #mayWriterBeDown(): Truth {
+  private mayWriterBeDown(): Truth {
     const groups = this.part(Groups);
     const instances = this.part(Instances);
     const clients = new Set(
@@ -77,9 +77,9 @@ export class Availability extends Part {
     );
     const mayBeWriter = (node: string) =>
       !instances.hasOpened(node) && !clients.has(node) && groups.homeOf(node) instanceof Unknown;
-    const suspects = [...this.#faulty.keys()]
+    const suspects = [...this.faulty.keys()]
       .filter((node) => node === instances.writer() || mayBeWriter(node));
-    const isGone = some(suspects, (node) => this.#isGone(node, this.#since));
+    const isGone = some(suspects, (node) => this.isGone(node, this.since));
     return isGone === true
       ? new Unknown("a node that failed may be the writer: name the writer by `open` or `by=`")
       : or(isGone, this.gap("crash") ?? false);
@@ -87,15 +87,15 @@ export class Availability extends Part {
 
   /** Has a node ever crashed, and lost its memory? */
   hasCrashed(node: string): Truth {
-    return this.#faulty.get(node) !== undefined || (this.gap("crash") ?? false);
+    return this.faulty.get(node) !== undefined || (this.gap("crash") ?? false);
   }
 
   /** Has a node crashed since a moment, or is it out of reach now? */
-  #isGone(node: string, since: Moment | undefined): Truth {
+  private isGone(node: string, since: Moment | undefined): Truth {
     const { clock } = this.context;
     const faults = this.part(Faults);
     const attributes = this.part(Instances).attributesOf(node);
-    const crash = this.#faulty.get(node);
+    const crash = this.faulty.get(node);
     return or(
       crash !== undefined && (since === undefined || clock.before(since, crash)),
       faults.isFrozen(node),
@@ -108,8 +108,8 @@ export class Availability extends Part {
   /** Whether, at `end`, a request went to the last writer and its client is still connected. */
   isPending({ event: { by }, at }: ClientRequest): Truth {
     return and(
-      this.#since === undefined || this.context.clock.before(this.#since, at),
-      by === undefined || not(this.#isGone(by, at)),
+      this.since === undefined || this.context.clock.before(this.since, at),
+      by === undefined || not(this.isGone(by, at)),
     );
   }
 

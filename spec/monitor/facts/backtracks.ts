@@ -31,68 +31,74 @@ interface Unfinished {
 /** The backtracks of a volume. Source: User Guide (Backtracking an Aurora DB cluster). */
 export class Backtracks extends Part {
   static readonly kinds = ["write", "rolled-back", "start", "backtrack", "commit-acked"] as const;
-  readonly #isDeclared = this.context.recording.declares("backtrack");
-  readonly #last = this.timeline<Backtrack | undefined>(undefined);
-  readonly #unfinished = this.timeline<Unfinished | undefined>(undefined);
+  private readonly isDeclared = this.context.recording.declares("backtrack");
+  private readonly lastTimeline = this.timeline<Backtrack | undefined>(undefined);
+  private readonly unfinishedTimeline = this.timeline<Unfinished | undefined>(undefined);
   /** The transactions that have written a record and have not ended. */
-  readonly #open = new Set<TxnId>();
+  private readonly open = new Set<TxnId>();
   /** The commit records that were written while another transaction was open. */
-  readonly #busy = new WeakSet<LogRecord>();
+  private readonly busy = new WeakSet<LogRecord>();
 
   apply(event: EventOf<typeof Backtracks.kinds[number]>, line: Line): void {
     if (event.kind === "commit-acked") {
-      if (line.position && !event.async) this.#acknowledge({ position: line.position, event });
+      if (line.position && !event.async) this.acknowledge({ position: line.position, event });
       return;
     }
     if (event.kind === "rolled-back") {
-      this.#open.delete(event.txn);
+      this.open.delete(event.txn);
       return;
     }
     if (event.kind === "start" && event.op === "backtrack") {
-      this.#start(line.position);
-      const furthest = this.#furthest(this.context.volume.newest.latest.end, this.#last.latest);
-      return this.#last.set({ ...this.#last.latest, furthest });
+      this.start(line.position);
+      const furthest = this.furthestFrom(
+        this.context.volume.newest.latest.end,
+        this.lastTimeline.latest,
+      );
+      return this.lastTimeline.set({ ...this.lastTimeline.latest, furthest });
     }
     if (event.kind === "backtrack") {
-      const before = this.#furthest(this.context.volume.newest.preceding.end, this.#last.latest);
+      const before = this.furthestFrom(
+        this.context.volume.newest.preceding.end,
+        this.lastTimeline.latest,
+      );
       const furthest = contains(before, line.position!) === true ? before : line.position!;
-      this.#open.clear();
-      this.#unfinished.set(undefined);
-      return this.#last.set({ line, furthest });
+      this.open.clear();
+      this.unfinishedTimeline.set(undefined);
+      return this.lastTimeline.set({ line, furthest });
     }
-    if (!this.#isDeclared || event.kind === "start") return;
+    if (!this.isDeclared || event.kind === "start") return;
     if (event.txn !== undefined) {
-      if (event.commit) this.#open.delete(event.txn);
-      else this.#open.add(event.txn);
+      if (event.commit) this.open.delete(event.txn);
+      else this.open.add(event.txn);
     }
-    if (event.commit && this.#open.size > 0) this.#busy.add(line.written!.record);
+    if (event.commit && this.open.size > 0) this.busy.add(line.written!.record);
   }
 
   /** Without a stated point, a backtrack keeps at least the start of the backtrack window. */
-  #start(keeps: Position | undefined): void {
-    const earlier = this.#unfinished.latest;
+  private start(keeps: Position | undefined): void {
+    const earlier = this.unfinishedTimeline.latest;
     const acked = earlier ? earlier.kept : this.part(Promises).acked.preceding;
     const floor = keeps ?? this.part(Past).earliestRewindable();
     // An earlier backtrack without a `start` line may still undo what this one keeps.
     const isAlone = this.part(Recoveries).unannouncedBacktrack === undefined;
     const kept = isAlone && acked && floor && !(floor instanceof Unknown)
-      ? this.#upTo(acked, floor)
+      ? this.upTo(acked, floor)
       : undefined;
     const undecided = keeps ? [] : [...acked ? [acked] : [], ...earlier?.undecided ?? []];
-    this.#unfinished.set({ kept, undecided });
+    this.unfinishedTimeline.set({ kept, undecided });
   }
 
-  #acknowledge(commit: Promised): void {
-    const backtrack = this.#unfinished.latest;
+  private acknowledge(commit: Promised): void {
+    const backtrack = this.unfinishedTimeline.latest;
     const covers = (one: Promised, other: Promised) =>
       contains(one.position, other.position) === true;
     if (!backtrack || backtrack.undecided.some((one) => covers(one, commit))) return;
     const others = backtrack.undecided.filter((one) => !covers(commit, one));
-    this.#unfinished.set({ ...backtrack, undecided: [...others, commit] });
+    this.unfinishedTimeline.set({ ...backtrack, undecided: [...others, commit] });
   }
 
   /** The part of a promise that lies at or below a position: the last whole commit there. */
-  #upTo(acked: Promised, floor: Position): Promised | undefined {
+  private upTo(acked: Promised, floor: Position): Promised | undefined {
     const log = this.part(Log);
     const { branch } = acked.position;
     const common = branch.at(commonLsn(acked.position, floor));
@@ -100,13 +106,13 @@ export class Backtracks extends Part {
     const position = commit instanceof Unknown ? common : commit;
     if (position === undefined || position.lsn === 0n) return undefined;
     const end = log.endOfMtr(position, branch) ?? position;
-    if (end.lsn > floor.lsn) return this.#upTo(acked, branch.at(position.lsn - 1n));
+    if (end.lsn > floor.lsn) return this.upTo(acked, branch.at(position.lsn - 1n));
     return { position, event: this.line.event };
   }
 
   /** The backtrack that has started and not ended, if there is one. */
   unfinished(): Known<Unfinished | undefined> {
-    return this.#unfinished.get();
+    return this.unfinishedTimeline.get();
   }
 
   /** The highest commit that the unfinished backtrack is known to keep. */
@@ -115,19 +121,22 @@ export class Backtracks extends Part {
     return { get, preceding: undefined, least: undefined };
   }
 
-  #furthest(tip: Position, last: Backtrack | undefined): Position {
+  private furthestFrom(tip: Position, last: Backtrack | undefined): Position {
     return last !== undefined && contains(last.furthest, tip) === true ? last.furthest : tip;
   }
 
   /** The line of the last backtrack, if there was one. */
   last(): Known<Line | undefined> {
-    return derive(this.#last.get(), (last) => last?.line);
+    return derive(this.lastTimeline.get(), (last) => last?.line);
   }
 
   /** The end of the log, including undone records that a forward backtrack would bring back. */
   furthest(): Known<Position> {
     const tip = this.part(Log).tip();
-    return derive(tip, (tip) => derive(this.#last.get(), (last) => this.#furthest(tip, last)));
+    return derive(
+      tip,
+      (tip) => derive(this.lastTimeline.get(), (last) => this.furthestFrom(tip, last)),
+    );
   }
 
   /** Was no other transaction open when a commit record was written? */
@@ -135,6 +144,6 @@ export class Backtracks extends Part {
     const { source, origin } = this.context.volume;
     const isInherited = source && contains(origin!, commit) === true;
     if (isInherited) return this.partsOf(source).get(Backtracks).isQuiet(commit);
-    return this.#busy.has(commit) ? this.gap("rolled-back") ?? false : this.unknownStart ?? true;
+    return this.busy.has(commit) ? this.gap("rolled-back") ?? false : this.unknownStart ?? true;
   }
 }

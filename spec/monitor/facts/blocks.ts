@@ -34,69 +34,71 @@ export class Blocks extends Part {
   ];
   static readonly keyOf = segmentOf;
 
-  readonly #inherited = this.context.volume.origin &&
+  private readonly inherited = this.context.volume.origin &&
     withPrefix(undefined, this.context.volume.origin);
   /** The records that have arrived since the last crash. */
-  readonly #received = this.timeline<RecordSet>(undefined);
-  readonly #coalesced = this.timeline(this.#inherited);
+  private readonly received = this.timeline<RecordSet>(undefined);
+  private readonly coalesced = this.timeline(this.inherited);
   /** The records applied since the last crash, disk loss, truncation or new branch. */
-  readonly #build = this.timeline<{ branch: Branch; records: RecordSet } | undefined>(undefined);
-  readonly #staged = this.timeline(this.#inherited);
-  readonly #collected = this.timeline<Position | undefined>(undefined);
+  private readonly build = this.timeline<{ branch: Branch; records: RecordSet } | undefined>(
+    undefined,
+  );
+  private readonly staged = this.timeline(this.inherited);
+  private readonly gcPoint = this.timeline<Position | undefined>(undefined);
   /** The last GC point before each new branch, which a clone inherits. */
-  readonly #collections: Collection[] = [];
-  readonly #hasBaseline = this.timeline(false);
-  readonly #damaged = this.table([], false);
+  private readonly collections: Collection[] = [];
+  private readonly hasFetchedBaseline = this.timeline(false);
+  private readonly damaged = this.table([], false);
 
   apply(event: TraceEvent, { position }: Line): void {
     switch (event.kind) {
       case "receive":
         if (position!.lsn !== event.lsn) return;
-        return this.#received.set(withRecord(this.#received.latest, position!));
+        return this.received.set(withRecord(this.received.latest, position!));
       case "coalesce":
-        return position!.lsn === event.lsn ? this.#coalesce(position!) : undefined;
+        return position!.lsn === event.lsn ? this.coalesce(position!) : undefined;
       case "stage":
-        return this.#staged.set(withPrefix(this.#staged.latest, position!));
+        return this.staged.set(withPrefix(this.staged.latest, position!));
       case "collect":
-        return this.#collect(position!);
+        return this.collect(position!);
       case "baseline":
-        this.#hasBaseline.set(true);
-        this.#coalesced.set(withPrefix(this.#coalesced.latest, position!));
-        this.#staged.set(withPrefix(this.#staged.latest, position!));
-        return this.#collect(position!);
+        this.hasFetchedBaseline.set(true);
+        this.coalesced.set(withPrefix(this.coalesced.latest, position!));
+        this.staged.set(withPrefix(this.staged.latest, position!));
+        return this.collect(position!);
       case "truncate":
-        this.#build.set(undefined);
-        return this.#coalesced.set(truncated(this.#coalesced.latest, event.from, event.to));
+        this.build.set(undefined);
+        return this.coalesced.set(truncated(this.coalesced.latest, event.from, event.to));
       case "damage":
-        return this.#damaged.set(event.page, true);
+        return this.damaged.set(event.page, true);
       case "scrub":
-        if (event.result !== "ok") this.#damaged.set(event.page, event.result === "bad");
+        if (event.result !== "ok") this.damaged.set(event.page, event.result === "bad");
         return;
       default:
-        this.#received.set(undefined);
-        this.#build.set(undefined);
+        this.received.set(undefined);
+        this.build.set(undefined);
         if (event.kind === "crash") return;
-        this.#coalesced.set(undefined);
-        for (const page of this.#damaged.keys()) this.#damaged.set(page, false);
-        return this.#collect(undefined);
+        this.coalesced.set(undefined);
+        for (const page of this.damaged.keys()) this.damaged.set(page, false);
+        return this.collect(undefined);
     }
   }
 
-  #coalesce(record: Position): void {
+  private coalesce(record: Position): void {
     const branch = this.context.volume.newest.latest;
-    const build = this.#build.latest;
+    const build = this.build.latest;
     const earlier = build?.branch === branch ? build.records : undefined;
-    this.#build.set({ branch, records: withRecord(earlier, record) });
-    this.#coalesced.set(withRecord(this.#coalesced.latest, record));
+    this.build.set({ branch, records: withRecord(earlier, record) });
+    this.coalesced.set(withRecord(this.coalesced.latest, record));
   }
 
-  #collect(upto: Position | undefined): void {
+  private collect(upto: Position | undefined): void {
     const { volumes: { rank }, clock } = this.context;
-    const last = this.#collected.latest;
+    const last = this.gcPoint.latest;
     if (upto && last && contains(last, upto) === true) return;
-    this.#collected.set(upto);
-    if (this.#collections.at(-1)?.rank === rank) this.#collections.pop();
-    this.#collections.push({ upto, rank, at: clock.now });
+    this.gcPoint.set(upto);
+    if (this.collections.at(-1)?.rank === rank) this.collections.pop();
+    this.collections.push({ upto, rank, at: clock.now });
   }
 
   /**
@@ -104,13 +106,13 @@ export class Blocks extends Part {
    * point.
    */
   collected(): Known<Position | undefined> {
-    return this.#collected.get() ?? this.#inheritedGcPoint(this.context.volume);
+    return this.gcPoint.get() ?? this.inheritedGcPoint(this.context.volume);
   }
 
-  #inheritedGcPoint(volume: Naming): Known<Position | undefined> {
+  private inheritedGcPoint(volume: Naming): Known<Position | undefined> {
     const { clock, key } = this.context;
     for (let clone = volume; clone.source !== undefined; clone = clone.source) {
-      const all = this.partsOf(clone.source).get(Blocks, key).#collections;
+      const all = this.partsOf(clone.source).get(Blocks, key).collections;
       const last = all[countWhile(all, ({ rank }) => rank < clone.first.rank) - 1];
       if (last === undefined) continue;
       if (clock.isBefore(last.at, clone.createdAt)) return last.upto;
@@ -128,27 +130,27 @@ export class Blocks extends Part {
 
   /** Has a line recorded that the segment fetched a baseline? */
   hasBaseline(): Known<boolean> {
-    return this.#hasBaseline.get();
+    return this.hasFetchedBaseline.get();
   }
 
   /** Has the segment sent its log up to a position to the backup store? */
   hasStaged(upto: Position): Truth {
-    return upto.lsn === 0n || this.#isIn(this.#staged, upto, this.#gapBefore("stage", upto));
+    return upto.lsn === 0n || this.isIn(this.staged, upto, this.gapBefore("stage", upto));
   }
 
   /** Has the segment staged its log up to a position, or skipped that log with a baseline? */
   hasStagedOrSkipped(upto: Position): Truth {
-    return this.hasStaged(upto) || this.#hasUnrecordedBaseline;
+    return this.hasStaged(upto) || this.hasUnrecordedBaseline;
   }
 
   /** Has the segment applied a record to its block, or fetched the block in a baseline? */
   hasApplied(record: Position): Truth {
-    const isRecorded = this.#isIn(this.#coalesced, record, this.#gapBefore("coalesce", record));
-    return isRecorded || this.#hasUnrecordedBaseline;
+    const isRecorded = this.isIn(this.coalesced, record, this.gapBefore("coalesce", record));
+    return isRecorded || this.hasUnrecordedBaseline;
   }
 
   /** A baseline is a form of `store`, so a trace that declares either kind shows every baseline. */
-  get #hasUnrecordedBaseline(): Truth {
+  private get hasUnrecordedBaseline(): Truth {
     const { recording } = this.context;
     return !recording.isComplete("store") && !recording.isComplete("baseline") && MAY_HAVE_BASELINE;
   }
@@ -158,34 +160,34 @@ export class Blocks extends Part {
    * `undefined` if `record` may not be applied.
    */
   appliedDownTo(record: Position): bigint | undefined {
-    return runWith(this.#coalesced.least, record)?.after;
+    return runWith(this.coalesced.least, record)?.after;
   }
 
   /** Has the segment applied a record since the last crash, disk loss, truncation or new branch? */
   keepsApplied(record: Position): Truth {
     const branch = this.context.volume.newest.most;
     return given(
-      this.#build.get(),
+      this.build.get(),
       (one) => one?.branch === branch && !!runWith(one.records, record),
     );
   }
 
   /** Has the segment received a record since it last crashed? */
   hasReceived(record: Position): Truth {
-    return this.#isIn(this.#received, record, this.gap("receive") ?? false);
+    return this.isIn(this.received, record, this.gap("receive") ?? false);
   }
 
   /** Has a line recorded damage to a block, which is not repaired? */
   isDamaged(page: PageId): Truth {
-    return given(this.#damaged.recorded(page), (is) => is && (this.gap("scrub") ?? true));
+    return given(this.damaged.recorded(page), (is) => is && (this.gap("scrub") ?? true));
   }
 
-  #isIn(set: Timeline<RecordSet>, record: Position, otherwise: Truth): Truth {
+  private isIn(set: Timeline<RecordSet>, record: Position, otherwise: Truth): Truth {
     return given(set.get(), (runs) => runWith(runs, record) !== undefined || otherwise);
   }
 
   /** Unknown if the segment may have staged or coalesced a record unrecorded; otherwise false. */
-  #gapBefore(kind: "stage" | "coalesce", record: Position): Truth {
+  private gapBefore(kind: "stage" | "coalesce", record: Position): Truth {
     const { recording, key } = this.context;
     if (recording.unrecordedSegments.has(key)) return new Unknown(`record the events of ${key}`);
     return this.gap(kind) ?? (!isRecord(record) && (this.gap("write") ?? UNKNOWN_START));

@@ -13,22 +13,22 @@ import type { Promised } from "./promises.ts";
 /** The acknowledged commits since the last backtrack. A `start` line does not take these back. */
 export class BranchCommits extends Part {
   static readonly kinds = ["commit-acked", "backtrack"] as const;
-  readonly #last = this.timeline<Promised | undefined>(undefined);
+  private readonly highest = this.timeline<Promised | undefined>(undefined);
   /** The rank of the branch that the last backtrack has begun. */
-  #firstRank = 0;
+  private firstRank = 0;
 
   apply(event: EventOf<typeof BranchCommits.kinds[number]>, { position, writer }: Line): void {
     if (event.kind === "backtrack") {
-      this.#firstRank = writer.rank;
-      return this.#last.set(undefined);
+      this.firstRank = writer.rank;
+      return this.highest.set(undefined);
     }
-    if (position === undefined || event.async || position.branch.rank < this.#firstRank) return;
-    const last = this.#last.latest;
-    if (!last || contains(last.position, position) !== true) this.#last.set({ position, event });
+    if (position === undefined || event.async || position.branch.rank < this.firstRank) return;
+    const last = this.highest.latest;
+    if (!last || contains(last.position, position) !== true) this.highest.set({ position, event });
   }
 
   /** The highest commit that is known to be acknowledged, if there is one. */
   last(): Known<Promised | undefined> {
-    return this.#last.get();
+    return this.highest.get();
   }
 }

@@ -56,9 +56,9 @@ export class Catalog extends Part {
   static readonly kinds = [...NAMING_KINDS, "clone-limit", "delete-volume"] as const;
   static readonly isShared = true;
   /** Several volumes may each have a snapshot of one name. */
-  readonly #byName = this.table<readonly (Volume | Snapshot)[]>([], []);
-  readonly #volumes = new WeakMap<Naming, Volume>();
-  readonly #families = new Map<string, Family>();
+  private readonly byName = this.table<readonly (Volume | Snapshot)[]>([], []);
+  private readonly volumes = new WeakMap<Naming, Volume>();
+  private readonly families = new Map<string, Family>();
   /** The maximum number of clones of a family that may share pages, if the trace states a limit. */
   cloneLimit: number | undefined;
 
@@ -67,54 +67,54 @@ export class Catalog extends Part {
       this.cloneLimit = event.clones;
       return;
     }
-    if (event.kind === "delete-volume") return this.#delete(event);
+    if (event.kind === "delete-volume") return this.delete(event);
     const volume = this.entryOf(line.volume);
     const name = "of" in event ? event.of : event.volume;
-    if (name !== undefined && !volume.deleted && this.#byName.latest(name).length === 0) {
-      this.#byName.set(name, [volume]);
+    if (name !== undefined && !volume.deleted && this.byName.latest(name).length === 0) {
+      this.byName.set(name, [volume]);
     }
-    if (event.kind === "snapshot") return this.#addSnapshot(event.name, volume, line);
+    if (event.kind === "snapshot") return this.addSnapshot(event.name, volume, line);
     if (line.created === undefined) return;
     const parent = event.kind === "clone" && !event.full ? volume : undefined;
-    const created = this.#register(line.created, line.at, parent);
-    this.#byName.set(created.name, [created]);
+    const created = this.register(line.created, line.at, parent);
+    this.byName.set(created.name, [created]);
     parent?.clones.push(created);
     parent?.family.clones.set(parent.family.clones.latest + 1);
   }
 
-  #register(naming: Naming, created?: Moment, parent?: Volume): Volume {
+  private register(naming: Naming, created?: Moment, parent?: Volume): Volume {
     const family = parent?.family ?? { root: naming, clones: this.timeline(0) };
     const { name } = naming;
     const volume = { name, created, naming, parent, family, clones: [], snapshots: [] };
-    this.#volumes.set(naming, volume);
-    this.#families.set(name, family);
+    this.volumes.set(naming, volume);
+    this.families.set(name, family);
     return volume;
   }
 
-  #addSnapshot(name: string, of: Volume, line: Line): void {
+  private addSnapshot(name: string, of: Volume, line: Line): void {
     const position = line.position!;
     const snapshot = { name, created: line.at, of, position };
     position.branch.pin(position.lsn);
     const place = countWhile(of.snapshots, (other) => other.position.lsn <= position.lsn);
     of.snapshots.splice(place, 0, snapshot);
-    this.#remove(name, (entry) => "of" in entry && entry.of === of);
-    this.#byName.set(name, [...this.#byName.latest(name), snapshot]);
+    this.remove(name, (entry) => "of" in entry && entry.of === of);
+    this.byName.set(name, [...this.byName.latest(name), snapshot]);
   }
 
-  #delete({ name, volume }: EventOf<"delete-volume">): void {
+  private delete({ name, volume }: EventOf<"delete-volume">): void {
     const owner = volume === undefined ? undefined : this.context.volumes.find(volume);
-    this.#remove(name, (entry) => !owner || !("of" in entry) || entry.of.naming === owner);
+    this.remove(name, (entry) => !owner || !("of" in entry) || entry.of.naming === owner);
   }
 
-  #remove(name: string, isMeant: (entry: Volume | Snapshot) => boolean): void {
-    const entries = this.#byName.latest(name);
-    this.#byName.set(name, entries.filter((entry) => !isMeant(entry)));
+  private remove(name: string, isMeant: (entry: Volume | Snapshot) => boolean): void {
+    const entries = this.byName.latest(name);
+    this.byName.set(name, entries.filter((entry) => !isMeant(entry)));
     for (const entry of entries.filter(isMeant)) {
       entry.deleted = this.context.clock.now;
-      if ("of" in entry) entry.of.snapshots = entry.of.snapshots.filter(this.#matters);
+      if ("of" in entry) entry.of.snapshots = entry.of.snapshots.filter(this.matters);
       else if (entry.parent) {
         entry.family.clones.set(entry.family.clones.latest - 1);
-        entry.parent.clones = entry.parent.clones.filter(this.#matters);
+        entry.parent.clones = entry.parent.clones.filter(this.matters);
       }
     }
   }
@@ -122,7 +122,7 @@ export class Catalog extends Part {
   /**
    * Whether a check can still query an entry. Other entries are unlinked, to keep searches short.
    */
-  readonly #matters = (entry: Volume | Snapshot): boolean => {
+  private readonly matters = (entry: Volume | Snapshot): boolean => {
     const { horizon, error } = this.context.clock;
     const hasHeirs = "clones" in entry && entry.clones.length + entry.snapshots.length > 0;
     return hasHeirs || entry.deleted === undefined || entry.deleted.reached + error >= horizon;
@@ -130,7 +130,7 @@ export class Catalog extends Part {
 
   /** The catalog entry of a volume. For use by other parts, not by invariants. */
   entryOf(naming: Naming): Volume {
-    return this.#volumes.get(naming) ?? this.#register(naming);
+    return this.volumes.get(naming) ?? this.register(naming);
   }
 
   /** The volume that the current line is about; for a clone or a restore, its source. */
@@ -146,13 +146,13 @@ export class Catalog extends Part {
 
   /** The volume with this name, if a line has named it and none has deleted it. */
   volumeNamed(name: string): Known<Volume | undefined> {
-    return derive(this.#byName.recorded(name), (all) => all.find((entry) => "naming" in entry));
+    return derive(this.byName.recorded(name), (all) => all.find((entry) => "naming" in entry));
   }
 
   /** The family of the volume that has, or last had, this name. */
   familyNamed(name: string): Family {
     const { current } = this;
-    return current.name === name ? current.family : this.#families.get(name) ?? current.family;
+    return current.name === name ? current.family : this.families.get(name) ?? current.family;
   }
 
   /** The current volume's snapshot with this name; `undefined` if there is none. */
@@ -161,7 +161,7 @@ export class Catalog extends Part {
     const isOwn = (entry: Volume | Snapshot): entry is Snapshot =>
       "of" in entry && entry.of === current;
     const unrecorded = () => this.gap("snapshot") ?? this.unknownPastOf(current.naming);
-    return derive(this.#byName.recorded(name), (all) => all.find(isOwn) ?? unrecorded());
+    return derive(this.byName.recorded(name), (all) => all.find(isOwn) ?? unrecorded());
   }
 
   /** Does a snapshot of the current volume keep a position? */

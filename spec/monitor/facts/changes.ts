@@ -34,45 +34,45 @@ const NO_COMPENSATION = undeclared("`undoes` on compensation records");
 export class Changes extends Part {
   static readonly kinds = ["write", "rolled-back"] as const;
   /** The steps of each transaction, by transaction and then by page. */
-  readonly #steps = new Map<string, Map<PageId | undefined, Step[]>>();
+  private readonly steps = new Map<string, Map<PageId | undefined, Step[]>>();
   /** The last commit record of each transaction that has steps. */
-  readonly #commits = new Map<string, LogRecord>();
-  #hasPages = false;
-  #hasCompensations = false;
+  private readonly commits = new Map<string, LogRecord>();
+  private hasPages = false;
+  private hasCompensations = false;
 
   apply(event: EventOf<"write" | "rolled-back">, { written, writer, at }: Line): void {
     if (event.kind === "write") {
-      if (written!.conflict === undefined) this.#add(written!.record, written!.parent);
+      if (written!.conflict === undefined) this.add(written!.record, written!.parent);
       return;
     }
     const position = event.lsn === undefined ? writer.end : writer.at(event.lsn);
-    for (const steps of this.#steps.get(event.txn)?.values() ?? []) {
+    for (const steps of this.steps.get(event.txn)?.values() ?? []) {
       steps.push({ position, at, remaining: undefined });
     }
   }
 
-  #add(record: LogRecord, parent: Position): void {
+  private add(record: LogRecord, parent: Position): void {
     const { undoes, commit } = record.write;
     const { txn, page } = undoes === undefined ? record.write : this.undoneBy(record);
     if (txn === undefined) return;
     if (commit) {
-      if (this.#steps.has(txn)) this.#commits.set(txn, record);
+      if (this.steps.has(txn)) this.commits.set(txn, record);
       return;
     }
-    let remaining = this.#remaining(txn, page, parent);
+    let remaining = this.remaining(txn, page, parent);
     if (undoes === undefined) remaining = { change: record, below: remaining };
     else {
       while (remaining !== undefined && remaining.change.lsn >= undoes) remaining = remaining.below;
-      this.#hasCompensations = true;
+      this.hasCompensations = true;
     }
-    this.#hasPages ||= page !== undefined;
-    const pages = this.#steps.getOrInsertComputed(txn, () => new Map());
+    this.hasPages ||= page !== undefined;
+    const pages = this.steps.getOrInsertComputed(txn, () => new Map());
     addToList(pages, page, { position: record, at: record.at, remaining });
   }
 
-  #remaining(txn: string, page: PageId | undefined, tip: Position): Stack | undefined {
+  private remaining(txn: string, page: PageId | undefined, tip: Position): Stack | undefined {
     const { clock } = this.context;
-    const step = this.#steps.get(txn)?.get(page)?.findLast(({ position, at }) =>
+    const step = this.steps.get(txn)?.get(page)?.findLast(({ position, at }) =>
       !clock.isFuture(at) && contains(tip, position) === true
     );
     const stack = step?.remaining;
@@ -81,9 +81,9 @@ export class Changes extends Part {
 
   override prune(index: number): void {
     const tip = this.context.volume.newest.latest.end;
-    const mayRollBack = this.#hasCompensations || !this.gap("rolled-back");
-    for (const [txn, pages] of this.#steps) {
-      const commit = this.#commits.get(txn);
+    const mayRollBack = this.hasCompensations || !this.gap("rolled-back");
+    for (const [txn, pages] of this.steps) {
+      const commit = this.commits.get(txn);
       const committed = commit && contains(tip, commit) === true ? commit.at.index : -1;
       const isOver = ({ at, remaining }: Step) =>
         at.index <= index &&
@@ -93,8 +93,8 @@ export class Changes extends Part {
         else steps.splice(0, steps.findLastIndex(({ at }) => at.index <= index));
       }
       if (pages.size > 0) continue;
-      this.#steps.delete(txn);
-      this.#commits.delete(txn);
+      this.steps.delete(txn);
+      this.commits.delete(txn);
     }
   }
 
@@ -109,16 +109,16 @@ export class Changes extends Part {
 
   /** The last change of a transaction to a page that is not undone. */
   lastRemaining(txn: string, page: PageId | undefined): LogRecord | undefined {
-    return this.#remaining(txn, page, this.line.writer.end)?.change;
+    return this.remaining(txn, page, this.line.writer.end)?.change;
   }
 
   /**
    * Some change of a transaction that is not undone. If its changes name pages, records without a
    * page do not count as changes.
    */
-  #anyRemaining(txn: string): LogRecord | undefined {
-    for (const page of this.#steps.get(txn)?.keys() ?? []) {
-      if (page === undefined && this.#hasPages) continue;
+  private anyRemaining(txn: string): LogRecord | undefined {
+    for (const page of this.steps.get(txn)?.keys() ?? []) {
+      if (page === undefined && this.hasPages) continue;
       const change = this.lastRemaining(txn, page);
       if (change !== undefined) return change;
     }
@@ -127,7 +127,7 @@ export class Changes extends Part {
 
   /** A change of a transaction that is not undone. Unknown until a compensation record appears. */
   uncompensated(txn: string): Known<LogRecord | undefined> {
-    return this.#hasCompensations ? this.#anyRemaining(txn) : NO_COMPENSATION;
+    return this.hasCompensations ? this.anyRemaining(txn) : NO_COMPENSATION;
   }
 
   /** The commit record of a transaction in the log of the writer. */
@@ -142,9 +142,9 @@ export class Changes extends Part {
   orphans(): Known<LogRecord[]> {
     const { writer } = this.line;
     const orphanOf = (txn: string) => {
-      const change = this.#anyRemaining(txn);
+      const change = this.anyRemaining(txn);
       if (change === undefined || change.branch === writer) return [];
-      const commit = this.#commits.get(txn);
+      const commit = this.commits.get(txn);
       if (commit === undefined || commit.lsn < change.lsn) return [change];
       // A transaction that was retried after a fork may have a commit record on each branch.
       const isCommit = ({ write }: LogRecord) => write.commit === true && write.txn === txn;
@@ -152,6 +152,6 @@ export class Changes extends Part {
         writer.find(change.lsn, commit.lsn, isCommit) !== undefined;
       return isCommitted ? [] : [change];
     };
-    return this.gap("write", "rolled-back") ?? [...this.#steps.keys()].flatMap(orphanOf);
+    return this.gap("write", "rolled-back") ?? [...this.steps.keys()].flatMap(orphanOf);
   }
 }

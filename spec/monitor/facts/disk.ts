@@ -49,149 +49,149 @@ export class Disk extends Part {
   static readonly keyOf = segmentOf;
 
   /** Unless `inherit` lines say what it gets, a segment of a clone starts with the whole log. */
-  readonly #inherited = this.context.recording.declares("inherit")
+  private readonly inherited = this.context.recording.declares("inherit")
     ? undefined
     : this.context.volume.origin && withPrefix(undefined, this.context.volume.origin);
-  readonly #now = this.timeline<RecordSet>(this.#inherited);
+  private readonly now = this.timeline<RecordSet>(this.inherited);
   /** The records that the SCL may cover: none that is hidden, and all that a tail has dropped. */
-  readonly #log = this.timeline<RecordSet>(this.#inherited);
-  readonly #ever = this.timeline<RecordSet>(this.#inherited);
-  /** The records of `#ever`, and those that a tail has skipped with a baseline. */
-  readonly #covered = this.timeline<RecordSet>(this.#inherited);
+  private readonly log = this.timeline<RecordSet>(this.inherited);
+  private readonly ever = this.timeline<RecordSet>(this.inherited);
+  /** The records of `ever`, and those that a tail has skipped with a baseline. */
+  private readonly covered = this.timeline<RecordSet>(this.inherited);
   /**
    * The records that the segment has acknowledged. An ack follows its store, whatever the clocks
    * say.
    */
-  readonly #acked = this.timeline<RecordSet>(undefined);
+  private readonly acked = this.timeline<RecordSet>(undefined);
   /** The records up to the SCL that the segment has reported. Kept only if `store` is undeclared. */
-  readonly #complete = this.timeline<RecordSet | "unreported">("unreported");
-  readonly #drops = new WeakSet<Moment>();
-  readonly #hasStores = this.context.recording.isComplete("store");
-  #scl: Position | undefined;
-  /** Whether the segment has been down since it reported `#scl`. */
-  #wasDown = false;
+  private readonly complete = this.timeline<RecordSet | "unreported">("unreported");
+  private readonly drops = new WeakSet<Moment>();
+  private readonly hasStores = this.context.recording.isComplete("store");
+  private scl: Position | undefined;
+  /** Whether the segment has been down since it reported `scl`. */
+  private wasDown = false;
   /** The first line from which the segment's complete contents are known. */
-  #knownSince: Moment | undefined;
+  private knownSince: Moment | undefined;
 
   apply(event: TraceEvent, { position, at }: Line): void {
     switch (event.kind) {
       case "initial":
-        this.#knownSince ??= at;
-        return this.#addPrefix(position!);
+        this.knownSince ??= at;
+        return this.addPrefix(position!);
       case "store":
       case "gossip":
         if (position!.lsn !== event.lsn) return;
         return "hidden" in event && event.hidden
-          ? this.#addHidden(position!)
-          : this.#add(withRecord, position!);
+          ? this.addHidden(position!)
+          : this.add(withRecord, position!);
       case "baseline":
-        return this.#isTail ? this.#skip(position!) : this.#addPrefix(position!);
+        return this.isTail ? this.skip(position!) : this.addPrefix(position!);
       case "collect":
-        return this.#isTail ? this.#dropPrefix(position!) : undefined;
+        return this.isTail ? this.dropPrefix(position!) : undefined;
       case "inherit":
-        if (this.#now.latest !== undefined) this.#drop(() => undefined);
-        this.#addPrefix(position!);
-        if (this.#isTail) this.#dropPrefix(position!.branch.at(event.collected ?? 0n));
+        if (this.now.latest !== undefined) this.drop(() => undefined);
+        this.addPrefix(position!);
+        if (this.isTail) this.dropPrefix(position!.branch.at(event.collected ?? 0n));
         return;
       case "scl":
-        return this.#hasStores ? this.#compare(position!) : this.#report(position!, at);
+        return this.hasStores ? this.compare(position!) : this.report(position!, at);
       case "crash":
       case "restart":
-        this.#wasDown = true;
+        this.wasDown = true;
         return;
       case "ack":
-        if (!this.#hasStores || at.node !== 0) this.#acknowledge(event.lsn, event.scl);
+        if (!this.hasStores || at.node !== 0) this.acknowledge(event.lsn, event.scl);
         return;
       case "truncate": {
-        const rest = (set: RecordSet) => truncated(set, event.from, this.#endOf(event));
-        return event.hidden ? this.#dropFromLog(rest) : this.#drop(rest);
+        const rest = (set: RecordSet) => truncated(set, event.from, this.endOf(event));
+        return event.hidden ? this.dropFromLog(rest) : this.drop(rest);
       }
       default:
-        this.#knownSince ??= this.context.volume.start?.lsn === 0n ? at : undefined;
-        return this.#drop(() => undefined);
+        this.knownSince ??= this.context.volume.start?.lsn === 0n ? at : undefined;
+        return this.drop(() => undefined);
     }
   }
 
-  #add(add: (set: RecordSet, position: Position) => RecordSet, position: Position): void {
-    const now = this.#now.latest;
+  private add(add: (set: RecordSet, position: Position) => RecordSet, position: Position): void {
+    const now = this.now.latest;
     const added = add(now, position);
-    this.#now.set(added);
-    this.#log.set(this.#log.latest === now ? added : add(this.#log.latest, position));
-    this.#ever.set(this.#ever.latest === now ? added : add(this.#ever.latest, position));
-    this.#covered.set(this.#covered.latest === now ? added : add(this.#covered.latest, position));
+    this.now.set(added);
+    this.log.set(this.log.latest === now ? added : add(this.log.latest, position));
+    this.ever.set(this.ever.latest === now ? added : add(this.ever.latest, position));
+    this.covered.set(this.covered.latest === now ? added : add(this.covered.latest, position));
   }
 
-  #addHidden(record: Position): void {
-    for (const set of [this.#now, this.#ever, this.#covered]) {
+  private addHidden(record: Position): void {
+    for (const set of [this.now, this.ever, this.covered]) {
       set.set(withRecord(set.latest, record));
     }
   }
 
-  get #isTail(): boolean {
+  private get isTail(): boolean {
     return this.part(Groups).isTail(this.context.key);
   }
 
   /** Moves a tail past the records up to a baseline, without storing them. */
-  #skip(upto: Position): void {
-    for (const set of [this.#log, this.#covered]) set.set(withPrefix(set.latest, upto));
-    this.#completeUpTo(upto);
-    this.#dropPrefix(upto);
+  private skip(upto: Position): void {
+    for (const set of [this.log, this.covered]) set.set(withPrefix(set.latest, upto));
+    this.completeUpTo(upto);
+    this.dropPrefix(upto);
   }
 
-  #dropPrefix(upto: Position): void {
-    this.#now.set(withoutPrefix(this.#now.latest, upto));
+  private dropPrefix(upto: Position): void {
+    this.now.set(withoutPrefix(this.now.latest, upto));
   }
 
-  #addPrefix(upto: Position): void {
-    this.#add(withPrefix, upto);
-    this.#completeUpTo(upto);
+  private addPrefix(upto: Position): void {
+    this.add(withPrefix, upto);
+    this.completeUpTo(upto);
   }
 
-  #completeUpTo(scl: Position): void {
-    if (this.#hasStores) return;
-    const complete = this.#complete.latest;
-    this.#complete.set(withPrefix(complete === "unreported" ? undefined : complete, scl));
+  private completeUpTo(scl: Position): void {
+    if (this.hasStores) return;
+    const complete = this.complete.latest;
+    this.complete.set(withPrefix(complete === "unreported" ? undefined : complete, scl));
   }
 
-  #drop(rest: (set: RecordSet) => RecordSet): void {
-    const hidesNothing = this.#log.latest === this.#now.latest;
-    this.#dropFromLog(rest);
-    this.#drops.add(this.context.clock.now);
-    this.#now.set(hidesNothing ? this.#log.latest : rest(this.#now.latest));
+  private drop(rest: (set: RecordSet) => RecordSet): void {
+    const hidesNothing = this.log.latest === this.now.latest;
+    this.dropFromLog(rest);
+    this.drops.add(this.context.clock.now);
+    this.now.set(hidesNothing ? this.log.latest : rest(this.now.latest));
   }
 
-  #dropFromLog(rest: (set: RecordSet) => RecordSet): void {
-    const complete = this.#complete.latest;
-    this.#log.set(rest(this.#log.latest));
-    if (complete !== "unreported") this.#complete.set(rest(complete));
-    this.#scl = undefined;
+  private dropFromLog(rest: (set: RecordSet) => RecordSet): void {
+    const complete = this.complete.latest;
+    this.log.set(rest(this.log.latest));
+    if (complete !== "unreported") this.complete.set(rest(complete));
+    this.scl = undefined;
   }
 
-  #report(scl: Position, at: Moment): void {
-    if (this.#scl !== undefined && contains(scl, this.#scl) === false) this.#drop(() => undefined);
-    this.#scl = scl;
-    this.#knownSince ??= at;
-    this.#addPrefix(scl);
+  private report(scl: Position, at: Moment): void {
+    if (this.scl !== undefined && contains(scl, this.scl) === false) this.drop(() => undefined);
+    this.scl = scl;
+    this.knownSince ??= at;
+    this.addPrefix(scl);
   }
 
   /** A segment that returns with a lower SCL has lost records, unless a backtrack hides them. */
-  #compare(scl: Position): void {
-    const last = this.#scl;
-    const isLoss = this.#wasDown && last !== undefined && scl.lsn < last.lsn &&
+  private compare(scl: Position): void {
+    const last = this.scl;
+    const isLoss = this.wasDown && last !== undefined && scl.lsn < last.lsn &&
       !this.context.recording.declares("backtrack");
-    if (isLoss) this.#drop((set) => truncated(set, scl.lsn, last.lsn));
-    this.#scl = scl;
-    this.#wasDown = false;
+    if (isLoss) this.drop((set) => truncated(set, scl.lsn, last.lsn));
+    this.scl = scl;
+    this.wasDown = false;
   }
 
-  #acknowledge(lsn: bigint, scl: bigint): void {
+  private acknowledge(lsn: bigint, scl: bigint): void {
     const log = this.part(Log);
     const record = log.position(lsn);
     const add = (set: RecordSet) =>
       withPrefix(record.lsn === lsn ? withRecord(set, record) : set, log.position(scl));
-    this.#acked.set(add(this.#acked.latest));
-    for (const set of this.#hasStores ? [] : [this.#now, this.#log]) set.set(add(set.latest));
-    this.#completeUpTo(log.position(scl));
+    this.acked.set(add(this.acked.latest));
+    for (const set of this.hasStores ? [] : [this.now, this.log]) set.set(add(set.latest));
+    this.completeUpTo(log.position(scl));
   }
 
   /** Is a record on the disk? */
@@ -201,12 +201,12 @@ export class Disk extends Part {
 
   /** Has the segment stored a record and, if it is a tail, not let go of the record since? */
   keeps(record: Position): Truth {
-    return this.#isTail ? this.holds(record) : this.held(record);
+    return this.isTail ? this.holds(record) : this.held(record);
   }
 
   /** May the SCL cover a record? True if it is on the disk and not hidden, or a tail is past it. */
   hasInLog(record: Position): Truth {
-    return given(this.#log.get(), (set) => this.holdsIn(set, record));
+    return given(this.log.get(), (set) => this.holdsIn(set, record));
   }
 
   /** The highest record on the disk, if it is above a position. */
@@ -216,29 +216,29 @@ export class Disk extends Part {
 
   /** The records that lines have shown to be on the disk. */
   get contents(): Known<RecordSet> {
-    return this.#now.get();
+    return this.now.get();
   }
 
   /** The recorded contents before and after the line that is being applied. */
   get change(): { readonly before: RecordSet; readonly after: RecordSet } {
-    return { before: this.#now.preceding, after: this.#now.latest };
+    return { before: this.now.preceding, after: this.now.latest };
   }
 
   /** Was a record on the disk when its recorded contents were `set`? */
   holdsIn(set: RecordSet, record: Position): Truth {
-    return runWith(set, record) !== undefined || this.#absent(record, set);
+    return runWith(set, record) !== undefined || this.absent(record, set);
   }
 
   /** Has a record ever been on the disk? Losing it later does not change the answer. */
   held(record: Position): Truth {
-    if (runWith(this.#ever.least, record)) return true;
-    const most = this.#ever.most;
+    if (runWith(this.ever.least, record)) return true;
+    const most = this.ever.most;
     const mayBeStored = runWith(most, record) !== undefined;
-    if (mayBeStored || !this.#hasStores) {
-      if (runWith(this.#acked.least, record)) return true;
-      if (mayBeStored || runWith(this.#acked.most, record)) return CONCURRENT;
+    if (mayBeStored || !this.hasStores) {
+      if (runWith(this.acked.least, record)) return true;
+      if (mayBeStored || runWith(this.acked.most, record)) return CONCURRENT;
     }
-    return this.#absent(record, most);
+    return this.absent(record, most);
   }
 
   /**
@@ -246,10 +246,10 @@ export class Disk extends Part {
    * segment's reports are checked against this.
    */
   stored(record: Position): Truth {
-    if (!this.#hasStores) return this.gap("store")!;
-    if (runWith(this.#covered.least, record)) return true;
-    const most = this.#covered.most;
-    return runWith(most, record) ? UNORDERED_REPORT : this.#absent(record, most);
+    if (!this.hasStores) return this.gap("store")!;
+    if (runWith(this.covered.least, record)) return true;
+    const most = this.covered.most;
+    return runWith(most, record) ? UNORDERED_REPORT : this.absent(record, most);
   }
 
   /**
@@ -258,48 +258,48 @@ export class Disk extends Part {
    * @returns The LSN below the run; `undefined` if the segment may lack the record itself.
    */
   reach(record: Position, sense: Sense): bigint | undefined {
-    if (sense === "keeps") return this.reach(record, this.#isTail ? "holds" : "held");
+    if (sense === "keeps") return this.reach(record, this.isTail ? "holds" : "held");
     if (sense === "holds" || sense === "hasInLog") {
-      const sets = (sense === "holds" ? this.#now : this.#log).get();
+      const sets = (sense === "holds" ? this.now : this.log).get();
       const runs = (sets instanceof Unknown ? sets.candidates! : [sets]).map((set) =>
         runWith(set, record)
       );
       return runs.reduce((a, b) => a && b && (a.after > b.after ? a : b))?.after;
     }
-    if (sense === "stored") return runWith(this.#covered.least, record)?.after;
-    return (runWith(this.#ever.least, record) ?? runWith(this.#acked.least, record))?.after;
+    if (sense === "stored") return runWith(this.covered.least, record)?.after;
+    return (runWith(this.ever.least, record) ?? runWith(this.acked.least, record))?.after;
   }
 
   /** Does the current line take records off the disk? */
   get isDropping(): boolean {
-    return this.#drops.has(this.context.clock.now);
+    return this.drops.has(this.context.clock.now);
   }
 
   /** Is a position, or one of its ancestors, within the range of a truncation? */
   mayTruncate(truncation: EventOf<"truncate">, upto: Position): boolean {
-    const end = this.#endOf(truncation);
+    const end = this.endOf(truncation);
     return upto.branch.at(end < upto.lsn ? end : upto.lsn).lsn > truncation.from;
   }
 
   /** A log with terms reuses the LSNs of a truncation, which therefore takes all later records. */
-  #endOf({ to }: EventOf<"truncate">): Lsn {
+  private endOf({ to }: EventOf<"truncate">): Lsn {
     return this.context.recording.hasTerms ? NO_LIMIT : to;
   }
 
   /** Whether the segment has a record although `set`, its recorded contents, lacks the record. */
-  #absent(record: Position, set: RecordSet): Truth {
+  private absent(record: Position, set: RecordSet): Truth {
     const { recording, volume, clock, key } = this.context;
     if (recording.unread) return recording.unread;
     if (recording.unrecordedSegments.has(key)) return new Unknown(`record the events of ${key}`);
     // Aurora's segments acknowledge a record before they sort it and raise their SCL (S17 §3.3).
-    const isExact = this.#hasStores || recording.isComplete("scl") && !recording.isAurora;
+    const isExact = this.hasStores || recording.isComplete("scl") && !recording.isAurora;
     if (!isExact) {
       const kinds = ["store", "scl", "ack"] as const;
       return kinds.some((kind) => recording.declares(kind)) ? LOWER_BOUND : NO_HOLDINGS;
     }
     const mayPrecedeTrace = !isRecord(record) && record.branch.fork === undefined &&
       record.lsn <= (volume.start?.lsn ?? NO_LIMIT);
-    if (mayPrecedeTrace && !(this.#knownSince && clock.isPast(this.#knownSince))) {
+    if (mayPrecedeTrace && !(this.knownSince && clock.isPast(this.knownSince))) {
       return UNKNOWN_START;
     }
     for (let run = set; run !== undefined && run.last.lsn >= record.lsn; run = run.lower) {
@@ -307,25 +307,25 @@ export class Disk extends Part {
       if (isOnRun !== false) return isOnRun;
     }
     // An SCL does not show the records behind a gap. A log with terms has no gaps.
-    const mayBeBehindGap = !this.#hasStores && !recording.hasTerms &&
-      !this.#reachesParentOf(record, set);
+    const mayBeBehindGap = !this.hasStores && !recording.hasTerms &&
+      !this.reachesParentOf(record, set);
     return mayBeBehindGap && LOWER_BOUND;
   }
 
   /** Does the SCL cover the group's previous record, so that storing `record` would raise it? */
-  #reachesParentOf(record: Position, set: RecordSet): boolean {
+  private reachesParentOf(record: Position, set: RecordSet): boolean {
     const parent = record.branch.at(isRecord(record) ? record.groupParent : record.lsn - 1n);
-    return parent.lsn === 0n || !!runWith(set, parent) && this.#hasReported(parent);
+    return parent.lsn === 0n || !!runWith(set, parent) && this.hasReported(parent);
   }
 
   /** Has the SCL certainly reached a position? A clone's segment starts from the source's SCL. */
-  #hasReported(position: Position): boolean {
+  private hasReported(position: Position): boolean {
     const { volume: { source }, key } = this.context;
     const covers = (set: RecordSet | "unreported") =>
       set === "unreported"
-        ? !!source && this.partsOf(source).get(Disk, key).#hasReported(position)
+        ? !!source && this.partsOf(source).get(Disk, key).hasReported(position)
         : !!runWith(set, position);
-    return given(this.#complete.get(), covers) === true;
+    return given(this.complete.get(), covers) === true;
   }
 }
 

@@ -42,16 +42,22 @@ const onFullSegment: GroupTest = ({ segments, fullSegments }, has) =>
 /** The durability of the records of a volume. Source: S17 §2.1, S18 §2.3. */
 export class Durability extends Part {
   static readonly kinds = [];
-  readonly #durable = new Prefix(this.context, (record) => this.isDurable(record));
-  readonly #onQuorum = new Prefix(this.context, (one) => this.#passesAtOnce(one, onWriteQuorum));
-  readonly #redundant = new Prefix(this.context, (record) => this.#isRedundant(record));
-  readonly #onFull = new Prefix(this.context, (record) => this.#passes(record, onFullSegment));
+  private readonly durable = new Prefix(this.context, (record) => this.isDurable(record));
+  private readonly onQuorum = new Prefix(
+    this.context,
+    (one) => this.passesAtOnce(one, onWriteQuorum),
+  );
+  private readonly redundant = new Prefix(this.context, (record) => this.isRedundant(record));
+  private readonly onFull = new Prefix(
+    this.context,
+    (record) => this.passes(record, onFullSegment),
+  );
 
   apply(): void {}
 
   /** Whether a record has been on a write quorum of any membership since it was written. */
   isDurable(record: Position): Truth {
-    if (isRecord(record)) return this.#passes(record, onWriteQuorum);
+    if (isRecord(record)) return this.passes(record, onWriteQuorum);
     return given(this.firstNotDurable(record), (first) => first === undefined);
   }
 
@@ -63,13 +69,13 @@ export class Durability extends Part {
     return end !== undefined && given(this.firstNotDurable(end), (missing) => !missing);
   }
 
-  #passes(record: LogRecord, test: GroupTest): Truth {
+  private passes(record: LogRecord, test: GroupTest): Truth {
     const has = (segment: SegmentId) => this.part(Disk, segment).held(record);
     return this.part(Groups).someSince(record.write.pg, record.at, (group) => test(group, has));
   }
 
   /** Have the segments that held a record at one and the same time passed a test? */
-  #passesAtOnce(record: LogRecord, test: GroupTest): Truth {
+  private passesAtOnce(record: LogRecord, test: GroupTest): Truth {
     const times = this.part(Holders).overTime(record);
     const passes = (group: GroupConfig) => some(times, (has) => test(group, has));
     return this.part(Groups).someSince(record.write.pg, record.at, passes);
@@ -79,13 +85,13 @@ export class Durability extends Part {
    * Was a record safe from the tolerated losses, and has no truncation changed that? A disk that is
    * lost later is one of those losses.
    */
-  #isRedundant(record: LogRecord): Truth {
+  private isRedundant(record: LogRecord): Truth {
     const left = this.part(Holders).afterTruncations(record);
-    return and(this.#passesAtOnce(record, beyondLosses), this.#suffice(left, record.write.pg));
+    return and(this.passesAtOnce(record, beyondLosses), this.suffice(left, record.write.pg));
   }
 
   /** Do the holders that losses have left, if there were any, survive the tolerated losses? */
-  #suffice(left: Has | undefined, pg: PgId): Truth {
+  private suffice(left: Has | undefined, pg: PgId): Truth {
     return !left || given(this.part(Groups).get(pg), (group) => beyondLosses(group, left));
   }
 
@@ -94,12 +100,12 @@ export class Durability extends Part {
    * quorum.
    */
   firstNotDurable(upto: Position, pg?: PgId): Known<Shortfall | undefined> {
-    return this.#firstFailing(this.#durable, onWriteQuorum, upto, pg);
+    return this.firstFailing(this.durable, onWriteQuorum, upto, pg);
   }
 
   /** The first record up to a position that a write quorum has never held at one time. */
   firstWithoutQuorum(upto: Position): Known<Shortfall | undefined> {
-    return this.#firstFailing(this.#onQuorum, onWriteQuorum, upto);
+    return this.firstFailing(this.onQuorum, onWriteQuorum, upto);
   }
 
   /**
@@ -107,15 +113,15 @@ export class Durability extends Part {
    * commit record itself needs its copies now, unless VDL reached it while it had them.
    */
   firstAtRisk(commit: Position): Known<Shortfall | undefined> {
-    const first = this.#firstFailing(this.#redundant, beyondLosses, commit);
-    const pg = isRecord(commit) ? commit.write.pg : this.#onlyGroup;
+    const first = this.firstFailing(this.redundant, beyondLosses, commit);
+    const pg = isRecord(commit) ? commit.write.pg : this.onlyGroup;
     if (pg === undefined || first && !(first instanceof Unknown)) return first;
-    const isSafe = this.#suffice(this.part(Holders).afterLossesAboveVdl(commit), pg);
+    const isSafe = this.suffice(this.part(Holders).afterLossesAboveVdl(commit), pg);
     if (isSafe === false) return { record: commit, pg };
     return isSafe === true ? first : isSafe as Unknown<never>;
   }
 
-  get #onlyGroup(): PgId | undefined {
+  private get onlyGroup(): PgId | undefined {
     const [pg, ...others] = this.context.volume.groups;
     return others.length === 0 ? pg : undefined;
   }
@@ -124,10 +130,10 @@ export class Durability extends Part {
    * The first record up to a position that no full segment has held, in a group with tail segments.
    */
   firstOnTailsOnly(upto: Position): Known<Shortfall | undefined> {
-    return this.#firstFailing(this.#onFull, onFullSegment, upto);
+    return this.firstFailing(this.onFull, onFullSegment, upto);
   }
 
-  #firstFailing(
+  private firstFailing(
     prefix: Prefix,
     test: GroupTest,
     upto: Position,
@@ -136,7 +142,7 @@ export class Durability extends Part {
     const { volume, recording } = this.context;
     const record = prefix.firstFailing(upto, only) as LogRecord | Unknown<never> | undefined;
     if (!(record instanceof Unknown)) return record && { record, pg: record.write.pg };
-    const pg = only ?? this.#onlyGroup;
+    const pg = only ?? this.onlyGroup;
     if (pg === undefined || upto.branch.unlisted?.isUndeclared !== true) {
       return record;
     }

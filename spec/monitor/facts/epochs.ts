@@ -16,51 +16,51 @@ export class Epochs extends Part {
   static readonly kinds = ["volume-epoch", "truncate", "disk-loss", "discard"] as const;
   static readonly keyOf = (event: TraceEvent): string => segmentOf(event) ?? "";
 
-  readonly #current = this.timeline(0);
-  readonly #highest = this.timeline(0);
+  private readonly installed = this.timeline(0);
+  private readonly highest = this.timeline(0);
   /** The first epoch that the trace shows. */
-  readonly #first = this.timeline(0);
+  private readonly first = this.timeline(0);
   /** The truncations of the highest epoch that has any. */
-  readonly #truncations = this.timeline<Truncations>([]);
+  private readonly truncations = this.timeline<Truncations>([]);
   /** The truncations that were stored on the most recently lost disk. */
-  readonly #lost = this.timeline<Truncations>([]);
+  private readonly lost = this.timeline<Truncations>([]);
 
   apply(event: TraceEvent): void {
     if (event.kind === "volume-epoch") {
-      this.#current.set(event.vepoch);
-      if (this.#first.latest === 0) this.#first.set(event.vepoch);
-      if (event.vepoch > this.#highest.latest) this.#highest.set(event.vepoch);
+      this.installed.set(event.vepoch);
+      if (this.first.latest === 0) this.first.set(event.vepoch);
+      if (event.vepoch > this.highest.latest) this.highest.set(event.vepoch);
     } else if (event.kind === "truncate") {
-      const known = this.#truncations.latest;
+      const known = this.truncations.latest;
       if (event.vepoch < (known[0]?.vepoch ?? 0)) return;
       const isKept = ({ vepoch, from, to }: EventOf<"truncate">) =>
         vepoch === event.vepoch && (from < event.from || to > event.to);
-      this.#truncations.set([event, ...known.filter(isKept)]);
+      this.truncations.set([event, ...known.filter(isKept)]);
     } else {
-      this.#current.set(0);
-      if (this.#truncations.latest.length > 0) this.#lost.set(this.#truncations.latest);
-      this.#truncations.set([]);
+      this.installed.set(0);
+      if (this.truncations.latest.length > 0) this.lost.set(this.truncations.latest);
+      this.truncations.set([]);
     }
   }
 
   /** The last recorded epoch; 0 if none is recorded, or if the disk was lost since. */
   current(): Known<number> {
-    return this.#current.get();
+    return this.installed.get();
   }
 
   /** Does the segment's present disk show an epoch or a higher one, as installed or in a truncation? */
   isAtLeast(vepoch: number): Truth {
     return or(
       given(this.current(), (installed) => installed >= vepoch),
-      given(this.#truncations.get(), ([latest]) => (latest?.vepoch ?? 0) >= vepoch),
+      given(this.truncations.get(), ([latest]) => (latest?.vepoch ?? 0) >= vepoch),
     );
   }
 
   /** Has this epoch, or a higher one, ever been installed? */
   hasReached(vepoch: number): Truth {
     return given(
-      this.#highest.get(),
-      (highest) => highest >= vepoch || this.#mayBeUnrecorded("volume-epoch", vepoch),
+      this.highest.get(),
+      (highest) => highest >= vepoch || this.mayBeUnrecorded("volume-epoch", vepoch),
     );
   }
 
@@ -68,16 +68,16 @@ export class Epochs extends Part {
    * The epoch of the latest recovery whose annulled range the segment knows; 0 if there is none.
    */
   get truncationEpoch(): number {
-    return this.#truncations.most[0]?.vepoch ?? 0;
+    return this.truncations.most[0]?.vepoch ?? 0;
   }
 
   /** Has the segment stored the range of a recovery, even if it has lost its disk since? */
   hasStored(recovery: Annulment): Truth {
-    const isKnown = this.#covers(this.#truncations.get(), recovery);
-    return or(isKnown, this.#covers(this.#lost.get(), recovery));
+    const isKnown = this.covers(this.truncations.get(), recovery);
+    return or(isKnown, this.covers(this.lost.get(), recovery));
   }
 
-  #covers(
+  private covers(
     truncations: Known<Truncations>,
     { vepoch, from, to }: Annulment,
   ): Truth {
@@ -87,18 +87,18 @@ export class Epochs extends Part {
       known.vepoch > vepoch || known.to >= to && (known.from <= from || known.vepoch === vepoch);
     return given(
       truncations,
-      (known) => known.some(covers) || this.#mayBeUnrecorded("truncate", vepoch),
+      (known) => known.some(covers) || this.mayBeUnrecorded("truncate", vepoch),
     );
   }
 
-  #mayBeUnrecorded(kind: "volume-epoch" | "truncate", vepoch: number): Truth {
+  private mayBeUnrecorded(kind: "volume-epoch" | "truncate", vepoch: number): Truth {
     const { recording, key } = this.context;
     if (this.gap(kind)) return this.gap(kind)!;
     if (recording.unrecordedSegments.has(key)) return new Unknown(`record the events of ${key}`);
     // No event of an epoch can precede the line that raises the epoch.
     if (this.unknownStart === undefined) return false;
     const service = this.part(Epochs, "");
-    const isRaisedInTrace = service.#first.latest <= vepoch && vepoch <= service.#highest.least;
+    const isRaisedInTrace = service.first.latest <= vepoch && vepoch <= service.highest.least;
     return !isRaisedInTrace && this.unknownStart;
   }
 }

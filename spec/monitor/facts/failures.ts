@@ -24,22 +24,22 @@ export interface Failure {
 export class Failures extends Part {
   static readonly kinds = ["commit-failed", "write"] as const;
   /** For each branch, the failures that had the lowest LSN on the branch when they were added. */
-  readonly #lowest = new Map<Branch, Failure[]>();
-  #hasFailures = false;
+  private readonly lowest = new Map<Branch, Failure[]>();
+  private hasFailures = false;
 
   apply(event: EventOf<"commit-failed" | "write">, { at, written }: Line): void {
     const { txn } = event;
-    this.#hasFailures ||= event.kind === "commit-failed";
-    if (!this.#hasFailures || txn === undefined || event.kind === "write" && !event.commit) return;
+    this.hasFailures ||= event.kind === "commit-failed";
+    if (!this.hasFailures || txn === undefined || event.kind === "write" && !event.commit) return;
     if (this.part(Transactions).get(txn)?.answer?.event.kind !== "commit-failed") return;
-    const position = written?.record ?? this.#positionOf(txn);
+    const position = written?.record ?? this.positionOf(txn);
     if (position === undefined) return;
-    const failures = this.#lowest.getOrInsert(position.branch, []);
+    const failures = this.lowest.getOrInsert(position.branch, []);
     const lowest = failures.at(-1)?.position.lsn ?? NO_LIMIT;
     if (position.lsn < lowest) failures.push({ txn, position, at });
   }
 
-  #positionOf(txn: string): Position | undefined {
+  private positionOf(txn: string): Position | undefined {
     const transactions = this.part(Transactions);
     if (!this.gap("write")) return transactions.commitRecordOf(txn);
     const { scn, writer } = transactions.get(txn)?.lastRequest ?? {};
@@ -49,12 +49,12 @@ export class Failures extends Part {
 
   /** The commit record of a transaction, as a `write` line or its request names it. */
   recordOf(txn: string): Known<Position | undefined> {
-    return this.#positionOf(txn) ?? this.gap("write");
+    return this.positionOf(txn) ?? this.gap("write");
   }
 
   /** Whether any failed transaction has a commit record. */
   get exist(): boolean {
-    return this.#lowest.size > 0;
+    return this.lowest.size > 0;
   }
 
   /**
@@ -68,7 +68,7 @@ export class Failures extends Part {
     const announced = promises.announced.preceding?.position.lsn ?? 0n;
     let first: Failure | undefined;
     for (let at: Position | undefined = position; at !== undefined; at = at.branch.fork) {
-      const lowest = this.#lowest.get(at.branch)?.findLast((one) => !clock.isFuture(one.at));
+      const lowest = this.lowest.get(at.branch)?.findLast((one) => !clock.isFuture(one.at));
       if (lowest !== undefined && lowest.position.lsn <= at.lsn) first = lowest;
       if (at.lsn <= acked || at.lsn <= announced) break;
     }

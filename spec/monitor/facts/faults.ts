@@ -15,39 +15,39 @@ export class Faults extends Part {
     "open" as const,
   ];
   /** For each node, the volumes for which the node is down. `undefined` means all volumes. */
-  readonly #crashed = this.table<readonly (string | undefined)[]>([], []);
-  readonly #frozen = this.table([], false);
-  readonly #lostAzs = this.table([], false);
-  readonly #partitioned = this.timeline<readonly string[]>([]);
+  private readonly crashed = this.table<readonly (string | undefined)[]>([], []);
+  private readonly frozen = this.table([], false);
+  private readonly lostAzs = this.table([], false);
+  private readonly partitioned = this.timeline<readonly string[]>([]);
 
   apply(event: TraceEvent): void {
     switch (event.kind) {
       case "crash":
       case "restart": {
         const { node, volume } = event;
-        const others = this.#crashed.latest(node).filter((one) => one && volume && one !== volume);
-        this.#frozen.set(node, false);
-        return this.#crashed.set(node, event.kind === "crash" ? [...others, volume] : others);
+        const others = this.crashed.latest(node).filter((one) => one && volume && one !== volume);
+        this.frozen.set(node, false);
+        return this.crashed.set(node, event.kind === "crash" ? [...others, volume] : others);
       }
       case "open":
-        return this.#crashed.set(event.instance, []);
+        return this.crashed.set(event.instance, []);
       case "freeze":
       case "thaw":
-        return this.#frozen.set(event.node, event.kind === "freeze");
+        return this.frozen.set(event.node, event.kind === "freeze");
       case "az-down":
       case "az-up":
-        return this.#lostAzs.set(event.az, event.kind === "az-down");
+        return this.lostAzs.set(event.az, event.kind === "az-down");
       case "partition":
-        return this.#partitioned.set([...this.#partitioned.latest, ...event.nodes]);
+        return this.partitioned.set([...this.partitioned.latest, ...event.nodes]);
       case "heal":
-        return this.#partitioned.set([]);
+        return this.partitioned.set([]);
     }
   }
 
   /**
    * Whether a recorded fault still lasts. Unknown unless the events that end it are recorded too.
    */
-  #lasts(isRecorded: boolean, end: EventKind): Truth {
+  private lasts(isRecorded: boolean, end: EventKind): Truth {
     return isRecorded && (this.gap(end) ?? true);
   }
 
@@ -55,24 +55,24 @@ export class Faults extends Part {
   isCrashed(node: string): Truth {
     const applies = (one?: string) => !one || one === this.line.event.volume;
     return given(
-      this.#crashed.recorded(node),
-      (volumes) => this.#lasts(volumes.some(applies), "restart") || (this.gap("crash") ?? false),
+      this.crashed.recorded(node),
+      (volumes) => this.lasts(volumes.some(applies), "restart") || (this.gap("crash") ?? false),
     );
   }
 
   /** Is a node paused? */
   isFrozen(node: string): Truth {
-    return given(this.#frozen.recorded(node), (isFrozen) => this.#lasts(isFrozen, "thaw"));
+    return given(this.frozen.recorded(node), (isFrozen) => this.lasts(isFrozen, "thaw"));
   }
 
   /** Is an AZ down? */
   isAzDown(az: string): Truth {
-    return given(this.#lostAzs.recorded(az), (isDown) => this.#lasts(isDown, "az-up"));
+    return given(this.lostAzs.recorded(az), (isDown) => this.lasts(isDown, "az-up"));
   }
 
   /** Is a node cut off by a partition that has not healed? */
   isPartitioned(node: string): Truth {
-    return given(this.#partitioned.get(), (nodes) => this.#lasts(nodes.includes(node), "heal"));
+    return given(this.partitioned.get(), (nodes) => this.lasts(nodes.includes(node), "heal"));
   }
 
   /** Whether a node is unreachable: crashed, paused, partitioned, or in an AZ that is down. */

@@ -37,44 +37,44 @@ interface Membership {
  */
 export class Groups extends Part {
   static readonly kinds = ["group"] as const;
-  readonly #configs = this.table<GroupConfig | undefined>([], undefined);
-  readonly #history = new Map<PgId, Membership>();
-  readonly #homes = new Map<SegmentId, PgId>();
-  readonly #voters = this.table<PgId | undefined>([], undefined);
-  readonly #changed = new Set<PgId>();
-  readonly #tails = new Set<SegmentId>();
+  private readonly configs = this.table<GroupConfig | undefined>([], undefined);
+  private readonly history = new Map<PgId, Membership>();
+  private readonly homes = new Map<SegmentId, PgId>();
+  private readonly voters = this.table<PgId | undefined>([], undefined);
+  private readonly changed = new Set<PgId>();
+  private readonly tails = new Set<SegmentId>();
 
   apply(event: EventOf<"group">): void {
     const { pg } = event;
-    const previous = this.#history.get(pg);
+    const previous = this.history.get(pg);
     const config = GroupConfig.of(event);
-    this.#configs.set(pg, config);
+    this.configs.set(pg, config);
     for (const { segment, kind } of config.members) {
-      if (kind === "tail") this.#tails.add(segment);
-      else this.#tails.delete(segment);
+      if (kind === "tail") this.tails.add(segment);
+      else this.tails.delete(segment);
     }
-    this.#history.set(pg, { config, from: this.context.clock.now, previous });
-    if (previous !== undefined) this.#changed.add(pg);
+    this.history.set(pg, { config, from: this.context.clock.now, previous });
+    if (previous !== undefined) this.changed.add(pg);
     for (const segment of [...config.segments, ...event.learners ?? []]) {
-      this.#homes.set(segment, pg);
+      this.homes.set(segment, pg);
     }
-    for (const segment of previous?.config.segments ?? []) this.#voters.set(segment, undefined);
-    for (const segment of config.segments) this.#voters.set(segment, pg);
+    for (const segment of previous?.config.segments ?? []) this.voters.set(segment, undefined);
+    for (const segment of config.segments) this.voters.set(segment, pg);
   }
 
-  get #inherited(): Groups | undefined {
+  private get inherited(): Groups | undefined {
     const { source } = this.context.volume;
     return source && this.partsOf(source).get(Groups);
   }
 
   /** The names of the groups that any line has described. */
   names(): PgId[] {
-    return [...new Set([...this.#inherited?.names() ?? [], ...this.#history.keys()])];
+    return [...new Set([...this.inherited?.names() ?? [], ...this.history.keys()])];
   }
 
   /** The segments that any line has listed. */
   segments(): SegmentId[] {
-    return [...new Set([...this.#inherited?.segments() ?? [], ...this.#homes.keys()])];
+    return [...new Set([...this.inherited?.segments() ?? [], ...this.homes.keys()])];
   }
 
   /**
@@ -89,12 +89,12 @@ export class Groups extends Part {
     return each(names, (pg) => {
       const known = this.part(Layout).groupKnownTo(pg, instance);
       if (known !== undefined) return check(known);
-      return unless(() => this.#mayPassEarlier(pg, check), given(this.get(pg), check));
+      return unless(() => this.mayPassEarlier(pg, check), given(this.get(pg), check));
     });
   }
 
   /** May an instance that has stated no known epoch act on earlier members, which pass a check? */
-  #mayPassEarlier(pg: PgId, check: (group: GroupConfig) => Finding): Truth {
+  private mayPassEarlier(pg: PgId, check: (group: GroupConfig) => Finding): Truth {
     const gap = this.gap("membership-epoch");
     if (gap === undefined) return this.unknownStart ?? false;
     return and(gap, this.someSince(pg, undefined, (group) => !isFalse(check(group))));
@@ -102,54 +102,54 @@ export class Groups extends Part {
 
   /** Whether any group has had a tail segment. */
   get hasTails(): boolean {
-    return this.#tails.size > 0 || this.#inherited?.hasTails === true;
+    return this.tails.size > 0 || this.inherited?.hasTails === true;
   }
 
   /** Does the last line that lists a segment make it a tail, which stores log but no blocks? */
   isTail(segment: SegmentId): boolean {
-    if (this.#homes.has(segment)) return this.#tails.has(segment);
-    return this.#inherited?.isTail(segment) ?? false;
+    if (this.homes.has(segment)) return this.tails.has(segment);
+    return this.inherited?.isTail(segment) ?? false;
   }
 
   /** The members and rules of a group. */
   get(pg: PgId): Known<GroupConfig> {
-    const config = this.#configs.recorded(pg);
-    if (config === undefined) return this.#inherited?.get(pg) ?? NO_GROUP;
+    const config = this.configs.recorded(pg);
+    if (config === undefined) return this.inherited?.get(pg) ?? NO_GROUP;
     return config instanceof GroupConfig || !config.candidates?.includes(undefined)
       ? config as Known<GroupConfig>
-      : this.#configs.latest(pg) ?? NO_GROUP;
+      : this.configs.latest(pg) ?? NO_GROUP;
   }
 
   /** The configuration from this volume's own last `group` line for a group, if there is one. */
   stated(pg: PgId): Known<GroupConfig | undefined> {
-    return this.#configs.recorded(pg);
+    return this.configs.recorded(pg);
   }
 
   /** The group that a segment is or was a member or learner of. */
   homeOf(segment: SegmentId): Known<PgId> {
-    return this.#homes.get(segment) ?? this.#inherited?.homeOf(segment) ?? NO_GROUP;
+    return this.homes.get(segment) ?? this.inherited?.homeOf(segment) ?? NO_GROUP;
   }
 
   /** The group that a segment is a voting member of, by the `group` lines of this volume. */
   memberOf(segment: SegmentId): Known<PgId | undefined> {
-    return this.#voters.recorded(segment);
+    return this.voters.recorded(segment);
   }
 
   /** Checks the current members and rules of the groups that more than one line has described. */
   eachChanged(check: (group: GroupConfig) => Finding): Finding {
-    return each(this.#changed, (pg) => given(this.get(pg), check));
+    return each(this.changed, (pg) => given(this.get(pg), check));
   }
 
   /** Does the volume have this group, as its own or from its source? */
   has(pg: PgId): Truth {
-    return or(given(this.stated(pg), Boolean), this.#inherited?.has(pg) ?? false);
+    return or(given(this.stated(pg), Boolean), this.inherited?.has(pg) ?? false);
   }
 
   /** Does a test hold for some configuration that a group has had since `since` (default: ever)? */
   someSince(pg: PgId, since: Moment | undefined, test: (config: GroupConfig) => Truth): Truth {
     const { clock } = this.context;
-    let membership = this.#history.get(pg);
-    if (membership === undefined) return this.#inherited?.someSince(pg, since, test) ?? NO_GROUP;
+    let membership = this.history.get(pg);
+    if (membership === undefined) return this.inherited?.someSince(pg, since, test) ?? NO_GROUP;
     if (membership.previous === undefined) return test(membership.config);
     let result: Truth = false;
     let isLateEnough: Truth = true;

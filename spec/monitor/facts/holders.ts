@@ -48,50 +48,50 @@ export class Holders extends Part {
     ...["store", "gossip", "baseline", "scl", "ack"] as const,
     ...["truncate", "disk-loss", "restart"] as const,
   ];
-  #losses: Loss[] = [];
+  private losses: Loss[] = [];
   /** What each segment had when it lost its disk, until the segment is in service again. */
-  readonly #wiped = this.table<RecordSet>([], undefined);
+  private readonly wiped = this.table<RecordSet>([], undefined);
 
   apply(event: TraceEvent, { at }: Line): void {
     const { kind } = event;
-    if (this.#losses.length === 0 && (kind === "store" || kind === "ack")) return;
+    if (this.losses.length === 0 && (kind === "store" || kind === "ack")) return;
     const segment = segmentOf(event)!;
     const disk = this.part(Disk, segment);
     const { before, after } = disk.change;
-    const wiped = this.#wiped.latest(segment);
+    const wiped = this.wiped.latest(segment);
     // An `ack` may have been in flight since before the disk was lost.
     const isBack = wiped !== undefined && kind !== "ack" && kind !== "disk-loss";
-    if (isBack) this.#wiped.set(segment, undefined);
-    if (kind === "disk-loss") this.#wiped.set(segment, wiped ?? before);
+    if (isBack) this.wiped.set(segment, undefined);
+    if (kind === "disk-loss") this.wiped.set(segment, wiped ?? before);
     const had = isBack ? wiped : disk.isDropping && before !== after ? before : undefined;
-    for (const loss of this.#lossesSince(at)) loss.contents.get(segment)?.push(after);
+    for (const loss of this.lossesSince(at)) loss.contents.get(segment)?.push(after);
     if (had === undefined) return;
     const isTruncation = kind === "truncate" && !isBack;
     const vdl = this.part(Promises).lastVdl;
-    this.#losses.push({ segment, at, isTruncation, had, kept: after, vdl, contents: this.#all() });
+    this.losses.push({ segment, at, isTruncation, had, kept: after, vdl, contents: this.all() });
   }
 
   /** The losses that do not certainly precede a moment. */
-  #lossesSince(at: Moment): Loss[] {
+  private lossesSince(at: Moment): Loss[] {
     const { clock } = this.context;
-    const older = this.#losses.findLastIndex((loss) => loss.at.reached + clock.error < at.t);
-    return this.#losses.slice(older + 1).filter((loss) => !clock.isBefore(loss.at, at));
+    const older = this.losses.findLastIndex((loss) => loss.at.reached + clock.error < at.t);
+    return this.losses.slice(older + 1).filter((loss) => !clock.isBefore(loss.at, at));
   }
 
-  #all(): Map<SegmentId, RecordSet[]> {
+  private all(): Map<SegmentId, RecordSet[]> {
     return new Map(
       this.part(Groups).segments().map((segment) => {
-        const sets = this.#counted(segment);
+        const sets = this.counted(segment);
         return [segment, sets instanceof Unknown ? [...sets.candidates!] : [sets]];
       }),
     );
   }
 
   /** The records that a segment counts for. */
-  #counted(segment: SegmentId): Known<RecordSet> {
+  private counted(segment: SegmentId): Known<RecordSet> {
     const contents = this.part(Disk, segment).contents;
     if (this.part(Faults).isCrashed(segment) === false) return contents;
-    const sets = [this.#wiped.recorded(segment), contents]
+    const sets = [this.wiped.recorded(segment), contents]
       .map((one) => one instanceof Unknown ? one.candidates! : [one]);
     const whileDown = sets[0]!.flatMap((wiped) => wiped ?? sets[1]!);
     const counted = this.context.recording.declares("crash")
@@ -101,9 +101,9 @@ export class Holders extends Part {
   }
 
   /** The losses of a record. A backtrack may drop the records that it undoes at any time. */
-  #lossesOf(record: Position): Loss[] {
-    if (this.#losses.length === 0) return [];
-    const losses = (isRecord(record) ? this.#lossesSince(record.at) : this.#losses)
+  private lossesOf(record: Position): Loss[] {
+    if (this.losses.length === 0) return [];
+    const losses = (isRecord(record) ? this.lossesSince(record.at) : this.losses)
       .filter(({ at, had, kept }) =>
         !this.context.clock.isFuture(at) && runWith(had, record) && !runWith(kept, record)
       );
@@ -111,23 +111,23 @@ export class Holders extends Part {
   }
 
   /** Who has a record, if only these losses count. During a backtrack, no loss counts. */
-  #despite(losses: readonly Loss[], record: Position): Has {
+  private despite(losses: readonly Loss[], record: Position): Has {
     return (segment) => {
       const disk = this.part(Disk, segment);
       if (!losses.some((loss) => loss.segment === segment)) return disk.held(record);
-      const holds = given(this.#counted(segment), (set) => disk.holdsIn(set, record));
+      const holds = given(this.counted(segment), (set) => disk.holdsIn(set, record));
       return or(holds, this.part(Promises).isRewinding());
     };
   }
 
   /** Has any segment lost a record that is not pruned? */
   get hasLosses(): boolean {
-    return this.#losses.length > 0;
+    return this.losses.length > 0;
   }
 
   /** Who holds a record now. */
   now(record: Position): Has {
-    return this.#despite(this.#lossesOf(record), record);
+    return this.despite(this.lossesOf(record), record);
   }
 
   /** Who holds a record now, and who held it before each of its losses. */
@@ -136,13 +136,13 @@ export class Holders extends Part {
       const sets = new Unknown(CONCURRENT_LOSS, contents.get(segment) ?? [undefined]);
       return given(sets, (set) => this.part(Disk, segment).holdsIn(set, record));
     };
-    return [this.now(record), ...this.#lossesOf(record).map(before)];
+    return [this.now(record), ...this.lossesOf(record).map(before)];
   }
 
   /** Who has a record, if faults are ignored; `undefined` if no segment has truncated it. */
   afterTruncations(record: Position): Has | undefined {
-    const truncations = this.#lossesOf(record).filter(({ isTruncation }) => isTruncation);
-    return truncations.length > 0 ? this.#despite(truncations, record) : undefined;
+    const truncations = this.lossesOf(record).filter(({ isTruncation }) => isTruncation);
+    return truncations.length > 0 ? this.despite(truncations, record) : undefined;
   }
 
   /**
@@ -150,11 +150,11 @@ export class Holders extends Part {
    * earlier losses.
    */
   afterLossesAboveVdl(record: Position): Has | undefined {
-    const losses = this.#lossesOf(record).filter(({ vdl }) => !vdl || !contains(vdl, record));
-    return losses.length > 0 ? this.#despite(losses, record) : undefined;
+    const losses = this.lossesOf(record).filter(({ vdl }) => !vdl || !contains(vdl, record));
+    return losses.length > 0 ? this.despite(losses, record) : undefined;
   }
 
   override prune(index: number): void {
-    this.#losses = this.#losses.filter(({ at }) => at.index > index);
+    this.losses = this.losses.filter(({ at }) => at.index > index);
   }
 }

@@ -31,51 +31,51 @@ export class Instances extends Part {
     ...["start", "recovery", "backtrack"] as const,
     ...["crash", "restart", "freeze", "thaw", "az-down", "az-up", "partition", "heal"] as const,
   ];
-  readonly #roles = this.table<Role>(["open"], "closed");
+  private readonly roles = this.table<Role>(["open"], "closed");
   /** Whether a backtrack has interrupted each instance since the instance opened the volume. */
-  readonly #isInterrupted = this.table([], false);
-  readonly #writer = this.timeline<string | undefined>(undefined);
-  readonly #attributes = this.table<Partial<EventOf<"instance">>>([], {});
+  private readonly isInterrupted = this.table([], false);
+  private readonly lastWriter = this.timeline<string | undefined>(undefined);
+  private readonly attributes = this.table<Partial<EventOf<"instance">>>([], {});
   /** When each instance last changed its attributes or status, or may have become reachable. */
-  readonly #changedAt = this.table<Moment | undefined>([], undefined);
+  private readonly changedAt = this.table<Moment | undefined>([], undefined);
   /** The `start` line of the pending failover, or else the line on which the writer went down. */
-  readonly #beginning = this.timeline<Line | undefined>(undefined);
-  readonly #isFailingOver = this.timeline(false);
-  #epoch = 0;
+  private readonly beginning = this.timeline<Line | undefined>(undefined);
+  private readonly isInFailover = this.timeline(false);
+  private epoch = 0;
 
   apply(event: TraceEvent, line: Line): void {
     if (event.kind === "backtrack" || event.kind === "start" && event.op === "backtrack") {
-      for (const name of this.names()) this.#isInterrupted.set(name, true);
+      for (const name of this.names()) this.isInterrupted.set(name, true);
     }
     if (event.kind === "open" || event.kind === "promote") {
-      this.#isInterrupted.set(event.instance, false);
+      this.isInterrupted.set(event.instance, false);
     }
     if (event.kind === "promote" || event.kind === "open" && event.role === "writer") {
       // A replica may open the volume for writing before its `promote` line.
-      const isEarly = event.kind === "open" && this.#roles.latest(event.instance) === "replica";
-      if (!isEarly) this.#beginning.set(undefined);
-      this.#isFailingOver.set(false);
-      return this.#takeOver(event.instance, event.kind === "open" ? event.vepoch : undefined);
+      const isEarly = event.kind === "open" && this.roles.latest(event.instance) === "replica";
+      if (!isEarly) this.beginning.set(undefined);
+      this.isInFailover.set(false);
+      return this.takeOver(event.instance, event.kind === "open" ? event.vepoch : undefined);
     }
-    if (event.kind === "open") this.#roles.set(event.instance, "replica");
-    if (event.kind === "close") this.#roles.set(event.instance, "closed");
-    if (event.kind === "crash" && this.hasOpened(event.node)) this.#roles.set(event.node, "closed");
+    if (event.kind === "open") this.roles.set(event.instance, "replica");
+    if (event.kind === "close") this.roles.set(event.instance, "closed");
+    if (event.kind === "crash" && this.hasOpened(event.node)) this.roles.set(event.node, "closed");
     if (event.kind === "instance") {
-      this.#attributes.set(event.name, { ...this.#attributes.latest(event.name), ...event });
+      this.attributes.set(event.name, { ...this.attributes.latest(event.name), ...event });
     }
     const isStart = event.kind === "start" && event.op === "failover";
-    if (isStart || event.kind === "recovery") this.#isFailingOver.set(true);
-    if (isStart || !this.#beginning.latest && this.#leavesWriterOut()) this.#beginning.set(line);
-    for (const name of this.#changedBy(event)) this.#changedAt.set(name, line.at);
+    if (isStart || event.kind === "recovery") this.isInFailover.set(true);
+    if (isStart || !this.beginning.latest && this.leavesWriterOut()) this.beginning.set(line);
+    for (const name of this.changedBy(event)) this.changedAt.set(name, line.at);
   }
 
-  #leavesWriterOut(): boolean {
-    const writer = this.#writer.latest;
+  private leavesWriterOut(): boolean {
+    const writer = this.lastWriter.latest;
     const { source } = this.context.parts;
     return writer !== undefined && source.after(() => this.isGone(writer)) === true;
   }
 
-  #changedBy(event: TraceEvent): string[] {
+  private changedBy(event: TraceEvent): string[] {
     if (event.kind === "instance") return [event.name];
     if (event.kind === "instance-status" || event.kind === "open") return [event.instance];
     if (event.kind === "restart" || event.kind === "thaw") {
@@ -83,30 +83,30 @@ export class Instances extends Part {
     }
     const isBack = (name: string) =>
       event.kind === "az-up"
-        ? this.#attributes.latest(name).az === event.az
+        ? this.attributes.latest(name).az === event.az
         : this.part(Faults).isPartitioned(name) !== false;
     return event.kind === "az-up" || event.kind === "heal" ? [...this.names()].filter(isBack) : [];
   }
 
-  #takeOver(instance: string, epoch = this.#epoch): void {
-    if (epoch < this.#epoch) return this.#roles.set(instance, "replaced");
-    const previous = this.#writer.latest;
-    if (previous !== undefined && this.#roles.latest(previous) === "writer") {
-      this.#roles.set(previous, "replaced");
+  private takeOver(instance: string, epoch = this.epoch): void {
+    if (epoch < this.epoch) return this.roles.set(instance, "replaced");
+    const previous = this.lastWriter.latest;
+    if (previous !== undefined && this.roles.latest(previous) === "writer") {
+      this.roles.set(previous, "replaced");
     }
-    this.#epoch = epoch;
-    this.#writer.set(instance);
-    this.#roles.set(instance, "writer");
+    this.epoch = epoch;
+    this.lastWriter.set(instance);
+    this.roles.set(instance, "writer");
   }
 
   /** The instances that have ever opened the volume. */
   names(): Iterable<string> {
-    return this.#roles.keys();
+    return this.roles.keys();
   }
 
   /** Has any line recorded that an instance opened the volume? */
   hasOpened(instance: string): boolean {
-    return this.#roles.has(instance);
+    return this.roles.has(instance);
   }
 
   /**
@@ -116,7 +116,7 @@ export class Instances extends Part {
   mayHaveClosed(instance: string): Truth {
     const gap = this.gap("close");
     if (gap === undefined || !gap.isUndeclared) return gap ?? false;
-    return this.#isInterrupted.recorded(instance) !== false && NO_CLOSE;
+    return this.isInterrupted.recorded(instance) !== false && NO_CLOSE;
   }
 
   /** May an instance have crashed or closed the volume without a line? */
@@ -126,17 +126,18 @@ export class Instances extends Part {
 
   /** The role of an instance. */
   roleOf(instance: string): Known<Role> {
-    return this.#roles.get(instance);
+    return this.roles.get(instance);
   }
 
   /** The last instance that opened the volume for writing; `undefined` if none has. */
   writer(): Known<string | undefined> {
-    return this.gap("open") ?? derive(this.#writer.get(), (writer) => writer ?? this.unknownStart);
+    return this.gap("open") ??
+      derive(this.lastWriter.get(), (writer) => writer ?? this.unknownStart);
   }
 
   /** The AZ, promotion tier and size of an instance, as far as lines have stated them. */
   attributesOf(instance: string): Known<Partial<EventOf<"instance">>> {
-    return this.#attributes.recorded(instance);
+    return this.attributes.recorded(instance);
   }
 
   /** Is an instance unreachable, or in a status in which it serves nobody? */
@@ -167,13 +168,13 @@ export class Instances extends Part {
 
   /** Has a failover started, or a recovery finished, without a writer that has taken over since? */
   isFailingOver(): Truth {
-    return given(this.#isFailingOver.get(), Boolean);
+    return given(this.isInFailover.get(), Boolean);
   }
 
   /** Has an instance come back, or changed its attributes or status, since the failover began? */
   isLate(instance: string): Truth {
-    return given(this.#changedAt.recorded(instance), (changed) => {
-      return changed !== undefined && given(this.#beginning.get(), (beginning) => {
+    return given(this.changedAt.recorded(instance), (changed) => {
+      return changed !== undefined && given(this.beginning.get(), (beginning) => {
         if (beginning === undefined) return NO_START;
         const isEarly = this.context.clock.before(changed, beginning.at);
         return beginning.event.kind === "start" || isEarly === true ? not(isEarly) : NO_START;

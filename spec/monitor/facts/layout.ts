@@ -20,77 +20,77 @@ export class Layout extends Part {
    * The epochs by group and instance. An empty group name means the geometry epoch, and an empty
    * instance name means the metadata service.
    */
-  readonly #epochs = this.table([], 0);
-  readonly #onSegment = this.table([], 0);
-  readonly #firstStoredIn = this.table([], 0);
+  private readonly epochs = this.table([], 0);
+  private readonly onSegment = this.table([], 0);
+  private readonly firstStoreEpochs = this.table([], 0);
   /**
    * The epoch of each group's last `group` line. The empty key has the geometry epoch in which a
    * group was last added.
    */
-  readonly #statedIn = this.table([], 0);
-  readonly #configs = new Map<string, GroupConfig>();
-  readonly #names = new Set(this.context.volume.source?.groups);
-  readonly #size = this.timeline(this.#names.size);
-  readonly #limit = this.timeline<number | undefined>(undefined);
+  private readonly statedIn = this.table([], 0);
+  private readonly configs = new Map<string, GroupConfig>();
+  private readonly names = new Set(this.context.volume.source?.groups);
+  private readonly groupCount = this.timeline(this.names.size);
+  private readonly limit = this.timeline<number | undefined>(undefined);
 
   apply(event: TraceEvent): void {
     switch (event.kind) {
       case "membership-epoch":
-        if (event.seg !== undefined) return this.#onSegment.set(event.seg, event.mepoch);
-        return this.#epochs.set(`${event.pg} ${event.instance ?? ""}`, event.mepoch);
+        if (event.seg !== undefined) return this.onSegment.set(event.seg, event.mepoch);
+        return this.epochs.set(`${event.pg} ${event.instance ?? ""}`, event.mepoch);
       case "geometry-epoch":
-        return this.#epochs.set(` ${event.instance ?? ""}`, event.gepoch);
+        return this.epochs.set(` ${event.instance ?? ""}`, event.gepoch);
       case "group":
-        return this.#describe(GroupConfig.of(event));
+        return this.describe(GroupConfig.of(event));
       case "size-limit":
-        return this.#limit.set(event.groups);
+        return this.limit.set(event.groups);
       case "store":
-        if (event.mepoch === undefined || this.#firstStoredIn.latest(event.seg) > 0) return;
-        return this.#firstStoredIn.set(event.seg, event.mepoch);
+        if (event.mepoch === undefined || this.firstStoreEpochs.latest(event.seg) > 0) return;
+        return this.firstStoreEpochs.set(event.seg, event.mepoch);
       case "disk-loss":
-        return this.#onSegment.set(event.node, 0);
+        return this.onSegment.set(event.node, 0);
       case "discard":
-        return this.#onSegment.set(event.seg, 0);
+        return this.onSegment.set(event.seg, 0);
     }
   }
 
-  #describe(group: GroupConfig): void {
-    const epoch = this.#epochs.latest(`${group.pg} `);
-    this.#statedIn.set(group.pg, epoch);
-    if (epoch > 0) this.#configs.set(`${group.pg} ${epoch}`, group);
-    if (this.#names.has(group.pg)) return;
-    this.#size.set(this.#names.add(group.pg).size);
-    this.#statedIn.set("", this.#epochs.latest(" "));
+  private describe(group: GroupConfig): void {
+    const epoch = this.epochs.latest(`${group.pg} `);
+    this.statedIn.set(group.pg, epoch);
+    if (epoch > 0) this.configs.set(`${group.pg} ${epoch}`, group);
+    if (this.names.has(group.pg)) return;
+    this.groupCount.set(this.names.add(group.pg).size);
+    this.statedIn.set("", this.epochs.latest(" "));
   }
 
   /** The membership epoch of a group in the metadata service, or as an instance knows it. */
   membershipEpoch(pg: PgId, instance = ""): Known<number> {
-    return this.gap("membership-epoch") ?? this.#epochs.recorded(`${pg} ${instance}`);
+    return this.gap("membership-epoch") ?? this.epochs.recorded(`${pg} ${instance}`);
   }
 
   /** A lower bound on the membership epoch that a segment has installed. */
   membershipEpochOn(segment: SegmentId): Known<number> {
-    return this.#onSegment.recorded(segment);
+    return this.onSegment.recorded(segment);
   }
 
   /** The membership epoch of a segment's first `store` line that states an epoch. */
   firstStoredIn(segment: SegmentId): Known<number> {
-    return this.#firstStoredIn.recorded(segment);
+    return this.firstStoreEpochs.recorded(segment);
   }
 
   /** The geometry epoch in the metadata service, or as an instance knows it. */
   geometryEpoch(instance = ""): Known<number> {
-    return this.gap("geometry-epoch") ?? this.#epochs.recorded(` ${instance}`);
+    return this.gap("geometry-epoch") ?? this.epochs.recorded(` ${instance}`);
   }
 
   /** The members and rules of a group in a membership epoch, if a line states them. */
   groupIn(pg: PgId, epoch: number): GroupConfig | undefined {
-    return this.#configs.get(`${pg} ${epoch}`);
+    return this.configs.get(`${pg} ${epoch}`);
   }
 
   /** The configuration of a group in the last membership epoch that an instance stated, if any. */
   groupKnownTo(pg: PgId, instance?: string): GroupConfig | undefined {
-    return instance ? this.groupIn(pg, this.#epochs.latest(`${pg} ${instance}`)) : undefined;
+    return instance ? this.groupIn(pg, this.epochs.latest(`${pg} ${instance}`)) : undefined;
   }
 
   /**
@@ -100,24 +100,24 @@ export class Layout extends Part {
   hasNewEpoch(pg: PgId = ""): Truth {
     const epoch = pg === "" ? this.geometryEpoch() : this.membershipEpoch(pg);
     if (epoch === 0) return this.unknownStart ?? false;
-    return given(epoch, (now) => given(this.#statedIn.recorded(pg), (old) => now > old));
+    return given(epoch, (now) => given(this.statedIn.recorded(pg), (old) => now > old));
   }
 
   /**
    * Whether a line has stated a geometry epoch. A volume without a geometry epoch does not grow.
    */
   get hasGeometry(): boolean {
-    return this.#epochs.latest(" ") > 0;
+    return this.epochs.latest(" ") > 0;
   }
 
   /** The number of groups that the volume has. */
   size(): Known<number> {
-    return this.#size.get();
+    return this.groupCount.get();
   }
 
   /** Checks the number of groups, if a line states how many the volume may have. */
   checkSize(check: (size: number, limit: number) => Finding): Finding {
-    return given(this.#limit.get(), (limit) => {
+    return given(this.limit.get(), (limit) => {
       return limit === undefined ? undefined : given(this.size(), (size) => check(size, limit));
     });
   }

@@ -50,37 +50,37 @@ export class Lifecycle extends Part {
     ...["cluster", "cluster-status", "instance-status"] as const,
     ...["admin", "snapshot", "delete-volume"] as const,
   ];
-  readonly #entered = this.timeline<EventOf<"cluster-status"> | undefined>(undefined);
-  readonly #settings = this.timeline<EventOf<"cluster"> | undefined>(undefined);
-  readonly #statuses = this.table<InstanceStatus | undefined>([], undefined);
-  readonly #writer = this.timeline<string | undefined>(undefined);
-  readonly #finalSnapshot = this.timeline<string | undefined>(undefined);
-  readonly #snapshots = this.table([], false);
+  private readonly entered = this.timeline<EventOf<"cluster-status"> | undefined>(undefined);
+  private readonly settingsTimeline = this.timeline<EventOf<"cluster"> | undefined>(undefined);
+  private readonly statuses = this.table<InstanceStatus | undefined>([], undefined);
+  private readonly writerTimeline = this.timeline<string | undefined>(undefined);
+  private readonly finalSnapshotTimeline = this.timeline<string | undefined>(undefined);
+  private readonly snapshots = this.table([], false);
 
   apply(event: TraceEvent): void {
     switch (event.kind) {
       case "cluster":
-        return this.#settings.set(event);
+        return this.settingsTimeline.set(event);
       case "cluster-status":
-        if (event.status !== this.#entered.latest?.status) this.#entered.set(event);
+        if (event.status !== this.entered.latest?.status) this.entered.set(event);
         return;
       case "instance-status":
-        if (event.writer) this.#writer.set(event.instance);
-        else if (this.#writer.latest === event.instance) this.#writer.set(undefined);
-        return this.#statuses.set(event.instance, event.status);
+        if (event.writer) this.writerTimeline.set(event.instance);
+        else if (this.writerTimeline.latest === event.instance) this.writerTimeline.set(undefined);
+        return this.statuses.set(event.instance, event.status);
       case "admin":
         if (event.request !== "delete-cluster" || event.refused) return;
-        return this.#finalSnapshot.set(event.snapshot);
+        return this.finalSnapshotTimeline.set(event.snapshot);
       case "snapshot":
-        return this.#snapshots.set(event.name, true);
+        return this.snapshots.set(event.name, true);
       case "delete-volume":
-        if (this.#snapshots.latest(event.name)) this.#snapshots.set(event.name, false);
+        if (this.snapshots.latest(event.name)) this.snapshots.set(event.name, false);
     }
   }
 
   /** The line on which the cluster entered its current status. */
   lastEntered(): Known<EventOf<"cluster-status"> | undefined> {
-    return this.#entered.get();
+    return this.entered.get();
   }
 
   /** The status of the cluster. */
@@ -100,33 +100,33 @@ export class Lifecycle extends Part {
 
   /** The last `cluster` line, whose settings may keep the cluster from being stopped or deleted. */
   settings(): Known<EventOf<"cluster"> | undefined> {
-    return this.#settings.get();
+    return this.settingsTimeline.get();
   }
 
   /** Checks every instance whose status a line has stated. */
   eachInstance(check: (instance: string, status: InstanceStatus) => Finding): Finding {
     const checkOne = (name: string) => given(this.statusOf(name), (own) => own && check(name, own));
-    return each(this.#statuses.keys(), checkOne);
+    return each(this.statuses.keys(), checkOne);
   }
 
   /** The status of an instance. */
   statusOf(instance: string): Known<InstanceStatus | undefined> {
-    const isStated = this.#statuses.latest(instance) !== undefined;
-    return isStated && this.gap("instance-status") || this.#statuses.recorded(instance);
+    const isStated = this.statuses.latest(instance) !== undefined;
+    return isStated && this.gap("instance-status") || this.statuses.recorded(instance);
   }
 
   /** The instance whose status says that it is the writer. */
   writer(): Known<string | undefined> {
-    return this.#writer.get();
+    return this.writerTimeline.get();
   }
 
   /** The final snapshot that the accepted request to delete the cluster names. */
   finalSnapshot(): Known<string | undefined> {
-    return this.#finalSnapshot.get();
+    return this.finalSnapshotTimeline.get();
   }
 
   /** Has a snapshot with this name been taken since the first line, and not been deleted? */
   hasSnapshot(name: string): Truth {
-    return given(this.#snapshots.recorded(name), (has) => has || (this.gap("snapshot") ?? false));
+    return given(this.snapshots.recorded(name), (has) => has || (this.gap("snapshot") ?? false));
   }
 }

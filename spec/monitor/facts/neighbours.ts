@@ -32,30 +32,30 @@ export class NeighbourFacts extends Part {
   static readonly isShared = true;
   static readonly kinds: readonly EventKind[] = ["initial", ...CHANGING_KINDS];
   /** Created at the first event of a neighbouring design, so that storage traces pay nothing. */
-  #state: Neighbours | undefined;
+  private state: Neighbours | undefined;
   /** The last line, not yet applied because its own checks need the state before the line. */
-  #pending: Line | undefined;
+  private pending: Line | undefined;
 
   apply(event: TraceEvent & { readonly [STATE]?: Neighbours }, line: Line): void {
     if (event[STATE] !== undefined) {
-      this.#state = copyOf(event[STATE]);
+      this.state = copyOf(event[STATE]);
       return;
     }
-    if (this.#state === undefined && !(event.kind in NEIGHBOUR_EVENTS)) return;
-    this.#applyPending();
-    this.#pending = line;
+    if (this.state === undefined && !(event.kind in NEIGHBOUR_EVENTS)) return;
+    this.applyPending();
+    this.pending = line;
   }
 
-  #applyPending(): void {
-    this.#state ??= noNeighbours();
-    if (this.#pending !== undefined) applyToNeighbours(this.#state, this.#pending.event);
-    this.#pending = undefined;
+  private applyPending(): void {
+    this.state ??= noNeighbours();
+    if (this.pending !== undefined) applyToNeighbours(this.state, this.pending.event);
+    this.pending = undefined;
   }
 
   /** The state that the recorded lines lead to. */
   get recorded(): Neighbours {
-    if (this.#pending && this.context.clock.isPast(this.#pending.at)) this.#applyPending();
-    return this.#state ?? noNeighbours();
+    if (this.pending && this.context.clock.isPast(this.pending.at)) this.applyPending();
+    return this.state ?? noNeighbours();
   }
 
   /** The state, or unknown if the trace may omit events of one of `kinds`. */

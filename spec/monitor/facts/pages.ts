@@ -40,22 +40,22 @@ const NO_VALUE = new Unknown(
 /** The pages of a volume. A clone shares the versions that it inherits with its source. */
 export class Pages extends Part {
   static readonly kinds = ["initial"] as const;
-  readonly #source: Pages | undefined = this.context.volume.source &&
+  private readonly source: Pages | undefined = this.context.volume.source &&
     this.partsOf(this.context.volume.source).get(Pages);
   /** The start state of each page that a line has named. */
-  readonly #initial: Map<PageId, Version> = this.#source ? this.#source.#initial : new Map();
+  private readonly initial: Map<PageId, Version> = this.source ? this.source.initial : new Map();
   /** The value of a page that was never written. Version 1 of the format did not define it. */
-  #blank: string | undefined = this.#source
-    ? this.#source.#blank
+  private blank: string | undefined = this.source
+    ? this.source.blank
     : this.context.recording.version > 1
     ? ""
     : undefined;
-  readonly #beforeRun = new WeakMap<LogRecord, Known<Version>>();
+  private readonly beforeRun = new WeakMap<LogRecord, Known<Version>>();
 
   apply({ page, seg, lsn, value }: EventOf<"initial">, { volume }: Line): void {
     if (seg !== undefined) return;
-    if (page === undefined) this.#blank = value ?? this.#blank;
-    else this.#initial.set(page, { branch: volume.first, lsn, value });
+    if (page === undefined) this.blank = value ?? this.blank;
+    else this.initial.set(page, { branch: volume.first, lsn, value });
   }
 
   /** The version of a page as of a position. */
@@ -63,17 +63,17 @@ export class Pages extends Part {
     const { volume } = this.context;
     const record = this.part(Log).versionOf(page, position);
     if (record instanceof Unknown) {
-      const initial = record === UNKNOWN_START ? this.#initial.get(page) : undefined;
+      const initial = record === UNKNOWN_START ? this.initial.get(page) : undefined;
       if (initial?.branch === position.branch.root && initial.lsn <= position.lsn) return initial;
       return record.isUndeclared ? NO_WRITES : record as Unknown<never>;
     }
     if (record !== undefined) return record;
     if (!volume.hasPages && position.lsn > 0n) return NO_PAGES;
-    const initial = this.#initial.get(page);
-    const blank = { branch: position.branch.root, lsn: 0n, value: this.#blank };
+    const initial = this.initial.get(page);
+    const blank = { branch: position.branch.root, lsn: 0n, value: this.blank };
     // A page that is blank at LSN 0 may have been written before the trace began.
     if (blank.branch.unlisted !== undefined) return blank;
-    if (initial === undefined) this.#initial.set(page, blank);
+    if (initial === undefined) this.initial.set(page, blank);
     return initial?.lsn === 0n ? initial : blank;
   }
 
@@ -82,13 +82,13 @@ export class Pages extends Part {
    */
   committedAt(page: PageId, point: Position): Known<Version> {
     let version = this.versionAt(page, point);
-    while (!(version instanceof Unknown) && isRecord(version) && this.#isPending(version, point)) {
-      version = this.#beforeChangesOf(version);
+    while (!(version instanceof Unknown) && isRecord(version) && this.isPending(version, point)) {
+      version = this.beforeChangesOf(version);
     }
     return version;
   }
 
-  #isPending(record: LogRecord, point: Position): boolean {
+  private isPending(record: LogRecord, point: Position): boolean {
     const { txn, commit } = record.write;
     if (txn === undefined || commit || isRecord(point) && point.write.txn === txn) return false;
     const marksCommits = point.branch.last("commit", "", NO_LIMIT) !== undefined;
@@ -99,16 +99,16 @@ export class Pages extends Part {
   /**
    * The version of a page before a transaction's run of consecutive changes that ends at `last`.
    */
-  #beforeChangesOf(last: LogRecord): Known<Version> {
+  private beforeChangesOf(last: LogRecord): Known<Version> {
     const { page, txn } = last.write;
     const run: LogRecord[] = [];
     let version: Known<Version> = last;
     while (!(version instanceof Unknown) && isRecord(version) && version.write.txn === txn) {
       run.push(version);
-      version = this.#beforeRun.get(version) ??
+      version = this.beforeRun.get(version) ??
         this.versionAt(page!, version.branch.at(version.lsn - 1n));
     }
-    for (const record of run) this.#beforeRun.set(record, version);
+    for (const record of run) this.beforeRun.set(record, version);
     return version;
   }
 
@@ -118,7 +118,7 @@ export class Pages extends Part {
     if (commit || txn === undefined) return commit ? record : undefined;
     const { volume } = this.context;
     const isInherited = record.lsn <= (volume.origin?.lsn ?? 0n);
-    return isInherited && this.#source!.commitOf(record) || volume.commits.get(txn);
+    return isInherited && this.source!.commitOf(record) || volume.commits.get(txn);
   }
 
   /** Whether the LSN and the value that a read returned match a version. */
@@ -126,7 +126,7 @@ export class Pages extends Part {
     return given(version, (version) => {
       if (isRecord(version) && this.context.clock.isFuture(version.at)) return false;
       if (lsn !== undefined && lsn !== version.lsn) {
-        return lsn > version.lsn && this.#lacksPage(lsn);
+        return lsn > version.lsn && this.lacksPage(lsn);
       }
       const written = valueOf(version);
       if (value !== undefined && written !== undefined) return value === written;
@@ -135,7 +135,7 @@ export class Pages extends Part {
   }
 
   /** Unknown if the record at an LSN names no page and is not a commit record; otherwise false. */
-  #lacksPage(lsn: Lsn): Truth {
+  private lacksPage(lsn: Lsn): Truth {
     const record = this.line.writer.at(lsn);
     const isUnnamed = isRecord(record) && record.write.page === undefined && !record.write.commit;
     return isUnnamed && record.lsn === lsn && NO_PAGES;
@@ -144,12 +144,12 @@ export class Pages extends Part {
   /** Whether a read matches the version committed at `floor`, or any later version in `log`. */
   fitsSince(read: Read, log: Branch, floor: Position): Truth {
     if (this.fits(read, this.versionAt(read.page, log.end)) === true) return true;
-    return some(this.#candidates(read, log, floor), (version) => this.fits(read, version));
+    return some(this.candidates(read, log, floor), (version) => this.fits(read, version));
   }
 
   /** The oldest version that satisfies {@link fitsSince}; `undefined` if there is none. */
   oldestFit(read: Read, log: Branch, floor: Position): Known<Version | undefined> {
-    for (const version of this.#candidates(read, log, floor)) {
+    for (const version of this.candidates(read, log, floor)) {
       const truth = this.fits(read, version);
       if (truth !== false) return truth === true ? version : truth as Unknown<never>;
     }
@@ -157,7 +157,7 @@ export class Pages extends Part {
   }
 
   /** The few versions that decide whether a read fits a log from `floor` on, oldest first. */
-  #candidates({ page, lsn, value }: Read, log: Branch, floor: Position): Known<Version>[] {
+  private candidates({ page, lsn, value }: Read, log: Branch, floor: Position): Known<Version>[] {
     const base = this.committedAt(page, floor);
     const after = base instanceof Unknown ? floor.lsn : base.lsn;
     if (lsn !== undefined) return [lsn < after ? base : this.versionAt(page, log.at(lsn))];

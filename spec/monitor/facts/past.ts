@@ -34,13 +34,13 @@ export class Past extends Part {
     ...["backtrack-window", "rewindable", "restorable"] as const,
     ...["archive", "backtrack", "recovery"] as const,
   ];
-  readonly #rewindable = this.timeline<Window | undefined>(undefined);
-  readonly #restorable = this.timeline<Window | undefined>(undefined);
-  readonly #everRestorable = this.timeline<Window | undefined>(undefined);
+  private readonly backtrackWindow = this.timeline<Window | undefined>(undefined);
+  private readonly restoreWindow = this.timeline<Window | undefined>(undefined);
+  private readonly widestRestoreWindow = this.timeline<Window | undefined>(undefined);
   /** The records that an archiver has stored, by group. */
-  readonly #archived = this.table<RecordSet>([], undefined);
+  private readonly archived = this.table<RecordSet>([], undefined);
   /** The positions at which a backtrack, or else a recovery, has begun a branch. */
-  readonly #forks = new Map<Lsn, "backtrack" | "recovery">();
+  private readonly forks = new Map<Lsn, "backtrack" | "recovery">();
   /** How long the volume keeps changes for backtracks, if the trace says. Unit: microseconds. */
   keeps: bigint | undefined;
 
@@ -50,10 +50,10 @@ export class Past extends Part {
       return;
     }
     if (event.kind === "archive") {
-      return this.#archived.set(event.pg, withPrefix(this.#archived.latest(event.pg), position!));
+      return this.archived.set(event.pg, withPrefix(this.archived.latest(event.pg), position!));
     }
     if (event.kind === "backtrack" || event.kind === "recovery") {
-      if (this.forkAt(position!) !== "backtrack") this.#forks.set(position!.lsn, event.kind);
+      if (this.forkAt(position!) !== "backtrack") this.forks.set(position!.lsn, event.kind);
       return;
     }
     const { earliest, latest } = event;
@@ -61,21 +61,21 @@ export class Past extends Part {
     const from = position || earliest === undefined ? position : times.positionAt(earliest, end);
     if (from !== undefined && !(from instanceof Unknown)) from.branch.pin(from.lsn);
     const window = { earliest, latest, from, isEmpty: (from ?? latest) === undefined };
-    if (event.kind === "rewindable") return this.#rewindable.set(window);
-    this.#restorable.set(window);
-    const widest = this.#everRestorable.latest;
+    if (event.kind === "rewindable") return this.backtrackWindow.set(window);
+    this.restoreWindow.set(window);
+    const widest = this.widestRestoreWindow.latest;
     const isWider = !window.isEmpty && (earliest ?? -1n) < (widest?.earliest ?? -1n);
-    if (widest === undefined || widest.isEmpty || isWider) this.#everRestorable.set(window);
+    if (widest === undefined || widest.isEmpty || isWider) this.widestRestoreWindow.set(window);
   }
 
   /** What has begun a branch at the LSN of a position, if anything has. */
   forkAt({ lsn }: Position): "backtrack" | "recovery" | undefined {
-    return this.#forks.get(lsn);
+    return this.forks.get(lsn);
   }
 
   /** The backtrack window that was announced last, if any was. */
   rewindable(): Known<Window | undefined> {
-    return this.#rewindable.get();
+    return this.backtrackWindow.get();
   }
 
   /** The earliest position that a backtrack is promised to reach; `undefined` without a promise. */
@@ -85,19 +85,19 @@ export class Past extends Part {
 
   /** The restore window that was announced last, if any was. */
   restorable(): Known<Window | undefined> {
-    return this.#restorable.get();
+    return this.restoreWindow.get();
   }
 
   /**
    * The announced restore window that reached back furthest. An earlier restore may have used it.
    */
   everRestorable(): Known<Window | undefined> {
-    return this.#everRestorable.get();
+    return this.widestRestoreWindow.get();
   }
 
   /** For each window, the first state that can contain a version in the log that ends at `end`. */
   firstStatesWith(version: Position, end: Position): [WindowName, Known<Position | undefined>][] {
-    if (!this.#restorable.most && !this.#rewindable.most) return [];
+    if (!this.restoreWindow.most && !this.backtrackWindow.most) return [];
     const restorable = derive(this.restorable(), (window) => {
       if (window?.from === undefined || contains(end, version) === false) return undefined;
       const next = this.part(Times).nextCommit(version.lsn - 1n, end);
@@ -129,27 +129,27 @@ export class Past extends Part {
 
   /** Has a segment or an archiver sent a group's records up to a position to the backup store? */
   isStaged(pg: PgId, upto: Known<Position>): Truth {
-    return this.#stagingGap ?? given(upto, (position) => this.#isStaged(pg, position));
+    return this.stagingGap ?? given(upto, (position) => this.isStagedUpTo(pg, position));
   }
 
-  get #hasArchiver(): boolean {
+  private get hasArchiver(): boolean {
     return this.context.recording.declares("archive");
   }
 
-  get #stagingGap(): Unknown<never> | undefined {
-    return this.gap(this.#hasArchiver ? "archive" : "stage");
+  private get stagingGap(): Unknown<never> | undefined {
+    return this.gap(this.hasArchiver ? "archive" : "stage");
   }
 
-  #isStaged(pg: PgId, position: Position): Truth {
+  private isStagedUpTo(pg: PgId, position: Position): Truth {
     const { start } = this.context.volume;
     const last = this.part(Log).lastOfGroup(pg, position);
     if (last instanceof Unknown && last === position.branch.root.unlisted && start) return true;
-    return given(last, (record) => record === undefined || this.#isRecordStaged(pg, record));
+    return given(last, (record) => record === undefined || this.isRecordStaged(pg, record));
   }
 
-  #isRecordStaged(pg: PgId, record: Position): Truth {
-    if (this.#hasArchiver) {
-      return given(this.#archived.get(pg), (runs) => runWith(runs, record) !== undefined);
+  private isRecordStaged(pg: PgId, record: Position): Truth {
+    if (this.hasArchiver) {
+      return given(this.archived.get(pg), (runs) => runWith(runs, record) !== undefined);
     }
     return this.part(Groups).someSince(
       pg,
@@ -160,7 +160,7 @@ export class Past extends Part {
 
   /** Does the backup store have the log of every group up to a position? */
   isBackedUp(position: Position): Truth {
-    return this.#stagingGap ?? all(this.groups, (pg) => this.isStaged(pg, position));
+    return this.stagingGap ?? all(this.groups, (pg) => this.isStaged(pg, position));
   }
 
   /**

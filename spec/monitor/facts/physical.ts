@@ -84,63 +84,63 @@ interface Allocation {
 export class PhysicalPages extends Part {
   static readonly kinds = ["page", "free", "discard", "disk-loss"] as const;
   static readonly isShared = true;
-  readonly #catalog = this.part(Catalog);
-  readonly #byName = this.table<PhysicalPage | undefined>([], undefined);
-  readonly #tables = new WeakMap<Volume, BySegment<PageTable>>();
-  readonly #allocations = new Map<Family, BySegment<Allocation>>();
+  private readonly catalog = this.part(Catalog);
+  private readonly byName = this.table<PhysicalPage | undefined>([], undefined);
+  private readonly tables = new WeakMap<Volume, BySegment<PageTable>>();
+  private readonly allocations = new Map<Family, BySegment<Allocation>>();
   /** The reason why page pointers are unknown; `undefined` if `page` lines are recorded. */
-  #gap = this.gap("page");
+  private pointerGap = this.gap("page");
 
   apply(event: EventOf<typeof PhysicalPages.kinds[number]>, line: Line): void {
-    if (event.kind === "page") return this.#place(event, line);
-    if (event.kind === "discard") return this.#discard(event.seg, line);
-    if (event.kind === "disk-loss") return this.#loseDisk(event.node, line);
-    const physical = this.#byName.latest(event.physical);
-    if (physical !== undefined) this.#free(physical, line.at);
+    if (event.kind === "page") return this.place(event, line);
+    if (event.kind === "discard") return this.discard(event.seg, line);
+    if (event.kind === "disk-loss") return this.loseDisk(event.node, line);
+    const physical = this.byName.latest(event.physical);
+    if (physical !== undefined) this.free(physical, line.at);
   }
 
-  #free(physical: PhysicalPage, at: Moment): void {
+  private free(physical: PhysicalPage, at: Moment): void {
     physical.freed = at;
-    this.#byName.set(physical.name, undefined);
-    const { pages, count } = this.#allocationOf(physical.family, physical.seg);
+    this.byName.set(physical.name, undefined);
+    const { pages, count } = this.allocationOf(physical.family, physical.seg);
     pages.delete(physical);
     count.set(pages.size);
   }
 
-  #discard(seg: SegmentId, { volume }: Line): void {
-    const table = this.#tables.get(this.#catalog.entryOf(volume))?.get(seg);
+  private discard(seg: SegmentId, { volume }: Line): void {
+    const table = this.tables.get(this.catalog.entryOf(volume))?.get(seg);
     for (const { last } of table?.values() ?? []) last.set(undefined);
   }
 
-  #loseDisk(seg: SegmentId, { event, volume, at }: Line): void {
+  private loseDisk(seg: SegmentId, { event, volume, at }: Line): void {
     const families = event.volume === undefined
-      ? [...this.#allocations.keys()]
-      : [this.#catalog.entryOf(volume).family];
+      ? [...this.allocations.keys()]
+      : [this.catalog.entryOf(volume).family];
     for (const family of families) {
-      for (const lost of this.#allocations.get(family)?.get(seg)?.pages ?? []) this.#free(lost, at);
+      for (const lost of this.allocations.get(family)?.get(seg)?.pages ?? []) this.free(lost, at);
     }
   }
 
-  #allocationOf(family: Family, seg: SegmentId | undefined): Allocation {
+  private allocationOf(family: Family, seg: SegmentId | undefined): Allocation {
     const empty = (): Allocation => ({ pages: new Set(), count: this.timeline(0) });
-    return this.#allocations.getOrInsertComputed(family, () => new Map()).getOrInsertComputed(
+    return this.allocations.getOrInsertComputed(family, () => new Map()).getOrInsertComputed(
       seg,
       empty,
     );
   }
 
-  #allocate(name: PhysicalId, family: Family, seg: SegmentId | undefined): PhysicalPage {
+  private allocate(name: PhysicalId, family: Family, seg: SegmentId | undefined): PhysicalPage {
     const physical = { name, family, seg, slots: new Map() };
-    const { pages, count } = this.#allocationOf(family, seg);
+    const { pages, count } = this.allocationOf(family, seg);
     count.set(pages.add(physical).size);
-    this.#byName.set(name, physical);
+    this.byName.set(name, physical);
     return physical;
   }
 
-  #place({ page, physical: name, seg }: EventOf<"page">, line: Line): void {
-    const volume = this.#catalog.entryOf(line.volume);
-    const physical = this.#byName.latest(name) ?? this.#allocate(name, volume.family, seg);
-    const version = line.position ?? this.#lastWritten(page, line.writer.end);
+  private place({ page, physical: name, seg }: EventOf<"page">, line: Line): void {
+    const volume = this.catalog.entryOf(line.volume);
+    const physical = this.byName.latest(name) ?? this.allocate(name, volume.family, seg);
+    const version = line.position ?? this.lastWritten(page, line.writer.end);
     const placement: Placement = { volume, physical, version, at: line.at };
     const unplaced = () => this.timeline<Placement | undefined>(undefined);
     const empty = () => ({ content: unplaced(), firsts: [placement] });
@@ -148,7 +148,7 @@ export class PhysicalPages extends Part {
     if (content.latest !== undefined) content.latest.next = placement;
     content.set(placement);
     if (!firsts.some((first) => first.volume === volume)) firsts.push(placement);
-    const tables = this.#tables.getOrInsertComputed(volume, () => new Map());
+    const tables = this.tables.getOrInsertComputed(volume, () => new Map());
     const table = tables.getOrInsertComputed(seg, (): PageTable => new Map());
     const { all, last } = table.getOrInsertComputed(
       page,
@@ -159,8 +159,8 @@ export class PhysicalPages extends Part {
     last.set(placement);
   }
 
-  #lastWritten(page: PageId, { branch, lsn }: Position): Position {
-    if (this.gap("write")) this.#gap ??= undeclared("`write`, or `lsn` on each `page` line");
+  private lastWritten(page: PageId, { branch, lsn }: Position): Position {
+    if (this.gap("write")) this.pointerGap ??= undeclared("`write`, or `lsn` on each `page` line");
     const record = branch.last("page", page, lsn);
     return record === undefined || record instanceof Unknown ? branch.at(0n) : record;
   }
@@ -170,13 +170,13 @@ export class PhysicalPages extends Part {
    */
   placementOf(volume: Volume, page: PageId, seg?: SegmentId): Known<Placement | undefined> {
     const { parent, naming, created } = volume;
-    const stored = this.#tables.get(volume)?.get(seg)?.get(page)?.last.get();
+    const stored = this.tables.get(volume)?.get(seg)?.get(page)?.last.get();
     if (seg !== undefined) return stored;
-    const inherited = () => parent && this.#storedAt(parent, page, naming.origin!, created!);
+    const inherited = () => parent && this.storedAt(parent, page, naming.origin!, created!);
     const pointer = (own?: Placement, backtrack?: Line): Known<Placement | undefined> => {
       if (backtrack === undefined) return own ?? inherited();
       const isNewer = own !== undefined && this.context.clock.before(backtrack.at, own.at);
-      const rewound = () => this.#storedAt(volume, page, backtrack.position!, backtrack.at);
+      const rewound = () => this.storedAt(volume, page, backtrack.position!, backtrack.at);
       return derive(isNewer as Known<boolean>, (is) => is ? own : rewound());
     };
     const last = this.partsOf(naming).get(Backtracks).last();
@@ -184,7 +184,7 @@ export class PhysicalPages extends Part {
   }
 
   /** The newest version of a page up to a position that a volume had stored at a moment. */
-  #storedAt(
+  private storedAt(
     of: Volume,
     page: PageId,
     upto: Position,
@@ -195,12 +195,12 @@ export class PhysicalPages extends Part {
     let lsn = upto.lsn;
     let until = at;
     while (true) {
-      const all = this.#tables.get(volume)?.get(seg)?.get(page)?.all ?? [];
+      const all = this.tables.get(volume)?.get(seg)?.get(page)?.all ?? [];
       for (let i = countWhile(all, ({ version }) => version.lsn <= lsn) - 1; i >= 0; i--) {
         const one = all[i]!;
         const fits = and(contains(upto, one.version), this.context.clock.before(one.at, until));
         if (fits === false) continue;
-        const isUsable = and(fits, this.#isIntact(one, upto, at)) as Known<boolean>;
+        const isUsable = and(fits, this.isIntact(one, upto, at)) as Known<boolean>;
         return derive(isUsable, (is) => is ? one : undefined);
       }
       const { parent, naming, created } = volume;
@@ -215,7 +215,7 @@ export class PhysicalPages extends Part {
    * Whether, at moment `at`, a placement's physical page was neither freed nor overwritten with a
    * version that is not in the log up to `upto`.
    */
-  #isIntact({ physical: { freed }, next }: Placement, upto: Position, at: Moment): Truth {
+  private isIntact({ physical: { freed }, next }: Placement, upto: Position, at: Moment): Truth {
     const { clock } = this.context;
     let isLost = freed !== undefined && clock.before(freed, at);
     for (; next && isLost !== true && !clock.isBefore(at, next.at); next = next.next) {
@@ -227,27 +227,31 @@ export class PhysicalPages extends Part {
   /** The version of a page that a physical page holds; `undefined` if none. */
   contentOf(name: PhysicalId, page: PageId): Known<Placement | undefined> {
     return derive(
-      this.#byName.recorded(name),
+      this.byName.recorded(name),
       (physical) => physical?.slots.get(page)?.content.get(),
     );
   }
 
   /** Checks every reference to a physical page, for all its pages or `only` for one page. */
   eachNeed(name: PhysicalId, check: (need: Need) => Finding, only?: PageId): Finding {
-    return this.#gap ?? given(this.#byName.recorded(name), (physical) => {
-      if (physical === undefined) return this.#earlierPages() ?? true;
+    return this.pointerGap ?? given(this.byName.recorded(name), (physical) => {
+      if (physical === undefined) return this.earlierPages() ?? true;
       const pages = only === undefined ? physical.slots.keys() : [only];
-      return each(pages, (page) => this.#eachNeed(physical, page, check)) ?? true;
+      return each(pages, (page) => this.eachNeedOfPage(physical, page, check)) ?? true;
     });
   }
 
   /** Unknown if physical pages may be in use that no line has recorded. */
-  #earlierPages(): Unknown | undefined {
+  private earlierPages(): Unknown | undefined {
     const filled = this.context.volumes.all().find(({ origin, start }) => !origin && start?.lsn);
-    return this.unknownStart ?? (filled && this.#catalog.unknownPastOf(filled));
+    return this.unknownStart ?? (filled && this.catalog.unknownPastOf(filled));
   }
 
-  #eachNeed(physical: PhysicalPage, page: PageId, check: (need: Need) => Finding): Finding {
+  private eachNeedOfPage(
+    physical: PhysicalPage,
+    page: PageId,
+    check: (need: Need) => Finding,
+  ): Finding {
     return each(physical.slots.get(page)?.firsts ?? [], (first) => {
       const { volume: user } = first;
       // Only a clone that was made after a volume stored the page can have inherited it.
@@ -258,11 +262,11 @@ export class PhysicalPages extends Part {
       return each(
         volumes,
         (volume) =>
-          this.#eachCandidate(volume, first.version, (kind, name, position, exists) => {
+          this.eachCandidate(volume, first.version, (kind, name, position, exists) => {
             if (exists === false) return undefined;
             const placement = kind === "volume"
               ? this.placementOf(volume, page, physical.seg)
-              : this.#storedAt(volume, page, position, this.context.clock.now, physical.seg);
+              : this.storedAt(volume, page, position, this.context.clock.now, physical.seg);
             const points = given(placement, (one) => one?.physical === physical);
             return when(and(exists, points), () => check({ kind, name, volume, page, position }));
           }),
@@ -271,19 +275,19 @@ export class PhysicalPages extends Part {
   }
 
   /** Checks a volume, and each of its snapshots and windows that may contain a version. */
-  #eachCandidate(
+  private eachCandidate(
     volume: Volume,
     version: Position,
     check: (kind: Need["kind"], name: string, position: Position, exists: Truth) => Finding,
   ): Finding {
     const { name, naming, snapshots } = volume;
-    const exists = this.#catalog.exists(volume);
+    const exists = this.catalog.exists(volume);
     const own = check("volume", name, naming.newest.most.end, exists);
     if (isFalse(own)) return own;
     const later = snapshots.slice(countWhile(snapshots, (one) => one.position.lsn < version.lsn));
     const kept = each(
       later,
-      (one) => check("snapshot", one.name, one.position, this.#catalog.exists(one)),
+      (one) => check("snapshot", one.name, one.position, this.catalog.exists(one)),
     );
     const states = exists
       ? this.partsOf(naming).get(Past).firstStatesWith(version, naming.newest.most.end)
@@ -301,47 +305,48 @@ export class PhysicalPages extends Part {
     );
   }
 
-  #isNeeded(physical: PhysicalPage, counts: (need: Need) => boolean): Truth {
-    const isUnneeded = (page: PageId) => this.#eachNeed(physical, page, (need) => !counts(need));
+  private isNeeded(physical: PhysicalPage, counts: (need: Need) => boolean): Truth {
+    const isUnneeded = (page: PageId) =>
+      this.eachNeedOfPage(physical, page, (need) => !counts(need));
     return not(each(physical.slots.keys(), isUnneeded) as Truth | undefined ?? true);
   }
 
   /** Whether the volumes of a family reference more than `limit` physical pages. */
   usesMoreThan(family: Family, limit: number, seg?: SegmentId): Truth {
-    const { pages, count } = this.#allocationOf(family, seg);
+    const { pages, count } = this.allocationOf(family, seg);
     let certain = 0;
     let possible = Math.max(pages.size, count.most);
-    let doubt: Truth = this.#gap ?? false;
+    let doubt: Truth = this.pointerGap ?? false;
     for (const physical of pages) {
       if (certain > limit || possible <= limit) break;
-      const isUsed = this.#isNeeded(physical, ({ kind }) => kind === "volume");
+      const isUsed = this.isNeeded(physical, ({ kind }) => kind === "volume");
       if (isUsed === true) certain++;
       else if (isUsed === false) possible--;
       else doubt = isUsed;
     }
-    return this.#gap ?? (certain > limit || possible > limit && doubt);
+    return this.pointerGap ?? (certain > limit || possible > limit && doubt);
   }
 
   /** How many physical pages a family has stored pages in and not freed. */
   allocatedBy(family: Family, seg?: SegmentId): Known<number> {
-    return this.#gap ?? this.gap("free") ?? this.#catalog.unknownPastOf(family.root) ??
-      this.#allocationOf(family, seg).count.get();
+    return this.pointerGap ?? this.gap("free") ?? this.catalog.unknownPastOf(family.root) ??
+      this.allocationOf(family, seg).count.get();
   }
 
   /** Checks the physical pages that are unreferenced but not freed. */
   eachUnneeded(check: (physical: PhysicalId) => Finding): Finding {
-    const stored = this.#allocations.values().flatMap((bySegment) => bySegment.values())
+    const stored = this.allocations.values().flatMap((bySegment) => bySegment.values())
       .flatMap(({ pages }) => pages);
-    return this.#gap ?? this.gap("free") ?? each(stored, (physical) => {
-      const isNeeded = this.#isNeeded(physical, () => true);
-      const unknownPast = this.#catalog.unknownPastOf(physical.family.root) ?? false;
-      const isLeft = not(or(isNeeded, unknownPast, this.#mayBeLost(physical)));
+    return this.pointerGap ?? this.gap("free") ?? each(stored, (physical) => {
+      const isNeeded = this.isNeeded(physical, () => true);
+      const unknownPast = this.catalog.unknownPastOf(physical.family.root) ?? false;
+      const isLeft = not(or(isNeeded, unknownPast, this.mayBeLost(physical)));
       return when(isLeft, () => check(physical.name));
     }) ?? true;
   }
 
   /** Unknown if the disk of a physical page may have been lost without a line. */
-  #mayBeLost({ seg }: PhysicalPage): Truth {
+  private mayBeLost({ seg }: PhysicalPage): Truth {
     const hasLosses = seg !== undefined && this.context.recording.declares("disk-loss");
     return hasLosses && (this.gap("disk-loss") ?? false);
   }

@@ -22,19 +22,19 @@ const KEYS = { vcl: "", vdl: "\0" };
 /** The points of each writer. Queries are about the writer of the current line. */
 export class Points extends Part {
   static readonly kinds = ["pgcl", "vcl", "vdl", "recovery"] as const;
-  readonly #byWriter = new Map<Branch, Table<Announcement | undefined>>();
-  readonly #annulled = new Map<Branch, Lsn>();
+  private readonly byWriter = new Map<Branch, Table<Announcement | undefined>>();
+  private readonly annulled = new Map<Branch, Lsn>();
 
   apply(event: EventOf<typeof Points.kinds[number]>, { writer }: Line): void {
     if (event.kind !== "recovery") {
-      const table = this.#byWriter.getOrInsertComputed(writer, () => this.table([], undefined));
+      const table = this.byWriter.getOrInsertComputed(writer, () => this.table([], undefined));
       table.set(event.kind === "pgcl" ? event.pg : KEYS[event.kind], event);
-    } else if (event.to !== undefined) this.#annulled.set(writer, event.to);
+    } else if (event.to !== undefined) this.annulled.set(writer, event.to);
   }
 
   /** The last line on which the writer announced a point, ignoring possible unrecorded changes. */
   recorded(kind: Announcement["kind"], pg?: PgId): Known<Announcement | undefined> {
-    const table = this.#byWriter.get(this.line.writer);
+    const table = this.byWriter.get(this.line.writer);
     return table?.recorded(kind === "pgcl" ? pg! : KEYS[kind]);
   }
 
@@ -54,7 +54,7 @@ export class Points extends Part {
     const { writer } = this.line;
     const { volume } = this.context;
     if (writer.fork === undefined && volume.start?.lsn === 0n && !this.gap("recovery")) return 0n;
-    return this.#annulled.get(writer) ??
+    return this.annulled.get(writer) ??
       (writer.find(writer.fork?.lsn ?? 0n, NO_LIMIT, () => true)?.lsn ?? 1n) - 1n;
   }
 }
@@ -67,50 +67,50 @@ export class Scl extends Part {
   ];
   static readonly keyOf = segmentOf;
 
-  readonly #scl = this.timeline<Position | undefined>(undefined);
+  private readonly scl = this.timeline<Position | undefined>(undefined);
 
   /** The SCL that the segment had confirmed before it went down, until it announces the next. */
-  readonly #beforeCrash = this.timeline<Position | undefined>(undefined);
+  private readonly beforeCrash = this.timeline<Position | undefined>(undefined);
   /** The highest SCL in an `ack`. Only a crash orders an `ack` before the next `scl` line. */
-  #acked: Position | undefined;
+  private acked: Position | undefined;
   /** The index of the last line that dropped records, which an `ack` in flight may still name. */
-  #droppedAt = 0;
+  private droppedAt = 0;
 
   apply(event: TraceEvent, { position, at }: Line): void {
     switch (event.kind) {
       case "scl":
-        if (this.#beforeCrash.latest) this.#beforeCrash.set(undefined);
-        if (event.lsn < (this.#scl.latest?.lsn ?? 0n)) this.#forgetAcks(at.index);
-        return this.#scl.set({ branch: position!.branch, lsn: event.lsn });
+        if (this.beforeCrash.latest) this.beforeCrash.set(undefined);
+        if (event.lsn < (this.scl.latest?.lsn ?? 0n)) this.forgetAcks(at.index);
+        return this.scl.set({ branch: position!.branch, lsn: event.lsn });
       case "ack":
-        if (event.scl > (this.#acked?.lsn ?? 0n)) this.#noteAck(this.part(Log).position(event.scl));
+        if (event.scl > (this.acked?.lsn ?? 0n)) this.noteAck(this.part(Log).position(event.scl));
         return;
       case "crash":
       case "restart": {
-        const confirmed = [this.#beforeCrash.latest, this.#scl.latest, this.#acked];
-        this.#beforeCrash.set(confirmed.reduce((a, b) => !a || b && b.lsn > a.lsn ? b : a));
-        this.#acked = undefined;
-        return this.#scl.set(undefined);
+        const confirmed = [this.beforeCrash.latest, this.scl.latest, this.acked];
+        this.beforeCrash.set(confirmed.reduce((a, b) => !a || b && b.lsn > a.lsn ? b : a));
+        this.acked = undefined;
+        return this.scl.set(undefined);
       }
       default:
-        this.#forgetAcks(at.index);
-        for (const scl of [this.#scl, this.#beforeCrash]) {
-          scl.set(event.kind === "truncate" ? this.#truncated(scl.latest, event) : undefined);
+        this.forgetAcks(at.index);
+        for (const scl of [this.scl, this.beforeCrash]) {
+          scl.set(event.kind === "truncate" ? this.truncated(scl.latest, event) : undefined);
         }
     }
   }
 
-  #noteAck(scl: Position): void {
-    const isNewer = this.#droppedAt === 0 || isRecord(scl) && scl.at.index > this.#droppedAt;
-    if (isNewer) this.#acked = scl;
+  private noteAck(scl: Position): void {
+    const isNewer = this.droppedAt === 0 || isRecord(scl) && scl.at.index > this.droppedAt;
+    if (isNewer) this.acked = scl;
   }
 
-  #forgetAcks(index: number): void {
-    this.#acked = undefined;
-    this.#droppedAt = index;
+  private forgetAcks(index: number): void {
+    this.acked = undefined;
+    this.droppedAt = index;
   }
 
-  #truncated(
+  private truncated(
     scl: Position | undefined,
     { seg, from, to }: EventOf<"truncate">,
   ): Position | undefined {
@@ -125,8 +125,8 @@ export class Scl extends Part {
    * SCL is the only way in which the trace can show that records were dropped.
    */
   confirmed(): Known<Position | undefined> {
-    if (this.gap("store") && this.gap("truncate", "disk-loss")) return this.#scl.get();
-    return derive(this.#scl.get(), (scl) => scl ?? this.#beforeCrash.get());
+    if (this.gap("store") && this.gap("truncate", "disk-loss")) return this.scl.get();
+    return derive(this.scl.get(), (scl) => scl ?? this.beforeCrash.get());
   }
 
   /**
@@ -134,7 +134,7 @@ export class Scl extends Part {
    * if the segment has announced none since its last crash or disk loss.
    */
   recorded(): Known<Position | undefined> {
-    return this.#scl.get();
+    return this.scl.get();
   }
 
   /** Whether every change of the SCL is recorded, so that the last recorded SCL is current. */
@@ -145,7 +145,7 @@ export class Scl extends Part {
   /** Whether the SCL may have fallen because of an unrecorded truncation or loss of the disk. */
   get mayHaveFallen(): Truth {
     // A disk is lost only with a crash, unless the trace says otherwise.
-    const mayHaveCrashed = this.gap("crash") || this.#beforeCrash.get();
+    const mayHaveCrashed = this.gap("crash") || this.beforeCrash.get();
     return this.gap("truncate") ?? (mayHaveCrashed && this.gap("disk-loss")) ?? false;
   }
 }

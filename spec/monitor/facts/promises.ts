@@ -56,61 +56,63 @@ export class Promises extends Part {
     ...["initial", "commit-acked", "vdl", "recovery", "open", "backtrack", "start"] as const,
     ...["volume-epoch", "truncate"] as const,
   ];
-  readonly #origin = this.context.volume.origin;
+  private readonly origin = this.context.volume.origin;
   /** The last commit that a clone or a restored volume inherits from its source. */
-  readonly inherited: Promised | undefined = this.#origin && this.#lastCommit(this.#origin);
-  readonly #acked = this.timeline(this.inherited);
-  readonly #announced = this.timeline<Promised | undefined>(
-    this.#origin && { position: this.#origin, event: undefined },
+  readonly inherited: Promised | undefined = this.origin && this.lastCommit(this.origin);
+  private readonly ackedTimeline = this.timeline(this.inherited);
+  private readonly announcedTimeline = this.timeline<Promised | undefined>(
+    this.origin && { position: this.origin, event: undefined },
   );
-  readonly #vdl = this.timeline(this.#origin);
+  private readonly vdl = this.timeline(this.origin);
   /** The last VDL that a replaced writer announced outside the log of the leader. */
-  readonly #strayVdl = this.timeline<Position | undefined>(undefined);
-  readonly #leader = this.timeline(this.context.volume.first);
+  private readonly strayVdl = this.timeline<Position | undefined>(undefined);
+  private readonly leaderTimeline = this.timeline(this.context.volume.first);
   /** The index of the last line that is evidence of a new writer. */
-  readonly #newWriter = this.timeline(0);
-  readonly #isRewinding = this.timeline(false);
-  readonly #isForking = this.timeline(!!this.#origin && this.context.recording.declares("inherit"));
-  readonly #lastBacktrack = this.timeline<Branch | undefined>(undefined);
+  private readonly newWriter = this.timeline(0);
+  private readonly isInBacktrack = this.timeline(false);
+  private readonly isInheriting = this.timeline(
+    !!this.origin && this.context.recording.declares("inherit"),
+  );
+  private readonly lastBacktrack = this.timeline<Branch | undefined>(undefined);
 
   apply(event: TraceEvent, line: Line): void {
     const { position, writer, at } = line;
-    if (showsNewWriter(event)) this.#newWriter.set(at.index);
+    if (showsNewWriter(event)) this.newWriter.set(at.index);
     switch (event.kind) {
       case "commit-acked":
-        if (position && !event.async) this.#promise(this.#acked, position, line);
+        if (position && !event.async) this.promise(this.ackedTimeline, position, line);
         return;
       case "vdl":
-        this.#promise(this.#announced, position!, line);
-        return this.#raiseVdl(position!);
+        this.promise(this.announcedTimeline, position!, line);
+        return this.raiseVdl(position!);
       case "recovery":
-        if (writer.rank < this.#leader.latest.rank) return;
-        this.#leader.set(writer);
+        if (writer.rank < this.leaderTimeline.latest.rank) return;
+        this.leaderTimeline.set(writer);
         // An elected leader may keep records that are not committed yet.
-        if (!writer.hasTerms) this.#vdl.set(position);
+        if (!writer.hasTerms) this.vdl.set(position);
         return;
       case "open":
-        if (this.#isForking.latest) this.#isForking.set(false);
+        if (this.isInheriting.latest) this.isInheriting.set(false);
         // An elected leader opens the volume with records that may not be committed yet.
         if (event.role === "replica" || writer.fork === undefined) return;
         if (!this.part(Recoveries).hasAnnulled) return;
-        return this.#promise(this.#announced, writer.fork, line);
+        return this.promise(this.announcedTimeline, writer.fork, line);
       case "start":
         if (event.op !== "backtrack") return;
         // The target is not known yet, so nothing is promised until the backtrack ends.
-        for (const mark of [this.#acked, this.#announced]) mark.set(undefined);
-        return this.#isRewinding.set(true);
+        for (const mark of [this.ackedTimeline, this.announcedTimeline]) mark.set(undefined);
+        return this.isInBacktrack.set(true);
       case "backtrack":
-        this.#leader.set(writer);
-        this.#lastBacktrack.set(writer);
-        this.#isRewinding.set(false);
-        return this.#restart(position!, event);
+        this.leaderTimeline.set(writer);
+        this.lastBacktrack.set(writer);
+        this.isInBacktrack.set(false);
+        return this.restart(position!, event);
       case "initial":
-        if (event.seg === undefined && event.page === undefined) this.#restart(position!, event);
+        if (event.seg === undefined && event.page === undefined) this.restart(position!, event);
     }
   }
 
-  #lastCommit(position: Position, event?: TraceEvent): Promised | undefined {
+  private lastCommit(position: Position, event?: TraceEvent): Promised | undefined {
     // A change outside a transaction needs no commit record.
     const isPlain = isRecord(position) && position.write.txn === undefined;
     const commit = position.branch.last("commit", "", position.lsn) ??
@@ -118,31 +120,35 @@ export class Promises extends Part {
     return commit && { position: commit instanceof Unknown ? position : commit, event };
   }
 
-  #restart(position: Position, event: TraceEvent): void {
-    this.#acked.set(this.#lastCommit(position, event));
-    this.#announced.set(position.lsn > 0n ? { position, event } : undefined);
-    this.#vdl.set(position);
+  private restart(position: Position, event: TraceEvent): void {
+    this.ackedTimeline.set(this.lastCommit(position, event));
+    this.announcedTimeline.set(position.lsn > 0n ? { position, event } : undefined);
+    this.vdl.set(position);
   }
 
-  #raiseVdl(position: Position): void {
-    if (contains(this.#leader.latest.end, position) === false) return this.#strayVdl.set(position);
-    const vdl = this.#vdl.latest;
-    if (vdl === undefined || contains(vdl, position) !== true) this.#vdl.set(position);
+  private raiseVdl(position: Position): void {
+    if (contains(this.leaderTimeline.latest.end, position) === false) {
+      return this.strayVdl.set(position);
+    }
+    const vdl = this.vdl.latest;
+    if (vdl === undefined || contains(vdl, position) !== true) this.vdl.set(position);
   }
 
-  #promise(mark: Timeline<Promised | undefined>, position: Position, line: Line): void {
+  private promise(mark: Timeline<Promised | undefined>, position: Position, line: Line): void {
     const { event, writer } = line;
     // A position from before the trace has no branch rank, so use the rank of the line's writer.
     const branch = position.branch.rank === 0 && !isRecord(position) ? writer : position.branch;
-    if (branch.rank > this.#leader.latest.rank) this.#leader.set(branch);
-    if (this.#isRewinding.latest || contains(this.#leader.latest.end, position) === false) return;
+    if (branch.rank > this.leaderTimeline.latest.rank) this.leaderTimeline.set(branch);
+    if (this.isInBacktrack.latest || contains(this.leaderTimeline.latest.end, position) === false) {
+      return;
+    }
     const highest = mark.latest?.position;
     if (!highest || contains(highest, position) !== true) mark.set({ position, event });
   }
 
   /** The highest commit that was acknowledged, or that the volume started with. */
   get acked(): Watermark {
-    return this.#acked;
+    return this.ackedTimeline;
   }
 
   /** The highest VDL that was announced, or that a writer opened the volume with. */
@@ -150,35 +156,35 @@ export class Promises extends Part {
     const gap = this.gap("vdl");
     return gap?.isUndeclared
       ? { get: () => gap, preceding: undefined, least: undefined }
-      : this.#announced;
+      : this.announcedTimeline;
   }
 
   /** Has VDL reached a position, by an announcement or as the result of a recovery? */
   vdlHasReached(position: Position): Truth {
     const { volume } = this.context;
     const reaches = (vdl?: Position) => vdl !== undefined && contains(vdl, position);
-    const isReached = position.lsn === 0n || given(this.#vdl.get(), reaches);
+    const isReached = position.lsn === 0n || given(this.vdl.get(), reaches);
     if (isReached === true) return true;
     // If a trace starts mid-run, a VDL from another node may come from a replaced writer.
-    const mayBeStale = !this.#vdl.least || this.#leader.most === volume.first &&
-        this.#announced.most?.event?.by !== this.line.event.by;
+    const mayBeStale = !this.vdl.least || this.leaderTimeline.most === volume.first &&
+        this.announcedTimeline.most?.event?.by !== this.line.event.by;
     const gap = this.gap("vdl") ?? (mayBeStale && !isRecord(position) && this.unknownStart);
-    const isStray = given(this.#strayVdl.get(), reaches);
-    return or(isReached, isStray, this.#mayBeRecovered(position), gap ?? false);
+    const isStray = given(this.strayVdl.get(), reaches);
+    return or(isReached, isStray, this.mayBeRecovered(position), gap ?? false);
   }
 
   /**
    * Whether an unrecorded recovery may have raised VDL. False until a line suggests a new writer.
    */
   get mayHaveRecovered(): Truth {
-    return this.#newWriter.most > 0 && (this.gap("recovery") ?? false);
+    return this.newWriter.most > 0 && (this.gap("recovery") ?? false);
   }
 
   /**
    * Whether an unrecorded recovery may have raised VDL to a position, as a later new writer
    * suggests.
    */
-  #mayBeRecovered(position: Position): Truth {
+  private mayBeRecovered(position: Position): Truth {
     const { recording, volume } = this.context;
     const gap = recording.hasTerms ? undefined : this.gap("recovery");
     if (gap === undefined) return false;
@@ -186,12 +192,12 @@ export class Promises extends Part {
     if (recording.isAurora && this.line.event.kind !== "commit-acked") return gap;
     const { fork, rank } = volume.newest.most;
     const isKept = fork && rank > position.branch.rank && contains(fork, position) !== false;
-    return (isKept || this.#newWriter.most > (isRecord(position) ? position.at.index : 0)) && gap;
+    return (isKept || this.newWriter.most > (isRecord(position) ? position.at.index : 0)) && gap;
   }
 
   /** The last recorded VDL, if any. Used only in violation texts and displays. */
   get lastVdl(): Position | undefined {
-    return this.#vdl.most;
+    return this.vdl.most;
   }
 
   /**
@@ -200,23 +206,24 @@ export class Promises extends Part {
    */
   leader(): Known<Branch> {
     const hasForks = this.context.recording.hasWrites || !this.gap("recovery");
-    return hasForks ? this.#leader.mostAfter : NO_FORKS;
+    return hasForks ? this.leaderTimeline.mostAfter : NO_FORKS;
   }
 
   /** The newest branch that has certainly taken over. */
   get certainLeader(): Branch {
-    return this.#leader.least;
+    return this.leaderTimeline.least;
   }
 
   /** The branches that the clocks allow to be the leader before the current line. */
   get possibleLeaders(): readonly Branch[] {
-    const leader = this.#leader.get();
+    const leader = this.leaderTimeline.get();
     return leader instanceof Unknown ? leader.candidates! : [leader];
   }
 
   /** Whether a commit or a VDL may have been promised, up to and including the current line. */
   get hasPromised(): boolean {
-    return this.#acked.mostAfter !== undefined || this.#announced.mostAfter !== undefined;
+    return this.ackedTimeline.mostAfter !== undefined ||
+      this.announcedTimeline.mostAfter !== undefined;
   }
 
   /** Whether a branch that is newer than the leader may have taken over unrecorded. */
@@ -231,27 +238,27 @@ export class Promises extends Part {
       not(contains(backtrack.fork!, position));
     const { recording } = this.context;
     const mayBeUnread = recording.declares("backtrack") && (recording.unread ?? false);
-    const wasUndone = given(this.#lastBacktrack.get(), isUndone);
-    return or(this.hasStartedRewinding, wasUndone, mayBeUnread, this.#mayBeUndone(position));
+    const wasUndone = given(this.lastBacktrack.get(), isUndone);
+    return or(this.hasStartedRewinding, wasUndone, mayBeUnread, this.mayBeUndone(position));
   }
 
   /** May a branch that leaves out a position belong to a backtrack whose `start` is unrecorded? */
-  #mayBeUndone(position: Position): Truth {
+  private mayBeUndone(position: Position): Truth {
     const doubt = this.part(Recoveries).unannouncedBacktrack;
     if (doubt === undefined) return false;
-    const since = Math.max(position.branch.rank, this.#lastBacktrack.least?.rank ?? 0);
+    const since = Math.max(position.branch.rank, this.lastBacktrack.least?.rank ?? 0);
     const leavesOut = ({ rank, end }: Branch) => rank > since && contains(end, position) !== true;
     return this.context.volume.branches.some(leavesOut) && doubt;
   }
 
   /** Is the volume a clone whose segments are still inheriting, so that it has not opened yet? */
   get isForking(): Truth {
-    return given(this.#isForking.get(), Boolean);
+    return given(this.isInheriting.get(), Boolean);
   }
 
   /** Has a `start` line begun a backtrack that has not ended? */
   get hasStartedRewinding(): Truth {
-    return given(this.#isRewinding.get(), Boolean);
+    return given(this.isInBacktrack.get(), Boolean);
   }
 
   /** Is a backtrack under way? If so, segments and instances may already be rewound. */

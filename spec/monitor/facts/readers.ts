@@ -29,13 +29,13 @@ const NO_BEGIN = new Unknown<never>("record the `begin` of each transaction that
 /** The readers of a volume. All methods are about the `read` on the current line. */
 export class Readers extends Part {
   static readonly kinds = ["begin"] as const;
-  readonly #beginnings = this.table<Beginning | undefined>([], undefined);
+  private readonly beginnings = this.table<Beginning | undefined>([], undefined);
 
   apply({ txn }: EventOf<"begin">, { at }: Line): void {
     const { recording } = this.context;
     if (!recording.declares("read") && !recording.declares("backtrack")) return;
     const { acked, certainLeader: leader } = this.part(Promises);
-    this.#beginnings.set(txn, { at, acked: acked.get(), leader });
+    this.beginnings.set(txn, { at, acked: acked.get(), leader });
   }
 
   /** The instance that reads, if the line names one: `by` may also name a segment or a client. */
@@ -60,37 +60,37 @@ export class Readers extends Part {
   /** Whether the reader is the current writer. A read that names no instance is the writer's. */
   isWriter(read: Read): Truth {
     const instance = this.instanceOf(read);
-    const own = this.#ownLog(read);
+    const own = this.ownLog(read);
     const isReplaced = own !== undefined && own.rank < this.context.volume.newest.most.rank &&
       given(this.part(Promises).leader(), ({ rank }) => own.rank < rank);
-    return and(not(isReplaced), instance === undefined || this.#hasRole(instance, "writer"));
+    return and(not(isReplaced), instance === undefined || this.hasRole(instance, "writer"));
   }
 
   /**
    * The branch that the reader wrote itself, if any, found by `vepoch` or by the instance. A read's
    * `term` is not used, because it identifies the record that was read.
    */
-  #ownLog(read: Read): Branch | undefined {
+  private ownLog(read: Read): Branch | undefined {
     const { volume } = this.context;
     return read.vepoch === undefined
       ? volume.branchOf(this.instanceOf(read) ?? "")
       : this.line.writer;
   }
 
-  #hasRole(instance: string, role: string): Truth {
+  private hasRole(instance: string, role: string): Truth {
     return given(this.part(Instances).roleOf(instance), (actual) => actual === role);
   }
 
   /** Did a transaction begin before a moment, and not again after it? */
   hasBegunBefore(txn: string, at: Moment): Truth {
     const isBefore = (begin?: Beginning) => !!begin && this.context.clock.before(begin.at, at);
-    return this.gap("begin") ?? given(this.#beginnings.recorded(txn), isBefore);
+    return this.gap("begin") ?? given(this.beginnings.recorded(txn), isBefore);
   }
 
   /** The log that had taken over when the reader's transaction began, or else before the read. */
   leaderBefore({ txn }: Read): Known<Branch> {
     if (txn === undefined) return this.part(Promises).certainLeader;
-    return derive(this.#beginnings.recorded(txn), (beginning) => beginning?.leader ?? NO_BEGIN);
+    return derive(this.beginnings.recorded(txn), (beginning) => beginning?.leader ?? NO_BEGIN);
   }
 
   /**
@@ -100,7 +100,7 @@ export class Readers extends Part {
   withAckedBefore({ txn }: Read, test: (acked: Promised | undefined) => Truth): Truth {
     const now = () => given(this.part(Promises).acked.get(), test);
     const result = txn === undefined ? now() : given(
-      this.#beginnings.recorded(txn),
+      this.beginnings.recorded(txn),
       (beginning) => beginning === undefined ? or(now(), NO_BEGIN) : given(beginning.acked, test),
     );
     return result && (this.gap("commit-acked") ?? result);
@@ -116,31 +116,31 @@ export class Readers extends Part {
     let result: Truth = false;
     for (let i = branches.length - 1; i >= 0 && result !== true; i--) {
       const log = branches[i]!;
-      const mayFollow = log.rank <= volume.newest.most.rank && this.#mayFollow(read, instance, log);
+      const mayFollow = log.rank <= volume.newest.most.rank && this.mayFollow(read, instance, log);
       if (mayFollow !== false) result = or(result, and(mayFollow, test(log)));
       else if (log.rank <= volume.newest.least.rank) break;
     }
     // A replaced writer goes on reading its own log.
-    const own = this.#ownLog(read);
+    const own = this.ownLog(read);
     if (result === true || own === undefined || own.rank >= volume.newest.least.rank) return result;
-    return or(result, and(!instance || this.#hasRole(instance, "replica") !== true, test(own)));
+    return or(result, and(!instance || this.hasRole(instance, "replica") !== true, test(own)));
   }
 
   /** Whether the reader may follow a log. If not, the reader cannot follow any older log either. */
-  #mayFollow(read: Read, instance: string | undefined, { rank }: Branch): Truth {
+  private mayFollow(read: Read, instance: string | undefined, { rank }: Branch): Truth {
     if (rank >= this.part(Promises).certainLeader.rank) return true;
     const wasCurrent = read.txn !== undefined && given(
-      this.#beginnings.recorded(read.txn),
+      this.beginnings.recorded(read.txn),
       (beginning) => beginning === undefined ? NO_BEGIN : rank >= beginning.leader.rank,
     );
     const isKept = given(this.part(Backtracks).last(), (last) => rank >= (last?.writer.rank ?? 0));
     const lags = instance !== undefined &&
-      and(isKept, this.#hasRole(instance, "replica"), this.part(Replica, instance).mayFollow(rank));
+      and(isKept, this.hasRole(instance, "replica"), this.part(Replica, instance).mayFollow(rank));
     const isInView = given(this.viewOf(read), (view) => !!view && rank >= view.leader.rank);
     return or(this.part(Promises).hasStartedRewinding, wasCurrent, lags, isInView);
   }
 
   override prune(index: number): void {
-    this.#beginnings.deleteWhere((last) => last !== undefined && last.at.index <= index);
+    this.beginnings.deleteWhere((last) => last !== undefined && last.at.index <= index);
   }
 }

@@ -47,78 +47,80 @@ const UNANNOUNCED = new Unknown<never>("a backtrack may be under way: record `st
 /** The recoveries of a volume. */
 export class Recoveries extends Part {
   static readonly kinds = ["lal", "recovery", "open", "promote", "start", "backtrack"] as const;
-  readonly #annulments: Annulment[] = [];
-  readonly #targets: Target[] = [];
-  readonly #last = this.timeline<Annulment | undefined>(undefined);
-  readonly #unopened = this.timeline<Annulment | undefined>(undefined);
-  readonly #kept = this.timeline<Position | undefined>(undefined);
-  readonly #hasBacktracked = this.timeline(false);
-  readonly #epoch = this.timeline(0);
-  readonly #firstUses = new Map<string, Line>();
-  #lal: Lsn | undefined;
+  private readonly annulments: Annulment[] = [];
+  private readonly targets: Target[] = [];
+  private readonly lastTimeline = this.timeline<Annulment | undefined>(undefined);
+  private readonly unopenedTimeline = this.timeline<Annulment | undefined>(undefined);
+  private readonly keptTimeline = this.timeline<Position | undefined>(undefined);
+  private readonly hasBacktracked = this.timeline(false);
+  private readonly epochTimeline = this.timeline(0);
+  private readonly firstUses = new Map<string, Line>();
+  private statedLal: Lsn | undefined;
 
   apply(event: TraceEvent, line: Line): void {
-    if (event.kind === "lal") this.#lal = event.records;
-    else if (event.kind === "recovery") this.#recover(event, line);
-    else if (event.kind === "start") this.#noteTarget(line);
-    else if (event.kind === "backtrack") this.#endBacktracks(line);
-    else if (event.kind === "promote") this.#unopened.set(undefined);
+    if (event.kind === "lal") this.statedLal = event.records;
+    else if (event.kind === "recovery") this.recover(event, line);
+    else if (event.kind === "start") this.noteTarget(line);
+    else if (event.kind === "backtrack") this.endBacktracks(line);
+    else if (event.kind === "promote") this.unopenedTimeline.set(undefined);
     else if (event.kind === "open" && event.role === "writer") {
-      if ((event.vepoch ?? Infinity) >= this.#epoch.latest) this.#unopened.set(undefined);
-      this.#use(event, line);
+      if ((event.vepoch ?? Infinity) >= this.epochTimeline.latest) {
+        this.unopenedTimeline.set(undefined);
+      }
+      this.use(event, line);
     }
   }
 
-  #noteTarget({ position }: Line): void {
-    if (position !== undefined) this.#targets.push({ position, overrules: Infinity });
+  private noteTarget({ position }: Line): void {
+    if (position !== undefined) this.targets.push({ position, overrules: Infinity });
   }
 
   /**
    * The recovery of the backtrack which ends replaces the interrupted ones. If the last recovery
    * annuls the point reached, the line of the backtrack's own recovery is still to come.
    */
-  #endBacktracks(line: Line): void {
-    this.#noteTarget(line);
-    this.#kept.set(line.position);
-    this.#hasBacktracked.set(true);
+  private endBacktracks(line: Line): void {
+    this.noteTarget(line);
+    this.keptTimeline.set(line.position);
+    this.hasBacktracked.set(true);
     const { lsn } = line.position!;
-    const last = this.#annulments.at(-1);
+    const last = this.annulments.at(-1);
     const isLastOwn = last !== undefined && (lsn <= last.from || lsn > last.to);
-    const earlier = this.#annulments.length - (isLastOwn ? 1 : 0);
-    for (const target of this.#targets) target.overrules = Math.min(target.overrules, earlier);
+    const earlier = this.annulments.length - (isLastOwn ? 1 : 0);
+    for (const target of this.targets) target.overrules = Math.min(target.overrules, earlier);
   }
 
-  #use({ kind, vepoch }: EpochUse, line: Line): void {
+  private use({ kind, vepoch }: EpochUse, line: Line): void {
     if (vepoch === undefined) return;
-    if (vepoch > this.#epoch.latest) this.#epoch.set(vepoch);
-    if (!this.#firstUses.has(`${kind} ${vepoch}`)) this.#firstUses.set(`${kind} ${vepoch}`, line);
+    if (vepoch > this.epochTimeline.latest) this.epochTimeline.set(vepoch);
+    if (!this.firstUses.has(`${kind} ${vepoch}`)) this.firstUses.set(`${kind} ${vepoch}`, line);
   }
 
-  #recover(event: EventOf<"recovery">, line: Line): void {
+  private recover(event: EventOf<"recovery">, line: Line): void {
     const { vepoch, from, to } = event;
     const { writer: branch, at } = line;
-    this.#use(event, line);
-    if (vepoch < this.#epoch.latest || to === undefined || branch.hasTerms) return;
+    this.use(event, line);
+    if (vepoch < this.epochTimeline.latest || to === undefined || branch.hasTerms) return;
     if (to <= from && !this.areRangesStored) return;
     const previous = this.context.volume.newest.preceding;
     const lastWritten = previous !== branch && isRecord(previous.end) ? previous.end.lsn : 0n;
-    const highest = maxLsn(to, this.#last.latest?.highest ?? 0n);
+    const highest = maxLsn(to, this.lastTimeline.latest?.highest ?? 0n);
     const annulment = { vepoch, from, to, highest, branch, lastWritten, at };
-    this.#annulments.push(annulment);
-    this.#last.set(annulment);
-    this.#unopened.set(annulment);
-    this.#kept.set(branch.at(from));
+    this.annulments.push(annulment);
+    this.lastTimeline.set(annulment);
+    this.unopenedTimeline.set(annulment);
+    this.keptTimeline.set(branch.at(from));
   }
 
   /** The LSN allocation limit, if the trace states it. */
   get lal(): Lsn | undefined {
-    return this.#lal;
+    return this.statedLal;
   }
 
   /** Whether segments store annulled ranges: with the Aurora profile or a `lal`, and no terms. */
   get areRangesStored(): boolean {
     const { isAurora, hasTerms } = this.context.recording;
-    return !hasTerms && (isAurora || this.#lal !== undefined);
+    return !hasTerms && (isAurora || this.statedLal !== undefined);
   }
 
   /** Unknown unless `store` is recorded, since a recovery copies records without `ack` lines. */
@@ -133,38 +135,38 @@ export class Recoveries extends Part {
   get unannouncedBacktrack(): Unknown<never> | undefined {
     if (!this.context.recording.declares("backtrack")) return undefined;
     if (this.gap("start")) return UNANNOUNCED;
-    return this.#hasBacktracked.least ? undefined : this.unknownStart;
+    return this.hasBacktracked.least ? undefined : this.unknownStart;
   }
 
   /** The highest epoch of a recovery or of a writer that opened the volume; 0 if there is none. */
   epoch(): Known<number> {
-    return this.#epoch.get();
+    return this.epochTimeline.get();
   }
 
   /** The last recovery that annulled a range. */
   last(): Known<Annulment | undefined> {
-    return this.#last.get();
+    return this.lastTimeline.get();
   }
 
   /** Whether a recovery may have annulled a range before the current line. */
   get hasAnnulled(): boolean {
-    return this.#annulments.length > 0 && this.#last.most !== undefined;
+    return this.annulments.length > 0 && this.lastTimeline.most !== undefined;
   }
 
   /** The range that the current line annuls, if any. */
   get annulledNow(): Annulment | undefined {
-    const last = this.#last.latest;
+    const last = this.lastTimeline.latest;
     return last?.at === this.context.clock.now ? last : undefined;
   }
 
   /** The last recovery that annulled a range, unless a writer has opened the volume since. */
   unopened(): Known<Annulment | undefined> {
-    return this.#unopened.get();
+    return this.unopenedTimeline.get();
   }
 
   /** The end of the log that the next writer opens: that of the last annulment or backtrack. */
   kept(): Known<Position | undefined> {
-    return this.#kept.get();
+    return this.keptTimeline.get();
   }
 
   /** The end of the last annulled range if a writer may have started above it, and 0 otherwise. */
@@ -176,7 +178,7 @@ export class Recoveries extends Part {
 
   /** The first line of a kind that used an epoch, unless that is the current line. */
   earlierUse(kind: EpochUse["kind"], vepoch: number): EpochUse | undefined {
-    const line = this.#firstUses.get(`${kind} ${vepoch}`);
+    const line = this.firstUses.get(`${kind} ${vepoch}`);
     return line && line.at.index < this.context.clock.now.index
       ? line.event as EpochUse
       : undefined;
@@ -185,13 +187,13 @@ export class Recoveries extends Part {
   /** The first recovery that annulled an LSN, unless a backtrack brings its record back. */
   annulling(lsn: Lsn): Known<Annulment | undefined> {
     const { clock, volume } = this.context;
-    const all = this.#annulments;
+    const all = this.annulments;
     if (lsn > (all.at(-1)?.highest ?? 0n)) return undefined;
     const position = volume.resolve(lsn, undefined);
     if (position.lsn === lsn && contains(volume.newest.most.end, position) === true) {
       return undefined;
     }
-    const returning = this.#targets.findLast((target) =>
+    const returning = this.targets.findLast((target) =>
       position.lsn === lsn && contains(target.position, position) === true
     );
     const first = Math.max(returning?.overrules ?? 0, countWhile(all, (one) => one.highest < lsn));

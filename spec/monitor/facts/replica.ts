@@ -45,91 +45,95 @@ export class Replica extends Part {
     return "node" in event ? event.node : "instance" in event ? event.instance : undefined;
   }
 
-  readonly #isOpened = this.timeline(false);
-  readonly #rank = this.timeline(0);
-  readonly #vdl = this.timeline<Position | undefined>(undefined);
-  readonly #applied = this.timeline<Position | undefined>(undefined);
-  readonly #noted = this.timeline<Noted | undefined>(undefined);
-  readonly #notedSingly = new Set<Lsn>();
-  readonly #cache = this.timeline(this.table<CachedPage | undefined>([], undefined));
+  private readonly isOpened = this.timeline(false);
+  private readonly rank = this.timeline(0);
+  private readonly vdlTimeline = this.timeline<Position | undefined>(undefined);
+  private readonly applied = this.timeline<Position | undefined>(undefined);
+  private readonly notedTimeline = this.timeline<Noted | undefined>(undefined);
+  private readonly notedSingly = new Set<Lsn>();
+  private readonly cache = this.timeline(this.table<CachedPage | undefined>([], undefined));
 
   apply(event: EventOf<typeof Replica.kinds[number]>, { position }: Line): void {
     if (event.kind === "open" || event.kind === "close" || event.kind === "crash") {
-      return this.#restart(event.kind);
+      return this.restart(event.kind);
     }
-    if (event.kind === "read" || event.kind === "cache") return this.#takePage(event);
+    if (event.kind === "read" || event.kind === "cache") return this.takePage(event);
     if (position === undefined) return;
     this.follow(position.branch);
-    if (event.kind === "commit-noted") return this.#note(position);
+    if (event.kind === "commit-noted") return this.note(position);
     if (event.kind === "replica-vdl") {
-      const last = this.#vdl.latest;
+      const last = this.vdlTimeline.latest;
       // A replica that starts, or starts over on another branch, shows all commits up to its VDL.
-      if (!last || contains(position, last) === false) this.#noted.set({ prefix: event.lsn });
-      return this.#vdl.set(position);
+      if (!last || contains(position, last) === false) {
+        this.notedTimeline.set({ prefix: event.lsn });
+      }
+      return this.vdlTimeline.set(position);
     }
-    const last = this.#applied.latest;
-    if (!last || contains(last, position) !== true) this.#applied.set(position);
+    const last = this.applied.latest;
+    if (!last || contains(last, position) !== true) this.applied.set(position);
     const page = isRecord(position) ? position.write.page : undefined;
-    if (page !== undefined) this.#keep(page, event.lsn, event.lsn, true);
+    if (page !== undefined) this.keep(page, event.lsn, event.lsn, true);
   }
 
-  #restart(kind: "open" | "close" | "crash"): void {
-    this.#isOpened.set(kind === "open");
-    for (const timeline of [this.#vdl, this.#applied, this.#noted]) timeline.set(undefined);
-    this.#notedSingly.clear();
+  private restart(kind: "open" | "close" | "crash"): void {
+    this.isOpened.set(kind === "open");
+    for (const timeline of [this.vdlTimeline, this.applied, this.notedTimeline]) {
+      timeline.set(undefined);
+    }
+    this.notedSingly.clear();
     if (kind === "open") this.follow(this.part(Promises).certainLeader);
-    this.#cache.set(this.table([], undefined));
+    this.cache.set(this.table([], undefined));
   }
 
   /** Records that the replica has reached a branch. For other parts, not for invariants. */
   follow({ rank }: Branch): void {
-    if (rank > this.#rank.latest) this.#rank.set(rank);
+    if (rank > this.rank.latest) this.rank.set(rank);
   }
 
-  #note(commit: Position): void {
-    let { prefix, highest } = this.#noted.latest ?? { prefix: commit.lsn };
+  private note(commit: Position): void {
+    let { prefix, highest } = this.notedTimeline.latest ?? { prefix: commit.lsn };
     if (!highest || contains(highest, commit) !== true) highest = commit;
-    if (commit.lsn > prefix) this.#notedSingly.add(commit.lsn);
+    if (commit.lsn > prefix) this.notedSingly.add(commit.lsn);
     const next = () => highest.branch.first("commit", "", prefix)?.lsn;
-    for (let lsn = next(); lsn && this.#notedSingly.has(lsn); lsn = next()) {
-      this.#notedSingly.delete(lsn);
+    for (let lsn = next(); lsn && this.notedSingly.has(lsn); lsn = next()) {
+      this.notedSingly.delete(lsn);
       prefix = lsn;
     }
-    this.#noted.set({ prefix, highest });
+    this.notedTimeline.set({ prefix, highest });
   }
 
-  #takePage(event: EventOf<"read" | "cache">): void {
+  private takePage(event: EventOf<"read" | "cache">): void {
     const { page, lsn } = event;
     if (!this.context.recording.declares("apply")) return;
     if (event.kind === "cache") {
       const isKept = event.result === "kept";
-      return isKept ? this.#keep(page, lsn!, lsn!, true) : this.#cache.latest.set(page, undefined);
+      return isKept ? this.keep(page, lsn!, lsn!, true) : this.cache.latest.set(page, undefined);
     }
-    const old = this.#current(this.#cache.latest.latest(page));
-    if (event.seg === undefined) return this.#keep(page, old?.least ?? 0n, old?.most, true);
+    const old = this.current(this.cache.latest.latest(page));
+    if (event.seg === undefined) return this.keep(page, old?.least ?? 0n, old?.most, true);
     const least = event.at ?? lsn ?? 0n;
     const most = event.at ?? lsn ?? NO_LIMIT;
-    if (old === undefined) return this.#keep(page, least, most, false);
+    if (old === undefined) return this.keep(page, least, most, false);
     const lowest = old.isCertain ? old.least : minLsn(old.least, least);
-    this.#keep(page, lowest, maxLsn(old.most, most), old.isCertain);
+    this.keep(page, lowest, maxLsn(old.most, most), old.isCertain);
   }
 
-  #keep(page: PageId, least: Lsn, most = NO_LIMIT, isCertain: boolean): void {
+  private keep(page: PageId, least: Lsn, most = NO_LIMIT, isCertain: boolean): void {
     const branch = this.context.volume.newest.latest;
-    this.#cache.latest.set(page, { least, most, isCertain, branch });
+    this.cache.latest.set(page, { least, most, isCertain, branch });
   }
 
   /**
    * Returns `ANY_PAGE` if a new branch has started since the page was cached, because after a
    * failover or a backtrack a replica may have dropped or rewound any page.
    */
-  #current(page: CachedPage | undefined): CachedPage | undefined {
+  private current(page: CachedPage | undefined): CachedPage | undefined {
     return page && page.branch !== this.context.volume.newest.most ? ANY_PAGE : page;
   }
 
   /** Unknown if the replica may have state from before the first line that mentions it. */
-  get #unknownPast(): Known<undefined> {
-    return derive(this.#isOpened.get(), (is) => is ? undefined : this.gap("open") ?? NOT_OPENED);
+  private get unknownPast(): Known<undefined> {
+    return derive(this.isOpened.get(), (is) => is ? undefined : this.gap("open") ?? NOT_OPENED);
   }
 
   /**
@@ -137,38 +141,38 @@ export class Replica extends Part {
    * branch.
    */
   mayFollow(rank: number): boolean {
-    return rank >= this.#rank.least;
+    return rank >= this.rank.least;
   }
 
   /** The last VDL that the replica received, if a line records any. */
   vdl(): Known<Position | undefined> {
-    return this.#vdl.get();
+    return this.vdlTimeline.get();
   }
 
   /** Whether the replica has received a VDL at or above a position. */
   vdlHasReached(position: Position): Truth {
     const without = (vdl: Position | undefined) =>
-      this.gap("replica-vdl") ?? (vdl === undefined && this.#unknownPast || false);
+      this.gap("replica-vdl") ?? (vdl === undefined && this.unknownPast || false);
     return position.lsn === 0n ||
       given(this.vdl(), (vdl) => or(vdl !== undefined && contains(vdl, position), without(vdl)));
   }
 
   /** The highest record that the replica has applied. */
   lastApplied(): Known<Position | undefined> {
-    return this.gap("apply") ?? this.#applied.get();
+    return this.gap("apply") ?? this.applied.get();
   }
 
   /** A page in the replica's cache; `undefined` if the page is not cached. */
   cached(page: PageId): Known<CachedPage | undefined> {
     return this.gap("apply", "read") ?? this.gap("cache") ??
       derive(
-        this.#cache.get(),
-        (cache) => derive(cache.recorded(page), (one) => this.#current(one) ?? this.#unknownPast),
+        this.cache.get(),
+        (cache) => derive(cache.recorded(page), (one) => this.current(one) ?? this.unknownPast),
       );
   }
 
   /** The commits that are visible on the replica, if a line records any. */
   noted(): Known<Noted | undefined> {
-    return this.gap("commit-noted", "replica-vdl") ?? this.#noted.get();
+    return this.gap("commit-noted", "replica-vdl") ?? this.notedTimeline.get();
   }
 }

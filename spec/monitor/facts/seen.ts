@@ -46,50 +46,50 @@ interface ReadList extends EarlierRead {
 export class Seen extends Part {
   static readonly kinds = ["read", "crash", "open", "backtrack"] as const;
   /** The first read of each version. A clone shares the versions of its source. */
-  readonly #values: WeakMap<Version, EarlierRead> = this.#inheritedValues() ?? new WeakMap();
-  readonly #sessions = this.table<Session | undefined>([], undefined);
+  private readonly values: WeakMap<Version, EarlierRead> = this.inheritedValues() ?? new WeakMap();
+  private readonly sessions = this.table<Session | undefined>([], undefined);
   /** The number of restarts of each instance. A restart ends the instance's sessions. */
-  readonly #restarts = this.table([], 0);
-  readonly #commits = new WeakMap<Read, Position>();
-  readonly #commit = this.timeline<Promised | undefined>(undefined);
+  private readonly restarts = this.table([], 0);
+  private readonly commits = new WeakMap<Read, Position>();
+  private readonly highestCommit = this.timeline<Promised | undefined>(undefined);
 
   apply(event: TraceEvent, { at }: Line): void {
     if (!this.context.recording.declares("read")) return;
-    if (event.kind === "read") return this.#take(event, at);
-    if (event.kind === "backtrack") return this.#commit.set(undefined);
+    if (event.kind === "read") return this.take(event, at);
+    if (event.kind === "backtrack") return this.highestCommit.set(undefined);
     const instance = event.kind === "crash" ? event.node : event.kind === "open" && event.instance;
-    if (instance) this.#restarts.set(instance, this.#restarts.latest(instance) + 1);
+    if (instance) this.restarts.set(instance, this.restarts.latest(instance) + 1);
   }
 
-  #inheritedValues(): WeakMap<Version, EarlierRead> | undefined {
+  private inheritedValues(): WeakMap<Version, EarlierRead> | undefined {
     const { source } = this.context.volume;
-    return source && this.partsOf(source).get(Seen).#values;
+    return source && this.partsOf(source).get(Seen).values;
   }
 
-  #take(read: Read, at: Moment): void {
-    const version = this.#found(read);
+  private take(read: Read, at: Moment): void {
+    const version = this.found(read);
     const instance = this.part(Readers).instanceOf(read);
     if (version && instance !== undefined) this.part(Replica, instance).follow(version.branch);
     const claimed = read.value === undefined ? undefined : this.versionOf(read);
-    if (claimed && !(claimed instanceof Unknown) && !this.#values.has(claimed)) {
-      this.#values.set(claimed, { read, at });
+    if (claimed && !(claimed instanceof Unknown) && !this.values.has(claimed)) {
+      this.values.set(claimed, { read, at });
     }
-    const commit = version && this.#commitShown(read, version);
-    if (commit) this.#commits.set(read, commit);
-    const highest = this.#commit.latest?.position;
+    const commit = version && this.commitShown(read, version);
+    if (commit) this.commits.set(read, commit);
+    const highest = this.highestCommit.latest?.position;
     if (commit && !(highest && contains(highest, commit) === true)) {
-      this.#commit.set({ position: commit, event: read });
+      this.highestCommit.set({ position: commit, event: read });
     }
-    const key = this.#keyOf(read);
-    if (key !== undefined) this.#advance(key, read, at);
+    const key = this.keyOf(read);
+    if (key !== undefined) this.advance(key, read, at);
   }
 
-  #advance(key: string, read: Read, at: Moment): void {
-    const session = this.#sessions.latest(key);
+  private advance(key: string, read: Read, at: Moment): void {
+    const session = this.sessions.latest(key);
     const floors: Position[] = [];
     this.part(Readers).onSomeLog(read, (log) => {
-      const floor = this.#floorAfter(session, read, log);
-      if (floor) floors.push(floor instanceof Unknown ? this.#floorOn(session, log) : floor);
+      const floor = this.floorAfter(session, read, log);
+      if (floor) floors.push(floor instanceof Unknown ? this.floorOn(session, log) : floor);
       return false;
     });
     // If the read fits several logs, only the common ancestor of their floors is certain.
@@ -97,40 +97,44 @@ export class Seen extends Part {
     if (floor === undefined) return;
     const shownBy = session?.floor === floor ? session : { read, at };
     const reads = read.view === undefined ? undefined : { read, at, previous: session?.reads };
-    this.#sessions.set(key, { read: shownBy.read, at: shownBy.at, floor, reads });
+    this.sessions.set(key, { read: shownBy.read, at: shownBy.at, floor, reads });
   }
 
   /** The session key of a read; `undefined` if the read names a read point or has no session. */
-  #keyOf(read: Read): string | undefined {
+  private keyOf(read: Read): string | undefined {
     const readers = this.part(Readers);
     const instance = readers.instanceOf(read);
     const isAlone = (read.view ?? read.txn ?? instance) === undefined;
     if (isAlone || readers.pointOf(read) !== undefined) return undefined;
     const name = read.view === undefined ? `txn ${read.txn}` : `view ${read.view}`;
-    return `${instance} ${this.#restarts.latest(instance ?? "")} ${name}`;
+    return `${instance} ${this.restarts.latest(instance ?? "")} ${name}`;
   }
 
   /**
    * Whether a session can no longer follow a log: the log is older than the session's floor, or is
    * outdated and lacks the floor although the leader's log has it.
    */
-  #hasPassed({ floor }: Session, log: Branch): boolean {
+  private hasPassed({ floor }: Session, log: Branch): boolean {
     const { certainLeader } = this.part(Promises);
     return log.rank < floor.branch.rank || log.rank < certainLeader.rank &&
         contains(log.end, floor) === false && contains(certainLeader.end, floor) === true;
   }
 
   /** The floor of a session within a log, which may have forked below that floor. */
-  #floorOn(session: Session | undefined, log: Branch): Position {
+  private floorOn(session: Session | undefined, log: Branch): Position {
     return log.at(session === undefined ? 0n : commonLsn(log.end, session.floor));
   }
 
   /** The session's floor after a read, if the reader follows `log`; `undefined` if none fits. */
-  #floorAfter(session: Session | undefined, read: Read, log: Branch): Known<Position | undefined> {
+  private floorAfter(
+    session: Session | undefined,
+    read: Read,
+    log: Branch,
+  ): Known<Position | undefined> {
     const { clock } = this.context;
     const pages = this.part(Pages);
-    if (session !== undefined && this.#hasPassed(session, log)) return undefined;
-    let floor = this.#floorOn(session, log);
+    if (session !== undefined && this.hasPassed(session, log)) return undefined;
+    let floor = this.floorOn(session, log);
     let pending: ReadList | undefined = { read, at: clock.now, previous: undefined };
     while (pending !== undefined) {
       const version: Known<Version | undefined> = pages.oldestFit(pending.read, log, floor);
@@ -150,8 +154,8 @@ export class Seen extends Part {
 
   /** The earlier reads, if any, that a read of the latest value must be consistent with. */
   sessionOf(read: Read): Known<Session | undefined> {
-    const key = this.#keyOf(read);
-    return key === undefined ? undefined : this.#sessions.recorded(key);
+    const key = this.keyOf(read);
+    return key === undefined ? undefined : this.sessions.recorded(key);
   }
 
   /**
@@ -161,9 +165,9 @@ export class Seen extends Part {
   continues(session: Session, read: Read): Truth {
     const { clock } = this.context;
     const goesOn = this.part(Readers).onSomeLog(read, (log) => {
-      if (read.view !== undefined) return given(this.#floorAfter(session, read, log), Boolean);
-      return !this.#hasPassed(session, log) &&
-        this.part(Pages).fitsSince(read, log, this.#floorOn(session, log));
+      if (read.view !== undefined) return given(this.floorAfter(session, read, log), Boolean);
+      return !this.hasPassed(session, log) &&
+        this.part(Pages).fitsSince(read, log, this.floorOn(session, log));
     });
     if (goesOn === true) return this.gap("write") ?? true;
     if (read.view !== undefined) return goesOn;
@@ -178,14 +182,14 @@ export class Seen extends Part {
     const pages = this.part(Pages);
     const { page, lsn } = read;
     return derive(readers.pointOf(read), (point) => {
-      if (point === undefined) return lsn === undefined ? undefined : this.#oldestFit(read);
+      if (point === undefined) return lsn === undefined ? undefined : this.oldestFit(read);
       const version = pages.versionAt(page, point);
       return derive(version, (one) => lsn === undefined || lsn === one.lsn ? one : undefined);
     });
   }
 
   /** The oldest version that matches a read, if all logs that the reader may follow agree on it. */
-  #oldestFit(read: Read): Known<Version | undefined> {
+  private oldestFit(read: Read): Known<Version | undefined> {
     const readers = this.part(Readers);
     const pages = this.part(Pages);
     const versions = new Set<Known<Version>>();
@@ -204,26 +208,26 @@ export class Seen extends Part {
 
   /** The first read that found a value for a version, in this volume or a related one. */
   firstValueOf(version: Version): EarlierRead | undefined {
-    return this.#values.get(version);
+    return this.values.get(version);
   }
 
   /** The record whose version a read has certainly found. */
-  #found(read: Read): LogRecord | undefined {
+  private found(read: Read): LogRecord | undefined {
     const readers = this.part(Readers);
     const pages = this.part(Pages);
     const isLatest = readers.pointOf(read) === undefined;
-    const version = isLatest ? this.#oldestFit(read) : this.versionOf(read);
+    const version = isLatest ? this.oldestFit(read) : this.versionOf(read);
     if (!version || version instanceof Unknown || !isRecord(version)) return undefined;
     return pages.fits(read, version) === true ? version : undefined;
   }
 
   /** The commit record of another transaction whose change a read has certainly shown. */
   commitOf(read: Read): Position | undefined {
-    const commit = this.#commits.get(read);
-    return commit && !this.#isAsync(commit) ? commit : undefined;
+    const commit = this.commits.get(read);
+    return commit && !this.isAsync(commit) ? commit : undefined;
   }
 
-  #commitShown(read: Read, version: LogRecord): Position | undefined {
+  private commitShown(read: Read, version: LogRecord): Position | undefined {
     const readers = this.part(Readers);
     const pages = this.part(Pages);
     const point = readers.pointOf(read);
@@ -231,11 +235,11 @@ export class Seen extends Part {
     const commit = isOwn ? undefined : pages.commitOf(version);
     const isShown = commit && !(point instanceof Unknown) && contains(commit, version) === true &&
       (point ? contains(point, commit) === true : this.context.clock.isPast(commit.at));
-    return isShown && !this.#isAsync(commit) ? commit : undefined;
+    return isShown && !this.isAsync(commit) ? commit : undefined;
   }
 
   /** Whether a commit was acknowledged as `async`, and so may be visible before it is durable. */
-  #isAsync(commit: Position): boolean {
+  private isAsync(commit: Position): boolean {
     const txn = isRecord(commit) ? commit.write.txn : undefined;
     const answer = txn === undefined ? undefined : this.part(Transactions).get(txn)?.answer;
     return answer !== undefined && "async" in answer.event && answer.event.async === true;
@@ -243,19 +247,19 @@ export class Seen extends Part {
 
   /** Has a client read a commit since the last backtrack? */
   get hasCommit(): boolean {
-    return this.#commit.preceding !== undefined && this.commit.preceding !== undefined;
+    return this.highestCommit.preceding !== undefined && this.commit.preceding !== undefined;
   }
 
   /** The highest commit that a client has read since the last backtrack, unless it is `async`. */
   get commit(): Watermark {
     const unlessAsync = (seen?: Promised) =>
-      seen && !this.#isAsync(seen.position) ? seen : undefined;
-    const get = () => derive(this.#commit.get(), unlessAsync);
-    const { preceding, least } = this.#commit;
+      seen && !this.isAsync(seen.position) ? seen : undefined;
+    const get = () => derive(this.highestCommit.get(), unlessAsync);
+    const { preceding, least } = this.highestCommit;
     return { get, preceding: unlessAsync(preceding), least: unlessAsync(least) };
   }
 
   override prune(index: number): void {
-    this.#sessions.deleteWhere((last) => last !== undefined && last.at.index <= index);
+    this.sessions.deleteWhere((last) => last !== undefined && last.at.index <= index);
   }
 }

@@ -18,20 +18,20 @@ export class Times extends Part {
   static readonly kinds = ["write"] as const;
   static readonly isShared = true;
   /** For each commit whose time is out of order, the ancestor with the latest time. */
-  readonly #overtakenBy = new WeakMap<LogRecord, LogRecord>();
+  private readonly overtakenBy = new WeakMap<LogRecord, LogRecord>();
 
   apply({ commit, time }: EventOf<"write">, { written }: Line): void {
     if (!commit || time === undefined) return;
     const latest = this.latestCommit(written!.parent);
     if (latest === undefined || latest instanceof Unknown || latest.write.time! <= time) return;
-    this.#overtakenBy.set(written!.record, latest);
+    this.overtakenBy.set(written!.record, latest);
   }
 
   /** The commit record with the latest time, among a position and its ancestors. */
   latestCommit({ branch, lsn }: Position): Known<LogRecord | undefined> {
     const last = branch.last("commit", "", lsn);
     if (last === undefined || last instanceof Unknown) return last;
-    return last.write.time === undefined ? NO_TIMES : this.#overtakenBy.get(last) ?? last;
+    return last.write.time === undefined ? NO_TIMES : this.overtakenBy.get(last) ?? last;
   }
 
   /** The first commit record above an LSN, in the log that ends at `end`. */

@@ -65,20 +65,20 @@ export class Transactions extends Part {
     ...["begin", "commit-requested", "commit-acked", "commit-failed", "commit-unknown"] as const,
     ...["rolled-back", "backtrack"] as const,
   ];
-  readonly #byName = new Map<string, Transaction>();
+  private readonly byName = new Map<string, Transaction>();
   /** The synchronous acknowledgements of each SCN. */
-  readonly #byScn = new Map<Lsn, Answer[]>();
-  readonly #prunedNames = new Names();
-  #prunedScn = -1n;
-  #backtrack: Line | undefined;
+  private readonly byScn = new Map<Lsn, Answer[]>();
+  private readonly prunedNames = new Names();
+  private prunedScn = -1n;
+  private backtrack: Line | undefined;
 
   apply(event: EventOf<typeof Transactions.kinds[number]>, line: Line): void {
     if (event.kind === "backtrack") {
-      this.#backtrack = line;
+      this.backtrack = line;
       return;
     }
     const { at, writer, position } = line;
-    const transaction = this.#transactionOf(event, at);
+    const transaction = this.transactionOf(event, at);
     if (event.kind === "begin" || event.kind === "commit-requested") {
       const follows = this.part(Promises).acked.least;
       if (event.kind === "begin") transaction.begin = { event, at, writer, follows };
@@ -93,11 +93,11 @@ export class Transactions extends Part {
     const answer = { event, at, position };
     transaction.answer ??= answer;
     if (event.kind === "commit-failed" || event.async || position === undefined) return;
-    addToList(this.#byScn, event.scn ?? position.lsn, answer);
+    addToList(this.byScn, event.scn ?? position.lsn, answer);
   }
 
-  #transactionOf({ kind, txn: name }: ClientEvent, since: Moment): Transaction {
-    const previous = this.#byName.get(name);
+  private transactionOf({ kind, txn: name }: ClientEvent, since: Moment): Transaction {
+    const previous = this.byName.get(name);
     const answer = previous?.answer;
     const isRenewed = kind === "begin" ||
       kind === "commit-requested" && answer?.event.kind === "commit-failed";
@@ -105,33 +105,33 @@ export class Transactions extends Part {
     const isSame = isRenewed
       ? kind === "begin" && previous && !previous.begin &&
         !this.context.clock.isBefore(previous.since, since)
-      : previous && !(answer && this.#isUndone(answer));
+      : previous && !(answer && this.isUndone(answer));
     if (isSame) return previous!;
     const transaction = { name, since, isRenewed, previous };
-    this.#byName.set(name, transaction);
+    this.byName.set(name, transaction);
     return transaction;
   }
 
-  #isUndone({ at, position }: Answer): boolean {
-    const backtrack = this.#backtrack;
+  private isUndone({ at, position }: Answer): boolean {
+    const backtrack = this.backtrack;
     return backtrack !== undefined && backtrack.at.index > at.index &&
       (position === undefined || contains(backtrack.position!, position) !== true);
   }
 
   override prune(index: number): void {
-    for (const [name, transaction] of this.#byName) {
+    for (const [name, transaction] of this.byName) {
       if (transaction.end !== undefined && transaction.end.index <= index) {
-        this.#byName.delete(name);
-        if (transaction.answer) this.#prunedNames.add(name);
+        this.byName.delete(name);
+        if (transaction.answer) this.prunedNames.add(name);
       }
       for (let one: Transaction | undefined = transaction; one; one = one.previous) {
         if (one.since.index <= index) one.previous = undefined;
       }
     }
-    for (const [scn, answers] of this.#byScn) {
+    for (const [scn, answers] of this.byScn) {
       if (answers.at(-1)!.at.index > index) continue;
-      this.#byScn.delete(scn);
-      if (scn > this.#prunedScn) this.#prunedScn = scn;
+      this.byScn.delete(scn);
+      if (scn > this.prunedScn) this.prunedScn = scn;
     }
   }
 
@@ -142,14 +142,14 @@ export class Transactions extends Part {
   mayFollowRival({ at }: ClientRequest, commit: Position): Truth {
     const rival = this.part(Promises).acked.preceding?.position;
     if (!rival || rival.lsn < commit.lsn || contains(rival, commit) === true) return false;
-    const answer = this.#byScn.get(rival.lsn)?.[0];
+    const answer = this.byScn.get(rival.lsn)?.[0];
     const isEarlier = answer !== undefined && this.context.clock.before(answer.at, at);
     return isEarlier !== true && isEarlier;
   }
 
   /** The transaction that a name means on the current line, if a client line has mentioned it. */
   get(name: string): Transaction | undefined {
-    let transaction = this.#byName.get(name);
+    let transaction = this.byName.get(name);
     const { index } = this.context.clock.now;
     while (transaction?.previous && transaction.since.index > index) {
       transaction = transaction.previous;
@@ -159,14 +159,14 @@ export class Transactions extends Part {
 
   /** The last transaction of each name that is not pruned. */
   all(): Iterable<Transaction> {
-    return this.#byName.values();
+    return this.byName.values();
   }
 
   /** The first answer to a transaction, unless that answer is on the current line or later. */
   answerTo(name: string): Known<Answer | undefined> {
     const { answer, isRenewed } = this.get(name) ?? {};
     if (answer !== undefined && answer.at.index < this.context.clock.now.index) return answer;
-    return !isRenewed && this.#prunedNames.has(name) ? PRUNED : this.gap("commit-acked");
+    return !isRenewed && this.prunedNames.has(name) ? PRUNED : this.gap("commit-acked");
   }
 
   /** An earlier ack of another transaction with the same SCN, unless that commit was undone. */
@@ -174,11 +174,11 @@ export class Transactions extends Part {
     const { index } = this.context.clock.now;
     // Without `write` lines, compare across branches: a repeated SCN is then the only evidence that
     // one of two terms has lost a commit.
-    const isAnyBranch = !this.#backtrack && this.gap("write") !== undefined;
-    const other = this.#byScn.get(scn)?.find(({ event, at, position }) =>
+    const isAnyBranch = !this.backtrack && this.gap("write") !== undefined;
+    const other = this.byScn.get(scn)?.find(({ event, at, position }) =>
       at.index < index && event.txn !== name && (position!.branch === branch || isAnyBranch)
     );
-    return other ?? (scn <= this.#prunedScn && !branch.hasTerms ? PRUNED : undefined);
+    return other ?? (scn <= this.prunedScn && !branch.hasTerms ? PRUNED : undefined);
   }
 
   /**

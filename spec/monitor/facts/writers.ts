@@ -58,9 +58,9 @@ export class Writers extends Part {
    */
   eachAfter(earlier: Watermark, made: Promised | undefined, check: Check): Finding {
     const { event, position } = this.line;
-    const checkLater: Check = (writer, promised) => this.#ifLater(writer, promised, check);
+    const checkLater: Check = (writer, promised) => this.ifLater(writer, promised, check);
     if (event.kind === "recovery" || event.kind === "write" || event.kind === "store") {
-      return this.#checkTakeover(earlier, checkLater);
+      return this.checkTakeover(earlier, checkLater);
     }
     const leader = this.part(Promises).leader();
     // An unread line may have replaced the leader by a writer that keeps the new promise.
@@ -75,28 +75,28 @@ export class Writers extends Part {
       return and(
         checkMade(leader),
         preceding && checkLater(leader, preceding),
-        made && this.#checkRivals(leader, made, checkLater),
+        made && this.checkRivals(leader, made, checkLater),
       );
     });
   }
 
   /** Checks a writer unless it precedes the promise, or may have been only a candidate. */
-  #ifLater(writer: Branch, promised: Promised, check: Check): Finding {
+  private ifLater(writer: Branch, promised: Promised, check: Check): Finding {
     if (promised.position.branch.rank > writer.rank) return undefined;
-    return unless(() => this.#mayBeCandidate(writer), check(writer, promised));
+    return unless(() => this.mayBeCandidate(writer), check(writer, promised));
   }
 
   /** May the writer that a trace starts with be a candidate that never took over? */
-  #mayBeCandidate(writer: Branch): Truth {
+  private mayBeCandidate(writer: Branch): Truth {
     const { hasPromised, hasUnrecordedTakeover } = this.part(Promises);
     return writer === this.context.volume.first && writer.hasTerms && !hasPromised &&
       and(hasUnrecordedTakeover, this.unknownStart ?? false);
   }
 
   /** Checks the writer that may take over on this line against the earlier promises. */
-  #checkTakeover(earlier: Watermark, check: Check): Finding {
+  private checkTakeover(earlier: Watermark, check: Check): Finding {
     const leader = this.part(Promises).leader();
-    const takeover = this.#takeover(leader);
+    const takeover = this.takeover(leader);
     if (takeover === undefined) return undefined;
     if (leader instanceof Unknown) return leader;
     return given(earlier.get(), (promised) => {
@@ -109,7 +109,7 @@ export class Writers extends Part {
    * A writer takes over by a recovery, or once a record of its own is durable. Where recoveries are
    * not recorded, the first record of a new writer may be the only sign of one.
    */
-  #takeover(leader: Known<Branch>): Takeover | undefined {
+  private takeover(leader: Known<Branch>): Takeover | undefined {
     const { event, writer, written, position } = this.line;
     const promises = this.part(Promises);
     const isNewer = ({ rank }: Branch) => !(leader instanceof Unknown) && rank > leader.rank;
@@ -121,24 +121,24 @@ export class Writers extends Part {
     }
     if (written !== undefined) {
       if (written.parent.branch === writer || !isNewer(writer)) return undefined;
-      return { writer, succeeds: () => this.#mayHaveTakenOver() };
+      return { writer, succeeds: () => this.mayHaveTakenOver() };
     }
     if (!isRecord(position!) || !isNewer(position.branch)) return undefined;
-    return { writer: position.branch, succeeds: () => this.#isDurableAfter(position) };
+    return { writer: position.branch, succeeds: () => this.isDurableAfter(position) };
   }
 
   /** A new writer that lacks a promise is suspicious, so the doubt counts as unknown. */
-  #mayHaveTakenOver(): Truth {
+  private mayHaveTakenOver(): Truth {
     const gap = this.gap("recovery");
     return gap !== undefined && new Unknown(gap.unknown);
   }
 
-  #isDurableAfter(record: LogRecord): Truth {
+  private isDurableAfter(record: LogRecord): Truth {
     return this.context.parts.source.after(() => this.part(Durability).isDurable(record));
   }
 
   /** Checks a new promise against the writers other than `leader` that may be in charge. */
-  #checkRivals(leader: Branch, made: Promised, check: Check): Finding {
+  private checkRivals(leader: Branch, made: Promised, check: Check): Finding {
     const promises = this.part(Promises);
     const fails = (rival: Branch) => rival !== leader && isFalse(check(rival, made));
     if (promises.certainLeader !== leader && promises.possibleLeaders.some(fails)) {
