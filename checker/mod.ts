@@ -66,6 +66,8 @@ export {
   weak,
   weakEach,
 } from "./liveness/temporal_properties.ts";
+export type { History, HistoryVariable, RenamableValues } from "./system/history.ts";
+export { MemoizedRule } from "./system/memoized_rule.ts";
 export { ModelError } from "./system/model_error.ts";
 export { keyOf, ValueTable } from "./system/plain_values.ts";
 export {

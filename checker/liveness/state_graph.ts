@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { History } from "../system/history.ts";
 import { asModelError } from "../system/model_error.ts";
 import type { StatePredicate } from "../system/properties.ts";
 import { doubled } from "../system/state_compression.ts";
@@ -104,6 +105,8 @@ export interface LivenessProgress {
 
 /** The limit and progress callback of a liveness exploration. */
 export interface LivenessBounds {
+  /** What the properties remember of the path to a state. It becomes part of the state. */
+  readonly history?: History;
   /** Stop once more than this many states are found. Cycles are sought in expanded states only. */
   readonly maxStates?: number;
   /** Called periodically during the search. */
@@ -122,9 +125,9 @@ export class ExploredStateGraph extends GraphBuilder {
   readonly #store: StateStore;
   readonly #vector: Int32Array;
 
-  constructor(system: System, { maxStates = Infinity, onProgress }: LivenessBounds) {
+  constructor(system: System, { history, maxStates = Infinity, onProgress }: LivenessBounds) {
     super();
-    this.#model = new TransitionSystem({ ...system, symmetry: [] });
+    this.#model = new TransitionSystem({ ...system, symmetry: [] }, history);
     this.#store = new StateStore(this.#model);
     this.#vector = new Int32Array(this.#model.width);
     const after = new Int32Array(this.#model.width);

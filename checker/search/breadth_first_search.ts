@@ -59,7 +59,7 @@ export interface Search {
 /** Starts an incremental search. {@link explore} runs the same search to completion. */
 export function startSearch(system: System, options: ExploreOptions = {}): Search {
   return new BreadthFirstSearch(
-    new TransitionSystem(system),
+    new TransitionSystem(system, options.properties?.history),
     options.properties ?? noProperties,
     options,
   );
@@ -328,17 +328,24 @@ export class StateExpansion {
     const asleep = this.#sleepSets?.partition(at, found, size) ?? 0;
     this.#sort(found, asleep, size);
     let isTerminal = true;
-    for (let i = 0; i < asleep && isTerminal; i++) isTerminal = this.#isFault(found[i]!);
+    for (let i = 0; i < asleep && isTerminal; i++) {
+      isTerminal = !this.#isProgress(found[i]!, vector);
+    }
     for (let i = asleep; i < size; i++) {
       if (!this.#store.take(at, vector, transitions.get(found[i]!))) continue;
       this.#sleepSets?.took(found, i);
-      isTerminal &&= this.#isFault(found[i]!);
+      isTerminal &&= !this.#isProgress(found[i]!, vector);
     }
     return isTerminal;
   }
 
-  #isFault(transition: number): boolean {
-    return this.#model.move(this.#model.transitions.moves[transition]!).fault === true;
+  /** Whether a transition is no fault, and changes more than history variables. */
+  #isProgress(transition: number, vector: Int32Array): boolean {
+    const { actors, messageSets, transitions } = this.#model;
+    const { move, variables, sends } = transitions.get(transition);
+    if (this.#model.move(move).fault) return false;
+    const sent = vector.at(-1)!;
+    return variables[0]! < actors.length || messageSets.withAll(sent, sends) !== sent;
   }
 
   /** Sorts a range of transitions by move. Insertion sort suits a short, nearly sorted range. */

@@ -428,12 +428,26 @@ function resultsAlong(
   { property, inTerminalState }: Counterexample,
 ): (PropertyResults | undefined)[] {
   const isChecked = (index: number) => properties.always[index] === property;
-  const last = transitions.at(-1)?.after ?? start;
-  return [
-    properties.onInitialState?.(start, isChecked),
-    ...transitions.map((transition) => properties.onTransition(transition, () => true, isChecked)),
-    ...inTerminalState ? [properties.onTerminalState?.(last, isChecked)] : [],
-  ];
+  const { history } = properties;
+  let state = withHistory(start, history?.variables.map(({ initial }) => initial) ?? []);
+  const results = [properties.onInitialState?.(state, isChecked)];
+  for (const transition of transitions) {
+    const step = {
+      ...transition,
+      before: state,
+      after: withHistory(transition.after, state.values),
+    };
+    const changes = history?.changesOf(step);
+    state = withHistory(step.after, state.values.map((old, index) => changes?.get(index) ?? old));
+    results.push(properties.onTransition({ ...step, after: state }, () => true, isChecked));
+  }
+  if (inTerminalState) results.push(properties.onTerminalState?.(state, isChecked));
+  return results;
+}
+
+/** A replayed state, with these values of the history variables. */
+function withHistory({ local, part }: GlobalState, values: readonly number[]) {
+  return { local, part, values, history: (variable: number) => values[variable]! };
 }
 
 // Encoding of a path as one word, for a command line, a test, or a URL fragment.

@@ -346,15 +346,18 @@ export class StateEncoder {
  * interchangeable.
  */
 function splitVariables(
-  { system, actors, width }: TransitionSystem,
+  { system, actors, history, width }: TransitionSystem,
 ): { rest: number[]; symmetric: number[] } {
   const exchanged = new Set((system.symmetry ?? []).flatMap(Object.keys));
   const machines = Object.values(system.actors);
   const isShared = (machine: Machine) => machines.indexOf(machine) < machines.lastIndexOf(machine);
+  const owners = [...actors, ...history?.variables.map(({ actor }) => actor) ?? []];
   const variables = Array.from({ length: width }, (_, variable) => variable);
-  const isAlike = (variable: number) =>
-    variable < actors.length &&
-    (exchanged.size > 0 ? exchanged.has(actors[variable]!) : isShared(machines[variable]!));
+  const isAlike = (variable: number) => {
+    const actor = owners[variable];
+    if (actor === undefined) return false;
+    return exchanged.size > 0 ? exchanged.has(actor) : isShared(system.actors[actor]!);
+  };
   const symmetric = variables.filter(isAlike);
   const rest = variables.filter((variable) => !isAlike(variable));
   if (rest.length > 1 || exchanged.size > 0) return { rest, symmetric };

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { RenamableValues } from "../system/history.ts";
 import { ModelError } from "../system/model_error.ts";
 import { doubled, type StateCompression } from "../system/state_compression.ts";
 import type { Renaming } from "../system/system.ts";
@@ -177,13 +178,6 @@ type Permutation = readonly number[];
 /** The limit on a system's renamings, since each is tried on states. 7 actors have 5,040. */
 const MAX_RENAMINGS = 10_000;
 
-/** A table of values that can be renamed by id: local states, or sets of messages. */
-export interface RenamableValues {
-  renamed(id: number, rename: (value: unknown) => unknown): number;
-  /** A string that is equal for two ids exactly when their values are equal. */
-  keyOf(id: number): string;
-}
-
 /** One renaming of state vectors, with a cache of the renamed values. */
 export class VectorRenaming {
   /** The target position of each variable. */
@@ -223,16 +217,25 @@ export class RenamingGroup {
    * @throws {ModelError} if a renaming is not a permutation or exchanges actors that are not
    * interchangeable, or if there are too many renamings.
    */
-  constructor({ actors, machines, messageSets, system }: TransitionSystem) {
+  constructor({ actors, history, machines, messageSets, system }: TransitionSystem) {
     const { symmetry = [] } = system;
     for (const renaming of symmetry) assertPermutation(renaming);
-    this.values = [...machines, messageSets];
+    const remembered = history?.variables ?? [];
+    this.values = [...machines, ...remembered.map(({ values }) => values), messageSets];
     const others = new Set(symmetry.flatMap(Object.keys)).difference(new Set(actors));
-    const names = [...actors, MESSAGES, ...others];
+    const names = [...actors, ...remembered.map(() => UNNAMED), UNNAMED, ...others];
     this.#names = names;
     const points = new Map(names.map((name, point) => [name, point]));
+    const imageOf = (point: number, renaming: Renaming): number => {
+      const { actor = names[point]!, values } = remembered[point - actors.length] ?? {};
+      const image = renaming[actor];
+      if (image === undefined) return point;
+      if (values === undefined) return points.get(image)!;
+      return actors.length +
+        remembered.findIndex((other) => other.actor === image && other.values === values);
+    };
     const generators = symmetry.map((renaming) =>
-      names.map((name) => points.get(renaming[name] ?? name)!)
+      names.map((_, point) => imageOf(point, renaming))
     );
     for (const to of generators) {
       const other = actors.findIndex((_, point) => machines[point] !== machines[to[point]!]);
@@ -258,13 +261,13 @@ export class RenamingGroup {
   changedNames({ to }: Pick<VectorRenaming, "to">): Renaming {
     const names = this.#names;
     return Object.fromEntries(
-      names.flatMap((name, point) => to[point] === point ? [] : [[name, names[to[point]!]!]]),
+      names.map((name, point) => [name, names[to[point]!]!]).filter(([from, to]) => from !== to),
     );
   }
 }
 
-/** The name of the state variable that holds the message set. */
-const MESSAGES = "\0messages";
+/** The name of the state variables that are no actors: the history and the message set. */
+const UNNAMED = "\0";
 
 function assertPermutation(renaming: Renaming): void {
   const before = Object.keys(renaming);

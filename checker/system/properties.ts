@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { History } from "./history.ts";
 import type { GlobalState, Move } from "./system.ts";
 
 /** One transition of the system: the only input that a property may read. */
@@ -51,6 +52,8 @@ export interface Properties {
    * Names of the witnesses: each must be seen at least once, or the properties may hold vacuously.
    */
   readonly sometimes: readonly string[];
+  /** What the properties remember of the path to a state. It becomes part of the state. */
+  readonly history?: History;
   /** Checks a transition. Witnesses that are no longer sought may be skipped. */
   onTransition(
     transition: Transition,

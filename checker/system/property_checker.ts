@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { type AnswerTree, MemoizedRule, type ReadVariable } from "./memoized_rule.ts";
+import { type AnswerTree, MemoizedRule } from "./memoized_rule.ts";
 import { keyOf } from "./plain_values.ts";
 import {
   type IsPropertyChecked,
@@ -14,6 +14,7 @@ import {
 } from "./properties.ts";
 import type { GlobalState } from "./system.ts";
 import {
+  readWithValues,
   type TransitionSystem,
   VariableValues,
   type VectorTransition,
@@ -170,7 +171,7 @@ export class PropertyChecker {
         }
         model.step(before, taken.move, after);
         const changesVariants = taken.known.variables.some((variable) =>
-          [before, after].some((vector) => model.machines[variable]!.hasVariants(vector[variable]!))
+          [before, after].some((vector) => model.machines[variable]?.hasVariants(vector[variable]!))
         );
         if (!readsVariants && !changesVariants) continue;
         compare((stateOf) => {
@@ -285,15 +286,6 @@ export interface CountedResults {
   times: number;
   /** True once the violations and witnesses of this result are recorded. */
   isKnown: boolean;
-}
-
-/** A reader that takes a variable from `facts` if it is there, and otherwise from `read`. */
-function readWithValues(facts: VariableValues, read: ReadVariable): ReadVariable {
-  return (variable, part) => {
-    const value = facts.get(variable);
-    if (value === undefined) return read(variable, part);
-    return part === undefined ? value : part.of(value);
-  };
 }
 
 /** Evaluates properties on single transitions and states, with every witness sought. */

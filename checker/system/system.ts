@@ -55,6 +55,8 @@ export interface GlobalState {
    * on them.
    */
   part<T>(actor: string, of: (state: LocalState) => T): T;
+  /** The value of a history variable. Present if the properties have a `history`. */
+  history?(variable: number): number;
 }
 
 /** One event for one actor. */

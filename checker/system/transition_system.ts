@@ -1,6 +1,7 @@
 /**
  * The transition system of composed XState machines. A state is a vector of numbers: one variable
- * for the interned local state of each actor, and one for the set of messages sent.
+ * for the interned local state of each actor, then any history variables, and last one for the set
+ * of messages sent.
  *
  * @module
  */
@@ -8,6 +9,7 @@ import type { AnyStateMachine } from "xstate";
 import type { ActorStep } from "./actor_network.ts";
 import { StateNames } from "./state_names.ts";
 import { assertSameInEveryOrder } from "./field_order.ts";
+import type { History } from "./history.ts";
 import { MachineTransitions, type Output, REFUSED } from "./machine_transitions.ts";
 import { MemoizedRule, readerOf, ReadSets, type ReadVariable } from "./memoized_rule.ts";
 import { MessageSets } from "./message_set.ts";
@@ -74,6 +76,8 @@ export class TransitionSystem {
   readonly system: System;
   /** The actor names, indexed by state variable. */
   readonly actors: readonly string[];
+  /** The history variables, which follow the actors in a state vector. */
+  readonly history: History | undefined;
   /** The length of a state vector. */
   readonly width: number;
   /** The machine of each actor, indexed by state variable. */
@@ -101,8 +105,9 @@ export class TransitionSystem {
   /** Each message and routed event, with the function that makes deliveries of its variants. */
   readonly #forwarded: { readonly value: number; forward(variant: unknown): unknown }[] = [];
 
-  constructor(system: System) {
+  constructor(system: System, history?: History) {
     this.system = system;
+    this.history = history;
     this.actors = Object.keys(system.actors);
     this.#variables = new Map(this.actors.map((name, variable) => [name, variable]));
     const names = new StateNames();
@@ -117,10 +122,11 @@ export class TransitionSystem {
       shared.set(machine, transitions);
       return transitions;
     });
-    this.width = this.actors.length + 1;
-    this.transitions = new TransitionTable(this.actors, this.machines, this.messageSets);
+    const variables = [...this.machines, ...history?.variables ?? []];
+    this.width = variables.length + 1;
+    this.transitions = new TransitionTable(this);
     for (const move of system.moves) this.order.declare(this.#add(this.#plan(move)));
-    this.initial = Int32Array.from([...this.machines.map(({ initial }) => initial), 0]);
+    this.initial = Int32Array.from([...variables.map(({ initial }) => initial), 0]);
     const sent = this.machines.flatMap(({ initialOutputs }, variable) =>
       this.transitions.sent(variable, initialOutputs)
     );
@@ -237,7 +243,7 @@ export class TransitionSystem {
     const read = readerOf(vector);
     let hasVariants = false;
     rule((variable, part) => {
-      hasVariants ||= this.machines[variable]!.hasVariants(vector[variable]!);
+      hasVariants ||= this.machines[variable]?.hasVariants(vector[variable]!) === true;
       return read(variable, part);
     });
     return hasVariants;
@@ -260,6 +266,7 @@ export class TransitionSystem {
           const variants = this.machines[variable]!.part(of).variants(vector[variable]!);
           return pick(variants, `${actor} part ${this.#values.of(variants[0])}`) as T;
         },
+        history: (variable) => vector[this.actors.length + variable]!,
       })));
   }
 
@@ -386,6 +393,10 @@ class StateVectorView implements GlobalState {
     const part = this.model.machines[variable]!.part(of);
     return part.value(this.read(variable, part)) as T;
   }
+
+  history(variable: number): number {
+    return this.read(this.model.actors.length + variable);
+  }
 }
 
 /** The actors' steps in a move, looked up without running XState. Undefined outside of a search. */
@@ -507,6 +518,15 @@ export class VariableValues {
   }
 }
 
+/** A reader that takes a variable from `values` if it is there, and otherwise from `read`. */
+export function readWithValues(values: VariableValues, read: ReadVariable): ReadVariable {
+  return (variable, part) => {
+    const value = values.get(variable);
+    if (value === undefined) return read(variable, part);
+    return part === undefined ? value : part.of(value);
+  };
+}
+
 /** The changes that a transition makes to a state vector. */
 export interface StateUpdate {
   /** The variables that change, and their new values. */
@@ -523,7 +543,7 @@ export interface VectorTransition extends StateUpdate {
   readonly move: number;
   /** The number of the state update. Transitions with equal updates share this number. */
   readonly change: number;
-  /** The variables of the actors that take part, with their values before. */
+  /** The variables that take part, with their values before. */
   readonly known: VariableValues;
   /**
    * What the transition reads, as numbers from `ReadSets`. Excludes the message set, because
@@ -555,6 +575,7 @@ export class TransitionTable {
   /** The `VectorTransition.change` of each transition. */
   changes: Int32Array<ArrayBuffer> = new Int32Array(64);
   readonly #transitions: VectorTransition[] = [];
+  readonly #model: TransitionSystem;
   readonly #names: readonly string[];
   readonly #machines: readonly MachineTransitions[];
   readonly #messages: MessageSets;
@@ -563,18 +584,11 @@ export class TransitionTable {
   /** The state update for each change number. */
   readonly #updates: StateUpdate[] = [];
 
-  /**
-   * @param names The actor names, indexed by state variable.
-   * @param machines The machine of each actor.
-   */
-  constructor(
-    names: readonly string[],
-    machines: readonly MachineTransitions[],
-    messages: MessageSets,
-  ) {
-    this.#names = names;
-    this.#machines = machines;
-    this.#messages = messages;
+  constructor(model: TransitionSystem) {
+    this.#model = model;
+    this.#names = model.actors;
+    this.#machines = model.machines;
+    this.#messages = model.messageSets;
   }
 
   /**
@@ -634,7 +648,28 @@ export class TransitionTable {
     }
     // Record coverage last, because a move that one actor rejects happens for no actor.
     for (const { variable, event, local } of taken) this.#machines[variable]!.took(local, event);
+    for (const [index, value] of this.#historyAfter(move, variables, after, read)) {
+      const variable = this.#names.length + index;
+      variables.push(variable);
+      before.push(read(variable));
+      after.push(value);
+    }
     return this.#transition(move, variables, before, after, sends, readings);
+  }
+
+  /** The changes of history variables in a step that gives `values` to the actors in `variables`. */
+  #historyAfter(
+    move: number,
+    variables: readonly number[],
+    values: readonly number[],
+    read: ReadVariable,
+  ): Iterable<readonly [number, number]> {
+    const model = this.#model;
+    return model.history?.changesOf({
+      move: model.move(move),
+      before: model.globalStateThrough(read),
+      after: model.globalStateThrough(readWithValues(new VariableValues(variables, values), read)),
+    }) ?? [];
   }
 
   /**

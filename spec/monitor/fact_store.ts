@@ -6,7 +6,7 @@
 import type { TraceEvent } from "../../traces/mod.ts";
 import { Facts, PARTS } from "./facts.ts";
 import type { Naming } from "./naming.ts";
-import { type Part, Parts, type PartSource, type PartType } from "./part.ts";
+import { type Part, type PartContext, Parts, type PartSource, type PartType } from "./part.ts";
 import type { Line, Volumes } from "./volumes.ts";
 
 const TYPES: readonly PartType[] = Object.values(PARTS);
@@ -55,30 +55,35 @@ export class FactStore implements PartSource {
     return parts;
   }
 
-  create(type: PartType, volume: Naming, key: string, keep: (part: Part) => void): Part {
-    const { volumes, volumes: { recording, clock } } = this;
-    const { number, isShared } = type;
-    const shared = this.#shared[number];
-    const owner = isShared && !shared ? volumes.named("") : volume;
-    const parts = this.partsOf(owner);
-    const part = shared ?? new type({ recording, clock, volumes, volume: owner, parts, key });
-    if (isShared) this.#shared[number] = part;
-    keep(part);
-    if (!shared) this.initialise(part, type, volume, key);
-    return part;
+  create(type: PartType, volume: Naming, key: string): Part {
+    if (!type.isShared) return this.build(type, volume, key);
+    this.#shared[type.number] ??= this.build(type, this.volumes.named(""), key);
+    return this.#shared[type.number]!;
   }
 
-  /** Called once for each new part. */
-  protected initialise(_part: Part, _type: PartType, _volume: Naming, _key: string): void {}
+  /** Makes a part to which no line has been applied. */
+  protected build(type: PartType, volume: Naming, key: string): Part {
+    return new type(this.contextOf(volume, key));
+  }
+
+  /** The context of a part. */
+  contextOf(volume: Naming, key: string): PartContext {
+    const { volumes, volumes: { recording, clock } } = this;
+    return { recording, clock, volumes, volume, parts: this.partsOf(volume), key };
+  }
+
+  weakMap<K extends object, V>(): WeakMap<K, V> {
+    return new WeakMap();
+  }
 
   /**
    * Called after a line is checked. Drops the facts of deleted volumes that no check can still
    * query.
    */
   release(line: Line): void {
-    const { volumes, volumes: { clock: { horizon, error } } } = this;
+    const { volumes } = this;
     if (line.event.kind === "delete-volume") this.#deletions.push(line);
-    while (this.#deletions.length > 0 && this.#deletions[0]!.at.reached + error < horizon) {
+    while (this.#deletions.length > 0 && !volumes.clock.isRecent(this.#deletions[0]!.at)) {
       const { volume } = this.#deletions.shift()!;
       if (!volume.hasHeirs && volumes.find(volume.name) !== volume) this.#parts.delete(volume);
       this.#recent = undefined;

@@ -56,7 +56,9 @@ export class GroupConfig implements Group {
     return configs.getOrInsertComputed(line, () => new GroupConfig(line));
   }
 
-  private constructor({ pg, members, write, read, azloss, nodeloss }: GroupLine) {
+  /** @internal */
+  private constructor(readonly line: GroupLine) {
+    const { pg, members, write, read, azloss, nodeloss } = line;
     this.pg = pg;
     this.members = [...new Map(members.map((member) => [member.segment, member])).values()];
     this.write = write;

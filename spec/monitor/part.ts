@@ -42,17 +42,16 @@ export interface PartType<P extends Part = Part> {
   keyOf?(event: TraceEvent): string | undefined;
 }
 
-/** Where parts come from: the lines of a trace, or a state of the model. */
+/** Where parts come from. */
 export interface PartSource {
   /** The line that is being checked. */
   readonly line: Line;
   /** The parts of a volume. */
   partsOf(volume: Naming): Parts;
-  /**
-   * Creates a part and applies any earlier lines to it. Calls `keep` first, so that queries made
-   * while those lines are applied find the part.
-   */
-  create(type: PartType, volume: Naming, key: string, keep: (part: Part) => void): Part;
+  /** The part of a class that a volume has not used yet. */
+  create(type: PartType, volume: Naming, key: string): Part;
+  /** Creates a map that does not keep its keys alive, unless a search has to copy it. */
+  weakMap<K extends object, V>(): WeakMap<K, V>;
   /** Evaluates a query with the current line already applied. */
   after<T>(ask: () => T): T;
 }
@@ -81,14 +80,14 @@ export class Parts {
   }
 
   #create(type: PartType, key?: string): Part {
-    return this.source.create(type, this.volume, key ?? "", (part) => {
-      const { number } = type;
-      if (key === undefined) this.#single[number] = part;
-      else {
-        this.#keyed[number] ??= new Map();
-        this.#keyed[number].set(key, part);
-      }
-    });
+    const part = this.source.create(type, this.volume, key ?? "");
+    const { number } = type;
+    if (key === undefined) this.#single[number] = part;
+    else {
+      this.#keyed[number] ??= new Map();
+      this.#keyed[number].set(key, part);
+    }
+    return part;
   }
 
   /** The parts that have been used. */
@@ -98,7 +97,11 @@ export class Parts {
   }
 }
 
-/** One group of facts. Its public methods answer as of the moment before the current line. */
+/**
+ * One group of facts. Its public methods answer as of the moment before the current line.
+ *
+ * A search copies parts by reflection, so they have no `#` members, and no functions in fields.
+ */
 export abstract class Part {
   /** See {@link PartType.number}. Set by `facts.ts`. */
   static number: number;
@@ -110,6 +113,17 @@ export abstract class Part {
 
   /** Prunes the data that only checks of lines up to `index` need. Called by the monitor. */
   prune(_index: number): void {}
+
+  /**
+   * Forgets what no later line can ask in a trace with one clock. A search calls this between lines,
+   * so that it need not tell apart states that differ only in such data.
+   */
+  forget(): void {}
+
+  /** Creates a map from objects that may be pruned. */
+  protected weakMap<K extends object, V>(): WeakMap<K, V> {
+    return this.context.parts.source.weakMap();
+  }
 
   /** Another part of the same volume. */
   protected part<P extends Part>(type: PartType<P> & { keyOf?: undefined }): P;
@@ -170,7 +184,7 @@ const UNSET: unique symbol = Symbol("unset");
 /** Values by name, each with its history. */
 export class Table<T> {
   /** Created on first use, because most tables of most volumes stay empty. */
-  #timelines: Map<string, Timeline<T | typeof UNSET>> | undefined;
+  private timelines: Map<string, Timeline<T | typeof UNSET>> | undefined;
 
   constructor(
     private readonly context: PartContext,
@@ -180,11 +194,11 @@ export class Table<T> {
 
   /** Changes a value, as of the current line. */
   set(key: string, value: T): void {
-    this.#timelines ??= new Map();
-    let timeline = this.#timelines.get(key);
+    this.timelines ??= new Map();
+    let timeline = this.timelines.get(key);
     if (timeline === undefined) {
       timeline = new Timeline<T | typeof UNSET>(this.context.clock, UNSET);
-      this.#timelines.set(key, timeline);
+      this.timelines.set(key, timeline);
     }
     timeline.set(value);
   }
@@ -195,40 +209,40 @@ export class Table<T> {
     for (const kind of this.kinds) if (!recording.isComplete(kind)) return recording.gap(kind)!;
     const orStart = (value: T | typeof UNSET) =>
       value === UNSET ? unknownStartOf(this.context) ?? this.empty : value;
-    return derive(this.#raw(key), orStart);
+    return derive(this.raw(key), orStart);
   }
 
   /** The last recorded value of a key, or `empty`, ignoring possible unrecorded changes. */
   recorded(key: string): Known<T> {
-    const raw = this.#raw(key);
+    const raw = this.raw(key);
     if (!(raw instanceof Unknown)) return raw === UNSET ? this.empty : raw;
     return derive(raw, (value) => value === UNSET ? this.empty : value);
   }
 
-  #raw(key: string): Known<T | typeof UNSET> {
-    const timeline = this.#timelines?.get(key);
+  private raw(key: string): Known<T | typeof UNSET> {
+    const timeline = this.timelines?.get(key);
     return timeline === undefined ? UNSET : timeline.get();
   }
 
   /** The value in processing order, including the current line. Updates start from this value. */
   latest(key: string): T {
-    const timeline = this.#timelines?.get(key);
+    const timeline = this.timelines?.get(key);
     const value = timeline === undefined ? UNSET : timeline.latest;
     return value === UNSET ? this.empty : value;
   }
 
   /** Has any processed line set this key? */
   has(key: string): boolean {
-    return this.#timelines?.has(key) ?? false;
+    return this.timelines?.has(key) ?? false;
   }
 
   /** The keys that any processed line has set. */
   keys(): Iterable<string> {
-    return this.#timelines?.keys() ?? [];
+    return this.timelines?.keys() ?? [];
   }
 
   /** Deletes the keys whose latest value passes a test, together with their history. */
   deleteWhere(isOld: (latest: T, key: string) => boolean): void {
-    for (const key of this.keys()) if (isOld(this.latest(key), key)) this.#timelines!.delete(key);
+    for (const key of this.keys()) if (isOld(this.latest(key), key)) this.timelines!.delete(key);
   }
 }

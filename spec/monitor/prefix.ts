@@ -33,10 +33,18 @@ const newCursors = () => ({ certain: new Map() as Cursor, possible: new Map() as
 export class Prefix {
   private readonly cursors = new Map<PgId | undefined, ReturnType<typeof newCursors>>();
 
-  constructor(readonly context: PartContext, readonly test: (record: LogRecord) => Truth) {}
+  constructor(readonly context: PartContext) {}
 
-  /** The first record up to a position, of one group or of all, that fails the test. */
-  firstFailing(upto: Position, pg?: PgId): Known<LogRecord | undefined> {
+  /**
+   * The first record up to a position, of one group or of all, that fails the test.
+   *
+   * @param test The same on every call.
+   */
+  firstFailing(
+    test: (record: LogRecord) => Truth,
+    upto: Position,
+    pg?: PgId,
+  ): Known<LogRecord | undefined> {
     const { certain, possible } = this.cursors.getOrInsertComputed(pg, newCursors);
     const { branch, lsn } = upto;
     let after = passedBelow(certain, upto, this.context.volume.start?.lsn ?? 0n);
@@ -44,7 +52,7 @@ export class Prefix {
     let truth: Truth = branch.gap(after, lsn) ?? true;
     if (truth === true) {
       const open = branch.find(after, lsn, (record) => {
-        truth = this.test(record);
+        truth = test(record);
         return truth !== true;
       }, pg);
       after = open === undefined ? lsn : open.lsn - 1n;
@@ -53,7 +61,7 @@ export class Prefix {
     }
     // The answer is unknown at best, but a later record may still fail.
     after = passedBelow(possible, upto, after);
-    const failing = branch.find(after, lsn, (record) => this.test(record) === false, pg);
+    const failing = branch.find(after, lsn, (record) => test(record) === false, pg);
     this.advance(possible, branch, failing === undefined ? lsn : failing.lsn - 1n);
     return failing ?? truth as Unknown<never>;
   }

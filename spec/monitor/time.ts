@@ -50,6 +50,26 @@ export class Clock {
     return a.node === b.node ? a.index < b.index : a.t + this.error < b.t;
   }
 
+  /** Was `a` processed before `b`? */
+  isProcessedBefore(a: Moment, b: Moment): boolean {
+    return a.index < b.index;
+  }
+
+  /** Does `a` precede `b`, and every line that was processed before `a` too? */
+  isLongBefore(a: Moment, b: Moment): boolean {
+    return a.reached + this.error < b.t;
+  }
+
+  /** Can a pending check still ask about the time before a moment? */
+  isRecent(at: Moment): boolean {
+    return at.reached + this.error >= this.horizon;
+  }
+
+  /** Unknown if the clocks allow two lines in both orders; otherwise false. */
+  areConcurrent(a: Moment, b: Moment): Truth {
+    return a.node !== b.node && this.before(a, b) instanceof Unknown && this.unordered(a, b);
+  }
+
   /** Does `a` precede `b`? Unknown if the clocks allow both orders. */
   before(a: Moment, b: Moment): Truth {
     if (this.isBefore(a, b)) return true;

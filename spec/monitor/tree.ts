@@ -284,6 +284,13 @@ export class Branch {
     return pieces.reverse();
   }
 
+  /** Drops the caches, and the pins, which only pruning needs. See `Part.forget`. */
+  forget(): void {
+    this.inherited = undefined;
+    this.pins = undefined;
+    delete this.indexes.value;
+  }
+
   /** Keeps the page versions as of an LSN of this branch available when records are pruned. */
   pin(lsn: Lsn): void {
     if (lsn < this.checkpoint) return;

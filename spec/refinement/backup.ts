@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type GlobalState, type LocalState, memoizeRule } from "../../checker/mod.ts";
+import { type GlobalState, type LocalState } from "../../checker/mod.ts";
 import {
   describeBounds,
   FIRST_EPOCH,
@@ -25,25 +25,11 @@ import {
   writersOf,
   writtenSegments,
 } from "../../model/mod.ts";
-import type { BucketObjects } from "../../model/hosting/mod.ts";
-import {
-  ARCHIVER,
-  BUCKET,
-  CLONER,
-  isInRuns,
-  type RestoreContext,
-} from "../../model/protocol/mod.ts";
+import { isInRuns, type RestoreContext } from "../../model/protocol/mod.ts";
 import type { EventKind, TraceEvent } from "../../traces/mod.ts";
 import { groupEvents, type ObservableSystem, type SystemKind } from "./observable_system.ts";
-import {
-  archiveLines,
-  microsOf,
-  restorableLines,
-  restoreLine,
-  snapshotLines,
-} from "./steps/backup.ts";
+import { microsOf, restoreLine } from "./steps/backup.ts";
 import { linesOf, type RecordedVolume } from "./steps/mod.ts";
-import { promisesOf, recoveryEvent, writeEventsOf } from "./storage_summary.ts";
 
 /** The event kinds that the scopes of backups can produce. */
 export const BACKUP_EVENT_KINDS: readonly EventKind[] = [
@@ -77,7 +63,6 @@ function observableBackup(
     event.kind === "write" && event.commit
       ? { ...event, time: microsOf(timeOfCommit(bounds, event.txn!)) }
       : event;
-  const history = memoizeRule((state) => historyOf(bounds, state).map(timed));
   const linesOfStep = (step: ProtocolStep, after: GlobalState): TraceEvent[] => {
     if (step.sent.some(({ type }) => type === "provision")) {
       return restoreEvents(bounds, step.after.context);
@@ -101,63 +86,17 @@ function observableBackup(
     eventsOf: (transition) =>
       protocolStepsOf(transition).flatMap((step) => linesOfStep(step, transition.after))
         .filter(({ kind }) => BACKUP_EVENT_KINDS.includes(kind as EventKind)).map(timed),
-    summary: (state) => ({
-      history: () => history(state),
-      blocks: (seg, volume) => seg === "" || volume !== "" ? [] : collectEvents(state, seg),
-      past: (_, volume) =>
-        volume === ""
-          ? [...state.part(BUCKET, archiveEvents), ...state.part(ARCHIVER, windowEvents)]
-          : [],
-    }),
   };
-}
-
-/** The events that lead to a state. A restored volume is never written to. */
-function historyOf(bounds: BackupBounds, state: GlobalState): TraceEvent[] {
-  return [
-    ...state.part("writer", writerEvents),
-    ...bounds.recovery ? state.part("recovery", backtrackEvents) : [],
-    ...bounds.recovery ? state.part("newWriter", writerEvents) : [],
-    ...state.part(ARCHIVER, snapshotEvents),
-    ...restoreEvents(bounds, state.local(CLONER).context),
-  ];
 }
 
 const ownRecords = ({ context: { log, start } }: LocalState): readonly RedoRecord[] =>
   log.slice(start.records.length);
-
-const writerEvents = (writer: LocalState): TraceEvent[] =>
-  writer.matches("closed") ? [] : [...writeEventsOf(ownRecords(writer)), ...promisesOf(writer)];
-
-function backtrackEvents({ context: { finished: [recovery], order } }: LocalState): TraceEvent[] {
-  if (recovery === undefined) return [];
-  const { target, furthest } = order.rewind;
-  return [recoveryEvent(recovery), { kind: "backtrack", target, actual: recovery.vdl, furthest }];
-}
-
-const snapshotEvents = ({ context }: LocalState): TraceEvent[] => snapshotLines(context);
 
 /** With regular marks a restore must reach exactly the time that it was asked for. */
 function restoreEvents({ marks }: BackupBounds, context: RestoreContext): TraceEvent[] {
   const { mark, order: { name, to: { time } } } = context;
   const exact = marks === "regular" && time !== undefined && { time };
   return mark ? [restoreLine({ ...context, ...exact }, { of: BACKUP_SOURCE, as: name })] : [];
-}
-
-function collectEvents(state: GlobalState, seg: string): TraceEvent[] {
-  const { collected: upto } = state.local(seg).context;
-  return upto > NO_LSN ? [{ kind: "collect", seg, upto }] : [];
-}
-
-const archiveEvents = ({ context }: LocalState): TraceEvent[] =>
-  Object.values(context.objects as BucketObjects)
-    .flatMap((object) => "part" in object ? archiveLines(object.part) : []);
-
-/** A state does not show how far earlier windows have reached back, so it allows for the widest. */
-function windowEvents({ context }: LocalState): TraceEvent[] {
-  return context.published
-    ? [{ kind: "restorable", earliest: 0n }, ...restorableLines(context)]
-    : [];
 }
 
 /**

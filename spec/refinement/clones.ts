@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { type GlobalState, memoizeRule, type Transition } from "../../checker/mod.ts";
+import { type GlobalState, type Transition } from "../../checker/mod.ts";
 import {
   isBlockReply,
   NO_LSN,
@@ -27,13 +27,12 @@ import {
   FAMILY_LAYERS,
   neededLog,
   protocolStepsOf,
-  usersOf,
 } from "../../model/mod.ts";
 import { blockIn, blockServed, type PageRows } from "../../model/simulation/mod.ts";
 import type { EventKind, TraceEvent } from "../../traces/mod.ts";
 import type { ObservableSystem, SystemKind } from "./observable_system.ts";
-import { layersLines, pageLines, type PagesIn } from "./steps/mod.ts";
-import { writeEventsOf } from "./storage_summary.ts";
+import { layersLines, type PagesIn } from "./steps/mod.ts";
+import { writeLine } from "./steps/writer.ts";
 
 /** Builds the systems of a family of volumes. */
 export const cloneKind: SystemKind<CloneBounds, CloneMachines> = {
@@ -50,7 +49,6 @@ function observableFamily(
   bounds: CloneBounds,
   machines: CloneMachines,
 ): ObservableSystem {
-  const history = memoizeRule((state) => historyOf(bounds, state));
   return {
     ...cloneSystem(name, bounds, machines),
     size: describeCloneBounds(bounds),
@@ -61,7 +59,6 @@ function observableFamily(
     ],
     eventsOf: (transition) =>
       protocolStepsOf(transition).flatMap((step) => stepEvents(bounds, step, transition)),
-    summary: (state) => ({ history: () => history(state) }),
   };
 }
 
@@ -86,13 +83,12 @@ function cloneEvents({ order, point }: CloneContext): TraceEvent[] {
   return point ? [{ kind: "clone", of: order.source, as: order.name, at: point.at }] : [];
 }
 
-/** What a writer has written and announced, apart from what it had before. */
-function writerEvents(volume: VolumeId, now: WriterContext, old?: WriterContext): TraceEvent[] {
-  const written = now.log.slice(Math.max(now.start.records.length, old?.log.length ?? 0));
-  const hasRisen = now.vdl > (old ?? now.start).vdl;
+/** What a writer writes and announces in a step. A mini-transaction is named by its first LSN. */
+function writerEvents(volume: VolumeId, now: WriterContext, old: WriterContext): TraceEvent[] {
+  const written = now.log.slice(old.log.length);
   const events: TraceEvent[] = [
-    ...writeEventsOf(written),
-    ...hasRisen ? [{ kind: "vdl", lsn: now.vdl } as const] : [],
+    ...written.map((record) => writeLine(record, `m${written[0]!.lsn}`)),
+    ...now.vdl > old.vdl ? [{ kind: "vdl", lsn: now.vdl } as const] : [],
   ];
   return events.map((event) => ({ ...event, volume }));
 }
@@ -113,39 +109,4 @@ function stepEvents(bounds: CloneBounds, step: ProtocolStep, { after }: Transiti
   const order = { ...stored, log: neededLog(stored) };
   const block = blockServed(order, { segment: step.actor, spans: spans! }, rowsIn(after, page));
   return [{ kind: "read", page, at, lsn: pageLsn(block), volume }];
-}
-
-/** The events that lead to a state: each volume's log, then the stored pages, then the deletions. */
-function historyOf(bounds: CloneBounds, state: GlobalState): TraceEvent[] {
-  const names = Object.keys(bounds.volumes);
-  const stored: StoredLayers = state.local(FAMILY_LAYERS).context;
-  const pages = pagesIn(bounds, state);
-  // A version that has no user belongs to the deleted volume that has used it last.
-  const unused = Object.entries(stored.versions).filter(([one]) =>
-    usersOf(stored, one).length === 0
-  )
-    .flatMap(([version, { layers }]) =>
-      pageLines(
-        { ...stored, segments: { [layers[0]!.of]: { layers, version } } },
-        layers[0]!.of,
-        pages,
-      )
-    );
-  return [
-    ...names.flatMap((volume) => logEvents(state, volume)),
-    ...unused,
-    ...Object.keys(stored.segments).flatMap((segment) => pageLines(stored, segment, pages)),
-    ...names.filter((name) => state.local(actorsOfVolume(name).volume).matches("deleted"))
-      .map((name) => ({ kind: "delete-volume", name }) as const),
-  ];
-}
-
-function logEvents(state: GlobalState, volume: VolumeId): TraceEvent[] {
-  const own = actorsOfVolume(volume);
-  const { rewind } = state.local(own.volume).context;
-  return [
-    ...cloneEvents(state.local(own.clone).context),
-    ...writerEvents(volume, state.local(own.writers[0]).context),
-    ...rewind ? [{ kind: "backtrack", actual: rewind.target, volume } as const] : [],
-  ];
 }

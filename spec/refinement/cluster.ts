@@ -9,7 +9,6 @@ import {
   type ClusterActionLabel,
   type ClusterContext,
   type Epoch,
-  FIRST_EPOCH,
   type InstanceId,
 } from "../../model/basics.ts";
 import { clusterIn, replicasOf, type StorageSystem, type WriterRole } from "../../model/mod.ts";
@@ -26,24 +25,6 @@ export function instanceNameOf(
   if (role === "writer") return bounds.cluster.writer;
   const { targets, writer } = clusterIn(state);
   return targets[0] ?? writer;
-}
-
-/** The `open` lines of a state, for the first writer, its successor and the readers. */
-export function clusterInstanceEvents(
-  { bounds }: StorageSystem,
-  state: GlobalState,
-  isRecovered: boolean,
-): TraceEvent[] {
-  if (state.part("failover", isCreating)) return [];
-  const first = bounds.cluster!.writer;
-  const { writer, epoch, targets, readers } = clusterIn(state);
-  const isReplaced = writer !== first || isRecovered && targets.length === 0;
-  return [
-    writerOpenEvent(first, FIRST_EPOCH),
-    ...isReplaced ? [writerOpenEvent(writer, epoch)] : [],
-    ...targets.includes(writer) ? [{ kind: "crash", node: writer } as const] : [],
-    ...Object.keys(readers).map(replicaOpenEvent),
-  ];
 }
 
 /** The `instance` lines of a state, and a `start` line if a failover is under way. */

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { GlobalState, Transition } from "../../checker/mod.ts";
+import type { Transition } from "../../checker/mod.ts";
 import { type Group, NO_LSN, type PgId } from "../../model/basics.ts";
 import {
   describeGrowth,
@@ -16,7 +16,6 @@ import {
   type GrowthMove,
   type GrowthSystem,
   growthSystem,
-  isCreated,
   lastLsnOfPage,
 } from "../../model/service/mod.ts";
 import type { EventKind, TraceEvent } from "../../traces/mod.ts";
@@ -30,23 +29,6 @@ import {
 /** The first groups of a volume, by name. */
 function firstGroups(count: number): Readonly<Record<PgId, Group>> {
   return threeCopyGroups(Array.from({ length: count }, (_, nth) => groupName(nth)));
-}
-
-/** The events that describe a state. */
-function historyOf({ bounds }: GrowthSystem, state: GlobalState): TraceEvent[] {
-  if (!isCreated(state)) return [];
-  const { epoch, groups } = geometryIn(state);
-  const learned = (["writer", "replica"] as const).flatMap((instance) => {
-    const { epoch: gepoch } = engineIn(state, instance);
-    return gepoch === 0 ? [] : [{ kind: "geometry-epoch", gepoch, instance } as const];
-  });
-  return [
-    { kind: "size-limit", groups: bounds.limit },
-    { kind: "geometry-epoch", gepoch: epoch },
-    ...groupEvents(firstGroups(groups)),
-    ...learned,
-    ...engineIn(state, "writer").log.flatMap(writeEvents),
-  ];
 }
 
 /** The events of writing a record. In this model, a record is durable as soon as it is written. */
@@ -114,7 +96,6 @@ export const growthKind: SystemKind<GrowthBounds, GrowthMachines> = {
       size: describeGrowth(bounds),
       eventKinds: GROWTH_EVENT_KINDS,
       eventsOf: (step) => growthEvents(system, step),
-      summary: (state) => ({ history: () => historyOf(system, state) }),
     };
   },
 };

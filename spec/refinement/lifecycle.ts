@@ -31,7 +31,6 @@ import {
 } from "../../model/service/mod.ts";
 import type { EventKind, EventOf, TraceEvent } from "../../traces/mod.ts";
 import type { ClusterStatus, InstanceStatus } from "../monitor/facts/lifecycle.ts";
-import type { Summary } from "../monitor/state_facts.ts";
 import type { SystemKind } from "./observable_system.ts";
 
 /** The one group of the volume. */
@@ -39,30 +38,6 @@ const ONLY_GROUP: PgId = "p0";
 
 /** Seven days. Unit: microseconds. */
 const WEEK_IN_MICROSECONDS = 7n * 24n * 3600n * 1_000_000n;
-
-function lifecycleSummary(system: LifecycleSystem, state: GlobalState): Summary {
-  return {
-    history: () => state.part("store", storeHistory),
-    lifecycle: () => statusEvents(system, state),
-  };
-}
-
-/** The events of the volume: its group, its commits, its lost disks and its snapshots. */
-const storeHistory = (state: LocalState): TraceEvent[] => {
-  const group = groupInStore(state);
-  if (group === undefined) return [];
-  const store = state.context as StoreContext;
-  const commits = Array.from({ length: Number(store.end) }, (_, i) => BigInt(i + 1));
-  return [
-    { kind: "group", pg: ONLY_GROUP, ...group },
-    ...commits.flatMap((lsn) => [
-      ...commitEvents(store, lsn),
-      ...Object.keys(store.lost).filter((node) => store.lost[node] === lsn)
-        .map((node) => ({ kind: "disk-loss", node }) as const),
-    ]),
-    ...snapshotsIn(store),
-  ];
-};
 
 function snapshotsIn({ snapshots }: StoreContext): EventOf<"snapshot">[] {
   return Object.keys(snapshots).sort().map((name) => ({
@@ -110,21 +85,6 @@ function clusterEvent({ isProtected, relations }: LifecycleContext): EventOf<"cl
 /** The current time in the model. Unit: microseconds. */
 function clusterTime(state: GlobalState): bigint {
   return BigInt(weeksIn(state).now) * WEEK_IN_MICROSECONDS;
-}
-
-/** The statuses, settings and snapshots of a state, and the request to delete the cluster. */
-function statusEvents({ bounds }: LifecycleSystem, state: GlobalState): TraceEvent[] {
-  const status = clusterStatusIn(state);
-  if (status === undefined) return [];
-  const t = BigInt(weeksIn(state).since) * WEEK_IN_MICROSECONDS;
-  return [
-    clusterEvent(lifecycleIn(state)),
-    { kind: "cluster-status", status, ...status === "stopped" && { t } },
-    ...Object.keys(bounds.instances).flatMap((name) => instanceStatusIn(state, name) ?? []),
-    ...snapshotsIn(storeIn(state)),
-    ...storeIn(state).final
-      .map((snapshot) => ({ kind: "admin", request: "delete-cluster", snapshot }) as const),
-  ];
 }
 
 const groupInStore = (state: LocalState): Group | undefined => {
@@ -286,7 +246,6 @@ export const lifecycleKind: SystemKind<LifecycleBounds, LifecycleMachines> = {
       size: describeLifecycleBounds(system.bounds),
       eventKinds: LIFECYCLE_EVENT_KINDS,
       eventsOf: (step) => lifecycleEvents(system, step),
-      summary: (state) => lifecycleSummary(system, state),
     };
   },
 };

@@ -1,43 +1,14 @@
 /**
  * The neighbouring designs as observable systems. Their charts emit the trace lines of each
- * transition, so states need no refinement mapping: an observer actor accumulates the lines, like a
- * history variable in TLA+.
+ * transition, so they need no refinement mapping.
  *
  * @module
  */
-import { assign, setup } from "xstate";
 import { type Delivery, emittedBy, type GlobalState, routed } from "../../checker/mod.ts";
 import type { Design, Shown } from "../../model/neighbours/mod.ts";
 import { type EventKind, NEIGHBOUR_EVENTS, type TraceEvent } from "../../traces/mod.ts";
-import type { Summary } from "../monitor/state_facts.ts";
 import type { ObservableSystem } from "./observable_system.ts";
-import { startingFrom } from "../monitor/facts/neighbours.ts";
-import {
-  applyToNeighbours,
-  copyOf,
-  type Neighbours,
-  noNeighbours,
-} from "../monitor/facts/neighbour_state.ts";
 import { type Rule, withRules } from "../designs/design.ts";
-
-/** The name of the actor that keeps the state for the invariants. No design has this actor. */
-export const OBSERVER = "observer";
-
-function stateAfter(before: Neighbours, events: readonly TraceEvent[]): Neighbours {
-  const state = copyOf(before);
-  for (const event of events) applyToNeighbours(state, event);
-  return state;
-}
-
-function summaryOf(state: Neighbours): Summary {
-  return {
-    history: () =>
-      (["commit-acked", "commit-failed"] as const).flatMap((kind) =>
-        Object.keys(state.answered[kind]).map((txn) => ({ kind, txn }) as TraceEvent)
-      ),
-    neighbours: () => [startingFrom(state)],
-  };
-}
 
 /** Converts an emitted line to a trace event: adds the node, and drops absent or false fields. */
 function eventOf(line: Shown, node: string): TraceEvent {
@@ -46,20 +17,6 @@ function eventOf(line: Shown, node: string): TraceEvent {
   const given = Object.entries(whole).filter(([, value]) => value !== undefined && value !== false);
   return Object.fromEntries(given) as unknown as TraceEvent;
 }
-
-const observer = (header: readonly TraceEvent[]) =>
-  setup({
-    types: {} as { context: Neighbours; events: { type: "show"; lines: Shown[]; from: string } },
-    actions: {
-      see: assign(({ context, event }) =>
-        stateAfter(context, event.lines.map((line) => eventOf(line, event.from)))
-      ),
-    },
-  }).createMachine({
-    id: OBSERVER,
-    context: stateAfter(noNeighbours(), header),
-    on: { show: { actions: "see" } },
-  });
 
 /**
  * The events of a delivery and of the deliveries that it causes. Each actor is evaluated in its
@@ -78,7 +35,7 @@ export function machinesOf({ actors }: Design) {
   return Object.fromEntries(Object.values(actors).map((machine) => [machine.id, machine]));
 }
 
-/** Builds the system of a design and its observer, with a mutant applied if one is given. */
+/** Builds the system of a design, with a mutant applied if one is given. */
 export function observed(
   name: string,
   design: Design,
@@ -94,13 +51,8 @@ export function observed(
     profile: "neighbours",
     header,
     eventKinds: [...kinds] as EventKind[],
-    actors: { ...Object.fromEntries(actors), [OBSERVER]: observer(header) },
-    moves: design.moves.map((move) => ({
-      ...move,
-      plan: (state) =>
-        move.plan(state)?.map((one) => ({ ...one, routes: { ...one.routes, show: OBSERVER } })),
-    })),
+    actors: Object.fromEntries(actors),
+    moves: design.moves,
     eventsOf: ({ move, before }) => move.plan(before)!.flatMap((one) => [...shownBy(one, before)]),
-    summary: (state) => summaryOf(state.local(OBSERVER).context),
   };
 }

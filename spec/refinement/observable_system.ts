@@ -1,5 +1,5 @@
 /**
- * Observable systems: models whose steps and states can be described as trace events.
+ * Observable systems: models whose steps can be described as trace events.
  *
  * @module
  */
@@ -20,7 +20,6 @@ import {
   type PageAnswer,
   type PgId,
   type StorageMove,
-  type VolumeId,
 } from "../../model/basics.ts";
 import {
   groupOf,
@@ -30,11 +29,9 @@ import {
   threeCopies,
 } from "../../model/mod.ts";
 import { type EventKind, type TraceEvent, VERSION } from "../../traces/mod.ts";
-import type { Facts } from "../monitor/mod.ts";
-import { StateFacts, type Summary } from "../monitor/state_facts.ts";
 import { type Design, withRules, withShape } from "../designs/design.ts";
 
-/** A system whose steps and states can be described as trace events. */
+/** A system whose steps can be described as trace events. */
 export interface ObservableSystem extends System {
   /** The bounds of the system, in one line. */
   readonly size: string;
@@ -46,8 +43,6 @@ export interface ObservableSystem extends System {
   readonly header?: readonly TraceEvent[];
   /** The events of a step, in the order in which they become true. */
   eventsOf(step: Transition): TraceEvent[];
-  /** The events that describe a state. Each part is computed lazily. */
-  summary(state: GlobalState): Summary;
 }
 
 /** The header lines of a system's traces. */
@@ -65,17 +60,6 @@ export function headerOf(system: ObservableSystem): TraceEvent[] {
     { kind: "declares", kinds: eventKinds },
     ...header,
   ];
-}
-
-/**
- * Returns a function from a state to the facts about a volume. Each call invalidates the facts that
- * the previous call returned.
- */
-export function stateFactsOf(
-  system: ObservableSystem,
-): (state: GlobalState, volume?: VolumeId) => Facts {
-  const facts = new StateFacts(headerOf(system));
-  return (state, volume) => facts.of(system.summary(state), volume);
 }
 
 /** The kinds of systems: each has its own machines and its own refinement mapping. */

@@ -4,37 +4,10 @@
  * @module
  */
 import type { GlobalState } from "../../checker/mod.ts";
-import { type Block, type Lsn, type PageId, pageLsn } from "../../model/basics.ts";
-import {
-  type ReaderContext,
-  readerIn,
-  readingWriter,
-  type ReadView,
-  type ReplicaContext,
-  type StorageSystem,
-} from "../../model/mod.ts";
+import { type Block, type PageId, pageLsn } from "../../model/basics.ts";
+import { readerIn, readingWriter } from "../../model/mod.ts";
 import type { EventOf, TraceEvent } from "../../traces/mod.ts";
 import { type StorageStep } from "./observable_system.ts";
-import { attachedReplicas } from "./replica.ts";
-
-const readerViewPart = ({ context }: { readonly context: ReaderContext }): ReadView | null =>
-  context.view;
-
-const replicaViewsPart = ({ context }: { readonly context: ReplicaContext }) => context.views;
-
-/** The events that open the read views of a state. */
-export function viewsSummary(system: StorageSystem, state: GlobalState): TraceEvent[] {
-  const { bounds } = system;
-  const own = bounds.reads ? state.part("reader", readerViewPart) : null;
-  const opened = (instance: string, view: string, at: Lsn) =>
-    ({ kind: "read-view", instance, view, at }) as const;
-  return [
-    ...own ? [opened(readingWriter(state, bounds), READ_VIEW, own.at)] : [],
-    ...attachedReplicas(system, state).flatMap((id) =>
-      Object.entries(state.part(id, replicaViewsPart)).map(([view, at]) => opened(id, view, at))
-    ),
-  ];
-}
 
 // The events of a reader's steps: read views, page reads and evictions.
 

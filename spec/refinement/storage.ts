@@ -7,9 +7,7 @@ import { type Bounds, describeBounds, type StorageMove } from "../../model/basic
 import { hasBaselines, type StorageSystem } from "../../model/mod.ts";
 import type { EventKind } from "../../traces/mod.ts";
 import type { ObservableSystem } from "./observable_system.ts";
-import { withBacktrack } from "./backtrack.ts";
 import { storageEvents } from "./storage_steps.ts";
-import { storageSummary } from "./storage_summary.ts";
 
 /** A storage system with its refinement mapping. */
 export type ObservableStorage = StorageSystem & ObservableSystem;
@@ -34,7 +32,6 @@ export function observableStorage(system: StorageSystem): ObservableStorage {
     eventsOf: ({ move, before, after }) =>
       storageEvents({ system, move: move as StorageMove, before, after })
         .filter(({ kind }) => eventKinds.includes(kind as EventKind)),
-    summary: (state) => withBacktrack(storageSummary(system, state), system, state),
   };
 }
 

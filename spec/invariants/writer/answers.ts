@@ -210,7 +210,7 @@ export const laterCommitIsLaterInTheLog = defineInvariant({
     const lsn = scn ?? position.lsn;
     return each([transaction.begin, transaction.request], (start) => {
       if (start === undefined) return undefined;
-      const { event, follows, at } = start;
+      const { event, follows } = start;
       if (follows === undefined || lsn > follows.position.lsn) {
         return transactions.mayFollowRival(start, position) || follows && true;
       }
@@ -218,7 +218,9 @@ export const laterCommitIsLaterInTheLog = defineInvariant({
       // A request that names its SCN, or repeats an earlier request, may come after its commit
       // record was written, so it does not constrain the order.
       const mayFollowRecord = start.scn !== undefined ||
-        (isRecord(position) ? position.at.index < at.index : transactions.hasUnrecordedRequest);
+        (isRecord(position)
+          ? transactions.precedes(position, start)
+          : transactions.hasUnrecordedRequest);
       return unless(
         () => or(promises.isTakenBack(follows.position), isRequest && mayFollowRecord),
         violation("scn")`

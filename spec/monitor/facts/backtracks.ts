@@ -37,7 +37,7 @@ export class Backtracks extends Part {
   /** The transactions that have written a record and have not ended. */
   private readonly open = new Set<TxnId>();
   /** The commit records that were written while another transaction was open. */
-  private readonly busy = new WeakSet<LogRecord>();
+  private readonly busy = this.weakMap<LogRecord, true>();
 
   apply(event: EventOf<typeof Backtracks.kinds[number]>, line: Line): void {
     if (event.kind === "commit-acked") {
@@ -71,7 +71,7 @@ export class Backtracks extends Part {
       if (event.commit) this.open.delete(event.txn);
       else this.open.add(event.txn);
     }
-    if (event.commit && this.open.size > 0) this.busy.add(line.written!.record);
+    if (event.commit && this.open.size > 0) this.busy.set(line.written!.record, true);
   }
 
   /** Without a stated point, a backtrack keeps at least the start of the backtrack window. */

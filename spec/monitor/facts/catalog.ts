@@ -57,7 +57,7 @@ export class Catalog extends Part {
   static readonly isShared = true;
   /** Several volumes may each have a snapshot of one name. */
   private readonly byName = this.table<readonly (Volume | Snapshot)[]>([], []);
-  private readonly volumes = new WeakMap<Naming, Volume>();
+  private readonly volumes = this.weakMap<Naming, Volume>();
   private readonly families = new Map<string, Family>();
   /** The maximum number of clones of a family that may share pages, if the trace states a limit. */
   cloneLimit: number | undefined;
@@ -111,10 +111,10 @@ export class Catalog extends Part {
     this.byName.set(name, entries.filter((entry) => !isMeant(entry)));
     for (const entry of entries.filter(isMeant)) {
       entry.deleted = this.context.clock.now;
-      if ("of" in entry) entry.of.snapshots = entry.of.snapshots.filter(this.matters);
+      if ("of" in entry) entry.of.snapshots = entry.of.snapshots.filter(this.matters, this);
       else if (entry.parent) {
         entry.family.clones.set(entry.family.clones.latest - 1);
-        entry.parent.clones = entry.parent.clones.filter(this.matters);
+        entry.parent.clones = entry.parent.clones.filter(this.matters, this);
       }
     }
   }
@@ -122,11 +122,10 @@ export class Catalog extends Part {
   /**
    * Whether a check can still query an entry. Other entries are unlinked, to keep searches short.
    */
-  private readonly matters = (entry: Volume | Snapshot): boolean => {
-    const { horizon, error } = this.context.clock;
+  private matters(entry: Volume | Snapshot): boolean {
     const hasHeirs = "clones" in entry && entry.clones.length + entry.snapshots.length > 0;
-    return hasHeirs || entry.deleted === undefined || entry.deleted.reached + error >= horizon;
-  };
+    return hasHeirs || entry.deleted === undefined || this.context.clock.isRecent(entry.deleted);
+  }
 
   /** The catalog entry of a volume. For use by other parts, not by invariants. */
   entryOf(naming: Naming): Volume {

@@ -65,7 +65,8 @@ export class Disk extends Part {
   private readonly acked = this.timeline<RecordSet>(undefined);
   /** The records up to the SCL that the segment has reported. Kept only if `store` is undeclared. */
   private readonly complete = this.timeline<RecordSet | "unreported">("unreported");
-  private readonly drops = new WeakSet<Moment>();
+  /** The last line that took records off the disk. */
+  private droppedAt: Moment | undefined;
   private readonly hasStores = this.context.recording.isComplete("store");
   private scl: Position | undefined;
   /** Whether the segment has been down since it reported `scl`. */
@@ -156,7 +157,7 @@ export class Disk extends Part {
   private drop(rest: (set: RecordSet) => RecordSet): void {
     const hidesNothing = this.log.latest === this.now.latest;
     this.dropFromLog(rest);
-    this.drops.add(this.context.clock.now);
+    this.droppedAt = this.context.clock.now;
     this.now.set(hidesNothing ? this.log.latest : rest(this.now.latest));
   }
 
@@ -192,6 +193,10 @@ export class Disk extends Part {
     this.acked.set(add(this.acked.latest));
     for (const set of this.hasStores ? [] : [this.now, this.log]) set.set(add(set.latest));
     this.completeUpTo(log.position(scl));
+  }
+
+  override forget(): void {
+    this.droppedAt = undefined;
   }
 
   /** Is a record on the disk? */
@@ -272,7 +277,7 @@ export class Disk extends Part {
 
   /** Does the current line take records off the disk? */
   get isDropping(): boolean {
-    return this.drops.has(this.context.clock.now);
+    return this.droppedAt === this.context.clock.now;
   }
 
   /** Is a position, or one of its ancestors, within the range of a truncation? */

@@ -42,16 +42,10 @@ const onFullSegment: GroupTest = ({ segments, fullSegments }, has) =>
 /** The durability of the records of a volume. Source: S17 §2.1, S18 §2.3. */
 export class Durability extends Part {
   static readonly kinds = [];
-  private readonly durable = new Prefix(this.context, (record) => this.isDurable(record));
-  private readonly onQuorum = new Prefix(
-    this.context,
-    (one) => this.passesAtOnce(one, onWriteQuorum),
-  );
-  private readonly redundant = new Prefix(this.context, (record) => this.isRedundant(record));
-  private readonly onFull = new Prefix(
-    this.context,
-    (record) => this.passes(record, onFullSegment),
-  );
+  private readonly durable = new Prefix(this.context);
+  private readonly onQuorum = new Prefix(this.context);
+  private readonly redundant = new Prefix(this.context);
+  private readonly onFull = new Prefix(this.context);
 
   apply(): void {}
 
@@ -100,12 +94,14 @@ export class Durability extends Part {
    * quorum.
    */
   firstNotDurable(upto: Position, pg?: PgId): Known<Shortfall | undefined> {
-    return this.firstFailing(this.durable, onWriteQuorum, upto, pg);
+    const first = this.durable.firstFailing((one) => this.isDurable(one), upto, pg);
+    return this.shortfallOf(first, onWriteQuorum, upto, pg);
   }
 
   /** The first record up to a position that a write quorum has never held at one time. */
   firstWithoutQuorum(upto: Position): Known<Shortfall | undefined> {
-    return this.firstFailing(this.onQuorum, onWriteQuorum, upto);
+    const first = this.onQuorum.firstFailing((one) => this.passesAtOnce(one, onWriteQuorum), upto);
+    return this.shortfallOf(first, onWriteQuorum, upto);
   }
 
   /**
@@ -113,7 +109,8 @@ export class Durability extends Part {
    * commit record itself needs its copies now, unless VDL reached it while it had them.
    */
   firstAtRisk(commit: Position): Known<Shortfall | undefined> {
-    const first = this.firstFailing(this.redundant, beyondLosses, commit);
+    const record = this.redundant.firstFailing((one) => this.isRedundant(one), commit);
+    const first = this.shortfallOf(record, beyondLosses, commit);
     const pg = isRecord(commit) ? commit.write.pg : this.onlyGroup;
     if (pg === undefined || first && !(first instanceof Unknown)) return first;
     const isSafe = this.suffice(this.part(Holders).afterLossesAboveVdl(commit), pg);
@@ -130,17 +127,19 @@ export class Durability extends Part {
    * The first record up to a position that no full segment has held, in a group with tail segments.
    */
   firstOnTailsOnly(upto: Position): Known<Shortfall | undefined> {
-    return this.firstFailing(this.onFull, onFullSegment, upto);
+    const first = this.onFull.firstFailing((one) => this.passes(one, onFullSegment), upto);
+    return this.shortfallOf(first, onFullSegment, upto);
   }
 
-  private firstFailing(
-    prefix: Prefix,
+  /** @param first The first listed record up to `upto` that fails the test. */
+  private shortfallOf(
+    first: Known<LogRecord | undefined>,
     test: GroupTest,
     upto: Position,
     only?: PgId,
   ): Known<Shortfall | undefined> {
     const { volume, recording } = this.context;
-    const record = prefix.firstFailing(upto, only) as LogRecord | Unknown<never> | undefined;
+    const record = first as LogRecord | Unknown<never> | undefined;
     if (!(record instanceof Unknown)) return record && { record, pg: record.write.pg };
     const pg = only ?? this.onlyGroup;
     if (pg === undefined || upto.branch.unlisted?.isUndeclared !== true) {

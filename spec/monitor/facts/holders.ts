@@ -74,7 +74,7 @@ export class Holders extends Part {
   /** The losses that do not certainly precede a moment. */
   private lossesSince(at: Moment): Loss[] {
     const { clock } = this.context;
-    const older = this.losses.findLastIndex((loss) => loss.at.reached + clock.error < at.t);
+    const older = this.losses.findLastIndex((loss) => clock.isLongBefore(loss.at, at));
     return this.losses.slice(older + 1).filter((loss) => !clock.isBefore(loss.at, at));
   }
 

@@ -112,13 +112,6 @@ export function noNeighbours(): Neighbours {
   };
 }
 
-/** A deep copy of plain data. */
-export function copyOf<T>(value: T): T {
-  if (typeof value !== "object" || value === null) return value;
-  if (Array.isArray(value)) return value.map(copyOf) as T;
-  return Object.fromEntries(Object.entries(value).map(([name, part]) => [name, copyOf(part)])) as T;
-}
-
 /** The key for the copy of a page in a disk's double-write buffer. */
 export function copyName(node: string, page?: PageId): string {
   return JSON.stringify([node, page]);

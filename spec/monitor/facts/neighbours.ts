@@ -4,7 +4,6 @@
  *
  * @module
  */
-import { NO_LSN } from "../../../model/basics.ts";
 import { type EventKind, NEIGHBOUR_EVENTS, type TraceEvent } from "../../../traces/mod.ts";
 import { Part } from "../part.ts";
 import type { Known } from "../truth.ts";
@@ -12,35 +11,20 @@ import type { Line } from "../volumes.ts";
 import {
   applyToNeighbours,
   CHANGING_KINDS,
-  copyOf,
   type Neighbours,
   noNeighbours,
 } from "./neighbour_state.ts";
 
-const STATE: unique symbol = Symbol("state");
-
-/**
- * An `initial` event that replaces the whole state. Only the model creates such an event, to
- * describe one of its states; a recorded trace cannot.
- */
-export function startingFrom(state: Neighbours): TraceEvent {
-  return Object.assign({ kind: "initial", lsn: NO_LSN } as const, { [STATE]: state });
-}
-
 /** The facts about the neighbouring designs. */
 export class NeighbourFacts extends Part {
   static readonly isShared = true;
-  static readonly kinds: readonly EventKind[] = ["initial", ...CHANGING_KINDS];
+  static readonly kinds: readonly EventKind[] = CHANGING_KINDS;
   /** Created at the first event of a neighbouring design, so that storage traces pay nothing. */
   private state: Neighbours | undefined;
   /** The last line, not yet applied because its own checks need the state before the line. */
   private pending: Line | undefined;
 
-  apply(event: TraceEvent & { readonly [STATE]?: Neighbours }, line: Line): void {
-    if (event[STATE] !== undefined) {
-      this.state = copyOf(event[STATE]);
-      return;
-    }
+  apply(event: TraceEvent, line: Line): void {
     if (this.state === undefined && !(event.kind in NEIGHBOUR_EVENTS)) return;
     this.applyPending();
     this.pending = line;
@@ -50,6 +34,10 @@ export class NeighbourFacts extends Part {
     this.state ??= noNeighbours();
     if (this.pending !== undefined) applyToNeighbours(this.state, this.pending.event);
     this.pending = undefined;
+  }
+
+  override forget(): void {
+    if (this.pending !== undefined) this.applyPending();
   }
 
   /** The state that the recorded lines lead to. */

@@ -40,8 +40,6 @@ const NO_VALUE = new Unknown(
 /** The pages of a volume. A clone shares the versions that it inherits with its source. */
 export class Pages extends Part {
   static readonly kinds = ["initial"] as const;
-  private readonly source: Pages | undefined = this.context.volume.source &&
-    this.partsOf(this.context.volume.source).get(Pages);
   /** The start state of each page that a line has named. */
   private readonly initial: Map<PageId, Version> = this.source ? this.source.initial : new Map();
   /** The value of a page that was never written. Version 1 of the format did not define it. */
@@ -50,12 +48,21 @@ export class Pages extends Part {
     : this.context.recording.version > 1
     ? ""
     : undefined;
-  private readonly beforeRun = new WeakMap<LogRecord, Known<Version>>();
+  private beforeRun = this.weakMap<LogRecord, Known<Version>>();
 
   apply({ page, seg, lsn, value }: EventOf<"initial">, { volume }: Line): void {
     if (seg !== undefined) return;
     if (page === undefined) this.blank = value ?? this.blank;
     else this.initial.set(page, { branch: volume.first, lsn, value });
+  }
+
+  private get source(): Pages | undefined {
+    const { source } = this.context.volume;
+    return source && this.partsOf(source).get(Pages);
+  }
+
+  override forget(): void {
+    this.beforeRun = this.weakMap();
   }
 
   /** The version of a page as of a position. */

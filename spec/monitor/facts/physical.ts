@@ -84,9 +84,8 @@ interface Allocation {
 export class PhysicalPages extends Part {
   static readonly kinds = ["page", "free", "discard", "disk-loss"] as const;
   static readonly isShared = true;
-  private readonly catalog = this.part(Catalog);
   private readonly byName = this.table<PhysicalPage | undefined>([], undefined);
-  private readonly tables = new WeakMap<Volume, BySegment<PageTable>>();
+  private readonly tables = this.weakMap<Volume, BySegment<PageTable>>();
   private readonly allocations = new Map<Family, BySegment<Allocation>>();
   /** The reason why page pointers are unknown; `undefined` if `page` lines are recorded. */
   private pointerGap = this.gap("page");
@@ -97,6 +96,10 @@ export class PhysicalPages extends Part {
     if (event.kind === "disk-loss") return this.loseDisk(event.node, line);
     const physical = this.byName.latest(event.physical);
     if (physical !== undefined) this.free(physical, line.at);
+  }
+
+  private get catalog(): Catalog {
+    return this.part(Catalog);
   }
 
   private free(physical: PhysicalPage, at: Moment): void {
@@ -255,8 +258,7 @@ export class PhysicalPages extends Part {
     return each(physical.slots.get(page)?.firsts ?? [], (first) => {
       const { volume: user } = first;
       // Only a clone that was made after a volume stored the page can have inherited it.
-      const isOlder = ({ created }: Volume) =>
-        created!.reached + this.context.clock.error < first.at.t;
+      const isOlder = ({ created }: Volume) => this.context.clock.isLongBefore(created!, first.at);
       const volumes = [user, ...user.clones.slice(countWhile(user.clones, isOlder))];
       for (let i = 1; i < volumes.length; i++) volumes.push(...volumes[i]!.clones);
       return each(

@@ -7,6 +7,7 @@
 import type { Lsn, PgId } from "../../../model/basics.ts";
 import type { EventOf, TraceEvent } from "../../../traces/mod.ts";
 import { Part, segmentOf, type Table } from "../part.ts";
+import type { Moment } from "../time.ts";
 import { type Branch, isRecord, NO_LIMIT, type Position, UNKNOWN_START } from "../tree.ts";
 import { derive, type Known, type Truth, Unknown } from "../truth.ts";
 import type { Line } from "../volumes.ts";
@@ -73,14 +74,14 @@ export class Scl extends Part {
   private readonly beforeCrash = this.timeline<Position | undefined>(undefined);
   /** The highest SCL in an `ack`. Only a crash orders an `ack` before the next `scl` line. */
   private acked: Position | undefined;
-  /** The index of the last line that dropped records, which an `ack` in flight may still name. */
-  private droppedAt = 0;
+  /** The last line that dropped records, which an `ack` in flight may still name. */
+  private droppedAt: Moment | undefined;
 
   apply(event: TraceEvent, { position, at }: Line): void {
     switch (event.kind) {
       case "scl":
         if (this.beforeCrash.latest) this.beforeCrash.set(undefined);
-        if (event.lsn < (this.scl.latest?.lsn ?? 0n)) this.forgetAcks(at.index);
+        if (event.lsn < (this.scl.latest?.lsn ?? 0n)) this.forgetAcks(at);
         return this.scl.set({ branch: position!.branch, lsn: event.lsn });
       case "ack":
         if (event.scl > (this.acked?.lsn ?? 0n)) this.noteAck(this.part(Log).position(event.scl));
@@ -93,7 +94,7 @@ export class Scl extends Part {
         return this.scl.set(undefined);
       }
       default:
-        this.forgetAcks(at.index);
+        this.forgetAcks(at);
         for (const scl of [this.scl, this.beforeCrash]) {
           scl.set(event.kind === "truncate" ? this.truncated(scl.latest, event) : undefined);
         }
@@ -101,13 +102,14 @@ export class Scl extends Part {
   }
 
   private noteAck(scl: Position): void {
-    const isNewer = this.droppedAt === 0 || isRecord(scl) && scl.at.index > this.droppedAt;
+    const isNewer = this.droppedAt === undefined ||
+      isRecord(scl) && this.context.clock.isProcessedBefore(this.droppedAt, scl.at);
     if (isNewer) this.acked = scl;
   }
 
-  private forgetAcks(index: number): void {
+  private forgetAcks(at: Moment): void {
     this.acked = undefined;
-    this.droppedAt = index;
+    this.droppedAt = at;
   }
 
   private truncated(

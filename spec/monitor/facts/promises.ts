@@ -7,7 +7,7 @@
 import type { TraceEvent } from "../../../traces/mod.ts";
 import { Part } from "../part.ts";
 import { undeclared } from "../recording.ts";
-import type { Timeline } from "../time.ts";
+import type { Moment, Timeline } from "../time.ts";
 import { type Branch, contains, isRecord, type Position } from "../tree.ts";
 import { given, type Known, not, or, type Truth, Unknown } from "../truth.ts";
 import { text } from "../violation.ts";
@@ -67,8 +67,8 @@ export class Promises extends Part {
   /** The last VDL that a replaced writer announced outside the log of the leader. */
   private readonly strayVdl = this.timeline<Position | undefined>(undefined);
   private readonly leaderTimeline = this.timeline(this.context.volume.first);
-  /** The index of the last line that is evidence of a new writer. */
-  private readonly newWriter = this.timeline(0);
+  /** The last line that is evidence of a new writer. */
+  private readonly newWriter = this.timeline<Moment | undefined>(undefined);
   private readonly isInBacktrack = this.timeline(false);
   private readonly isInheriting = this.timeline(
     !!this.origin && this.context.recording.declares("inherit"),
@@ -77,7 +77,7 @@ export class Promises extends Part {
 
   apply(event: TraceEvent, line: Line): void {
     const { position, writer, at } = line;
-    if (showsNewWriter(event)) this.newWriter.set(at.index);
+    if (showsNewWriter(event)) this.newWriter.set(at);
     switch (event.kind) {
       case "commit-acked":
         if (position && !event.async) this.promise(this.ackedTimeline, position, line);
@@ -177,7 +177,7 @@ export class Promises extends Part {
    * Whether an unrecorded recovery may have raised VDL. False until a line suggests a new writer.
    */
   get mayHaveRecovered(): Truth {
-    return this.newWriter.most > 0 && (this.gap("recovery") ?? false);
+    return this.newWriter.most !== undefined && (this.gap("recovery") ?? false);
   }
 
   /**
@@ -185,14 +185,16 @@ export class Promises extends Part {
    * suggests.
    */
   private mayBeRecovered(position: Position): Truth {
-    const { recording, volume } = this.context;
+    const { clock, recording, volume } = this.context;
     const gap = recording.hasTerms ? undefined : this.gap("recovery");
     if (gap === undefined) return false;
     // In Aurora, replicas learn the VDL of a recovery immediately, and clients are disconnected.
     if (recording.isAurora && this.line.event.kind !== "commit-acked") return gap;
     const { fork, rank } = volume.newest.most;
     const isKept = fork && rank > position.branch.rank && contains(fork, position) !== false;
-    return (isKept || this.newWriter.most > (isRecord(position) ? position.at.index : 0)) && gap;
+    const sign = this.newWriter.most;
+    const isLater = !!sign && (!isRecord(position) || clock.isProcessedBefore(position.at, sign));
+    return (isKept || isLater) && gap;
   }
 
   /** The last recorded VDL, if any. Used only in violation texts and displays. */

@@ -179,9 +179,8 @@ export class Recoveries extends Part {
   /** The first line of a kind that used an epoch, unless that is the current line. */
   earlierUse(kind: EpochUse["kind"], vepoch: number): EpochUse | undefined {
     const line = this.firstUses.get(`${kind} ${vepoch}`);
-    return line && line.at.index < this.context.clock.now.index
-      ? line.event as EpochUse
-      : undefined;
+    const { clock } = this.context;
+    return line && clock.isProcessedBefore(line.at, clock.now) ? line.event as EpochUse : undefined;
   }
 
   /** The first recovery that annulled an LSN, unless a backtrack brings its record back. */

@@ -46,11 +46,11 @@ interface ReadList extends EarlierRead {
 export class Seen extends Part {
   static readonly kinds = ["read", "crash", "open", "backtrack"] as const;
   /** The first read of each version. A clone shares the versions of its source. */
-  private readonly values: WeakMap<Version, EarlierRead> = this.inheritedValues() ?? new WeakMap();
+  private readonly values: WeakMap<Version, EarlierRead> = this.inheritedValues() ?? this.weakMap();
   private readonly sessions = this.table<Session | undefined>([], undefined);
   /** The number of restarts of each instance. A restart ends the instance's sessions. */
   private readonly restarts = this.table([], 0);
-  private readonly commits = new WeakMap<Read, Position>();
+  private commits = this.weakMap<Read, Position>();
   private readonly highestCommit = this.timeline<Promised | undefined>(undefined);
 
   apply(event: TraceEvent, { at }: Line): void {
@@ -257,6 +257,10 @@ export class Seen extends Part {
     const get = () => derive(this.highestCommit.get(), unlessAsync);
     const { preceding, least } = this.highestCommit;
     return { get, preceding: unlessAsync(preceding), least: unlessAsync(least) };
+  }
+
+  override forget(): void {
+    this.commits = this.weakMap();
   }
 
   override prune(index: number): void {

@@ -18,7 +18,7 @@ export class Times extends Part {
   static readonly kinds = ["write"] as const;
   static readonly isShared = true;
   /** For each commit whose time is out of order, the ancestor with the latest time. */
-  private readonly overtakenBy = new WeakMap<LogRecord, LogRecord>();
+  private readonly overtakenBy = this.weakMap<LogRecord, LogRecord>();
 
   apply({ commit, time }: EventOf<"write">, { written }: Line): void {
     if (!commit || time === undefined) return;

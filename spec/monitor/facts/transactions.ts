@@ -68,7 +68,7 @@ export class Transactions extends Part {
   private readonly byName = new Map<string, Transaction>();
   /** The synchronous acknowledgements of each SCN. */
   private readonly byScn = new Map<Lsn, Answer[]>();
-  private readonly prunedNames = new Names();
+  private prunedNames: Names | undefined;
   private prunedScn = -1n;
   private backtrack: Line | undefined;
 
@@ -114,7 +114,7 @@ export class Transactions extends Part {
 
   private isUndone({ at, position }: Answer): boolean {
     const backtrack = this.backtrack;
-    return backtrack !== undefined && backtrack.at.index > at.index &&
+    return backtrack !== undefined && this.context.clock.isProcessedBefore(at, backtrack.at) &&
       (position === undefined || contains(backtrack.position!, position) !== true);
   }
 
@@ -122,6 +122,7 @@ export class Transactions extends Part {
     for (const [name, transaction] of this.byName) {
       if (transaction.end !== undefined && transaction.end.index <= index) {
         this.byName.delete(name);
+        this.prunedNames ??= new Names();
         if (transaction.answer) this.prunedNames.add(name);
       }
       for (let one: Transaction | undefined = transaction; one; one = one.previous) {
@@ -143,15 +144,14 @@ export class Transactions extends Part {
     const rival = this.part(Promises).acked.preceding?.position;
     if (!rival || rival.lsn < commit.lsn || contains(rival, commit) === true) return false;
     const answer = this.byScn.get(rival.lsn)?.[0];
-    const isEarlier = answer !== undefined && this.context.clock.before(answer.at, at);
-    return isEarlier !== true && isEarlier;
+    return answer !== undefined && this.context.clock.areConcurrent(answer.at, at);
   }
 
   /** The transaction that a name means on the current line, if a client line has mentioned it. */
   get(name: string): Transaction | undefined {
     let transaction = this.byName.get(name);
-    const { index } = this.context.clock.now;
-    while (transaction?.previous && transaction.since.index > index) {
+    const { clock } = this.context;
+    while (transaction?.previous && clock.isProcessedBefore(clock.now, transaction.since)) {
       transaction = transaction.previous;
     }
     return transaction;
@@ -165,18 +165,28 @@ export class Transactions extends Part {
   /** The first answer to a transaction, unless that answer is on the current line or later. */
   answerTo(name: string): Known<Answer | undefined> {
     const { answer, isRenewed } = this.get(name) ?? {};
-    if (answer !== undefined && answer.at.index < this.context.clock.now.index) return answer;
-    return !isRenewed && this.prunedNames.has(name) ? PRUNED : this.gap("commit-acked");
+    if (answer !== undefined && this.isEarlier(answer)) return answer;
+    return !isRenewed && this.prunedNames?.has(name) ? PRUNED : this.gap("commit-acked");
+  }
+
+  private isEarlier({ at }: Answer): boolean {
+    const { clock } = this.context;
+    return clock.isProcessedBefore(at, clock.now);
+  }
+
+  /** Was the line of a record processed before that of a request? */
+  precedes(record: LogRecord, request: ClientRequest): boolean {
+    return this.context.clock.isProcessedBefore(record.at, request.at);
   }
 
   /** An earlier ack of another transaction with the same SCN, unless that commit was undone. */
   otherAckOf(name: string, scn: Lsn, { branch }: Position): Known<Answer | undefined> {
-    const { index } = this.context.clock.now;
     // Without `write` lines, compare across branches: a repeated SCN is then the only evidence that
     // one of two terms has lost a commit.
     const isAnyBranch = !this.backtrack && this.gap("write") !== undefined;
-    const other = this.byScn.get(scn)?.find(({ event, at, position }) =>
-      at.index < index && event.txn !== name && (position!.branch === branch || isAnyBranch)
+    const other = this.byScn.get(scn)?.find((answer) =>
+      this.isEarlier(answer) && answer.event.txn !== name &&
+      (answer.position!.branch === branch || isAnyBranch)
     );
     return other ?? (scn <= this.prunedScn && !branch.hasTerms ? PRUNED : undefined);
   }

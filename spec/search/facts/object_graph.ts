@@ -1,0 +1,133 @@
+/**
+ * Copies and keys of the monitor's objects. Both work by reflection, so that no field of a fact can
+ * be left out.
+ *
+ * @module
+ */
+import { GroupConfig } from "../../monitor/group_config.ts";
+import { Recording } from "../../monitor/recording.ts";
+import { Clock, Moment, Timeline } from "../../monitor/time.ts";
+import { Unknown } from "../../monitor/truth.ts";
+
+type Fields = Record<string, unknown>;
+
+/** Whether an object never changes, so that copies share it. Events are frozen. */
+export function isConstant(value: object): boolean {
+  return Object.isFrozen(value) || value instanceof Moment || value instanceof Unknown ||
+    value instanceof GroupConfig || value instanceof Clock || value instanceof Recording;
+}
+
+/**
+ * Copies a graph of objects, with its sharing and its cycles. A timeline keeps only its last value.
+ *
+ * @param replace Gives what stands for a string or an object in the copy, or `undefined` to copy it.
+ */
+export function graphCopier(
+  clock: Clock,
+  replace: (value: object | string) => unknown,
+): <T>(root: T) => T {
+  const copies = new Map<object, unknown>();
+  const copy = (value: unknown): unknown => {
+    if (typeof value === "string") return replace(value) ?? value;
+    if (typeof value !== "object" || value === null) return value;
+    return copies.get(value) ?? replace(value) ?? (isConstant(value) ? value : copyObject(value));
+  };
+  const copyObject = (value: object): unknown => {
+    if (value instanceof Timeline) return new Timeline(clock, copy(value.latest));
+    if (Array.isArray(value)) {
+      const items: unknown[] = [];
+      copies.set(value, items);
+      for (const item of value) items.push(copy(item));
+      return items;
+    }
+    if (value instanceof Map) {
+      const map = new Map();
+      copies.set(value, map);
+      for (const [key, item] of value) map.set(copy(key), copy(item));
+      return map;
+    }
+    if (value instanceof Set) {
+      const set = new Set();
+      copies.set(value, set);
+      for (const item of value) set.add(copy(item));
+      return set;
+    }
+    const fields: Fields = Object.create(Object.getPrototypeOf(value));
+    copies.set(value, fields);
+    for (const name in value) fields[name] = copy((value as Fields)[name]);
+    return fields;
+  };
+  return copy as <T>(root: T) => T;
+}
+
+export const copyGraph = <T>(root: T, clock: Clock, replace: (value: object | string) => unknown) =>
+  graphCopier(clock, replace)(root);
+
+/**
+ * A string that is equal for graphs with equal content. It ignores the order of maps, sets and
+ * fields, and whether equal objects outside of cycles are shared.
+ *
+ * @throws {TypeError} for a value whose content reflection cannot see.
+ */
+export function keyOfGraph(root: unknown): string {
+  /** What a second visit of an object writes: its key, or a label if the object is on a cycle. */
+  const visited = new Map<object, string>();
+  let depth = 0;
+  let labels = 0;
+  let references = 0;
+  const keyOf = (value: unknown): string => {
+    if (typeof value !== "object" || value === null) return keyOfPrimitive(value);
+    if (isConstant(value)) return keysOfConstants.getOrInsertComputed(value, keyOfConstant);
+    const known = visited.get(value);
+    if (known?.startsWith("#")) references++;
+    if (known !== undefined) return known;
+    const earlier = references;
+    visited.set(value, `#up${depth}`);
+    depth++;
+    const key = keyOfContent(value, keyOf);
+    depth--;
+    if (references > earlier) labels++;
+    visited.set(value, references > earlier ? `#${labels}` : key);
+    return key;
+  };
+  return keyOf(root);
+}
+
+function keyOfContent(value: object, keyOf: (value: unknown) => string): string {
+  if (value instanceof Timeline) return keyOf(value.latest);
+  if (Array.isArray(value)) return `[${value.map(keyOf).join()}]`;
+  if (value instanceof Set) return `<${[...value].map(keyOf).sort().join()}>`;
+  if (value instanceof Map) {
+    const entries = [...value].map(([key, item]) => [keyOf(key), item] as const);
+    entries.sort(([one], [other]) => one < other ? -1 : 1);
+    return `<${entries.map(([key, item]) => `${key}=${keyOf(item)}`).join()}>`;
+  }
+  if (value instanceof WeakMap || value instanceof WeakSet) {
+    throw new TypeError("a search cannot copy a weak collection: use `Part.weakMap`");
+  }
+  let key = "{";
+  for (const name of Object.keys(value).sort()) {
+    const field = (value as Fields)[name];
+    if (field !== undefined) key += `${name}:${keyOf(field)},`;
+  }
+  return `${key}}`;
+}
+
+function keyOfPrimitive(value: unknown): string {
+  if (typeof value === "function") throw new TypeError("a search cannot copy a function");
+  return typeof value === "string" ? JSON.stringify(value) : String(value);
+}
+
+const keysOfConstants = new WeakMap<object, string>();
+const shortKeys = new Map<string, string>();
+
+/** The lists in events are sets of names, members or rules, so their order does not count. */
+function keyOfConstant(value: object): string {
+  const keyOf = (part: unknown): string => {
+    if (typeof part !== "object" || part === null) return keyOfPrimitive(part);
+    if (part instanceof GroupConfig) return `group${keyOf(part.line)}`;
+    if (part instanceof Clock || part instanceof Recording) return "";
+    return Array.isArray(part) ? `<${part.map(keyOf).sort().join()}>` : keyOfContent(part, keyOf);
+  };
+  return shortKeys.getOrInsert(keyOf(value), `@${shortKeys.size}`);
+}
