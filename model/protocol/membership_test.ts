@@ -300,6 +300,13 @@ describe("a recovery that learns of a membership change continues safely with th
     assertEquals(context.truncatedSegments, {});
   });
 
+  it("a recovery that has opened the volume is in one state, whichever members replied", () => {
+    const openedBy = (names: string) =>
+      run(...asked(names), ...each("truncated", names, 1), { type: "open" });
+    assertEquals(openedBy("a1 c1").state, { open: "clean" });
+    assertEquals(openedBy("a1 c1"), openedBy("b1 c1"));
+  });
+
   it("a recovery that restarts with new members does not revive log records that it already annulled", () => {
     const events = [...asked("a1 c1"), told, ...each("fenced", "a1 c1 c2")];
     const late = {

@@ -148,7 +148,7 @@ export const recovery = (config: RecoveryConfig) =>
             description: "four have them",
             guard: "isWrittenBack",
             target: "truncating",
-            actions: ["decideTruncation", "startTruncating"],
+            actions: ["decideTruncation", "forgetFenced", "startTruncating"],
             meta,
           },
         ],
@@ -167,7 +167,7 @@ export const recovery = (config: RecoveryConfig) =>
             description: "four are done; start the writer, send promote",
             guard: "isTruncated",
             target: "open",
-            actions: ["noteFinished", "openWriter", "promote", "sendOpened"],
+            actions: ["noteFinished", "openWriter", "promote", "sendOpened", "forgetReplies"],
             meta,
           },
         },
@@ -415,6 +415,11 @@ function rules(config: RecoveryConfig) {
         { type: "logIsMissing", mark: order.minRecoveryPoint!, address: [HOST] }
       )),
       exit: emit({ type: "exit", address: [HOST] }),
+      // States that differ only in who replied in an earlier phase are then one state in a search.
+      forgetFenced: assign({ fenced: {} }),
+      forgetReplies: assign(({ context: { recovered } }) => (
+        { recovered: { ...recovered, responders: {} }, recordsBySegment: {}, truncatedSegments: {} }
+      )),
       forget: assign(() => AFTER_CRASH),
     },
   });

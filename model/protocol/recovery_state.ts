@@ -33,7 +33,7 @@ export interface RecoveryContext {
   readonly epoch: Epoch;
   /** The settings received from the metadata service. */
   readonly order: RecoveryOrder;
-  /** The segments that have entered the recovery's epoch. */
+  /** The segments that have entered the recovery's epoch. Kept until the truncation starts. */
   readonly fenced: SegmentSet;
   /** The answers, by segment. */
   readonly answers: Readonly<Record<SegmentId, RecoveryAnswer>>;
@@ -41,11 +41,14 @@ export interface RecoveryContext {
   readonly recovered: RecoveredVolume;
   /** The transactions that are to be undone once the volume is open. */
   readonly inFlight: readonly InFlightTransaction[];
-  /** The recovered records that each segment is known to hold. */
+  /**
+   * The recovered records that each segment is known to hold. Kept until the volume opens, because
+   * the proof's rules ask for this evidence in that step.
+   */
   readonly recordsBySegment: Readonly<Record<SegmentId, readonly Lsn[]>>;
   /** Whether a record has been written back since the last timeout. */
   readonly hasProgressed: boolean;
-  /** The segments that know what is annulled. */
+  /** The segments that know what is annulled. Kept until the volume opens. */
   readonly truncatedSegments: SegmentSet;
   /** The group members that the recovery has learned. */
   readonly members: KnownMembers;
@@ -129,7 +132,7 @@ export function withLsn(lsns: readonly Lsn[], lsn: Lsn): Lsn[] {
 
 /** The volume state that a recovery computed. */
 export interface RecoveredVolume {
-  /** The segments that answered. */
+  /** The segments that answered. Kept until the volume opens, for the trace. */
   readonly responders: Readonly<Record<SegmentId, true>>;
   /** Volume Complete LSN. */
   readonly vcl: Lsn;

@@ -39,7 +39,7 @@ export function recoveryLines(
       return [{ kind: "membership-epoch", pg, mepoch, instance: volume.instanceOf(actor) }];
     }
     case "open":
-      return [recoveryLine(now, volume.instanceOf(actor)), ...backtrackLines(now, volume)];
+      return [recoveryLine(old, volume.instanceOf(actor)), ...backtrackLines(now, volume)];
     case "undone":
       return old.inFlight.filter(({ txn }) => now.inFlight.every((left) => left.txn !== txn))
         .map(({ txn }) => ({ kind: "rolled-back", txn }));
