@@ -244,5 +244,6 @@ export class Table<T> {
   /** Deletes the keys whose latest value passes a test, together with their history. */
   deleteWhere(isOld: (latest: T, key: string) => boolean): void {
     for (const key of this.keys()) if (isOld(this.latest(key), key)) this.timelines!.delete(key);
+    if (this.timelines?.size === 0) this.timelines = undefined;
   }
 }

@@ -26,6 +26,13 @@ export function runWith(set: RecordSet, record: Position): Run | undefined {
   return undefined;
 }
 
+/** Whether two sets have the same runs. */
+export function isSameSet(a: RecordSet, b: RecordSet): boolean {
+  if (a === undefined || b === undefined) return a === b;
+  return a.after === b.after && a.last.lsn === b.last.lsn && a.last.branch === b.last.branch &&
+    isSameSet(a.lower, b.lower);
+}
+
 /** The set with one more record. */
 export function withRecord(set: RecordSet, record: Position): RecordSet {
   return withRun(set, isRecord(record) ? record.groupParent : record.lsn - 1n, record);

@@ -64,7 +64,7 @@ function storageEventKinds(bounds: Bounds): EventKind[] {
     "volume-epoch": recovery,
     "membership-epoch": membership,
     discard: membership,
-    "disk-loss": bounds.destroyed,
+    "disk-loss": true,
     truncate: recovery,
     recovery: true,
     begin: recovery?.backtrackTo !== undefined,

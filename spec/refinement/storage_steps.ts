@@ -38,6 +38,7 @@ import {
 import { replicaEvents } from "./replica.ts";
 import { SCOPE_DISKS } from "./segment.ts";
 import { hasBeenMember } from "./steps/membership.ts";
+import { survivingScl } from "./steps/segment.ts";
 import { linesOf, type RecordedVolume, rewindEpoch } from "./steps/mod.ts";
 import { readPointEvents } from "./writer.ts";
 
@@ -108,8 +109,9 @@ function withEnvironment(step: StorageStep, lines: readonly TraceEvent[]): reado
     case "regainAz":
       return [...lines, { kind: label.action === "loseAz" ? "az-down" : "az-up", az: label.az }];
     case "crash":
+      return [...lines, { kind: "crash", node: label.segment }];
     case "restart":
-      return [...lines, { kind: label.action, node: label.segment }];
+      return [...lines, { kind: "restart", node: label.segment }, ...sclAtRestart(step, label.segment)];
     case "destroy":
       return label.segments
         .flatMap((node) => [{ kind: "crash", node }, { kind: "disk-loss", node }]);
@@ -135,6 +137,12 @@ function withEnvironment(step: StorageStep, lines: readonly TraceEvent[]): reado
     default:
       return lines;
   }
+}
+
+/** A segment that is back states its SCL, so that the crash leaves no doubt about the SCL. */
+function sclAtRestart({ system, after }: StorageStep, seg: string): TraceEvent[] {
+  const lsn = survivingScl(after.local(seg).context, lastRecovery(system, after));
+  return lsn > NO_LSN ? [{ kind: "scl", seg, lsn }] : [];
 }
 
 /** Adds the crashes, restarts and promotions of instances to the lines of a recovery. */

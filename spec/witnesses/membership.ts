@@ -314,7 +314,7 @@ export const membershipWitnesses: readonly WitnessDefinition[] = [
     seen: (facts, event) =>
       newcomersWhoStay(facts, event).length > 0 &&
       firstMembers(facts).filter((segment) => GroupConfig.of(event).has(segment)).every((segment) =>
-        facts.layout.firstStoredIn(segment) === FIRST_EPOCH
+        facts.layout.hasStoredInFirstEpoch(segment) === true
       ),
   },
   {
@@ -389,7 +389,7 @@ function newcomersWhoStay(facts: Facts, event: EventOf<"group">): SegmentId[] {
 }
 
 function wasWrittenBeforeTheChange(facts: Facts): boolean {
-  return firstMembers(facts).some((segment) => facts.layout.firstStoredIn(segment) === FIRST_EPOCH);
+  return firstMembers(facts).some((segment) => facts.layout.hasStoredInFirstEpoch(segment) === true);
 }
 
 export const refutedAboutMembership: readonly RefutedClaim[] = [

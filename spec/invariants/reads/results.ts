@@ -148,8 +148,8 @@ export const versionHasOneValue = defineInvariant({
     return given(seen.versionOf(read), (version) => {
       const first = version && valueOf(version) === undefined && seen.firstValueOf(version);
       if (!first || first.at === line.at) return undefined;
-      return first.read.value === value || violation("value")`
-        Page ${page} as of ${version} is read as "${value}", and was read as "${first.read.value}"
+      return first.value === value || violation("value")`
+        Page ${page} as of ${version} is read as "${value}", and was read as "${first.value}"
         given: line ${first.at.line} read the same version of page ${page}
         so: a page is made of its records and of nothing else, so one of the two reads is wrong`;
     });

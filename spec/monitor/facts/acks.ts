@@ -8,7 +8,7 @@ import { type Lsn, maxLsn, type PgId, type SegmentId } from "../../../model/basi
 import type { EventOf, TraceEvent } from "../../../traces/mod.ts";
 import type { GroupConfig } from "../group_config.ts";
 import { Part } from "../part.ts";
-import { type RecordSet, runWith, withPrefix, withRecord } from "../record_set.ts";
+import { isSameSet, type RecordSet, runWith, withoutPrefix, withPrefix, withRecord } from "../record_set.ts";
 import { commonLsn, type LogRecord, type Position } from "../tree.ts";
 import { derive, given, type Known, or, type Truth, Unknown } from "../truth.ts";
 import type { Line } from "../volumes.ts";
@@ -30,18 +30,31 @@ interface Acked {
   readonly earlier?: Acked | undefined;
 }
 
+/** The acknowledgements that may still count towards a PGCL, in the epochs that add any. */
+function withoutSettled(acked: Acked | undefined, settled: RecordSet): Acked | undefined {
+  if (acked === undefined) return undefined;
+  const earlier = withoutSettled(acked.earlier, settled);
+  let { records } = acked;
+  for (let run = settled; run !== undefined; run = run.lower) {
+    records = withoutPrefix(records, run.last);
+  }
+  return isSameSet(records, earlier?.records) ? earlier : { ...acked, records, earlier };
+}
+
 /** The acknowledgements that the writers of a volume have received. */
 export class Acks extends Part {
   static readonly kinds = ["ack", "membership-epoch", "pgcl"] as const;
   private readonly acked = this.table<Acked | undefined>([], undefined);
   private readonly learned = this.table<Learned>([], { epoch: 0 });
-  private readonly pgcl = this.table<Position | undefined>([], undefined);
+  /** The records of each group up to a PGCL that was announced. */
+  private readonly settled = this.table<RecordSet>([], undefined);
   private readonly isUsed = this.context.recording.declares("pgcl");
   private hasEpochs = false;
 
   apply(event: TraceEvent, { position }: Line): void {
-    if (event.kind === "pgcl") this.pgcl.set(event.pg, position);
-    else if (event.kind === "ack" && this.isUsed) this.count(event);
+    if (event.kind === "pgcl") {
+      this.settled.set(event.pg, withPrefix(this.settled.latest(event.pg), position!));
+    } else if (event.kind === "ack" && this.isUsed) this.count(event);
     else if (event.kind === "membership-epoch" && event.instance !== undefined) {
       const key = `${event.pg} ${event.instance}`;
       this.learned.set(key, { epoch: event.mepoch, earlier: this.learned.latest(key) });
@@ -59,6 +72,15 @@ export class Acks extends Part {
     const complete = withPrefix(last?.records, log.position(scl));
     const records = record.lsn === lsn ? withRecord(complete, record) : complete;
     this.acked.set(seg, { epoch, records, earlier: last?.epoch === epoch ? last.earlier : last });
+  }
+
+  override forget(): void {
+    for (const segment of this.acked.keys()) {
+      const pg = this.part(Groups).homeOf(segment);
+      const settled = typeof pg === "string" ? this.settled.latest(pg) : undefined;
+      this.acked.set(segment, withoutSettled(this.acked.latest(segment), settled));
+    }
+    this.acked.deleteWhere((acked) => acked === undefined);
   }
 
   /** The key of the writer of the current line. A writer that no line names is called `writer`. */
@@ -96,15 +118,14 @@ export class Acks extends Part {
   }
 
   /**
-   * The LSN up to which the log at `position` needs no more acks: the group's last announced PGCL,
+   * The LSN up to which the log at `position` needs no more acks: the group's announced PGCLs,
    * or the LSN that the line's writer started from if that is higher.
    */
   settledBelow(pg: PgId, position: Position): Known<Lsn> {
     const { start } = this.context.volume;
     const inherited = maxLsn(start?.lsn ?? 0n, this.line.writer.fork?.lsn ?? 0n);
-    return derive(
-      this.pgcl.recorded(pg),
-      (pgcl) => maxLsn(inherited, pgcl === undefined ? 0n : commonLsn(pgcl, position)),
-    );
+    const lsnIn = (run: RecordSet): Lsn =>
+      run === undefined ? inherited : maxLsn(commonLsn(run.last, position), lsnIn(run.lower));
+    return derive(this.settled.recorded(pg), lsnIn);
   }
 }

@@ -46,6 +46,13 @@ export class Availability extends Part {
     }
   }
 
+  override forget(): void {
+    // Only the faults of instances and clients are asked about.
+    for (const node of this.faulty.keys()) {
+      if (typeof this.part(Groups).homeOf(node) === "string") this.faulty.delete(node);
+    }
+  }
+
   /** Whether a recovery or a failover has started, and no writer has opened the volume since. */
   isChangingWriter(): Truth {
     return given(this.isChanging.get(), Boolean);
@@ -85,7 +92,7 @@ export class Availability extends Part {
       : or(isGone, this.gap("crash") ?? false);
   }
 
-  /** Has a node ever crashed, and lost its memory? */
+  /** Has an instance ever crashed, and lost its memory? */
   hasCrashed(node: string): Truth {
     return this.faulty.get(node) !== undefined || (this.gap("crash") ?? false);
   }

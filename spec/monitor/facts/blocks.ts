@@ -101,6 +101,13 @@ export class Blocks extends Part {
     this.collections.push({ upto, rank, at: clock.now });
   }
 
+  override forget(): void {
+    const { recording, volume } = this.context;
+    if (this.build.latest?.branch !== volume.newest.latest) this.build.set(undefined);
+    if (!recording.declares("clone") && !recording.declares("restore")) this.collections.length = 0;
+    this.damaged.deleteWhere((isDamaged) => !isDamaged);
+  }
+
   /**
    * The GC point: the highest recorded `collect` or `baseline`. A clone inherits its source's
    * point.

@@ -197,6 +197,7 @@ export class Disk extends Part {
 
   override forget(): void {
     this.droppedAt = undefined;
+    this.wasDown &&= this.scl !== undefined;
   }
 
   /** Is a record on the disk? */

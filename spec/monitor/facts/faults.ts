@@ -44,6 +44,11 @@ export class Faults extends Part {
     }
   }
 
+  override forget(): void {
+    this.crashed.deleteWhere((volumes) => volumes.length === 0);
+    for (const table of [this.frozen, this.lostAzs]) table.deleteWhere((isOn) => !isOn);
+  }
+
   /**
    * Whether a recorded fault still lasts. Unknown unless the events that end it are recorded too.
    */

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { PgId, SegmentId } from "../../../model/basics.ts";
+import { FIRST_EPOCH, type PgId, type SegmentId } from "../../../model/basics.ts";
 import type { TraceEvent } from "../../../traces/mod.ts";
 import { GroupConfig } from "../group_config.ts";
 import { Part } from "../part.ts";
@@ -22,7 +22,7 @@ export class Layout extends Part {
    */
   private readonly epochs = this.table([], 0);
   private readonly onSegment = this.table([], 0);
-  private readonly firstStoreEpochs = this.table([], 0);
+  private readonly storedInFirstEpoch = this.table([], false);
   /**
    * The epoch of each group's last `group` line. The empty key has the geometry epoch in which a
    * group was last added.
@@ -45,8 +45,8 @@ export class Layout extends Part {
       case "size-limit":
         return this.limit.set(event.groups);
       case "store":
-        if (event.mepoch === undefined || this.firstStoreEpochs.latest(event.seg) > 0) return;
-        return this.firstStoreEpochs.set(event.seg, event.mepoch);
+        if (event.mepoch === FIRST_EPOCH) this.storedInFirstEpoch.set(event.seg, true);
+        return;
       case "disk-loss":
         return this.onSegment.set(event.node, 0);
       case "discard":
@@ -73,9 +73,9 @@ export class Layout extends Part {
     return this.onSegment.recorded(segment);
   }
 
-  /** The membership epoch of a segment's first `store` line that states an epoch. */
-  firstStoredIn(segment: SegmentId): Known<number> {
-    return this.firstStoreEpochs.recorded(segment);
+  /** Has a segment stored a record before the first change of members? */
+  hasStoredInFirstEpoch(segment: SegmentId): Known<boolean> {
+    return this.storedInFirstEpoch.recorded(segment);
   }
 
   /** The geometry epoch in the metadata service, or as an instance knows it. */

@@ -63,6 +63,11 @@ export class Pages extends Part {
 
   override forget(): void {
     this.beforeRun = this.weakMap();
+    for (const [page, version] of this.initial) {
+      const isBlank = version.lsn === 0n && this.blank !== undefined &&
+        valueOf(version) === this.blank && version.branch.unlisted === undefined;
+      if (isBlank) this.initial.delete(page);
+    }
   }
 
   /** The version of a page as of a position. */

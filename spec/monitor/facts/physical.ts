@@ -98,6 +98,10 @@ export class PhysicalPages extends Part {
     if (physical !== undefined) this.free(physical, line.at);
   }
 
+  override forget(): void {
+    this.byName.deleteWhere((physical) => physical === undefined);
+  }
+
   private get catalog(): Catalog {
     return this.part(Catalog);
   }

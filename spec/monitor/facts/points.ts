@@ -80,8 +80,8 @@ export class Scl extends Part {
   apply(event: TraceEvent, { position, at }: Line): void {
     switch (event.kind) {
       case "scl":
+        if (event.lsn < this.lastLsn) this.forgetAcks(at);
         if (this.beforeCrash.latest) this.beforeCrash.set(undefined);
-        if (event.lsn < (this.scl.latest?.lsn ?? 0n)) this.forgetAcks(at);
         return this.scl.set({ branch: position!.branch, lsn: event.lsn });
       case "ack":
         if (event.scl > (this.acked?.lsn ?? 0n)) this.noteAck(this.part(Log).position(event.scl));
@@ -99,6 +99,15 @@ export class Scl extends Part {
           scl.set(event.kind === "truncate" ? this.truncated(scl.latest, event) : undefined);
         }
     }
+  }
+
+  /** The last SCL, also if the segment has been down since. */
+  private get lastLsn(): Lsn {
+    return (this.scl.latest ?? this.beforeCrash.latest)?.lsn ?? 0n;
+  }
+
+  override forget(): void {
+    if (this.acked !== undefined && this.acked.lsn <= this.lastLsn) this.acked = undefined;
   }
 
   private noteAck(scl: Position): void {

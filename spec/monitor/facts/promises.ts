@@ -146,6 +146,10 @@ export class Promises extends Part {
     if (!highest || contains(highest, position) !== true) mark.set({ position, event });
   }
 
+  override forget(): void {
+    if (!this.gap("recovery")) this.newWriter.set(undefined);
+  }
+
   /** The highest commit that was acknowledged, or that the volume started with. */
   get acked(): Watermark {
     return this.ackedTimeline;

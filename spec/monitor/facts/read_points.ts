@@ -67,6 +67,11 @@ export class ReadPoints extends Part {
     this.reset(instance);
   }
 
+  override forget(): void {
+    for (const table of [this.announced, this.atOpen]) table.deleteWhere((lsn) => lsn === undefined);
+    this.isOpen.deleteWhere((isOpen) => !isOpen);
+  }
+
   /** Does an instance have the volume open? */
   private hasOpen(instance: string): Known<boolean> {
     const isOpen = this.isOpen.recorded(instance);

@@ -91,6 +91,15 @@ export class ReadViews extends Part {
     return unless(mayHaveRestarted, each(views, checkOpen)) ?? this.gap("read-view");
   }
 
+  override forget(): void {
+    this.byName.deleteWhere((view) => view === undefined);
+    for (const [instance, views] of this.sorted) {
+      const open = views.filter((view) => this.byName.latest(keyOf(instance, view.name)) === view);
+      if (open.length > 0) this.sorted.set(instance, open);
+      else this.sorted.delete(instance);
+    }
+  }
+
   override prune(): void {
     this.byName.deleteWhere((view, key) => !view && !this.byName.recorded(key));
   }

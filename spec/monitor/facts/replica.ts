@@ -85,6 +85,11 @@ export class Replica extends Part {
     this.cache.set(this.table([], undefined));
   }
 
+  override forget(): void {
+    if (this.rank.latest <= this.context.volume.first.rank) this.rank.set(0);
+    this.cache.latest.deleteWhere((page) => page === undefined);
+  }
+
   /** Records that the replica has reached a branch. For other parts, not for invariants. */
   follow({ rank }: Branch): void {
     if (rank > this.rank.latest) this.rank.set(rank);

@@ -18,7 +18,7 @@ import {
 import { derive, given, type Known, not, or, type Truth, Unknown } from "../truth.ts";
 import type { Line } from "../volumes.ts";
 import { Log } from "./log.ts";
-import { Pages, type Read, type Version } from "./pages.ts";
+import { Pages, type Read, valueOf, type Version } from "./pages.ts";
 import { type Promised, Promises, type Watermark } from "./promises.ts";
 import { Readers } from "./readers.ts";
 import { Replica } from "./replica.ts";
@@ -27,6 +27,12 @@ import { Transactions } from "./transactions.ts";
 /** A read, and when it happened. */
 export interface EarlierRead {
   readonly read: Read;
+  readonly at: Moment;
+}
+
+/** The value that a read has found, and when. */
+interface FoundValue {
+  readonly value: string;
   readonly at: Moment;
 }
 
@@ -45,8 +51,8 @@ interface ReadList extends EarlierRead {
 /** What the readers of a volume have seen. All methods are about the `read` on the current line. */
 export class Seen extends Part {
   static readonly kinds = ["read", "crash", "open", "backtrack"] as const;
-  /** The first read of each version. A clone shares the versions of its source. */
-  private readonly values: WeakMap<Version, EarlierRead> = this.inheritedValues() ?? this.weakMap();
+  /** The first read of each version whose value no line states. A clone shares the versions of its source. */
+  private readonly values: WeakMap<Version, FoundValue> = this.inheritedValues() ?? this.weakMap();
   private readonly sessions = this.table<Session | undefined>([], undefined);
   /** The number of restarts of each instance. A restart ends the instance's sessions. */
   private readonly restarts = this.table([], 0);
@@ -61,7 +67,7 @@ export class Seen extends Part {
     if (instance) this.restarts.set(instance, this.restarts.latest(instance) + 1);
   }
 
-  private inheritedValues(): WeakMap<Version, EarlierRead> | undefined {
+  private inheritedValues(): WeakMap<Version, FoundValue> | undefined {
     const { source } = this.context.volume;
     return source && this.partsOf(source).get(Seen).values;
   }
@@ -71,14 +77,14 @@ export class Seen extends Part {
     const instance = this.part(Readers).instanceOf(read);
     if (version && instance !== undefined) this.part(Replica, instance).follow(version.branch);
     const claimed = read.value === undefined ? undefined : this.versionOf(read);
-    if (claimed && !(claimed instanceof Unknown) && !this.values.has(claimed)) {
-      this.values.set(claimed, { read, at });
+    if (claimed && !(claimed instanceof Unknown) && valueOf(claimed) === undefined) {
+      this.values.getOrInsert(claimed, { value: read.value!, at });
     }
     const commit = version && this.commitShown(read, version);
     if (commit) this.commits.set(read, commit);
     const highest = this.highestCommit.latest?.position;
     if (commit && !(highest && contains(highest, commit) === true)) {
-      this.highestCommit.set({ position: commit, event: read });
+      this.highestCommit.set({ position: commit, event: { kind: "read", page: read.page } });
     }
     const key = this.keyOf(read);
     if (key !== undefined) this.advance(key, read, at);
@@ -207,7 +213,7 @@ export class Seen extends Part {
   }
 
   /** The first read that found a value for a version, in this volume or a related one. */
-  firstValueOf(version: Version): EarlierRead | undefined {
+  firstValueOf(version: Version): FoundValue | undefined {
     return this.values.get(version);
   }
 
@@ -261,6 +267,7 @@ export class Seen extends Part {
 
   override forget(): void {
     this.commits = this.weakMap();
+    if ([...this.sessions.keys()].length === 0) this.restarts.deleteWhere(() => true);
   }
 
   override prune(index: number): void {

@@ -118,6 +118,17 @@ export class Transactions extends Part {
       (position === undefined || contains(backtrack.position!, position) !== true);
   }
 
+  override forget(): void {
+    for (const transaction of this.byName.values()) {
+      const { begin, request, lastRequest, answer } = transaction;
+      if (answer?.event.kind !== "commit-acked") continue;
+      // The order of a commit is checked when the commit is acknowledged.
+      if (begin) transaction.begin = { ...begin, follows: undefined };
+      if (request) transaction.request = { ...request, follows: undefined };
+      if (lastRequest) transaction.lastRequest = { ...lastRequest, follows: undefined };
+    }
+  }
+
   override prune(index: number): void {
     for (const [name, transaction] of this.byName) {
       if (transaction.end !== undefined && transaction.end.index <= index) {

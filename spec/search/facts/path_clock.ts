@@ -7,46 +7,75 @@
  *
  * @module
  */
-import type { TraceEvent } from "../../../traces/mod.ts";
+import type { EventKind } from "../../../traces/mod.ts";
 import { Clock, type Moment, orderedMoment } from "../../monitor/time.ts";
+import type { Line } from "../../monitor/volumes.ts";
 
-/** The kinds of lines that begin an era, apart from the `open` of a writer. */
-const ERA_KINDS: ReadonlySet<string> = new Set(
-  ["group", "recovery", "backtrack", "clone", "restore"],
-);
+/** The sorts of lines that a path counts. Each has a bound in every scope. */
+type Sort = "write" | "takeover" | "backtrack" | "clone";
 
-/** The kinds of lines that facts compare with `write` lines. */
-const AMONG_WRITES: ReadonlySet<string> = new Set([
-  ...["write", "begin", "commit-requested", "read"],
-  // These may take records off a disk, or show that a disk was lost.
-  ...["truncate", "disk-loss", "discard", "restart", "scl", "store", "gossip", "baseline"],
-]);
+/** The sorts that a line belongs to. An `open` counts only if it is a writer's. */
+const COUNTED_AS: { readonly [K in EventKind]?: readonly Sort[] } = {
+  write: ["write"],
+  open: ["takeover"],
+  recovery: ["takeover"],
+  backtrack: ["takeover", "backtrack"],
+  clone: ["clone"],
+  restore: ["clone"],
+};
 
-/** How many lines of each counted sort a path has had. */
-export interface LineCounts {
-  eras: number;
-  /** The `write` lines, by the name of their volume. */
-  readonly writes: Map<string, number>;
-}
+/** The sorts of lines that facts compare a line with. */
+const COMPARED_WITH: { readonly [K in EventKind]?: readonly Sort[] } = {
+  group: ["write"],
+  begin: ["write", "backtrack"],
+  "commit-requested": ["write", "takeover"],
+  "commit-acked": ["backtrack"],
+  "commit-failed": ["backtrack"],
+  read: ["write"],
+  crash: ["takeover"],
+  close: ["takeover"],
+  // These take records off a disk, or show that a lost disk is back.
+  truncate: ["write"],
+  discard: ["write", "clone"],
+  "disk-loss": ["write", "clone", "backtrack"],
+  restart: ["write"],
+  scl: ["write"],
+  store: ["write"],
+  gossip: ["write"],
+  baseline: ["write", "clone"],
+  collect: ["clone"],
+  page: ["clone", "backtrack"],
+  free: ["clone", "backtrack"],
+};
+
+/** How many lines of each sort a path has had. Each volume counts its own writes. */
+export type LineCounts = Record<string, number>;
 
 /** Counts a line, and returns its moment as later lines will see it. */
-export function countLine(counts: LineCounts, event: TraceEvent, volume: string): PastMoment {
-  const beginsEra = ERA_KINDS.has(event.kind) || event.kind === "open" && event.role === "writer";
-  if (beginsEra) counts.eras++;
-  const era = counts.eras - (beginsEra ? 0.5 : 0);
-  if (!AMONG_WRITES.has(event.kind)) return new PastMoment(era);
-  const writes = counts.writes.get(volume) ?? 0;
-  if (event.kind !== "write") return new PastMoment(era, volume, writes);
-  counts.writes.set(volume, writes + 1);
-  return new PastMoment(era, volume, writes + 0.5);
+export function countLine(counts: LineCounts, { event, volume }: Line): PastMoment {
+  const kind = event.kind as EventKind;
+  const nameOf = (sort: Sort) => sort === "write" ? `write ${volume.name}` : sort;
+  const places: LineCounts = {};
+  for (const sort of COMPARED_WITH[kind] ?? []) places[nameOf(sort)] = counts[nameOf(sort)] ?? 0;
+  // A line can name only those records of a source that the volume has inherited.
+  for (let { source } = volume; source && nameOf("write") in places; source = source.source) {
+    places[`write ${source.name}`] = Infinity;
+  }
+  const isReplica = event.kind === "open" && event.role !== "writer";
+  for (const name of isReplica ? [] : COUNTED_AS[kind]?.map(nameOf) ?? []) {
+    counts[name] = (counts[name] ?? 0) + 1;
+    places[name] = counts[name] - 0.5;
+  }
+  return new PastMoment(places);
 }
 
-/** The moment of an earlier line. A counted line lies halfway between two counts. */
+/** The moment of an earlier line. */
 export class PastMoment implements Moment {
   readonly line = 0;
   readonly node = 0;
 
-  constructor(readonly era: number, readonly volume?: string, readonly writes?: number) {
+  /** @param places The counts at the line. A counted line lies halfway between two counts. */
+  constructor(readonly places: Readonly<LineCounts>) {
     Object.freeze(this);
   }
 
@@ -63,24 +92,21 @@ export class PastMoment implements Moment {
   }
 }
 
-/** The clock of a search. The current line comes after every era. */
+/** The clock of a search. */
 export class PathClock extends Clock {
-  #index = 2 ** 20;
-
   /** Moves on to a new line. */
   tick(): void {
-    this.#index++;
-    this.now = orderedMoment(this.#index, 0);
-    this.horizon = this.#index;
+    this.horizon = this.now.index + 1;
+    this.now = orderedMoment(this.horizon, 0);
   }
 
   override isBefore(a: Moment, b: Moment): boolean {
-    if (!(a instanceof PastMoment && b instanceof PastMoment)) return eraOf(a) < eraOf(b);
-    if (a.era !== b.era || a.era % 1 !== 0) return a.era < b.era;
-    const isOrdered = a.writes !== undefined && a.volume === b.volume &&
-      (a.writes !== b.writes || a.writes % 1 !== 0);
-    if (!isOrdered) throw new Error("a search does not keep the order of these two lines");
-    return a.writes < b.writes!;
+    if (!(a instanceof PastMoment && b instanceof PastMoment)) return indexOf(a) < indexOf(b);
+    for (const [name, place] of Object.entries(a.places)) {
+      const other = b.places[name];
+      if (other !== undefined && (place !== other || place % 1 > 0)) return place < other;
+    }
+    throw new Error("a search does not keep the order of these two lines");
   }
 
   override isProcessedBefore(a: Moment, b: Moment): boolean {
@@ -96,4 +122,4 @@ export class PathClock extends Clock {
   }
 }
 
-const eraOf = (moment: Moment) => moment instanceof PastMoment ? moment.era : moment.index;
+const indexOf = (moment: Moment) => moment instanceof PastMoment ? 0 : moment.index;

@@ -18,7 +18,8 @@ import { copyGraph, graphCopier, keyOfGraph } from "./object_graph.ts";
 import { countLine, type LineCounts, type PastMoment, PathClock } from "./path_clock.ts";
 
 /** The value of the first variable. */
-interface Tree extends LineCounts {
+interface Tree {
+  readonly counts: LineCounts;
   readonly volumes: Volumes;
   /** The volumes and branches that stored parts refer to by index. */
   readonly known: (Naming | Branch)[];
@@ -98,8 +99,7 @@ export class FactVariables {
     this.trees = new GraphTable<Tree>(this.clock, {
       volumes,
       known: [],
-      eras: 0,
-      writes: new Map(),
+      counts: {}
     });
     this.all = [{ values: this.trees }];
     for (const name of PART_NAMES) {
@@ -158,7 +158,7 @@ export class LoadedFacts extends FactStore {
   /** Places and applies the line. */
   take(event: TraceEvent): Line {
     const line = this.volumes.place(event);
-    this.#past = countLine(this.#tree, event, line.volume.name);
+    this.#past = countLine(this.#tree.counts, line);
     this.apply(line);
     return line;
   }
