@@ -58,11 +58,40 @@ export interface Search {
 
 /** Starts an incremental search. {@link explore} runs the same search to completion. */
 export function startSearch(system: System, options: ExploreOptions = {}): Search {
-  return new BreadthFirstSearch(
-    new TransitionSystem(system, options.properties?.history),
-    options.properties ?? noProperties,
-    options,
-  );
+  const { properties = noProperties } = options;
+  const { history } = properties;
+  let search: Search | undefined;
+  let granted = 0;
+  /** Asks the search, which starts again whenever its history has left out too much. */
+  const ask = <T>(question: (search: Search) => T): T => {
+    for (;;) {
+      try {
+        if (search === undefined) {
+          const model = new TransitionSystem(system, history);
+          search = new BreadthFirstSearch(model, properties, options);
+          search.advance(granted);
+        }
+        return question(search);
+      } catch (error) {
+        if (!history?.refine?.()) throw error;
+        search = undefined;
+      }
+    }
+  };
+  ask(() => {});
+  return {
+    get progress() {
+      return search!.progress;
+    },
+    advance(states) {
+      const goesOn = ask((one) => one.advance(states));
+      granted += states;
+      return goesOn;
+    },
+    result: () => ask((one) => one.result()),
+    pathTo: (at) => ask((one) => one.pathTo(at)),
+    neighbours: (at) => ask((one) => one.neighbours(at)),
+  };
 }
 
 /** The properties and limits of an exploration. */

@@ -37,4 +37,9 @@ export interface History {
    * `step.after`, the variables still have their old values.
    */
   changesOf(step: Transition): ReadonlyMap<number, number>;
+  /**
+   * Called when a rule has thrown. A history may leave out what it expects no rule to need, and
+   * throw if one does. It then keeps more from now on, and returns true: the search starts again.
+   */
+  refine?(): boolean;
 }

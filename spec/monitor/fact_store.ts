@@ -6,7 +6,14 @@
 import type { TraceEvent } from "../../traces/mod.ts";
 import { Facts, PARTS } from "./facts.ts";
 import type { Naming } from "./naming.ts";
-import { type Part, type PartContext, Parts, type PartSource, type PartType } from "./part.ts";
+import {
+  type Detail,
+  type Part,
+  type PartContext,
+  Parts,
+  type PartSource,
+  type PartType,
+} from "./part.ts";
 import type { Line, Volumes } from "./volumes.ts";
 
 const TYPES: readonly PartType[] = Object.values(PARTS);
@@ -74,6 +81,18 @@ export class FactStore implements PartSource {
 
   weakMap<K extends object, V>(): WeakMap<K, V> {
     return new WeakMap();
+  }
+
+  forgets(_detail: Detail): boolean {
+    return false;
+  }
+
+  recall(_detail: Detail): void {}
+
+  /** Lets go of all parts, so that each is built again on its next use. */
+  protected clear(): void {
+    for (const parts of this.#parts.values()) parts.clear();
+    this.#shared.length = 0;
   }
 
   /**

@@ -33,6 +33,8 @@ export interface PartType<P extends Part = Part> {
   number: number;
   /** The kinds of events that change the part. */
   readonly kinds: readonly EventKind[];
+  /** The kinds of events that do not change the part, but let it forget more. */
+  readonly forgetsAt?: readonly EventKind[];
   /** True if all volumes share one part. */
   readonly isShared?: true;
   /**
@@ -41,6 +43,19 @@ export interface PartType<P extends Part = Part> {
    */
   keyOf?(event: TraceEvent): string | undefined;
 }
+
+/**
+ * Data about the past that multiplies the states of a search, and that a correct model hardly ever
+ * makes a check ask for. A search does without each until a check does.
+ */
+export type Detail =
+  | "acks"
+  | "builds"
+  | "first stores"
+  | "inherited GC points"
+  | "late acks"
+  | "receipts"
+  | "truncations";
 
 /** Where parts come from. */
 export interface PartSource {
@@ -52,6 +67,10 @@ export interface PartSource {
   create(type: PartType, volume: Naming, key: string): Part;
   /** Creates a map that does not keep its keys alive, unless a search has to copy it. */
   weakMap<K extends object, V>(): WeakMap<K, V>;
+  /** Whether parts may forget a detail. Never true of a trace. */
+  forgets(detail: Detail): boolean;
+  /** Returns only if a detail was kept. Otherwise the search starts again, and keeps it. */
+  recall(detail: Detail): void;
   /** Evaluates a query with the current line already applied. */
   after<T>(ask: () => T): T;
 }
@@ -90,6 +109,12 @@ export class Parts {
     return part;
   }
 
+  /** Lets go of all parts. */
+  clear(): void {
+    this.#keyed.fill(undefined);
+    this.#single.fill(undefined);
+  }
+
   /** The parts that have been used. */
   all(): Part[] {
     const keyed = this.#keyed.flatMap((parts) => [...parts!.values()]);
@@ -116,9 +141,21 @@ export abstract class Part {
 
   /**
    * Forgets what no later line can ask in a trace with one clock. A search calls this between lines,
-   * so that it need not tell apart states that differ only in such data.
+   * so that it need not tell apart states that differ only in such data. A part may also
+   * drop a {@link Detail} that the search {@link forgets}, if it calls {@link recall} wherever the
+   * detail could change an answer.
    */
   forget(): void {}
+
+  /** See {@link PartSource.forgets}. */
+  protected forgets(detail: Detail): boolean {
+    return this.context.parts.source.forgets(detail);
+  }
+
+  /** See {@link PartSource.recall}. */
+  protected recall(detail: Detail): void {
+    this.context.parts.source.recall(detail);
+  }
 
   /** Creates a map from objects that may be pruned. */
   protected weakMap<K extends object, V>(): WeakMap<K, V> {

@@ -5,7 +5,7 @@
  * @module
  */
 import { type Lsn, maxLsn, minLsn } from "../../model/basics.ts";
-import { commonLsn, contains, isRecord, type Position } from "./tree.ts";
+import { commonLsn, contains, isRecord, type LogRecord, type Position } from "./tree.ts";
 
 /** The records of the group among `last` and its ancestors whose LSNs are above `after`. */
 export interface Run {
@@ -24,6 +24,20 @@ export function runWith(set: RecordSet, record: Position): Run | undefined {
     if (run.after < record.lsn && contains(run.last, record) === true) return run;
   }
   return undefined;
+}
+
+/** The listed records of a set. Without `pg`, each run must end at a record of the group. */
+export function recordsIn(set: RecordSet, pg?: string): LogRecord[] {
+  const records: LogRecord[] = [];
+  for (let run = set; run !== undefined; run = run.lower) {
+    const { after, last } = run;
+    const take = (record: LogRecord) => {
+      records.push(record);
+      return false;
+    };
+    last.branch.find(after, last.lsn, take, pg ?? (last as LogRecord).write.pg);
+  }
+  return records;
 }
 
 /** Whether two sets have the same runs. */

@@ -34,6 +34,9 @@ export function orderedMoment(index: number, line: number): Moment {
   return new Moment(line, 0, index, index, index);
 }
 
+/** Stands for a moment of which facts only ask whether it has passed. */
+export const LONG_AGO: Moment = orderedMoment(-2, 0);
+
 /** The order of the lines, and the line that is being processed. */
 export class Clock {
   /** The largest difference between the clocks of two nodes, in microseconds. */

@@ -70,8 +70,11 @@ function isEngineDown(state: GlobalState): boolean {
 }
 
 function blockFields(block: Block): Pick<EventOf<"read">, "lsn" | "value"> {
-  return { lsn: pageLsn(block), value: block.join("+") };
+  return { lsn: pageLsn(block), value: valueOfBlock(block) };
 }
+
+/** The value of a page in a trace: the records that it is made of. */
+export const valueOfBlock = (block: Block): string => block.join("+");
 
 function readerInstance({ system, before }: StorageStep): string {
   return readingWriter(before, system.bounds);

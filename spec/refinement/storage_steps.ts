@@ -5,7 +5,14 @@
  * @module
  */
 import { type LocalState, memoizeByName } from "../../checker/mod.ts";
-import { type Bounds, FIRST_EPOCH, NO_LSN } from "../../model/basics.ts";
+import {
+  type Bounds,
+  FIRST_EPOCH,
+  NO_LSN,
+  pageOfRecord,
+  type ProtocolStep,
+  type WriterContext,
+} from "../../model/basics.ts";
 import {
   groupOf,
   membershipEpochOf,
@@ -34,6 +41,7 @@ import {
   evictionEvents,
   readViewEvents,
   receivedPage,
+  valueOfBlock,
 } from "./reads.ts";
 import { replicaEvents } from "./replica.ts";
 import { SCOPE_DISKS } from "./segment.ts";
@@ -47,7 +55,7 @@ export function storageEvents(step: StorageStep): TraceEvent[] {
   const volume = recordedVolume(step);
   const steps = protocolStepsOf(step);
   const lines = steps.flatMap((one) => [
-    ...linesOf(one, volume),
+    ...linesOf(one, volume).map((line) => step.system.bounds.reads ? withValue(line, one) : line),
     ...one.machine === "replica" && !one.isQuery ? replicaEvents(step, one) : [],
   ]);
   const mayMoveReadPoint = step.move.label.action === "announce" ||
@@ -78,6 +86,16 @@ function recordedVolume({ system, before, after }: StorageStep): RecordedVolume 
     lastRecovery: () => lastRecovery(system, before),
     latestBacktrack: () => after.part("volume", rewindEpoch),
   };
+}
+
+/** Adds to a `write` line what a read of its version must find, if the writer has the whole log. */
+function withValue(line: TraceEvent, step: ProtocolStep): TraceEvent {
+  if (line.kind !== "write") return line;
+  const { log }: WriterContext = step.after.context;
+  const group = log.filter(({ pg, lsn }) => pg === line.pg && lsn <= line.lsn);
+  if (!group.every(({ prev }, nth) => prev === (group[nth - 1]?.lsn ?? NO_LSN))) return line;
+  const block = group.filter((record) => pageOfRecord(record) === line.page).map(({ lsn }) => lsn);
+  return { ...line, value: valueOfBlock(block) };
 }
 
 const hasJoined = memoizeByName((segment) => ({ context }: LocalState) =>
@@ -111,7 +129,11 @@ function withEnvironment(step: StorageStep, lines: readonly TraceEvent[]): reado
     case "crash":
       return [...lines, { kind: "crash", node: label.segment }];
     case "restart":
-      return [...lines, { kind: "restart", node: label.segment }, ...sclAtRestart(step, label.segment)];
+      return [
+        ...lines,
+        { kind: "restart", node: label.segment },
+        ...sclAtRestart(step, label.segment),
+      ];
     case "destroy":
       return label.segments
         .flatMap((node) => [{ kind: "crash", node }, { kind: "disk-loss", node }]);

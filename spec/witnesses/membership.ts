@@ -389,7 +389,9 @@ function newcomersWhoStay(facts: Facts, event: EventOf<"group">): SegmentId[] {
 }
 
 function wasWrittenBeforeTheChange(facts: Facts): boolean {
-  return firstMembers(facts).some((segment) => facts.layout.hasStoredInFirstEpoch(segment) === true);
+  return firstMembers(facts).some((segment) =>
+    facts.layout.hasStoredInFirstEpoch(segment) === true
+  );
 }
 
 export const refutedAboutMembership: readonly RefutedClaim[] = [

@@ -30,8 +30,8 @@ export const segmentWitnesses: readonly WitnessDefinition[] = [
       some(
         recordsOf(facts),
         (record) =>
-          facts.blocks(node).hasReceived(record) === true &&
-          facts.disk(node).held(record) === false,
+          facts.disk(node).held(record) === false &&
+          facts.blocks(node).hasReceived(record) === true,
       ),
   },
   {

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { userOf } from "../../monitor/facts/recoveries.ts";
 import type { Lsn } from "../../../model/basics.ts";
 import type { EventOf } from "../../../traces/mod.ts";
 import {
@@ -182,7 +183,8 @@ function checkEpochIsFree({ recoveries }: Facts, event: EpochUse, vepoch: number
   const earlier = recoveries.earlierUse(event.kind, vepoch) ??
     (isSingleUse ? recoveries.earlierUse("open", vepoch) : undefined);
   if (earlier === undefined) return true;
-  const [one, other] = [earlier, event].map((use) => use.kind === "open" ? use.instance : use.by);
+  const one = earlier.writer;
+  const other = userOf(event);
   const isSameWriter = one === undefined || other === undefined || one === other;
   return !isSingleUse && isSameWriter || violation("vepoch")`
     Volume epoch ${vepoch} is taken a second time

@@ -8,7 +8,14 @@ import { type Lsn, maxLsn, type PgId, type SegmentId } from "../../../model/basi
 import type { EventOf, TraceEvent } from "../../../traces/mod.ts";
 import type { GroupConfig } from "../group_config.ts";
 import { Part } from "../part.ts";
-import { isSameSet, type RecordSet, runWith, withoutPrefix, withPrefix, withRecord } from "../record_set.ts";
+import {
+  isSameSet,
+  type RecordSet,
+  runWith,
+  withoutPrefix,
+  withPrefix,
+  withRecord,
+} from "../record_set.ts";
 import { commonLsn, type LogRecord, type Position } from "../tree.ts";
 import { derive, given, type Known, or, type Truth, Unknown } from "../truth.ts";
 import type { Line } from "../volumes.ts";
@@ -44,6 +51,7 @@ function withoutSettled(acked: Acked | undefined, settled: RecordSet): Acked | u
 /** The acknowledgements that the writers of a volume have received. */
 export class Acks extends Part {
   static readonly kinds = ["ack", "membership-epoch", "pgcl"] as const;
+  static readonly forgetsAt = ["crash", "recovery"] as const;
   private readonly acked = this.table<Acked | undefined>([], undefined);
   private readonly learned = this.table<Learned>([], { epoch: 0 });
   /** The records of each group up to a PGCL that was announced. */
@@ -75,12 +83,27 @@ export class Acks extends Part {
   }
 
   override forget(): void {
+    if (!this.forgets("acks")) return;
+    this.forgetAsTheWriterDoes();
     for (const segment of this.acked.keys()) {
       const pg = this.part(Groups).homeOf(segment);
       const settled = typeof pg === "string" ? this.settled.latest(pg) : undefined;
       this.acked.set(segment, withoutSettled(this.acked.latest(segment), settled));
     }
     this.acked.deleteWhere((acked) => acked === undefined);
+  }
+
+  /** The model's writer drops its acks when it stops, and when it learns new members. */
+  private forgetAsTheWriterDoes(): void {
+    const { event, writer } = this.line;
+    const hasLearned = event.kind === "membership-epoch" &&
+      event.instance === (writer.writer ?? "writer");
+    const hasStopped = event.kind === "recovery" ||
+      event.kind === "crash" && event.node === writer.writer;
+    if (hasLearned || hasStopped) this.acked.deleteWhere(() => true);
+    for (const key of this.learned.keys()) {
+      this.learned.set(key, { epoch: this.learned.latest(key).epoch });
+    }
   }
 
   /** The key of the writer of the current line. A writer that no line names is called `writer`. */
@@ -93,6 +116,12 @@ export class Acks extends Part {
    * Has a segment acknowledged a record while the writer's membership epoch was at most `epoch`?
    */
   has(segment: SegmentId, record: Position, epoch = Infinity): Truth {
+    const has = this.remembers(segment, record, epoch);
+    if (has !== true) this.recall("acks");
+    return has;
+  }
+
+  private remembers(segment: SegmentId, record: Position, epoch: number): Truth {
     return given(this.acked.recorded(segment), (acked) => {
       while (acked !== undefined && acked.epoch > epoch) acked = acked.earlier;
       if (runWith(acked?.records, record) !== undefined) return true;
@@ -106,9 +135,10 @@ export class Acks extends Part {
     const { pg } = record.write;
     const hasQuorumIn = ({ epoch, earlier }: Learned): Truth => {
       const isMet = (group: GroupConfig) =>
-        group.writeQuorum((segment) => this.has(segment, record, epoch));
+        group.writeQuorum((segment) => this.remembers(segment, record, epoch));
       const known = epoch === 0 ? undefined : this.part(Layout).groupIn(pg, epoch);
       const truth = known ? isMet(known) : this.part(Groups).someSince(pg, record.at, isMet);
+      if (truth !== true) this.recall("acks");
       return truth === true || earlier === undefined ? truth : or(truth, hasQuorumIn(earlier));
     };
     if (!this.hasEpochs) return hasQuorumIn({ epoch: 0 });

@@ -20,6 +20,7 @@ export class Availability extends Part {
     ...["start", "promote", "volume-epoch", "recovery", "open", "backtrack"] as const,
     ...["crash", "close", "freeze", "partition"] as const,
   ];
+  static readonly forgetsAt = ["group"] as const;
   private readonly isChanging = this.timeline(false);
   /** The moment at which the current writer took over. */
   private since: Moment | undefined;

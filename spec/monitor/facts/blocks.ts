@@ -8,12 +8,20 @@ import type { PageId } from "../../../model/basics.ts";
 import type { TraceEvent } from "../../../traces/mod.ts";
 import type { Naming } from "../naming.ts";
 import { Part, segmentOf } from "../part.ts";
-import { type RecordSet, runWith, truncated, withPrefix, withRecord } from "../record_set.ts";
+import {
+  type RecordSet,
+  recordsIn,
+  runWith,
+  truncated,
+  withPrefix,
+  withRecord,
+} from "../record_set.ts";
 import { countWhile } from "../collections.ts";
 import type { Moment, Timeline } from "../time.ts";
 import { type Branch, contains, isRecord, type Position, UNKNOWN_START } from "../tree.ts";
 import { given, type Known, or, type Truth, Unknown } from "../truth.ts";
 import type { Line } from "../volumes.ts";
+import { Disk } from "./disk.ts";
 
 /** A GC point, and the rank of the newest branch of any volume when it was set. */
 interface Collection {
@@ -32,6 +40,7 @@ export class Blocks extends Part {
     ...["receive", "coalesce", "stage", "collect", "baseline", "truncate"] as const,
     ...["damage", "scrub", "crash", "disk-loss", "discard"] as const,
   ];
+  static readonly forgetsAt = ["store", "gossip"] as const;
   static readonly keyOf = segmentOf;
 
   private readonly inherited = this.context.volume.origin &&
@@ -102,10 +111,18 @@ export class Blocks extends Part {
   }
 
   override forget(): void {
-    const { recording, volume } = this.context;
-    if (this.build.latest?.branch !== volume.newest.latest) this.build.set(undefined);
-    if (!recording.declares("clone") && !recording.declares("restore")) this.collections.length = 0;
+    if (this.forgets("builds")) this.build.set(undefined);
+    if (this.forgets("inherited GC points")) this.collections.length = 0;
+    if (this.forgets("receipts")) {
+      const queued = recordsIn(this.received.latest).filter((one) => !this.wasStored(one));
+      this.received.set(queued.reduce(withRecord, undefined));
+    }
     this.damaged.deleteWhere((isDamaged) => !isDamaged);
+  }
+
+  private wasStored(record: Position): boolean {
+    const disk = this.part(Disk, this.context.key);
+    return this.context.parts.source.after(() => disk.held(record)) === true;
   }
 
   /**
@@ -118,6 +135,7 @@ export class Blocks extends Part {
 
   private inheritedGcPoint(volume: Naming): Known<Position | undefined> {
     const { clock, key } = this.context;
+    if (volume.source !== undefined) this.recall("inherited GC points");
     for (let clone = volume; clone.source !== undefined; clone = clone.source) {
       const all = this.partsOf(clone.source).get(Blocks, key).collections;
       const last = all[countWhile(all, ({ rank }) => rank < clone.first.rank) - 1];
@@ -172,6 +190,7 @@ export class Blocks extends Part {
 
   /** Has the segment applied a record since the last crash, disk loss, truncation or new branch? */
   keepsApplied(record: Position): Truth {
+    if (runWith(this.coalesced.preceding, record)) this.recall("builds");
     const branch = this.context.volume.newest.most;
     return given(
       this.build.get(),
@@ -181,6 +200,7 @@ export class Blocks extends Part {
 
   /** Has the segment received a record since it last crashed? */
   hasReceived(record: Position): Truth {
+    if (this.wasStored(record)) this.recall("receipts");
     return this.isIn(this.received, record, this.gap("receive") ?? false);
   }
 

@@ -21,7 +21,7 @@ import {
   withRecord,
 } from "../record_set.ts";
 import { undeclared } from "../recording.ts";
-import type { Moment } from "../time.ts";
+import { LONG_AGO, type Moment } from "../time.ts";
 import { contains, isRecord, NO_LIMIT, type Position, UNKNOWN_START } from "../tree.ts";
 import { derive, given, type Known, type Truth, Unknown } from "../truth.ts";
 import type { Line } from "../volumes.ts";
@@ -197,6 +197,7 @@ export class Disk extends Part {
 
   override forget(): void {
     this.droppedAt = undefined;
+    this.knownSince &&= LONG_AGO;
     this.wasDown &&= this.scl !== undefined;
   }
 

@@ -9,7 +9,7 @@ import type { EventOf } from "../../../traces/mod.ts";
 import { GroupConfig } from "../group_config.ts";
 import { Part } from "../part.ts";
 import { undeclared } from "../recording.ts";
-import type { Moment } from "../time.ts";
+import { LONG_AGO, type Moment } from "../time.ts";
 import {
   and,
   each,
@@ -53,7 +53,7 @@ export class Groups extends Part {
       if (kind === "tail") this.tails.add(segment);
       else this.tails.delete(segment);
     }
-    this.history.set(pg, { config, from: this.context.clock.now, previous });
+    this.history.set(pg, { config, from: previous ? this.context.clock.now : LONG_AGO, previous });
     if (previous !== undefined) this.changed.add(pg);
     for (const segment of [...config.segments, ...event.learners ?? []]) {
       this.homes.set(segment, pg);

@@ -9,7 +9,7 @@
 import type { SegmentId } from "../../../model/basics.ts";
 import type { TraceEvent } from "../../../traces/mod.ts";
 import { Part, segmentOf } from "../part.ts";
-import { type RecordSet, runWith } from "../record_set.ts";
+import { type RecordSet, recordsIn, runWith } from "../record_set.ts";
 import type { Moment } from "../time.ts";
 import { contains, isRecord, type Position } from "../tree.ts";
 import { derive, given, type Known, or, type Truth, Unknown } from "../truth.ts";
@@ -49,12 +49,14 @@ export class Holders extends Part {
     ...["truncate", "disk-loss", "restart"] as const,
   ];
   private losses: Loss[] = [];
+  /** The records of the truncations that a search has forgotten. */
+  private readonly truncated = new Set<Position>();
   /** What each segment had when it lost its disk, until the segment is in service again. */
   private readonly wiped = this.table<RecordSet>([], undefined);
 
   apply(event: TraceEvent, { at }: Line): void {
     const { kind } = event;
-    if (this.losses.length === 0 && (kind === "store" || kind === "ack")) return;
+    if (!this.hasLosses && (kind === "store" || kind === "ack")) return;
     const segment = segmentOf(event)!;
     const disk = this.part(Disk, segment);
     const { before, after } = disk.change;
@@ -102,7 +104,8 @@ export class Holders extends Part {
 
   /** The losses of a record. A backtrack may drop the records that it undoes at any time. */
   private lossesOf(record: Position): Loss[] {
-    if (this.losses.length === 0) return [];
+    if (!this.hasLosses) return [];
+    if (this.truncated.has(record) || !isRecord(record)) this.recall("truncations");
     const losses = (isRecord(record) ? this.lossesSince(record.at) : this.losses)
       .filter(({ at, had, kept }) =>
         !this.context.clock.isFuture(at) && runWith(had, record) && !runWith(kept, record)
@@ -122,7 +125,7 @@ export class Holders extends Part {
 
   /** Has any segment lost a record that is not pruned? */
   get hasLosses(): boolean {
-    return this.losses.length > 0;
+    return this.losses.length > 0 || this.truncated.size > 0;
   }
 
   /** Who holds a record now. */
@@ -152,6 +155,19 @@ export class Holders extends Part {
   afterLossesAboveVdl(record: Position): Has | undefined {
     const losses = this.lossesOf(record).filter(({ vdl }) => !vdl || !contains(vdl, record));
     return losses.length > 0 ? this.despite(losses, record) : undefined;
+  }
+
+  override forget(): void {
+    this.wiped.deleteWhere((had) => had === undefined);
+    if (!this.forgets("truncations")) return;
+    this.losses = this.losses.filter(({ segment, isTruncation, had, kept }) => {
+      const pg = isTruncation && this.part(Groups).homeOf(segment);
+      const lost = typeof pg === "string"
+        ? recordsIn(had, pg).filter((one) => !runWith(kept, one))
+        : [];
+      for (const record of lost) this.truncated.add(record);
+      return lost.length === 0;
+    });
   }
 
   override prune(index: number): void {

@@ -6,7 +6,7 @@
  */
 import type { EventOf, TraceEvent } from "../../../traces/mod.ts";
 import { Part } from "../part.ts";
-import { type Moment, orderedMoment } from "../time.ts";
+import { LONG_AGO, type Moment, orderedMoment } from "../time.ts";
 import { and, derive, given, type Known, not, or, type Truth, Unknown } from "../truth.ts";
 import type { Line } from "../volumes.ts";
 import { Faults } from "./faults.ts";
@@ -24,8 +24,7 @@ const NO_CLOSE = new Unknown("an instance may have closed the volume: record `cl
 /** The statuses in which an instance serves nobody. */
 const IDLE_STATUS = /^(creating|deleting|deleted|failed|starting|stopped|stopping)$/;
 
-/** Stand-ins for moments of which only the order around the beginning of a failover matters. */
-const EARLIER = orderedMoment(-2, 0);
+/** Stands for the beginning of a failover and all later moments. It follows `LONG_AGO`. */
 const SINCE_BEGINNING = orderedMoment(-1, 0);
 
 /** The instances of a volume. */
@@ -108,7 +107,7 @@ export class Instances extends Part {
     const beginning = this.beginning.latest;
     for (const name of this.changedAt.keys()) {
       const isEarlier = !beginning || clock.isBefore(this.changedAt.latest(name)!, beginning.at);
-      this.changedAt.set(name, isEarlier ? EARLIER : SINCE_BEGINNING);
+      this.changedAt.set(name, isEarlier ? LONG_AGO : SINCE_BEGINNING);
     }
     this.beginning.set(beginning && { ...beginning, at: SINCE_BEGINNING });
   }

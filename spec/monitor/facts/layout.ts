@@ -63,6 +63,11 @@ export class Layout extends Part {
     this.statedIn.set("", this.epochs.latest(" "));
   }
 
+  override forget(): void {
+    if (this.forgets("first stores")) this.storedInFirstEpoch.deleteWhere(() => true);
+    this.onSegment.deleteWhere((epoch) => epoch === 0);
+  }
+
   /** The membership epoch of a group in the metadata service, or as an instance knows it. */
   membershipEpoch(pg: PgId, instance = ""): Known<number> {
     return this.gap("membership-epoch") ?? this.epochs.recorded(`${pg} ${instance}`);
@@ -75,6 +80,7 @@ export class Layout extends Part {
 
   /** Has a segment stored a record before the first change of members? */
   hasStoredInFirstEpoch(segment: SegmentId): Known<boolean> {
+    this.recall("first stores");
     return this.storedInFirstEpoch.recorded(segment);
   }
 

@@ -88,6 +88,8 @@ export class Scl extends Part {
         return;
       case "crash":
       case "restart": {
+        // Without `droppedAt`, an ack from before a drop may have been noted.
+        if (this.acked !== undefined) this.recall("late acks");
         const confirmed = [this.beforeCrash.latest, this.scl.latest, this.acked];
         this.beforeCrash.set(confirmed.reduce((a, b) => !a || b && b.lsn > a.lsn ? b : a));
         this.acked = undefined;
@@ -107,6 +109,7 @@ export class Scl extends Part {
   }
 
   override forget(): void {
+    if (this.forgets("late acks")) this.droppedAt = undefined;
     if (this.acked !== undefined && this.acked.lsn <= this.lastLsn) this.acked = undefined;
   }
 

@@ -68,7 +68,9 @@ export class ReadPoints extends Part {
   }
 
   override forget(): void {
-    for (const table of [this.announced, this.atOpen]) table.deleteWhere((lsn) => lsn === undefined);
+    for (const table of [this.announced, this.atOpen]) {
+      table.deleteWhere((lsn) => lsn === undefined);
+    }
     this.isOpen.deleteWhere((isOpen) => !isOpen);
   }
 

@@ -42,6 +42,18 @@ interface Target {
 /** A line that uses a volume epoch. */
 export type EpochUse = EventOf<"recovery" | "open">;
 
+/** The first line of a kind that has used a volume epoch. */
+interface FirstUse {
+  readonly kind: EpochUse["kind"];
+  /** The instance that the line names as the writer. */
+  readonly writer: string | undefined;
+  readonly at: Moment;
+}
+
+/** The instance that uses an epoch, if the line names it. */
+export const userOf = (use: EpochUse): string | undefined =>
+  use.kind === "open" ? use.instance : use.by;
+
 const UNANNOUNCED = new Unknown<never>("a backtrack may be under way: record `start`");
 
 /** The recoveries of a volume. */
@@ -54,7 +66,7 @@ export class Recoveries extends Part {
   private readonly keptTimeline = this.timeline<Position | undefined>(undefined);
   private readonly hasBacktracked = this.timeline(false);
   private readonly epochTimeline = this.timeline(0);
-  private readonly firstUses = new Map<string, Line>();
+  private readonly firstUses = new Map<string, FirstUse>();
   private statedLal: Lsn | undefined;
 
   apply(event: TraceEvent, line: Line): void {
@@ -90,10 +102,11 @@ export class Recoveries extends Part {
     for (const target of this.targets) target.overrules = Math.min(target.overrules, earlier);
   }
 
-  private use({ kind, vepoch }: EpochUse, line: Line): void {
+  private use(event: EpochUse, { at }: Line): void {
+    const { kind, vepoch } = event;
     if (vepoch === undefined) return;
     if (vepoch > this.epochTimeline.latest) this.epochTimeline.set(vepoch);
-    if (!this.firstUses.has(`${kind} ${vepoch}`)) this.firstUses.set(`${kind} ${vepoch}`, line);
+    this.firstUses.getOrInsert(`${kind} ${vepoch}`, { kind, writer: userOf(event), at });
   }
 
   private recover(event: EventOf<"recovery">, line: Line): void {
@@ -177,10 +190,10 @@ export class Recoveries extends Part {
   }
 
   /** The first line of a kind that used an epoch, unless that is the current line. */
-  earlierUse(kind: EpochUse["kind"], vepoch: number): EpochUse | undefined {
-    const line = this.firstUses.get(`${kind} ${vepoch}`);
+  earlierUse(kind: EpochUse["kind"], vepoch: number): FirstUse | undefined {
+    const use = this.firstUses.get(`${kind} ${vepoch}`);
     const { clock } = this.context;
-    return line && clock.isProcessedBefore(line.at, clock.now) ? line.event as EpochUse : undefined;
+    return use && clock.isProcessedBefore(use.at, clock.now) ? use : undefined;
   }
 
   /** The first recovery that annulled an LSN, unless a backtrack brings its record back. */

@@ -20,7 +20,8 @@ import type { Check } from "../../monitor/invariant.ts";
 import { type Facts, type Invariant, isFalse, Unknown } from "../../monitor/mod.ts";
 import { Recording } from "../../monitor/recording.ts";
 import { headerOf, type ObservableSystem } from "../../refinement/observable_system.ts";
-import { FactVariables, LoadedFacts } from "./stored_facts.ts";
+import { FactLoader } from "./loaded_facts.ts";
+import { FactVariables } from "./stored_facts.ts";
 
 /** The part of an invariant that a search needs. */
 export type CheckedInvariant = Pick<Invariant, "code" | "statement" | "checks">;
@@ -38,17 +39,18 @@ export interface LineResult {
 /** An event, and its results in all states so far. */
 export interface MemoizedLine {
   readonly event: TraceEvent;
-  readonly results: MemoizedRule<LineResult>;
+  results: MemoizedRule<LineResult>;
 }
 
 /** The facts of the paths of one system. */
 export class FactHistory implements History {
-  readonly variables: readonly HistoryVariable[];
+  variables: readonly HistoryVariable[] = [];
   /** The results of the header's lines. */
-  readonly ofHeader: readonly LineResult[];
+  ofHeader: readonly LineResult[] = [];
   /** The lines of a step. */
   readonly linesOf: (step: Transition) => readonly MemoizedLine[];
-  readonly #facts: FactVariables;
+  readonly #facts: FactLoader;
+  readonly #header: readonly MemoizedLine[];
   readonly #invariants: readonly CheckedInvariant[];
   readonly #events = new ValueTable();
   readonly #lines: MemoizedLine[] = [];
@@ -59,16 +61,30 @@ export class FactHistory implements History {
     const recording = new Recording();
     for (const event of header) recording.take(event);
     this.#invariants = invariants;
-    this.#facts = new FactVariables(system, recording);
+    this.#facts = new FactLoader(new FactVariables(system, recording));
     this.linesOf = memoizeTransitionRule((step) =>
       system.eventsOf(step).map((event) => this.lineOf(event))
     );
-    const { results, changes } = follow(header.map((event) => this.lineOf(event)), () => 0);
+    this.#header = header.map((event) => this.lineOf(event));
+    this.#start();
+  }
+
+  #start(): void {
+    const { results, changes } = follow(this.#header, () => 0);
     this.ofHeader = results;
-    this.variables = this.#facts.all.map((one, nth) => ({
-      ...one,
-      initial: changes.get(nth) ?? 0,
-    }));
+    this.variables = this.#facts.variables.all
+      .map((one, nth) => ({ ...one, initial: changes.get(nth) ?? 0 }));
+  }
+
+  refine(): boolean {
+    if (!this.#facts.keepRecalled()) return false;
+    for (const line of this.#lines.filter(Boolean)) line.results = this.#ruleOf(line.event);
+    this.#start();
+    return true;
+  }
+
+  #ruleOf(event: TraceEvent): MemoizedRule<LineResult> {
+    return new MemoizedRule((read) => this.#check(event, read));
   }
 
   changesOf(step: Transition): ReadonlyMap<number, number> {
@@ -81,14 +97,14 @@ export class FactHistory implements History {
     const event = this.#events.at(number) as TraceEvent;
     this.#lines[number] ??= {
       event,
-      results: new MemoizedRule((read) => this.#check(event, read)),
+      results: this.#ruleOf(event),
     };
     return this.#lines[number];
   }
 
   /** The facts that checks of an event would get, for each volume that the event concerns. */
   factsAt(event: TraceEvent, read: ReadFacts): Facts[] {
-    const store = new LoadedFacts(this.#facts, read);
+    const store = this.#facts.load(read);
     return store.volumesOf(store.take(event)).map((volume) => store.factsOf(volume));
   }
 
@@ -98,7 +114,7 @@ export class FactHistory implements History {
   }
 
   #check(event: TraceEvent, read: ReadFacts): LineResult {
-    const store = new LoadedFacts(this.#facts, read);
+    const store = this.#facts.load(read);
     const passed: number[] = [];
     const violations: PropertyViolation[] = [];
     for (const volume of store.volumesOf(store.take(event))) {

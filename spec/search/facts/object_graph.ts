@@ -60,6 +60,47 @@ export function graphCopier(
   return copy as <T>(root: T) => T;
 }
 
+/**
+ * Returns a function that tells whether a graph is still as it is now.
+ *
+ * @param isOutside Whether an object belongs to another graph, and is not followed.
+ */
+export function watchGraph(root: object, isOutside: (value: object) => boolean): () => boolean {
+  const objects = new Set([root]);
+  const contents: unknown[] = [];
+  for (const object of objects) {
+    eachValueOf(object, (value) => {
+      contents.push(value);
+      if (typeof value !== "object" || value === null) return;
+      if (!isConstant(value) && !isOutside(value)) objects.add(value);
+    });
+  }
+  return () => {
+    let isSame = true;
+    let at = 0;
+    const compare = (value: unknown) => {
+      if (value !== contents[at]) isSame = false;
+      at++;
+    };
+    for (const object of objects) eachValueOf(object, compare);
+    return isSame && at === contents.length;
+  };
+}
+
+/** Visits what an object holds, and then the object, which marks the end. */
+function eachValueOf(object: object, visit: (value: unknown) => void): void {
+  if (object instanceof Timeline) visit(object.latest);
+  else if (Array.isArray(object)) object.forEach(visit);
+  else if (object instanceof Set) object.forEach(visit);
+  else if (object instanceof Map) {
+    for (const [key, value] of object) {
+      visit(key);
+      visit(value);
+    }
+  } else for (const name in object) visit((object as Fields)[name]);
+  visit(object);
+}
+
 export const copyGraph = <T>(root: T, clock: Clock, replace: (value: object | string) => unknown) =>
   graphCopier(clock, replace)(root);
 
