@@ -66,8 +66,14 @@ export {
   weak,
   weakEach,
 } from "./liveness/temporal_properties.ts";
-export type { History, HistoryVariable, RenamableValues } from "./system/history.ts";
-export { MemoizedRule } from "./system/memoized_rule.ts";
+export {
+  type History,
+  type HistoryVariable,
+  memoizeByHistory,
+  type ReadHistory,
+  type RenamableValues,
+  withHistory,
+} from "./system/history.ts";
 export { ModelError } from "./system/model_error.ts";
 export { keyOf, ValueTable } from "./system/plain_values.ts";
 export {

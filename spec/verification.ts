@@ -18,7 +18,7 @@ export * from "./search/design_scopes.ts";
 export { simulatedMutants } from "./mutants/simulated.ts";
 export { allInvariants as checkableInvariants } from "./invariants/catalogue.ts";
 export { headerOf } from "./refinement/observable_system.ts";
-export { findDisagreement, stateQuestionsOnly, withoutShortcuts } from "./search/own_invariants.ts";
+export { findChangingResult } from "./search/own_invariants.ts";
 export { modelProperties } from "./search/properties.ts";
 export {
   largeScopes,
@@ -43,4 +43,3 @@ export {
   type VerifyOptions,
   verifyPath,
 } from "./search/verify.ts";
-export { OBSERVER } from "./refinement/neighbours.ts";

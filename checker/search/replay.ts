@@ -13,6 +13,7 @@ import {
   transition,
 } from "xstate";
 import type { ActorStep } from "../system/actor_network.ts";
+import { inHistory, initialValuesOf, withHistory } from "../system/history.ts";
 import { messageName } from "../system/message_set.ts";
 import { ModelError } from "../system/model_error.ts";
 import { keyOf } from "../system/plain_values.ts";
@@ -429,25 +430,15 @@ function resultsAlong(
 ): (PropertyResults | undefined)[] {
   const isChecked = (index: number) => properties.always[index] === property;
   const { history } = properties;
-  let state = withHistory(start, history?.variables.map(({ initial }) => initial) ?? []);
-  const results = [properties.onInitialState?.(state, isChecked)];
-  for (const transition of transitions) {
-    const step = {
-      ...transition,
-      before: state,
-      after: withHistory(transition.after, state.values),
-    };
-    const changes = history?.changesOf(step);
-    state = withHistory(step.after, state.values.map((old, index) => changes?.get(index) ?? old));
-    results.push(properties.onTransition({ ...step, after: state }, () => true, isChecked));
-  }
-  if (inTerminalState) results.push(properties.onTerminalState?.(state, isChecked));
-  return results;
-}
-
-/** A replayed state, with these values of the history variables. */
-function withHistory({ local, part }: GlobalState, values: readonly number[]) {
-  return { local, part, values, history: (variable: number) => values[variable]! };
+  const steps = withHistory(history, transitions);
+  const first = inHistory(start, initialValuesOf(history));
+  return [
+    properties.onInitialState?.(first, isChecked),
+    ...steps.map((step) => properties.onTransition(step, () => true, isChecked)),
+    ...inTerminalState
+      ? [properties.onTerminalState?.(steps.at(-1)?.after ?? first, isChecked)]
+      : [],
+  ];
 }
 
 // Encoding of a path as one word, for a command line, a test, or a URL fragment.

@@ -5,7 +5,9 @@
  *
  * @module
  */
+import { MemoizedRule } from "./memoized_rule.ts";
 import type { Transition } from "./properties.ts";
+import type { GlobalState } from "./system.ts";
 
 /** A table of values that can be renamed by id: local states, message sets or histories. */
 export interface RenamableValues {
@@ -42,4 +44,41 @@ export interface History {
    * throw if one does. It then keeps more from now on, and returns true: the search starts again.
    */
   refine?(): boolean;
+}
+
+/** Gives the value of a history variable, by its index. */
+export type ReadHistory = (variable: number) => number;
+
+/** Memoizes a function by the history variables that it reads. It must have no other input. */
+export function memoizeByHistory<T>(compute: (read: ReadHistory) => T): (read: ReadHistory) => T {
+  const rule = new MemoizedRule(compute);
+  return (read) => rule.askThrough(read);
+}
+
+/** The steps of a path from the initial state, with the history in their states. */
+export function withHistory(
+  history: History | undefined,
+  path: readonly Transition[],
+): Transition[] {
+  let values = initialValuesOf(history);
+  return path.map(({ move, before: old, after }) => {
+    const before = inHistory(old, values);
+    const changes = history?.changesOf({ move, before, after: inHistory(after, values) });
+    values = values.map((value, index) => changes?.get(index) ?? value);
+    return { move, before, after: inHistory(after, values) };
+  });
+}
+
+/** The values of the variables in the initial state. */
+export function initialValuesOf(history: History | undefined): readonly number[] {
+  return history?.variables.map(({ initial }) => initial) ?? [];
+}
+
+/** A state of the actors, together with these values of the history variables. */
+export function inHistory(state: GlobalState, values: readonly number[]): GlobalState {
+  return {
+    local: (actor) => state.local(actor),
+    part: (actor, of) => state.part(actor, of),
+    history: (variable) => values[variable]!,
+  };
 }

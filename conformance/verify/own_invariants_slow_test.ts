@@ -86,12 +86,16 @@ describe("a search takes no shortcut that could hide a violation of a user's own
       },
     ));
 
-  it("a search rejects a user's invariant that asks a question about the path to a state", () =>
-    withInvariant(`vdl: (facts) => given(facts.scl("a1").recorded(), () => true)`, async (file) => {
-      const { code, err } = await runCli("verify", "tiny", "--invariants", file);
-      assertStringIncludes(err, "facts.scl may depend on the path to a state");
-      assertEquals(code, 3);
-    }));
+  it("a search answers a user's question about the path to a state", () =>
+    withInvariant(
+      `store: (facts, { seg }) => !facts.availability.hasCrashed(seg)`,
+      async (file, folder) => {
+        const args = ["outage", "--invariants", file, "--out", `${folder}/found.trace`];
+        const { code, out } = await runCli("verify", ...args);
+        assertMatch(out, /VIOLATED +mine[^]+crashes[^]+restarts[^]+stores/);
+        assertEquals(code, 1);
+      },
+    ));
 });
 
 it("`verify` says that a user's invariant turns off symmetry reduction, in a scope that has one", () =>

@@ -596,10 +596,8 @@ function rules() {
         { type: "rejected", pg, epoch, membership, address: senderOf(event) }
       )),
       // What the segment has sent from its earlier disk may still arrive.
-      startOnDisk: assign(({ context: { sentAcks, annulledRecords, lastStateByEpoch }, event }) =>
-        event.type === "mount"
-          ? { ...NEW_SEGMENT, disk: event.disk, sentAcks, annulledRecords, lastStateByEpoch }
-          : {}
+      startOnDisk: assign(({ context: { sentAcks }, event }) =>
+        event.type === "mount" ? { ...NEW_SEGMENT, disk: event.disk, sentAcks } : {}
       ),
       sendDiskLost: emit(({ event }) => replyTo(event, { type: "diskLost" })),
       sendEpochChecked: emit(({ event }) => {

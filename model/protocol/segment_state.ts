@@ -329,8 +329,6 @@ export interface SegmentContext extends Blocks {
   readonly annulled: readonly Annulment[];
   /** Annulled records that a forward backtrack may bring back. They are durable, and in order. */
   readonly hidden: readonly RedoRecord[];
-  /** Records that the segment may have acknowledged, and has since annulled or discarded. */
-  readonly annulledRecords: readonly Lsn[];
   /** Acknowledgements in flight. */
   readonly sentAcks: readonly SentAck[];
   /** Records in flight to the segment's peers. */
@@ -339,10 +337,6 @@ export interface SegmentContext extends Blocks {
    * The latest membership epoch that the segment knows. Requests from older epochs are rejected.
    */
   readonly membership: Epoch;
-  /**
-   * For each past membership epoch, what the segment held, and may have acknowledged, at the end.
-   */
-  readonly lastStateByEpoch: Readonly<Record<Epoch, LastStateInEpoch>>;
 }
 
 /** A new segment. */
@@ -365,21 +359,12 @@ export const NEW_SEGMENT: SegmentContext = {
   truncationEpoch: FIRST_EPOCH,
   annulled: [],
   hidden: [],
-  annulledRecords: [],
   sentAcks: [],
   sentRecords: [],
   ...NO_BLOCKS,
   membership: FIRST_EPOCH,
-  lastStateByEpoch: {},
 };
 
-/** What a segment held when it left a membership epoch. */
-export interface LastStateInEpoch {
-  /** The records that were durable. */
-  readonly held: readonly Lsn[];
-  /** The segment's SCL at the end of the epoch. */
-  readonly scl: Lsn;
-}
 /** The part of a segment's log that survives a crash. */
 export type DurableLog = Pick<
   SegmentContext,
@@ -494,7 +479,6 @@ export function withoutAnnulled(
 ): Partial<SegmentContext> {
   const { incoming, updateQueue, hotLog, applied, staged, collected } = copy;
   const survives = ({ lsn }: Pick<RedoRecord, "lsn">) => !isAnnulled(ranges, lsn);
-  const dead = durableRecords(copy).filter((record) => !survives(record));
   const left = hotLog.filter(survives);
   const { coldLog } = withRuns({ ...copy, annulled: ranges }, []);
   const scl = sclOf({ coldLog, hotLog: left, annulled: ranges }, collected);
@@ -508,9 +492,6 @@ export function withoutAnnulled(
     blocks: filterBlocks(copy.blocks, (lsn) => survives({ lsn })),
     staged: minLsn(lastSurvivingAncestor(copy, staged, ranges), scl),
     sentRecords: copy.sentRecords.filter(({ record }) => survives(record)),
-    annulledRecords: [...new Set([...copy.annulledRecords, ...dead.map(({ lsn }) => lsn)])].sort(
-      compareLsns,
-    ),
   };
 }
 
@@ -580,27 +561,15 @@ export function sharedUpTo(
   };
 }
 
-/** What a segment holds in the membership epoch that it is about to leave. */
-function lastStateOf(copy: SegmentContext): LastStateInEpoch {
-  return { held: durableRecords(copy).map(({ lsn }) => lsn), scl: copy.scl };
-}
-
 /** Enters the event's membership epoch, if that epoch is newer. */
 export function withMembership(
   copy: SegmentContext,
   { membership = FIRST_EPOCH }: MembershipStamp,
 ): Partial<SegmentContext> {
-  if (membership <= copy.membership) return {};
-  return {
-    membership,
-    lastStateByEpoch: { ...copy.lastStateByEpoch, [copy.membership]: lastStateOf(copy) },
-  };
+  return membership > copy.membership ? { membership } : {};
 }
 
-/**
- * Drops the contents of a discarded segment, except the record of what the segment may have
- * acknowledged.
- */
+/** Drops the contents of a discarded segment. Its acknowledgements stay in flight. */
 export function withoutContents(copy: SegmentContext): Partial<SegmentContext> {
   return {
     incoming: [],
@@ -616,11 +585,6 @@ export function withoutContents(copy: SegmentContext): Partial<SegmentContext> {
     ...NO_BLOCKS,
     ...copy.copied && { copied: undefined },
     sentRecords: [],
-    annulledRecords: [
-      ...copy.applied.filter((lsn) => lsn <= copy.collected),
-      ...lastStateOf(copy).held,
-    ],
-    lastStateByEpoch: { ...copy.lastStateByEpoch, [copy.membership]: lastStateOf(copy) },
   };
 }
 

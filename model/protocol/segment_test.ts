@@ -272,11 +272,10 @@ describe("a segment fenced by a recovery rejects the old writer, and waits for t
 
 describe("a segment that learns of a truncation drops the annulled records for good", () => {
   it("a truncation drops a segment's annulled records and lowers its SCL", () => {
-    const { hotLog, scl, annulledRecords } = play(segment, store(one), store(two), cut).context;
-    assertEquals({ lsns: hotLog.map((each: RedoRecord) => each.lsn), scl, annulledRecords }, {
+    const { hotLog, scl } = play(segment, store(one), store(two), cut).context;
+    assertEquals({ lsns: hotLog.map((each: RedoRecord) => each.lsn), scl }, {
       lsns: [1n],
       scl: 1n,
-      annulledRecords: [2n],
     });
   });
 

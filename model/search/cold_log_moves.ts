@@ -5,19 +5,12 @@
  *
  * @module
  */
-import { type AnyStateMachine, assign, enqueueActions, setup } from "xstate";
-import {
-  type Delivery,
-  emittedBy,
-  type GlobalState,
-  type Machine,
-  type Move,
-} from "../../checker/mod.ts";
+import { assign, setup } from "xstate";
+import { type Delivery, emittedBy, type GlobalState, type Move } from "../../checker/mod.ts";
 import { emit, guardsSay } from "../protocol/chart.ts";
 import type { Emitted, MessageOf } from "../protocol/messages.ts";
-import { type Span, spansUpTo } from "../protocol/runs.ts";
+import { type Span } from "../protocol/runs.ts";
 import { reportOf } from "../protocol/segment_messages.ts";
-import { durableRecords, type SegmentContext } from "../protocol/segment_state.ts";
 import type { Lsn, RedoRecord, SegmentId, TxnId } from "../protocol/terms.ts";
 import type { WriterContext } from "../protocol/writer_state.ts";
 import { lossy, move } from "./bounded_system.ts";
@@ -103,19 +96,6 @@ export const lsnsInSpans = (spans: readonly Span[]): Lsn[] =>
   spans.flatMap(({ first, last }) =>
     Array.from({ length: Number(last - first) + 1 }, (_, nth) => first + BigInt(nth))
   );
-
-/** A segment that notes the cold records of a destroyed disk too, since it may have acknowledged them. */
-export function notingColdLosses(machine: Machine): Machine {
-  const { dropAll } = machine.implementations.actions;
-  const noting = enqueueActions(({ context, enqueue }) => {
-    const { collected, annulled, coldLog, annulledRecords } = context as SegmentContext;
-    const lost = lsnsInSpans([...spansUpTo(collected, annulled), ...coldLog]);
-    const hot = durableRecords(context as SegmentContext).map(({ lsn }) => lsn);
-    enqueue(dropAll as never);
-    enqueue.assign({ annulledRecords: [...annulledRecords, ...lost, ...hot] });
-  });
-  return (machine as AnyStateMachine).provide({ actions: { dropAll: noting } });
-}
 
 /** The writers trim their logs, and segments pass on runs. */
 export function coldLogMoves(locations: readonly SegmentLocation[], bounds: Bounds): StorageMove[] {

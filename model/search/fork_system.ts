@@ -21,7 +21,7 @@ import { segment } from "../protocol/segment.ts";
 import { FIRST_EPOCH, type Lsn, type VolumeId } from "../protocol/terms.ts";
 import { lossy } from "./bounded_system.ts";
 import { type Bounds, isLeftOut, tiny } from "./bounds.ts";
-import { notingColdLosses, OUTBOXES, trimLog, withOutboxes } from "./cold_log_moves.ts";
+import { OUTBOXES, trimLog, withOutboxes } from "./cold_log_moves.ts";
 import { give, type Routes } from "./deliveries.ts";
 import type { WriterRole } from "./network.ts";
 import { requestMoves } from "./recovery_moves.ts";
@@ -93,7 +93,7 @@ export function forkSystem(name: string, bounds: ForkBounds, machines: ForkMachi
   const { segment: _, ...others } = machines;
   const actors: Record<string, Machine> = { ...others, [SOURCE_METADATA]: machines.volume };
   if (bounds.hasColdLog) Object.assign(actors, OUTBOXES);
-  const copy = bounds.hasColdLog ? notingColdLosses(machines.segment) : machines.segment;
+  const copy = machines.segment;
   for (const { segment } of locations) {
     actors[segment] = copy;
     actors[inVolume(FORK_SOURCE, segment)] = copy;

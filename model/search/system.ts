@@ -25,7 +25,7 @@ import { writer } from "../protocol/writer.ts";
 import type { WriterConfig } from "../protocol/writer_state.ts";
 import { type Bounds, isLeftOut, replacementsIn } from "./bounds.ts";
 import { withCluster } from "./cluster_moves.ts";
-import { coldLogMoves, notingColdLosses, OUTBOXES, withOutboxes } from "./cold_log_moves.ts";
+import { coldLogMoves, OUTBOXES, withOutboxes } from "./cold_log_moves.ts";
 import { withCutOff } from "./cut_off_moves.ts";
 import { destroyDisks, faultMoves, returnEmpty } from "./fault_moves.ts";
 import type { StorageMove } from "./labels.ts";
@@ -148,7 +148,7 @@ export function storageSystem(
   const { segment: copy, replica, ...others } = machines;
   const actors: Record<string, Machine> = { ...others, ...bounds.hasColdLog && OUTBOXES };
   const byKind = { full: copy, tail: withHome(copy, { kind: "tail" }) };
-  const cold = memoizeByName((pg) => withHome(notingColdLosses(copy), { pg, hasColdLog: true }));
+  const cold = memoizeByName((pg) => withHome(copy, { pg, hasColdLog: true }));
   for (const { segment, pg, kind } of locations) {
     actors[segment] = bounds.hasColdLog ? cold(pg) : byKind[kind];
   }

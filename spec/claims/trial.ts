@@ -5,16 +5,16 @@
  * @module
  */
 import type { Exploration, Properties } from "../../checker/mod.ts";
-import { encodeTrail, startSearch, walkPath } from "../../checker/mod.ts";
+import { encodeTrail, startSearch } from "../../checker/mod.ts";
 import { type Figures, figuresOf } from "../comparison/compare.ts";
 import { contenders } from "../comparison/contenders.ts";
 import { allInvariants } from "../invariants/catalogue.ts";
 import { type Facts, type Invariant, isFalse, Violation } from "../monitor/mod.ts";
 import { mutants } from "../mutants/catalogue.ts";
-import { type ObservableSystem, stateFactsOf } from "../refinement/observable_system.ts";
+import type { ObservableSystem } from "../refinement/observable_system.ts";
 import { modelProperties } from "../search/properties.ts";
 import { systemOfScope } from "../search/scopes.ts";
-import { verifyPath } from "../search/verify.ts";
+import { askAfter, verifyPath } from "../search/verify.ts";
 import type { Witness } from "../witnesses/witness.ts";
 import { refutedClaims, witnesses } from "../witnesses/catalogue.ts";
 import { designChoices } from "./choices.ts";
@@ -77,19 +77,20 @@ function propertiesFor(system: ObservableSystem, questions: readonly Question[])
       ? [witness, { ...witness, id: `${nth} asked`, seen: () => true }]
       : [witness];
   });
-  const conditions = questions.flatMap((one, nth) =>
-    one.kind === "always" ? { id: `${nth}`, condition: one.condition } : []
-  );
-  const factsIn = stateFactsOf(system);
   const ofEvents = modelProperties(system, [...asked], sought);
+  const conditions = questions.flatMap((one, nth) => {
+    if (one.kind !== "always") return [];
+    const isBrokenIn = ofEvents.history.question((facts) => isBroken(one.condition, facts));
+    return { id: `${nth}`, isBrokenIn };
+  });
   return {
     ...ofEvents,
     sometimes: [...ofEvents.sometimes, ...conditions.map(({ id }) => id)],
     onTransition(transition, isSought, isChecked) {
       const results = ofEvents.onTransition(transition, isSought, isChecked);
-      const broken = conditions.flatMap(({ condition }, nth) =>
+      const broken = conditions.flatMap(({ isBrokenIn }, nth) =>
         isSought(sought.length + nth) &&
-          isBroken(condition, factsIn(transition.after))
+          isBrokenIn(transition.after)
           ? sought.length + nth
           : []
       );
@@ -134,7 +135,7 @@ function argumentAt(system: ObservableSystem, question: Question, path: readonly
   const found = "code" in question
     ? verifyPath(system, path, invariantsNamed(question.code)).violations[0]?.violation
     : question.kind === "always" && typeof question.condition !== "string" &&
-      question.condition(stateFactsOf(system)(walkPath(system, path).at(-1)!.after));
+      askAfter(system, path, question.condition);
   if (!(found instanceof Violation)) return undefined;
   const { why, given, so } = found.printed(false);
   return { why, given, so };

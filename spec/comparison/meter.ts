@@ -4,11 +4,10 @@
  *
  * @module
  */
-import type { ReplayedTransition } from "../../checker/mod.ts";
+import { emittedBy, type ReplayedTransition } from "../../checker/mod.ts";
 import type { Lsn, MessageOf } from "../../model/basics.ts";
 import type { Shown } from "../../model/neighbours/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
-import { OBSERVER } from "../refinement/neighbours.ts";
 import type { Contender } from "./contenders.ts";
 
 /** The assumed record and page sizes, which are the same for every design. Unit: bytes. */
@@ -147,22 +146,29 @@ export function waitIn(steps: readonly ReplayedTransition[], { colocated = [] }:
   const pasts = new Map<unknown, { messages: ReadonlySet<object>; chain: readonly string[] }>();
   const pastOf = (actor: string) =>
     pasts.get(nodeOf(actor)) ?? { messages: new Set<object>(), chain: [actor] };
-  // The causal past of the acknowledgement. It stays undefined in the storage model, which has no
-  // observer actor, and the writer's causal past is used instead.
+  // The causal past of the acknowledgement. It stays undefined in the storage model, whose machines
+  // show no lines, and the writer's causal past is used instead.
   let answered: ReturnType<typeof pastOf> | undefined;
-  for (const delivery of steps.flatMap(({ deliveries }) => deliveries)) {
-    const { to, event } = delivery;
-    const { type, from = event[SENDER_OF_ACK], lines } = event;
-    // Skip `begin`: a DSQL transaction reads its own clock, which the adjudicator only simulates.
-    if (typeof from !== "string" || type === "begin" || nodeOf(from) === nodeOf(to)) continue;
-    const sender = pastOf(from);
-    const receiver = pastOf(to);
-    if (to !== OBSERVER) {
-      pasts.set(nodeOf(to), {
-        messages: new Set([...receiver.messages, ...sender.messages, delivery]),
-        chain: receiver.chain.length > sender.chain.length ? receiver.chain : [...sender.chain, to],
-      });
-    } else if ((lines as Shown[]).some(({ kind }) => kind === "commit-acked")) answered = sender;
+  for (const { deliveries, receivers } of steps) {
+    for (const [nth, delivery] of deliveries.entries()) {
+      const { to, event } = delivery;
+      const { type, from = event[SENDER_OF_ACK] } = event;
+      // Skip `begin`: a DSQL transaction reads its own clock, which the adjudicator only simulates.
+      if (typeof from === "string" && type !== "begin" && nodeOf(from) !== nodeOf(to)) {
+        const sender = pastOf(from);
+        const receiver = pastOf(to);
+        pasts.set(nodeOf(to), {
+          messages: new Set([...receiver.messages, ...sender.messages, delivery]),
+          chain: receiver.chain.length > sender.chain.length
+            ? receiver.chain
+            : [...sender.chain, to],
+        });
+      }
+      const shown = emittedBy<{ lines?: Shown[] }>(receivers[nth]!, event).flatMap(({ lines }) =>
+        lines ?? []
+      );
+      if (shown.some(({ kind }) => kind === "commit-acked")) answered = pastOf(to);
+    }
   }
   const { messages, chain } = answered ?? pastOf("writer");
   return { messages: messages.size, rounds: chain.length - 1, chain };

@@ -50,7 +50,7 @@ describe("an exhaustive search of the storage model finds no violation, and cove
       "engine failover faults geometry instance layers lifecycle membership outbox reader recovery " +
       "replica restore segment store volume watchdog writer " +
       "acceptor adjudicator applier coordinator disk executor heap journal key link locker manager " +
-      "observer primary processor publisher region resource scaler server session shard storage " +
+      "primary processor publisher region resource scaler server session shard storage " +
       "subscriber";
     assertEquals(covered.map(({ machine }) => machine).sort(), machines.split(" ").sort());
     const known = unexercised.map(({ machine, part }): Part => [machine, part]);

@@ -18,12 +18,6 @@ export function countWhile<T>(list: readonly T[], passes: (element: T) => boolea
   return low;
 }
 
-/** Memoizes a function of immutable values by object identity. */
-export function memoizeByIdentity<K extends object, V>(compute: (key: K) => V): (key: K) => V {
-  const known = new WeakMap<K, V>();
-  return (key) => known.getOrInsertComputed(key, () => compute(key));
-}
-
 /** Appends an element to the list of a key, and starts the list if the map has none. */
 export function addToList<K, V>(lists: Map<K, V[]>, key: K, element: V): void {
   const list = lists.get(key);

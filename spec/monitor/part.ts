@@ -51,10 +51,12 @@ export interface PartType<P extends Part = Part> {
 export type Detail =
   | "acks"
   | "builds"
+  | "commit order"
   | "first stores"
   | "inherited GC points"
   | "late acks"
   | "receipts"
+  | "segment crashes"
   | "truncations";
 
 /** Where parts come from. */

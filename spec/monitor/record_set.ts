@@ -26,16 +26,15 @@ export function runWith(set: RecordSet, record: Position): Run | undefined {
   return undefined;
 }
 
-/** The listed records of a set. Without `pg`, each run must end at a record of the group. */
-export function recordsIn(set: RecordSet, pg?: string): LogRecord[] {
+/** The listed records for which {@link runWith} finds a run, whatever their group. */
+export function recordsIn(set: RecordSet): LogRecord[] {
   const records: LogRecord[] = [];
+  const take = (record: LogRecord) => {
+    records.push(record);
+    return false;
+  };
   for (let run = set; run !== undefined; run = run.lower) {
-    const { after, last } = run;
-    const take = (record: LogRecord) => {
-      records.push(record);
-      return false;
-    };
-    last.branch.find(after, last.lsn, take, pg ?? (last as LogRecord).write.pg);
+    run.last.branch.find(run.after, run.last.lsn, take);
   }
   return records;
 }

@@ -7,9 +7,10 @@ import {
   type GlobalState,
   type IsPropertyChecked,
   type IsWitnessSought,
-  MemoizedRule,
+  memoizeByHistory,
   type Properties,
   type PropertyResults,
+  type ReadHistory,
 } from "../../checker/mod.ts";
 import type { ObservableSystem } from "../refinement/observable_system.ts";
 import type { Witness } from "../witnesses/witness.ts";
@@ -34,7 +35,7 @@ export function modelProperties(
   const searchesAt = ({ event }: MemoizedLine) =>
     witnesses.flatMap(({ on, seen }, witness): WitnessSearch[] => {
       if (on !== event.kind) return [];
-      const isSeen = new MemoizedRule((read) =>
+      const isSeen = memoizeByHistory((read) =>
         history.factsAt(event, read).some((facts) => seen(facts, event) === true)
       );
       return [{ witness, isSeen }];
@@ -48,7 +49,7 @@ export function modelProperties(
     const witnessed: number[] = [];
     const { results } = follow(lines, readerOf(before), (line, read) => {
       for (const { witness, isSeen } of searches.getOrInsertComputed(line, searchesAt)) {
-        if (isSought(witness) && isSeen.askThrough(read)) witnessed.push(witness);
+        if (isSought(witness) && isSeen(read)) witnessed.push(witness);
       }
     });
     return { ...verdictOn(results, isChecked, none), witnessed };
@@ -71,7 +72,7 @@ export function modelProperties(
 /** Whether a witness, given by its index, occurs at one event. */
 interface WitnessSearch {
   readonly witness: number;
-  readonly isSeen: MemoizedRule<boolean>;
+  readonly isSeen: (read: ReadHistory) => boolean;
 }
 
 /**
@@ -104,5 +105,9 @@ function verdictOn(
       tally = next.get(property)!;
     }
   }
+  const unknown = results.flatMap(({ unknowns }) => unknowns).find(({ property }) =>
+    isChecked(property)
+  );
+  if (unknown !== undefined) throw new Error(unknown.why);
   return { checks: tally.checks };
 }

@@ -13,23 +13,22 @@ import {
   livenessChecker,
   type LivenessProperty,
   type LivenessResult,
-  memoizeRule,
   type Replay,
   replay,
   walkPath,
 } from "../../checker/mod.ts";
 import { print, type TraceEvent } from "../../traces/mod.ts";
 import { invariantsFor } from "../invariants/catalogue.ts";
-import { type FirstViolation, type Invariant, Monitor } from "../monitor/mod.ts";
+import { type Facts, type FirstViolation, type Invariant, Monitor } from "../monitor/mod.ts";
 import {
   type EventualGoal,
   type LivenessRequirement,
   livenessRequirements,
 } from "./liveness_requirements.ts";
 import type { Mutant } from "../mutants/mutant.ts";
-import { headerOf, type ObservableSystem, stateFactsOf } from "../refinement/observable_system.ts";
+import { headerOf, type ObservableSystem } from "../refinement/observable_system.ts";
 import type { ObservableStorage } from "../refinement/storage.ts";
-import { withoutShortcuts } from "./own_invariants.ts";
+import { BETWEEN_STEPS, FactHistory } from "./facts/fact_history.ts";
 import { modelProperties } from "./properties.ts";
 import { storageSystemOfScope, systemOfScope } from "./scopes.ts";
 import { witnessesOf } from "../witnesses/catalogue.ts";
@@ -56,8 +55,6 @@ export interface VerifyOptions extends Omit<ExploreOptions, "properties"> {
   readonly invariants?: readonly Invariant[] | undefined;
   /** Whether to use symmetry reduction. Default: true. */
   readonly symmetry?: boolean;
-  /** Whether to take the shortcuts that only suit the built-in invariants. Default: true. */
-  readonly shortcuts?: boolean;
 }
 
 /** The result of an exhaustive search of one scope. */
@@ -72,10 +69,9 @@ export interface Verification extends ScopeRun {
 
 /** Explores a scope to the end, or to the first violation. */
 export function verify(scope: string, options: VerifyOptions = {}): Verification {
-  const { mutant, design, invariants, symmetry, shortcuts = true, ...others } = options;
+  const { mutant, design, invariants, symmetry, ...others } = options;
   const { witnesses = witnessesOf(scope), ...explored } = others;
-  const usual = systemOfScope(scope, design ?? mutant, symmetry);
-  const system = shortcuts ? usual : withoutShortcuts(usual);
+  const system = systemOfScope(scope, design ?? mutant, symmetry);
   const properties = modelProperties(
     system,
     invariants ?? invariantsFor(system),
@@ -116,6 +112,19 @@ export function traceOfPath(
     ...walkPath(system, path).flatMap((transition) => system.eventsOf(transition)),
     ...inTerminalState ? [{ kind: "end" } as const] : [],
   ];
+}
+
+/** Asks about the facts at the end of a path. */
+export function askAfter<T>(
+  system: ObservableSystem,
+  path: readonly string[],
+  ask: (facts: Facts) => T,
+): T {
+  const monitor = new Monitor([]);
+  for (const event of [...traceOfPath(system, path), BETWEEN_STEPS]) {
+    monitor.take({ event, line: 0, text: "" });
+  }
+  return monitor.inspect(ask);
 }
 
 // Replaying one path with plain XState, and checking its trace with the monitor.
@@ -226,9 +235,10 @@ export function checkLivenessOf(
   howFar: LivenessBounds = {},
 ): LivenessFinding[] {
   const { bounds } = system;
-  const check = livenessChecker(system, howFar);
+  const history = new FactHistory(system);
+  const check = livenessChecker(system, { ...howFar, history });
   return requirements.flatMap((requirement) => {
-    const properties = requirement.goals(bounds).map((goal) => temporalProperty(system, goal));
+    const properties = requirement.goals(bounds).map((goal) => temporalProperty(history, goal));
     if (properties.length === 0) return [];
     const liveness = check({ properties, fairness: requirement.fairness(bounds) });
     return [{ requirement, assumes: requirement.assumes(bounds), liveness }];
@@ -236,11 +246,10 @@ export function checkLivenessOf(
 }
 
 function temporalProperty(
-  system: ObservableSystem,
+  history: FactHistory,
   { of, from, goal }: EventualGoal,
 ): LivenessProperty {
-  const factsIn = stateFactsOf(system);
-  const seen = (is: EventualGoal["goal"]) => memoizeRule((state) => is(factsIn(state)) === true);
+  const seen = (is: EventualGoal["goal"]) => history.question((facts) => is(facts) === true);
   return from === undefined
     ? eventuallyAlways(of, seen(goal))
     : leadsTo(of, seen(from), seen(goal));

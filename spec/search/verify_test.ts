@@ -1,12 +1,11 @@
 import { assertEquals, AssertionError, assertMatch, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { verify } from "./verify.ts";
-import { randomWalk, walkPath } from "../../checker/mod.ts";
+import { askAfter, verify } from "./verify.ts";
+import { randomWalk, walkPath, withHistory } from "../../checker/mod.ts";
 import { parseLine, print } from "../../traces/mod.ts";
-import { allInvariants } from "../invariants/catalogue.ts";
+import { allInvariants, invariantsFor } from "../invariants/catalogue.ts";
 import { counterexampleLengths, livenessMutants, mutants } from "../mutants/catalogue.ts";
 import { simulatedMutants } from "../mutants/simulated.ts";
-import { stateFactsOf } from "../refinement/observable_system.ts";
 import { neighbourScopes } from "./neighbour_scopes.ts";
 import { modelProperties } from "./properties.ts";
 import { recoveryWitnesses } from "../witnesses/recovery.ts";
@@ -22,7 +21,7 @@ import {
 } from "../testing/searches.ts";
 import { neighbourMachineLaws } from "../testing/neighbour_laws.ts";
 import { messageFlawsIn } from "../testing/traffic.ts";
-import { agreedAlarms, agreedAlarmsOnWalks } from "../testing/refinement.ts";
+import { agreedAlarms, agreedAlarmsOnWalks } from "../testing/one_judge.ts";
 import { refutedClaims, witnesses } from "../witnesses/catalogue.ts";
 
 describe("an exhaustive search of the smallest scopes finds no violation", () => {
@@ -77,8 +76,8 @@ it("with five segments, a log record that one recovery annulled on one segment c
     "recovery.opens",
   ];
   const system = systemOfScope("recovery-of-five-twice");
-  const { sometimes, onTransition } = modelProperties(system, [], recoveryWitnesses);
-  const seen = walkPath(system, path)
+  const { sometimes, history, onTransition } = modelProperties(system, [], recoveryWitnesses);
+  const seen = withHistory(history, walkPath(system, path))
     .flatMap((transition) =>
       onTransition(transition, () => true, () => true).witnessed.map((index) => sometimes[index])
     );
@@ -89,8 +88,7 @@ describe("each refuted claim has a shortest counterexample on record", () => {
   for (const { id, scope, path, holds } of refutedClaims) {
     it(`the refuted claim ${id} first fails at the last step of its saved counterexample`, () => {
       const system = systemOfScope(scope);
-      const factsIn = stateFactsOf(system);
-      const verdicts = walkPath(system, path).map(({ after }) => holds(factsIn(after)) === true);
+      const verdicts = path.map((_, at) => askAfter(system, path.slice(0, at + 1), holds) === true);
       assertEquals(verdicts.indexOf(false), path.length - 1);
     });
   }
@@ -101,22 +99,22 @@ describe("each refuted claim has a shortest counterexample on record", () => {
   }
 });
 
-describe("checking invariants on the model's states agrees with checking them on the trace", () => {
+describe("the search and the check of a path's trace give each step the same verdict", () => {
   for (const scope of quickScopes) {
-    it(`checking invariants on states agrees with checking the trace, in random runs of the scope ${scope}`, async () => {
-      assertEquals(await agreedAlarmsOnWalks(systemOfScope(scope), 3), []);
+    it(`the search and the check of the trace agree on random walks of the scope ${scope}`, () => {
+      assertEquals(agreedAlarmsOnWalks(scope, undefined, 3), []);
     });
   }
 
-  it("cross-checking the model's states against the trace fails if the trace omits one kind of event", () => {
+  it("the comparison fails if the trace omits a kind of event that the search sees", () => {
     const system = systemOfScope("tiny");
     const path = "volume.creates writer.allocates a1.stores.1 b1.stores.1 a1.acks.1 b1.acks.1";
-    const steps = walkPath(system, path.split(" "));
-    for (const hidden of ["write", "store", "ack", "vdl"]) {
+    const properties = modelProperties(system, invariantsFor(system));
+    for (const hidden of ["store", "ack", "vdl"]) {
       const eventsOf: typeof system.eventsOf = (step) =>
         system.eventsOf(step).filter(({ kind }) => kind !== hidden);
-      const assertIsQuiet = () => assertEquals(agreedAlarms({ ...system, eventsOf }, steps), []);
-      assertThrows(assertIsQuiet, AssertionError);
+      const steps = walkPath(system, path.split(" "));
+      assertThrows(() => agreedAlarms({ ...system, eventsOf }, properties, steps), AssertionError);
     }
   });
 });

@@ -19,7 +19,7 @@ import { livenessRequirements } from "../search/liveness_requirements.ts";
 import { counterexampleLengths, mutants } from "../mutants/catalogue.ts";
 import type { Mutant } from "../mutants/mutant.ts";
 import { tieOfScope } from "../proof/tie_of_scopes.ts";
-import { stateFactsOf } from "../refinement/observable_system.ts";
+import { FactHistory } from "../search/facts/fact_history.ts";
 import { refutedClaims, witnessesOf } from "../witnesses/catalogue.ts";
 import { modelProperties } from "../search/properties.ts";
 import { recordedSmallRuns, systemOfScope } from "../search/scopes.ts";
@@ -83,9 +83,9 @@ function withRules(invariants: Properties, rules: Properties): Properties {
   return {
     ...invariants,
     always: [...invariants.always, ...rules.always],
-    onInitialState(state) {
+    onInitialState(state, isChecked) {
       const violation = numbered(rules.onInitialState!(state, all));
-      return { checks: [], witnessed: [], ...violation && { violation } };
+      return { ...invariants.onInitialState!(state, isChecked), ...violation && { violation } };
     },
     onTransition(step, isSought, isChecked) {
       const violation = brokenRuleIn(step);
@@ -157,13 +157,15 @@ export function assertRefutedByNoShorterPath(
   { id, scope, holds, summary, path }: RefutedClaim,
 ): void {
   const system = systemOfScope(scope);
-  const factsIn = stateFactsOf(system);
+  const history = new FactHistory(system);
+  const holdsIn = history.question((facts) => holds(facts) === true);
   const { violation } = explore(system, {
     properties: {
       always: [id],
       sometimes: [],
+      history,
       onTransition({ after }) {
-        if (holds(factsIn(after)) === true) return { checks: [1], witnessed: [] };
+        if (holdsIn(after)) return { checks: [1], witnessed: [] };
         return {
           checks: [0],
           witnessed: [],

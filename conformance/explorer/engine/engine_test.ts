@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { decodeTrail } from "../../../checker/mod.ts";
 import { recordedClaims } from "../../../spec/trial.ts";
-import { mutants, OBSERVER, scopes } from "../../../spec/verification.ts";
+import { mutants, scopes } from "../../../spec/verification.ts";
 import { addressOf, evidencePlace, parseAddress, type WalkPlace } from "../address.ts";
 import { ExplorerEngine } from "./engine.ts";
 import { changesBy } from "./words.ts";
@@ -22,13 +22,12 @@ Deno.test("the explorer can replay every example run that supports or refutes a 
   }
 });
 
-Deno.test("the explorer omits Aurora's cluster diagram and an internal helper for other database models", () => {
+Deno.test("the explorer omits Aurora's cluster diagram for other database models", () => {
   const engine = new ExplorerEngine();
   for (const [system, { kind }] of Object.entries(scopes)) {
     if (!kind.startsWith("neighbour")) continue;
-    const { beats, actors, example } = engine.frame({ system, path: [] });
+    const { beats } = engine.frame({ system, path: [] });
     assertEquals(beats, undefined, system);
-    assert(!`${actors.map(({ name }) => name)} ${example}`.includes(OBSERVER), system);
   }
 });
 

@@ -29,10 +29,8 @@ import {
   headerOf,
   keptBy,
   modelProperties,
-  OBSERVER,
   scopes,
   systemOfScope,
-  withoutShortcuts,
   witnessesOf,
 } from "../../../spec/verification.ts";
 import type { TraceEvent } from "../../../traces/mod.ts";
@@ -79,9 +77,9 @@ export class ModelSubject {
   #past: readonly PastStep[] = [];
 
   constructor(scope: string, design?: Design, { only, own = [] }: Partial<CommandSearch> = {}) {
-    const system = systemOfScope(scope, design);
     const adds = design?.adds ?? [];
-    this.#system = adds.length > 0 ? withoutShortcuts(system) : system;
+    const system = systemOfScope(scope, design, adds.length === 0);
+    this.#system = system;
     this.#invariants = only
       ? [...allInvariants, ...adds].filter((one) => only.some((name) => isNamed(one, name)))
       : [...keptBy(design, invariantsFor(system)), ...adds];
@@ -106,7 +104,7 @@ export class ModelSubject {
     const last = transitions.at(-1);
     const past = this.#follow(transitions);
     const taken = past.at(-1)?.actorSteps ?? [];
-    const actors = shownActors(system).map((name) => {
+    const actors = Object.keys(system.actors).map((name) => {
       const refused = refusals.filter(({ to }) => to === name).map(({ state, event, move }) => ({
         state: state as AnyMachineSnapshot,
         event,
@@ -126,7 +124,7 @@ export class ModelSubject {
         ...lampsOf(system, this.#invariants, past, steps.every(({ move }) => move.fault)),
         ...this.#own.map((lamp) => ownLampOn(path, lamp)),
       ],
-      example: exampleOf(shownActors(system).map((name) => [name, start.local(name)])),
+      example: exampleOf(Object.keys(system.actors).map((name) => [name, start.local(name)])),
     };
   }
 
@@ -228,13 +226,6 @@ function changesOf(
   return actors.flatMap((one) => changeIn(one, fieldsOf(step.before.local(one.name).context)));
 }
 
-/**
- * Lists the actors to show. The observer is hidden: it is a history variable, not part of a design.
- */
-function shownActors({ actors }: ObservableSystem): string[] {
-  return Object.keys(actors).filter((name) => name !== OBSERVER);
-}
-
 function choiceOf({ move: { name: move, fault = false }, deliveries }: ReplayedTransition): Choice {
   const events = deliveries.map(({ to, event }) => [to, event.type] as const);
   return { move, ...wordsOf(move), isFault: fault, events };
@@ -244,7 +235,7 @@ function castOf({ actors, locations }: StorageSystem, state: GlobalState): Cast 
   const second = "newWriter" in actors ? [{ writer: "newWriter", recovery: "recovery" }] : [];
   return {
     volume: "",
-    actors: Object.keys(actors).filter((name) => name !== OBSERVER),
+    actors: Object.keys(actors),
     local: (actor) => actor in actors ? state.local(actor) : undefined,
     segments: locations.map(({ segment, pg }) => ({
       name: segment,

@@ -12,14 +12,12 @@ import {
 } from "../../../spec/mod.ts";
 import {
   type Design,
-  findDisagreement,
-  stateQuestionsOnly,
+  findChangingResult,
   systemOfScope,
   type Verification,
   verify,
   type VerifyOptions,
   verifyPath,
-  withoutShortcuts,
 } from "../../../spec/verification.ts";
 import { print } from "../../../traces/mod.ts";
 import { loadInvariants } from "../../check/invariant_file.ts";
@@ -85,31 +83,17 @@ export function watchInvariants(
   return { invariants: own.map((one) => mapChecks(guardedOnModel(one), watching)), undecided };
 }
 
-const USE_SIMULATE = "simulate --invariants checks whole runs, and has no such limit";
-
-function restrictedToStates(invariant: Invariant): Invariant {
-  const reject = (question: string) => {
-    throw new Error(
-      `a search knows only states, and ${question} may depend on the path to a state; ${USE_SIMULATE}`,
-    );
-  };
-  return mapChecks(
-    invariant,
-    (check) => (facts, event) => check(stateQuestionsOnly(facts, reject), event),
-  );
-}
-
-function notAboutStates({ id }: Invariant, evidence: string): UsageError {
+function notAboutFacts({ id }: Invariant, evidence: string): UsageError {
   return new UsageError(
     `invariant ${id} cannot be checked by a search: ${evidence}. Its checks must use no variable ` +
-      "that changes, no clock and no random number, and must not depend on the path to a state",
+      "that changes, no clock and no random number",
   );
 }
 
 /**
  * Explores a scope, and checks a user's invariants beside the built-in ones.
  *
- * @throws {UsageError} If an invariant throws, or if a state does not determine its findings.
+ * @throws {UsageError} If an invariant throws, or if the facts do not determine its findings.
  */
 export function verifyWithOwn(
   scope: string,
@@ -117,29 +101,27 @@ export function verifyWithOwn(
   options: VerifyOptions,
 ): Verification & { readonly undecided: Undecided } {
   if (own.length === 0) return { ...verify(scope, options), undecided: new Map() };
-  // The test uses the correct machines, because a mutant may change a state without an event.
-  const correct = withoutShortcuts(systemOfScope(scope));
-  const restricted = own.map(restrictedToStates);
-  for (const one of restricted) {
-    const line = findDisagreement(correct, guardedOnModel(one));
+  const system = systemOfScope(scope, options.design ?? options.mutant);
+  for (const one of own) {
+    const line = findChangingResult(system, guardedOnModel(one));
     if (line === undefined) continue;
-    throw notAboutStates(
+    throw notAboutFacts(
       one,
-      `on "${line}" in scope ${scope}, its finding depends on more than the state`,
+      `on "${line}" in scope ${scope}, its finding depends on more than the facts`,
     );
   }
-  const { invariants, undecided } = watchInvariants(restricted);
-  const system = systemOfScope(scope, options.design ?? options.mutant);
+  const { invariants, undecided } = watchInvariants(own);
   const builtIn = options.invariants ?? invariantsFor(system);
   const run = verify(scope, {
     ...options,
     invariants: [...builtIn, ...invariants],
-    shortcuts: false,
+    // A user's invariant may name a segment.
+    symmetry: false,
   });
   for (const { property, path } of run.exploration.violations) {
     const violated = invariants.find(({ code }) => code === property);
     if (!violated || verifyPath(system, path, [violated]).violations.length > 0) continue;
-    throw notAboutStates(
+    throw notAboutFacts(
       violated,
       `a state of scope ${scope} violates it, but the trace that leads there does not`,
     );

@@ -3,9 +3,9 @@
  *
  * @module
  */
-import { userOf } from "../../monitor/facts/recoveries.ts";
 import type { Lsn } from "../../../model/basics.ts";
 import type { EventOf } from "../../../traces/mod.ts";
+import { userOf } from "../../monitor/facts/recoveries.ts";
 import {
   and,
   type Annulment,

@@ -210,7 +210,8 @@ export const laterCommitIsLaterInTheLog = defineInvariant({
     const lsn = scn ?? position.lsn;
     return each([transaction.begin, transaction.request], (start) => {
       if (start === undefined) return undefined;
-      const { event, follows } = start;
+      const { event } = start;
+      const follows = transactions.ackedBefore(start);
       if (follows === undefined || lsn > follows.position.lsn) {
         return transactions.mayFollowRival(start, position) || follows && true;
       }

@@ -48,10 +48,17 @@ export class Availability extends Part {
   }
 
   override forget(): void {
-    // Only the faults of instances and clients are asked about.
-    for (const node of this.faulty.keys()) {
-      if (typeof this.part(Groups).homeOf(node) === "string") this.faulty.delete(node);
-    }
+    if (!this.forgets("segment crashes")) return;
+    for (const node of this.faulty.keys()) if (this.isSegment(node)) this.faulty.delete(node);
+  }
+
+  private isSegment(node: string): boolean {
+    return typeof this.part(Groups).homeOf(node) === "string";
+  }
+
+  private lastCrashOf(node: string): Moment | undefined {
+    if (this.isSegment(node)) this.recall("segment crashes");
+    return this.faulty.get(node);
   }
 
   /** Whether a recovery or a failover has started, and no writer has opened the volume since. */
@@ -93,9 +100,9 @@ export class Availability extends Part {
       : or(isGone, this.gap("crash") ?? false);
   }
 
-  /** Has an instance ever crashed, and lost its memory? */
+  /** Has a node ever crashed, and lost its memory? */
   hasCrashed(node: string): Truth {
-    return this.faulty.get(node) !== undefined || (this.gap("crash") ?? false);
+    return this.lastCrashOf(node) !== undefined || (this.gap("crash") ?? false);
   }
 
   /** Has a node crashed since a moment, or is it out of reach now? */
@@ -103,7 +110,7 @@ export class Availability extends Part {
     const { clock } = this.context;
     const faults = this.part(Faults);
     const attributes = this.part(Instances).attributesOf(node);
-    const crash = this.faulty.get(node);
+    const crash = this.lastCrashOf(node);
     return or(
       crash !== undefined && (since === undefined || clock.before(since, crash)),
       faults.isFrozen(node),

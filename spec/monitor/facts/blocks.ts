@@ -22,6 +22,7 @@ import { type Branch, contains, isRecord, type Position, UNKNOWN_START } from ".
 import { given, type Known, or, type Truth, Unknown } from "../truth.ts";
 import type { Line } from "../volumes.ts";
 import { Disk } from "./disk.ts";
+import { Groups } from "./groups.ts";
 
 /** A GC point, and the rank of the newest branch of any volume when it was set. */
 interface Collection {
@@ -113,8 +114,10 @@ export class Blocks extends Part {
   override forget(): void {
     if (this.forgets("builds")) this.build.set(undefined);
     if (this.forgets("inherited GC points")) this.collections.length = 0;
-    if (this.forgets("receipts")) {
-      const queued = recordsIn(this.received.latest).filter((one) => !this.wasStored(one));
+    if (this.forgets("receipts") && this.received.latest !== undefined) {
+      const pg = this.part(Groups).homeOf(this.context.key);
+      const queued = recordsIn(this.received.latest)
+        .filter((one) => one.write.pg === pg && !this.wasStored(one));
       this.received.set(queued.reduce(withRecord, undefined));
     }
     this.damaged.deleteWhere((isDamaged) => !isDamaged);

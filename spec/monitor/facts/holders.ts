@@ -160,11 +160,8 @@ export class Holders extends Part {
   override forget(): void {
     this.wiped.deleteWhere((had) => had === undefined);
     if (!this.forgets("truncations")) return;
-    this.losses = this.losses.filter(({ segment, isTruncation, had, kept }) => {
-      const pg = isTruncation && this.part(Groups).homeOf(segment);
-      const lost = typeof pg === "string"
-        ? recordsIn(had, pg).filter((one) => !runWith(kept, one))
-        : [];
+    this.losses = this.losses.filter(({ isTruncation, had, kept }) => {
+      const lost = isTruncation ? recordsIn(had).filter((one) => !runWith(kept, one)) : [];
       for (const record of lost) this.truncated.add(record);
       return lost.length === 0;
     });

@@ -77,7 +77,7 @@ export class ReadViews extends Part {
     return this.byName.recorded(keyOf(instance, name));
   }
 
-  /** The instances that have opened a view. */
+  /** The instances that may have a view open. */
   instances(): Iterable<string> {
     return this.sorted.keys();
   }

@@ -46,7 +46,7 @@ export class Replica extends Part {
   }
 
   private readonly isOpened = this.timeline(false);
-  private readonly rank = this.timeline(0);
+  private readonly rank = this.timeline(this.context.volume.first.rank);
   private readonly vdlTimeline = this.timeline<Position | undefined>(undefined);
   private readonly applied = this.timeline<Position | undefined>(undefined);
   private readonly notedTimeline = this.timeline<Noted | undefined>(undefined);
@@ -86,7 +86,6 @@ export class Replica extends Part {
   }
 
   override forget(): void {
-    if (this.rank.latest <= this.context.volume.first.rank) this.rank.set(0);
     this.cache.latest.deleteWhere((page) => page === undefined);
   }
 

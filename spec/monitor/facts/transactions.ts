@@ -24,7 +24,7 @@ export interface ClientRequest {
   readonly scn?: Lsn | undefined;
   /** The branch of the writer at the time of the request. */
   readonly writer: Branch;
-  /** The highest commit that had certainly been acknowledged before the request. */
+  /** See {@link Transactions.ackedBefore}. @internal */
   readonly follows: Promised | undefined;
 }
 
@@ -119,10 +119,10 @@ export class Transactions extends Part {
   }
 
   override forget(): void {
+    if (!this.forgets("commit order")) return;
     for (const transaction of this.byName.values()) {
       const { begin, request, lastRequest, answer } = transaction;
       if (answer?.event.kind !== "commit-acked") continue;
-      // The order of a commit is checked when the commit is acknowledged.
       if (begin) transaction.begin = { ...begin, follows: undefined };
       if (request) transaction.request = { ...request, follows: undefined };
       if (lastRequest) transaction.lastRequest = { ...lastRequest, follows: undefined };
@@ -183,6 +183,13 @@ export class Transactions extends Part {
   private isEarlier({ at }: Answer): boolean {
     const { clock } = this.context;
     return clock.isProcessedBefore(at, clock.now);
+  }
+
+  /** The highest commit that had certainly been acknowledged before a request. */
+  ackedBefore({ event, follows }: ClientRequest): Promised | undefined {
+    const answer = this.get(event.txn)?.answer;
+    if (answer !== undefined && this.isEarlier(answer)) this.recall("commit order");
+    return follows;
   }
 
   /** Was the line of a record processed before that of a request? */

@@ -9,9 +9,10 @@ import {
   type GlobalState,
   type History,
   type HistoryVariable,
-  MemoizedRule,
+  memoizeByHistory,
   memoizeTransitionRule,
   type PropertyViolation,
+  type ReadHistory,
   type Transition,
   ValueTable,
 } from "../../../checker/mod.ts";
@@ -26,20 +27,22 @@ import { FactVariables } from "./stored_facts.ts";
 /** The part of an invariant that a search needs. */
 export type CheckedInvariant = Pick<Invariant, "code" | "statement" | "checks">;
 
-/** Gives the value of a history variable. */
-export type ReadFacts = (variable: number) => number;
+/** A line that changes nothing, at which the facts of a state are asked. */
+export const BETWEEN_STEPS: TraceEvent = { kind: "x-state" };
 
 /** What the monitor makes of one line. Invariants are given by their index. */
 export interface LineResult {
   readonly passed: readonly number[];
   readonly violations: readonly PropertyViolation[];
+  /** The model records every event of the kinds that it declares, so these are faults of ours. */
+  readonly unknowns: readonly PropertyViolation[];
   readonly changes: readonly (readonly [variable: number, value: number])[];
 }
 
 /** An event, and its results in all states so far. */
 export interface MemoizedLine {
   readonly event: TraceEvent;
-  results: MemoizedRule<LineResult>;
+  resultIn: (read: ReadHistory) => LineResult;
 }
 
 /** The facts of the paths of one system. */
@@ -78,13 +81,13 @@ export class FactHistory implements History {
 
   refine(): boolean {
     if (!this.#facts.keepRecalled()) return false;
-    for (const line of this.#lines.filter(Boolean)) line.results = this.#ruleOf(line.event);
+    for (const line of this.#lines.filter(Boolean)) line.resultIn = this.#ruleOf(line.event);
     this.#start();
     return true;
   }
 
-  #ruleOf(event: TraceEvent): MemoizedRule<LineResult> {
-    return new MemoizedRule((read) => this.#check(event, read));
+  #ruleOf(event: TraceEvent): (read: ReadHistory) => LineResult {
+    return memoizeByHistory((read) => this.#check(event, read));
   }
 
   changesOf(step: Transition): ReadonlyMap<number, number> {
@@ -97,26 +100,28 @@ export class FactHistory implements History {
     const event = this.#events.at(number) as TraceEvent;
     this.#lines[number] ??= {
       event,
-      results: this.#ruleOf(event),
+      resultIn: this.#ruleOf(event),
     };
     return this.#lines[number];
   }
 
   /** The facts that checks of an event would get, for each volume that the event concerns. */
-  factsAt(event: TraceEvent, read: ReadFacts): Facts[] {
+  factsAt(event: TraceEvent, read: ReadHistory): Facts[] {
     const store = this.#facts.load(read);
     return store.volumesOf(store.take(event)).map((volume) => store.factsOf(volume));
   }
 
-  /** The facts of a state, between two steps. They are valid until the next call. */
-  factsIn(state: GlobalState): Facts {
-    return this.factsAt({ kind: "x-state" }, readerOf(state))[0]!;
+  /** Memoizes a question about the facts of a state. The answer must be plain data. */
+  question<T>(ask: (facts: Facts) => T): (state: GlobalState) => T {
+    const rule = memoizeByHistory((read) => ask(this.factsAt(BETWEEN_STEPS, read)[0]!));
+    return (state) => rule(readerOf(state));
   }
 
-  #check(event: TraceEvent, read: ReadFacts): LineResult {
+  #check(event: TraceEvent, read: ReadHistory): LineResult {
     const store = this.#facts.load(read);
     const passed: number[] = [];
     const violations: PropertyViolation[] = [];
+    const unknowns: PropertyViolation[] = [];
     for (const volume of store.volumesOf(store.take(event))) {
       const facts = store.factsOf(volume);
       this.#invariants.forEach(({ code, statement, checks }, property) => {
@@ -125,17 +130,19 @@ export class FactHistory implements History {
         else if (isFalse(finding)) {
           violations.push({ property, why: finding ? finding.printed(false).why : statement });
         } else if (finding instanceof Unknown && !finding.isUndeclared) {
-          // The model records every event of the kinds that it declares.
-          throw new Error(`${code} is unknown on a step of the model: ${finding.unknown}`);
+          unknowns.push({
+            property,
+            why: `${code} is unknown on a step of the model: ${finding.unknown}`,
+          });
         }
       });
     }
-    return { passed, violations, changes: store.save() };
+    return { passed, violations, unknowns, changes: store.save() };
   }
 }
 
 /** Reads the facts of a state of a search that has a {@link FactHistory}. */
-export function readerOf(state: GlobalState): ReadFacts {
+export function readerOf(state: GlobalState): ReadHistory {
   return (variable) => state.history!(variable);
 }
 
@@ -146,14 +153,14 @@ export function readerOf(state: GlobalState): ReadFacts {
  */
 export function follow(
   lines: readonly MemoizedLine[],
-  before: ReadFacts,
-  onLine?: (line: MemoizedLine, read: ReadFacts) => void,
+  before: ReadHistory,
+  onLine?: (line: MemoizedLine, read: ReadHistory) => void,
 ): { readonly results: LineResult[]; readonly changes: Map<number, number> } {
   const changes = new Map<number, number>();
   const read = (variable: number) => changes.get(variable) ?? before(variable);
   const results = lines.map((line) => {
     onLine?.(line, read);
-    const result = line.results.askThrough(read);
+    const result = line.resultIn(read);
     for (const [variable, value] of result.changes) changes.set(variable, value);
     return result;
   });

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { ReadHistory } from "../../../checker/mod.ts";
 import type { TraceEvent } from "../../../traces/mod.ts";
 import { FactStore } from "../../monitor/fact_store.ts";
 import { PARTS } from "../../monitor/facts.ts";
@@ -21,9 +22,6 @@ import {
   type Tree,
   TreeReference,
 } from "./stored_facts.ts";
-
-/** Gives the id of a variable's value in a state. */
-export type ReadFacts = (variable: number) => number;
 
 const TYPES: readonly PartType[] = Object.values(PARTS);
 
@@ -44,7 +42,7 @@ export class FactLoader {
   constructor(readonly variables: FactVariables) {}
 
   /** The facts of a state. They are valid until the next call. */
-  load(read: ReadFacts): LoadedFacts {
+  load(read: ReadHistory): LoadedFacts {
     if (this.#last?.reset() === false) this.#byTree.delete(this.#last.treeId);
     if (this.loaded > MAX_LOADED) {
       this.#byTree.clear();
@@ -76,7 +74,7 @@ interface LoadedPart {
 /** The facts of the states that have one tree. */
 export class LoadedFacts extends FactStore {
   /** Reads the state of the current line. */
-  read!: ReadFacts;
+  read!: ReadHistory;
   readonly treeId: number;
   readonly #loader: FactLoader;
   readonly #tree: Tree;

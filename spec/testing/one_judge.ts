@@ -1,0 +1,87 @@
+/**
+ * Asserts that a search gives each step of a path the findings that `check` gives the printed trace.
+ *
+ * @module
+ */
+import { assertEquals } from "@std/assert";
+import * as fc from "fast-check";
+import { randomWalk, type Transition, withHistory } from "../../checker/mod.ts";
+import { print } from "../../traces/mod.ts";
+import { invariantsFor } from "../invariants/catalogue.ts";
+import { isFalse, Unknown } from "../monitor/mod.ts";
+import type { Mutant } from "../mutants/mutant.ts";
+import { headerOf, type ObservableSystem } from "../refinement/observable_system.ts";
+import { follow, readerOf } from "../search/facts/fact_history.ts";
+import { modelProperties } from "../search/properties.ts";
+import { systemOfScope } from "../search/scopes.ts";
+import { monitorAfter } from "./verdicts.ts";
+
+type SearchProperties = ReturnType<typeof modelProperties>;
+
+/** The findings on each line of the printed trace of a path, such as `D1a holds`. */
+function findingsOfCheck(system: ObservableSystem, path: readonly Transition[]): string[][] {
+  const events = [...headerOf(system), ...path.flatMap((step) => system.eventsOf(step))];
+  const findings = [...events, "end"].map((): string[] => []);
+  monitorAfter(`${events.map((event) => print(event)).join("\n")}\nend\n`, invariantsFor(system), {
+    onFinding({ code }, finding, { line }) {
+      if (finding instanceof Unknown && finding.isUndeclared) return;
+      const name = finding === true ? "holds" : isFalse(finding) ? "violated" : "unknown";
+      findings[line - 1]!.push(`${code} ${name}`);
+    },
+  });
+  return findings;
+}
+
+/** The same findings, from the facts that a search keeps in its states. */
+function findingsOfSearch(properties: SearchProperties, path: readonly Transition[]): string[][] {
+  const { history, always } = properties;
+  try {
+    const steps = withHistory(history, path);
+    const results = [
+      ...history.ofHeader,
+      ...steps.flatMap((step) => follow(history.linesOf(step), readerOf(step.before)).results),
+      ...follow([history.lineOf({ kind: "end" })], readerOf(steps.at(-1)!.after)).results,
+    ];
+    return results.map(({ passed, violations, unknowns }) => [
+      ...passed.map((property) => `${always[property]} holds`),
+      ...violations.map(({ property }) => `${always[property]} violated`),
+      ...unknowns.map(({ property }) => `${always[property]} unknown`),
+    ]);
+  } catch (error) {
+    if (!history.refine()) throw error;
+    return findingsOfSearch(properties, path);
+  }
+}
+
+/**
+ * Asserts that each line of a path has the same findings in a search and in a check, also after a
+ * violation.
+ *
+ * @returns The findings that are violations or unknown. The `end` line is left out, because a path
+ * may stop anywhere.
+ */
+export function agreedAlarms(
+  system: ObservableSystem,
+  properties: SearchProperties,
+  path: readonly Transition[],
+): string[] {
+  const sorted = (findings: string[][]) => findings.map((ofLine) => ofLine.sort().join(", "));
+  const findings = findingsOfCheck(system, path);
+  const names = path.map(({ move }) => move.name);
+  assertEquals(sorted(findingsOfSearch(properties, path)), sorted(findings), names.join());
+  return findings.slice(0, -1).flat().filter((finding) => !finding.endsWith("holds"));
+}
+
+/** Runs {@link agreedAlarms} on random walks. They share their memoized facts, as in a search. */
+export function agreedAlarmsOnWalks(
+  scope: string,
+  mutant: Mutant | undefined,
+  walks: number,
+  seed = 20171,
+): string[] {
+  const system = systemOfScope(scope, mutant);
+  const properties = modelProperties(system, invariantsFor(system));
+  const choices = fc.array(fc.nat(), { minLength: 60, maxLength: 60 });
+  return fc.sample(fc.noBias(choices), { seed, numRuns: walks })
+    .flatMap((walk) => agreedAlarms(system, properties, randomWalk(system, walk)));
+}
