@@ -332,11 +332,16 @@ function plainActorSteps(move: Move, state: GlobalState): ActorStep[] {
     const delivery = waiting.shift()!;
     const { to: actor, event } = delivery;
     const before = reached.get(actor) ?? state.local(actor);
-    const [after, actions] = respond(before as AnyMachineSnapshot, event) ?? [];
-    if (after === undefined) continue;
-    reached.set(actor, after);
+    const [next, actions] = respond(before as AnyMachineSnapshot, event) ?? [];
+    if (next === undefined) continue;
+    // A search interns its states, so that an actor that does not change keeps the same object.
+    const isSame = isEqual(contentOfActor(before as AnyMachineSnapshot), contentOfActor(next));
+    const after = isSame ? before : next;
+    const isQuery = isSame && delivery.routes !== undefined && !reached.has(actor);
+    if (!isQuery) reached.set(actor, after);
     const sent = emittedIn(actions!);
-    steps.push({ actor, machine: after.machine.id, event, before, after, sent });
+    const step = { actor, machine: next.machine.id, event, before, after, sent };
+    steps.push(isQuery ? { ...step, isQuery } : step);
     waiting.unshift(...sent.flatMap((message) => routed(delivery, message)));
   }
   return steps;
@@ -354,13 +359,14 @@ function* possibleSteps(
 }
 
 function contentOf({ locals, sent }: SnapshotState): unknown {
-  const states = Object.values(locals).map(({ value, context, status, output, historyValue }) => {
-    const history = Object.entries(historyValue).map(([id, nodes]) =>
-      [id, nodes.map((node) => node.id).sort()] as const
-    );
-    return [value, context, status, output, Object.fromEntries(history)];
-  });
-  return [states, Object.keys(sent).sort()];
+  return [Object.values(locals).map(contentOfActor), Object.keys(sent).sort()];
+}
+
+function contentOfActor({ value, context, status, output, historyValue }: AnyMachineSnapshot) {
+  const history = Object.entries(historyValue).map(([id, nodes]) =>
+    [id, nodes.map((node) => node.id).sort()] as const
+  );
+  return [value, context, status, output, Object.fromEntries(history)];
 }
 
 /** Compares plain values without `keyOf`, so that replay can expose a bug in the search's keys. */

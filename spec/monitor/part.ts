@@ -57,7 +57,7 @@ export type Detail =
   | "late acks"
   | "receipts"
   | "segment crashes"
-  | "truncations";
+  | "times of losses";
 
 /** Where parts come from. */
 export interface PartSource {

@@ -4,8 +4,7 @@
  * @module
  */
 import { assertEquals } from "@std/assert";
-import * as fc from "fast-check";
-import { randomWalk, type Transition, withHistory } from "../../checker/mod.ts";
+import { Random, randomWalk, type Transition, withHistory } from "../../checker/mod.ts";
 import { print } from "../../traces/mod.ts";
 import { invariantsFor } from "../invariants/catalogue.ts";
 import { isFalse, Unknown } from "../monitor/mod.ts";
@@ -18,11 +17,10 @@ import { monitorAfter } from "./verdicts.ts";
 
 type SearchProperties = ReturnType<typeof modelProperties>;
 
-/** The findings on each line of the printed trace of a path, such as `D1a holds`. */
-function findingsOfCheck(system: ObservableSystem, path: readonly Transition[]): string[][] {
-  const events = [...headerOf(system), ...path.flatMap((step) => system.eventsOf(step))];
-  const findings = [...events, "end"].map((): string[] => []);
-  monitorAfter(`${events.map((event) => print(event)).join("\n")}\nend\n`, invariantsFor(system), {
+/** The findings on each line of a trace, such as `D1a holds`. */
+function findingsOfCheck(system: ObservableSystem, lines: readonly string[]): string[][] {
+  const findings = lines.map((): string[] => []);
+  monitorAfter(`${lines.join("\n")}\n`, invariantsFor(system), {
     onFinding({ code }, finding, { line }) {
       if (finding instanceof Unknown && finding.isUndeclared) return;
       const name = finding === true ? "holds" : isFalse(finding) ? "violated" : "unknown";
@@ -65,10 +63,15 @@ export function agreedAlarms(
   properties: SearchProperties,
   path: readonly Transition[],
 ): string[] {
-  const sorted = (findings: string[][]) => findings.map((ofLine) => ofLine.sort().join(", "));
-  const findings = findingsOfCheck(system, path);
-  const names = path.map(({ move }) => move.name);
-  assertEquals(sorted(findingsOfSearch(properties, path)), sorted(findings), names.join());
+  const events = [...headerOf(system), ...path.flatMap((step) => system.eventsOf(step))];
+  const lines = [...events.map((event) => print(event)), "end"];
+  const findings = findingsOfCheck(system, lines);
+  const ofSearch = findingsOfSearch(properties, path);
+  const names = path.map(({ move }) => move.name).join();
+  assertEquals(ofSearch.length, findings.length, names);
+  for (const [at, own] of ofSearch.entries()) {
+    assertEquals(own.sort(), findings[at]!.sort(), `"${lines[at]}" on the path ${names}`);
+  }
   return findings.slice(0, -1).flat().filter((finding) => !finding.endsWith("holds"));
 }
 
@@ -81,7 +84,7 @@ export function agreedAlarmsOnWalks(
 ): string[] {
   const system = systemOfScope(scope, mutant);
   const properties = modelProperties(system, invariantsFor(system));
-  const choices = fc.array(fc.nat(), { minLength: 60, maxLength: 60 });
-  return fc.sample(fc.noBias(choices), { seed, numRuns: walks })
-    .flatMap((walk) => agreedAlarms(system, properties, randomWalk(system, walk)));
+  const random = new Random(seed);
+  return Array.from({ length: walks }, () => randomWalk(system, random.take(60)))
+    .flatMap((path) => agreedAlarms(system, properties, path));
 }

@@ -43,6 +43,10 @@ export class Epochs extends Part {
     }
   }
 
+  override forget(): void {
+    if (this.unknownStart === undefined) this.first.set(0);
+  }
+
   /** The last recorded epoch; 0 if none is recorded, or if the disk was lost since. */
   current(): Known<number> {
     return this.installed.get();

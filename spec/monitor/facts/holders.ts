@@ -9,8 +9,8 @@
 import type { SegmentId } from "../../../model/basics.ts";
 import type { TraceEvent } from "../../../traces/mod.ts";
 import { Part, segmentOf } from "../part.ts";
-import { type RecordSet, recordsIn, runWith } from "../record_set.ts";
-import type { Moment } from "../time.ts";
+import { type RecordSet, runWith } from "../record_set.ts";
+import { LONG_AGO, type Moment } from "../time.ts";
 import { contains, isRecord, type Position } from "../tree.ts";
 import { derive, given, type Known, or, type Truth, Unknown } from "../truth.ts";
 import type { Line } from "../volumes.ts";
@@ -49,14 +49,12 @@ export class Holders extends Part {
     ...["truncate", "disk-loss", "restart"] as const,
   ];
   private losses: Loss[] = [];
-  /** The records of the truncations that a search has forgotten. */
-  private readonly truncated = new Set<Position>();
   /** What each segment had when it lost its disk, until the segment is in service again. */
   private readonly wiped = this.table<RecordSet>([], undefined);
 
   apply(event: TraceEvent, { at }: Line): void {
     const { kind } = event;
-    if (!this.hasLosses && (kind === "store" || kind === "ack")) return;
+    if (this.losses.length === 0 && (kind === "store" || kind === "ack")) return;
     const segment = segmentOf(event)!;
     const disk = this.part(Disk, segment);
     const { before, after } = disk.change;
@@ -104,9 +102,9 @@ export class Holders extends Part {
 
   /** The losses of a record. A backtrack may drop the records that it undoes at any time. */
   private lossesOf(record: Position): Loss[] {
-    if (!this.hasLosses) return [];
-    if (this.truncated.has(record) || !isRecord(record)) this.recall("truncations");
-    const losses = (isRecord(record) ? this.lossesSince(record.at) : this.losses)
+    if (this.losses.length === 0) return [];
+    const hasTime = isRecord(record) && !this.forgets("times of losses");
+    const losses = (hasTime ? this.lossesSince(record.at) : this.losses)
       .filter(({ at, had, kept }) =>
         !this.context.clock.isFuture(at) && runWith(had, record) && !runWith(kept, record)
       );
@@ -125,7 +123,7 @@ export class Holders extends Part {
 
   /** Has any segment lost a record that is not pruned? */
   get hasLosses(): boolean {
-    return this.losses.length > 0 || this.truncated.size > 0;
+    return this.losses.length > 0;
   }
 
   /** Who holds a record now. */
@@ -136,6 +134,7 @@ export class Holders extends Part {
   /** Who holds a record now, and who held it before each of its losses. */
   overTime(record: Position): Has[] {
     const before = ({ contents }: Loss): Has => (segment) => {
+      this.recall("times of losses");
       const sets = new Unknown(CONCURRENT_LOSS, contents.get(segment) ?? [undefined]);
       return given(sets, (set) => this.part(Disk, segment).holdsIn(set, record));
     };
@@ -159,12 +158,10 @@ export class Holders extends Part {
 
   override forget(): void {
     this.wiped.deleteWhere((had) => had === undefined);
-    if (!this.forgets("truncations")) return;
-    this.losses = this.losses.filter(({ isTruncation, had, kept }) => {
-      const lost = isTruncation ? recordsIn(had).filter((one) => !runWith(kept, one)) : [];
-      for (const record of lost) this.truncated.add(record);
-      return lost.length === 0;
-    });
+    if (!this.forgets("times of losses")) return;
+    this.losses = this.losses
+      .map((loss) => ({ ...loss, at: LONG_AGO, vdl: undefined, contents: new Map() }))
+      .sort((a, b) => a.segment.localeCompare(b.segment));
   }
 
   override prune(index: number): void {

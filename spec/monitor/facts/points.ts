@@ -11,6 +11,7 @@ import type { Moment } from "../time.ts";
 import { type Branch, isRecord, NO_LIMIT, type Position, UNKNOWN_START } from "../tree.ts";
 import { derive, type Known, type Truth, Unknown } from "../truth.ts";
 import type { Line } from "../volumes.ts";
+import { Disk } from "./disk.ts";
 import { Groups } from "./groups.ts";
 import { Log } from "./log.ts";
 
@@ -88,8 +89,6 @@ export class Scl extends Part {
         return;
       case "crash":
       case "restart": {
-        // Without `droppedAt`, an ack from before a drop may have been noted.
-        if (this.acked !== undefined) this.recall("late acks");
         const confirmed = [this.beforeCrash.latest, this.scl.latest, this.acked];
         this.beforeCrash.set(confirmed.reduce((a, b) => !a || b && b.lsn > a.lsn ? b : a));
         this.acked = undefined;
@@ -114,6 +113,12 @@ export class Scl extends Part {
   }
 
   private noteAck(scl: Position): void {
+    if (this.forgets("late acks") && scl.lsn > this.lastLsn) {
+      // A record that the segment has dropped is older than the last drop.
+      const disk = this.part(Disk, this.context.key);
+      if (disk.stored(scl) === true && disk.hasInLog(scl) === false) return;
+      this.recall("late acks");
+    }
     const isNewer = this.droppedAt === undefined ||
       isRecord(scl) && this.context.clock.isProcessedBefore(this.droppedAt, scl.at);
     if (isNewer) this.acked = scl;
