@@ -97,6 +97,7 @@ export {
   joined,
   keptRuns,
   type Run,
+  runOf,
   runsWithout,
   type Span,
   visibleRuns,

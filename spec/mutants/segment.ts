@@ -292,7 +292,7 @@ export const segmentMutants: readonly StorageMutant[] = [
     number: 35,
     summary: "A segment that enters an epoch drops every older record, those below VDL included.",
     scope: "recovery",
-    caughtBy: "L8",
+    caughtBy: "D1e",
     rule: "segment.dropAnnulled",
     replacement: assign(({ context, event }) =>
       event.type === "truncate"

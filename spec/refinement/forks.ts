@@ -25,6 +25,8 @@ const EVENT_KINDS: readonly EventKind[] = [
   ...["clone", "inherit", "truncate", "recovery", "open"] as const,
 ];
 
+const DISK_LOSS = ["crash", "disk-loss"] as const;
+
 /** Builds the systems of a source and its clone. */
 export const forkKind: SystemKind<ForkBounds, ForkMachines> = {
   kind: "forks",
@@ -42,15 +44,16 @@ function observableFork(
     { kind: "clone", of: FORK_SOURCE, as: FORK_CLONE, at: bounds.forkAt },
     ...inVolume(FORK_CLONE, groups),
   ];
+  const eventKinds = bounds.destroyed ? [...EVENT_KINDS, ...DISK_LOSS] : EVENT_KINDS;
   return {
     ...forkSystem(name, bounds, machines),
     size: `${describeBounds(bounds)}; the recovery is that of a clone at LSN ${bounds.forkAt}`,
-    eventKinds: EVENT_KINDS,
+    eventKinds,
     header: inVolume(FORK_SOURCE, [{ kind: "initial", lsn: NO_LSN }, ...groups]),
     eventsOf: (transition) =>
       protocolStepsOf(transition)
         .flatMap((step) => learnsForkPoint(step) ? cloning : linesInVolume(step))
-        .filter(({ kind }) => EVENT_KINDS.includes(kind as EventKind)),
+        .filter(({ kind }) => eventKinds.includes(kind as EventKind)),
   };
 }
 
@@ -66,6 +69,10 @@ const hasForkPoint = ({ context }: LocalState): boolean => context.point !== nul
 function linesInVolume(step: ProtocolStep): TraceEvent[] {
   const actor = step.actor.replace(`${FORK_SOURCE}/`, "");
   const volume = actor === "writer" || actor !== step.actor ? FORK_SOURCE : FORK_CLONE;
+  // A disk has a segment of each volume, and a line that names no volume is about both.
+  if (step.event.type === "destroy") {
+    return volume === FORK_SOURCE ? DISK_LOSS.map((kind) => ({ kind, node: actor })) : [];
+  }
   const recorded: RecordedVolume = {
     placement: {},
     disks: SCOPE_DISKS,

@@ -4,14 +4,8 @@
  * @module
  */
 import type { GlobalState } from "../../checker/mod.ts";
-import {
-  type InstanceId,
-  lastLsnOf,
-  type Lsn,
-  type PgId,
-  type ProtocolStep,
-} from "../../model/basics.ts";
-import { followedWriter, isAttached, readPointOf, replicaIn } from "../../model/mod.ts";
+import { type InstanceId, lastLsnOf, type ProtocolStep } from "../../model/basics.ts";
+import { followedWriter, readPointOf } from "../../model/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
 import { type StorageStep } from "./observable_system.ts";
 import { writerLog } from "./finished_recoveries.ts";
@@ -20,25 +14,25 @@ import { writerLog } from "./finished_recoveries.ts";
 const followedLog = (state: GlobalState, id: InstanceId) =>
   state.part(followedWriter(state, id), writerLog);
 
-function pgmrplOfReplica(state: GlobalState, id: InstanceId, pg: PgId): Lsn {
-  const readPoint = readPointOf(replicaIn(state, id));
-  return lastLsnOf(followedLog(state, id), pg, {}, readPoint);
-}
-
-/** The events of a replica's step that take the writer's log: a visible commit, and its PGMRPLs. */
+/**
+ * The events of a replica's step that take the writer's log: a visible commit, and its PGMRPLs. One
+ * move may hold several steps of a replica, such as a request and its answer, so each step is compared
+ * with the one before it.
+ */
 export function replicaEvents(
-  { system, before, after }: StorageStep,
-  { actor: instance, event: { type } }: ProtocolStep,
+  { system, after }: StorageStep,
+  { actor: instance, event: { type }, before: old, after: now }: ProtocolStep,
 ): TraceEvent[] {
-  if (!isAttached(after, instance)) return [];
-  const { noted } = replicaIn(after, instance);
+  if (!now.matches("attached")) return [];
+  const log = followedLog(after, instance);
   if (type === "note") {
-    const txn = followedLog(after, instance).find(({ lsn }) => lsn === noted)!.commits!;
+    const txn = log.find(({ lsn }) => lsn === now.context.noted)!.commits!;
     return [{ kind: "commit-noted", instance, txn }];
   }
   return Object.keys(system.bounds.volume.groups).flatMap((pg): TraceEvent[] => {
-    const lsn = pgmrplOfReplica(after, instance, pg);
-    const isMoved = type === "attach" || lsn !== pgmrplOfReplica(before, instance, pg);
+    const pgmrplIn = ({ context }: LocalState) => lastLsnOf(log, pg, {}, readPointOf(context));
+    const lsn = pgmrplIn(now);
+    const isMoved = type === "attach" || lsn !== pgmrplIn(old);
     return isMoved ? [{ kind: "pgmrpl", pg, lsn, instance }] : [];
   });
 }

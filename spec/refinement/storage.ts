@@ -65,7 +65,8 @@ function storageEventKinds(bounds: Bounds): EventKind[] {
     "membership-epoch": membership,
     discard: membership,
     "disk-loss": true,
-    truncate: recovery,
+    // A design may drop records without a recovery.
+    truncate: true,
     recovery: true,
     begin: recovery?.backtrackTo !== undefined,
     start: recovery?.backtrackTo !== undefined,

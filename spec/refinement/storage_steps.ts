@@ -108,8 +108,10 @@ const hasJoined = memoizeByName((segment) => ({ context }: LocalState) =>
  */
 function withoutConstants(line: TraceEvent, { recovery, membership }: Bounds): TraceEvent {
   const shown: Record<string, unknown> = {};
+  // The grammar requires the epoch of a `truncate` line.
+  const needsVepoch = recovery !== undefined || line.kind === "truncate";
   for (const field in line) {
-    if (field === "by" || field === "vepoch" && !recovery || field === "mepoch" && !membership) {
+    if (field === "by" || field === "vepoch" && !needsVepoch || field === "mepoch" && !membership) {
       continue;
     }
     shown[field] = line[field as keyof TraceEvent];
@@ -125,13 +127,13 @@ function withEnvironment(step: StorageStep, lines: readonly TraceEvent[]): reado
       return [...creationEvents(step), ...lines, ...firstReaderEvents(step)];
     case "loseAz":
     case "regainAz":
-      return [...lines, { kind: label.action === "loseAz" ? "az-down" : "az-up", az: label.az }];
+      return [{ kind: label.action === "loseAz" ? "az-down" : "az-up", az: label.az }, ...lines];
     case "crash":
-      return [...lines, { kind: "crash", node: label.segment }];
+      return [{ kind: "crash", node: label.segment }, ...lines];
     case "restart":
       return [
-        ...lines,
         { kind: "restart", node: label.segment },
+        ...lines,
         ...sclAtRestart(step, label.segment),
       ];
     case "destroy":

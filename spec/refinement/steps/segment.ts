@@ -9,22 +9,21 @@ import {
   CLONER,
   type FinishedRecovery,
   FIRST_EPOCH,
-  holds,
   isAnnulled,
   isBlockReply,
-  isHidden,
-  keptRecords,
   type Lsn,
-  type MessageOf,
+  type Message,
+  NO_LSN,
   pageLsn,
   type ProtocolStep,
   type RedoRecord,
-  runsWithout,
+  type Run,
   type SegmentContext,
   visibleRuns,
   withoutAnnulled,
 } from "../../../model/basics.ts";
 import type { TraceEvent } from "../../../traces/mod.ts";
+import { diskChange, logOf } from "./disk.ts";
 import type { RecordedVolume, Step } from "./step.ts";
 
 type SegmentStep = Step<SegmentContext>;
@@ -32,12 +31,14 @@ type SegmentStep = Step<SegmentContext>;
 export function segmentLines(step: SegmentStep, volume: RecordedVolume): TraceEvent[] {
   const { actor: seg, event, old, now } = step;
   if (event.type === "destroy" || event.type === "mount") return [];
-  if (event.from === CLONER) {
+  if (event.from === CLONER && event.type !== "fork") {
     return now.scl === old.scl
       ? []
       : [{ kind: "inherit", seg, upto: now.scl, collected: now.collected }];
   }
-  if (event.type === "discard") return [{ kind: "discard", seg }];
+  // A segment may refuse to be discarded.
+  const isDiscarded = event.type === "discard" && now.scl === NO_LSN && logOf(now).length === 0;
+  if (isDiscarded) return [{ kind: "discard", seg }];
   const lines: TraceEvent[] = [];
   if (now.membership !== old.membership) {
     lines.push({ kind: "membership-epoch", pg: volume.groupOf(seg), mepoch: now.membership, seg });
@@ -66,8 +67,8 @@ export function readLines(
 function inheritLines({ actor: seg, old, now }: SegmentStep, volume: RecordedVolume): TraceEvent[] {
   if (now === old) return [];
   const { scl, collected } = now;
-  const cold = volume.disks?.lsnsIn(seg, now.coldLog.filter(({ last }) => last > scl)) ?? [];
-  const behindGap = [...cold, ...onDisk(now).map(({ lsn }) => lsn)].filter((lsn) => lsn > scl);
+  const beyond = logOf(now).filter(({ last }) => last > scl);
+  const behindGap = lsnsIn(beyond, seg, volume).filter((lsn) => lsn > scl);
   return [
     { kind: "inherit", seg, upto: scl, collected },
     ...behindGap.map((lsn) => ({ kind: "store", seg, lsn }) as const),
@@ -77,85 +78,68 @@ function inheritLines({ actor: seg, old, now }: SegmentStep, volume: RecordedVol
 /** The lines for the records that a segment takes or drops. */
 function logLines(step: SegmentStep, volume: RecordedVolume): TraceEvent[] {
   const { actor: seg, event, old, now } = step;
-  if (event.type === "truncate") return [...truncationLines(step), ...revealLines(step, volume)];
-  if (event.type === "hydrate") {
-    // A chunk before the last changes nothing that a segment serves.
-    if (now.collected === old.collected) return [];
-    return [{ kind: "baseline", seg, upto: now.collected, ...peerOf(event) }];
-  }
-  if (event.type === "hide") return hiddenLines(step, volume);
-  if (event.type === "gossipRun") {
-    const visible = newColdLsns(step, volume)
-      .map((lsn) => ({ kind: "gossip", seg, lsn, ...peerOf(event) }) as const);
-    return [...visible, ...hiddenLines(step, volume)];
-  }
-  const isSame = now.updateQueue === old.updateQueue && now.hotLog === old.hotLog;
-  const stored = isSame ? [] : newLsns(onDisk(old), onDisk(now));
-  if (event.type === "gossip") {
-    return stored.map((lsn) => ({ kind: "gossip", seg, lsn, ...peerOf(event) }));
-  }
-  // A record from the incoming queue is stored in a step without a request.
-  const epochs = event.type === "receive" || event.type === "store" || event.type === "writeBack"
-    ? { vepoch: event.epoch, mepoch: event.membership ?? FIRST_EPOCH }
-    : { vepoch: old.sender ?? old.epoch, mepoch: now.membership };
+  const learned = learnedRanges(step);
+  const { stored, storedHidden, hidden, lost } = diskChange(old, now, learned);
+  const dropped = [...learned, ...rangesOf(hidden, { hidden: true }), ...rangesOf(lost)];
+  const epochs = epochsOf(step);
+  const peer = { from: event.from ?? seg, mepoch: stampOf(event) };
+  const isGossip = event.type === "gossip" || event.type === "gossipRun";
+  // A chunk before the last changes nothing that a segment serves.
+  const isBaseline = event.type === "hydrate" && now.collected !== old.collected;
   return [
-    ...newLsns(old.incoming, now.incoming).map((lsn) =>
-      ({ kind: "receive", seg, lsn, ...epochs }) as const
+    ...dropped.map(({ from, to, hidden }): TraceEvent => (
+      { kind: "truncate", seg, vepoch: now.truncationEpoch, from, to, ...hidden && { hidden } }
+    )),
+    ...isBaseline ? [{ kind: "baseline", seg, upto: now.collected, ...peer } as const] : [],
+    ...newLsns(old.incoming, now.incoming)
+      .map((lsn): TraceEvent => ({ kind: "receive", seg, lsn, ...epochs })),
+    ...lsnsIn(stored, seg, volume).map((lsn): TraceEvent =>
+      isGossip ? { kind: "gossip", seg, lsn, ...peer } : { kind: "store", seg, lsn, ...epochs }
     ),
-    ...stored.map((lsn) => ({ kind: "store", seg, lsn, ...epochs }) as const),
+    ...lsnsIn(storedHidden, seg, volume)
+      .map((lsn): TraceEvent => ({ kind: "gossip", seg, from: peer.from, lsn, hidden: true })),
   ];
 }
 
-/** The sender of records or of a baseline, and the sender's membership epoch. */
-function peerOf({ from, membership }: MessageOf<"hydrate" | "gossip" | "gossipRun">) {
-  return { from: from!, mepoch: membership ?? FIRST_EPOCH };
+/** The annulled ranges that a segment has just learned. */
+function learnedRanges({ old, now }: SegmentStep): Annulment[] {
+  const ofNewEpoch = now.truncationEpoch !== old.truncationEpoch && now.annulled.at(-1);
+  if (!ofNewEpoch && now.annulled === old.annulled) return [];
+  const nameOf = ({ from, to, hidden }: Annulment) => `${from} ${to} ${hidden}`;
+  const known = new Set(old.annulled.map(nameOf));
+  return now.annulled.filter((range) => range === ofNewEpoch || !known.has(nameOf(range)));
 }
 
-const onDisk = ({ hotLog, updateQueue }: SegmentContext) => [...hotLog, ...updateQueue];
+/** The ranges that drop exactly some runs, from the end of the log backwards. */
+function rangesOf(runs: readonly Run[], flags?: { hidden: true }): Annulment[] {
+  return runs.map(({ first, last }) => ({ from: first - 1n, to: last, ...flags }))
+    .sort((a, b) => Number(b.to - a.to));
+}
+
+/** The epochs in which a step receives or stores records. */
+function epochsOf({ event, old, now }: SegmentStep) {
+  if (event.type === "receive" || event.type === "store" || event.type === "writeBack") {
+    return { vepoch: event.epoch, mepoch: stampOf(event) };
+  }
+  // A record from the incoming queue is stored in a step without a request.
+  const vepoch = event.type === "truncate" ? now.epoch : old.sender ?? old.epoch;
+  return { vepoch, mepoch: now.membership };
+}
+
+const stampOf = (event: Message): number =>
+  ("membership" in event ? event.membership : undefined) ?? FIRST_EPOCH;
+
+/** The records in some runs. Only the disk knows the records inside a longer run. */
+function lsnsIn(runs: readonly Run[], seg: string, { disks }: RecordedVolume): Lsn[] {
+  return runs.flatMap((run) =>
+    run.first === run.last ? [run.last] : disks?.lsnsIn(seg, [run]) ?? []
+  );
+}
 
 /** The LSNs of the records that are in `now` but not in `old`. */
 function newLsns(old: readonly RedoRecord[], now: readonly RedoRecord[]): Lsn[] {
   const known = new Set(old.map(({ lsn }) => lsn));
   return now.map(({ lsn }) => lsn).filter((lsn) => !known.has(lsn));
-}
-
-/** The records that have become visible in the cold log, and that the segment did not hold. */
-function newColdLsns({ actor, old, now }: SegmentStep, { disks }: RecordedVolume): Lsn[] {
-  const runs = runsWithout(
-    visibleRuns(now.coldLog, now.annulled),
-    visibleRuns(old.coldLog, old.annulled),
-  );
-  return disks?.lsnsIn(actor, runs).filter((lsn) => !holds(old, lsn)) ?? [];
-}
-
-/** The lines for the hidden records that a segment gets from a peer, singly or as a run. */
-function hiddenLines(step: SegmentStep, { disks }: RecordedVolume): TraceEvent[] {
-  const { actor: seg, event, old, now } = step;
-  const runs = runsWithout(now.coldLog, old.coldLog)
-    .filter(({ last }) => isHidden(now.annulled, last));
-  return [...newLsns(old.hidden, now.hidden), ...disks?.lsnsIn(seg, runs) ?? []]
-    .map((lsn) => ({ kind: "gossip", seg, from: event.from!, lsn, hidden: true }));
-}
-
-/** The `truncate` lines for the annulled ranges that a segment has just learned. */
-function truncationLines({ actor: seg, old, now }: SegmentStep): TraceEvent[] {
-  const nameOf = ({ from, to, hidden }: Annulment) => `${from} ${to} ${hidden}`;
-  const known = new Set(old.annulled.map(nameOf));
-  const hasErased = newLsns(keptRecords(now), keptRecords(old))
-    .some((lsn) => isHidden(now.annulled, lsn));
-  const ofNewEpoch = now.truncationEpoch !== old.truncationEpoch && now.annulled.at(-1);
-  return now.annulled
-    .filter((range) => range === ofNewEpoch || !known.has(nameOf(range)))
-    .map(({ from, to, hidden }) => hidden && !hasErased ? { from, to, hidden } : { from, to })
-    .map((range) => ({ kind: "truncate", seg, vepoch: now.truncationEpoch, ...range }));
-}
-
-/** The `store` lines for the hidden records that return to the log. */
-function revealLines(step: SegmentStep, volume: RecordedVolume): TraceEvent[] {
-  const { actor: seg, old, now } = step;
-  const epochs = { vepoch: now.epoch, mepoch: now.membership };
-  return [...newColdLsns(step, volume), ...newLsns(onDisk(old), onDisk(now))]
-    .map((lsn) => ({ kind: "store", seg, lsn, ...epochs }));
 }
 
 /** The `scl` line, if the SCL changes, or if a truncation leaves another SCL than it should. */
@@ -165,9 +149,9 @@ function sclLines({ actor: seg, event, old, now }: SegmentStep, volume: Recorded
   if (now.scl === old.scl && !isTruncation) return [];
   const recovery = volume.lastRecovery();
   const lsn = survivingScl(now, recovery);
-  // A `truncate` line does not imply an SCL on the branch that a forward backtrack brings back.
-  const isRevealed = isTruncation && isAnnulled(old.annulled, lsn);
-  const isExpected = !isRevealed && lsn === survivingScl(old, recovery) &&
+  // A `truncate` line implies no higher SCL, and none on a branch that a backtrack brings back.
+  const isNew = isTruncation && (lsn > old.scl || isAnnulled(old.annulled, lsn));
+  const isExpected = !isNew && lsn === survivingScl(old, recovery) &&
     (!isTruncation || now.scl === withoutAnnulled(old, { ranges: now.annulled }).scl);
   return isExpected ? [] : [{ kind: "scl", seg, lsn } as const];
 }
