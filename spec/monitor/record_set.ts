@@ -88,8 +88,12 @@ export function truncated(set: RecordSet, from: Lsn, to: Lsn): RecordSet {
   const kept: Run[] = [];
   let rest = set;
   for (; rest !== undefined && rest.last.lsn > from; rest = rest.lower) {
-    if (rest.last.lsn > to) kept.push(rest);
-    else if (rest.after < from) kept.push({ ...rest, last: rest.last.branch.at(from) });
+    if (rest.last.lsn > to && rest.last.branch.at(to).lsn <= maxLsn(from, rest.after)) {
+      kept.push(rest);
+      continue;
+    }
+    if (rest.last.lsn > to) kept.push({ ...rest, after: to });
+    if (rest.after < from) kept.push({ ...rest, last: rest.last.branch.at(from) });
   }
   return linked(kept, rest);
 }

@@ -1,6 +1,5 @@
 /**
- * The instances and endpoints of the model's cluster as trace events: those that describe a state,
- * and those of its steps.
+ * The instances and endpoints of the model's cluster as trace events.
  *
  * @module
  */
@@ -27,19 +26,8 @@ export function instanceNameOf(
   return targets[0] ?? writer;
 }
 
-/** The `instance` lines of a state, and a `start` line if a failover is under way. */
-export function failoverEvents({ bounds }: StorageSystem, state: GlobalState): TraceEvent[] {
-  if (bounds.cluster === undefined || state.part("failover", isCreating)) return [];
-  const { tiers, targets } = clusterIn(state);
-  return [
-    ...Object.entries(bounds.cluster.instances)
-      .map(([name, shape]) => ({ kind: "instance", name, ...shape, tier: tiers[name]! }) as const),
-    ...targets.length > 0 ? [{ kind: "start", op: "failover" } as const] : [],
-  ];
-}
-
 /** The lines that define the endpoints of a state, and route them. */
-export function endpointEvents(system: StorageSystem, state: GlobalState): TraceEvent[] {
+function endpointEvents(system: StorageSystem, state: GlobalState): TraceEvent[] {
   const custom = Object.entries(system.bounds.cluster?.custom ?? {});
   return [
     ...custom.map(([name, endpoint]) => ({ kind: "custom-endpoint", name, ...endpoint }) as const),
@@ -51,26 +39,17 @@ function routesIn({ bounds }: StorageSystem, state: GlobalState): EventOf<"endpo
   if (bounds.cluster === undefined || state.part("failover", isCreating)) return [];
   const context = clusterIn(state);
   const routes = (role: EventOf<"endpoint">["role"], targets: ClusterContext["customEndpoints"]) =>
-    Object.entries(targets).map(([name, instances]) =>
-      ({ kind: "endpoint", name, role, ...instances.length > 0 && { instances } }) as const
-    );
+    Object.entries(targets).map(([name, all]) => {
+      // A broken failover may promote nobody.
+      const instances = all.filter((instance) => instance !== undefined);
+      return { kind: "endpoint", name, role, ...instances.length > 0 && { instances } } as const;
+    });
   return [
     ...routes("writer", { cluster: context.writerEndpoint }),
     ...routes("reader", { "cluster-ro": context.readerEndpoint }),
     ...routes("custom", context.customEndpoints),
     ...routes("instance", context.instanceEndpoints),
   ];
-}
-
-/** The instances that are down or partitioned. A writer that may still be alive is partitioned. */
-export function unreachableInstances(
-  { bounds: { cluster, recovery } }: StorageSystem,
-  state: GlobalState,
-): { readonly crashed: readonly InstanceId[]; readonly cut: readonly InstanceId[] } {
-  if (cluster === undefined) return { crashed: [], cut: [] };
-  const missing = Object.keys(clusterIn(state).missing);
-  const isCut = (name: InstanceId) => name === cluster.writer && recovery!.writer === "alive";
-  return { crashed: missing.filter((name) => !isCut(name)), cut: missing.filter(isCut) };
 }
 
 const isCreating = (cluster: LocalState): boolean => cluster.matches("creating");
@@ -110,13 +89,13 @@ export function clusterEvents(
   switch (did) {
     case "lose":
       return [
-        isPartitioned(step, step.after, instance)
+        isPartitioned(step, instance)
           ? { kind: "partition", nodes: [instance] }
           : { kind: "crash", node: instance },
       ];
     case "attach":
       return [
-        isPartitioned(step, step.before, instance)
+        isPartitioned(step, instance)
           ? { kind: "heal" }
           : { kind: "restart", node: instance },
         replicaOpenEvent(instance),
@@ -136,8 +115,9 @@ export function clusterEvents(
   }
 }
 
-function isPartitioned({ system }: StorageStep, state: GlobalState, instance: InstanceId): boolean {
-  return unreachableInstances(system, state).cut.includes(instance);
+/** A first writer that may still be alive is cut off. Any other lost instance has crashed. */
+function isPartitioned({ system: { bounds } }: StorageStep, instance: InstanceId): boolean {
+  return instance === bounds.cluster!.writer && bounds.recovery!.writer === "alive";
 }
 
 function writerOpenEvent(instance: InstanceId, vepoch: Epoch): EventOf<"open"> {
@@ -150,8 +130,9 @@ function replicaOpenEvent(instance: InstanceId): TraceEvent {
 
 /** The `instance` lines, with tiers and sizes, of all instances or of one. */
 export function instanceEvents({ system, after }: StorageStep, only?: InstanceId): TraceEvent[] {
-  return failoverEvents(system, after)
-    .filter((event) => event.kind === "instance" && (only ?? event.name) === event.name);
+  return Object.entries(system.bounds.cluster?.instances ?? {})
+    .filter(([name]) => (only ?? name) === name)
+    .map(([name, shape]) => ({ kind: "instance", name, ...shape, tier: clusterIn(after).tiers[name]! }));
 }
 
 function changedRoutes({ system, before, after }: StorageStep): TraceEvent[] {

@@ -137,11 +137,12 @@ function withEnvironment(step: StorageStep, lines: readonly TraceEvent[]): reado
         ...sclAtRestart(step, label.segment),
       ];
     case "destroy":
-      return label.segments
-        .flatMap((node) => [{ kind: "crash", node }, { kind: "disk-loss", node }]);
-    // A spare that never joined the group is not in the trace.
+      return label.segments.flatMap((node) => [
+        { kind: "crash", node },
+        ...isSpare(step, node) ? [] : [{ kind: "disk-loss", node } as const],
+      ]);
     case "discard":
-      return step.before.part("membership", hasJoined(label.segment)) ? lines : [];
+      return isSpare(step, label.segment) ? [] : lines;
     case "recover":
       return withInstances(step, label.step, lines);
     case "cluster":
@@ -161,6 +162,11 @@ function withEnvironment(step: StorageStep, lines: readonly TraceEvent[]): reado
     default:
       return lines;
   }
+}
+
+/** A spare that has never joined the group is no segment of the trace. */
+function isSpare({ system, before }: StorageStep, segment: string): boolean {
+  return system.bounds.membership !== undefined && !before.part("membership", hasJoined(segment));
 }
 
 /** A segment that is back states its SCL, so that the crash leaves no doubt about the SCL. */
