@@ -20,8 +20,8 @@ const TYPES: readonly PartType[] = Object.values(PARTS);
 
 const typesByKind = Map.groupBy(
   TYPES.flatMap((type) => {
-    const { kinds, number, keyOf, isShared } = type;
-    return kinds.map((kind) => ({ kind: kind as string, type, number, keyOf, isShared }));
+    const { kinds, number, keyOf, ignores, isShared } = type;
+    return kinds.map((kind) => ({ kind: kind as string, type, number, keyOf, ignores, isShared }));
   }),
   ({ kind }) => kind,
 );
@@ -139,7 +139,8 @@ export class FactStore implements PartSource {
     const volumes = this.volumesOf(line);
     for (const volume of volumes) {
       const parts = this.partsOf(volume);
-      for (const { type, number, keyOf, isShared } of types) {
+      for (const { type, number, keyOf, ignores, isShared } of types) {
+        if (ignores?.(event)) continue;
         const key = keyOf?.(event);
         if (keyOf && key === undefined || isShared && volume !== volumes[0]) continue;
         parts.at(number, type, key).apply(event, line);

@@ -33,8 +33,10 @@ export interface PartType<P extends Part = Part> {
   number: number;
   /** The kinds of events that change the part. */
   readonly kinds: readonly EventKind[];
-  /** The kinds of events that do not change the part, but let it forget more. */
-  readonly forgetsAt?: readonly EventKind[];
+  /** Whether an event of those kinds leaves the part as it is, so that it need not be applied. */
+  ignores?(event: TraceEvent): boolean;
+  /** Whether a line lets the part forget more, even if the line does not change the part. */
+  forgetsAt?(line: Line): boolean;
   /** True if all volumes share one part. */
   readonly isShared?: true;
   /**
@@ -52,6 +54,7 @@ export type Detail =
   | "acks"
   | "builds"
   | "commit order"
+  | "earlier pages"
   | "first stores"
   | "inherited GC points"
   | "late acks"

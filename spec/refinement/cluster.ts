@@ -95,9 +95,7 @@ export function clusterEvents(
       ];
     case "attach":
       return [
-        isPartitioned(step, instance)
-          ? { kind: "heal" }
-          : { kind: "restart", node: instance },
+        isPartitioned(step, instance) ? { kind: "heal" } : { kind: "restart", node: instance },
         replicaOpenEvent(instance),
       ];
     case "retier":
@@ -132,7 +130,12 @@ function replicaOpenEvent(instance: InstanceId): TraceEvent {
 export function instanceEvents({ system, after }: StorageStep, only?: InstanceId): TraceEvent[] {
   return Object.entries(system.bounds.cluster?.instances ?? {})
     .filter(([name]) => (only ?? name) === name)
-    .map(([name, shape]) => ({ kind: "instance", name, ...shape, tier: clusterIn(after).tiers[name]! }));
+    .map(([name, shape]) => ({
+      kind: "instance",
+      name,
+      ...shape,
+      tier: clusterIn(after).tiers[name]!,
+    }));
 }
 
 function changedRoutes({ system, before, after }: StorageStep): TraceEvent[] {

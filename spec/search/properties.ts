@@ -20,7 +20,6 @@ import {
   follow,
   type LineResult,
   type MemoizedLine,
-  readerOf,
 } from "./facts/fact_history.ts";
 
 /** The invariants and witnesses of a system of the model, as properties for the model checker. */
@@ -47,7 +46,7 @@ export function modelProperties(
     isChecked: IsPropertyChecked,
   ): PropertyResults => {
     const witnessed: number[] = [];
-    const { results } = follow(lines, readerOf(before), (line, read) => {
+    const { results } = follow(lines, history.readerOf(before), (line, read) => {
       for (const { witness, isSeen } of searches.getOrInsertComputed(line, searchesAt)) {
         if (isSought(witness) && isSeen(read)) witnessed.push(witness);
       }

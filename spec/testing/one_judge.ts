@@ -10,7 +10,7 @@ import { invariantsFor } from "../invariants/catalogue.ts";
 import { isFalse, Unknown } from "../monitor/mod.ts";
 import type { Mutant } from "../mutants/mutant.ts";
 import { headerOf, type ObservableSystem } from "../refinement/observable_system.ts";
-import { follow, readerOf } from "../search/facts/fact_history.ts";
+import { follow } from "../search/facts/fact_history.ts";
 import { modelProperties } from "../search/properties.ts";
 import { systemOfScope } from "../search/scopes.ts";
 import { monitorAfter } from "./verdicts.ts";
@@ -37,8 +37,10 @@ function findingsOfSearch(properties: SearchProperties, path: readonly Transitio
     const steps = withHistory(history, path);
     const results = [
       ...history.ofHeader,
-      ...steps.flatMap((step) => follow(history.linesOf(step), readerOf(step.before)).results),
-      ...follow([history.lineOf({ kind: "end" })], readerOf(steps.at(-1)!.after)).results,
+      ...steps.flatMap((step) =>
+        follow(history.linesOf(step), history.readerOf(step.before)).results
+      ),
+      ...follow([history.lineOf({ kind: "end" })], history.readerOf(steps.at(-1)!.after)).results,
     ];
     return results.map(({ passed, violations, unknowns }) => [
       ...passed.map((property) => `${always[property]} holds`),

@@ -51,7 +51,12 @@ function withoutSettled(acked: Acked | undefined, settled: RecordSet): Acked | u
 /** The acknowledgements that the writers of a volume have received. */
 export class Acks extends Part {
   static readonly kinds = ["ack", "membership-epoch", "pgcl"] as const;
-  static readonly forgetsAt = ["crash", "recovery"] as const;
+  static readonly ignores = (event: TraceEvent): boolean =>
+    event.kind === "membership-epoch" && event.instance === undefined;
+  /** The model's writer drops its acks when it stops, and when it learns new members. */
+  static readonly forgetsAt = ({ event, writer: { writer } }: Line): boolean =>
+    event.kind === "recovery" || event.kind === "crash" && event.node === writer ||
+    event.kind === "membership-epoch" && event.instance === (writer ?? "writer");
   private readonly acked = this.table<Acked | undefined>([], undefined);
   private readonly learned = this.table<Learned>([], { epoch: 0 });
   /** The records of each group up to a PGCL that was announced. */
@@ -63,7 +68,7 @@ export class Acks extends Part {
     if (event.kind === "pgcl") {
       this.settled.set(event.pg, withPrefix(this.settled.latest(event.pg), position!));
     } else if (event.kind === "ack" && this.isUsed) this.count(event);
-    else if (event.kind === "membership-epoch" && event.instance !== undefined) {
+    else if (event.kind === "membership-epoch") {
       const key = `${event.pg} ${event.instance}`;
       this.learned.set(key, { epoch: event.mepoch, earlier: this.learned.latest(key) });
       this.hasEpochs = true;
@@ -84,26 +89,16 @@ export class Acks extends Part {
 
   override forget(): void {
     if (!this.forgets("acks")) return;
-    this.forgetAsTheWriterDoes();
+    if (Acks.forgetsAt(this.line)) this.acked.deleteWhere(() => true);
+    for (const key of this.learned.keys()) {
+      this.learned.set(key, { epoch: this.learned.latest(key).epoch });
+    }
     for (const segment of this.acked.keys()) {
       const pg = this.part(Groups).homeOf(segment);
       const settled = typeof pg === "string" ? this.settled.latest(pg) : undefined;
       this.acked.set(segment, withoutSettled(this.acked.latest(segment), settled));
     }
     this.acked.deleteWhere((acked) => acked === undefined);
-  }
-
-  /** The model's writer drops its acks when it stops, and when it learns new members. */
-  private forgetAsTheWriterDoes(): void {
-    const { event, writer } = this.line;
-    const hasLearned = event.kind === "membership-epoch" &&
-      event.instance === (writer.writer ?? "writer");
-    const hasStopped = event.kind === "recovery" ||
-      event.kind === "crash" && event.node === writer.writer;
-    if (hasLearned || hasStopped) this.acked.deleteWhere(() => true);
-    for (const key of this.learned.keys()) {
-      this.learned.set(key, { epoch: this.learned.latest(key).epoch });
-    }
   }
 
   /** The key of the writer of the current line. A writer that no line names is called `writer`. */

@@ -8,6 +8,7 @@ import type { EventOf } from "../../../traces/mod.ts";
 import { Part } from "../part.ts";
 import type { Moment } from "../time.ts";
 import { all, and, given, not, or, some, type Truth, Unknown } from "../truth.ts";
+import type { Line } from "../volumes.ts";
 import { Faults } from "./faults.ts";
 import { Groups } from "./groups.ts";
 import { Instances } from "./instances.ts";
@@ -20,7 +21,7 @@ export class Availability extends Part {
     ...["start", "promote", "volume-epoch", "recovery", "open", "backtrack"] as const,
     ...["crash", "close", "freeze", "partition"] as const,
   ];
-  static readonly forgetsAt = ["group"] as const;
+  static readonly forgetsAt = ({ event }: Line): boolean => event.kind === "group";
   private readonly isChanging = this.timeline(false);
   /** The moment at which the current writer took over. */
   private since: Moment | undefined;
@@ -53,7 +54,8 @@ export class Availability extends Part {
   }
 
   private isSegment(node: string): boolean {
-    return typeof this.part(Groups).homeOf(node) === "string";
+    return this.context.volumes.all()
+      .some((volume) => typeof this.partsOf(volume).get(Groups).homeOf(node) === "string");
   }
 
   private lastCrashOf(node: string): Moment | undefined {

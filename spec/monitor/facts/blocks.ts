@@ -41,7 +41,8 @@ export class Blocks extends Part {
     ...["receive", "coalesce", "stage", "collect", "baseline", "truncate"] as const,
     ...["damage", "scrub", "crash", "disk-loss", "discard"] as const,
   ];
-  static readonly forgetsAt = ["store", "gossip"] as const;
+  static readonly forgetsAt = ({ event: { kind } }: Line): boolean =>
+    kind === "store" || kind === "gossip";
   static readonly keyOf = segmentOf;
 
   private readonly inherited = this.context.volume.origin &&

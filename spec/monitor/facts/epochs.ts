@@ -1,5 +1,5 @@
 /**
- * Facts about the volume epoch of one segment, or of the metadata service, and about the annulled
+ * Facts about the epochs of one segment, or of the metadata service, and about the annulled
  * ranges that the segment knows. Source: S17 §4.3, S18 §2.4.
  *
  * @module
@@ -13,11 +13,17 @@ type Truncations = readonly EventOf<"truncate">[];
 
 /** The volume epoch of a segment; with the empty key, of the metadata service. */
 export class Epochs extends Part {
-  static readonly kinds = ["volume-epoch", "truncate", "disk-loss", "discard"] as const;
+  static readonly kinds = [
+    ...["volume-epoch", "membership-epoch"] as const,
+    ...["truncate", "disk-loss", "discard"] as const,
+  ];
+  static readonly ignores = (event: TraceEvent): boolean =>
+    event.kind === "membership-epoch" && event.seg === undefined;
   static readonly keyOf = (event: TraceEvent): string => segmentOf(event) ?? "";
 
   private readonly installed = this.timeline(0);
   private readonly highest = this.timeline(0);
+  private readonly membershipEpoch = this.timeline(0);
   /** The first epoch that the trace shows. */
   private readonly first = this.timeline(0);
   /** The truncations of the highest epoch that has any. */
@@ -30,7 +36,8 @@ export class Epochs extends Part {
       this.installed.set(event.vepoch);
       if (this.first.latest === 0) this.first.set(event.vepoch);
       if (event.vepoch > this.highest.latest) this.highest.set(event.vepoch);
-    } else if (event.kind === "truncate") {
+    } else if (event.kind === "membership-epoch") this.membershipEpoch.set(event.mepoch);
+    else if (event.kind === "truncate") {
       const known = this.truncations.latest;
       if (event.vepoch < (known[0]?.vepoch ?? 0)) return;
       const isKept = ({ vepoch, from, to }: EventOf<"truncate">) =>
@@ -38,6 +45,7 @@ export class Epochs extends Part {
       this.truncations.set([event, ...known.filter(isKept)]);
     } else {
       this.installed.set(0);
+      this.membershipEpoch.set(0);
       if (this.truncations.latest.length > 0) this.lost.set(this.truncations.latest);
       this.truncations.set([]);
     }
@@ -50,6 +58,11 @@ export class Epochs extends Part {
   /** The last recorded epoch; 0 if none is recorded, or if the disk was lost since. */
   current(): Known<number> {
     return this.installed.get();
+  }
+
+  /** Like {@link current}, of the membership epoch. */
+  membership(): Known<number> {
+    return this.membershipEpoch.get();
   }
 
   /** Does the segment's present disk show an epoch or a higher one, as installed or in a truncation? */

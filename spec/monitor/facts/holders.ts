@@ -49,12 +49,14 @@ export class Holders extends Part {
     ...["truncate", "disk-loss", "restart"] as const,
   ];
   private losses: Loss[] = [];
+  /** The losses of which a search has forgotten when they happened. */
+  private readonly undated = new Set<Loss>();
   /** What each segment had when it lost its disk, until the segment is in service again. */
   private readonly wiped = this.table<RecordSet>([], undefined);
 
   apply(event: TraceEvent, { at }: Line): void {
     const { kind } = event;
-    if (this.losses.length === 0 && (kind === "store" || kind === "ack")) return;
+    if (!this.hasLosses && (kind === "store" || kind === "ack")) return;
     const segment = segmentOf(event)!;
     const disk = this.part(Disk, segment);
     const { before, after } = disk.change;
@@ -102,9 +104,9 @@ export class Holders extends Part {
 
   /** The losses of a record. A backtrack may drop the records that it undoes at any time. */
   private lossesOf(record: Position): Loss[] {
-    if (this.losses.length === 0) return [];
-    const hasTime = isRecord(record) && !this.forgets("times of losses");
-    const losses = (hasTime ? this.lossesSince(record.at) : this.losses)
+    if (!this.hasLosses) return [];
+    const dated = isRecord(record) ? this.lossesSince(record.at) : this.losses;
+    const losses = [...this.undated, ...dated]
       .filter(({ at, had, kept }) =>
         !this.context.clock.isFuture(at) && runWith(had, record) && !runWith(kept, record)
       );
@@ -123,7 +125,7 @@ export class Holders extends Part {
 
   /** Has any segment lost a record that is not pruned? */
   get hasLosses(): boolean {
-    return this.losses.length > 0;
+    return this.losses.length + this.undated.size > 0;
   }
 
   /** Who holds a record now. */
@@ -159,9 +161,9 @@ export class Holders extends Part {
   override forget(): void {
     this.wiped.deleteWhere((had) => had === undefined);
     if (!this.forgets("times of losses")) return;
-    this.losses = this.losses
-      .map((loss) => ({ ...loss, at: LONG_AGO, vdl: undefined, contents: new Map() }))
-      .sort((a, b) => a.segment.localeCompare(b.segment));
+    for (const loss of this.losses.splice(0)) {
+      this.undated.add({ ...loss, at: LONG_AGO, vdl: undefined, contents: new Map() });
+    }
   }
 
   override prune(index: number): void {

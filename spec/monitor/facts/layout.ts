@@ -9,19 +9,23 @@ import type { TraceEvent } from "../../../traces/mod.ts";
 import { GroupConfig } from "../group_config.ts";
 import { Part } from "../part.ts";
 import { type Finding, given, type Known, type Truth } from "../truth.ts";
+import { Epochs } from "./epochs.ts";
 
 /** Membership and geometry epochs, and the size of a volume. Epochs are 0 until stated. */
 export class Layout extends Part {
   static readonly kinds = [
     ...["membership-epoch", "geometry-epoch", "group", "size-limit"] as const,
-    ...["store", "disk-loss", "discard"] as const,
+    "store" as const,
   ];
+  static readonly ignores = (event: TraceEvent): boolean =>
+    event.kind === "store"
+      ? event.mepoch !== FIRST_EPOCH
+      : "seg" in event && event.seg !== undefined;
   /**
    * The epochs by group and instance. An empty group name means the geometry epoch, and an empty
    * instance name means the metadata service.
    */
   private readonly epochs = this.table([], 0);
-  private readonly onSegment = this.table([], 0);
   private readonly storedInFirstEpoch = this.table([], false);
   /**
    * The epoch of each group's last `group` line. The empty key has the geometry epoch in which a
@@ -36,7 +40,6 @@ export class Layout extends Part {
   apply(event: TraceEvent): void {
     switch (event.kind) {
       case "membership-epoch":
-        if (event.seg !== undefined) return this.onSegment.set(event.seg, event.mepoch);
         return this.epochs.set(`${event.pg} ${event.instance ?? ""}`, event.mepoch);
       case "geometry-epoch":
         return this.epochs.set(` ${event.instance ?? ""}`, event.gepoch);
@@ -45,12 +48,7 @@ export class Layout extends Part {
       case "size-limit":
         return this.limit.set(event.groups);
       case "store":
-        if (event.mepoch === FIRST_EPOCH) this.storedInFirstEpoch.set(event.seg, true);
-        return;
-      case "disk-loss":
-        return this.onSegment.set(event.node, 0);
-      case "discard":
-        return this.onSegment.set(event.seg, 0);
+        return this.storedInFirstEpoch.set(event.seg, true);
     }
   }
 
@@ -65,7 +63,6 @@ export class Layout extends Part {
 
   override forget(): void {
     if (this.forgets("first stores")) this.storedInFirstEpoch.deleteWhere(() => true);
-    this.onSegment.deleteWhere((epoch) => epoch === 0);
   }
 
   /** The membership epoch of a group in the metadata service, or as an instance knows it. */
@@ -75,7 +72,7 @@ export class Layout extends Part {
 
   /** A lower bound on the membership epoch that a segment has installed. */
   membershipEpochOn(segment: SegmentId): Known<number> {
-    return this.onSegment.recorded(segment);
+    return this.part(Epochs, segment).membership();
   }
 
   /** Has a segment stored a record before the first change of members? */

@@ -13,7 +13,7 @@ import type { EventOf } from "../../../traces/mod.ts";
 import { Part } from "../part.ts";
 import { undeclared } from "../recording.ts";
 import { countWhile } from "../collections.ts";
-import type { Moment, Timeline } from "../time.ts";
+import { LONG_AGO, type Moment, type Timeline } from "../time.ts";
 import { contains, type Position } from "../tree.ts";
 import {
   and,
@@ -54,7 +54,7 @@ export interface Placement {
   readonly version: Position;
   readonly at: Moment;
   /** The next line for the same page in the same physical page. */
-  next?: Placement;
+  next?: Placement | undefined;
 }
 
 /** A volume, snapshot or window that references a physical page, and the page that it needs. */
@@ -100,6 +100,21 @@ export class PhysicalPages extends Part {
 
   override forget(): void {
     this.byName.deleteWhere((physical) => physical === undefined);
+    if (!this.forgets("earlier pages")) return;
+    for (const bySegment of (this.tables as Map<Volume, BySegment<PageTable>>).values()) {
+      for (const { all, last } of bySegment.values().flatMap((table) => table.values())) {
+        for (const placement of all) Object.assign(placement, { at: LONG_AGO, next: undefined });
+        all.length = 0;
+        const freed = last.latest?.physical;
+        if (freed?.freed) Object.assign(freed, { freed: LONG_AGO, slots: new Map() });
+      }
+    }
+    for (const name of this.byName.keys()) {
+      for (const { content, firsts } of this.byName.latest(name)!.slots.values()) {
+        for (const placement of [content.latest!, ...firsts]) placement.next = undefined;
+        firsts.sort((a, b) => a.volume.name.localeCompare(b.volume.name));
+      }
+    }
   }
 
   private get catalog(): Catalog {
@@ -182,6 +197,7 @@ export class PhysicalPages extends Part {
     const inherited = () => parent && this.storedAt(parent, page, naming.origin!, created!);
     const pointer = (own?: Placement, backtrack?: Line): Known<Placement | undefined> => {
       if (backtrack === undefined) return own ?? inherited();
+      this.recall("earlier pages");
       const isNewer = own !== undefined && this.context.clock.before(backtrack.at, own.at);
       const rewound = () => this.storedAt(volume, page, backtrack.position!, backtrack.at);
       return derive(isNewer as Known<boolean>, (is) => is ? own : rewound());
@@ -198,6 +214,7 @@ export class PhysicalPages extends Part {
     at: Moment,
     seg?: SegmentId,
   ): Known<Placement | undefined> {
+    this.recall("earlier pages");
     let volume = of;
     let lsn = upto.lsn;
     let until = at;

@@ -68,9 +68,8 @@ export class ReadPoints extends Part {
   }
 
   override forget(): void {
-    for (const table of [this.announced, this.atOpen]) {
-      table.deleteWhere((lsn) => lsn === undefined);
-    }
+    this.announced.deleteWhere((lsn) => lsn === undefined);
+    this.atOpen.deleteWhere((lsn, key) => lsn === undefined || this.announced.has(key));
     this.isOpen.deleteWhere((isOpen) => !isOpen);
   }
 

@@ -21,6 +21,7 @@ import type { Check } from "../../monitor/invariant.ts";
 import { type Facts, type Invariant, isFalse, Unknown } from "../../monitor/mod.ts";
 import { Recording } from "../../monitor/recording.ts";
 import { headerOf, type ObservableSystem } from "../../refinement/observable_system.ts";
+import { Bundles } from "./bundles.ts";
 import { FactLoader } from "./loaded_facts.ts";
 import { FactVariables } from "./stored_facts.ts";
 
@@ -53,6 +54,7 @@ export class FactHistory implements History {
   /** The lines of a step. */
   readonly linesOf: (step: Transition) => readonly MemoizedLine[];
   readonly #facts: FactLoader;
+  readonly #bundles: Bundles;
   readonly #header: readonly MemoizedLine[];
   readonly #invariants: readonly CheckedInvariant[];
   readonly #events = new ValueTable();
@@ -65,6 +67,7 @@ export class FactHistory implements History {
     for (const event of header) recording.take(event);
     this.#invariants = invariants;
     this.#facts = new FactLoader(new FactVariables(system, recording));
+    this.#bundles = new Bundles(this.#facts.variables.all);
     this.linesOf = memoizeTransitionRule((step) =>
       system.eventsOf(step).map((event) => this.lineOf(event))
     );
@@ -75,8 +78,11 @@ export class FactHistory implements History {
   #start(): void {
     const { results, changes } = follow(this.#header, () => 0);
     this.ofHeader = results;
-    this.variables = this.#facts.variables.all
-      .map((one, nth) => ({ ...one, initial: changes.get(nth) ?? 0 }));
+    const initial = this.#bundles.packed(changes, () => 0);
+    this.variables = this.#bundles.all.map((one, nth) => ({
+      ...one,
+      initial: initial.get(nth) ?? 0,
+    }));
   }
 
   refine(): boolean {
@@ -91,7 +97,14 @@ export class FactHistory implements History {
   }
 
   changesOf(step: Transition): ReadonlyMap<number, number> {
-    return follow(this.linesOf(step), readerOf(step.before)).changes;
+    const { before } = step;
+    const { changes } = follow(this.linesOf(step), this.readerOf(before));
+    return this.#bundles.packed(changes, (bundle) => before.history!(bundle));
+  }
+
+  /** Reads the variables of the facts in a state. */
+  readerOf(state: GlobalState): ReadHistory {
+    return this.#bundles.unpacked((bundle) => state.history!(bundle));
   }
 
   /** The line of an event. Equal events share one line. */
@@ -114,7 +127,7 @@ export class FactHistory implements History {
   /** Memoizes a question about the facts of a state. The answer must be plain data. */
   question<T>(ask: (facts: Facts) => T): (state: GlobalState) => T {
     const rule = memoizeByHistory((read) => ask(this.factsAt(BETWEEN_STEPS, read)[0]!));
-    return (state) => rule(readerOf(state));
+    return (state) => rule(this.readerOf(state));
   }
 
   #check(event: TraceEvent, read: ReadHistory): LineResult {
@@ -139,11 +152,6 @@ export class FactHistory implements History {
     }
     return { passed, violations, unknowns, changes: store.save() };
   }
-}
-
-/** Reads the facts of a state of a search that has a {@link FactHistory}. */
-export function readerOf(state: GlobalState): ReadHistory {
-  return (variable) => state.history!(variable);
 }
 
 /**

@@ -192,7 +192,7 @@ export class LoadedFacts extends FactStore {
   /** The parts that may forget more because of the line. */
   #forgetful(): Part[] {
     const { event } = this.line;
-    return TYPES.filter(({ forgetsAt }) => forgetsAt?.some((kind) => kind === event.kind))
+    return TYPES.filter(({ forgetsAt }) => forgetsAt?.(this.line))
       .flatMap((type) =>
         this.volumesOf(this.line).map((one) => this.partsOf(one).get(type, type.keyOf?.(event)))
       );

@@ -137,11 +137,11 @@ export function keyOfGraph(root: unknown): string {
 function keyOfContent(value: object, keyOf: (value: unknown) => string): string {
   if (value instanceof Timeline) return keyOf(value.latest);
   if (Array.isArray(value)) return `[${value.map(keyOf).join()}]`;
-  if (value instanceof Set) return `<${[...value].map(keyOf).sort().join()}>`;
+  if (value instanceof Set) return `<${inOrder(value).map(keyOf).sort().join()}>`;
   if (value instanceof Map) {
-    const entries = [...value].map(([key, item]) => [keyOf(key), item] as const);
-    entries.sort(([one], [other]) => one < other ? -1 : 1);
-    return `<${entries.map(([key, item]) => `${key}=${keyOf(item)}`).join()}>`;
+    return `<${
+      inOrder(value.keys()).map((key) => `${keyOf(key)}=${keyOf(value.get(key))}`).join()
+    }>`;
   }
   if (value instanceof WeakMap || value instanceof WeakSet) {
     throw new TypeError("a search cannot copy a weak collection: use `Part.weakMap`");
@@ -152,6 +152,19 @@ function keyOfContent(value: object, keyOf: (value: unknown) => string): string 
     if (field !== undefined) key += `${name}:${keyOf(field)},`;
   }
   return `${key}}`;
+}
+
+/** Sorts values by what they hold directly, because the labels of cycles depend on the order of visits. */
+function inOrder(values: Iterable<unknown>): unknown[] {
+  const all = [...values];
+  if (all.length < 2) return all;
+  const keyOf = (value: unknown, isOuter = false): string => {
+    if (typeof value !== "object" || value === null) return keyOfPrimitive(value);
+    if (isConstant(value)) return keysOfConstants.getOrInsertComputed(value, keyOfConstant);
+    return isOuter ? Object.values(value).map((field) => keyOf(field)).join() : "";
+  };
+  return all.map((value) => ({ value, key: keyOf(value, true) }))
+    .sort((a, b) => a.key < b.key ? -1 : 1).map(({ value }) => value);
 }
 
 function keyOfPrimitive(value: unknown): string {

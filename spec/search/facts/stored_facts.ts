@@ -4,8 +4,9 @@
  *
  * @module
  */
-import type { HistoryVariable, RenamableValues, System } from "../../../checker/mod.ts";
-import { PART_NAMES, PARTS } from "../../monitor/facts.ts";
+import type { RenamableValues, System } from "../../../checker/mod.ts";
+import type { FactVariable } from "./bundles.ts";
+import { PART_NAMES, type PartName, PARTS } from "../../monitor/facts.ts";
 import { GroupConfig } from "../../monitor/group_config.ts";
 import { Naming } from "../../monitor/naming.ts";
 import type { Part, PartType } from "../../monitor/part.ts";
@@ -42,6 +43,7 @@ export const CONTEXT = Object.freeze({ isContext: true });
 /** Interns graphs of objects by their content. */
 class GraphTable<T> implements RenamableValues {
   readonly #ids = new Map<string, number>();
+  readonly #renamed = new WeakMap<object, number[]>();
   readonly #values: { readonly graph: T; readonly key: string }[] = [];
 
   constructor(private readonly clock: PathClock, first: T) {
@@ -65,6 +67,12 @@ class GraphTable<T> implements RenamableValues {
   }
 
   renamed(id: number, rename: (value: unknown) => unknown): number {
+    const known = this.#renamed.getOrInsert(rename, []);
+    known[id] ??= this.#rename(id, rename);
+    return known[id];
+  }
+
+  #rename(id: number, rename: (value: unknown) => unknown): number {
     return this.idOf(copyGraph(this.at(id), this.clock, (value) => {
       if (typeof value === "string") return rename(value);
       if (value instanceof GroupConfig) {
@@ -82,13 +90,29 @@ const STORED_WITH = new Map<PartType, PartType>([
   [PARTS.seen, PARTS.pages],
 ]);
 
+/**
+ * Classes whose parts tend to change in the same steps. The others change with the log, or seldom.
+ * This affects only the speed of a search.
+ */
+const BUNDLES: { readonly [N in PartName]?: string } = JSON.parse(Deno.env.get("B") ?? "null") ?? {
+  acks: "acks",
+  ...Object.fromEntries(
+    "promises points durability transactions readPoints readers branchCommits backtracks".split(" ")
+      .map((n) => [n, "points"]),
+  ),
+  ...Object.fromEntries(
+    "faults availability instances holders".split(" ").map((n) => [n, "faults"]),
+  ),
+  ...Object.fromEntries("pages views replica".split(" ").map((n) => [n, "reads"])),
+};
+
 export const TREE = 0;
 
 /** The variables of one system, and the tables of their values. */
 export class FactVariables {
   readonly clock: PathClock = new PathClock();
   readonly trees: GraphTable<Tree>;
-  readonly all: Omit<HistoryVariable, "initial">[];
+  readonly all: FactVariable[];
   /** The variable of a class, and those that actors have to themselves, by class number. */
   readonly #ofClass: { readonly common: number; readonly own: ReadonlyMap<string, number> }[] = [];
 
@@ -99,7 +123,7 @@ export class FactVariables {
       known: [],
       counts: {},
     });
-    this.all = [{ values: this.trees }];
+    this.all = [{ values: this.trees, bundle: "log" }];
     for (const name of PART_NAMES) {
       const type: PartType = PARTS[name];
       if (STORED_WITH.has(type)) continue;
@@ -109,7 +133,8 @@ export class FactVariables {
       const machine = type.keyOf && (name === "replica" ? "replica" : "segment");
       const own = Object.keys(actors).filter((actor) => actors[actor]!.id === machine);
       const common = this.all.length;
-      this.all.push({ values }, ...own.map((actor) => ({ values, actor })));
+      this.all.push({ values, bundle: BUNDLES[name] ?? "log" });
+      this.all.push(...own.map((actor) => ({ values, actor, bundle: actor })));
       const variables = new Map(own.map((actor, nth) => [actor, common + 1 + nth]));
       this.#ofClass[type.number] = { common, own: variables };
     }
