@@ -358,7 +358,9 @@ function splitVariables(
     if (actor === undefined) return false;
     return exchanged.size > 0 ? exchanged.has(actor) : isShared(system.actors[actor]!);
   };
-  const symmetric = variables.filter(isAlike);
+  // The history of an actor stands next to the actor, because few combinations of the two occur.
+  const placeOf = (variable: number) => actors.indexOf(owners[variable]!);
+  const symmetric = variables.filter(isAlike).sort((one, other) => placeOf(one) - placeOf(other));
   const rest = variables.filter((variable) => !isAlike(variable));
   if (rest.length > 1 || exchanged.size > 0) return { rest, symmetric };
   // Every actor shares its machine, so `rest` holds only the messages. Balance the halves.

@@ -12,11 +12,12 @@ import { Naming } from "../../monitor/naming.ts";
 import type { Detail, Part, PartContext, PartType } from "../../monitor/part.ts";
 import { Branch, isRecord, type Position } from "../../monitor/tree.ts";
 import type { Line } from "../../monitor/volumes.ts";
-import { copyGraph, graphCopier, keyOfGraph, watchGraph } from "./object_graph.ts";
+import { copyGraph, graphCopier, watchGraph } from "./object_graph.ts";
 import { countLine, type PastMoment } from "./path_clock.ts";
 import {
   CONTEXT,
   type FactVariables,
+  keyOfPart,
   type StoredParts,
   TREE,
   type Tree,
@@ -235,9 +236,9 @@ export class LoadedFacts extends FactStore {
       const address = { type: type.number, volume: this.#indexOf(volume), key: own };
       const keyOfNew = this.#keysOfNew.getOrInsertComputed(
         `${address.type} ${address.volume} ${key}`,
-        () => keyOfGraph(copy(super.build(type, volume, key))),
+        () => keyOfPart(copy(super.build(type, volume, key))),
       );
-      if (keyOfGraph(copy(part)) !== keyOfNew) stored.set(Object.freeze(address), copy(part));
+      if (keyOfPart(copy(part)) !== keyOfNew) stored.set(Object.freeze(address), copy(part));
     }
     return stored;
   }

@@ -46,13 +46,17 @@ class GraphTable<T> implements RenamableValues {
   readonly #renamed = new WeakMap<object, number[]>();
   readonly #values: { readonly graph: T; readonly key: string }[] = [];
 
-  constructor(private readonly clock: PathClock, first: T) {
+  constructor(
+    private readonly clock: PathClock,
+    private readonly keyOfValue: (graph: T) => string,
+    first: T,
+  ) {
     this.idOf(first);
   }
 
   /** The id of a graph, which must not change afterwards. */
   idOf(graph: T): number {
-    const key = keyOfGraph(graph);
+    const key = this.keyOfValue(graph);
     const id = this.#ids.getOrInsert(key, this.#values.length);
     this.#values[id] ??= { graph, key };
     return id;
@@ -84,6 +88,20 @@ class GraphTable<T> implements RenamableValues {
   }
 }
 
+const keysOfParts = new WeakMap<Part, string>();
+
+/** The key of a stored part. */
+export function keyOfPart(part: Part): string {
+  return keysOfParts.getOrInsertComputed(part, keyOfGraph);
+}
+
+function keyOfParts(parts: StoredParts): string {
+  return [...parts].map(([{ type, volume, key }, part]) =>
+    `${type} ${volume} ${key} ${keyOfPart(part)}`
+  )
+    .sort().join("\n");
+}
+
 /** Classes whose parts refer to each other's objects, and so must be copied together. */
 const STORED_WITH = new Map<PartType, PartType>([
   [PARTS.physical, PARTS.catalog],
@@ -91,20 +109,17 @@ const STORED_WITH = new Map<PartType, PartType>([
 ]);
 
 /**
- * Classes whose parts tend to change in the same steps. The others change with the log, or seldom.
- * This affects only the speed of a search.
+ * The bundles of the classes whose parts change often. The others change with the log, or seldom, and
+ * share a bundle with the tree. This affects only the speed of a search.
  */
-const BUNDLES: { readonly [N in PartName]?: string } = JSON.parse(Deno.env.get("B") ?? "null") ?? {
-  acks: "acks",
-  ...Object.fromEntries(
-    "promises points durability transactions readPoints readers branchCommits backtracks".split(" ")
-      .map((n) => [n, "points"]),
-  ),
-  ...Object.fromEntries(
-    "faults availability instances holders".split(" ").map((n) => [n, "faults"]),
-  ),
-  ...Object.fromEntries("pages views replica".split(" ").map((n) => [n, "reads"])),
-};
+const BUNDLES: readonly (readonly PartName[])[] = [
+  [
+    ...["promises", "points", "durability", "transactions"] as const,
+    ...["readPoints", "readers", "branchCommits", "backtracks"] as const,
+  ],
+  ["availability", "instances"],
+  ...(["acks", "faults", "holders", "layout", "pages", "views"] as const).map((name) => [name]),
+];
 
 export const TREE = 0;
 
@@ -118,7 +133,7 @@ export class FactVariables {
 
   constructor({ actors }: System, recording: Recording) {
     const volumes = new Volumes(recording, this.clock);
-    this.trees = new GraphTable<Tree>(this.clock, {
+    this.trees = new GraphTable<Tree>(this.clock, keyOfGraph, {
       volumes,
       known: [],
       counts: {},
@@ -127,14 +142,17 @@ export class FactVariables {
     for (const name of PART_NAMES) {
       const type: PartType = PARTS[name];
       if (STORED_WITH.has(type)) continue;
-      const values = new GraphTable<StoredParts>(this.clock, new Map());
+      const values = new GraphTable<StoredParts>(this.clock, keyOfParts, new Map());
       // A renaming of AZs moves segments, and leaves instances where the scope has put them.
       if (name === "instances") values.renamed = (id) => id;
       const machine = type.keyOf && (name === "replica" ? "replica" : "segment");
       const own = Object.keys(actors).filter((actor) => actors[actor]!.id === machine);
       const common = this.all.length;
-      this.all.push({ values, bundle: BUNDLES[name] ?? "log" });
-      this.all.push(...own.map((actor) => ({ values, actor, bundle: actor })));
+      this.all.push({
+        values,
+        bundle: BUNDLES.find((names) => names.includes(name))?.[0] ?? "log",
+      });
+      this.all.push(...own.map((actor) => ({ values, actor, bundle: `${name} ${actor}` })));
       const variables = new Map(own.map((actor, nth) => [actor, common + 1 + nth]));
       this.#ofClass[type.number] = { common, own: variables };
     }
