@@ -426,7 +426,7 @@ export const EVENTS = {
     },
   ],
   truncate: [
-    "A segment dropped its records above `from` up to `to`, inclusive: a recovery annulled them. A store that keeps annulled ranges writes this line whenever a segment learns a range, also from a peer or with no record to drop.",
+    "A segment dropped its records above `from` up to `to`, inclusive, normally because a recovery annulled them. A store that keeps annulled ranges writes this line whenever a segment learns a range, also from a peer or with no record to drop.",
     {
       seg: SEGMENT,
       vepoch: ["number", "The volume epoch of the recovery that annulled them."],

@@ -129,7 +129,7 @@ function answerQuestion(
     verdicts: properties.map((property) => {
       const { path, ...result } = checkProperty(graph, paths, property, constraints);
       if (path === undefined) return result;
-      const seen = checkLasso(system, property, fairness, path);
+      const seen = checkLasso(system, property, fairness, path, graph.history);
       const fair = constraints.map(({ name: assumption }) =>
         seen.find((each) => each.assumption === assumption) ?? neverEnabled(assumption)
       );

@@ -4,6 +4,7 @@
  * @module
  */
 import { replay } from "../search/replay.ts";
+import { type History, inHistory, initialValuesOf, withHistory } from "../system/history.ts";
 import type { GlobalState, System } from "../system/system.ts";
 import { TransitionSystem } from "../system/transition_system.ts";
 import {
@@ -380,6 +381,7 @@ export function checkLasso(
   property: LivenessProperty,
   fairness: readonly Fairness[],
   { stem, cycle }: Pick<Lasso, "stem" | "cycle">,
+  history?: History,
 ): FairBecause[] {
   const { start, transitions, impossible } = replay(system, [...stem, ...cycle]);
   if (impossible) {
@@ -389,7 +391,10 @@ export function checkLasso(
   }
   const doubt = whyPropertyHolds(
     property,
-    [start, ...transitions.map(({ after }) => after)],
+    [
+      inHistory(start, initialValuesOf(history)),
+      ...withHistory(history, transitions).map(({ after }) => after),
+    ],
     stem.length,
   );
   if (doubt !== undefined) throw new Error(doubt);

@@ -121,12 +121,14 @@ const PROGRESS_EVERY = 4096;
 export class ExploredStateGraph extends GraphBuilder {
   /** Transitions, including those that change nothing: as `explore` counts them. */
   transitions = 0;
+  readonly history: History | undefined;
   readonly #model: TransitionSystem;
   readonly #store: StateStore;
   readonly #vector: Int32Array;
 
   constructor(system: System, { history, maxStates = Infinity, onProgress }: LivenessBounds) {
     super();
+    this.history = history;
     this.#model = new TransitionSystem({ ...system, symmetry: [] }, history);
     this.#store = new StateStore(this.#model);
     this.#vector = new Int32Array(this.#model.width);
@@ -183,7 +185,10 @@ export class ExploredStateGraph extends GraphBuilder {
     for (let move = 0; move < this.#model.moves; move++) {
       if (!this.#model.step(this.#vector, move, after)) continue;
       this.transitions++;
-      this.add(move, this.#store.add(after));
+      // A step that changes only the history is stuttering, which a behaviour may leave out.
+      if (this.#model.differsBeyondHistory(this.#vector, after)) {
+        this.add(move, this.#store.add(after));
+      }
     }
     this.endState();
   }

@@ -166,6 +166,11 @@ export class TransitionSystem {
     return true;
   }
 
+  /** Whether two state vectors differ in an actor or in the messages sent. */
+  differsBeyondHistory(one: Int32Array, other: Int32Array): boolean {
+    return this.actors.some((_, at) => one[at] !== other[at]) || one.at(-1) !== other.at(-1);
+  }
+
   /** The transitions of a state: each enabled move, and the state vector that it leads to. */
   *successors(
     vector: Int32Array,

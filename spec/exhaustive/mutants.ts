@@ -45,6 +45,13 @@ describe("the model checker finds each safety mutant, and no safety violation fo
     assertEquals(violation?.path.length, 22);
   });
 
+  it("the model checker finds an acknowledged commit that a truncation has left on too few segments", () => {
+    const mutant = mutantNamed("acks-outlive-membership");
+    const invariants = allInvariants.filter(({ code }) => code === "D1b");
+    const { violation } = verify("recovery-joint-alive", { mutant, invariants }).exploration;
+    assertEquals(violation?.property, "D1b");
+  });
+
   for (const mutant of livenessMutants) {
     it(`the mutant ${mutant.name}, which only prevents progress, violates no safety invariant`, () => {
       const { exploration } = verify(mutant.scope, { mutant });

@@ -83,7 +83,7 @@ function withRun(set: RecordSet, from: Lsn, last: Position): RecordSet {
   return linked([...passed, { after, last, lower: undefined }], rest);
 }
 
-/** Cuts every run that ends above `from` and at or below `to` back to `from`. */
+/** The set without the records above `from` and up to `to`. */
 export function truncated(set: RecordSet, from: Lsn, to: Lsn): RecordSet {
   const kept: Run[] = [];
   let rest = set;

@@ -1,6 +1,6 @@
 /**
- * The refinement mapping of a family of volumes: the events of its steps and states. A read has the
- * page that the node's disk would serve, if it obeys its layers.
+ * The refinement mapping of a family of volumes. A read has the page that the node's disk would
+ * serve, if it obeys its layers.
  *
  * @module
  */

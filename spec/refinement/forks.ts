@@ -16,8 +16,12 @@ import {
   writerConfig,
 } from "../../model/mod.ts";
 import type { EventKind, TraceEvent } from "../../traces/mod.ts";
-import { groupEvents, type ObservableSystem, type SystemKind } from "./observable_system.ts";
-import { SCOPE_DISKS } from "./segment.ts";
+import {
+  groupEvents,
+  type ObservableSystem,
+  SCOPE_DISKS,
+  type SystemKind,
+} from "./observable_system.ts";
 import { linesOf, type RecordedVolume } from "./steps/mod.ts";
 
 const EVENT_KINDS: readonly EventKind[] = [

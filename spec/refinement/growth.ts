@@ -1,5 +1,5 @@
 /**
- * The refinement mapping of volume growth: the events of its states and steps.
+ * The refinement mapping of volume growth.
  *
  * @module
  */
@@ -35,7 +35,7 @@ function firstGroups(count: number): Readonly<Record<PgId, Group>> {
 function writeEvents(
   { lsn, pg, prev, page, cpl }: ReturnType<typeof engineIn>["log"][number],
 ): TraceEvent[] {
-  return [{ kind: "write", lsn, pg, prev, page, cpl }, { kind: "vdl", lsn }];
+  return [{ kind: "write", lsn, pg, prev, vprev: lsn - 1n, page, cpl }, { kind: "vdl", lsn }];
 }
 
 /** The event kinds that the growth model can produce. */

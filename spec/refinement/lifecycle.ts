@@ -1,6 +1,5 @@
 /**
- * The lifecycle of the model's cluster as trace events: those that describe a state, and those of
- * its steps.
+ * The lifecycle of the model's cluster as trace events.
  *
  * @module
  */

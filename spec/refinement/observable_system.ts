@@ -24,12 +24,14 @@ import {
 import {
   groupOf,
   layoutOf,
+  lsnsInSpans,
   type Scopes,
   type StorageSystem,
   threeCopies,
 } from "../../model/mod.ts";
 import { type EventKind, type TraceEvent, VERSION } from "../../traces/mod.ts";
 import { type Design, withRules, withShape } from "../designs/design.ts";
+import type { RecordedDisks } from "./steps/mod.ts";
 
 /** A system whose steps can be described as trace events. */
 export interface ObservableSystem extends System {
@@ -159,6 +161,9 @@ export function pageAnswerOf<Answer = PageAnswer>(step: Transition): Answer {
  * reused because `GlobalState.part` caches its results by function identity.
  */
 const emitters = new Map<string, (state: LocalState) => Event[]>();
+
+/** The disks of a scope with cold logs, which reads no pages. */
+export const SCOPE_DISKS = { lsnsIn: (_, spans) => lsnsInSpans(spans) } as RecordedDisks;
 
 /** Protection groups of three segments each, one in every AZ. */
 export function threeCopyGroups(names: readonly PgId[]): Readonly<Record<PgId, Group>> {

@@ -1,5 +1,5 @@
 /**
- * The refinement mapping of the model's replicas: the events of their states and steps.
+ * The events of a replica's steps that depend on the writer's log.
  *
  * @module
  */

@@ -21,20 +21,11 @@ import {
   protocolStepsOf,
   readingWriter,
   recoveryIn,
-  type VolumeContext,
 } from "../../model/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
-import { windowEvents } from "./backtrack.ts";
-import {
-  clusterEvents,
-  firstReaderEvents,
-  instanceEvents,
-  instanceNameOf,
-  takeoverEvents,
-} from "./cluster.ts";
+import { clusterEvents, firstReaderEvents, instanceNameOf, takeoverEvents } from "./cluster.ts";
 import { lastRecovery } from "./finished_recoveries.ts";
-import { changingGroup, currentGroup } from "./membership.ts";
-import type { StorageStep } from "./observable_system.ts";
+import { SCOPE_DISKS, type StorageStep } from "./observable_system.ts";
 import {
   cacheAfterRecoveryEvents,
   cacheReadEvents,
@@ -44,10 +35,10 @@ import {
   valueOfBlock,
 } from "./reads.ts";
 import { replicaEvents } from "./replica.ts";
-import { SCOPE_DISKS } from "./segment.ts";
 import { hasBeenMember } from "./steps/membership.ts";
 import { survivingScl } from "./steps/segment.ts";
 import { linesOf, type RecordedVolume, rewindEpoch } from "./steps/mod.ts";
+import { changingGroup, creationEvents } from "./volume.ts";
 import { readPointEvents } from "./writer.ts";
 
 /** The events of a step, in the order in which they become true. */
@@ -216,27 +207,4 @@ function withTakeover(
     const { responders: _, ...others } = line;
     return [others];
   });
-}
-
-/** The events of a new volume: its groups, its LAL, its backtrack window and its instances. */
-function creationEvents(step: StorageStep): TraceEvent[] {
-  const { system, after } = step;
-  const { reads, replicas, lal } = system.bounds;
-  const { groups }: VolumeContext = after.local("volume").context;
-  return [
-    ...Object.entries(groups).flatMap(([pg, layout]): TraceEvent[] => [
-      { kind: "membership-epoch", pg, mepoch: FIRST_EPOCH },
-      {
-        kind: "group",
-        pg,
-        ...pg === changingGroup(system) ? currentGroup(system, after) : groupOf(layout),
-      },
-      // Record the writer as a reader too. Otherwise a trace would know only the replicas until the
-      // writer announces a read point.
-      ...reads && replicas ? [{ kind: "pgmrpl", pg, lsn: NO_LSN } as const] : [],
-    ]),
-    { kind: "lal", records: lal },
-    ...windowEvents(after),
-    ...instanceEvents(step),
-  ];
 }

@@ -1,6 +1,5 @@
 /**
- * The refinement mapping of the model's writers: the events for their points and commits in a
- * state, and for their read points.
+ * The events for the read points of the model's writers.
  *
  * @module
  */
@@ -22,19 +21,16 @@ import { currentWriter } from "./finished_recoveries.ts";
 /** A writer, for functions that read one part of its state. */
 type WriterPart = { readonly context: WriterContext };
 
-/** The points that a writer has announced. A PGCL or PGMRPL that it only inherited is left out. */
-const announcedPoints = ({ context }: WriterPart) => {
-  const { vcl, vdl, start } = context;
-  const pgcl: Record<PgId, Lsn> = {};
-  const pgmrpl: Record<PgId, Lsn> = {};
-  for (const [pg, complete] of Object.entries(context.pgcl)) {
+/** The PGMRPLs that a writer has announced. One that it has only inherited is left out. */
+const pgmrplsPart = ({ context }: WriterPart): Record<PgId, Lsn> => {
+  const { start } = context;
+  const entries = Object.keys(context.pgcl).map((pg) => {
     // A writer that trims its log moves `collected` on to its own records.
     const inherited = minLsn(lastLsnOf(start.records, pg, start.collected), start.vdl);
     const readPoint = pgmrplOf(context, pg);
-    pgcl[pg] = complete > inherited ? complete : NO_LSN;
-    pgmrpl[pg] = readPoint > inherited ? readPoint : readPointBeforeCrash(context, pg);
-  }
-  return { pgcl, vcl, vdl, pgmrpl };
+    return [pg, readPoint > inherited ? readPoint : readPointBeforeCrash(context, pg)];
+  });
+  return Object.fromEntries(entries);
 };
 
 /** The last read point of a group that the same instance announced before it crashed. */
@@ -45,8 +41,6 @@ function readPointBeforeCrash({ previousIncarnations }: WriterContext, pg: PgId)
 }
 
 const pgmrplPart = memoizeByName((pg) => ({ context }: WriterPart): Lsn => pgmrplOf(context, pg));
-
-const pgmrplsPart = (writer: WriterPart) => announcedPoints(writer).pgmrpl;
 
 /** The PGMRPL of each group. A new writer that has announced none keeps the previous writer's. */
 function currentPgmrpls(system: StorageSystem, state: GlobalState): [PgId, Lsn][] {

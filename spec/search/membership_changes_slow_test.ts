@@ -7,11 +7,12 @@ import {
   walkPath,
   weakEach,
 } from "../../checker/mod.ts";
-import { type Bounds, meets, storageScopes } from "../../model/basics.ts";
+import { type Bounds, groupFor, meets, storageScopes } from "../../model/basics.ts";
 import {
   membership,
   membershipConfig,
   membershipIn,
+  placementOf,
   recoveryIn,
   sixCopies,
   storageMachines,
@@ -26,7 +27,6 @@ import { alarmsOn } from "../testing/verdicts.ts";
 import { checkLivenessOf, traceOfPath } from "./verify.ts";
 import { mutantNamed } from "../mutants/catalogue.ts";
 import type { Mutant } from "../mutants/mutant.ts";
-import { currentGroup } from "../refinement/membership.ts";
 
 /**
  * The verdict on whether every started change from c1 to c2 ends with `copy` as the member, once
@@ -89,7 +89,10 @@ describe("writes survive the loss of an AZ and one more segment only if the prot
   /** Whether the segments that are up after these moves can still complete a write. */
   const isWritable = (...path: readonly string[]) => {
     const { after } = walkPath(system, ["volume.creates", ...path]).at(-1)!;
-    const group = currentGroup(system, after);
+    const group = groupFor(
+      after.local("membership").context.configuration,
+      placementOf(system.locations),
+    );
     const up = group.members.map(({ segment }) => segment)
       .filter((segment) => after.local(segment).matches("online"));
     return meets(group.write, up, group.members);

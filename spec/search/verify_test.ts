@@ -3,7 +3,7 @@ import { describe, it } from "@std/testing/bdd";
 import { askAfter, verify } from "./verify.ts";
 import { randomWalk, walkPath, withHistory } from "../../checker/mod.ts";
 import { parseLine, print } from "../../traces/mod.ts";
-import { allInvariants, invariantsFor } from "../invariants/catalogue.ts";
+import { allInvariants } from "../invariants/catalogue.ts";
 import { counterexampleLengths, livenessMutants, mutants } from "../mutants/catalogue.ts";
 import { simulatedMutants } from "../mutants/simulated.ts";
 import { neighbourScopes } from "./neighbour_scopes.ts";
@@ -21,7 +21,7 @@ import {
 } from "../testing/searches.ts";
 import { neighbourMachineLaws } from "../testing/neighbour_laws.ts";
 import { messageFlawsIn } from "../testing/traffic.ts";
-import { agreedAlarms, agreedAlarmsOnWalks } from "../testing/one_judge.ts";
+import { agreedAlarms, agreedAlarmsOnWalks, comparedIn } from "../testing/one_judge.ts";
 import { refutedClaims, witnesses } from "../witnesses/catalogue.ts";
 
 describe("an exhaustive search of the smallest scopes finds no violation", () => {
@@ -109,7 +109,7 @@ describe("the search and the check of a path's trace give each step the same ver
   it("the comparison fails if the trace omits a kind of event that the search sees", () => {
     const system = systemOfScope("tiny");
     const path = "volume.creates writer.allocates a1.stores.1 b1.stores.1 a1.acks.1 b1.acks.1";
-    const properties = modelProperties(system, invariantsFor(system));
+    const properties = modelProperties(system, comparedIn(system));
     for (const hidden of ["store", "ack", "vdl"]) {
       const eventsOf: typeof system.eventsOf = (step) =>
         system.eventsOf(step).filter(({ kind }) => kind !== hidden);

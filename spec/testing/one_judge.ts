@@ -7,20 +7,32 @@ import { assertEquals } from "@std/assert";
 import { Random, randomWalk, type Transition, withHistory } from "../../checker/mod.ts";
 import { print } from "../../traces/mod.ts";
 import { invariantsFor } from "../invariants/catalogue.ts";
-import { isFalse, Unknown } from "../monitor/mod.ts";
+import { defineInvariant, type Invariant, isFalse, onEach, Unknown } from "../monitor/mod.ts";
 import type { Mutant } from "../mutants/mutant.ts";
 import { headerOf, type ObservableSystem } from "../refinement/observable_system.ts";
 import { follow } from "../search/facts/fact_history.ts";
 import { modelProperties } from "../search/properties.ts";
 import { systemOfScope } from "../search/scopes.ts";
+import { witnessesOf } from "../witnesses/catalogue.ts";
 import { monitorAfter } from "./verdicts.ts";
 
 type SearchProperties = ReturnType<typeof modelProperties>;
 
+/** The invariants of a scope, and its witnesses as invariants that hold where they are seen. */
+export function comparedIn(system: ObservableSystem): Invariant[] {
+  const witnesses = witnessesOf(system.name).map(({ id, on, seen }) =>
+    defineInvariant(
+      { id, statement: id },
+      onEach([on], (facts, event) => seen(facts, event) === true || undefined),
+    )
+  );
+  return [...invariantsFor(system), ...witnesses];
+}
+
 /** The findings on each line of a trace, such as `D1a holds`. */
-function findingsOfCheck(system: ObservableSystem, lines: readonly string[]): string[][] {
+function findingsOfCheck(invariants: readonly Invariant[], lines: readonly string[]): string[][] {
   const findings = lines.map((): string[] => []);
-  monitorAfter(`${lines.join("\n")}\n`, invariantsFor(system), {
+  monitorAfter(`${lines.join("\n")}\n`, invariants, {
     onFinding({ code }, finding, { line }) {
       if (finding instanceof Unknown && finding.isUndeclared) return;
       const name = finding === true ? "holds" : isFalse(finding) ? "violated" : "unknown";
@@ -67,7 +79,7 @@ export function agreedAlarms(
 ): string[] {
   const events = [...headerOf(system), ...path.flatMap((step) => system.eventsOf(step))];
   const lines = [...events.map((event) => print(event)), "end"];
-  const findings = findingsOfCheck(system, lines);
+  const findings = findingsOfCheck(comparedIn(system), lines);
   const ofSearch = findingsOfSearch(properties, path);
   const names = path.map(({ move }) => move.name).join();
   assertEquals(ofSearch.length, findings.length, names);
@@ -85,7 +97,7 @@ export function agreedAlarmsOnWalks(
   seed = 20171,
 ): string[] {
   const system = systemOfScope(scope, mutant);
-  const properties = modelProperties(system, invariantsFor(system));
+  const properties = modelProperties(system, comparedIn(system));
   const random = new Random(seed);
   return Array.from({ length: walks }, () => randomWalk(system, random.take(60)))
     .flatMap((path) => agreedAlarms(system, properties, path));

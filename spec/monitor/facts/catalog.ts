@@ -127,6 +127,10 @@ export class Catalog extends Part {
     return hasHeirs || entry.deleted === undefined || this.context.clock.isRecent(entry.deleted);
   }
 
+  override forget(): void {
+    this.byName.deleteWhere((entries) => entries.length === 0);
+  }
+
   /** The catalog entry of a volume. For use by other parts, not by invariants. */
   entryOf(naming: Naming): Volume {
     return this.volumes.get(naming) ?? this.register(naming);

@@ -101,17 +101,22 @@ export class PhysicalPages extends Part {
   override forget(): void {
     this.byName.deleteWhere((physical) => physical === undefined);
     if (!this.forgets("earlier pages")) return;
-    for (const bySegment of (this.tables as Map<Volume, BySegment<PageTable>>).values()) {
-      for (const { all, last } of bySegment.values().flatMap((table) => table.values())) {
-        for (const placement of all) Object.assign(placement, { at: LONG_AGO, next: undefined });
-        all.length = 0;
-        const freed = last.latest?.physical;
-        if (freed?.freed) Object.assign(freed, { freed: LONG_AGO, slots: new Map() });
+    const undate = (placement: Placement) =>
+      Object.assign(placement, { at: LONG_AGO, next: undefined });
+    for (const [volume, bySegment] of this.tables as Map<Volume, BySegment<PageTable>>) {
+      for (const table of bySegment.values()) {
+        for (const [page, { all, last: { latest } }] of table) {
+          all.length = 0;
+          if (latest !== undefined) undate(latest);
+          if (latest?.physical.freed === undefined) continue;
+          Object.assign(latest.physical, { freed: LONG_AGO, slots: new Map() });
+          if (volume.deleted) table.delete(page);
+        }
       }
     }
     for (const name of this.byName.keys()) {
       for (const { content, firsts } of this.byName.latest(name)!.slots.values()) {
-        for (const placement of [content.latest!, ...firsts]) placement.next = undefined;
+        for (const placement of [content.latest!, ...firsts]) undate(placement);
         firsts.sort((a, b) => a.volume.name.localeCompare(b.volume.name));
       }
     }
@@ -193,6 +198,7 @@ export class PhysicalPages extends Part {
   placementOf(volume: Volume, page: PageId, seg?: SegmentId): Known<Placement | undefined> {
     const { parent, naming, created } = volume;
     const stored = this.tables.get(volume)?.get(seg)?.get(page)?.last.get();
+    if (volume.deleted && stored === undefined) this.recall("earlier pages");
     if (seg !== undefined) return stored;
     const inherited = () => parent && this.storedAt(parent, page, naming.origin!, created!);
     const pointer = (own?: Placement, backtrack?: Line): Known<Placement | undefined> => {

@@ -4,11 +4,11 @@
  *
  * @module
  */
-import type { ReadHistory } from "../../../checker/mod.ts";
-import type { TraceEvent } from "../../../traces/mod.ts";
+import { ModelError, type ReadHistory } from "../../../checker/mod.ts";
+import { print, type TraceEvent } from "../../../traces/mod.ts";
 import { FactStore } from "../../monitor/fact_store.ts";
 import { PARTS } from "../../monitor/facts.ts";
-import { Naming } from "../../monitor/naming.ts";
+import { Ambiguity, Naming } from "../../monitor/naming.ts";
 import type { Detail, Part, PartContext, PartType } from "../../monitor/part.ts";
 import { Branch, isRecord, type Position } from "../../monitor/tree.ts";
 import type { Line } from "../../monitor/volumes.ts";
@@ -99,12 +99,25 @@ export class LoadedFacts extends FactStore {
     this.#isTreeUnchanged = watchGraph(tree, () => false);
   }
 
-  /** Places and applies the line. */
+  /**
+   * Places and applies the line.
+   *
+   * @throws {ModelError} if the line does not identify its record, so that `check` would reject it.
+   */
   take(event: TraceEvent): Line {
-    const line = this.volumes.place(event);
+    const line = this.#place(event);
     this.#past = countLine(this.#tree.counts, line);
     this.apply(line);
     return line;
+  }
+
+  #place(event: TraceEvent): Line {
+    try {
+      return this.volumes.place(event);
+    } catch (cause) {
+      if (!(cause instanceof Ambiguity)) throw cause;
+      throw new ModelError(`The event "${print(event)}" is ambiguous: ${cause.message}`, { cause });
+    }
   }
 
   override weakMap<K extends object, V>(): WeakMap<K, V> {

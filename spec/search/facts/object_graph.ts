@@ -18,7 +18,7 @@ export function isConstant(value: object): boolean {
 }
 
 /**
- * Copies a graph of objects, with its sharing and its cycles. A timeline keeps only its last value.
+ * Returns a function that copies graphs, with their sharing and their cycles. A timeline keeps only its last value.
  *
  * @param replace Gives what stands for a string or an object in the copy, or `undefined` to copy it.
  */
@@ -101,6 +101,7 @@ function eachValueOf(object: object, visit: (value: unknown) => void): void {
   visit(object);
 }
 
+/** Copies one graph with {@link graphCopier}. */
 export const copyGraph = <T>(root: T, clock: Clock, replace: (value: object | string) => unknown) =>
   graphCopier(clock, replace)(root);
 
