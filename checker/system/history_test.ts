@@ -5,7 +5,7 @@ import { eventually, explore, livenessChecker, weakEach } from "../mod.ts";
 
 const lamp = createMachine({
   initial: "off",
-  states: { off: { on: { flip: "on", look: {} } }, on: { on: { look: {} } } },
+  states: { off: { on: { flip: "on", look: {} } }, on: { on: { flip: {}, look: {} } } },
 });
 const move = (to, type) => ({ name: `${to}.${type}`, plan: () => [{ to, event: { type } }] });
 const lamps = {

@@ -14,7 +14,6 @@ import {
   type WriterContext,
 } from "../../model/basics.ts";
 import {
-  groupOf,
   membershipEpochOf,
   membershipIn,
   placementOf,
