@@ -85,7 +85,6 @@ export {
   type PropertyViolation,
   type StatePredicate,
   stateProperties,
-  type Transition,
 } from "./system/properties.ts";
 export {
   actorStepsOf,
@@ -128,6 +127,7 @@ export {
   type Renaming,
   routed,
   type System,
+  type Transition,
 } from "./system/system.ts";
 export { memoizeRule, memoizeTransitionRule } from "./system/transition_system.ts";
 export { Random } from "./search/random.ts";

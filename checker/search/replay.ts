@@ -18,12 +18,7 @@ import { messageName } from "../system/message_set.ts";
 import { ModelError } from "../system/model_error.ts";
 import { keyOf } from "../system/plain_values.ts";
 import { stateText } from "../system/state_names.ts";
-import type {
-  Counterexample,
-  Properties,
-  PropertyResults,
-  Transition,
-} from "../system/properties.ts";
+import type { Counterexample, Properties, PropertyResults } from "../system/properties.ts";
 import {
   type Delivery,
   type Event,
@@ -34,6 +29,7 @@ import {
   type Move,
   routed,
   type System,
+  type Transition,
 } from "../system/system.ts";
 import { memoizedActorSteps } from "../system/transition_system.ts";
 

@@ -4,8 +4,7 @@
  * @module
  */
 import { ModelError } from "../system/model_error.ts";
-import type { Transition } from "../system/properties.ts";
-import type { System } from "../system/system.ts";
+import type { System, Transition } from "../system/system.ts";
 import { TransitionSystem } from "../system/transition_system.ts";
 
 const walked = new WeakMap<System, TransitionSystem>();

@@ -6,8 +6,7 @@
  * @module
  */
 import { MemoizedRule } from "./memoized_rule.ts";
-import type { Transition } from "./properties.ts";
-import type { GlobalState } from "./system.ts";
+import type { GlobalState, Transition } from "./system.ts";
 
 /** A table of values that can be renamed by id: local states, message sets or histories. */
 export interface RenamableValues {

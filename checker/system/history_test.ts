@@ -1,13 +1,27 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { createMachine } from "xstate";
-import { eventually, explore, livenessChecker, weakEach } from "../mod.ts";
+import { assign, createMachine } from "xstate";
+import {
+  eventually,
+  explore,
+  type History,
+  livenessChecker,
+  type LocalState,
+  type Move,
+  type Properties,
+  type Transition,
+  weakEach,
+} from "../mod.ts";
 
 const lamp = createMachine({
   initial: "off",
-  states: { off: { on: { flip: "on", look: {} } }, on: { on: { flip: {}, look: {} } } },
+  on: { look: { actions: assign({}) } },
+  states: { off: { on: { flip: "on" } }, on: { on: { flip: {} } } },
 });
-const move = (to, type) => ({ name: `${to}.${type}`, plan: () => [{ to, event: { type } }] });
+const move = (to: string, type: string): Move => ({
+  name: `${to}.${type}`,
+  plan: () => [{ to, event: { type } }],
+});
 const lamps = {
   name: "lamps",
   actors: { a: lamp, b: lamp },
@@ -15,21 +29,21 @@ const lamps = {
 };
 
 /** For each lamp, 1 if it was looked at while it was off. */
-function looks() {
-  const values = { keyOf: String, renamed: (id) => id };
+function looks(): History {
+  const values = { keyOf: String, renamed: (id: number) => id };
   return {
     variables: ["a", "b"].map((actor) => ({ values, actor, initial: 0 })),
     changesOf({ move, before }) {
       const [actor, type] = move.name.split(".");
-      const isEarly = type === "look" && before.part(actor, isOff);
+      const isEarly = type === "look" && before.part(actor!, isOff);
       return new Map(isEarly ? [[actor === "a" ? 0 : 1, 1]] : []);
     },
   };
 }
-const isOff = (state) => state.matches("off");
+const isOff = (state: LocalState) => state.matches("off");
 
 /** One property of the state before each step. */
-const always = (history, holds) => ({
+const always = (history: History, holds: (step: Transition) => boolean): Properties => ({
   always: ["holds"],
   sometimes: [],
   history,
@@ -42,9 +56,10 @@ const always = (history, holds) => ({
 
 describe("a search keeps history variables in its states", () => {
   it("a property sees a path that is not the first to reach its state", () => {
-    const holds = ({ move, before }) => move.name !== "b.flip" || before.history(1) === 0;
+    const holds = ({ move, before }: Transition) =>
+      move.name !== "b.flip" || before.history!(1) === 0;
     const { violation } = explore(lamps, { properties: always(looks(), holds) });
-    assertEquals(violation.path, ["b.look", "b.flip"]);
+    assertEquals(violation?.path, ["b.look", "b.flip"]);
   });
 
   it("a renaming exchanges the history variables of its actors", () => {
@@ -62,12 +77,16 @@ describe("a search keeps history variables in its states", () => {
   it("a search starts again when its history asks to keep more", () => {
     const whole = looks();
     let isKept = false;
-    const history = {
+    const history: History = {
       variables: whole.variables,
       changesOf: (step) => isKept ? whole.changesOf(step) : new Map(),
-      refine: () => !isKept && (isKept = true),
+      refine() {
+        const wasKept = isKept;
+        isKept = true;
+        return !wasKept;
+      },
     };
-    const holds = ({ before }) => {
+    const holds = ({ before }: Transition) => {
       if (!isKept && !before.part("a", isOff)) throw new Error("forgotten");
       return true;
     };
@@ -77,7 +96,7 @@ describe("a search keeps history variables in its states", () => {
   it("a liveness check takes a step that changes only the history for stuttering", () => {
     const check = livenessChecker(lamps, { history: looks() });
     const properties = [eventually("a is on", (state) => state.local("a").matches("on"))];
-    const { states, verdicts } = check({ properties, fairness: [weakEach("all", () => true)] });
-    assertEquals([states, verdicts[0].verdict], [4, "holds"]);
+    const { states, verdicts } = check({ properties, fairness: [weakEach("a.flip")] });
+    assertEquals([states, verdicts[0]!.verdict], [4, "holds"]);
   });
 });

@@ -5,17 +5,7 @@
  * @module
  */
 import type { History } from "./history.ts";
-import type { GlobalState, Move } from "./system.ts";
-
-/** One transition of the system: the only input that a property may read. */
-export interface Transition {
-  /** The move that was taken. */
-  readonly move: Move;
-  /** The state before the move. */
-  readonly before: GlobalState;
-  /** The state after the move. */
-  readonly after: GlobalState;
-}
+import type { GlobalState, Transition } from "./system.ts";
 
 /** A property that does not hold, and why. */
 export interface PropertyViolation {

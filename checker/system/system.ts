@@ -97,6 +97,16 @@ export interface Move {
   plan(state: GlobalState): readonly Delivery[] | undefined;
 }
 
+/** One transition of the system: the only input that a property may read. */
+export interface Transition {
+  /** The move that was taken. */
+  readonly move: Move;
+  /** The state before the move. */
+  readonly before: GlobalState;
+  /** The state after the move. */
+  readonly after: GlobalState;
+}
+
 /** A message, as the params of a custom action named `send`. */
 export interface Message {
   /** The receiving actor. */

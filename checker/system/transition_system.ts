@@ -15,7 +15,6 @@ import { MemoizedRule, readerOf, ReadSets, type ReadVariable } from "./memoized_
 import { MessageSets } from "./message_set.ts";
 import { asModelError, ModelError, modelErrorOf, withActorName } from "./model_error.ts";
 import { keyOf, ValueTable } from "./plain_values.ts";
-import type { Transition } from "./properties.ts";
 import { doubled, PairTable } from "./state_compression.ts";
 import {
   type Delivery,
@@ -27,6 +26,7 @@ import {
   type Move,
   routed,
   type System,
+  type Transition,
 } from "./system.ts";
 
 /**

@@ -8,7 +8,7 @@ Deno.test("`verify` summarizes a scope without violations in a few lines, and ex
   assertMatch(out, /Every state within these bounds was reached, and no invariant is violated/);
   assert(out.split("\n").length <= 15, out);
   const { out: both } = await runCli("verify", "tiny", "mtr");
-  assertMatch(both, /^holds +tiny +177 states +1,438 steps\nholds +mtr +429 states/);
+  assertMatch(both, /^holds +tiny +210 states +1,706 steps\nholds +mtr +429 states/);
 });
 
 Deno.test("`verify --mutant` explains the violation once, with its path, and exits with 1", () =>

@@ -1,7 +1,7 @@
 import { assertEquals, AssertionError, assertMatch, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { askAfter, verify } from "./verify.ts";
-import { randomWalk, walkPath, withHistory } from "../../checker/mod.ts";
+import { explore, randomWalk, walkPath, withHistory } from "../../checker/mod.ts";
 import { parseLine, print } from "../../traces/mod.ts";
 import { allInvariants } from "../invariants/catalogue.ts";
 import { counterexampleLengths, livenessMutants, mutants } from "../mutants/catalogue.ts";
@@ -47,10 +47,10 @@ describe("the ledger matches the current bounds of the scopes", () => {
   // A segment has 3 states for each record (absent, stored, acknowledged), so 3^n for n records.
   const choose3 = (n: number) => n * (n - 1) * (n - 2) / 6;
 
-  it("the recorded state count of the smallest scope equals a count derived by hand", () => {
+  it("the machines of the smallest scope have a number of states that can be calculated", () => {
     // The states are: no volume; an empty volume; and C(k + 2, 3) states in which each of three
     // interchangeable segments is in one of k states.
-    const tiny = recordedSmallRuns.find(({ scope }) => scope === "tiny")!;
+    const tiny = explore(systemOfScope("tiny"));
     assertEquals(tiny.states, 2 + choose3(3 + 2) + choose3(9 + 2));
     assertEquals(tiny.statesWithoutSymmetry, 2 + 3 ** 3 + 9 ** 3);
   });

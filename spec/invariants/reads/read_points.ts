@@ -179,11 +179,10 @@ export const pgmrplKeepsOpenViews = defineInvariant({
     const announcer = readPoints.announcer(event);
     const check = (view: { name: string; lsn: bigint }) =>
       tooLow(`View ${view.name}`, view.lsn, pg, lsn);
-    const ofAnnouncer = announcer ? true : undefined;
     return each(announcer ? [announcer] : views.instances(), (instance) => {
       const lowest = facts.after(() => readPoints.lowestOf(pg, instance));
       const applies = given(lowest, (own) => own >= lsn);
-      const finding = when(applies, () => views.eachBelow(instance, lsn, check) ?? ofAnnouncer);
+      const finding = when(applies, () => views.eachBelow(instance, lsn, check) ?? true);
       return unless(() => isOutOfService(facts, instance), finding);
     });
   },

@@ -77,7 +77,7 @@ export class ReadViews extends Part {
     return this.byName.recorded(keyOf(instance, name));
   }
 
-  /** The instances that have a view open, and perhaps others. */
+  /** The instances that have opened a view. */
   instances(): Iterable<string> {
     return this.sorted.keys();
   }
@@ -95,8 +95,7 @@ export class ReadViews extends Part {
     this.byName.deleteWhere((view) => view === undefined);
     for (const [instance, views] of this.sorted) {
       const open = views.filter((view) => this.byName.latest(keyOf(instance, view.name)) === view);
-      if (open.length > 0) this.sorted.set(instance, open);
-      else this.sorted.delete(instance);
+      this.sorted.set(instance, open);
     }
   }
 

@@ -11,7 +11,7 @@ import { copyGraph, keyOfGraph, watchGraph } from "./object_graph.ts";
 
 /** Two objects that refer to each other. */
 function pair(name: string) {
-  const parent = { name: "parent", children: new Map() };
+  const parent = { name: "parent", children: new Map<string, { name: string; parent: object }>() };
   parent.children.set(name, { name, parent });
   return parent;
 }
@@ -27,7 +27,7 @@ describe("a search copies and compares the monitor's objects by reflection", () 
     const graph = pair("a");
     const copy = copyGraph(graph, new Clock(), () => undefined);
     assertEquals(keyOfGraph(copy), keyOfGraph(graph));
-    assert(copy !== graph && copy.children.get("a").parent === copy);
+    assert(copy !== graph && copy.children.get("a")!.parent === copy);
     assertNotEquals(keyOfGraph(pair("b")), keyOfGraph(graph));
   });
 
@@ -48,7 +48,7 @@ describe("a search copies and compares the monitor's objects by reflection", () 
     const graph = pair("a");
     const isUnchanged = watchGraph(graph, () => false);
     assert(isUnchanged());
-    graph.children.get("a").name = "b";
+    graph.children.get("a")!.name = "b";
     assert(!isUnchanged());
   });
 });
