@@ -24,7 +24,7 @@ describe("`verify` reports what it searched, and writes a counterexample for a v
     const { code, out, err } = await runCli("verify", "tiny", "--all");
     assertEquals([code, err], [0, ""]);
     assertMatch(out, /Bounds +group p1 \(3 copies, 2\/3\); 2 records/);
-    assertMatch(out, /States +177 that stand for 758, up to 6 renamings/);
+    assertMatch(out, /States +210 that stand for 898, up to 6 renamings/);
     assertMatch(out, /holds +ack-leaves-no-lower-record-behind \(C2\) +190 checks/);
     assertMatch(out, /seen +hole-closed-by-gossip, after 6 steps/);
     assertStringIncludes(out, "Every state within these bounds was reached");
@@ -133,7 +133,7 @@ describe("`verify` reports what it searched, and writes a counterexample for a v
     const { code, out } = await runCli("verify", "tiny", "mtr", "--json");
     assertEquals(code, 0);
     const runs = JSON.parse(out);
-    assertEquals(runs.map(({ states }: { states: number }) => states), [177, 429]);
+    assertEquals(runs.map(({ states }: { states: number }) => states), [210, 429]);
     assertEquals(runs[0].checks.C2, 190);
   });
 
@@ -249,7 +249,7 @@ describe("the ledger stays in step with the scopes", () => {
 
   it("saving the state count of one scope keeps the entries of the others, in order", () => {
     const text = ledgerText([mtr!, tiny!], [{ ...longMtr!, states: 7 }, { ...mtr!, states: 8 }]);
-    assertEquals(scopesIn(text), [["tiny", 177], ["long-mtr", 7], ["mtr", 8]]);
+    assertEquals(scopesIn(text), [["tiny", 210], ["long-mtr", 7], ["mtr", 8]]);
   });
 
   it("updating the ledger drops scopes that no longer exist", () => {

@@ -9,7 +9,7 @@ import { simulatedMutants } from "../mutants/simulated.ts";
 import { neighbourScopes } from "./neighbour_scopes.ts";
 import { modelProperties } from "./properties.ts";
 import { recoveryWitnesses } from "../witnesses/recovery.ts";
-import { largeScopes, recordedRuns, recordedSmallRuns, scopes, systemOfScope } from "./scopes.ts";
+import { largeScopes, recordedRuns, scopes, systemOfScope } from "./scopes.ts";
 import {
   assertMutantIsCaught,
   assertRefutedByNoShorterPath,
