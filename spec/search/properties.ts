@@ -7,7 +7,6 @@ import {
   type GlobalState,
   type IsPropertyChecked,
   type IsWitnessSought,
-  memoizeByHistory,
   type Properties,
   type PropertyResults,
   type ReadHistory,
@@ -34,7 +33,7 @@ export function modelProperties(
   const searchesAt = ({ event }: MemoizedLine) =>
     witnesses.flatMap(({ on, seen }, witness): WitnessSearch[] => {
       if (on !== event.kind) return [];
-      const isSeen = memoizeByHistory((read) =>
+      const isSeen = history.memoize((read) =>
         history.factsAt(event, read).some((facts) => seen(facts, event) === true)
       );
       return [{ witness, isSeen }];

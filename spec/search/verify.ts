@@ -234,8 +234,23 @@ export function checkLivenessOf(
   requirements: readonly LivenessRequirement[],
   howFar: LivenessBounds = {},
 ): LivenessFinding[] {
-  const { bounds } = system;
   const history = new FactHistory(system);
+  for (;;) {
+    try {
+      return livenessFindings(system, requirements, history, howFar);
+    } catch (error) {
+      if (!history.refine()) throw error;
+    }
+  }
+}
+
+function livenessFindings(
+  system: ObservableStorage,
+  requirements: readonly LivenessRequirement[],
+  history: FactHistory,
+  howFar: LivenessBounds,
+): LivenessFinding[] {
+  const { bounds } = system;
   const check = livenessChecker(system, { ...howFar, history });
   return requirements.flatMap((requirement) => {
     const properties = requirement.goals(bounds).map((goal) => temporalProperty(history, goal));

@@ -43,11 +43,12 @@ export interface LineResult {
 /** An event, and its results in all states so far. */
 export interface MemoizedLine {
   readonly event: TraceEvent;
-  resultIn: (read: ReadHistory) => LineResult;
+  readonly resultIn: (read: ReadHistory) => LineResult;
 }
 
 /** The facts of the paths of one system. */
 export class FactHistory implements History {
+  /** The bundles of the facts. Their initial values depend on the details that are kept. */
   variables: readonly HistoryVariable[] = [];
   /** The results of the header's lines. */
   ofHeader: readonly LineResult[] = [];
@@ -87,13 +88,18 @@ export class FactHistory implements History {
 
   refine(): boolean {
     if (!this.#facts.keepRecalled()) return false;
-    for (const line of this.#lines.filter(Boolean)) line.resultIn = this.#ruleOf(line.event);
     this.#start();
     return true;
   }
 
-  #ruleOf(event: TraceEvent): (read: ReadHistory) => LineResult {
-    return memoizeByHistory((read) => this.#check(event, read));
+  /** Memoizes a function of the facts. It starts afresh whenever the search keeps another detail. */
+  memoize<T>(compute: (read: ReadHistory) => T): (read: ReadHistory) => T {
+    const byDetails: ((read: ReadHistory) => T)[] = [];
+    return (read) => {
+      const { size } = this.#facts.kept;
+      byDetails[size] ??= memoizeByHistory(compute);
+      return byDetails[size](read);
+    };
   }
 
   changesOf(step: Transition): ReadonlyMap<number, number> {
@@ -111,10 +117,7 @@ export class FactHistory implements History {
   lineOf(given: TraceEvent): MemoizedLine {
     const number = this.#events.whole(given);
     const event = this.#events.at(number) as TraceEvent;
-    this.#lines[number] ??= {
-      event,
-      resultIn: this.#ruleOf(event),
-    };
+    this.#lines[number] ??= { event, resultIn: this.memoize((read) => this.#check(event, read)) };
     return this.#lines[number];
   }
 
@@ -126,7 +129,7 @@ export class FactHistory implements History {
 
   /** Memoizes a question about the facts of a state. The answer must be plain data. */
   question<T>(ask: (facts: Facts) => T): (state: GlobalState) => T {
-    const rule = memoizeByHistory((read) => ask(this.factsAt(BETWEEN_STEPS, read)[0]!));
+    const rule = this.memoize((read) => ask(this.factsAt(BETWEEN_STEPS, read)[0]!));
     return (state) => rule(this.readerOf(state));
   }
 

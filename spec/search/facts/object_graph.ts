@@ -174,7 +174,6 @@ function keyOfPrimitive(value: unknown): string {
 }
 
 const keysOfConstants = new WeakMap<object, string>();
-const shortKeys = new Map<string, string>();
 
 /** The lists in events are sets of names, members or rules, so their order does not count. */
 function keyOfConstant(value: object): string {
@@ -184,5 +183,19 @@ function keyOfConstant(value: object): string {
     if (part instanceof Clock || part instanceof Recording) return "";
     return Array.isArray(part) ? `<${part.map(keyOf).sort().join()}>` : keyOfContent(part, keyOf);
   };
-  return shortKeys.getOrInsert(keyOf(value), `@${shortKeys.size}`);
+  return abbreviated(keyOf(value));
+}
+
+const keysByHash = new Map<number, string[]>();
+
+/**
+ * A short name for a key. It comes from the content, so that the canonical form of a state, and with
+ * it the order of a search, does not depend on earlier searches.
+ */
+function abbreviated(key: string): string {
+  let hash = 0;
+  for (let at = 0; at < key.length; at++) hash = Math.imul(hash ^ key.charCodeAt(at), 16777619);
+  const keys = keysByHash.getOrInsert(hash, []);
+  if (!keys.includes(key)) keys.push(key);
+  return `@${hash.toString(36)}.${keys.indexOf(key)}`;
 }

@@ -5,14 +5,14 @@
  * @module
  */
 import type { RenamableValues, System } from "../../../checker/mod.ts";
-import type { FactVariable } from "./bundles.ts";
 import { PART_NAMES, type PartName, PARTS } from "../../monitor/facts.ts";
 import { GroupConfig } from "../../monitor/group_config.ts";
-import { Naming } from "../../monitor/naming.ts";
+import type { Naming } from "../../monitor/naming.ts";
 import type { Part, PartType } from "../../monitor/part.ts";
 import type { Recording } from "../../monitor/recording.ts";
-import { Branch } from "../../monitor/tree.ts";
+import type { Branch } from "../../monitor/tree.ts";
 import { Volumes } from "../../monitor/volumes.ts";
+import type { FactVariable } from "./bundles.ts";
 import { copyGraph, keyOfGraph } from "./object_graph.ts";
 import { type LineCounts, PathClock } from "./path_clock.ts";
 
@@ -121,6 +121,7 @@ const BUNDLES: readonly (readonly PartName[])[] = [
   ...(["acks", "faults", "holders", "layout", "pages", "views"] as const).map((name) => [name]),
 ];
 
+/** The variable that holds the tree. */
 export const TREE = 0;
 
 /** The variables of one system, and the tables of their values. */
