@@ -231,6 +231,13 @@ function parseStrictly(args: string[], described: Options) {
     const near = suggestion(token.name, Object.keys(options), "--");
     throw new UsageError(`there is no option ${token.rawName}${near}`);
   }
+  const single = tokens.flatMap((token) =>
+    token.kind === "option" && token.value !== undefined && !options[token.name]!.multiple
+      ? token.rawName
+      : []
+  );
+  const repeated = single.find((name, at) => single.indexOf(name) < at);
+  if (repeated !== undefined) throw new UsageError(`${repeated} may be given only once`);
   try {
     const { values, positionals } = parseArgs({ args, options, allowPositionals: true });
     return { values: { ...values } as Record<string, unknown>, positionals };

@@ -218,5 +218,5 @@ async function replayTrail(
   else io.out(replayText(request, verdict, pageFor(io), rows));
   reportWritten(out, io);
   if (shown.ending) return EXIT.violated;
-  return ownVerdict(rows) === "holds" ? EXIT.holds : EXIT.unknown;
+  return ownVerdict(rows) === "holds" && verdict.unknown.length === 0 ? EXIT.holds : EXIT.unknown;
 }

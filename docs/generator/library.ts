@@ -4,7 +4,9 @@
  * @module
  */
 import { execFileSync } from "node:child_process";
+import { readdirSync } from "node:fs";
 import manifest from "../../deno.json" with { type: "json" };
+import { PARTS } from "../../spec/monitor/facts.ts";
 import { page, table } from "./markdown.ts";
 
 const ROOT = new URL("../../", import.meta.url);
@@ -18,6 +20,11 @@ interface Documented {
 interface Member extends Documented {
   readonly name: string;
   readonly optional?: boolean;
+  readonly kind?: string;
+  readonly accessibility?: string;
+  readonly isStatic?: boolean;
+  readonly isOverride?: boolean;
+  readonly functionDef?: Pick<Member, "params">;
   readonly params?: readonly { readonly name?: string }[];
 }
 
@@ -60,14 +67,17 @@ function baseOf({ value: { typeName, typeParams } }: TypeReference): string {
   return isPart ? `some of \`${typeParams![0]!.value.typeName}\`` : `\`${typeName}\``;
 }
 
+function parametersOf({ params = [] }: Pick<Member, "params">): string {
+  return params.map(({ name = "..." }) => name).join(", ");
+}
+
 /** The paragraphs that describe an interface: its docstring, what it extends, and its own fields. */
 function interfaceText(declaration: Declaration): string[] {
   const { properties = [], methods = [], extends: bases = [] } = declaration.def!;
   const mark = ({ optional }: Member) => optional ? "?" : "";
-  const parameters = ({ params = [] }: Member) => params.map(({ name = "..." }) => name).join(", ");
   const rows = [
     ...properties.map((one) => [`\`${one.name}${mark(one)}\``, textOf(one)]),
-    ...methods.map((one) => [`\`${one.name}${mark(one)}(${parameters(one)})\``, textOf(one)]),
+    ...methods.map((one) => [`\`${one.name}${mark(one)}(${parametersOf(one)})\``, textOf(one)]),
   ];
   const parts = [textOf(declaration)];
   if (bases.length > 0) parts.push(`Extends ${bases.map(baseOf).join(", ")}.`);
@@ -103,6 +113,34 @@ export function libraryPage(): string {
     "Every name that the package exports. A field with `?` is optional. " +
       "[Redoubt in your project](../library.md) has examples.",
     ...entryPoints.flatMap(entryPointText),
+  );
+}
+
+/** The methods of a part that the monitor calls, and a check must not. */
+const FOR_THE_MONITOR = ["apply", "follow", "entryOf", "change"];
+
+/** The text of `facts.md`: what a check may ask. */
+export function factsPage(): string {
+  const classes = readdirSync(new URL("spec/monitor/facts/", ROOT))
+    .flatMap((file) => moduleAt(`spec/monitor/facts/${file}`).symbols);
+  const sections = Object.entries(PARTS).filter(([name]) => name !== "neighbours").sort()
+    .flatMap(([name, type]) => {
+      const declaration = classes.find((one) => one.name === type.name)!.declarations[0]!;
+      const rows = declaration.def!.methods!
+        .filter((one) => !one.accessibility && !one.isStatic && !one.isOverride)
+        .filter((one) => !FOR_THE_MONITOR.includes(one.name))
+        .map((one) => {
+          const parameters = one.kind === "getter" ? "" : `(${parametersOf(one.functionDef!)})`;
+          return [`\`${one.name}${parameters}\``, textOf(one)];
+        });
+      const title = `## \`facts.${name}${"keyOf" in type ? "(name)" : ""}\``;
+      return [title, textOf(declaration), table(["Question", "Answer"], rows)];
+    });
+  return page(
+    "Facts",
+    "What the check of [an invariant](../add_an_invariant.md) may ask. Each answer is as of the " +
+      "moment before the event, and may be unknown.",
+    ...sections,
   );
 }
 

@@ -50,7 +50,7 @@ import { CALL_FAULTS } from "../../conformance/drive/faults/of_calls.ts";
 import { REQUEST_FAULTS } from "../../conformance/drive/faults/of_requests.ts";
 import { page, table } from "./markdown.ts";
 import { protocolFiles } from "./protocol/mod.ts";
-import { historyEventsPage, libraryPage } from "./library.ts";
+import { factsPage, historyEventsPage, libraryPage } from "./library.ts";
 import { lossesPage, withCurrentHeadlines } from "./losses.ts";
 import { stepsPage } from "./steps.ts";
 
@@ -61,6 +61,7 @@ const root = new URL("../../", import.meta.url);
 const PAGES: Readonly<Record<string, () => string | Promise<string>>> = {
   "commands.md": commandsPage,
   "library.md": libraryPage,
+  "facts.md": factsPage,
   "events.md": eventsPage,
   "history_events.md": historyEventsPage,
   "faults.md": faultsPage,

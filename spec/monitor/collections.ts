@@ -24,3 +24,15 @@ export function addToList<K, V>(lists: Map<K, V[]>, key: K, element: V): void {
   if (list === undefined) lists.set(key, [element]);
   else list.push(element);
 }
+
+/** The order of names: shorter first, so that `T9` precedes `T10`. */
+export function compareNames(a: string, b: string): number {
+  return a.length - b.length || (a < b ? -1 : Number(a > b));
+}
+
+/**
+ * Facts list names in this order, and not in that of their first lines, which a search does not keep.
+ */
+export function sortedNames(names: Iterable<string>): string[] {
+  return [...names].sort(compareNames);
+}

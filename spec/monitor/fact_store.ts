@@ -104,7 +104,7 @@ export class FactStore implements PartSource {
     if (line.event.kind === "delete-volume") this.#deletions.push(line);
     while (this.#deletions.length > 0 && !volumes.clock.isRecent(this.#deletions[0]!.at)) {
       const { volume } = this.#deletions.shift()!;
-      if (!volume.hasHeirs && volumes.find(volume.name) !== volume) this.#parts.delete(volume);
+      if (!volume.hasHeirs && !volumes.mayBeNamed(volume)) this.#parts.delete(volume);
       this.#recent = undefined;
     }
   }

@@ -227,7 +227,7 @@ export class Monitor {
     }
     const { line, text } = this.#current!;
     const first = this.violations.findIndex((one) =>
-      one.line === line || one.line >= (error.since ?? Infinity)
+      one.line === line || one.line >= (error.since?.line ?? Infinity)
     );
     if (first >= 0) this.violations.length = first;
     const file = this.#options.file ?? "trace";

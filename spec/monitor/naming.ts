@@ -29,7 +29,7 @@ export class Ambiguity extends Error {
     readonly expected: string,
     hint: string,
     /** The line from which records may have been misplaced, if that is before the current line. */
-    readonly since?: number | undefined,
+    readonly since?: Pick<Moment, "line"> | undefined,
   ) {
     super(hint);
   }
@@ -108,7 +108,7 @@ export class Naming {
   private highestNamed: Lsn = 0n;
   private firstWritten: Lsn | undefined;
   /** The line of the first record that was left out of the tree because of its LSN. */
-  private firstConflict: number | undefined;
+  private firstConflict: Moment | undefined;
   /** The moment of the last `backtrack` line. */
   private rewoundAt: Moment | undefined;
 
@@ -212,7 +212,7 @@ export class Naming {
     if (this.start !== undefined) return;
     const hint = "the trace starts in the middle of the log, and more than one writer was active " +
       "by then: state the start, or start the trace while there is only one writer";
-    throw new Ambiguity(field, "an `initial` line in the header", hint, 1);
+    throw new Ambiguity(field, "an `initial` line in the header", hint, { line: 1 });
   }
 
   private fitting(lsn: Lsn): Position[] {
@@ -427,7 +427,7 @@ export class Naming {
     const record = { branch, lsn, write: event, at: clock.now, groupParent };
     const earlierCommit = event.commit && txn !== undefined ? this.commits.get(txn) : undefined;
     if (conflict !== undefined) {
-      this.firstConflict ??= clock.now.line;
+      this.firstConflict ??= clock.now;
       return { record, parent, previous, conflict };
     }
     this.add(record);

@@ -6,6 +6,7 @@
  * @module
  */
 import type { EventKind, TraceEvent } from "../../traces/mod.ts";
+import { sortedNames } from "./collections.ts";
 import type { Naming } from "./naming.ts";
 import type { Recording } from "./recording.ts";
 import { type Clock, Timeline } from "./time.ts";
@@ -278,14 +279,16 @@ export class Table<T> {
     return this.timelines?.has(key) ?? false;
   }
 
-  /** The keys that any processed line has set. */
-  keys(): Iterable<string> {
-    return this.timelines?.keys() ?? [];
+  /** The keys that any processed line has set, in order. */
+  keys(): string[] {
+    return sortedNames(this.timelines?.keys() ?? []);
   }
 
   /** Deletes the keys whose latest value passes a test, together with their history. */
   deleteWhere(isOld: (latest: T, key: string) => boolean): void {
-    for (const key of this.keys()) if (isOld(this.latest(key), key)) this.timelines!.delete(key);
+    for (const key of this.timelines?.keys() ?? []) {
+      if (isOld(this.latest(key), key)) this.timelines!.delete(key);
+    }
     if (this.timelines?.size === 0) this.timelines = undefined;
   }
 }

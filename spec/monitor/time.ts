@@ -27,6 +27,11 @@ export class Moment {
     /** The highest `t` of this line and of all lines processed before it. */
     readonly reached: number,
   ) {}
+
+  /** The line, for a sentence. */
+  toString(): string {
+    return `line ${this.line}`;
+  }
 }
 
 /** The moment of a line in a trace with one clock. */

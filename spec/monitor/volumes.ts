@@ -85,6 +85,11 @@ export class Volumes implements NamingContext {
     return this.byName.get(name);
   }
 
+  /** Can a later line be about a volume? */
+  mayBeNamed(volume: Naming): boolean {
+    return this.find(volume.name) === volume || this.deleted.get(volume.name) === volume;
+  }
+
   /**
    * The volume with this name. A volume that no line has named yet is created with an unknown past.
    */

@@ -13,8 +13,8 @@ const WALKS = 50;
 const STEPS_PER_WALK = 60;
 
 /**
- * Checks an invariant on the traces of random walks, and then on the same traces in reverse order,
- * calling each check twice. The findings differ if the invariant depends on its own earlier calls.
+ * Checks an invariant on the traces of random walks, one after the other, and then on all of them
+ * side by side. The findings differ if the invariant depends on its own earlier calls.
  *
  * @returns An event whose findings differ, as a line of a trace.
  */
@@ -27,24 +27,26 @@ export function findChangingResult(
     const path = randomWalk(system, random.take(STEPS_PER_WALK));
     return [...headerOf(system), ...path.flatMap((step) => system.eventsOf(step))];
   });
-  const first = traces.map((trace) => findingsOn(trace, [invariant]));
-  for (const [nth, trace] of [...traces.entries()].reverse()) {
-    const again = findingsOn(trace, [invariant, invariant]);
-    const event = trace.find((_, at) => again[at] !== first[nth]![at]);
-    if (event !== undefined) return print(event);
+  const alone = traces.map((trace) => findingsOn(trace, invariant).toArray());
+  const together = traces.map((trace) => findingsOn(trace, invariant));
+  // Each trace starts one line after the last, so that all stages of a run are mixed.
+  for (let round = 0; round < WALKS + Math.max(...traces.map(({ length }) => length)); round++) {
+    for (const [nth, findings] of together.slice(0, round + 1).entries()) {
+      const at = round - nth;
+      if (findings.next().value !== alone[nth]![at]) return print(traces[nth]![at]!);
+    }
   }
   return undefined;
 }
 
-/** The distinct findings on each event. */
-function findingsOn(trace: readonly TraceEvent[], invariants: readonly Invariant[]): string[] {
-  const findings = new Set<string>();
-  const monitor = new Monitor(invariants, { onFinding: (_, one) => findings.add(nameOf(one)) });
-  return trace.map((event) => {
-    findings.clear();
-    monitor.take({ event, line: 0, text: "" });
-    return [...findings].sort().join();
-  });
+/** The findings on each event. */
+function* findingsOn(trace: readonly TraceEvent[], invariant: Invariant): Generator<string> {
+  const findings: string[] = [];
+  const monitor = new Monitor([invariant], { onFinding: (_, one) => findings.push(nameOf(one)) });
+  for (const [at, event] of trace.entries()) {
+    monitor.take({ event, line: at + 1, text: "" });
+    yield findings.splice(0).join();
+  }
 }
 
 function nameOf(finding: Finding): string {

@@ -21,13 +21,21 @@ import {
   type MemoizedLine,
 } from "./facts/fact_history.ts";
 
+/** The properties of one search of the model. */
+export interface ModelProperties extends Properties {
+  readonly history: FactHistory;
+  /** The first reason why an invariant was unknown on a step without a violation, by its code. */
+  readonly undecided: ReadonlyMap<string, string>;
+}
+
 /** The invariants and witnesses of a system of the model, as properties for the model checker. */
 export function modelProperties(
   system: ObservableSystem,
   checked: readonly CheckedInvariant[],
   witnesses: readonly Witness[] = [],
-): Properties & { readonly history: FactHistory } {
+): ModelProperties {
   const history = new FactHistory(system, checked);
+  const undecided = new Map<string, string>();
   const none = tallyOf(checked.map(() => 0));
   const searches = new Map<MemoizedLine, readonly WitnessSearch[]>();
   const searchesAt = ({ event }: MemoizedLine) =>
@@ -50,13 +58,18 @@ export function modelProperties(
         if (isSought(witness) && isSeen(read)) witnessed.push(witness);
       }
     });
-    return { ...verdictOn(results, isChecked, none), witnessed };
+    const verdict = verdictOn(results, isChecked, none);
+    for (const { unknowns } of verdict.violation ? [] : results) {
+      for (const { property, why } of unknowns) undecided.getOrInsert(checked[property]!.code, why);
+    }
+    return { ...verdict, witnessed };
   };
   const end = [history.lineOf({ kind: "end" })];
   return {
     always: checked.map(({ code }) => code),
     sometimes: witnesses.map(({ id }) => id),
     history,
+    undecided,
     onInitialState: (_, isChecked) => ({
       ...verdictOn(history.ofHeader, isChecked, none),
       witnessed: [],
@@ -103,9 +116,5 @@ function verdictOn(
       tally = next.get(property)!;
     }
   }
-  const unknown = results.flatMap(({ unknowns }) => unknowns).find(({ property }) =>
-    isChecked(property)
-  );
-  if (unknown !== undefined) throw new Error(unknown.why);
   return { checks: tally.checks };
 }

@@ -19,7 +19,13 @@ import {
 } from "../../checker/mod.ts";
 import { print, type TraceEvent } from "../../traces/mod.ts";
 import { invariantsFor } from "../invariants/catalogue.ts";
-import { type Facts, type FirstViolation, type Invariant, Monitor } from "../monitor/mod.ts";
+import {
+  type Facts,
+  type FirstViolation,
+  type Invariant,
+  Monitor,
+  type Verdict,
+} from "../monitor/mod.ts";
 import {
   type EventualGoal,
   type LivenessRequirement,
@@ -79,6 +85,10 @@ export function verify(scope: string, options: VerifyOptions = {}): Verification
   );
   const exploration = explore(system, { ...explored, properties });
   const { violation } = exploration;
+  // The model records every event of the kinds that it declares, so it decides every invariant.
+  for (const [code, why] of violation ? [] : properties.undecided) {
+    throw new Error(`${code} is unknown on a step of the model: ${why}`);
+  }
   return {
     scope,
     size: system.size,
@@ -147,6 +157,8 @@ export interface PathVerdict {
   readonly steps: readonly PathStep[];
   /** The first violation of each invariant, in the order of the path. */
   readonly violations: readonly FirstViolation[];
+  /** The verdicts of the invariants that the trace does not decide. */
+  readonly unknown: readonly Verdict[];
   /** The number of invariant checks that passed. */
   readonly checks: number;
   /** The number of checks that passed, by the code of their invariant. */
@@ -177,9 +189,10 @@ export function verifyPath(
     steps.push(take("end", [{ kind: "end" }]));
   }
   const verdicts = monitor.finish();
+  const unknown = verdicts.filter(({ verdict }) => verdict === "unknown");
   const checks = verdicts.reduce((sum, verdict) => sum + verdict.checks, 0);
   const checksByCode = Object.fromEntries(verdicts.map((one) => [one.invariant.code, one.checks]));
-  return { replay: played, steps, violations: monitor.violations, checks, checksByCode };
+  return { replay: played, steps, violations: monitor.violations, unknown, checks, checksByCode };
 }
 
 // Liveness of one scope, checked over all fair behaviours.

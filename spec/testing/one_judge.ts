@@ -11,12 +11,10 @@ import { defineInvariant, type Invariant, isFalse, onEach, Unknown } from "../mo
 import type { Mutant } from "../mutants/mutant.ts";
 import { headerOf, type ObservableSystem } from "../refinement/observable_system.ts";
 import { follow } from "../search/facts/fact_history.ts";
-import { modelProperties } from "../search/properties.ts";
+import { type ModelProperties, modelProperties } from "../search/properties.ts";
 import { systemOfScope } from "../search/scopes.ts";
 import { witnessesOf } from "../witnesses/catalogue.ts";
 import { monitorAfter } from "./verdicts.ts";
-
-type SearchProperties = ReturnType<typeof modelProperties>;
 
 /** The invariants of a scope, and its witnesses as invariants that hold where they are seen. */
 export function comparedIn(system: ObservableSystem): Invariant[] {
@@ -32,18 +30,21 @@ export function comparedIn(system: ObservableSystem): Invariant[] {
 /** The findings on each line of a trace, such as `D1a holds`. */
 function findingsOfCheck(invariants: readonly Invariant[], lines: readonly string[]): string[][] {
   const findings = lines.map((): string[] => []);
-  monitorAfter(`${lines.join("\n")}\n`, invariants, {
+  const monitor = monitorAfter(`${lines.join("\n")}\n`, invariants, {
     onFinding({ code }, finding, { line }) {
       if (finding instanceof Unknown && finding.isUndeclared) return;
       const name = finding === true ? "holds" : isFalse(finding) ? "violated" : "unknown";
       findings[line - 1]!.push(`${code} ${name}`);
     },
   });
+  for (const { code, pending } of invariants) {
+    if (pending && monitor.inspect(pending)) findings.at(-1)!.push(`${code} unknown`);
+  }
   return findings;
 }
 
 /** The same findings, from the facts that a search keeps in its states. */
-function findingsOfSearch(properties: SearchProperties, path: readonly Transition[]): string[][] {
+function findingsOfSearch(properties: ModelProperties, path: readonly Transition[]): string[][] {
   const { history, always } = properties;
   try {
     const steps = withHistory(history, path);
@@ -74,7 +75,7 @@ function findingsOfSearch(properties: SearchProperties, path: readonly Transitio
  */
 export function agreedAlarms(
   system: ObservableSystem,
-  properties: SearchProperties,
+  properties: ModelProperties,
   path: readonly Transition[],
 ): string[] {
   const events = [...headerOf(system), ...path.flatMap((step) => system.eventsOf(step))];

@@ -102,7 +102,9 @@ export function searchInvariantsAndRules(scope: string, mutant?: Mutant): Explor
   const properties = isCoveredByProof(scope)
     ? withRules(invariants, tieOfScope(scope, mutant).properties)
     : invariants;
-  return explore(system, { properties });
+  const exploration = explore(system, { properties });
+  if (!exploration.violation) assertEquals(invariants.undecided, new Map());
+  return exploration;
 }
 
 /**

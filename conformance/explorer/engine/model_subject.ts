@@ -146,9 +146,8 @@ export class ModelSubject {
   startSearch(): SubjectSearch {
     const system = this.#system;
     const witnesses = witnessesOf(system.name);
-    const search = startSearch(system, {
-      properties: modelProperties(system, this.#invariants, witnesses),
-    });
+    const properties = modelProperties(system, this.#invariants, witnesses);
+    const search = startSearch(system, { properties });
     return {
       advance: () => ({ isOver: !search.advance(1024), ...search.progress }),
       pathTo: (at) => search.pathTo(at),
@@ -164,6 +163,12 @@ export class ModelSubject {
             isViolation: true,
             path,
           })),
+          ...properties.undecided.entries()
+            .map(([code, why]) => ({
+              text: `${code} is unknown: ${why}`,
+              isViolation: false,
+              path: [],
+            })),
           ...witnesses.flatMap(({ id, summary }) =>
             seen[id] ? [{ text: summary, isViolation: false, path: seen[id] }] : []
           ),

@@ -42,6 +42,11 @@ export function replayText(
     ...violations.length > 0
       ? violationLines(firstViolationOf(violations), page)
       : wrap(passed, page.width).map(page.style.good),
+    ...verdict.unknown.flatMap(({ invariant, undecided }) =>
+      wrap(`${titleOf(invariant)} is unknown: ${undecided!.reason}`, page.width).map(
+        page.style.unsure,
+      )
+    ),
     ...unsettledLines(own, page),
   ]);
 }

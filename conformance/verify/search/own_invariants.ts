@@ -5,7 +5,7 @@
  */
 import {
   allInvariants,
-  type Check,
+  type Finding,
   type Invariant,
   invariantsFor,
   Unknown,
@@ -74,19 +74,28 @@ export function watchInvariants(
   own: readonly Invariant[],
 ): { readonly invariants: readonly Invariant[]; readonly undecided: Undecided } {
   const undecided = new Map<string, string>();
-  const watching = (check: Check, { code }: Invariant): Check => (facts, event) => {
-    const finding = check(facts, event);
+  const noting = (code: string, finding: Finding) => {
     if (!(finding instanceof Unknown)) return finding;
-    if (!undecided.has(code)) undecided.set(code, finding.unknown);
+    undecided.getOrInsert(code, finding.unknown);
     return undefined;
   };
-  return { invariants: own.map((one) => mapChecks(guardedOnModel(one), watching)), undecided };
+  const invariants = own.map((one): Invariant => {
+    const { code, pending } = one;
+    return {
+      ...mapChecks(
+        guardedOnModel(one),
+        (check) => (facts, event) => noting(code, check(facts, event)),
+      ),
+      ...pending && { pending: (facts) => noting(code, pending(facts)) as undefined },
+    };
+  });
+  return { invariants, undecided };
 }
 
 function notAboutFacts({ id }: Invariant, evidence: string): UsageError {
   return new UsageError(
     `invariant ${id} cannot be checked by a search: ${evidence}. Its checks must use no variable ` +
-      "that changes, no clock and no random number",
+      "that changes, no clock and no random number. The facts answer questions about the past",
   );
 }
 

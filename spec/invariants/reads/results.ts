@@ -150,7 +150,7 @@ export const versionHasOneValue = defineInvariant({
       if (!first || first.at === line.at) return undefined;
       return first.value === value || violation("value")`
         Page ${page} as of ${version} is read as "${value}", and was read as "${first.value}"
-        given: line ${first.at.line} read the same version of page ${page}
+        given: ${String(first.at)} read the same version of page ${page}
         so: a page is made of its records and of nothing else, so one of the two reads is wrong`;
     });
   },
@@ -269,7 +269,7 @@ export const readsShowAConsistentPrefix = defineInvariant({
       return must(seen.continues(session, read), () =>
         violation("page")`
           ${reader} reads page ${page} with ${describe(read)}, which does not fit its earlier reads
-          given: line ${session.at.line} read page ${earlier.page} with ${describe(earlier)}
+          given: ${String(session.at)} read page ${earlier.page} with ${describe(earlier)}
           so: the reader has seen the log at least up to ${session.floor}
           so: no point from there on fits ${view ? "all reads of the view" : "this read"}`);
     });

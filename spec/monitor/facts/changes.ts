@@ -6,7 +6,7 @@
  */
 import type { PageId } from "../../../model/basics.ts";
 import type { EventOf } from "../../../traces/mod.ts";
-import { addToList } from "../collections.ts";
+import { addToList, sortedNames } from "../collections.ts";
 import { Part } from "../part.ts";
 import { undeclared } from "../recording.ts";
 import type { Moment } from "../time.ts";
@@ -152,6 +152,6 @@ export class Changes extends Part {
         writer.find(change.lsn, commit.lsn, isCommit) !== undefined;
       return isCommitted ? [] : [change];
     };
-    return this.gap("write", "rolled-back") ?? [...this.steps.keys()].flatMap(orphanOf);
+    return this.gap("write", "rolled-back") ?? sortedNames(this.steps.keys()).flatMap(orphanOf);
   }
 }

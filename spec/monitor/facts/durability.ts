@@ -113,9 +113,8 @@ export class Durability extends Part {
     const first = this.shortfallOf(record, beyondLosses, commit);
     const pg = isRecord(commit) ? commit.write.pg : this.onlyGroup;
     if (pg === undefined || first && !(first instanceof Unknown)) return first;
-    const isSafe = this.suffice(this.part(Holders).afterLossesAboveVdl(commit), pg);
-    // Without their times, all losses have counted as above VDL.
-    if (isSafe !== true) this.recall("times of losses");
+    const isSafe = this.part(Holders)
+      .passesAfterLossesAboveVdl(commit, (left) => this.suffice(left, pg));
     if (isSafe === false) return { record: commit, pg };
     return isSafe === true ? first : isSafe as Unknown<never>;
   }

@@ -6,6 +6,7 @@
  */
 import type { PgId, SegmentId } from "../../../model/basics.ts";
 import type { EventOf } from "../../../traces/mod.ts";
+import { sortedNames } from "../collections.ts";
 import { GroupConfig } from "../group_config.ts";
 import { Part } from "../part.ts";
 import { undeclared } from "../recording.ts";
@@ -74,7 +75,7 @@ export class Groups extends Part {
 
   /** The segments that any line has listed. */
   segments(): SegmentId[] {
-    return [...new Set([...this.inherited?.segments() ?? [], ...this.homes.keys()])];
+    return sortedNames(new Set([...this.inherited?.segments() ?? [], ...this.homes.keys()]));
   }
 
   /**

@@ -150,12 +150,16 @@ export class Holders extends Part {
   }
 
   /**
-   * Who has a record, if the losses since VDL reached it are ignored; `undefined` if there were no
-   * earlier losses.
+   * Do the holders of a record pass a test, if the losses since VDL reached it are ignored? True if
+   * there were no earlier losses. More holders must never fail the test.
    */
-  afterLossesAboveVdl(record: Position): Has | undefined {
+  passesAfterLossesAboveVdl(record: Position, test: (has: Has) => Truth): Truth {
     const losses = this.lossesOf(record).filter(({ vdl }) => !vdl || !contains(vdl, record));
-    return losses.length > 0 ? this.despite(losses, record) : undefined;
+    if (losses.length === 0) return true;
+    const truth = test(this.despite(losses, record));
+    // Without their times all losses have counted, so only a failure is in doubt.
+    if (truth !== true) this.recall("times of losses");
+    return truth;
   }
 
   override forget(): void {

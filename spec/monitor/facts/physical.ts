@@ -12,7 +12,7 @@ import { minLsn, type PageId, type PhysicalId, type SegmentId } from "../../../m
 import type { EventOf } from "../../../traces/mod.ts";
 import { Part } from "../part.ts";
 import { undeclared } from "../recording.ts";
-import { countWhile } from "../collections.ts";
+import { compareNames, countWhile } from "../collections.ts";
 import { LONG_AGO, type Moment, type Timeline } from "../time.ts";
 import { contains, type Position } from "../tree.ts";
 import {
@@ -53,8 +53,6 @@ export interface Placement {
   readonly physical: PhysicalPage;
   readonly version: Position;
   readonly at: Moment;
-  /** The next line for the same page in the same physical page. */
-  next?: Placement | undefined;
 }
 
 /** A volume, snapshot or window that references a physical page, and the page that it needs. */
@@ -86,6 +84,8 @@ export class PhysicalPages extends Part {
   static readonly isShared = true;
   private readonly byName = this.table<PhysicalPage | undefined>([], undefined);
   private readonly tables = this.weakMap<Volume, BySegment<PageTable>>();
+  /** For each placement, the next line for the same page in the same physical page. */
+  private next = this.weakMap<Placement, Placement>();
   private readonly allocations = new Map<Family, BySegment<Allocation>>();
   /** The reason why page pointers are unknown; `undefined` if `page` lines are recorded. */
   private pointerGap = this.gap("page");
@@ -101,8 +101,8 @@ export class PhysicalPages extends Part {
   override forget(): void {
     this.byName.deleteWhere((physical) => physical === undefined);
     if (!this.forgets("earlier pages")) return;
-    const undate = (placement: Placement) =>
-      Object.assign(placement, { at: LONG_AGO, next: undefined });
+    this.next = this.weakMap();
+    const undate = (placement: Placement) => Object.assign(placement, { at: LONG_AGO });
     for (const [volume, bySegment] of this.tables as Map<Volume, BySegment<PageTable>>) {
       for (const table of bySegment.values()) {
         for (const [page, { all, last: { latest } }] of table) {
@@ -117,7 +117,7 @@ export class PhysicalPages extends Part {
     for (const name of this.byName.keys()) {
       for (const { content, firsts } of this.byName.latest(name)!.slots.values()) {
         for (const placement of [content.latest!, ...firsts]) undate(placement);
-        firsts.sort((a, b) => a.volume.name.localeCompare(b.volume.name));
+        firsts.sort((a, b) => compareNames(a.volume.name, b.volume.name));
       }
     }
   }
@@ -172,7 +172,7 @@ export class PhysicalPages extends Part {
     const unplaced = () => this.timeline<Placement | undefined>(undefined);
     const empty = () => ({ content: unplaced(), firsts: [placement] });
     const { content, firsts } = physical.slots.getOrInsertComputed(page, empty);
-    if (content.latest !== undefined) content.latest.next = placement;
+    if (content.latest !== undefined) this.next.set(content.latest, placement);
     content.set(placement);
     if (!firsts.some((first) => first.volume === volume)) firsts.push(placement);
     const tables = this.tables.getOrInsertComputed(volume, () => new Map());
@@ -245,10 +245,12 @@ export class PhysicalPages extends Part {
    * Whether, at moment `at`, a placement's physical page was neither freed nor overwritten with a
    * version that is not in the log up to `upto`.
    */
-  private isIntact({ physical: { freed }, next }: Placement, upto: Position, at: Moment): Truth {
+  private isIntact(placement: Placement, upto: Position, at: Moment): Truth {
+    const { freed } = placement.physical;
+    let next = this.next.get(placement);
     const { clock } = this.context;
     let isLost = freed !== undefined && clock.before(freed, at);
-    for (; next && isLost !== true && !clock.isBefore(at, next.at); next = next.next) {
+    for (; next && isLost !== true && !clock.isBefore(at, next.at); next = this.next.get(next)) {
       isLost = or(isLost, and(clock.before(next.at, at), not(contains(upto, next.version))));
     }
     return not(isLost);
@@ -365,7 +367,7 @@ export class PhysicalPages extends Part {
   /** Checks the physical pages that are unreferenced but not freed. */
   eachUnneeded(check: (physical: PhysicalId) => Finding): Finding {
     const stored = this.allocations.values().flatMap((bySegment) => bySegment.values())
-      .flatMap(({ pages }) => pages);
+      .flatMap(({ pages }) => pages).toArray().sort((a, b) => compareNames(a.name, b.name));
     return this.pointerGap ?? this.gap("free") ?? each(stored, (physical) => {
       const isNeeded = this.isNeeded(physical, () => true);
       const unknownPast = this.catalog.unknownPastOf(physical.family.root) ?? false;

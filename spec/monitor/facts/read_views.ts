@@ -6,7 +6,7 @@
 import type { Lsn } from "../../../model/basics.ts";
 import type { EventOf } from "../../../traces/mod.ts";
 import { Part } from "../part.ts";
-import { countWhile } from "../collections.ts";
+import { countWhile, sortedNames } from "../collections.ts";
 import type { Moment } from "../time.ts";
 import type { Branch, Position } from "../tree.ts";
 import { each, type Finding, given, type Known, unless, when } from "../truth.ts";
@@ -79,7 +79,7 @@ export class ReadViews extends Part {
 
   /** The instances that have opened a view. */
   instances(): Iterable<string> {
-    return this.sorted.keys();
+    return sortedNames(this.sorted.keys());
   }
 
   /** Checks the open views of an instance whose read point is below an LSN. */

@@ -267,7 +267,7 @@ export class Seen extends Part {
 
   override forget(): void {
     this.commits = this.weakMap();
-    if ([...this.sessions.keys()].length === 0) this.restarts.deleteWhere(() => true);
+    if (this.sessions.keys().length === 0) this.restarts.deleteWhere(() => true);
   }
 
   override prune(index: number): void {

@@ -7,7 +7,7 @@
  */
 import type { Lsn } from "../../../model/basics.ts";
 import { type EventOf, Names } from "../../../traces/mod.ts";
-import { addToList } from "../collections.ts";
+import { addToList, sortedNames } from "../collections.ts";
 import { Part } from "../part.ts";
 import type { Moment } from "../time.ts";
 import { type Branch, contains, type LogRecord, type Position, PRUNED } from "../tree.ts";
@@ -24,8 +24,6 @@ export interface ClientRequest {
   readonly scn?: Lsn | undefined;
   /** The branch of the writer at the time of the request. */
   readonly writer: Branch;
-  /** See {@link Transactions.ackedBefore}. @internal */
-  readonly follows: Promised | undefined;
 }
 
 /** An acknowledgement or a failure. */
@@ -68,6 +66,8 @@ export class Transactions extends Part {
   private readonly byName = new Map<string, Transaction>();
   /** The synchronous acknowledgements of each SCN. */
   private readonly byScn = new Map<Lsn, Answer[]>();
+  /** See {@link ackedBefore}. */
+  private readonly follows = this.weakMap<ClientRequest, Promised>();
   private prunedNames: Names | undefined;
   private prunedScn = -1n;
   private backtrack: Line | undefined;
@@ -80,11 +80,13 @@ export class Transactions extends Part {
     const { at, writer, position } = line;
     const transaction = this.transactionOf(event, at);
     if (event.kind === "begin" || event.kind === "commit-requested") {
+      const request = { event, at, writer, scn: event.kind === "begin" ? undefined : event.scn };
       const follows = this.part(Promises).acked.least;
-      if (event.kind === "begin") transaction.begin = { event, at, writer, follows };
+      if (follows !== undefined) this.follows.set(request, follows);
+      if (event.kind === "begin") transaction.begin = request;
       else {
-        transaction.lastRequest = { event, at, writer, follows, scn: event.scn };
-        transaction.request ??= transaction.lastRequest;
+        transaction.lastRequest = request;
+        transaction.request ??= request;
       }
       return;
     }
@@ -120,12 +122,9 @@ export class Transactions extends Part {
 
   override forget(): void {
     if (!this.forgets("commit order")) return;
-    for (const transaction of this.byName.values()) {
-      const { begin, request, lastRequest, answer } = transaction;
-      if (answer?.event.kind !== "commit-acked") continue;
-      if (begin) transaction.begin = { ...begin, follows: undefined };
-      if (request) transaction.request = { ...request, follows: undefined };
-      if (lastRequest) transaction.lastRequest = { ...lastRequest, follows: undefined };
+    for (const { begin, request, lastRequest, answer } of this.byName.values()) {
+      if (answer === undefined) continue;
+      for (const one of [begin, request, lastRequest]) if (one) this.follows.delete(one);
     }
   }
 
@@ -168,9 +167,9 @@ export class Transactions extends Part {
     return transaction;
   }
 
-  /** The last transaction of each name that is not pruned. */
+  /** The last transaction of each name that is not pruned, by name. */
   all(): Iterable<Transaction> {
-    return this.byName.values();
+    return sortedNames(this.byName.keys()).map((name) => this.byName.get(name)!);
   }
 
   /** The first answer to a transaction, unless that answer is on the current line or later. */
@@ -186,10 +185,10 @@ export class Transactions extends Part {
   }
 
   /** The highest commit that had certainly been acknowledged before a request. */
-  ackedBefore({ event, follows }: ClientRequest): Promised | undefined {
-    const answer = this.get(event.txn)?.answer;
+  ackedBefore(request: ClientRequest): Promised | undefined {
+    const answer = this.get(request.event.txn)?.answer;
     if (answer !== undefined && this.isEarlier(answer)) this.recall("commit order");
-    return follows;
+    return this.follows.get(request);
   }
 
   /** Was the line of a record processed before that of a request? */

@@ -11,12 +11,13 @@ import {
   type HistoryVariable,
   memoizeByHistory,
   memoizeTransitionRule,
+  ModelError,
   type PropertyViolation,
   type ReadHistory,
   type Transition,
   ValueTable,
 } from "../../../checker/mod.ts";
-import type { TraceEvent } from "../../../traces/mod.ts";
+import { print, type TraceEvent } from "../../../traces/mod.ts";
 import type { Check } from "../../monitor/invariant.ts";
 import { type Facts, type Invariant, isFalse, Unknown } from "../../monitor/mod.ts";
 import { Recording } from "../../monitor/recording.ts";
@@ -26,7 +27,7 @@ import { FactLoader } from "./loaded_facts.ts";
 import { FactVariables } from "./stored_facts.ts";
 
 /** The part of an invariant that a search needs. */
-export type CheckedInvariant = Pick<Invariant, "code" | "statement" | "checks">;
+export type CheckedInvariant = Pick<Invariant, "code" | "statement" | "checks" | "pending">;
 
 /** A line that changes nothing, at which the facts of a state are asked. */
 export const BETWEEN_STEPS: TraceEvent = { kind: "x-state" };
@@ -35,7 +36,7 @@ export const BETWEEN_STEPS: TraceEvent = { kind: "x-state" };
 export interface LineResult {
   readonly passed: readonly number[];
   readonly violations: readonly PropertyViolation[];
-  /** The model records every event of the kinds that it declares, so these are faults of ours. */
+  /** The unknown findings, apart from those about events that the system does not declare. */
   readonly unknowns: readonly PropertyViolation[];
   readonly changes: readonly (readonly [variable: number, value: number])[];
 }
@@ -117,7 +118,10 @@ export class FactHistory implements History {
   lineOf(given: TraceEvent): MemoizedLine {
     const number = this.#events.whole(given);
     const event = this.#events.at(number) as TraceEvent;
-    this.#lines[number] ??= { event, resultIn: this.memoize((read) => this.#check(event, read)) };
+    if (this.#lines[number] === undefined) {
+      assertPrintable(event);
+      this.#lines[number] = { event, resultIn: this.memoize((read) => this.#check(event, read)) };
+    }
     return this.#lines[number];
   }
 
@@ -140,20 +144,29 @@ export class FactHistory implements History {
     const unknowns: PropertyViolation[] = [];
     for (const volume of store.volumesOf(store.take(event))) {
       const facts = store.factsOf(volume);
-      this.#invariants.forEach(({ code, statement, checks }, property) => {
+      this.#invariants.forEach(({ statement, checks, pending }, property) => {
+        const doubt = event.kind === "end" && pending && store.after(() => pending(facts));
+        if (doubt) unknowns.push({ property, why: doubt.unknown });
         const finding = (checks as Record<string, Check | undefined>)[event.kind]?.(facts, event);
         if (finding === true) passed.push(property);
         else if (isFalse(finding)) {
           violations.push({ property, why: finding ? finding.printed(false).why : statement });
         } else if (finding instanceof Unknown && !finding.isUndeclared) {
-          unknowns.push({
-            property,
-            why: `${code} is unknown on a step of the model: ${finding.unknown}`,
-          });
+          unknowns.push({ property, why: finding.unknown });
         }
       });
     }
     return { passed, violations, unknowns, changes: store.save() };
+  }
+}
+
+/** A path without a trace has no verdict. */
+function assertPrintable(event: TraceEvent): void {
+  try {
+    print(event);
+  } catch (cause) {
+    const { message } = cause as Error;
+    throw new ModelError(`A \`${event.kind}\` event has no line in a trace: ${message}`, { cause });
   }
 }
 

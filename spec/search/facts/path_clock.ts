@@ -69,9 +69,12 @@ export function countLine(counts: LineCounts, { event, volume }: Line): PastMome
   return new PastMoment(places);
 }
 
+function noNumber(): never {
+  throw new Error("a search does not number the lines of a path");
+}
+
 /** The moment of an earlier line. */
 export class PastMoment implements Moment {
-  readonly line = 0;
   readonly node = 0;
 
   /** @param places The counts at the line. A counted line lies halfway between two counts. */
@@ -79,16 +82,24 @@ export class PastMoment implements Moment {
     Object.freeze(this);
   }
 
+  get line(): never {
+    return noNumber();
+  }
+
   get index(): never {
-    throw new Error("a search does not keep the number of an earlier line");
+    return noNumber();
   }
 
   get t(): never {
-    return this.index;
+    return noNumber();
   }
 
   get reached(): never {
-    return this.index;
+    return noNumber();
+  }
+
+  toString(): string {
+    return "an earlier line";
   }
 }
 
@@ -97,7 +108,7 @@ export class PathClock extends Clock {
   /** Moves on to a new line. */
   tick(): void {
     this.horizon = this.now.index + 1;
-    this.now = orderedMoment(this.horizon, 0);
+    this.now = Object.defineProperty(orderedMoment(this.horizon, 0), "line", { get: noNumber });
   }
 
   override isBefore(a: Moment, b: Moment): boolean {
