@@ -30,6 +30,14 @@ describe("the option parser reads valid command lines, and rejects invalid ones"
     assertEquals(error.message, "there is no option --colour");
   });
 
+  it("the option parser rejects a second value of an option that has only one", () => {
+    assertThrows(
+      () => readArguments(["--steps", "1", "--steps=2"], OPTIONS),
+      UsageError,
+      "--steps may be given only once",
+    );
+  });
+
   it("the option parser rejects a missing value, and a value for a flag", () => {
     assertThrows(() => readArguments(["--only"], OPTIONS), UsageError, "--only");
     assertThrows(() => readArguments(["--json=yes"], OPTIONS), UsageError, "--json");

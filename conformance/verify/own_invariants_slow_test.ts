@@ -7,6 +7,9 @@ const FALSE = `"commit-acked": (facts) => facts.disk("c1").held(facts.line.posit
 const NEVER = `"custom-endpoint": () => true`;
 const PARTLY_UNRECORDED = `${TRUE}, vdl: (facts) => given(facts.lifecycle.status(), () => true)`;
 const THROWS = `vdl: (facts) => facts.no.such`;
+const NUMBERS_LINES = `vdl: (facts) => facts.line.at.line > 0`;
+const RESETS_ITS_VARIABLE = `"commit-acked"() { last = 1n; return true; },
+  write(_, { lsn }) { if (lsn === 1n) last = 0n; return last === 0n; }`;
 const STATEFUL = `vdl(_, { lsn }) { const rises = lsn >= last; last = lsn; return rises; }`;
 
 /** Writes a module that exports the invariant `mine` with these checks, into a new folder. */
@@ -96,6 +99,22 @@ describe("a search takes no shortcut that could hide a violation of a user's own
         assertEquals(code, 1);
       },
     ));
+});
+
+describe("a search does not pass an invariant that it cannot decide", () => {
+  for (
+    const [situation, checks, code, expected] of [
+      ["reads the number of a line", NUMBERS_LINES, 3, /does not number the lines/],
+      ["resets its variable in each run", RESETS_ITS_VARIABLE, 3, /no variable that changes/],
+    ] as const
+  ) {
+    it(`\`verify\` exits with ${code} if the user's invariant ${situation}`, () =>
+      withInvariant(checks, async (file) => {
+        const result = await runCli("verify", "tiny", "--invariants", file);
+        assertMatch(result.out + result.err, expected);
+        assertEquals(result.code, code);
+      }));
+  }
 });
 
 it("`verify` says that a user's invariant turns off symmetry reduction, in a scope that has one", () =>

@@ -3,7 +3,7 @@ import { describe, it } from "@std/testing/bdd";
 import { explore } from "../../checker/mod.ts";
 import { storageScopes } from "../../model/basics.ts";
 import { recovery, storageMachines, storageSystem, writerConfig } from "../../model/mod.ts";
-import { allInvariants } from "../invariants/catalogue.ts";
+import { allInvariants, invariantsFor } from "../invariants/catalogue.ts";
 import { livenessRequirements } from "../search/liveness_requirements.ts";
 import {
   counterexampleLengths,
@@ -13,7 +13,7 @@ import {
 } from "../mutants/catalogue.ts";
 import { observableStorage } from "../refinement/storage.ts";
 import { modelProperties } from "../search/properties.ts";
-import { recordedRuns } from "../search/scopes.ts";
+import { recordedRuns, systemOfScope } from "../search/scopes.ts";
 import {
   assertMutantIsCaught,
   assertRefutedByNoShorterPath,
@@ -54,7 +54,10 @@ describe("the model checker finds each safety mutant, and no safety violation fo
 
   for (const mutant of livenessMutants) {
     it(`the mutant ${mutant.name}, which only prevents progress, violates no safety invariant`, () => {
-      const { exploration } = verify(mutant.scope, { mutant });
+      // Some requirements of progress are also checked on the end of a trace.
+      const invariants = invariantsFor(systemOfScope(mutant.scope))
+        .filter(({ code }) => code !== mutant.caughtBy);
+      const { exploration } = verify(mutant.scope, { mutant, invariants });
       assertEquals([exploration.complete, exploration.violations], [true, []]);
     });
   }

@@ -77,10 +77,11 @@ export function agreedAlarms(
   system: ObservableSystem,
   properties: ModelProperties,
   path: readonly Transition[],
+  invariants = comparedIn(system),
 ): string[] {
   const events = [...headerOf(system), ...path.flatMap((step) => system.eventsOf(step))];
   const lines = [...events.map((event) => print(event)), "end"];
-  const findings = findingsOfCheck(comparedIn(system), lines);
+  const findings = findingsOfCheck(invariants, lines);
   const ofSearch = findingsOfSearch(properties, path);
   const names = path.map(({ move }) => move.name).join();
   assertEquals(ofSearch.length, findings.length, names);
