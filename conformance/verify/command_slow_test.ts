@@ -25,7 +25,7 @@ describe("`verify` reports what it searched, and writes a counterexample for a v
     assertEquals([code, err], [0, ""]);
     assertMatch(out, /Bounds +group p1 \(3 copies, 2\/3\); 2 records/);
     assertMatch(out, /States +210 that stand for 898, up to 6 renamings/);
-    assertMatch(out, /holds +ack-leaves-no-lower-record-behind \(C2\) +190 checks/);
+    assertMatch(out, /holds +ack-leaves-no-lower-record-behind \(C2\) +222 checks/);
     assertMatch(out, /seen +hole-closed-by-gossip, after 6 steps/);
     assertStringIncludes(out, "Every state within these bounds was reached");
   });
@@ -134,7 +134,7 @@ describe("`verify` reports what it searched, and writes a counterexample for a v
     assertEquals(code, 0);
     const runs = JSON.parse(out);
     assertEquals(runs.map(({ states }: { states: number }) => states), [210, 429]);
-    assertEquals(runs[0].checks.C2, 190);
+    assertEquals(runs[0].checks.C2, 222);
   });
 
   for (

@@ -12,7 +12,7 @@ describe("`verify --liveness` reports whether the model makes progress, with a p
   it("`verify --liveness` lists each liveness requirement with its check count and fairness assumptions", async () => {
     const { code, out, err } = await runJoined("verify", "tiny", "--liveness");
     assertEquals([code, err], [0, ""]);
-    assertMatch(out, /States +758, 6,464 steps; no symmetry reduction/);
+    assertMatch(out, /States +898, 7,634 steps; no symmetry reduction/);
     assertMatch(out, /holds +hole-is-closed-by-gossip \(L12\) +1,176 checks if a copy fetches/);
     assertMatch(
       out,

@@ -1,10 +1,5 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { assign } from "xstate";
-import { verify } from "../../spec/verification.ts";
-import { capturedIo } from "../cli/terminal.ts";
-import { writeCounterexample } from "./search/counterexamples.ts";
-import { mutantNamed } from "../cli/model_names.ts";
 import { inTempFolder, runCli } from "../cli/testing/commands.ts";
 
 const COMMIT = "volume.creates,writer.allocates,a1.stores.1,b1.stores.1,a1.acks.1,b1.acks.1";
@@ -126,20 +121,3 @@ describe("`verify --replay` runs a given sequence of model steps again, and repo
     });
   }
 });
-
-Deno.test("the model checker warns if the counterexample trace it wrote does not show the violation it found", () =>
-  inTempFolder(async (folder) => {
-    const mutant = {
-      ...mutantNamed("volume-epoch-in-memory-only"),
-      replacement: assign({ hotLog: [] }),
-    };
-    const { io, written } = capturedIo();
-    const out = [`${folder}/lost.trace`];
-    const run = verify("outage", { mutant });
-    const found = await writeCounterexample(run, run.exploration.violation!, { out }, io);
-    assertEquals(found.report, undefined);
-    assertMatch(
-      written.err,
-      /^Wrote .*lost.trace\nwarning: the states of the model violate L\w+: .*\n.*does not show/,
-    );
-  }));

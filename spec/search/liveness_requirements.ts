@@ -252,8 +252,7 @@ function isCoveredByPeerScl(facts: Facts, segment: SegmentId, pg: PgId, lsn: Lsn
 function isComplete(facts: Facts, segment: SegmentId, pg: PgId): Truth {
   return given(
     facts.log.lastOfGroup(pg, facts.line.writer.end),
-    (last) =>
-      given(facts.scl(segment).recorded(), (scl) => (scl?.lsn ?? NO_LSN) === (last?.lsn ?? NO_LSN)),
+    (last) => facts.scl(segment).lastLsn === (last?.lsn ?? NO_LSN),
   );
 }
 

@@ -27,7 +27,6 @@ import {
   unsettledLines,
 } from "./own_invariants.ts";
 import {
-  addedIn,
   invariantWithCode,
   pathText,
   replayCommand,
@@ -44,8 +43,8 @@ import {
 
 /** A counterexample whose trace was checked. */
 export interface CheckedCounterexample extends Counterexample {
-  /** The result of checking the trace; absent if the violation is not visible in the trace. */
-  readonly report?: FileReport;
+  /** The result of checking the trace. */
+  readonly report: FileReport;
 }
 
 /** The result of searching one scope, in which the user's own invariants may have been checked. */
@@ -163,11 +162,9 @@ function witnessRows(
 /** Explains a counterexample, with its path and the command that replays it. */
 export function counterexampleOf(
   variant: ScopeVariant,
-  { property, why, path, report }: CheckedCounterexample,
+  { path, report }: CheckedCounterexample,
 ): Violation {
-  const found: Violation = report
-    ? violationInTrace(report, violatedIn(report)[0]!)
-    : { invariant: invariantWithCode(property, addedIn(variant)), argument: [["Why", why]] };
+  const found = violationInTrace(report, violatedIn(report)[0]!);
   return { ...found, steps: [["Path", pathText(path)]], replay: replayCommand(variant, path) };
 }
 

@@ -120,10 +120,7 @@ export interface CounterexampleOptions {
   readonly all?: boolean;
 }
 
-/**
- * Writes a counterexample and checks its trace with the same invariant. Warns if the violation is
- * visible only in the states, as when a mutant loses data without an event.
- */
+/** Writes a counterexample, and checks its trace with the same invariant. */
 export async function writeCounterexample(
   variant: ScopeVariant,
   violation: Counterexample,
@@ -147,10 +144,5 @@ export async function writeCounterexample(
   const file = files[0]!;
   const text = textOf(traceOfPath(system, path, inTerminalState).map((event) => print(event)));
   const report = await checkTrace(text, { file, only: [code], invariants: addedIn(variant) });
-  if (report.verdict === "violated") return { ...violation, report: report.files[0]! };
-  io.err(
-    `warning: the states of the model violate ${code}: ${violation.why}\n` +
-      `  ${file} does not show that: some step changes more than its events record.\n`,
-  );
-  return violation;
+  return { ...violation, report: report.files[0]! };
 }

@@ -103,7 +103,7 @@ export class Scl extends Part {
   }
 
   /** The last SCL, also if the segment has been down since. */
-  private get lastLsn(): Lsn {
+  get lastLsn(): Lsn {
     return (this.scl.latest ?? this.beforeCrash.latest)?.lsn ?? 0n;
   }
 
