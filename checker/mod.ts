@@ -113,6 +113,8 @@ export {
   toMermaid,
   violationNote,
 } from "./search/sequence_diagram.ts";
+export type { LocalStep } from "./search/local_steps.ts";
+export { SymmetryError } from "./symmetry/symmetry_check.ts";
 export { estimateByLevels } from "./search/size_estimate.ts";
 export { randomWalk, walkPath } from "./search/walks.ts";
 export {

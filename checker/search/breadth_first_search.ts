@@ -18,8 +18,10 @@ import {
   PropertyChecker,
   PropertyEvaluator,
 } from "../system/property_checker.ts";
+import { Random } from "./random.ts";
 import { confirmByReplay } from "./replay.ts";
 import { Successors } from "./decision_tree.ts";
+import { type LocalStep, watchLocalSteps } from "./local_steps.ts";
 import { SleepSets } from "./sleep_sets.ts";
 import { StateStore } from "./state_store.ts";
 import { SymmetryCheck, SymmetryError } from "../symmetry/symmetry_check.ts";
@@ -106,6 +108,16 @@ export interface ExploreOptions {
   readonly allViolations?: boolean | undefined;
   /** Stop once more than this many states are found, and report the result as incomplete. */
   readonly maxStates?: number | undefined;
+  /** Stop once the search has done more than this {@link Progress.work}, likewise. */
+  readonly maxWork?: number | undefined;
+  /**
+   * After some {@link Progress.work}, expand only about `width` states at each depth, drawn with a
+   * fixed seed. Such a beam search goes deep into a system that is too large to finish. It is
+   * incomplete, and its counterexamples need not be the shortest.
+   */
+  readonly beam?: { readonly after: number; readonly width: number } | undefined;
+  /** Called for each step of a machine, the first time that XState computes it. */
+  readonly onLocalStep?: (step: LocalStep) => void;
   /** Called periodically during the search. */
   readonly onProgress?: (progress: Progress) => void;
 }
@@ -118,6 +130,11 @@ export interface Progress {
   readonly frontier: number;
   /** Enabled steps followed so far, including steps that change nothing. */
   readonly transitions: number;
+  /**
+   * A measure of the processor time so far that is the same on every machine. Unit: about a
+   * microsecond.
+   */
+  readonly work: number;
   /** Distance of the current state from the initial one. */
   readonly depth: number;
   /** Memory used by the states and their parent links, in bytes. */
@@ -158,6 +175,9 @@ export interface Exploration extends Progress {
 /** The number of states between two progress reports. */
 const REPORT_EVERY = 4096;
 
+/** The work of a transition that changes the state, of a step that XState computes, and of evaluating the properties. */
+const WORK = { change: 2, computed: 100, evaluated: 350 };
+
 class BreadthFirstSearch implements Search {
   readonly #model: TransitionSystem;
   readonly #options: ExploreOptions;
@@ -170,6 +190,12 @@ class BreadthFirstSearch implements Search {
   #nextLevel = 0;
   /** Number of the state that is expanded next. */
   #at = 0;
+  /** The number of states at the current depth. */
+  #width = 0;
+  readonly #random = new Random(1);
+  #hasSkipped = false;
+  /** The work that no cache has saved. */
+  #computing = 0;
 
   constructor(
     model: TransitionSystem,
@@ -179,6 +205,7 @@ class BreadthFirstSearch implements Search {
     this.#model = model;
     this.#options = options;
     this.#store = new StateStore(model);
+    watchLocalSteps(model, () => this.#computing += WORK.computed, options.onLocalStep);
     if ((model.system.symmetry ?? []).length > 0) {
       this.#symmetryCheck = new SymmetryCheck(model, properties);
     }
@@ -186,7 +213,10 @@ class BreadthFirstSearch implements Search {
       model,
       properties,
       options.allViolations ?? false,
-      (vector, move) => this.#symmetryCheck?.step(vector, move),
+      (vector, move) => {
+        this.#computing += WORK.evaluated;
+        this.#symmetryCheck?.step(vector, move);
+      },
     );
     const sleepSets = new SleepSets(this.#store, model);
     this.#expansion = new StateExpansion(model, this.#checker, this.#store, sleepSets);
@@ -201,11 +231,11 @@ class BreadthFirstSearch implements Search {
 
   advance(states: number): boolean {
     if (this.#checker.isOver) return false;
-    const { maxStates = Infinity } = this.#options;
+    const { maxStates = Infinity, maxWork = Infinity } = this.#options;
     let at = this.#at;
     const end = at + states;
     for (; at < this.#store.size && at < end; at++) {
-      const isLast = this.#store.size > maxStates;
+      const isLast = this.#store.size > maxStates || this.#work > maxWork;
       if (isLast || at % REPORT_EVERY === 0) {
         this.#options.onProgress?.(this.#progress(at));
       }
@@ -250,8 +280,14 @@ class BreadthFirstSearch implements Search {
   #expand(at: number): void {
     if (at === this.#nextLevel) {
       this.#nextLevel = this.#store.size;
+      this.#width = this.#nextLevel - at;
       // The same properties are checked on all states of a level, whatever their order.
       this.#checker.dismiss(this.#checker.broken.keys());
+    }
+    const { beam } = this.#options;
+    if (beam && this.#work > beam.after && this.#random.fraction() * this.#width >= beam.width) {
+      this.#hasSkipped = true;
+      return;
     }
     this.#store.read(at, this.#vector);
     this.#expansion.expand(at, this.#vector);
@@ -264,12 +300,17 @@ class BreadthFirstSearch implements Search {
     return withPath(error, this.#model, vector, path);
   }
 
+  get #work(): number {
+    return this.#computing + this.#expansion.changes * WORK.change;
+  }
+
   #progress(at: number): Progress {
     const levels = this.#store.levels(Math.min(at, this.#store.size - 1));
     return {
       states: this.#store.size,
       frontier: this.#store.size - at,
       transitions: this.#expansion.transitions,
+      work: this.#work,
       depth: levels.length - 1,
       bytes: this.#store.bytes,
       levels,
@@ -284,7 +325,7 @@ class BreadthFirstSearch implements Search {
     // Read the counts before the findings, because building a path computes more transitions.
     return {
       ...this.#progress(at),
-      complete: at === this.#store.size,
+      complete: at === this.#store.size && !this.#hasSkipped,
       symmetry: this.#store.order,
       statesWithoutSymmetry,
       terminalStates,
@@ -305,6 +346,8 @@ export class StateExpansion {
   /** States expanded so far, counted without symmetry reduction. */
   statesWithoutSymmetry = 0;
   terminalStates = 0;
+  /** The transitions found so far that may change their state. */
+  changes = 0;
   readonly #model: TransitionSystem;
   readonly #checker: PropertyChecker;
   readonly #store: StateStore;
@@ -333,6 +376,7 @@ export class StateExpansion {
   expand(at: number, vector: Int32Array): void {
     this.statesWithoutSymmetry += this.#store.orbitSize(at);
     this.#successors.find(at, vector);
+    this.changes += this.#successors.size;
     if (this.#checker.isOver || !this.#take(at, vector)) return;
     this.terminalStates++;
     this.#checker.terminal(at, vector);

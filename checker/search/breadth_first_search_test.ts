@@ -174,7 +174,7 @@ describe("the model checker's search keeps accurate counts, and stops at its lim
     const told: Progress[] = [];
     const { states } = explore(counters(4, 9), { onProgress: (progress) => told.push(progress) });
     assertEquals(told.length, Math.ceil(states / 4096));
-    const { bytes, ...start } = told[0]!;
+    const { bytes, work: _, ...start } = told[0]!;
     assertEquals(start, { states: 1, frontier: 1, transitions: 0, depth: 0, levels: [1] });
     const [, second, third] = told;
     assert(bytes > 0 && bytes < third!.bytes && second!.states < third!.states);

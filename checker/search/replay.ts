@@ -505,10 +505,10 @@ export function decodeTrail(text: string): Trail {
   };
 }
 
-/** Percent-encodes a name, including the shell characters that `encodeURIComponent` skips. */
+/** Percent-encodes a name, including the shell characters that `encodeURIComponent` skips, but not `+`. */
 function encodeName(name: string): string {
   try {
-    return encodeURIComponent(name).replace(
+    return encodeURIComponent(name).replaceAll("%2B", "+").replace(
       /[!'()*~]/g,
       (char) => `%${char.charCodeAt(0).toString(16).toUpperCase()}`,
     );

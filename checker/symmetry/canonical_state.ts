@@ -6,6 +6,7 @@
  */
 import type { RenamableValues } from "../system/history.ts";
 import { ModelError } from "../system/model_error.ts";
+import { keyOf } from "../system/plain_values.ts";
 import { doubled, type StateCompression } from "../system/state_compression.ts";
 import type { Renaming } from "../system/system.ts";
 import type { TransitionSystem } from "../system/transition_system.ts";
@@ -218,7 +219,8 @@ export class RenamingGroup {
    * interchangeable, or if there are too many renamings.
    */
   constructor({ actors, history, machines, messageSets, system }: TransitionSystem) {
-    const { symmetry = [] } = system;
+    const { symmetry = [], sets = [] } = system;
+    const fixed = new Set(sets.map(keyOf));
     for (const renaming of symmetry) assertPermutation(renaming);
     const remembered = history?.variables ?? [];
     this.values = [...machines, ...remembered.map(({ values }) => values), messageSets];
@@ -245,7 +247,7 @@ export class RenamingGroup {
       );
     }
     this.all = generated(names.map((_, point) => point), generators, (to) => {
-      const rename = nameReplacer(new Map(Object.entries(this.changedNames({ to }))));
+      const rename = nameReplacer(new Map(Object.entries(this.changedNames({ to }))), fixed);
       return (values, id) => values.renamed(id, rename);
     });
   }
@@ -310,7 +312,10 @@ function generated(
  * Replaces names in plain values; a value without any of them stays the same object. States share
  * their parts, which are frozen, so each part is renamed once.
  */
-function nameReplacer(names: ReadonlyMap<string, string>): (value: unknown) => unknown {
+function nameReplacer(
+  names: ReadonlyMap<string, string>,
+  fixed: ReadonlySet<string>,
+): (value: unknown) => unknown {
   const known = new Map<object, unknown>();
   const renamedPart = (part: unknown): unknown => {
     if (typeof part !== "object" || part === null) return renamed(part);
@@ -323,7 +328,9 @@ function nameReplacer(names: ReadonlyMap<string, string>): (value: unknown) => u
     const parts = Object.values(value);
     const others = parts.map(renamedPart);
     const isSame = parts.every((part, at) => Object.is(part, others[at]));
-    if (Array.isArray(value)) return isSame ? value : others;
+    if (Array.isArray(value)) {
+      return isSame || fixed.size > 0 && fixed.has(keyOf(value)) ? value : others;
+    }
     const fields = Object.keys(value);
     if (isSame && !fields.some((field) => names.has(field))) return value;
     const entries = fields.map((field, at) => [names.get(field) ?? field, others[at]] as const);

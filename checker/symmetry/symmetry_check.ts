@@ -291,6 +291,7 @@ export class SymmetryError extends ModelError {
   /**
    * @param what The move, property or witness that differs. `one` describes it in the original
    * state, and `other` in the renamed state.
+   * @internal
    */
   constructor(
     what: string,

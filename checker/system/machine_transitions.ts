@@ -16,6 +16,7 @@ import {
 } from "xstate";
 import type { StateNames } from "./state_names.ts";
 import { type CoverageMark, matchesEventType, visitChart } from "./chart_parts.ts";
+import type { RenamableValues } from "./history.ts";
 import { assertSameInEveryOrder } from "./field_order.ts";
 import type { VariablePart } from "./memoized_rule.ts";
 import { asModelError, ModelError } from "./model_error.ts";
@@ -34,6 +35,13 @@ export class MachineTransitions {
   readonly #initialMarks: readonly CoverageMark[];
   /** The number of steps computed by XState. All other steps came from the cache. */
   computed = 0;
+  /** Called after XState has computed a step for the first time. */
+  onComputed: ((state: number, event: number) => void) | undefined;
+  /** The events, by id. */
+  readonly events: RenamableValues = {
+    renamed: (id, rename) => this.eventId(rename(this.event(id)) as AnyEventObject),
+    keyOf: (id) => keyOf(this.event(id)),
+  };
   readonly #values: ValueTable;
   readonly #states: LocalStateTable;
   readonly #pure: PureMachine;
@@ -168,6 +176,13 @@ export class MachineTransitions {
     return known.emitted;
   }
 
+  /** Computes a step again. Does it have the cached result? */
+  isRepeated(state: number, event: number): boolean {
+    const known = this.#answer(state, event);
+    const again = this.#compute(this.snapshot(state), this.event(event));
+    return again.next === known.next && keyOf(again.outputs) === keyOf(known.outputs);
+  }
+
   /** Records that a transition was taken as part of a move that every actor accepted. */
   took(state: number, event: number): void {
     this.#answer(state, event).isTaken = true;
@@ -229,7 +244,9 @@ export class MachineTransitions {
   #answer(state: number, event: number): MachineTransition {
     this.#answers[state] ??= [];
     const known = this.#answers[state];
-    known[event] ??= this.#compute(this.snapshot(state), this.event(event));
+    if (known[event] !== undefined) return known[event];
+    known[event] = this.#compute(this.snapshot(state), this.event(event));
+    this.onComputed?.(state, event);
     return known[event];
   }
 

@@ -132,6 +132,11 @@ export interface System {
    * names alike: a detected difference causes a ModelError.
    */
   readonly symmetry?: readonly Renaming[];
+  /**
+   * Lists in states and events that stand for sets, such as the members of a group. Each renaming
+   * must only permute such a list, and then leaves it as it is.
+   */
+  readonly sets?: readonly (readonly unknown[])[];
 }
 
 /** A global state, given the local state of each actor. */
