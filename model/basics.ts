@@ -12,6 +12,7 @@ export type {
   ReplicaActionLabel,
   StorageMove,
 } from "./search/labels.ts";
+export type { WorkloadRecord } from "./protocol/writer_state.ts";
 export { type Bounds, type ClusterBounds, describeBounds } from "./search/bounds.ts";
 export {
   candidates,

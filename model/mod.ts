@@ -15,6 +15,7 @@ export type { Scopes } from "./search/bounded_system.ts";
 export * from "./search/clone_system.ts";
 export * from "./protocol/layers.ts";
 export { clone, type CloneContext } from "./protocol/clone.ts";
+export type { Contexts } from "./protocol/contexts.ts";
 export { controlPlane } from "./protocol/control_plane.ts";
 export { type Mechanism } from "./protocol/chart.ts";
 export { failover } from "./protocol/failover.ts";
@@ -59,6 +60,7 @@ export {
   storageMachines,
   type StorageSystem,
   storageSystem,
+  unsupportedCombinations,
   writerConfig,
 } from "./search/system.ts";
 export { watchdog, type WatchdogContext } from "./protocol/watchdog.ts";

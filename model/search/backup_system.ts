@@ -54,7 +54,7 @@ import { type SegmentLocation, segmentLocations } from "./segment_locations.ts";
 import { lsnsOf } from "./segment_moves.ts";
 import { writerConfig } from "./system.ts";
 import { newWriterLsns } from "./writer_moves.ts";
-import { type GroupShape, threeCopies } from "../protocol/layout.ts";
+import { type GroupShape, sixCopies } from "../protocol/layout.ts";
 
 /** The name of the volume that is backed up. */
 export const BACKUP_SOURCE: VolumeId = "source";
@@ -84,8 +84,11 @@ export type BackupMachines = Machines<
   "volume" | "writer" | "segment" | "archiver" | "restore" | "bucket"
 >;
 
+/** A write quorum stores each record in one step, so six copies have as few states as three. */
+const six: Bounds = { ...tiny, volume: { groups: { p1: sixCopies } } };
+
 const regular: BackupBounds = {
-  ...tiny,
+  ...six,
   backup: { retention: 10_000, mostManifests: 10 },
   hasSnapshot: false,
   marks: "regular",
@@ -97,7 +100,7 @@ export const backupScopes: Scopes<BackupBounds> = {
     summary: "Two groups are archived while the volume writes and collects; any time is restored.",
     bounds: {
       ...tiny,
-      volume: { groups: { p1: threeCopies, p2: threeCopies } },
+      volume: { groups: { p1: sixCopies, p2: sixCopies } },
       workload: [[{ pg: "p1", commits: "T1" }], [{ pg: "p2" }, { pg: "p1", commits: "T2" }]],
       backup: { retention: 10_000, mostManifests: 10 },
       hasSnapshot: false,
@@ -107,7 +110,7 @@ export const backupScopes: Scopes<BackupBounds> = {
   "backup-retention": {
     summary: "What is older than the retention is deleted; a snapshot outlives it.",
     bounds: {
-      ...tiny,
+      ...six,
       workload: ["T1", "T2"].map((commits) => [{ pg: "p1", commits }]),
       lal: 1n,
       backup: { retention: 500, mostManifests: 2 },

@@ -35,6 +35,11 @@ export interface Bounds {
   /** Segments that never respond, and so add no states. Default: none. */
   readonly silent?: readonly SegmentId[];
   /**
+   * For each record of the first writer, the segments that do not get it, unless a recovery writes it
+   * back. They take part in all else. Default: none.
+   */
+  readonly unreached?: readonly (readonly SegmentId[])[];
+  /**
    * Moves to exclude, each given by a prefix of its name: `b1.stores` covers `b1.stores.1` and
    * `b1.stores.2`. Results do not cover behaviours that contain an excluded move.
    */
@@ -196,6 +201,7 @@ export function describeBounds(bounds: Bounds): string {
     ...bounds.destroyedBefore ? [`only before they enter epoch ${bounds.destroyedBefore}`] : [],
     ...bounds.emptyDisks ? ["their nodes may return with empty disks"] : [],
     ...silent ? [`nothing is heard of ${silent.join(" and ")}`] : [],
+    ...bounds.unreached ? [`the records miss ${describeEach(bounds.unreached)}`] : [],
     steps === "merged"
       ? "receive, persist and sort in one step"
       : "receive, persist and sort step by step",
@@ -211,12 +217,15 @@ export function describeBounds(bounds: Bounds): string {
   ].join("; ");
 }
 
+const describeEach = (lists: readonly (readonly SegmentId[])[]) =>
+  lists.map((each) => each.join(" and ")).join(", then ");
+
 function describeRecovery(bounds: RecoveryBounds): string {
   const { attempts, writer, workload, absent, missedBy } = bounds;
   const recoveries = attempts === 1 ? "a recovery" : `${attempts} recoveries`;
   const records = workload.flat().length || "nothing";
   const away = (absent ? `, ${absent.join(" and ")} away` : "") +
-    (missedBy ? `, missed by ${missedBy.map((each) => each.join(" and ")).join(", then ")}` : "");
+    (missedBy ? `, missed by ${describeEach(missedBy)}` : "");
   const back = describeBacktracks(bounds);
   return `${recoveries}${back}${away}, the old writer ${writer}, ${records} written after it`;
 }

@@ -13,9 +13,11 @@ import type {
   LocalState,
   Machine,
   Move,
+  Renaming,
   System,
 } from "../../checker/mod.ts";
 import { clone, forkRequests } from "../protocol/clone.ts";
+import { AZS } from "../protocol/layout.ts";
 import { CLONER, inVolume, type Message } from "../protocol/messages.ts";
 import { segment } from "../protocol/segment.ts";
 import { FIRST_EPOCH, type Lsn, type VolumeId } from "../protocol/terms.ts";
@@ -26,8 +28,9 @@ import { give, type Routes } from "./deliveries.ts";
 import type { WriterRole } from "./network.ts";
 import { requestMoves } from "./recovery_moves.ts";
 import { type SegmentLocation, segmentLocations } from "./segment_locations.ts";
-import { collectLog, lsnsOf } from "./segment_moves.ts";
-import { type StorageMachines, storageMachines } from "./system.ts";
+import { collectLog, lsnsReaching } from "./segment_moves.ts";
+import { segmentSymmetries } from "./symmetry.ts";
+import { type StorageMachines, storageMachines, writerConfig } from "./system.ts";
 import { newWriterLsns } from "./writer_moves.ts";
 
 /** The name of the volume that is cloned. */
@@ -105,7 +108,20 @@ export function forkSystem(name: string, bounds: ForkBounds, machines: ForkMachi
     ...cloneMoves(locations, bounds),
     ...(bounds.destroyed ?? []).map(destroyDisks),
   ].filter(({ name }) => !isLeftOut(bounds, name));
-  return { name, actors, moves: moves.map((one) => withOutboxes(one, bounds)) };
+  return {
+    name,
+    actors,
+    moves: moves.map((one) => withOutboxes(one, bounds)),
+    symmetry: segmentSymmetries(bounds).map(inBothVolumes),
+    sets: Object.values(writerConfig(bounds).groups).map(({ members }) => members),
+  };
+}
+
+/** Renames the segments of the source like those of the clone. */
+function inBothVolumes(renaming: Renaming): Renaming {
+  const ofSource = Object.entries(renaming).filter(([name]) => !AZS.includes(name))
+    .map((pair) => pair.map((segment) => inVolume(FORK_SOURCE, segment)));
+  return { ...renaming, ...Object.fromEntries(ofSource) };
 }
 
 const SOURCE_METADATA = inVolume(FORK_SOURCE, "volume");
@@ -161,14 +177,14 @@ function sourceMoves(locations: readonly SegmentLocation[], bounds: ForkBounds):
       ];
     }),
   ];
-  const own = locations.map((one) => ({ ...one, segment: inVolume(FORK_SOURCE, one.segment) }));
+  const own = (one: SegmentLocation) => ({ ...one, segment: inVolume(FORK_SOURCE, one.segment) });
   return [
     always("source.creates", ...creation),
     always("writer.allocates", give("writer", { type: "allocate" })),
     ...bounds.hasColdLog ? [trimLog("writer", bounds)] : [],
-    ...own.flatMap((location) => [
-      ...lsnsOf(location.pg, bounds.workload).map((lsn) => store("writer", location, lsn)),
-      collectLog(location, bounds, "writer"),
+    ...locations.flatMap((location) => [
+      ...lsnsReaching(location, bounds).map((lsn) => store("writer", own(location), lsn)),
+      collectLog(own(location), bounds, "writer"),
     ]).map((one) => ({ ...one, name: one.name.replace("/", ".") })),
   ];
 }

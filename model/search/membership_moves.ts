@@ -29,7 +29,7 @@ import {
   type SegmentId,
   type SegmentSet,
 } from "../protocol/terms.ts";
-import { type Bounds, type MembershipBounds, replacementsIn } from "./bounds.ts";
+import { type Bounds, type MembershipBounds } from "./bounds.ts";
 import { give, type Routes } from "./deliveries.ts";
 import { hasLostDisks } from "./fault_moves.ts";
 import type { StorageMove } from "./labels.ts";
@@ -288,30 +288,6 @@ const isAvailable = (volume: LocalState): boolean => volume.matches("available")
 const isOnline = (copy: LocalState): boolean => copy.matches("online");
 const volumeEpochOf = ({ context }: LocalState): Epoch => context.epoch;
 const isRetired = (copy: LocalState): boolean => copy.matches("retired");
-
-/**
- * The sets of segments that are interchangeable for symmetry reduction. Segments that the bounds
- * treat specially, such as silent or destroyed segments, are excluded. If members change, the whole
- * AZ of a suspected or silent segment is excluded. An AZ that may be removed forms a separate set.
- */
-export function interchangeableSegments(
-  locations: readonly SegmentLocation[],
-  bounds: Bounds,
-): SegmentLocation[][] {
-  const { membership, recovery, silent = [], destroyed, leftOut = [] } = bounds;
-  const narrowed = leftOut.flatMap((name) => name.split("."));
-  const unheard = [silent, destroyed, narrowed, recovery?.absent, recovery?.missedBy].flat(2);
-  const reachable = locations.filter(({ segment }) => !unheard.includes(segment));
-  if (membership === undefined) return [reachable];
-  const { az } = membership;
-  const named = [...replacementsIn(bounds).map(({ suspect }) => suspect), ...silent].map((copy) =>
-    locations.find(({ segment }) => segment === copy)?.az
-  );
-  return [
-    reachable.filter((location) => location.az !== az && !named.includes(location.az)),
-    reachable.filter((location) => location.az === az && !named.includes(location.az)),
-  ];
-}
 
 // A request of the control plane, as a function of the memberships that the control plane has seen.
 // Source: S18 §4.1.

@@ -35,10 +35,11 @@ import type { SegmentLocation } from "./segment_locations.ts";
 /** Each record of the first writer arrives, from the writer or from a peer, and is acknowledged. */
 export function pipelineMoves(
   location: SegmentLocation,
-  { workload, steps, membership }: Bounds,
+  bounds: Bounds,
 ): StorageMove[] {
+  const { steps, membership } = bounds;
   const apart = steps === "apart";
-  const lsns = lsnsOf(location.pg, workload);
+  const lsns = lsnsReaching(location, bounds);
   if (membership) return lsns.flatMap((lsn) => memberPipeline(location, lsn, membership));
   const moves: StorageMove[] = [];
   for (const lsn of lsns) moves.push(deliverRecord(location, lsn, apart ? "receive" : "store"));
@@ -125,6 +126,12 @@ function eventsToCatchUp(copy: SegmentContext, upto: Lsn): Message[] {
 /** The LSNs that the first writer allocates to the records of a group. */
 export function lsnsOf(pg: PgId, workload: Bounds["workload"]): Lsn[] {
   return workload.flat().flatMap((draft, index) => draft.pg === pg ? [BigInt(index + 1)] : []);
+}
+
+/** The LSNs of the first writer's records that can reach a segment. */
+export function lsnsReaching({ segment, pg }: SegmentLocation, bounds: Bounds): Lsn[] {
+  return lsnsOf(pg, bounds.workload)
+    .filter((lsn) => !bounds.unreached?.[Number(lsn) - 1]?.includes(segment));
 }
 
 function segmentStep(

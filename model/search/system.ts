@@ -19,7 +19,6 @@ import { volume } from "../protocol/volume.ts";
 import { reader } from "./reader.ts";
 import { recovery } from "../protocol/recovery.ts";
 import { replica } from "../protocol/replica.ts";
-import type { AzId } from "../protocol/terms.ts";
 import { watchdog } from "../protocol/watchdog.ts";
 import { writer } from "../protocol/writer.ts";
 import type { WriterConfig } from "../protocol/writer_state.ts";
@@ -30,13 +29,14 @@ import { withCutOff } from "./cut_off_moves.ts";
 import { destroyDisks, faultMoves, returnEmpty } from "./fault_moves.ts";
 import type { StorageMove } from "./labels.ts";
 import { hasBaselines, hydrationMoves } from "./member_network.ts";
-import { interchangeableSegments, membershipMoves, placementOf } from "./membership_moves.ts";
+import { membershipMoves, placementOf } from "./membership_moves.ts";
 import { runningSegment, withHome } from "./network.ts";
 import { readMoves, withReader } from "./reader_moves.ts";
 import { recoveryMoves } from "./recovery_moves.ts";
 import { replicaMoves, replicasOf } from "./replica_moves.ts";
 import { type SegmentLocation, segmentLocations } from "./segment_locations.ts";
 import { backgroundMoves, pipelineMoves, scrubMoves } from "./segment_moves.ts";
+import { segmentSymmetries } from "./symmetry.ts";
 import { newWriterMoves, writerMoves } from "./writer_moves.ts";
 import type { Emitted, Message } from "../protocol/messages.ts";
 
@@ -161,7 +161,7 @@ export function storageSystem(
     moves: storageMoves(locations, bounds),
     // Computed lazily, because only a search needs the symmetry.
     get symmetry() {
-      return interchangeableSegments(locations, bounds).flatMap(segmentSymmetries);
+      return segmentSymmetries(bounds);
     },
   };
 }
@@ -290,37 +290,6 @@ export function unsupportedCombinations(bounds: Bounds): string[] {
     if (hasAll && (isIn === undefined || isIn(bounds))) names.push(name);
   }
   return names;
-}
-
-// Symmetry: states that differ only by a swap of interchangeable segments or AZs count as one.
-
-/**
- * Segments of one group, kind and AZ are interchangeable, and so are AZs with the same segments.
- */
-export function segmentSymmetries(locations: readonly SegmentLocation[]): Renaming[] {
-  const azs = [...new Set(locations.map(({ az }) => az))];
-  const inAz = (az: AzId) => locations.filter((place) => place.az === az);
-  const swaps = (some: readonly string[], others: readonly string[]) =>
-    Object.fromEntries(some.flatMap((name, i) => [[name, others[i]!], [others[i]!, name]]));
-  const copies = azs.flatMap((az) =>
-    inAz(az).flatMap(({ segment, pg, kind }, i, all) => {
-      const next = all[i + 1];
-      return next?.pg === pg && next.kind === kind ? [swaps([segment], [next.segment])] : [];
-    })
-  );
-  const zones = azs.slice(1).flatMap((az, i) => {
-    const names = (of: AzId) => [of, ...inAz(of).map(({ segment }) => segment)];
-    return haveSameSegments(inAz(azs[i]!), inAz(az)) ? [swaps(names(azs[i]!), names(az))] : [];
-  });
-  return [...copies, ...zones];
-}
-
-function haveSameSegments(
-  some: readonly SegmentLocation[],
-  others: readonly SegmentLocation[],
-): boolean {
-  return some.length === others.length &&
-    some.every(({ pg, kind }, i) => pg === others[i]!.pg && kind === others[i]!.kind);
 }
 
 /** The actors' steps within a transition of a system of the protocol's machines. */

@@ -17,13 +17,8 @@ import { commits, six, three, withoutSymmetry } from "./testing/small_systems.ts
 import type { Bounds } from "./bounds.ts";
 import { faultsIn } from "./fault_moves.ts";
 import { segmentIn } from "./network.ts";
-import { segmentLocations } from "./segment_locations.ts";
-import {
-  segmentSymmetries,
-  storageSystem,
-  unsupportedBounds,
-  unsupportedCombinations,
-} from "./system.ts";
+import { segmentSymmetries } from "./symmetry.ts";
+import { storageSystem, unsupportedBounds, unsupportedCombinations } from "./system.ts";
 
 /** Permutations of the segments 0 to 5, two in each AZ: exchanges in an AZ, and of whole AZs. */
 const exchanges: number[][] = [[0, 1, 2], [0, 2, 1], [1, 0, 2], [1, 2, 0], [2, 0, 1], [2, 1, 0]]
@@ -221,9 +216,7 @@ describe("the storage model rejects unsupported bounds and accepts supported one
 
 describe("the storage model treats segments and AZs as interchangeable only if they are laid out alike", () => {
   const names = (away: readonly string[]) =>
-    segmentSymmetries(
-      segmentLocations(six).filter(({ segment }) => !away.includes(segment)),
-    )
+    segmentSymmetries({ ...six, silent: away })
       .map((renaming) => Object.keys(renaming).sort().join(" "));
 
   it("the model checker treats segments in one AZ as interchangeable, and also AZs with equally many segments", () => {

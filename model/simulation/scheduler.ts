@@ -84,6 +84,8 @@ type Routine = (volume: SimulatedVolume) => Proposal;
 export class Scheduler {
   /** When true, ongoing faults end, no new faults begin, and every message arrives within a tick. */
   isSettling = false;
+  /** The step that was tried last. If a machine has thrown, it is the step that it threw in. */
+  tried: ClusterStep | undefined;
   readonly #cluster: SimulatedCluster;
   readonly #plan: Plan;
   readonly #random: Random;
@@ -139,6 +141,7 @@ export class Scheduler {
         ? strike()
         : tried === 0 && this.#newFault(volume) || this.#propose(volume);
       if (!step || !this.#allows(step)) continue;
+      this.tried = step;
       if (!takeStep(this.#cluster, step)) continue;
       if (CAUSES_OF_RECOVERY.has(step.do)) this.#recoveries++;
       this.#steps++;
