@@ -141,9 +141,19 @@ export const targetStateCanBeBuilt = defineInvariant({
   id: "target-state-can-be-built",
   code: "K2b",
   statement: "A clone, a snapshot, a restore or a backtrack does not go below what every segment " +
-    "of a group has collected, unless a snapshot or a backup has that state.",
+    "of a group has collected, unless a snapshot or a backup has that state, and no segment " +
+    "starts from a log that was collected beyond its target.",
   source: "S17 §3.3, §4.2.3; derived",
-}, onEach(OPERATIONS, checkUncollected));
+}, {
+  ...onEach(OPERATIONS, checkUncollected),
+  inherit: ({ log: { origin } }, { seg, collected }) =>
+    origin === undefined || collected === undefined
+      ? undefined
+      : collected <= origin.lsn || violation("collected")`
+        ${seg} starts from a log that was collected up to LSN ${`${collected}`}
+        given: its volume begins at ${origin}
+        so: its pages have later changes of the source, which no truncation can take out`,
+});
 
 function checkUncollected({ catalog, past, line }: Facts, event: Operation): Finding {
   if (event.kind === "restore" && event.snapshot !== undefined) return undefined;

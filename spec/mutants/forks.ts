@@ -62,6 +62,14 @@ export const forkMutants: readonly StorageMutant[] = [
     }),
   },
   {
+    name: "fork-of-a-collected-log",
+    summary: "A segment forks although it has collected the fork point since the pin has ended.",
+    scope: "fork",
+    caughtBy: "K2b",
+    rule: "segment.hasForkPoint",
+    replacement: () => true,
+  },
+  {
     name: "fork-taken-twice",
     summary: "A fork that arrives again resets a running segment of the clone to the fork point.",
     scope: "fork",

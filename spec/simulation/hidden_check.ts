@@ -1,16 +1,33 @@
 /**
- * Checks that a new member gets the hidden records. Otherwise a few replacements would lose what a
- * forward backtrack needs, and nothing would show that until the volume goes forward.
+ * Checks that the members keep the hidden records, and that a new one gets them. Otherwise a truncation
+ * or a few replacements would lose what a forward backtrack needs, and nothing would show that until the volume goes forward.
  *
  * @module
  */
-import { isHidden, isInRuns, type Lsn, NO_LSN, type ProtocolStep } from "../../model/basics.ts";
+import {
+  groupOfMembership,
+  isHidden,
+  isInRuns,
+  isMetBy,
+  keptRecords,
+  type Lsn,
+  type MembershipContext,
+  NO_LSN,
+  type ProtocolStep,
+  type SegmentContext,
+} from "../../model/basics.ts";
 import type { VolumeContext } from "../../model/mod.ts";
 import { type ClusterObserver, inspect, type SimulatedVolume } from "../../model/simulation/mod.ts";
 import type { PageCheck } from "./page_check.ts";
 import type { BrokenProperty } from "./properties.ts";
 
-/** Compares the report of each segment that counts as caught up with the undone branch of the log. */
+/** Does a segment have a record, hidden or not? */
+function keeps(copy: SegmentContext | undefined, lsn: Lsn): boolean {
+  return copy !== undefined &&
+    (keptRecords(copy).some((record) => record.lsn === lsn) || isInRuns(copy.coldLog, lsn));
+}
+
+/** Compares what the segments keep with the undone branch of the log. */
 export class HiddenCheck implements ClusterObserver {
   /** The first member that lacks a hidden record. */
   wrong: BrokenProperty | undefined;
@@ -24,8 +41,34 @@ export class HiddenCheck implements ClusterObserver {
 
   onEvent(): void {}
 
-  onStep(volume: SimulatedVolume, { machine, actor, event, before, after }: ProtocolStep): void {
-    if (machine !== "membership" || after.context === before.context) return;
+  onStep(volume: SimulatedVolume, step: ProtocolStep): void {
+    if (step.after.context === step.before.context) return;
+    if (step.machine === "membership") this.#checkNewMember(volume, step);
+    if (step.machine === "segment" && step.event.type === "truncate") this.#checkKept(volume, step);
+  }
+
+  /** A truncation must not leave a read quorum without a record that a forward backtrack needs. */
+  #checkKept(volume: SimulatedVolume, { actor, before, after }: ProtocolStep): void {
+    const copy: SegmentContext = after.context;
+    const dropped = keptRecords(before.context)
+      .filter(({ lsn }) => isHidden(copy.annulled, lsn) && !keeps(copy, lsn));
+    if (dropped.length === 0) return;
+    const state = inspect(volume);
+    const { undoneMarks, keepFrom = NO_LSN } = state.context<VolumeContext>("volume");
+    const branch = this.#log.recordsUpTo(volume, undoneMarks.at(-1) ?? NO_LSN);
+    const [members] = state.context<MembershipContext>(copy.home.pg).configuration.memberships;
+    const group = groupOfMembership(members!, volume.placement);
+    const lost = dropped.find(({ lsn }) =>
+      lsn > keepFrom && branch.some((record) => record.lsn === lsn) &&
+      isMetBy(group.read, group.members, (one) => !keeps(state.local(one)?.context, lsn))
+    );
+    if (lost === undefined) return;
+    const why =
+      `in ${volume.name}, a read quorum lacks the undone LSN ${lost.lsn} once ${actor} drops it`;
+    this.wrong ??= { property: "members-get-hidden-records", why };
+  }
+
+  #checkNewMember(volume: SimulatedVolume, { actor, event, before, after }: ProtocolStep): void {
     const group = `${volume.name} ${actor}`;
     const { undoneMarks, keepFrom = NO_LSN } = inspect(volume).context<VolumeContext>("volume");
     if (event.type === "propose" && before.context.proposal === null) {

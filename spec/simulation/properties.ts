@@ -15,7 +15,7 @@ export const SIMULATED_PROPERTIES = {
   "lease-counts-from-request": "A replica serves for one lease after it has sent a request that " +
     "was answered, however late the answer arrives.",
   "members-get-hidden-records": "A member counts as caught up only once it has the hidden " +
-    "records that a forward backtrack needs.",
+    "records that a forward backtrack needs, and no truncation leaves a read quorum without one.",
   "whole-marks": "A mark has every commit that was acknowledged before the mark was asked for.",
   "marks-of-one-branch": "The marks that a volume offers lie on one branch of its log.",
   "right-writer": "A failover promotes one replica of the highest priority in a new epoch, and " +
