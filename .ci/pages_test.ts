@@ -126,7 +126,7 @@ Deno.test("the example store code in docs/test_your_store.md matches the example
 
 Deno.test("the designs in docs/check_a_design.md match the example files, of at most 25 lines", () => {
   const { text } = pages.find(({ path }) => path === "docs/check_a_design.md")!;
-  for (const name of ["three_of_six", "flexible_quorums", "early_ack"]) {
+  for (const name of ["three_of_six", "flexible_quorums", "early_ack", "full_and_tail"]) {
     const design = Deno.readTextFileSync(
       new URL(`../docs/examples/${name}.ts`, import.meta.url),
     );

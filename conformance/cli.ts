@@ -36,7 +36,7 @@ const tracePage: PrepareTracePage = async (...args) =>
 
 /** `verify` builds on the explorer, so its search of a design is passed to `explore` here. */
 const findCounterexample: FindCounterexample = async (...args) =>
-  (await import("./verify/search/design.ts")).counterexampleToExplore(...args);
+  (await import("./verify/design/command.ts")).counterexampleToExplore(...args);
 
 /** Every command, in the order of the help. */
 export const commands: readonly CliCommand[] = [
@@ -76,7 +76,7 @@ export const commands: readonly CliCommand[] = [
     name: "explore",
     group: "Explore",
     summary: "Steps through the model, a trace or a run of drive in a browser.",
-    usage: "[SCOPE|FILE|RUN|CLAIM|claims|compare | DESIGN.ts [MECHANISM...]] [options]",
+    usage: "[SCOPE|FILE|RUN|CLAIM|claims|compare | DESIGN.ts [MECHANISM...|PATH]] [options]",
     example: "explore --out redoubt.html",
     load: async () => (await import("./explorer/command.ts")).exploreCommand(findCounterexample),
   },

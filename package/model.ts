@@ -12,10 +12,11 @@ import {
   verifyWithOwn,
 } from "../conformance/verify/search/own_invariants.ts";
 import type { Invariant } from "../spec/mod.ts";
+import { replayDraw } from "../spec/simulation/mod.ts";
 import * as spec from "../spec/verification.ts";
 import type { TraceEvent } from "../traces/mod.ts";
 import { validDesign } from "../conformance/check/design_file.ts";
-import { searchDesign } from "../conformance/verify/search/design.ts";
+import { searchDesign } from "../conformance/verify/design/search.ts";
 import { type DesignDefinition } from "../spec/verification.ts";
 
 export { defineDesign, type DesignDefinition, type GuardArguments } from "../spec/verification.ts";
@@ -108,12 +109,14 @@ export function verifyScope(scope: string, options: ScopeOptions = {}): ScopeRep
 
 /** How a design is checked. */
 export interface DesignOptions {
-  /** The mechanisms or scopes to check, such as `failover`. Default: all that suit the design. */
+  /** The mechanisms or scopes to check, such as `failover`, or `swarm`. Default: every mechanism, and the swarm. */
   readonly mechanisms?: readonly string[];
   /** The codes or names of the invariants to check. Default: all that the design keeps or adds. */
   readonly only?: readonly string[];
-  /** The most states of each scope. Default: 300,000, or 20,000 with more than four copies. */
+  /** The most states of each scope. Default: 2,000,000. */
   readonly maxStates?: number;
+  /** For how long the bounds grow, if the default budget is used up earlier. Unit: seconds. */
+  readonly seconds?: number;
 }
 
 /** What {@link verifyDesign} found. */
@@ -124,16 +127,18 @@ export interface DesignReport {
   readonly mechanisms: Readonly<
     Record<string, "holds" | "violated" | "incomplete" | "not affected">
   >;
+  /** For each mechanism, the largest scopes that were searched completely. */
+  readonly bounds: Readonly<Record<string, readonly string[]>>;
   /** The rules of the proof that the design was seen to break. Undefined if it covers none of the scopes. */
   readonly brokenAssumptions: readonly string[] | undefined;
-  /** The replaced rules that the scopes do not test, and the added invariants that were never triggered. */
+  /** The replaced rules that made no difference in any complete scope, and the added invariants that were never triggered. */
   readonly unchecked: readonly string[];
-  /** A shortest counterexample. One that breaks a promise of durability is preferred. */
+  /** A shortest counterexample of a scope, or else a run of the swarm. A broken promise of durability is preferred. */
   readonly violation?: ScopeReport["violation"];
 }
 
 /**
- * Checks a design in the small scopes of each mechanism, as `verify DESIGN.ts` does. Throws for a
+ * Checks a design as `verify DESIGN.ts` does, but in one thread. Throws for a
  * wrong field, for an unknown name, and if a rule or an invariant of the design throws.
  */
 export function verifyDesign(
@@ -141,10 +146,20 @@ export function verifyDesign(
   options: DesignOptions = {},
 ): DesignReport {
   const design = validDesign(definition);
-  const { violation, mechanisms, isPartial: _, ...result } = searchDesign(design, options);
+  const { violation, failedRun, mechanisms, isPartial: _, ...result } = searchDesign(
+    design,
+    options,
+  );
   const verdicts = mechanisms.map(({ mechanism, verdict }) => [mechanism, verdict]);
-  const report = { ...result, mechanisms: Object.fromEntries(verdicts) };
-  if (violation === undefined) return report;
+  const bounds = Object.fromEntries(mechanisms.map((one) => [one.mechanism, one.bounds]));
+  const report = { ...result, mechanisms: Object.fromEntries(verdicts), bounds };
+  if (report.verdict !== "violated") return report;
+  if (violation === undefined) {
+    const { draw, failure } = failedRun!.outcome;
+    const { property: invariant, path } = failure!;
+    const { lines: trace } = replayDraw(draw, path, { design, rules: false });
+    return { ...report, violation: { invariant, path, trace } };
+  }
   const { scope, property: invariant, path, inTerminalState } = violation;
   const trace = spec.traceOfPath(spec.systemOfScope(scope, design), path, inTerminalState);
   return { ...report, violation: { invariant, path, trace } };

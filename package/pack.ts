@@ -78,7 +78,7 @@ async function bundle(outdir: string): Promise<void> {
       { in: command, out: "redoubt" },
       ...Object.entries(PROGRAMS).map(([out, source]) => ({ in: source, out })),
       ...Object.entries(STORE_BUNDLES).map(([out, source]) => ({ in: source, out })),
-      { in: "conformance/verify/simulate/swarm_worker.ts", out: "swarm_worker" },
+      { in: "conformance/verify/worker.ts", out: "verify_worker" },
     ],
     outdir,
     bundle: true,

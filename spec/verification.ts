@@ -15,6 +15,9 @@ export {
 export * from "./designs/definition.ts";
 export { type Design, keptBy } from "./designs/design.ts";
 export * from "./search/design_scopes.ts";
+export { RuleEvidence } from "./designs/replaced_rules.ts";
+export type * from "./designs/rule_types.ts";
+export * from "./designs/sizes.ts";
 export { simulatedMutants } from "./mutants/simulated.ts";
 export { allInvariants as checkableInvariants } from "./invariants/catalogue.ts";
 export { headerOf } from "./refinement/observable_system.ts";
@@ -25,6 +28,7 @@ export {
   type RecordedRun,
   recordedRuns,
   recordedSmallRuns,
+  scopeNamed,
   scopes,
   smallScopes,
   systemOfScope,

@@ -1,16 +1,19 @@
-import { assertEquals, assertMatch, assertThrows } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertRejects, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { assign } from "xstate";
+import { assign, enqueueActions } from "xstate";
 import earlyAck from "../../docs/examples/early_ack.ts";
+import fullAndTail from "../../docs/examples/full_and_tail.ts";
 import threeOfSix from "../../docs/examples/three_of_six.ts";
 import { type DesignDefinition, verifyDesign } from "../../package/model.ts";
 import { conforms, defineInvariant } from "../../package/monitor.ts";
+import { runSeed, shrinkSeed } from "../../spec/simulation/mod.ts";
+import { designOf } from "../../spec/verification.ts";
 import { inTempFolder, runCli } from "../../conformance/cli/testing/commands.ts";
 
 const EXAMPLES = "docs/examples";
 
-/** Checks the quorum writes of a design with some fields. */
-const checked = (fields: object, mechanisms = ["quorum-write"]) =>
+/** Checks a design with some fields, by default in one small scope. */
+const checked = (fields: object, mechanisms = ["min-quorum-write+outage+reach"]) =>
   verifyDesign({ name: "mine", ...fields } as DesignDefinition, { mechanisms });
 
 describe("a wrong design is rejected with the name of its field", () => {
@@ -28,7 +31,14 @@ describe("a wrong design is rejected with the name of its field", () => {
       [{ guards: { "writer.tellClient": () => true } }, 'belongs in "actions"'],
       [{ guards: { "recovery.isFenced": "recovery.isClean" } }, "a name without its machine"],
       [{ guards: { "recovery.isFenced": "isFenced" } }, "is not replaced"],
-      [{ actions: { "writer.tellClient": () => {} } }, "XState's assign, emit or enqueueActions"],
+      [{ actions: { "writer.tellClient": {} } }, "a function or the name of a rule"],
+      [{ write: "4/most" }, 'or a rule such as "4/all|3/full"'],
+      [{ write: "2/{a1,b1}" }, 'field "write": expected a number of copies'],
+      [{ write: "4/full" }, "a rule that all copies together meet, not 4/full"],
+      [{ copies: [2], write: "1/full", read: 2 }, "two or more AZs"],
+      [{ bounds: ["tiny"] }, 'field "bounds": expected a list of scopes such as'],
+      [{ bounds: ["min-failover+comit"] }, "did you mean commit?"],
+      [{ bounds: ["min-quorum-write+damage"] }, "damage needs collection"],
       [{ givesUp: ["write-quorum-meet"] }, "did you mean write-quorums-meet?"],
       [{ adds: [{}] }, 'field "adds": expected invariants from defineInvariant'],
     ] as const
@@ -59,15 +69,59 @@ describe("the verdict on a design says what was checked", () => {
     assertEquals(checked({ copies: [1, 1], write: 2, read: 2 }).violation?.invariant, "Q6");
   });
 
-  it("a rule is also checked in the scopes that catch its mutants", () => {
-    const actions = { "segment.dropOlderWrites": assign({}) };
-    assertEquals(checked({ actions }, ["other-scopes"]).verdict, "violated");
+  it("a rule that runs and makes no difference is unchecked", () => {
+    const guards = { "writer.isAtOrBelowVdl": ({ original }) => original() };
+    const actions = { "writer.countAck": ({ original }) => original() };
+    const { verdict, unchecked } = checked({ guards, actions, write: 4 });
+    assertEquals([verdict, unchecked], ["unknown", ["writer.isAtOrBelowVdl", "writer.countAck"]]);
   });
 
-  it("a rule without a mutant is checked in the scopes of its machine's mutants", () => {
-    const guards = { "recovery.isOfThisEpoch": () => true };
-    const options = { mechanisms: ["other-scopes"], maxStates: 20_000 };
-    assertEquals(verifyDesign({ name: "mine", guards }, options).verdict, "violated");
+  it("a more cautious rule holds, although the smallest scope has too few copies for it", () => {
+    const waits = ({ context, original }) => original() && Object.keys(context.fenced).length > 4;
+    const { verdict } = checked({ guards: { "recovery.isFenced": waits } }, ["min-failover"]);
+    assertEquals(verdict, "holds");
+  });
+
+  it("a recovery that never ends is incomplete in a fixed scope too", () => {
+    const { mechanisms } = checked({ guards: { "recovery.isFenced": () => false } }, ["recovery"]);
+    assertEquals(mechanisms, { recovery: "incomplete" });
+  });
+
+  it("a single copy has no change of members", () => {
+    const single = { copies: [1], write: 1, read: 1 };
+    assertThrows(() => checked(single, ["members"]), Error, "needs a copy that stays");
+  });
+
+  it("a wrong option of the library is rejected", () => {
+    for (const options of [{ seconds: "1s" }, { maxStates: -1 }, { mechanisms: "failover" }]) {
+      assertThrows(() => verifyDesign(earlyAck, options), Error, Object.keys(options)[0]);
+    }
+  });
+
+  it("a clone that never opens is incomplete", () => {
+    const design = { name: "mine", guards: { "clone.isForked": () => false } };
+    const { verdict, mechanisms } = verifyDesign(design, {
+      mechanisms: ["min-clone"],
+      maxStates: 9999,
+    });
+    assertEquals([verdict, mechanisms], ["unknown", { "min-clone": "incomplete" }]);
+  });
+
+  for (const pair of [["a1", "a2"], ["a2", "c1"], ["b2", "c2"]]) {
+    it(`symmetry does not hide a rule that trusts only ${pair.join(" and ")}`, () => {
+      const trusts = ({ context, original }) =>
+        original() || Object.keys(context.acks).sort().join() === pair.join();
+      const { violation } = checked({ guards: { "writer.isAtOrBelowVdl": trusts } });
+      const acks = violation!.path.filter((move) => move.includes(".acks."));
+      assertEquals(acks.sort(), pair.map((copy) => `${copy}.acks.1`));
+    });
+  }
+
+  it("the bounds that a design states are searched, beside the grown ones", () => {
+    const stated = "min-quorum-write+commit+queues";
+    const { verdict, bounds } = checked({ write: 4, bounds: [stated] }, ["quorum-write"]);
+    assertEquals(verdict, "holds");
+    assert(bounds["quorum-write"].includes(stated) && bounds["quorum-write"].length > 2);
   });
 
   it("the simulator runs a design whose commits wait beyond the trimming of the log", async () => {
@@ -99,7 +153,7 @@ describe("the verdict on a design says what was checked", () => {
     });
     assertEquals([verdict, mechanisms, unchecked], [
       "unknown",
-      { "quorum-write": "not affected" },
+      { "min-quorum-write+outage+reach": "not affected" },
       ["recovery.hasReadQuorum"],
     ]);
   });
@@ -111,15 +165,20 @@ describe("the verdict on a design says what was checked", () => {
 
   it("a design that never commits is incomplete", () => {
     const design = { name: "idle", guards: { "writer.isAtOrBelowVdl": () => false } };
-    const { mechanisms } = verifyDesign(design, { mechanisms: ["quorum-write"], only: ["Q3"] });
-    assertEquals(mechanisms, { "quorum-write": "incomplete" });
+    const { mechanisms } = verifyDesign(design, { mechanisms: ["min-quorum-write"], only: ["Q3"] });
+    assertEquals(mechanisms, { "min-quorum-write": "incomplete" });
   });
 
-  it("a rule that throws, returns a promise, or that makes a machine loop, is reported as the design's fault", () => {
+  it("a rule that throws, returns a promise or a context, or that makes a machine loop, is reported as the design's fault", () => {
     const throwing = { "writer.isAtOrBelowVdl": ({ context }: never) => context["no"]["such"] };
     const looping = { "writer.acknowledgeCommit": assign({}) };
     const waiting = { "writer.isAtOrBelowVdl": () => Promise.resolve(false) };
-    for (const fields of [{ guards: throwing }, { guards: waiting }, { actions: looping }]) {
+    const returning = { "writer.countAck": () => ({ vdl: 1n }) };
+    for (
+      const fields of [{ guards: throwing }, { guards: waiting }, { actions: looping }, {
+        actions: returning,
+      }]
+    ) {
       assertThrows(() => checked(fields), Error, "the machines fail once mine replaces writer.");
     }
   });
@@ -133,7 +192,114 @@ describe("the verdict on a design says what was checked", () => {
   });
 });
 
+describe("an unsafe design is violated with the default budget", () => {
+  it("a segment that acknowledges before it syncs needs queues and a crash", () => {
+    const actions = {
+      "segment.loseIncoming": assign({ incoming: [], sender: null, updateQueue: [] }),
+    };
+    assertMatch(checked({ actions }, ["quorum-write"]).violation!.invariant, /^D1/);
+  });
+
+  it("a clone that opens on two copies is unsafe with six", () => {
+    const guards = { "clone.isForked": ({ context }) => Object.keys(context.forked).length >= 2 };
+    assertMatch(checked({ guards }, []).violation!.invariant, /^D1/);
+  });
+
+  it("acknowledgements that outlive a membership need a change of members during a recovery", () => {
+    const keep = enqueueActions(({ enqueue }) => {
+      for (const action of ["advancePgcl", "advanceVcl", "advanceVdl"]) enqueue(action);
+    });
+    const { violation } = checked({ actions: { "writer.forgetAcks": keep } }, []);
+    assertMatch(violation!.invariant, /^D1/);
+  });
+
+  it("a backtrack that drops the undone records above a hole fails in the swarm", () => {
+    const hide = ({ context: { hidden: before, scl }, enqueue, original }) => {
+      original();
+      enqueue.assign(({ context: { hidden } }) => ({
+        hidden: hidden.filter((record) => record.lsn <= scl || before.includes(record)),
+      }));
+    };
+    const { violation } = checked({ actions: { "segment.hideUndone": hide } }, ["swarm"]);
+    assertEquals(violation!.invariant, "members-get-hidden-records");
+  });
+
+  it("the swarm's violation is part of the verdict, and has a trace", async () => {
+    const { verdict, violation } = verifyDesign(earlyAck, { mechanisms: ["swarm"], only: ["D1"] });
+    assertEquals(verdict, "violated");
+    await assertRejects(() => conforms(violation!.trace, { only: ["D1"] }), Error, "VIOLATED");
+  });
+});
+
+describe("a swarm tells what it knows", () => {
+  /** Simulates a design with one guard, and saves a failed run. */
+  const simulate = (folder: string, guard: string, ...options: string[]) => {
+    const design =
+      `export default { name: "mine", guards: { "writer.isAtOrBelowVdl": ${guard} } };`;
+    Deno.writeTextFileSync(`${folder}/mine.ts`, design);
+    return runCli(
+      "simulate",
+      `${folder}/mine.ts`,
+      "--swarm",
+      "--out",
+      `${folder}/run.json`,
+      ...options,
+    );
+  };
+
+  it("a rule that throws gets its seed, and a saved run that throws again", () =>
+    inTempFolder(async (folder) => {
+      const { code, err } = await simulate(folder, "({ context }) => context.no.such");
+      assertEquals(code, 3);
+      const [, replay] = /reading 'such'.*with seed 1; to replay it: deno task (.*)\)/.exec(err)!;
+      assertMatch((await runCli(...replay.split(" "))).err, /cannot replay .*reading 'such'/);
+    }));
+
+  it("a failure is reported before it is shrunk", () =>
+    inTempFolder(async (folder) => {
+      const { err } = await simulate(folder, "() => true");
+      assertMatch(err, /^seed 1 violates \w+: .*Shrinking the run.\n/);
+    }));
+
+  it("a rule that throws in a smaller run does not lose the failure", () => {
+    let isShrinking = false;
+    const guard = () => isShrinking ? assert(false) : true;
+    const design = designOf({ name: "mine", guards: { "writer.isAtOrBelowVdl": guard } });
+    const found = runSeed(1, { design, rules: false });
+    isShrinking = true;
+    assertEquals(shrinkSeed(1, found, { design, rules: false }).failure, found.failure);
+  });
+
+  it("a rule that throws before the first step is the design's fault", () => {
+    const actions = { "segment.startOnDisk": () => assert(false) };
+    assertThrows(() => checked({ actions }, ["swarm"]), Error, "seed 1, before the first step");
+  });
+
+  it("a failure is not shrunk once the time is over", () => {
+    const options = { design: designOf(earlyAck), rules: false };
+    const found = Array.from({ length: 9 }, (_, nth) => runSeed(nth + 1, options));
+    const seed = found.findIndex(({ failure }) => failure) + 1;
+    assertEquals(shrinkSeed(seed, found[seed - 1], options, () => false), found[seed - 1]);
+  });
+
+  it("a stall fails a run with `--only` only if the list has progress", () =>
+    inTempFolder(async (folder) => {
+      const stalling = (only: string) =>
+        simulate(folder, "() => false", "--runs", "1", "--only", only);
+      assertMatch((await stalling("L1")).out, /Progress was not checked/);
+      assertMatch((await stalling("L1,progress")).out, /VIOLATED +progress/);
+      assertMatch((await stalling("progress")).err, /needs an invariant beside progress/);
+    }));
+});
+
 describe("the commands take a design's file", () => {
+  it("the command on all cores reaches the verdict and the bounds of the library in one thread", async () => {
+    const { verdict, bounds } = verifyDesign(fullAndTail, { mechanisms: ["failover"] });
+    const { out } = await runCli("verify", `${EXAMPLES}/full_and_tail.ts`, "failover", "--json");
+    const [line] = JSON.parse(out).mechanisms;
+    assertEquals([verdict, line.verdict, line.bounds], ["holds", "holds", bounds.failover]);
+  });
+
   for (const name of ["three_of_six", "early_ack"]) {
     it(`the swarm catches ${name} losing a commit, and the saved run replays`, () =>
       inTempFolder(async (folder) => {
@@ -153,6 +319,16 @@ describe("the commands take a design's file", () => {
       const replayed = await runCli(...replay.slice(replay.indexOf("verify")).split(" "));
       assertEquals(replayed.code, 1, replayed.err);
       assertMatch(replayed.out, /design early-ack[^]+violates acked-commit-survives/);
+    }));
+
+  it("the command that `verify` gives for the explorer opens the page at the counterexample", () =>
+    inTempFolder(async (folder) => {
+      const options = ["min-ordered-commit+record", "--out", `${folder}/path.trace`];
+      const { out } = await runCli("verify", `${EXAMPLES}/early_ack.ts`, ...options);
+      const command = /Explore +deno task (.*)/.exec(out)![1].split(" ");
+      assertEquals((await runCli(...command, "--out", `${folder}/page.html`)).code, 0);
+      const start = command.at(-1)!.replace("/", "/early-ack/");
+      assert(Deno.readTextFileSync(`${folder}/page.html`).includes(start));
     }));
 
   it("`verify` rejects an option or a scope that does not go with a design", async () => {

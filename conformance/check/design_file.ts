@@ -3,13 +3,31 @@
  *
  * @module
  */
-import { AZS, protocolMachines, sizeOf } from "../../model/mod.ts";
+import {
+  AZS,
+  groupOf,
+  isMetBy,
+  layoutOf,
+  protocolMachines,
+  sixCopies,
+  sizeOf,
+} from "../../model/mod.ts";
 import { allInvariants } from "../../spec/mod.ts";
 import { namedIn, selectInvariants } from "./selection.ts";
 import { importFile } from "./user_module.ts";
 import { nameList, suggestion, unknownName, UsageError } from "../cli/command.ts";
 import { allMutants } from "../cli/model_names.ts";
-import { type DefinedDesign, type DesignDefinition, designOf } from "../../spec/verification.ts";
+import {
+  additionsOf,
+  type DefinedDesign,
+  type DesignDefinition,
+  designOf,
+  MECHANISM_SCOPES,
+  parseGrown,
+  quorumRuleOf,
+  scopes,
+  whyNotIn,
+} from "../../spec/verification.ts";
 
 /** A design, with the path of its file as the command line gives it. */
 export interface DesignFile extends DefinedDesign {
@@ -53,8 +71,41 @@ function expect(isValid: boolean, expected: string): void {
 
 function checkQuorum(size: unknown, { copies }: DesignDefinition): void {
   if (size === undefined && copies === undefined) return;
-  const most = sizeOf({ copies: copies ?? [2, 2, 2] });
-  expect(isCount(size, 1, most), `a number of copies from 1 to ${most}`);
+  const shape = { ...sixCopies, ...copies && { copies }, hasTails: true } as const;
+  const most = sizeOf(shape);
+  const expected = `a number of copies from 1 to ${most}, or a rule such as "4/all|3/full"`;
+  if (typeof size !== "string") return expect(isCount(size, 1, most), expected);
+  // A rule that lists segments would not apply to those that replace them.
+  expect(/^([()&|]|[1-9]\/(all|full|tail))+$/.test(size) && isRule(size), expected);
+  expect(
+    shape.copies.length > 1 || !/full|tail/.test(size),
+    "two or more AZs, each with a full segment",
+  );
+  const { members } = groupOf(layoutOf(shape, 0));
+  expect(isMetBy(quorumRuleOf(size), members), `a rule that all copies together meet, not ${size}`);
+}
+
+function isRule(text: string): boolean {
+  try {
+    return Boolean(quorumRuleOf(text));
+  } catch {
+    return false;
+  }
+}
+
+/** Returns the name of a scope. Throws a {@link UsageError} unless a design can run in that scope. */
+export function assertIsScopeOf(design: DefinedDesign, name: string): string {
+  const [first, ...added] = name.split("+") as [string, ...string[]];
+  const smallest = parseGrown(first);
+  const taken: string[] = smallest ? additionsOf(smallest.mechanism) : [];
+  const other = smallest && added.find((one) => !taken.includes(one));
+  if (other !== undefined) throw unknownName("addition", other, taken);
+  if (!smallest && !Object.hasOwn(scopes, name)) {
+    throw unknownName("mechanism", name, [...Object.keys(MECHANISM_SCOPES), "swarm"]);
+  }
+  const why = whyNotIn(name, design);
+  if (why) throw new UsageError(`${design.name} cannot be checked in scope ${name}: ${why}`);
+  return name;
 }
 
 /** The check of each field, in order. A check may rely on the fields before it. */
@@ -87,6 +138,12 @@ const FIELDS: Readonly<
   adds(invariants = []) {
     expect(Array.isArray(invariants), "a list of invariants");
     selectInvariants({ invariants: invariants as [] });
+  },
+  bounds(names = [], definition) {
+    const isGrown = (name: unknown) => typeof name === "string" && parseGrown(name.split("+")[0]!);
+    const example = '["min-failover+commit+recovery"]';
+    expect(Array.isArray(names) && names.every(isGrown), `a list of scopes such as ${example}`);
+    for (const name of names as string[]) assertIsScopeOf(designOf(definition), name);
   },
 };
 
@@ -134,16 +191,10 @@ function checkRules(rules: unknown, kind: "guards" | "actions"): void {
         !(other in (rules as object)),
         `that ${other}, which stands in for ${rule}, is not replaced`,
       );
-    } else if (kind === "guards") {
-      expect(typeof replacement === "function", `a function or the name of a guard for ${rule}`);
-    } else {
-      // The machines are pure, so a plain function would never be called.
-      const isPure = typeof replacement === "function" && "resolve" in replacement;
-      expect(
-        isPure,
-        `XState's assign, emit or enqueueActions, or the name of an action, for ${rule}`,
-      );
-    }
+    } else {expect(
+        typeof replacement === "function",
+        `a function or the name of a rule for ${rule}`,
+      );}
   }
 }
 
@@ -178,10 +229,12 @@ export function blamingDesign<Result>(
     return run();
   } catch (cause) {
     if (cause instanceof UsageError || !design?.replaces.length) throw cause;
-    const [reason] = `${cause instanceof Error ? cause.message : cause}`.split(/\. |\n/);
-    const rules = design.replaces.join(", ");
-    throw new UsageError(`the machines fail once ${design.name} replaces ${rules}: ${reason}`, {
-      cause,
-    });
+    throw new UsageError(blameOf(design, cause), { cause });
   }
+}
+
+/** Says that the machines have thrown an error with the rules of a design. */
+export function blameOf({ name, replaces }: DefinedDesign, error: unknown): string {
+  const [reason] = `${error instanceof Error ? error.message : error}`.split(/\. |\n/);
+  return `the machines fail once ${name} replaces ${replaces.join(", ")}: ${reason}`;
 }

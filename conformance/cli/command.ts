@@ -297,3 +297,20 @@ export function unknownName(what: string, name: string, names: readonly string[]
 export function resultsAsJson(results: unknown): string {
   return `${JSON.stringify(results, null, 2)}\n`;
 }
+
+const SECONDS_PER_UNIT: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600 };
+const MAX_HOURS = 72;
+
+/**
+ * Reads a duration, such as `90s`. Unit of the result: seconds.
+ *
+ * @throws {UsageError} If the value of an option is no duration.
+ */
+export function durationOption(option: string, duration: string): number {
+  const [, count, unit = ""] = /^(\d+(?:\.\d+)?)([smh])$/.exec(duration) ?? [];
+  const seconds = Number(count) * SECONDS_PER_UNIT[unit]!;
+  if (seconds > 0 && seconds <= MAX_HOURS * 3600) return seconds;
+  throw new UsageError(
+    `--${option} takes a duration of up to ${MAX_HOURS}h, such as 90s or 10m, not ${duration}`,
+  );
+}

@@ -252,6 +252,23 @@ export interface StatusLine {
 /** The minimum time between two redraws of the progress line. Unit: milliseconds. */
 const REDRAW_MS = 200;
 
+/** The time between two lines of progress in a pipe. Unit: milliseconds. */
+const PIPE_MS = 10_000;
+
+/** Creates a progress line that a pipe gets too, as a new line now and then. */
+export function progressLine(io: Io, now: () => number = () => performance.now()): StatusLine {
+  if (io.terminal) return statusLine(io, now);
+  let printed = now();
+  return {
+    show(text) {
+      if (now() - printed < PIPE_MS) return;
+      printed = now();
+      io.err(`${printable(text())}\n`);
+    },
+    done: () => {},
+  };
+}
+
 /** Creates a progress line, which prints nothing unless standard error is a terminal. */
 export function statusLine(io: Io, now: () => number = () => performance.now()): StatusLine {
   if (!io.terminal) return { show: () => {}, done: () => {} };

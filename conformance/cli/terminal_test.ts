@@ -5,6 +5,7 @@ import {
   countOf,
   formatCount,
   printable,
+  progressLine,
   shellQuoted,
   statusLine,
   styleFor,
@@ -50,6 +51,14 @@ it("the progress line is redrawn at most five times a second, fits the terminal,
   at(450, "two");
   done();
   assertEquals(written.err.split("\x1b[1G\x1b[2K"), ["", "one, and ", "two", ""]);
+});
+
+it("a pipe gets a line of progress every ten seconds", () => {
+  const { io, written } = capturedIo({ terminal: false });
+  let now = 0;
+  const { show } = progressLine(io, () => now);
+  for (; now <= 25_000; now += 5000) show(() => `at ${now}`);
+  assertEquals(written.err, "at 10000\nat 20000\n");
 });
 
 it("control characters from an input file are replaced before they reach the terminal", () => {

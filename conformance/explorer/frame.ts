@@ -28,8 +28,8 @@ export interface Opening {
 /** The global function of the engine's worker that runs a user's design, and returns its exports. */
 export const DESIGN_LOADER = "loadDesign";
 
-/** The global variable of the engine's worker that has the {@link Opening.searches}. */
-export const SEARCHES_GLOBAL = "searchesOfCommand";
+/** The global variable of the engine's worker that has the {@link Opening.searches}, and the first scope. */
+export const COMMAND_GLOBAL = "ofCommand";
 
 /** What `verify` has checked and found, in one scope or in all scopes of a design. */
 export interface CommandSearch {

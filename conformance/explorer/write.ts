@@ -19,7 +19,7 @@ import { redoubt, ROOT } from "../cli/installation.ts";
 import { type Report, reportOf } from "../check/report/report.ts";
 import { type Io, shellQuoted } from "../cli/terminal.ts";
 import { addressOf } from "./address.ts";
-import { type Opening, type RunFile, type RunLogs, SEARCHES_GLOBAL } from "./frame.ts";
+import { COMMAND_GLOBAL, type Opening, type RunFile, type RunLogs } from "./frame.ts";
 import { explorerHtml, type Parts } from "./html.ts";
 import { withResults } from "./runs.ts";
 import { type DesignFile } from "../check/design_file.ts";
@@ -27,14 +27,23 @@ import { type DesignFile } from "../check/design_file.ts";
 /** The content of a page in addition to the model and the examples. */
 export interface PageContent extends Partial<Omit<Opening, "design">> {
   readonly design?: DesignFile;
+  /** The scope of the design that the page opens at. */
+  readonly scope?: string;
 }
 
 /** The content of a page that runs a design, and opens at its counterexample if it has one. */
 export function designPage(
   design: DesignFile,
-  { scope, path }: { scope: string; path: readonly string[] } = { scope: "one-commit", path: [] },
+  { scope, path }: { scope: string; path: readonly string[] } = {
+    scope: "min-quorum-write",
+    path: [],
+  },
 ): PageContent {
-  return { design, start: addressOf({ trail: { system: scope, variant: design.name, path } }) };
+  return {
+    design,
+    scope,
+    start: addressOf({ trail: { system: scope, variant: design.name, path } }),
+  };
 }
 
 const EXAMPLES = {
@@ -46,7 +55,7 @@ const EXAMPLES = {
 
 /** Writes the explorer. Throws a {@link UsageError} if the file cannot be written. */
 export async function writePage(path: string, content: PageContent, io: Io): Promise<void> {
-  const { traces = [], design, ...opening } = content;
+  const { traces = [], design, scope, ...opening } = content;
   const read = (file: string) => readFile(new URL(file, ROOT), "utf8");
   const examples = Object.entries(EXAMPLES).map(async ([name, file]) => ({
     name,
@@ -54,8 +63,10 @@ export async function writePage(path: string, content: PageContent, io: Io): Pro
   }));
   const parts = await pageParts();
   const ofDesign = design ? await (await import("./bundle.ts")).bundledDesign(design.file) : "";
-  const ofSearches = `var ${SEARCHES_GLOBAL}=${JSON.stringify(opening.searches ?? [])};`;
-  const html = explorerHtml({ ...parts, engine: ofSearches + ofDesign + parts.engine }, {
+  const ofCommand = `var ${COMMAND_GLOBAL}=${
+    JSON.stringify({ searches: opening.searches, scope })
+  };`;
+  const html = explorerHtml({ ...parts, engine: ofCommand + ofDesign + parts.engine }, {
     replay: redoubt("verify --replay"),
     ...design && {
       design: { name: design.name, replay: redoubt(`verify ${shellQuoted(design.file)} --replay`) },

@@ -18,13 +18,13 @@ import {
   UsageError,
 } from "../cli/command.ts";
 import { redoubt } from "../cli/installation.ts";
-import { type Io, pageFor, PLAIN_PAGE, shellQuoted } from "../cli/terminal.ts";
+import { type Io, pageFor, shellQuoted } from "../cli/terminal.ts";
 import { exportPath, tryExports } from "./report/export_formats.ts";
 import { ownRows, ownVerdict } from "./report/own_invariants.ts";
-import { onlyOption, searchedPage } from "./report/page.ts";
+import { searchedPage } from "./report/page.ts";
 import { replayText, replayToJson } from "./report/replay.ts";
 import { reportingBeside, reportWritten, tryOutput } from "../cli/files.ts";
-import { parseTrail, playPath, writeCounterexample } from "./search/counterexamples.ts";
+import { parseTrail, playPath } from "./search/counterexamples.ts";
 import { writeLedger } from "./search/ledger.ts";
 import { livenessSearch } from "./search/liveness.ts";
 import { mutantNamed, scopeNames, scopesNamed } from "../cli/model_names.ts";
@@ -32,9 +32,6 @@ import { loadOwnInvariants, selectBuiltIn, watchInvariants } from "./search/own_
 import { safetySearch } from "./search/safety.ts";
 import { searchScopes } from "./search/scope_search.ts";
 import { designAmong, type DesignFile } from "../check/design_file.ts";
-import { designConclusion, designHeading, designToJson, mechanismText } from "./report/design.ts";
-import { searchDesign } from "./search/design.ts";
-import { withProgress } from "./search/progress.ts";
 
 const options = {
   mutant: {
@@ -54,7 +51,14 @@ const options = {
     type: "number",
     value: "N",
     summary:
-      "Stops each search after N states, with exit code 2. The default for a design is 300,000, or 20,000 with more than four copies",
+      "Stops each search after N states, with exit code 2. The default for a design is 2,000,000",
+  },
+  time: {
+    type: "string",
+    value: "DURATION",
+    summary:
+      "Lets the bounds of a design grow for this long (90s, 10m, 2h), beyond the default budget",
+    besides: ["html", "json", "max-states", "only", "out"],
   },
   all: {
     type: "boolean",
@@ -114,13 +118,17 @@ async function run(args: string[], terminal: Io): Promise<ExitCode> {
   const { values, positionals } = readArguments(args, options);
   const { design, others: names } = await designAmong(positionals);
   if (design) assertSuitsDesign(values);
+  else if (values.time) throw new UsageError("--time needs the file of a design");
   const { out = [], ledger, html, replay } = values;
   const io = reportingBeside([...out, ledger, html], terminal);
   await tryExports(out);
   if (replay !== undefined) return await replayTrail(replay, names, design, values, io);
   if (html !== undefined) await tryOutput(html, "page of the explorer");
   if (ledger !== undefined) await tryOutput(ledger, "ledger of scopes");
-  if (design) return await verifyDesign(design, names, values, io);
+  // The check of a design loads the simulator and the proof.
+  if (design) {
+    return await (await import("./design/command.ts")).verifyDesign(design, names, values, io);
+  }
 
   const mutant = values.mutant === undefined ? undefined : mutantNamed(values.mutant);
   const how = { ...values, mutant, maxStates: values["max-states"] };
@@ -134,8 +142,7 @@ async function run(args: string[], terminal: Io): Promise<ExitCode> {
   }
   const next = values.all ? undefined : redoubt([...line, "--all"].map(shellQuoted).join(" "));
   const own = await loadOwnInvariants(values.invariants, values.only);
-  const invariants = selectBuiltIn(own.invariants, values.only);
-  const search = safetySearch(scopesNamed(names, mutant), { ...how, invariants, own, next }, io);
+  const search = safetySearch(scopesNamed(names, mutant), { ...how, own, next }, io);
   const { runs, code } = await searchScopes(search, line, values, io);
   if (html !== undefined) {
     const { writePage } = await import("../explorer/write.ts");
@@ -146,7 +153,7 @@ async function run(args: string[], terminal: Io): Promise<ExitCode> {
 }
 
 /** The options that go with a design. */
-const OF_DESIGNS = ["only", "max-states", "replay", "out", "html", "json"];
+const OF_DESIGNS = ["only", "max-states", "time", "replay", "out", "html", "json"];
 
 function assertSuitsDesign(values: VerifyValues): void {
   const other = Object.keys(values).find((name) => !OF_DESIGNS.includes(name));
@@ -154,43 +161,6 @@ function assertSuitsDesign(values: VerifyValues): void {
   throw new UsageError(
     `--${other} does not go with a design; these do: --${OF_DESIGNS.join(", --")}`,
   );
-}
-
-/** Checks a user's design, and prints the line of each mechanism as soon as it is known. */
-async function verifyDesign(
-  design: DesignFile,
-  mechanisms: readonly string[],
-  values: VerifyValues,
-  io: Io,
-): Promise<ExitCode> {
-  const { only, json, html } = values;
-  const page = pageFor(io);
-  const print = (text: string) => json || io.out(text);
-  print(designHeading(design, page));
-  const result = searchDesign(design, { mechanisms, only, maxStates: values["max-states"] }, {
-    searching: (scope, search) => withProgress(scope, io, search),
-    onResult: (one) => print(mechanismText(one, design, page)),
-  });
-  const { violation } = result;
-  const counterexample = violation &&
-    await writeCounterexample({ scope: violation.scope, design }, violation, values, io);
-  if (json) io.out(resultsAsJson(designToJson(design, result)));
-  else io.out(designConclusion(design, result, counterexample, page));
-  if (html !== undefined) {
-    const { designPage, writePage } = await import("../explorer/write.ts");
-    const text = result.mechanisms.map((one) => mechanismText(one, design, PLAIN_PAGE)).join("") +
-      designConclusion(design, result, counterexample, PLAIN_PAGE);
-    const searches = [{
-      variant: design.name,
-      verdict: result.verdict,
-      text,
-      options: onlyOption(only),
-      only,
-      own: [],
-    }];
-    await writePage(html, { ...designPage(design, violation), searches }, io);
-  }
-  return EXIT[result.verdict];
 }
 
 async function replayTrail(

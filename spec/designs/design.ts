@@ -32,8 +32,8 @@ export interface Design extends Partial<Rule> {
   readonly givesUp?: readonly string[];
   /** The invariants that are checked too. */
   readonly adds?: readonly Invariant[];
-  /** True if a rule may name a segment or an AZ: symmetry reduction would be unsound. */
-  readonly namesCopies?: true;
+  /** True if a rule or an invariant may name a segment or an AZ, as any that a user has written. */
+  readonly namesCopies?: boolean;
 }
 
 /** The rules that a design replaces, each alone. */
@@ -41,6 +41,9 @@ export function replacedRules({ rule, also, ...replacement }: Partial<Rule>): Ru
   if (rule === undefined) return [];
   return [...replacedRules(also ?? {}), { ...replacement, rule }];
 }
+
+/** The name under which a machine keeps a guard or an action that has been replaced. */
+export const originalOf = (name: string): string => `${name} (original)`;
 
 /** The most transitions in one step of a machine. A replaced rule can make eventless ones loop. */
 const MAX_ITERATIONS = 100_000;
@@ -58,7 +61,11 @@ export function withRules<Machines extends object>(
     if (machine === undefined) continue;
     const kind = ruleName in machine.implementations.guards ? "guards" : "actions";
     const provided = replacementFor ? replacementFor(bounds as never) : replacement;
-    changed[machineName] = machine.provide({ [kind]: { [ruleName]: provided } });
+    const rules = machine.implementations[kind];
+    const original = rules[originalOf(ruleName)] ?? rules[ruleName];
+    changed[machineName] = machine.provide({
+      [kind]: { [ruleName]: provided, [originalOf(ruleName)]: original },
+    });
     changed[machineName].options = { maxIterations: MAX_ITERATIONS };
   }
   return changed as Machines;

@@ -53,6 +53,7 @@ function observableFork(
     ...forkSystem(name, bounds, machines),
     size: `${describeBounds(bounds)}; the recovery is that of a clone at LSN ${bounds.forkAt}`,
     eventKinds,
+    isNeverAtRest: bounds.unreached !== undefined,
     header: inVolume(FORK_SOURCE, [{ kind: "initial", lsn: NO_LSN }, ...groups]),
     eventsOf: (transition) =>
       protocolStepsOf(transition)

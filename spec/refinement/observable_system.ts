@@ -43,6 +43,8 @@ export interface ObservableSystem extends System {
   readonly profile?: "aurora" | "neighbours";
   /** The lines that follow `declares` in the system's traces. Default: one empty volume. */
   readonly header?: readonly TraceEvent[];
+  /** True if the bounds hold messages back for ever. No trace then has an `end`, which says that none is in flight. */
+  readonly isNeverAtRest?: boolean;
   /** The events of a step, in the order in which they become true. */
   eventsOf(step: Transition): TraceEvent[];
 }

@@ -29,6 +29,7 @@ export function observableStorage(system: StorageSystem): ObservableStorage {
       return describeBounds(bounds);
     },
     eventKinds,
+    isNeverAtRest: bounds.unreached !== undefined,
     eventsOf: ({ move, before, after }) =>
       storageEvents({ system, move: move as StorageMove, before, after })
         .filter(({ kind }) => eventKinds.includes(kind as EventKind)),

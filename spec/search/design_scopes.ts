@@ -1,78 +1,99 @@
 /**
- * The small scopes in which each mechanism of a design is checked.
+ * The scopes with which the check of each mechanism begins, and what a scope must reach.
  *
  * @module
  */
-import { type Bounds, forkScopes, type Mechanism, storageScopes } from "../../model/mod.ts";
+import { type Bounds, forkScopes, sixCopies, storageScopes } from "../../model/mod.ts";
+import { FIRST_EPOCH } from "../../model/basics.ts";
 import type { EventKind } from "../../traces/mod.ts";
-import type { DefinedDesign } from "../designs/definition.ts";
-import { type Design, replacedRules, type Rule } from "../designs/design.ts";
-import { mutants } from "../mutants/catalogue.ts";
-import { type Mutant, SWARM } from "../mutants/mutant.ts";
-import { simulatedMutants } from "../mutants/simulated.ts";
+import { scopeNamed } from "./scopes.ts";
+import type { Witness, WitnessDefinition } from "../witnesses/witness.ts";
+import type { Design } from "./design.ts";
+import { boundsOf, firstSuspectOf, flawOf } from "./grown_bounds.ts";
+import { parseGrown } from "./sizes.ts";
 
-/** The scopes that give one line of the report on a design. */
-export interface ScopeSet {
-  /** The scopes, the smallest first. */
-  readonly scopes: readonly string[];
-  /** The events that some scope must reach. A design that never commits violates nothing. */
-  readonly reaches: readonly EventKind[];
+/** The scopes of one line of the report on a design. */
+export interface MechanismScopes {
+  /** The scopes without which the line does not hold. One that a shape cannot have is left out. */
+  readonly required: readonly string[];
+  /** Scopes with fixed bounds that are tried if the budget allows. */
+  readonly further?: readonly string[];
 }
 
-/** The scopes of each mechanism. They take any shape of group. */
-export const MECHANISM_SCOPES: Readonly<Record<Mechanism, ScopeSet>> = {
-  "quorum-write": { scopes: ["one-commit"], reaches: ["commit-acked"] },
-  "ordered-commit": {
-    scopes: ["two-of-three-each", "mtr", "reads-two-groups"],
-    reaches: ["commit-acked"],
+/** The lines of the report on a design. */
+export const MECHANISM_SCOPES: Readonly<Record<string, MechanismScopes>> = {
+  "quorum-write": { required: ["min-quorum-write", "min-quorum-write+outage+reach"] },
+  "ordered-commit": { required: ["min-ordered-commit", "min-ordered-commit+record"] },
+  failover: { required: ["min-failover", "min-failover+zombie+later"] },
+  backtrack: { required: ["min-backtrack", "min-backtrack+later"] },
+  clone: {
+    required: ["min-clone", "clone"],
+    further: ["clone-rewound", "clone-of-clone-rewound", "clone-of-clone", "clone-limit"],
   },
-  failover: {
-    scopes: ["recovery-mid-mtr", "failover-narrow", "recovery"],
-    reaches: ["commit-acked", "promote"],
+  members: { required: ["min-members", "min-members+loss", "min-members+repair"] },
+  backup: {
+    required: ["backup-backtrack"],
+    further: ["backup", "backup-retention", "backup-faults"],
   },
-  backtrack: {
-    scopes: ["backtrack-collected", "backtrack-branches"],
-    reaches: ["commit-acked", "backtrack"],
-  },
-  clone: { scopes: ["clone", "fork"], reaches: ["commit-acked", "inherit"] },
-  backup: { scopes: ["backup-backtrack"], reaches: ["commit-acked", "restore"] },
 };
 
-/** Can a design run in a scope? One that replaces or destroys segments names those of its own shape. */
-export function takesDesign(scope: string, { shape }: Design): boolean {
-  const all: Record<string, { bounds: Bounds }> = { ...storageScopes, ...forkScopes };
-  const { membership, destroyed } = all[scope]?.bounds ?? {};
-  return scope !== SWARM && (shape === undefined || !(membership ?? destroyed));
+/** How many states of a mechanism are checked against the rules of the proof, which is slower. */
+export const STATES_FOR_THE_PROOF = 3000;
+
+const FIXED: Readonly<Record<string, { bounds: Bounds }>> = { ...storageScopes, ...forkScopes };
+
+/** Returns why a design cannot run in a scope, or undefined if it can. */
+export function whyNotIn(scope: string, { shape }: Design): string | undefined {
+  const grown = parseGrown(scope);
+  if (grown) return flawOf(grown, shape ?? sixCopies);
+  if (!/^(storage|backups|clones|forks)$/.test(scopeNamed(scope)!.kind)) {
+    return "it has none of the storage machines";
+  }
+  const { membership, destroyed } = FIXED[scope]?.bounds ?? {};
+  return shape && (membership ?? destroyed) && "it is written for its own copies and quorums";
 }
 
-/** The mutants that replace a rule, or any rule of a machine. */
-function mutantsOf(name: string): Mutant[] {
-  const isNamed = ({ rule }: Rule) =>
-    `${rule.replace("newWriter.", "writer.")}.`.startsWith(`${name}.`);
-  return [...mutants, ...simulatedMutants].filter((one) => replacedRules(one).some(isNamed));
-}
+/** A situation that a scope is for. A design that never gets there violates nothing. */
+type Goal = WitnessDefinition;
 
-/** The scopes that are known to catch a bug in a rule. If none is known, those of its whole machine. */
-function scopesOfRule(rule: string): string[] {
-  const own = mutantsOf(rule);
-  return (own.length > 0 ? own : mutantsOf(rule.split(".")[0]!)).map(({ scope }) => scope);
-}
+const anyEvent = (on: EventKind): Witness => (
+  { id: on, summary: `a ${on}`, scopes: [], on, seen: () => true }
+);
 
-/**
- * The scopes of each mechanism, and `other-scopes` if the design's rules need more. A rule may run in
- * a scope without making a difference there, as one that empties a queue which is always empty.
- */
-export function scopeSetsOf(design: DefinedDesign): Readonly<Record<string, ScopeSet>> {
-  const usual = Object.values(MECHANISM_SCOPES).flatMap(({ scopes }) => scopes);
-  const needed = new Set(design.replaces.flatMap(scopesOfRule));
-  const scopes = [...needed].filter((one) => !usual.includes(one) && takesDesign(one, design));
-  return {
-    ...MECHANISM_SCOPES,
-    ...scopes.length > 0 && { "other-scopes": { scopes, reaches: [] } },
+/** What a search of a scope must reach: its last commits, and the end of each of its operations. */
+export function goalsOf(scope: string, { shape = sixCopies }: Design): Witness[] {
+  const { kind } = scopeNamed(scope)!;
+  if (kind === "backups") return [anyEvent("restore")];
+  if (kind === "clones") return [anyEvent("clone")];
+  const grown = parseGrown(scope);
+  const { workload, recovery, membership } = grown ? boundsOf(grown, shape) : FIXED[scope]!.bounds;
+  const acknowledged = (records: Bounds["workload"] = []): Goal[] =>
+    records.flat().flatMap(({ commits }) => commits ?? []).slice(-1).map((commit) => ({
+      id: `commit ${commit}`,
+      summary: `the acknowledgement of commit ${commit}`,
+      scopes: [],
+      on: "commit-acked",
+      seen: (_, { txn }) => txn === commit,
+    }));
+  const opened: Goal = {
+    id: "open",
+    summary: kind === "forks" ? "an open clone" : "the next writer's opening",
+    scopes: [],
+    on: "open",
+    seen: (_, { vepoch = FIRST_EPOCH }) => vepoch > FIRST_EPOCH,
   };
-}
-
-/** Has a rule a mutant that no scope of the design would catch? */
-export function needsSimulation(rule: string, design: Design): boolean {
-  return mutantsOf(rule).some(({ scope }) => !takesDesign(scope, design));
+  const replaced: Goal = {
+    id: "change",
+    summary: "the end of a change of members",
+    scopes: [],
+    on: "group",
+    seen: (_, { members }) => members.every(({ segment }) => segment !== firstSuspectOf(shape)),
+  };
+  return [
+    ...acknowledged(workload),
+    ...recovery?.backtrackTo === undefined ? [] : [anyEvent("backtrack")],
+    ...recovery ? [opened] : [],
+    ...acknowledged(recovery?.workload),
+    ...grown && membership ? [replaced] : [],
+  ] as Witness[];
 }

@@ -64,7 +64,7 @@ export function modelProperties(
     }
     return { ...verdict, witnessed };
   };
-  const end = [history.lineOf({ kind: "end" })];
+  const end = system.isNeverAtRest ? [] : [history.lineOf({ kind: "end" })];
   return {
     always: checked.map(({ code }) => code),
     sometimes: witnesses.map(({ id }) => id),

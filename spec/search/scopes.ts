@@ -4,7 +4,7 @@
  * @module
  */
 import recorded from "./ledger.json" with { type: "json" };
-import { type Bounds, storageScopes } from "../../model/basics.ts";
+import { type Bounds, sixCopies, storageScopes } from "../../model/basics.ts";
 import {
   backupScopes,
   cloneScopes,
@@ -30,6 +30,8 @@ import {
 } from "../refinement/observable_system.ts";
 import { type ObservableStorage, observableStorage } from "../refinement/storage.ts";
 import { type Design } from "../designs/design.ts";
+import { boundsOf } from "../designs/grown_bounds.ts";
+import { describeSize, parseGrown, sizeOfGrown } from "../designs/sizes.ts";
 
 const storageKind: SystemKind<Bounds, StorageMachines, ObservableStorage> = {
   kind: "storage",
@@ -59,14 +61,34 @@ export function storageSystemOfScope(scope: string, mutant?: Mutant): Observable
   return buildSystem(storageKind, scope, storageScopes[scope]!.bounds, mutant);
 }
 
+/** The scope with a name: one of {@link scopes}, or a grown one, which has six copies by default. */
+export function scopeNamed(name: string): Scope | undefined {
+  if (Object.hasOwn(scopes, name)) return scopes[name];
+  const grown = parseGrown(name);
+  if (grown === undefined) return undefined;
+  const summary = describeSize(sizeOfGrown(grown));
+  const scopeFor = ({ shape = sixCopies }: Partial<Design> = {}) => {
+    const one = { [name]: { summary, bounds: boundsOf(grown, shape) } };
+    return (grown.mechanism === "clone" ? scopesOf(one, forkKind) : scopesOf(one, storageKind))[
+      name
+    ]!;
+  };
+  return { ...scopeFor(), system: (design) => scopeFor(design).system(design) };
+}
+
 /**
  * Builds the system of a scope, with a design or a mutant applied if one is given.
  *
- * @param symmetry If false, states that differ only in segment names count as different.
+ * @param symmetry If false, states that differ only in segment names count as different. That is the
+ * default for a design with a user's rules or invariants, which may name a segment.
  */
-export function systemOfScope(scope: string, design?: Design, symmetry = true): ObservableSystem {
-  const system = scopes[scope]!.system(design);
-  return design?.namesCopies || !symmetry ? { ...system, symmetry: [] } : system;
+export function systemOfScope(
+  scope: string,
+  design?: Design,
+  symmetry = !design?.namesCopies,
+): ObservableSystem {
+  const system = scopeNamed(scope)!.system(design);
+  return symmetry ? system : { ...system, symmetry: [] };
 }
 
 // The recorded size of every scope. Tests search the small scopes again and compare the counts;

@@ -59,7 +59,7 @@ export interface VerifyOptions extends Omit<ExploreOptions, "properties"> {
   readonly witnesses?: readonly Witness[];
   /** The invariants that are checked. Default: those of the scope's profile. */
   readonly invariants?: readonly Invariant[] | undefined;
-  /** Whether to use symmetry reduction. Default: true. */
+  /** Whether to use symmetry reduction. Default: true, unless the design has a user's code. */
   readonly symmetry?: boolean;
 }
 
@@ -185,7 +185,7 @@ export function verifyPath(
   const played = replay(system, path);
   const steps: PathStep[] = [];
   for (const step of played.transitions) steps.push(take(step.move.name, system.eventsOf(step)));
-  if (played.impossible === undefined && played.isTerminal()) {
+  if (played.impossible === undefined && played.isTerminal() && !system.isNeverAtRest) {
     steps.push(take("end", [{ kind: "end" }]));
   }
   const verdicts = monitor.finish();

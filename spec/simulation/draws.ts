@@ -119,7 +119,8 @@ function plansOf(kind: fc.Arbitrary<Required<Pick<Plan, "rates" | "steps">>>): f
   });
 }
 
-function withPossibleFaults<Drawn extends Plan>(plan: Drawn): Drawn {
+/** A plan without the faults of backups, unless it has backups. */
+export function withPossibleFaults<Drawn extends Plan>(plan: Drawn): Drawn {
   if (backupOf(plan)) return plan;
   const rates = Object.entries(plan.rates).filter(([fault]) => !OF_BACKUPS.includes(fault));
   return { ...plan, backup: undefined, rates: Object.fromEntries(rates) };

@@ -9,4 +9,12 @@ export { SIMULATED_PROPERTIES } from "./properties.ts";
 export { Recorder } from "./recorder.ts";
 export { isHosted, mutating } from "../mutants/mutating.ts";
 export { CheckedRun, type Failure, type RunOptions, STALLED } from "./run.ts";
-export { type Outcome, replayDraw, runPlan, runSeed, shrinkPath, shrinkSeed } from "./swarm.ts";
+export {
+  type Outcome,
+  replayDraw,
+  runPlan,
+  runSeed,
+  shrinkPath,
+  shrinkSeed,
+  StepError,
+} from "./swarm.ts";

@@ -47,6 +47,8 @@ export interface RunOptions {
   readonly invariants?: readonly Invariant[] | undefined;
   /** Whether steps are checked against the rules of the proof too. Default: true. */
   readonly rules?: boolean | undefined;
+  /** Whether a stall fails the run. If not, it only ends the audit. Default: true. */
+  readonly progress?: boolean;
   /** An additional observer that is notified of every step. */
   readonly observer?: ClusterObserver;
   /** Called with each line of the trace. */
@@ -95,12 +97,14 @@ export class CheckedRun {
   readonly #oldDisks = new OldDisksCheck(this.#pages);
   readonly #guards = new GuardWatch();
   #scheduler: Scheduler | undefined;
+  readonly #checksProgress: boolean;
   #stall: Failure | undefined;
 
   /** @throws {RangeError} If a field of the plan is missing or out of range. */
   constructor(plan: Plan, run: RunOptions = {}) {
     const { mutant, design, rules = true, invariants = allOfStorage, observer, onLine } = run;
     assertIsPlan(plan);
+    this.#checksProgress = run.progress ?? true;
     this.#monitor = new Monitor(invariants);
     let line = 0;
     const recorder = new Recorder((event) => {
@@ -186,9 +190,11 @@ export class CheckedRun {
 
   /** Takes a step. Returns false if the step is not enabled. */
   take(step: ClusterStep): boolean {
-    if (!takeStep(this.cluster, step)) return false;
+    // A step that throws stays on the path.
     this.path.push(step);
-    return true;
+    if (takeStep(this.cluster, step)) return true;
+    this.path.pop();
+    return false;
   }
 
   /**
@@ -202,9 +208,14 @@ export class CheckedRun {
 
   #walkWith(scheduler: Scheduler, keepGoing: () => boolean): void {
     while (this.#monitor.violations.length === 0 && !this.otherFailure && keepGoing()) {
-      const step = scheduler.step();
-      if (step === undefined) return;
-      this.path.push(step);
+      try {
+        const step = scheduler.step();
+        if (step === undefined) return;
+        this.path.push(step);
+      } catch (error) {
+        if (scheduler.tried) this.path.push(scheduler.tried);
+        throw error;
+      }
     }
   }
 
@@ -259,13 +270,13 @@ export class CheckedRun {
           isReached = isOver();
           return !isReached && this.path.length < limit;
         });
-        if (this.failure === undefined && !isReached) {
+        if (this.failure === undefined && !isReached && this.#checksProgress) {
           this.#stall = {
             property: STALLED,
             why: `${goal} in ${SETTLING_STEPS} steps without a fault`,
           };
         }
-        return this.failure === undefined;
+        return this.failure === undefined && isReached;
       },
     });
   }

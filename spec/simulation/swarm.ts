@@ -14,7 +14,7 @@ import {
   type Plan,
 } from "../../model/simulation/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";
-import { type Draw, drawOf, shrunkDraw } from "./draws.ts";
+import { type Draw, drawOf, shrunkDraw, withPossibleFaults } from "./draws.ts";
 import type { GuardResults } from "./guards.ts";
 import { CheckedRun, type Failure, type RunOptions, STALLED } from "./run.ts";
 import { type Design } from "../designs/design.ts";
@@ -47,7 +47,18 @@ const SEEDS_PER_DRAW = 4;
 /** The most steps that are replayed to shorten a path. */
 const MAX_REPLAYED = 150_000;
 
-/** Takes random steps in a plan's cluster, then ends the faults and audits the cluster. */
+/** Thrown if a machine or a check throws. The path of the outcome ends with that step. */
+export class StepError extends Error {
+  constructor(readonly outcome: Outcome, cause: unknown) {
+    super(outcome.failure!.why, { cause });
+  }
+}
+
+/**
+ * Takes random steps in a plan's cluster, then ends the faults and audits the cluster.
+ *
+ * @throws {StepError}
+ */
 export function runPlan(
   given: Plan,
   seed: number,
@@ -56,11 +67,24 @@ export function runPlan(
 ): Outcome {
   const plan = withShapeOf(options.design, given);
   const run = new CheckedRun(plan, options);
-  run.walk(seed, () => keepGoing(run));
-  const walked = run.path.length;
-  if (run.failure === undefined) run.audit();
-  const { failure, path } = run;
-  const kept = failure?.property === STALLED ? path.slice(0, walked) : path;
+  try {
+    run.walk(seed, () => keepGoing(run));
+    const walked = run.path.length;
+    if (run.failure === undefined) run.audit();
+    return outcomeOf(
+      run,
+      plan,
+      run.failure,
+      run.failure?.property === STALLED ? walked : undefined,
+    );
+  } catch (cause) {
+    throw new StepError(outcomeOf(run, plan, { property: "error", why: `${cause}` }), cause);
+  }
+}
+
+/** @param kept How many steps of the path show the failure. Default: all. */
+function outcomeOf(run: CheckedRun, plan: Plan, failure?: Failure, kept?: number): Outcome {
+  const { path } = run;
   return {
     draw: { plan },
     steps: path.length,
@@ -71,14 +95,22 @@ export function runPlan(
     checks: run.checks(),
     ruleChecks: run.ruleChecks,
     pagesRead: run.pagesRead,
-    ...failure && { failure: { ...failure, path: kept.map(formatStep) } },
+    ...failure && { failure: { ...failure, path: path.slice(0, kept).map(formatStep) } },
   };
 }
 
-/** A plan with the shape of a design. Such a shape has no rules for giving up an AZ. */
+/**
+ * A plan with the shape of a design, or with six full copies. Another shape has no rules for giving up
+ * an AZ, and tails have no cold logs.
+ */
 function withShapeOf(design: Design | undefined, plan: Plan): Plan {
-  if (design?.shape === undefined) return plan;
-  return { ...plan, shape: design.shape, tails: false, rates: { ...plan.rates, resize: 0 } };
+  if (design === undefined) return plan;
+  const { shape } = design;
+  if (shape === undefined) return { ...plan, copies: 6, tails: false };
+  const rates = { ...plan.rates, resize: 0 };
+  return shape.hasTails
+    ? withPossibleFaults({ ...plan, shape, rates, tails: true, coldLog: false })
+    : { ...plan, shape, rates, tails: false };
 }
 
 function countVerbs(path: readonly ClusterStep[]): Record<string, number> {
@@ -96,23 +128,45 @@ export function runSeed(seed: number, options: RunOptions = {}): Outcome {
   return runDraw(drawOf(seed), seed, options);
 }
 
-/** Shrinks the failure of a seed to a system with fewer features and faults, and a shorter path. */
-export function shrinkSeed(seed: number, outcome: Outcome, options: RunOptions = {}): Outcome {
+/**
+ * Shrinks the failure of a seed to a system with fewer features and faults, and a shorter path.
+ *
+ * @param hasTime Shrinking ends once this returns false.
+ */
+export function shrinkSeed(
+  seed: number,
+  outcome: Outcome,
+  options: RunOptions = {},
+  hasTime: () => boolean = () => true,
+): Outcome {
   let smallest = outcome;
   shrunkDraw(seed, (draw) => {
-    for (let nth = 0; nth < SEEDS_PER_DRAW; nth++) {
-      const again = runDraw(draw, seed + nth, options);
-      if (again.failure?.property !== outcome.failure!.property) continue;
+    for (let nth = 0; nth < SEEDS_PER_DRAW && hasTime(); nth++) {
+      const again = unlessThrown(() => runDraw(draw, seed + nth, options));
+      if (again?.failure?.property !== outcome.failure!.property) continue;
       smallest = again;
       return true;
     }
     return false;
   }, MAX_DRAWS);
-  return shrinkPath(smallest, options);
+  return shrinkPath(smallest, options, hasTime);
+}
+
+/** A design's rule may throw in a smaller run. That run then does not show the failure. */
+function unlessThrown<Result>(run: () => Result): Result | undefined {
+  try {
+    return run();
+  } catch {
+    return undefined;
+  }
 }
 
 /** Shortens the path of a failure. A stall is returned unchanged. */
-export function shrinkPath(outcome: Outcome, options: RunOptions = {}): Outcome {
+export function shrinkPath(
+  outcome: Outcome,
+  options: RunOptions = {},
+  hasTime: () => boolean = () => true,
+): Outcome {
   const { draw } = outcome;
   let failure = outcome.failure!;
   if (failure.property === STALLED) return outcome;
@@ -120,9 +174,9 @@ export function shrinkPath(outcome: Outcome, options: RunOptions = {}): Outcome 
   const search = new DeltaDebugger(failure.path.map((text) => parseStep(text, draw.plan)));
   for (const path of search.candidates()) {
     replayed += path.length;
-    if (replayed > MAX_REPLAYED) break;
+    if (replayed > MAX_REPLAYED || !hasTime()) break;
     const run = new CheckedRun(draw.plan, options);
-    for (const step of path) if (run.failure === undefined) run.take(step);
+    unlessThrown(() => path.forEach((step) => run.failure === undefined && run.take(step)));
     if (run.failure?.property !== failure.property) continue;
     failure = { ...run.failure, path: run.path.map(formatStep) };
     search.keep(run.path);
@@ -142,7 +196,7 @@ export function shrinkPath(outcome: Outcome, options: RunOptions = {}): Outcome 
 export function replayDraw(
   draw: Draw,
   path: readonly string[],
-  options: Pick<RunOptions, "mutant" | "design" | "invariants" | "rules"> = {},
+  options: Pick<RunOptions, "mutant" | "design" | "invariants" | "rules" | "progress"> = {},
 ): { lines: TraceEvent[]; skipped: number[]; failure?: Failure } {
   const lines: TraceEvent[] = [];
   const run = new CheckedRun(draw.plan, { ...options, onLine: (line) => lines.push(line) });

@@ -8,7 +8,7 @@ import { Random, randomWalk, type Transition, withHistory } from "../../checker/
 import { print } from "../../traces/mod.ts";
 import { invariantsFor } from "../invariants/catalogue.ts";
 import { defineInvariant, type Invariant, isFalse, onEach, Unknown } from "../monitor/mod.ts";
-import type { Mutant } from "../mutants/mutant.ts";
+import type { Design } from "../designs/design.ts";
 import { headerOf, type ObservableSystem } from "../refinement/observable_system.ts";
 import { follow } from "../search/facts/fact_history.ts";
 import { type ModelProperties, modelProperties } from "../search/properties.ts";
@@ -94,11 +94,11 @@ export function agreedAlarms(
 /** Runs {@link agreedAlarms} on random walks. They share their memoized facts, as in a search. */
 export function agreedAlarmsOnWalks(
   scope: string,
-  mutant: Mutant | undefined,
+  design: Design | undefined,
   walks: number,
   seed = 20171,
 ): string[] {
-  const system = systemOfScope(scope, mutant);
+  const system = systemOfScope(scope, design);
   const properties = modelProperties(system, comparedIn(system));
   const random = new Random(seed);
   return Array.from({ length: walks }, () => randomWalk(system, random.take(60)))

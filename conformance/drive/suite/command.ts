@@ -7,6 +7,7 @@ import { stat } from "node:fs/promises";
 import { pathToFileURL } from "node:url";
 import {
   type CommandModule,
+  durationOption,
   EXIT,
   type NamedArguments,
   type Options,
@@ -240,7 +241,7 @@ async function run(args: string[], terminal: Io): Promise<number> {
   const io = reportingBeside([values.junit], terminal);
   // A replay keeps to its time by itself, and takes no new seeds.
   const isTimed = values.time !== undefined && values.replay === undefined;
-  const seconds = isTimed ? secondsIn("time", values.time!) : undefined;
+  const seconds = isTimed ? durationOption("time", values.time!) : undefined;
   const isWithoutStore = positionals.length + program.length === 0;
   if (values.list && isWithoutStore) {
     return await listScenarios(await chosenScenarios(values), values.json, io);
@@ -293,19 +294,6 @@ function splitAtDashes(args: readonly string[]): { own: string[]; program: strin
   return { own: args.slice(0, dashes), program: args.slice(dashes + 1) };
 }
 
-const SECONDS_PER_UNIT: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600 };
-const MAX_HOURS = 72;
-
-/** @throws {UsageError} If the value of an option is no duration. */
-function secondsIn(option: string, duration: string): number {
-  const [, count, unit = ""] = /^(\d+(?:\.\d+)?)([smh])$/.exec(duration) ?? [];
-  const seconds = Number(count) * SECONDS_PER_UNIT[unit]!;
-  if (seconds > 0 && seconds <= MAX_HOURS * 3600) return seconds;
-  throw new UsageError(
-    `--${option} takes a duration of up to ${MAX_HOURS}h, such as 90s or 10m, not ${duration}`,
-  );
-}
-
 const NOT_QUICK = SCENARIOS.map(({ name }) => name).filter((name) => !QUICK.includes(name));
 
 async function chosenScenarios(
@@ -313,7 +301,9 @@ async function chosenScenarios(
 ): Promise<Scenario[]> {
   if (replay !== undefined) {
     const { scenario, ...plan } = await readPlan(replay);
-    return [replayScenario(plan, scenario, time === undefined ? time : secondsIn("time", time))];
+    return [
+      replayScenario(plan, scenario, time === undefined ? time : durationOption("time", time)),
+    ];
   }
   const later = quick && only?.find((word) => NOT_QUICK.includes(word.split(":")[0]!));
   if (later) throw new UsageError(`--quick does not have the scenario ${later}`);
@@ -324,7 +314,7 @@ async function chosenScenarios(
   if (duration === undefined) return selected;
   const [other] = Object.entries({ only, quick, time }).find(([, value]) => value) ?? [];
   if (other) throw new UsageError(`--soak runs no scenarios, so it takes no --${other}`);
-  return [soak(secondsIn("soak", duration))];
+  return [soak(durationOption("soak", duration))];
 }
 
 function workloadOf({ keys, clients, "value-size": valueSize }: Values): WorkloadSettings {

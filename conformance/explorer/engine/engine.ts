@@ -18,10 +18,12 @@ import { allInvariants, type Mutant } from "../../../spec/mod.ts";
 import {
   type DefinedDesign,
   type Design,
+  MECHANISM_SCOPES,
   mutants,
+  scopeNamed,
   scopes,
-  scopeSetsOf,
   verify,
+  whyNotIn,
 } from "../../../spec/verification.ts";
 import { mechanismCharts } from "../chart/mechanisms.ts";
 import type { Chart } from "../chart/mod.ts";
@@ -83,24 +85,29 @@ export class ExplorerEngine {
   /**
    * @param design A user's design, which is offered beside the mutants of its scopes.
    * @param searches What `verify` has checked, if that command wrote the page.
+   * @param opened The scope of the design that the page opens at.
    */
-  constructor(readonly design?: DefinedDesign, readonly searches: readonly CommandSearch[] = []) {}
+  constructor(
+    readonly design?: DefinedDesign,
+    readonly searches: readonly CommandSearch[] = [],
+    readonly opened?: string,
+  ) {}
 
   #designNamed(variant: string | undefined): Design | undefined {
     return variant === this.design?.name ? this.design : undefined;
   }
 
   catalogue(): CatalogueEntry[] {
-    const ofDesigns = Object.values(this.design ? scopeSetsOf(this.design) : {}).flatMap((
-      { scopes },
-    ) => scopes);
+    const { design } = this;
+    const ofDesign = Object.values(MECHANISM_SCOPES).flatMap(({ required }) => required)
+      .concat(this.opened ?? []).filter((name) => design && !whyNotIn(name, design));
     const variantsOf = (name: string) => [
-      ...this.design && ofDesigns.includes(name) ? [this.design] : [],
+      ...ofDesign.includes(name) ? [design!] : [],
       ...mutants.filter(({ scope }) => scope === name),
     ];
-    return Object.entries(scopes).map(([name, { summary }]) => ({
+    return [...new Set([...Object.keys(scopes), ...ofDesign])].map((name) => ({
       name,
-      summary,
+      summary: scopeNamed(name)!.summary,
       mutants: variantsOf(name).map(({ name, summary }) => ({ name, summary })),
     }));
   }
@@ -211,13 +218,13 @@ export class ExplorerEngine {
   #subject({ system, variant }: SystemVariant): ModelSubject {
     const key = `${system}/${variant ?? ""}`;
     if (this.#subjects.has(key)) return this.#subjects.get(key)!;
-    const names = Object.keys(scopes);
+    const names = this.catalogue().map(({ name }) => name);
     if (!names.includes(system)) {
       throw new Error(`There is no scope "${system}"; this page has ${names.join(", ")}`);
     }
     const design = this.#designNamed(variant);
     const mutant = design ? undefined : mutantNamed(variant);
-    if (mutant && scopes[mutant.scope]!.kind !== scopes[system]!.kind) {
+    if (mutant && scopes[mutant.scope]!.kind !== scopeNamed(system)!.kind) {
       throw new Error(`${variant} is a mutant of scopes such as ${mutant.scope}, not of ${system}`);
     }
     const search = searchOf(this.searches, { system, ...variant && { variant } });

@@ -29,7 +29,7 @@ import {
   headerOf,
   keptBy,
   modelProperties,
-  scopes,
+  scopeNamed,
   systemOfScope,
   witnessesOf,
 } from "../../../spec/verification.ts";
@@ -78,7 +78,7 @@ export class ModelSubject {
 
   constructor(scope: string, design?: Design, { only, own = [] }: Partial<CommandSearch> = {}) {
     const adds = design?.adds ?? [];
-    const system = systemOfScope(scope, design, adds.length === 0);
+    const system = systemOfScope(scope, design);
     this.#system = system;
     this.#invariants = only
       ? [...allInvariants, ...adds].filter((one) => only.some((name) => isNamed(one, name)))
@@ -113,7 +113,7 @@ export class ModelSubject {
       const own = taken.filter(({ actor }) => actor === name);
       return actorFrameOf(name, (last?.after ?? start).local(name), own, refused);
     });
-    const isStorage = scopes[system.name]!.kind === "storage";
+    const isStorage = scopeNamed(system.name)!.kind === "storage";
     return {
       beats: isStorage ? beatsOf(system as unknown as StorageSystem, played, past) : undefined,
       steps: path.map(sentenceOf),
@@ -204,7 +204,7 @@ function lampsOf(
 ): Lamp[] {
   const monitor = new Monitor(invariants);
   const events = [headerOf(system), ...past.map((step) => [...step.events])];
-  if (isOver) events.at(-1)!.push({ kind: "end" });
+  if (isOver && !system.isNeverAtRest) events.at(-1)!.push({ kind: "end" });
   const stepOfLine = events.flatMap((own, step) => own.map(() => step));
   events.flat().forEach((event, line) => monitor.take({ event, line, text: "" }));
   return monitor.finish().filter(({ verdict }) => verdict !== "not-applicable")

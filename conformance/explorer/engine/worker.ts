@@ -4,7 +4,7 @@
  * @module
  */
 import { and, not, or } from "xstate";
-import { SEARCHES_GLOBAL } from "../frame.ts";
+import { COMMAND_GLOBAL } from "../frame.ts";
 import { serve } from "../remote.ts";
 import { ExplorerEngine } from "./engine.ts";
 import { designOfPage } from "./user_design.ts";
@@ -15,4 +15,5 @@ for (const [value, guard] of Object.entries(guards)) {
   Object.defineProperty(Reflect.get(guard, "check"), "name", { value });
 }
 
-serve(new ExplorerEngine(designOfPage(), Reflect.get(globalThis, SEARCHES_GLOBAL)));
+const { searches, scope } = Reflect.get(globalThis, COMMAND_GLOBAL) ?? {};
+serve(new ExplorerEngine(designOfPage(), searches, scope));

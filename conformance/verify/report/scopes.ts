@@ -5,7 +5,7 @@
  */
 import { encodeTrail } from "../../../checker/mod.ts";
 import { allInvariants, type Invariant, type Mutant } from "../../../spec/mod.ts";
-import { scopes } from "../../../spec/verification.ts";
+import { scopeNamed } from "../../../spec/verification.ts";
 import { redoubt } from "../../cli/installation.ts";
 import { countOf, type Page, shellQuoted, wrap } from "../../cli/terminal.ts";
 import { invariantsOptions, type OwnInvariants } from "./own_invariants.ts";
@@ -22,7 +22,7 @@ export interface ScopeVariant {
 
 /** Formats the name and summary of a scope or mutant. */
 export function scopeTitle(variant: ScopeVariant, page: Page): string[] {
-  const { summary } = variant.design ?? variant.mutant ?? scopes[variant.scope]!;
+  const { summary } = variant.design ?? variant.mutant ?? scopeNamed(variant.scope)!;
   return titleLines(variantName(variant), summary, page);
 }
 

@@ -26,8 +26,7 @@ import type { CheckedCounterexample } from "../report/safety.ts";
 import { addedIn, type ScopeVariant, variantName } from "../report/scopes.ts";
 import { isStandardOutput, reportWritten } from "../../cli/files.ts";
 import { mutantNamed, scopesNamed } from "../../cli/model_names.ts";
-import { blamingDesign, type DesignFile } from "../../check/design_file.ts";
-import { scopeOfDesign } from "./design.ts";
+import { assertIsScopeOf, blamingDesign, type DesignFile } from "../../check/design_file.ts";
 
 /**
  * Parses the value of `--replay`: a trail (scope, optional mutant and path), or only a path. The
@@ -44,7 +43,7 @@ export function parseTrail(
   if (scope === undefined && (design || name === undefined)) {
     throw new UsageError("--replay needs a scope: SCOPE/PATH, or verify SCOPE --replay PATH");
   }
-  if (design) return { scope: scopeOfDesign(scope!, design), design, path };
+  if (design) return { scope: assertIsScopeOf(design, scope!), design, path };
   const mutant = name === undefined ? undefined : mutantNamed(name);
   return { scope: scopesNamed(scope === undefined ? [] : [scope], mutant)[0]!, mutant, path };
 }

@@ -41,16 +41,17 @@ export function livenessSearch(
   };
   return {
     scopes: names.length > 0 || mutant ? storageScopesNamed(names, mutant, "--liveness") : suitable,
-    search(scope) {
-      const { show, done } = statusLine(io);
-      const run = verifyLiveness(scope, {
-        ...options,
-        onProgress: ({ states, frontier }) =>
-          show(() => `${scope}  ${formatCount(states)} states  ${formatCount(frontier)} to go`),
-      });
-      done();
-      return run;
-    },
+    search: (scopes) =>
+      scopes.values().map((scope) => {
+        const { show, done } = statusLine(io);
+        const run = verifyLiveness(scope, {
+          ...options,
+          onProgress: ({ states, frontier }) =>
+            show(() => `${scope}  ${formatCount(states)} states  ${formatCount(frontier)} to go`),
+        });
+        done();
+        return run;
+      }),
     verdict: livenessVerdict,
     text: livenessText,
     json: livenessToJson,

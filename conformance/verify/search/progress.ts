@@ -4,7 +4,7 @@
  * @module
  */
 import { estimateByLevels, type Progress } from "../../../checker/mod.ts";
-import { formatCount, type Io, statusLine } from "../../cli/terminal.ts";
+import { formatCount, type Io, type StatusLine, statusLine } from "../../cli/terminal.ts";
 
 /** Runs a search, and shows its progress under `name` until it ends. */
 export function withProgress<Result>(
@@ -12,15 +12,18 @@ export function withProgress<Result>(
   io: Io,
   search: (onProgress: (progress: Progress) => void) => Result,
 ): Result {
-  const start = performance.now();
   const { show, done } = statusLine(io);
   try {
-    return search((progress) =>
-      show(() => searchProgressText(name, progress, (performance.now() - start) / 1000))
-    );
+    return search(searchProgress(name, show));
   } finally {
     done();
   }
+}
+
+/** The `onProgress` of a search that begins now. */
+export function searchProgress(name: string, show: StatusLine["show"]): (at: Progress) => void {
+  const start = performance.now();
+  return (at) => show(() => searchProgressText(name, at, (performance.now() - start) / 1000));
 }
 
 /**

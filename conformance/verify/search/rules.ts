@@ -46,15 +46,16 @@ export function rulesSearch(
   }
   return {
     scopes: chosen,
-    search(scope) {
-      const { system, properties } = tieOfScope(scope, mutant);
-      const { checks, complete, violation } = withProgress(
-        scope,
-        io,
-        (onProgress) => explore(system, { properties, maxStates, onProgress }),
-      );
-      return { scope, mutant, checks, complete, violation };
-    },
+    search: (scopes) =>
+      scopes.values().map((scope) => {
+        const { system, properties } = tieOfScope(scope, mutant);
+        const { checks, complete, violation } = withProgress(
+          scope,
+          io,
+          (onProgress) => explore(system, { properties, maxStates, onProgress }),
+        );
+        return { scope, mutant, checks, complete, violation };
+      }),
     verdict({ violation, complete }) {
       if (violation) return "violated";
       return complete && !mutant ? "holds" : "unknown";
@@ -72,7 +73,7 @@ export function rulesOnPath(
 ): ScopeSearch<RulesRun> {
   return {
     ...rulesSearch([scope], { mutant }, io),
-    search() {
+    *search() {
       const { system, properties } = tieOfScope(scope, mutant);
       const { start, transitions, impossible, possible } = replay(system, path);
       if (impossible) throw impossibleStepError(impossible, possible());
@@ -91,7 +92,7 @@ export function rulesOnPath(
         path: path.slice(0, steps),
         inTerminalState: false,
       };
-      return { scope, mutant, checks: sumOfChecks(counts), complete: true, violation };
+      yield { scope, mutant, checks: sumOfChecks(counts), complete: true, violation };
     },
     verdict: ({ violation }) => violation ? "violated" : "holds",
   };

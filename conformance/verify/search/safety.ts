@@ -4,8 +4,7 @@
  * @module
  */
 import { mutants, systemOfScope, type VerifyOptions } from "../../../spec/verification.ts";
-import type { Io } from "../../cli/terminal.ts";
-import type { OwnInvariants } from "../report/own_invariants.ts";
+import { type Io, statusLine } from "../../cli/terminal.ts";
 import {
   combinedChartsText,
   passedScopeRow,
@@ -17,18 +16,37 @@ import {
 } from "../report/safety.ts";
 import { type CounterexampleOptions, writeCounterexample } from "./counterexamples.ts";
 import type { TimedRun } from "./ledger.ts";
-import { verifyWithOwn } from "./own_invariants.ts";
-import { withProgress } from "./progress.ts";
+import { selectBuiltIn, verifyWithOwn } from "./own_invariants.ts";
+import { searchProgress } from "./progress.ts";
 import type { ScopeSearch } from "./scope_search.ts";
+import { type JobKind, type JobSubject, Threads } from "./threads.ts";
 
 /** How the invariants are checked and reported. */
 export interface SafetyOptions
-  extends CounterexampleOptions, Pick<VerifyOptions, "mutant" | "invariants" | "maxStates"> {
-  /** The user's own invariants, which are checked beside `invariants`. */
-  readonly own?: OwnInvariants;
+  extends CounterexampleOptions, Omit<JobSubject, "design">, Pick<VerifyOptions, "maxStates"> {
   /** The command that shows more detail, for the end of a report without violations. */
   readonly next?: string | undefined;
 }
+
+/** The search of one scope, in any thread. */
+export const SCOPE_TASK: JobKind<
+  { scope: string; maxStates: number | undefined; all: boolean | undefined },
+  Omit<SafetyRun & TimedRun, "counterexamples">
+> = {
+  name: "scope",
+  run({ scope, maxStates, all }, { mutant, own, only }, show) {
+    const start = performance.now();
+    // A mutant has functions, which cannot pass between threads.
+    const { mutant: _, ...found } = verifyWithOwn(scope, own.invariants, {
+      mutant,
+      invariants: selectBuiltIn(own.invariants, only),
+      maxStates,
+      allViolations: all,
+      onProgress: searchProgress(scope, show),
+    });
+    return { ...found, seconds: (performance.now() - start) / 1000 };
+  },
+};
 
 /** The search for violations of invariants. Each counterexample is written to files. */
 export function safetySearch(
@@ -36,35 +54,33 @@ export function safetySearch(
   options: SafetyOptions,
   io: Io,
 ): ScopeSearch<SafetyRun & TimedRun> {
-  const { mutant, invariants, maxStates, all, next, own } = options;
-  const ownInvariants = own?.invariants ?? [];
+  const { mutant, only, maxStates, all, next, own } = options;
+  const ownInvariants = own.invariants;
   const passed = (run: SafetyRun) => safetyVerdict(run) === "holds";
   return {
     scopes,
-    async search(scope) {
-      if (ownInvariants.length > 0 && systemOfScope(scope, mutant).symmetry?.length) {
+    async *search(names) {
+      const { show, done } = statusLine(io);
+      const threads = new Threads({ mutant, own, only }, show);
+      const jobs = names.map((scope) => ({ scope, maxStates, all }));
+      for (const scope of ownInvariants.length > 0 ? names : []) {
+        if (!systemOfScope(scope, mutant).symmetry?.length) continue;
         io.err(`note: your invariants turn off symmetry reduction, so ${scope} takes longer\n`);
       }
-      const start = performance.now();
-      const found = withProgress(
-        scope,
-        io,
-        (onProgress) =>
-          verifyWithOwn(scope, ownInvariants, {
-            mutant,
-            invariants,
-            maxStates,
-            allViolations: all,
-            onProgress,
-          }),
-      );
-      const run = { ...found, own };
-      const seconds = (performance.now() - start) / 1000;
-      const counterexamples = await Array.fromAsync(
-        run.exploration.violations,
-        (violation) => writeCounterexample(run, violation, options, io),
-      );
-      return { ...run, seconds, counterexamples };
+      try {
+        for await (const found of threads.run(SCOPE_TASK, jobs)) {
+          done();
+          const run = { ...found, own, ...mutant && { mutant } };
+          const counterexamples = await Array.fromAsync(
+            run.exploration.violations,
+            (violation) => writeCounterexample(run, violation, options, io),
+          );
+          yield { ...run, counterexamples };
+        }
+      } finally {
+        done();
+        await threads.close();
+      }
     },
     verdict: safetyVerdict,
     text(run, page) {

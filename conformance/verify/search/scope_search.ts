@@ -18,7 +18,8 @@ import { type JobResult, type JobVerdict, openShard, verdictOfJobs } from "../..
 export interface ScopeSearch<Run> {
   /** The scopes to search. */
   readonly scopes: readonly string[];
-  search(scope: string): Run | Promise<Run>;
+  /** Yields the run of each scope, in their order. */
+  search(scopes: readonly string[]): Iterable<Run> | AsyncIterable<Run>;
   verdict(run: Run): JobVerdict;
   text(run: Run, page: Page): string;
   json(run: Run): unknown;
@@ -43,8 +44,9 @@ export async function searchScopes<Run>(
   const shard = await openShard(line, values, kind.scopes, String);
   const runs: Run[] = [];
   const results: JobResult[] = [];
-  for (const job of shard?.jobs ?? kind.scopes) {
-    const run = await kind.search(job);
+  const jobs = shard?.jobs ?? kind.scopes;
+  for await (const run of kind.search(jobs)) {
+    const job = jobs[runs.length]!;
     runs.push(run);
     const text = kind.text(run, PLAIN_PAGE);
     results.push({ job, verdict: kind.verdict(run), text, report: kind.json(run) });

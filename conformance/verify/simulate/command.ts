@@ -39,12 +39,17 @@ import {
   simulateFull,
   simulateSwarm,
 } from "./simulation.ts";
+import { invariantsAmong } from "../search/seeds.ts";
 import { designAmong } from "../../check/design_file.ts";
 
 const options = {
   seed: { type: "number", value: "N", from: 0, summary: "The random seed; default 1" },
   steps: { type: "number", value: "N", summary: "Ends the faults after N steps; default 100,000" },
-  seconds: { type: "number", value: "N", summary: "Ends after N seconds" },
+  seconds: {
+    type: "number",
+    value: "N",
+    summary: "Ends after N seconds. A swarm also stops shrinking then",
+  },
   mutant: {
     type: "string",
     value: "NAME",
@@ -53,7 +58,8 @@ const options = {
   only: {
     type: "list",
     value: "NAME,...",
-    summary: "Checks only these invariants, and no rule of the proof",
+    summary:
+      "Checks only these invariants and no rule of the proof; a stall counts only with `progress`",
   },
   invariants: {
     type: "string",
@@ -106,7 +112,7 @@ async function run(args: string[], io: Io): Promise<ExitCode> {
   assertConsistent(values, others);
   if (design && values.mutant) throw new UsageError("--mutant does not go with a design");
   const { seed = 1, seconds = Infinity, swarm = false, only, json } = values;
-  const own = await loadOwnInvariants(values.invariants, only, design);
+  const own = await loadOwnInvariants(values.invariants, invariantsAmong(only), design);
   if (values.replay !== undefined) {
     return await replayFile(values.replay, { own, design }, values, io);
   }
@@ -127,6 +133,8 @@ async function run(args: string[], io: Io): Promise<ExitCode> {
     ? await simulateSwarm(seeds, seconds, how, io)
     : simulateFull(seed, { steps, seconds }, how, io);
   const replay = simulation.shrunk && await saveFailedRun(simulation, values.out, io);
+  const { seed: last, error } = simulation.tried.at(-1)!;
+  if (error) throw new UsageError(`${error} (with seed ${last}; to replay it: ${replay})`);
   if (json) io.out(resultsAsJson(simulationToJson(simulation, replay)));
   else io.out(simulationText(simulation, replay, pageFor(io)));
 
@@ -178,10 +186,11 @@ async function replayFile(
   const file = `${path.replace(/\.json$/, "")}.trace`;
   const text = textOf(lines.map((line) => print(line)));
   await writeOutput(file, "trace", text, io);
+  const invariants = invariantsAmong(only);
   const checked = await checkTrace(text, {
     file,
     invariants: own.invariants,
-    ...only ? { only } : { except: design?.givesUp ?? [] },
+    ...invariants ? { only: invariants } : { except: design?.givesUp ?? [] },
   });
   const isDoubted = checked.verdict === "holds" && doubts.length > 0;
   const ofTrace = isDoubted ? "unknown" : checked.verdict;

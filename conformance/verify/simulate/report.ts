@@ -5,7 +5,6 @@
  */
 import type { ChartCoverage } from "../../../checker/mod.ts";
 import { type ClusterStep, describePlan } from "../../../model/simulation/mod.ts";
-import type { InvariantStatement } from "../../../spec/mod.ts";
 import {
   type Failure,
   type GuardResults,
@@ -13,7 +12,7 @@ import {
   type RunOptions,
   SILENT_GUARDS,
   silentGuardsIn,
-  SIMULATED_PROPERTIES,
+  STALLED,
 } from "../../../spec/simulation/mod.ts";
 import { type FileReport, violatedIn } from "../../check/report/report.ts";
 import {
@@ -32,25 +31,18 @@ import {
   ownRows,
   ownRowsIn,
   ownToJson,
-  type Undecided,
   unsettledLines,
 } from "../report/own_invariants.ts";
 import type { SavedRun } from "./saved_run.ts";
-import { ruleNamed, sumOfChecks, triggeredRules } from "../report/rules.ts";
+import { sumOfChecks, triggeredRules } from "../report/rules.ts";
 import { checkRows } from "../report/safety.ts";
-import { invariantWithCode, titleLines, variantName } from "../report/scopes.ts";
+import { titleLines, variantName } from "../report/scopes.ts";
 import { type InvariantRow, verdictLines } from "../../check/report/text.ts";
-import { type Violation, violationInTrace, violationLines } from "../../check/report/violation.ts";
+import { violationInTrace, violationLines } from "../../check/report/violation.ts";
 import { type DesignFile } from "../../check/design_file.ts";
-import { designRows } from "../report/design.ts";
-
-/** One seed of a simulation. */
-export interface TriedSeed {
-  readonly seed: number;
-  readonly outcome: Outcome;
-  /** The user's own invariants that the run could not decide. */
-  readonly undecided: Undecided;
-}
+import { designRows } from "../design/report.ts";
+import { violationOf } from "../report/simulated.ts";
+import type { TriedSeed } from "../search/seeds.ts";
 
 /** What is simulated, and what is checked. */
 export interface SimulationOptions extends Pick<RunOptions, "mutant"> {
@@ -144,7 +136,7 @@ export function simulationText(
   if (shrunk?.failure === undefined) return textOf([...lines, ...passedLines(simulation, page)]);
   const seed = `${tried.at(-1)!.seed}, shrunk to ${describePlan(shrunk.draw.plan)}`;
   const steps: Row[] = [["Seed", seed], pathRow(shrunk.failure.path)];
-  const violation = { ...violationOf(shrunk.failure, simulation.own), steps, replay };
+  const violation = { ...violationOf(shrunk.failure, simulation.own.invariants), steps, replay };
   return textOf([...lines, "", ...violationLines(violation, page)]);
 }
 
@@ -195,7 +187,8 @@ function passedLines(simulation: Simulation, page: Page): string[] {
 /** The last sentences of a report without a failure. */
 function conclusion(simulation: Simulation): string {
   const { mutant, only } = simulation;
-  if (!mutant) return `${notViolatedText(simulation)}. ${AUDITED}`;
+  const progress = only?.includes(STALLED) === false ? "Progress was not checked." : AUDITED;
+  if (!mutant) return `${notViolatedText(simulation)}. ${progress}`;
   const why = only ? ` by ${only.join(", ")}` : "";
   return `The mutant was not caught${why}. Try other seeds, or more.`;
 }
@@ -228,15 +221,6 @@ function silentGuardsText({ guards }: Simulation): string {
     ? "--json names them"
     : unexplained.join(", ");
   return `${counts}, and ${unexplained.length} have none (${names})`;
-}
-
-function violationOf({ property, why }: Failure, own?: OwnInvariants): Violation {
-  const statements: Readonly<Record<string, string>> = SIMULATED_PROPERTIES;
-  const statement = statements[property];
-  const invariant: InvariantStatement = statement
-    ? { id: property, code: property, statement, source: "" }
-    : ruleNamed(property) ?? invariantWithCode(property, own?.invariants);
-  return { invariant, argument: [["Why", why]] };
 }
 
 function pathRow(path: readonly string[]): Row {

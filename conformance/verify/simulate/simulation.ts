@@ -12,32 +12,36 @@ import {
   type GuardResults,
   isHosted,
   mergeGuardResults,
+  type Outcome,
   replayDraw,
   type RunOptions,
   runPlan,
   shrinkPath,
   shrinkSeed,
   SIMULATED_PROPERTIES,
+  STALLED,
 } from "../../../spec/simulation/mod.ts";
 import type { TraceEvent } from "../../../traces/mod.ts";
 import { resultsAsJson, UsageError } from "../../cli/command.ts";
 import { redoubt } from "../../cli/installation.ts";
-import { countOf, formatCount, type Io, shellQuoted, statusLine } from "../../cli/terminal.ts";
-import { invariantsOptions } from "../report/own_invariants.ts";
 import {
-  type Simulation,
-  simulationName,
-  type SimulationOptions,
-  type TriedSeed,
-} from "./report.ts";
+  countOf,
+  formatCount,
+  type Io,
+  printable,
+  progressLine,
+  shellQuoted,
+} from "../../cli/terminal.ts";
+import { invariantsOptions } from "../report/own_invariants.ts";
+import { type Simulation, simulationName, type SimulationOptions } from "./report.ts";
 import { readSimulation, type SavedRun } from "./saved_run.ts";
 import { FORMAT_VERSIONS } from "../../formats/versions.ts";
 import { ruleNamed } from "../report/rules.ts";
 import { reportWritten, writeOutput } from "../../cli/files.ts";
 import { findMutant, mutantToSimulate } from "../../cli/model_names.ts";
 import { watchInvariants } from "../search/own_invariants.ts";
-import { runOnAllCores, runOptionsOf, type Seeds } from "./swarm_threads.ts";
-import { blamingDesign } from "../../check/design_file.ts";
+import { runOptionsOf, SEED_TASK, type TriedSeed, trySeed } from "../search/seeds.ts";
+import { Threads } from "../search/threads.ts";
 import { designArgument } from "../report/scopes.ts";
 
 /** Throws a {@link UsageError} if the mutant changes a machine that the simulation does not run. */
@@ -101,54 +105,75 @@ export function simulateFull(
   options: SimulationOptions,
   io: Io,
 ): Simulation {
-  const progress = statusLine(io);
+  const progress = progressLine(io);
   const passed = stopwatch();
-  const { run, undecided } = runOptionsOf(options);
   const keepGoing = ({ path, cluster: { commits } }: CheckedRun) => {
     progress.show(() => `full  ${formatCount(path.length)} steps  ${countOf(commits, "commit")}`);
     return path.length < steps && passed() < seconds;
   };
-  const outcome = blamingDesign(options.design, () => runPlan(FULL, seed, keepGoing, run));
+  const tried = trySeed(seed, options, (_, run) => runPlan(FULL, seed, keepGoing, run));
   progress.done();
   const full = { seconds: passed() };
-  const shrunk = outcome.failure && shrinkPath(outcome, run);
-  return {
-    ...options,
-    tried: [{ seed, outcome, undecided }],
-    charts: outcome.charts,
-    guards: outcome.guards,
-    shrunk,
-    full,
-  };
+  const shrunk = shrink(tried, io, () => shrinkPath(tried.outcome, runOptionsOf(options).run));
+  const { charts, guards } = tried.outcome;
+  return { ...options, tried: [tried], charts, guards, shrunk, full };
 }
 
-/** Simulates one short run for each seed, up to the first failure or the time limit. */
+/** The seeds `first`, `first + stride` and so on. `count` may be infinite. */
+export interface Seeds {
+  readonly first: number;
+  readonly stride: number;
+  readonly count: number;
+}
+
+/** How many seeds the threads get at once. */
+const BATCH = 10_000;
+
+/** Simulates one short run for each seed, up to the first failure. The time limit includes shrinking. */
 export async function simulateSwarm(
-  seeds: Seeds,
+  { first, stride, count }: Seeds,
   seconds: number,
   options: SimulationOptions,
   io: Io,
 ): Promise<Simulation> {
-  const progress = statusLine(io);
+  const progress = progressLine(io);
   const passed = stopwatch();
-  const all: TriedSeed[] = [];
+  const hasTime = () => passed() < seconds;
+  const threads = new Threads(options, progress.show);
+  const tried: TriedSeed[] = [];
+  const goesOn = () => tried.length < count && !tried.at(-1)!.outcome.failure && hasTime();
   let charts: ChartCoverage[] = [];
   let guards: GuardResults = {};
-  let firstFailed = Infinity;
-  await runOnAllCores(seeds, options, ({ seed, outcome, undecided }) => {
-    progress.show(() => `swarm  ${countOf(all.length, "run")}  ${passed().toFixed(0)} s`);
-    charts = mergeCoverage([charts, outcome.charts]);
-    guards = mergeGuardResults([guards, outcome.guards]);
-    // The charts and guards of each run would fill the memory of a long swarm.
-    all.push({ seed, outcome: { ...outcome, charts: [], guards: {} }, undecided });
-    if (outcome.failure) firstFailed = Math.min(firstFailed, seed);
-  }, () => firstFailed === Infinity && passed() < seconds);
-  const tried = all.filter(({ seed }) => seed <= firstFailed).sort((a, b) => a.seed - b.seed);
-  const { seed, outcome } = tried.at(-1)!;
-  progress.show(() => `swarm  shrinking seed ${seed}`);
-  const shrunk = outcome.failure && shrinkSeed(seed, outcome, runOptionsOf(options).run);
-  progress.done();
+  try {
+    do {
+      const length = Math.min(BATCH, count - tried.length);
+      const seeds = Array.from({ length }, (_, nth) => first + (tried.length + nth) * stride);
+      for await (const { outcome, ...run } of threads.run(SEED_TASK, seeds)) {
+        charts = mergeCoverage([charts, outcome.charts]);
+        guards = mergeGuardResults([guards, outcome.guards]);
+        // The charts and guards of each run would fill the memory of a long swarm.
+        tried.push({ ...run, outcome: { ...outcome, charts: [], guards: {} } });
+        progress.show(() => `swarm  ${countOf(tried.length, "run")}  ${passed().toFixed(0)} s`);
+        if (!goesOn()) break;
+      }
+    } while (goesOn());
+  } finally {
+    progress.done();
+    await threads.close();
+  }
+  const last = tried.at(-1)!;
+  const { run } = runOptionsOf(options);
+  const shrunk = shrink(last, io, () => shrinkSeed(last.seed, last.outcome, run, hasTime));
   return { ...options, tried, charts, guards, shrunk };
+}
+
+/** Reports a failure at once, because shrinking it takes time. A run that has thrown stays as it is. */
+function shrink({ seed, outcome, error }: TriedSeed, io: Io, shrunk: () => Outcome) {
+  if (outcome.failure === undefined) return undefined;
+  if (error !== undefined) return outcome;
+  const { property, why } = outcome.failure;
+  io.err(`seed ${seed} violates ${property}: ${printable(why)}. Shrinking the run.\n`);
+  return shrunk();
 }
 
 /** Saves the failed run of a simulation, and returns the command that replays it. */
@@ -225,7 +250,8 @@ function doubtsAbout(
   return doubts;
 }
 
-function isChecked(property: string, { invariants = [], rules }: RunOptions): boolean {
+function isChecked(property: string, { invariants = [], rules, progress }: RunOptions): boolean {
+  if (property === STALLED) return progress === true;
   if (ruleNamed(property)) return rules === true;
   return Object.hasOwn(SIMULATED_PROPERTIES, property) ||
     invariants.some(({ code }) => code === property);
