@@ -8,7 +8,11 @@ import { basename } from "node:path";
 import { storageScopes } from "../../model/mod.ts";
 import { allInvariants } from "../../spec/mod.ts";
 import {
+  ADDITIONS,
+  additionsOf,
   counterexampleLengths,
+  describeSize,
+  GROWN_MECHANISMS,
   largeScopes,
   livenessMutants,
   livenessRequirements,
@@ -19,6 +23,7 @@ import {
   refutedClaims,
   scopes,
   simulatedMutants,
+  sizeOfGrown,
   systemOfScope,
   witnesses,
 } from "../../spec/verification.ts";
@@ -211,6 +216,20 @@ function scopesPage(): string {
           ),
         ];
       }),
+    ),
+    "## Scopes of a design",
+    "[A design](../check_a_design.md#bounds) is checked in scopes that grow from the smallest of each mechanism.",
+    table(
+      ["Smallest scope", "Has", "Takes"],
+      GROWN_MECHANISMS.map((mechanism) => [
+        `min-${mechanism}`,
+        describeSize(sizeOfGrown({ mechanism, added: [] })),
+        additionsOf(mechanism).join(", "),
+      ]),
+    ),
+    table(
+      ["Addition", "Adds", "At most"],
+      Object.entries(ADDITIONS).map(([name, { summary, most }]) => [name, summary, `${most}`]),
     ),
   );
 }
