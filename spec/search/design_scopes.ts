@@ -8,9 +8,9 @@ import { FIRST_EPOCH } from "../../model/basics.ts";
 import type { EventKind } from "../../traces/mod.ts";
 import { scopeNamed } from "./scopes.ts";
 import type { Witness, WitnessDefinition } from "../witnesses/witness.ts";
-import type { Design } from "./design.ts";
-import { boundsOf, firstSuspectOf, flawOf } from "./grown_bounds.ts";
-import { parseGrown } from "./sizes.ts";
+import type { Design } from "../designs/design.ts";
+import { boundsOf, firstSuspectOf, flawOf } from "../designs/grown_bounds.ts";
+import { parseGrown } from "../designs/sizes.ts";
 
 /** The scopes of one line of the report on a design. */
 export interface MechanismScopes {

@@ -11,7 +11,6 @@ import {
   type DefinedDesign,
   nameOfGrown,
   parseGrown,
-  recordedRuns,
   scopeNamed,
   whyNotIn,
 } from "../../../spec/verification.ts";
@@ -83,10 +82,9 @@ export class Growth {
    * @param others The searches of the same mechanism, which tell how much the design changes in it.
    */
   offer(mechanism: string, scope: string, others: readonly SearchedScope[]): void {
-    const seconds = recordedRuns.find((run) => run.scope === scope)?.seconds ?? 1;
     const discounts = others.map((one) => this.#discountAfter(one));
     const discount = discounts.length > 0 ? Math.min(...discounts) : 1;
-    const one = { scope, mechanism, estimate: Math.ceil(seconds) * WORK_PER_SECOND, discount };
+    const one = { scope, mechanism, estimate: FIRST_GRANT / 4, discount };
     if (mayAffect(this.design, scope)) this.#add({ ...one, grant: FIRST_GRANT });
     else this.#grow(one);
   }
