@@ -113,12 +113,12 @@ export const VERDICTS: Tests = {
     await sees(page, ".lamp.unknown", "cannot run your invariants");
   },
   async "the page of `verify` shows a search that was stopped as unknown"(_, explorer) {
-    for (const subject of ["small", pathOf("docs/examples/early_ack.ts")]) {
+    for (const subject of [["small"], [pathOf("docs/examples/early_ack.ts"), "ordered-commit"]]) {
       await using page = await pageOf(
         explorer,
         2,
         "verify",
-        subject,
+        ...subject,
         "--max-states",
         "2",
         "--html",
