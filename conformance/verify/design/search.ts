@@ -91,13 +91,13 @@ class DesignSearch {
     const { mechanisms: names = [], seconds = 0 } = this.options;
     const deadline = performance.now() + seconds * 1000;
     yield* this.#searchRequired();
-    let budget = BUDGET_PER_MECHANISM * this.#lines.length;
-    for (let work; (work = yield* this.#grow(budget)) > 0;) budget -= work;
+    const budget = BUDGET_PER_MECHANISM * this.#lines.length;
+    yield* this.#growWithin((spent) => budget - spent);
     const hasSwarm = names.includes(SWARM) || names.length === 0 && !this.#isViolated;
     const swarm = hasSwarm ? yield* simulate() : undefined;
     const isOpen = !swarm?.some(({ failed }) => failed);
-    const left = () => (deadline - performance.now()) / 1000 * WORK_PER_SECOND;
-    while (isOpen && (yield* this.#grow(left())) > 0);
+    const workUntilDeadline = () => (deadline - performance.now()) / 1000 * WORK_PER_SECOND;
+    if (isOpen) yield* this.#growWithin(workUntilDeadline);
     const result = verdictOnDesign(this.design, this.subject.own.invariants, this.#lines, swarm);
     return { ...result, isPartial: names.length > 0 };
   }
@@ -149,14 +149,17 @@ class DesignSearch {
     }
   }
 
-  /** Searches one round of larger scopes within some work, and returns the work that it took. */
-  *#grow(budget: number): Rounds<number> {
-    const next = this.#isViolated ? [] : this.#growth.take(ROUND, budget);
-    const jobs = next.map((one) => ({
-      line: this.#lines.find(({ mechanism }) => mechanism === one.mechanism)!,
-      job: { scope: one.scope, maxStates: this.#maxStates, limits: limitsOf(one) },
-    }));
-    return (yield* this.#search(jobs)).reduce((sum, { work }) => sum + work, 0);
+  /** Searches rounds of larger scopes, until one is violated or no scope fits the work that is left. */
+  *#growWithin(workLeft: (spent: number) => number): Rounds<void> {
+    let spent = 0;
+    while (!this.#isViolated) {
+      const jobs = this.#growth.take(ROUND, workLeft(spent)).map((one) => ({
+        line: this.#lines.find(({ mechanism }) => mechanism === one.mechanism)!,
+        job: { scope: one.scope, maxStates: this.#maxStates, limits: limitsOf(one) },
+      }));
+      if (jobs.length === 0) return;
+      for (const { work } of yield* this.#search(jobs)) spent += work;
+    }
   }
 
   *#search(jobs: readonly { line: Line; job: ScopeJob }[]): Rounds<readonly SearchedScope[]> {

@@ -56,7 +56,9 @@ export function* takeJobs(
   { jobs, taken }: JobBatch,
   run: (job: unknown) => unknown,
 ): Generator<readonly [number, JobEnd]> {
-  for (let nth; (nth = Atomics.add(taken, 0, 1)) < jobs.length;) {
+  while (true) {
+    const nth = Atomics.add(taken, 0, 1);
+    if (nth >= jobs.length) return;
     let end: JobEnd;
     try {
       end = { result: run(jobs[nth]) };
@@ -91,11 +93,10 @@ export class Threads {
     for (const worker of this.#workers) worker.postMessage(batch);
     const own = takeJobs(batch, (job) => task.run(job as Job, this.subject, this.show));
     try {
-      for (let nth = 0; nth < jobs.length;) {
-        if (this.#crash) throw this.#crash;
+      for (const nth of jobs.keys()) {
+        while (ends[nth] === undefined) await this.#work(own);
         const end = ends[nth];
-        if (end === undefined) await this.#work(own);
-        else if ("result" in end) yield (nth++, end.result as Result);
+        if ("result" in end) yield end.result as Result;
         else throw end.isUsage ? new UsageError((end.error as Error).message) : end.error;
       }
     } finally {
@@ -110,8 +111,12 @@ export class Threads {
 
   /** Runs a job in the main thread, or waits for another thread if all jobs are taken. */
   async #work(own: ReturnType<typeof takeJobs>): Promise<void> {
+    if (this.#crash) throw this.#crash;
     const { value } = own.next();
-    if (value === undefined) return void await once(this.#events, "news");
+    if (value === undefined) {
+      await once(this.#events, "news");
+      return;
+    }
     this.#ends[value[0]] = value[1];
     // Lets in what the other threads have sent meanwhile. Deno delivers one message in each turn.
     let seen: number;
