@@ -44,14 +44,20 @@ export interface DesignOptions {
 /** The most states of a scope by default. They take about a gigabyte. */
 const MAX_STATES = 2_000_000;
 
-/** The work that the bounds of a design may grow by, for each mechanism that is checked. */
-const BUDGET_PER_MECHANISM = 15_000_000;
+/**
+ * The default budget: the work by which the bounds may grow for each mechanism, and the runs of the
+ * swarm. Wrong quorums show in the smallest scopes, but a wrong rule may need a rare situation.
+ */
+const BUDGETS = {
+  quorums: { work: 8_000_000, runs: 80 },
+  rules: { work: 15_000_000, runs: 200 },
+};
 
 /** The most scopes of one round. */
 const ROUND = 8;
 
-/** The swarm: its number of jobs, and the seeds of each. */
-const SWARM_SIZE = { jobs: 20, seeds: 10 };
+/** The seeds of one job of the swarm. */
+const SEEDS_PER_JOB = 10;
 
 /** A part of a check. It yields the jobs of a round, and gets their results. */
 type Rounds<Result> = Generator<
@@ -91,10 +97,10 @@ class DesignSearch {
     const { mechanisms: names = [], seconds = 0 } = this.options;
     const deadline = performance.now() + seconds * 1000;
     yield* this.#searchRequired();
-    const budget = BUDGET_PER_MECHANISM * this.#lines.length;
-    yield* this.#growWithin((spent) => budget - spent);
+    const { work, runs } = BUDGETS[this.design.replaces.length > 0 ? "rules" : "quorums"];
+    yield* this.#growWithin((spent) => work * this.#lines.length - spent);
     const hasSwarm = names.includes(SWARM) || names.length === 0 && !this.#isViolated;
-    const swarm = hasSwarm ? yield* simulate() : undefined;
+    const swarm = hasSwarm ? yield* simulate(runs) : undefined;
     const isOpen = !swarm?.some(({ failed }) => failed);
     const workUntilDeadline = () => (deadline - performance.now()) / 1000 * WORK_PER_SECOND;
     if (isOpen) yield* this.#growWithin(workUntilDeadline);
@@ -133,7 +139,7 @@ class DesignSearch {
       const grown = parseGrown(scope);
       const wider = grown && nameOfGrown({ ...grown, added: [...grown.added, "reach"] });
       if (!line.searched.get(scope)!.gap || !wider || whyNotIn(wider, this.design)) return [];
-      const limits = { maxWork: 2 * BUDGET_PER_MECHANISM };
+      const limits = { maxWork: 2 * BUDGETS.rules.work };
       return [{ line, narrow: scope, job: { scope: wider, maxStates, limits } }];
     });
     for (const [nth, wider] of (yield* this.#search(stuck)).entries()) {
@@ -188,10 +194,10 @@ function assertAreOptions({ mechanisms = [], maxStates = 1, seconds = 1 }: Desig
 const scopesOfMechanism = (name: string): MechanismScopes | undefined =>
   Object.hasOwn(MECHANISM_SCOPES, name) ? MECHANISM_SCOPES[name] : undefined;
 
-function* simulate(): Rounds<readonly SimulatedSeeds[]> {
-  const { jobs, seeds } = SWARM_SIZE;
-  const seedsOf = (job: number) => Array.from({ length: seeds }, (_, nth) => job * seeds + nth + 1);
-  const all = Array.from({ length: jobs }, (_, job) => ({ seeds: seedsOf(job) }));
+function* simulate(runs: number): Rounds<readonly SimulatedSeeds[]> {
+  const seedsOf = (job: number) =>
+    Array.from({ length: SEEDS_PER_JOB }, (_, nth) => job * SEEDS_PER_JOB + nth + 1);
+  const all = Array.from({ length: runs / SEEDS_PER_JOB }, (_, job) => ({ seeds: seedsOf(job) }));
   const results = (yield all) as readonly SimulatedSeeds[];
   const thrown = results.find(({ failed }) => failed?.error)?.failed;
   if (thrown) throw new UsageError(`${thrown.error} (with seed ${thrown.seed} of the swarm)`);
