@@ -26,7 +26,8 @@ async function load({ mutant, design: file, files, only }: JobSubjectNames): Pro
   return { mutant: mutant === undefined ? undefined : mutantToSimulate(mutant), design, own, only };
 }
 
-const subject = await load(workerData);
+// Deno drops a message that arrives before there is a listener, so nothing is awaited up to there.
+const loading = load(workerData);
 
 let shown = performance.now();
 
@@ -37,7 +38,8 @@ function show(text: () => string): void {
   parentPort!.postMessage(text());
 }
 
-parentPort!.on("message", (batch: JobBatch) => {
+parentPort!.on("message", async (batch: JobBatch) => {
+  const subject = await loading;
   const task = TASKS.find(({ name }) => name === batch.task)!;
   for (const [nth, end] of takeJobs(batch, (job) => task.run(job as never, subject, show))) {
     parentPort!.postMessage([batch.id, nth, end]);
