@@ -13,10 +13,10 @@ describe("`verify --liveness` reports whether the model makes progress, with a p
     const { code, out, err } = await runJoined("verify", "tiny", "--liveness");
     assertEquals([code, err], [0, ""]);
     assertMatch(out, /States +898, 7,634 steps; no symmetry reduction/);
-    assertMatch(out, /holds +hole-is-closed-by-gossip \(L12\) +1,176 checks if a copy fetches/);
+    assertMatch(out, /holds +hole-is-closed-by-gossip \(L12\) +1,371 checks if a copy fetches/);
     assertMatch(
       out,
-      /holds +durable-commit-is-acknowledged-at-last \(C4\) +715 checks if acknowledgements/,
+      /holds +durable-commit-is-acknowledged-at-last \(C4\) +806 checks if acknowledgements/,
     );
     assertStringIncludes(out, "in any fair behaviour within these bounds.\n");
   });
