@@ -25,7 +25,7 @@ export {
   type TraceEvent,
 } from "./events.ts";
 export { fromJson, type JsonEvent, printJson, toJson } from "./json.ts";
-export { locate, type Located, parse, parseLine } from "./parse.ts";
+export { Lines, locate, type Located, parse, parseLine } from "./parse.ts";
 export { print, type PrintOptions } from "./print.ts";
 export { inflated, readText, readTrace, type ReadTraceOptions } from "./read.ts";
 export { Names } from "./names.ts";

@@ -216,7 +216,7 @@ export async function checkBatches(
 }
 
 /** Runs the monitor on one trace, and collects the excerpts and counts for the report. */
-class TraceCheck {
+export class TraceCheck {
   events = 0;
   readonly #file: string;
   readonly #header: EventOf<"trace"> | undefined;
@@ -240,7 +240,7 @@ class TraceCheck {
   }
 
   get isViolated(): boolean {
-    return this.#violations.size > 0;
+    return this.#monitor.violations.length > 0;
   }
 
   take(located: Located): void {

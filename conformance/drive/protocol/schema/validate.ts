@@ -91,7 +91,8 @@ function declarationsIn(reply: unknown): object {
   return declarations;
 }
 
-function mistakeAgainst(schema: z.ZodType, value: unknown): string | undefined {
+/** Describes the first mistake in a value, with its place. */
+export function mistakeAgainst(schema: z.ZodType, value: unknown): string | undefined {
   // Parsing with options is slower, so only an invalid value is parsed with options.
   if (schema.safeParse(value).success) return undefined;
   const { issues } = schema.safeParse(value, { error: plainMessage, reportInput: true }).error!;

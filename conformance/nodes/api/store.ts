@@ -1,0 +1,189 @@
+/**
+ * Validates a definition of nodes, and fills in its defaults.
+ *
+ * @module
+ */
+import { StateMachine } from "xstate";
+import * as z from "zod";
+import { type Claims, DEFAULT_LEVEL, LEVELS } from "../../../spec/history/mod.ts";
+import { locate, TraceError } from "../../../traces/mod.ts";
+import { type InvariantSelection, selectInvariants } from "../../check/selection.ts";
+import { UsageError } from "../../cli/command.ts";
+import { roleDeclarationSchema, toleranceSchema } from "../../drive/protocol/schema/hello.ts";
+import { commandSchema, nameSchema, only } from "../../drive/protocol/schema/parts.ts";
+import { mistakeAgainst } from "../../drive/protocol/schema/validate.ts";
+import type { NodeRequests, PlacedNode } from "./contract.ts";
+import {
+  type DefinedNodes,
+  isDefinedNodes,
+  type NodeCode,
+  type NodeRole,
+  type NodesDefinition,
+} from "./define_nodes.ts";
+import { REQUEST_KINDS } from "./schema.ts";
+
+/** How many of its timeouts a store may take to recover. */
+export const RECOVERY_TIMEOUTS = 60;
+
+/** The most nodes of a store. */
+const MAX_NODES = 64;
+
+const DEFAULTS = {
+  capabilities: [] as readonly (keyof NodeRequests)[],
+  timeoutMs: 100,
+  transactionSize: 3,
+  replicas: false,
+  survivesPowerCuts: true,
+  needsSynchronizedClocks: false,
+  stepSeconds: 10,
+};
+
+/** A valid definition, with its defaults. */
+export interface SimulatedStore
+  extends Readonly<typeof DEFAULTS>, Pick<NodesDefinition, "name" | "program" | "trace"> {
+  readonly nodes: readonly PlacedNode[];
+  /** The code of each role, unless the store has a program. */
+  readonly code: ReadonlyMap<string, NodeCode | undefined>;
+  /** The names of the nodes that get the clients' requests. */
+  readonly endpoints: readonly string[];
+  /** What the history of each run is checked against. */
+  readonly claims: Claims;
+  /** The invariants that the monitor checks. */
+  readonly selection: InvariantSelection;
+}
+
+/** Is this a machine? A user's project may have its own copy of XState. */
+export const isMachine = (code: unknown): code is Exclude<NodeCode, CallableFunction> =>
+  code instanceof StateMachine || typeof Object(code).getInitialSnapshot === "function";
+
+const { holdsData, takesTransactions } = roleDeclarationSchema.shape;
+const word = z.string().regex(/^[a-z][\w-]{0,63}$/i, "must be letters, digits and hyphens");
+const nodes = z.union([
+  z.int().min(1).max(MAX_NODES),
+  z.array(only({ name: word, az: nameSchema })).min(1),
+], `must be a number up to ${MAX_NODES}, or a list such as [{ name: "a1", az: "a" }]`).optional();
+const start = z.unknown()
+  .refine((code) => typeof code === "function" || isMachine(code), "must be a function or a machine")
+  .optional();
+
+const DEFINITION = only({
+  nodes,
+  start,
+  roles: z.record(word, only({ nodes, start, holdsData, takesTransactions })),
+  program: commandSchema,
+  tolerates: only({ down: toleranceSchema, wiped: toleranceSchema }),
+  capabilities: z.array(z.enum(Object.keys(REQUEST_KINDS).filter((op) => op !== "transact"))),
+  timeoutMs: z.number().min(1).max(1e9),
+  trace: z.string(),
+  consistency: z.enum(LEVELS),
+  transactionSize: z.int().min(1).max(100),
+  fixedLeader: nameSchema,
+  replicas: z.boolean(),
+  survivesPowerCuts: z.boolean(),
+  needsSynchronizedClocks: z.boolean(),
+  stepSeconds: z.number().min(0.1).max(1e6),
+  only: z.array(nameSchema),
+  except: z.array(nameSchema),
+  invariants: z.array(z.unknown()),
+  name: word,
+}).partial().required({ name: true });
+
+/** The capabilities that are of no use without another. */
+const NEEDS: Readonly<Record<string, keyof NodeRequests>> = {
+  backtrack: "mark",
+  "remove-member": "add-member",
+  "add-member": "remove-member",
+};
+
+/**
+ * Returns the store of a definition.
+ *
+ * @param place Names the definition in an error.
+ * @throws {UsageError} With the first mistake.
+ */
+export function validStore(defined: DefinedNodes, place = "defineNodes"): SimulatedStore {
+  if (!isDefinedNodes(defined)) throw new UsageError("expected the result of defineNodes({ ... })");
+  const definition = defined.definitionOfNodes as unknown as NodesDefinition;
+  const mistake = mistakeAgainst(DEFINITION, definition) ?? mistakeAcrossFields(definition);
+  if (mistake !== undefined) throw new UsageError(`${place}: ${mistake}`);
+  return storeOfDefinition(definition);
+}
+
+function rolesOf({ nodes = 1, start, roles }: NodesDefinition): [string, NodeRole][] {
+  return [["server", { nodes, ...start && { start } }], ...Object.entries(roles ?? {})];
+}
+
+function nodesOfRole([role, { nodes = 1 }]: [string, NodeRole]): PlacedNode[] {
+  if (typeof nodes !== "number") return nodes.map((node) => ({ ...node, role }));
+  const prefix = role === "server" ? "n" : role;
+  return Array.from({ length: nodes }, (_, i) => ({ name: prefix + (i + 1), az: `az${i + 1}`, role }));
+}
+
+function storeOfDefinition(definition: NodesDefinition): SimulatedStore {
+  const given = Object.entries(definition).filter(([, value]) => value !== undefined);
+  const settings = { ...DEFAULTS, ...Object.fromEntries(given) as NodesDefinition };
+  const { consistency = DEFAULT_LEVEL, fixedLeader, only, except, invariants } = settings;
+  const roles = rolesOf(definition);
+  const placed = (isWanted: (role: NodeRole) => boolean) =>
+    roles.filter(([, role]) => isWanted(role)).flatMap(nodesOfRole)
+      .map(({ name, az }) => ({ name, az }));
+  const withData = placed((role) => role.holdsData !== false);
+  const instances = placed((role) => role.holdsData === false && role.takesTransactions !== false);
+  return {
+    ...settings,
+    nodes: roles.flatMap(nodesOfRole),
+    code: new Map(roles.map(([name, { start }]) => [name, start])),
+    endpoints: (instances.length > 0 ? instances : withData).map(({ name }) => name),
+    selection: { ...only && { only }, ...except && { except }, ...invariants && { invariants } },
+    claims: {
+      consistency,
+      nodes: withData,
+      instances,
+      arbiters: placed((role) => role.holdsData === false && role.takesTransactions === false),
+      fixedLeader,
+      tolerates: settings.tolerates ?? { down: "none", wiped: "none" },
+      recoverySeconds: RECOVERY_TIMEOUTS * settings.timeoutMs / 1000,
+    },
+  };
+}
+
+function mistakeAcrossFields(definition: NodesDefinition): string | undefined {
+  const { nodes, code, program, capabilities, claims, endpoints, ...store } = storeOfDefinition(
+    definition,
+  );
+  if (definition.roles?.["server"]) return "`server` is the role of the store's own `nodes`";
+  for (const [role, { holdsData, takesTransactions }] of rolesOf(definition)) {
+    if (!code.get(role) === !program) return `the role ${role} needs either "start" or a "program"`;
+    if (takesTransactions === false && holdsData !== false) {
+      return `the role ${role} takes no transactions, so it needs "holdsData: false"`;
+    }
+  }
+  const names = ["clients", ...nodes.map(({ name }) => name)];
+  const taken = names.find((name, i) => names.indexOf(name) < i);
+  if (taken !== undefined) return `the name ${taken} is taken`;
+  if (nodes.length > MAX_NODES) return `a store has at most ${MAX_NODES} nodes`;
+  if (claims.fixedLeader !== undefined && !endpoints.includes(claims.fixedLeader)) {
+    return `"fixedLeader" must be one of ${endpoints.join(", ")}`;
+  }
+  const lonely = capabilities.find((op) => op in NEEDS && !capabilities.includes(NEEDS[op]!));
+  if (lonely !== undefined) return `"capabilities" has ${lonely}, so it needs ${NEEDS[lonely]}`;
+  return mistakeInTrace(store);
+}
+
+function mistakeInTrace(
+  { trace, selection }: Pick<SimulatedStore, "trace" | "selection">,
+): string | undefined {
+  if (trace === undefined) {
+    const [field] = Object.keys(selection);
+    return field && `"${field}" selects invariants of a trace, so it needs "trace"`;
+  }
+  try {
+    selectInvariants(selection);
+    const { event } = locate(trace, '"trace"')[0]!;
+    const isOrdered = event.kind === "trace" && event.clock === "order";
+    return isOrdered ? undefined : '"trace" needs clock=order, since the simulator orders all events';
+  } catch (error) {
+    if (error instanceof TraceError || error instanceof UsageError) return error.message;
+    throw error;
+  }
+}

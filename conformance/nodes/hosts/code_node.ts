@@ -1,0 +1,153 @@
+/**
+ * A node in TypeScript: turns the calls of its code into effects, and inputs into calls of its code.
+ *
+ * @module
+ */
+import { Random } from "../../../checker/mod.ts";
+import { suggestion } from "../../cli/command.ts";
+import {
+  type CallId,
+  type NodeClocks,
+  ContractError,
+  copied,
+  type NodeEffect,
+  type NodeInput,
+} from "../api/contract.ts";
+import type { NodeHandlers, SimulatedNode } from "../api/node.ts";
+import { isMachine, type SimulatedStore } from "../api/store.ts";
+import { startMachine } from "./machine.ts";
+
+type Start = NodeInput & { readonly kind: "start" };
+
+/** Says what was thrown, and at which place of the user's code. */
+export function thrownText(error: unknown): string {
+  if (!(error instanceof Error)) return String(error);
+  const frames = error.stack?.match(/(?<=^ +at (?:.*\()?)(?:file:|\/|\w:\\).*?:\d+(?=:\d+)/gm) ?? [];
+  const place = frames.find((frame) => !/node_modules|\/npm\/|\/conformance\/nodes\/\w+\//.test(frame));
+  return `${error.name}: ${error.message}${place ? ` (${place.split(/[\\/]/).at(-1)})` : ""}`;
+}
+
+/** One node, from its start until it crashes. */
+export class CodeNode {
+  /** The effects of the current step; undefined between steps. */
+  effects: NodeEffect[] | undefined;
+  /** How the node has broken the contract. It is kept here, since the node's code may catch errors. */
+  mistake: ContractError | undefined;
+  #handlers: NodeHandlers = {};
+  readonly #callbacks = new Map<CallId, (ok: boolean) => unknown>();
+  #calls = 0;
+
+  constructor(readonly store: SimulatedStore, readonly clocks: NodeClocks) {}
+
+  /** Runs the node's code for an input. That code may go on in microtasks. */
+  take(input: NodeInput): void {
+    try {
+      const result = this.#dispatch(input);
+      if (result instanceof Promise) result.catch(this.#fail);
+    } catch (error) {
+      this.#fail(error);
+    }
+  }
+
+  /** Notes a breach of the contract, and throws it. */
+  reject(message: string): never {
+    throw this.mistake ??= new ContractError(message);
+  }
+
+  readonly #fail = (error: unknown): void => {
+    this.effects?.push({ kind: "throw", error: thrownText(error) });
+  };
+
+  #dispatch(input: NodeInput): unknown {
+    switch (input.kind) {
+      case "start":
+        return this.#start(input);
+      case "message":
+        if (!this.#handlers.message) this.reject("it has no handler `message`");
+        return this.#handlers.message(input.from, input.message);
+      case "request": {
+        const { request } = input;
+        if (!this.#handlers[request.op]) this.reject(`it has no handler \`${request.op}\``);
+        return this.#handlers[request.op]!(request as never);
+      }
+      default: {
+        const callback = this.#callbacks.get(input.id)!;
+        this.#callbacks.delete(input.id);
+        return callback(input.kind === "timer" || input.ok);
+      }
+    }
+  }
+
+  #start(input: Start): void {
+    const { code, capabilities } = this.store;
+    const start = code.get(input.node.role)!;
+    const node = this.#nodeOf(input);
+    if (isMachine(start)) {
+      this.#handlers = startMachine(start, node, this.#fail);
+      return;
+    }
+    const handlers = start(node);
+    if (typeof handlers !== "object" || handlers === null || handlers instanceof Promise) {
+      this.reject("`start` must return the handlers at once, such as { message, transact }");
+    }
+    const known = ["message", "transact", ...capabilities];
+    // An instance of a class has its fields here, and not its methods.
+    const names = handlers.constructor === Object ? Object.keys(handlers) : [];
+    const other = names.find((name) => !known.includes(name));
+    if (other !== undefined) {
+      const advice = suggestion(other, known) || "; is it missing from `capabilities`?";
+      this.reject(`nothing calls the handler \`${other}\`${advice}`);
+    }
+    this.#handlers = handlers;
+  }
+
+  #emit(effect: NodeEffect): void {
+    if (this.effects !== undefined) this.effects.push(effect);
+    else this.reject("a node has acted outside its own step: from a real timer, or for another node");
+  }
+
+  #expect(callback: (ok: boolean) => unknown): number {
+    this.#callbacks.set(++this.#calls, callback);
+    return this.#calls;
+  }
+
+  #sync(file: string, mayFail: boolean): Promise<boolean> {
+    return new Promise((done) => this.#emit({ kind: "sync", file, id: this.#expect(done), mayFail }));
+  }
+
+  #after(ms: number, callback: () => unknown): () => void {
+    const id = this.#expect(() => callback());
+    this.#emit({ kind: "timer", id, ms });
+    return () => {
+      if (this.#callbacks.delete(id)) this.#emit({ kind: "cancel", id });
+    };
+  }
+
+  #nodeOf({ node: { name, az, role }, nodes, files, seed, generation }: Start): SimulatedNode {
+    const random = new Random(seed);
+    return {
+      name,
+      az,
+      role,
+      nodes: copied(nodes),
+      peers: nodes.filter((one) => one.role === role && one.name !== name).map((one) => one.name),
+      files: copied(files),
+      generation,
+      disk: {
+        append: (file, ...records) => this.#emit({ kind: "append", file, records: copied(records) }),
+        replace: (file, records) => this.#emit({ kind: "replace", file, records: records.map(copied) }),
+        sync: (file) => this.#sync(file, false) as Promise<never>,
+        syncNow: (file) => this.#emit({ kind: "sync", file }),
+        trySync: (file) => this.#sync(file, true),
+      },
+      send: (to, message) => this.#emit({ kind: "send", to, message: copied(message) }),
+      reply: (id, outcome, reads) => this.#emit({ kind: "reply", id, outcome, reads: copied(reads) }),
+      record: (line) => this.#emit({ kind: "record", line }),
+      after: (ms, callback) => this.#after(ms, callback),
+      sleep: (ms) => new Promise((resolve) => this.#after(ms, resolve)),
+      now: () => this.clocks.now,
+      uptime: () => this.clocks.uptime,
+      random: () => random.fraction(),
+    };
+  }
+}

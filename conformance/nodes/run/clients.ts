@@ -1,0 +1,216 @@
+/**
+ * The clients and the operator of a run. They make only the requests that a history can judge, and
+ * record each with its reply.
+ *
+ * @module
+ */
+import { FIRST_VOLUME, type HistoryEvent, isWrite, type Step } from "../../../spec/history/mod.ts";
+import type { ListOperation } from "../../drive/api/adapter.ts";
+import { malformedAnswer } from "../../drive/protocol/schema/validate.ts";
+import {
+  ContractError,
+  copied,
+  type EffectOf,
+  type NodeRequest,
+  type ReplyOutcome,
+  type RequestBody,
+} from "../api/contract.ts";
+import type { NodeProcess } from "./node_process.ts";
+import { Point } from "./points.ts";
+import type { NodeRun } from "./run.ts";
+
+/** The lists that a transaction has read. */
+type Lists = readonly (readonly number[])[];
+
+/** What the clients know about a volume. */
+export class KnownVolume {
+  /** The node that has last committed, and when. */
+  writer: NodeProcess | undefined;
+  committedAt = 0;
+  readonly marks: string[] = [];
+  /** The mark of a backtrack that may have taken effect. Only its repetition may use the volume. */
+  unfinished: string | undefined;
+
+  constructor(readonly name: string) {}
+}
+
+interface OpenRequest {
+  readonly node: NodeProcess;
+  readonly request: NodeRequest;
+  readonly onOk: ((reads: Lists) => void) | undefined;
+  /** Was a backtrack of the volume unfinished when the request began? */
+  readonly isRepeated: boolean;
+}
+
+/** How many timeouts the operator waits for a backtrack. */
+const BACKTRACK_PATIENCE = 10;
+
+const OUTCOMES: readonly unknown[] = ["ok", "failed", "unknown"];
+
+const writes = (request: RequestBody) => request.op === "transact" && request.operations.some(isWrite);
+
+export class SimulatedClients {
+  readonly volumes = new Map([[FIRST_VOLUME, new KnownVolume(FIRST_VOLUME)]]);
+  /** The nodes that may be no members, each with the number of its removals that may still take effect. */
+  readonly removed = new Map<string, number>();
+  /** The highest value that a transaction has appended. */
+  lastValue = 0;
+  readonly #open = new Map<number, OpenRequest>();
+  /** The names that marks and clones have taken. */
+  readonly #names = new Set<string>();
+  readonly #points = new Map<string, Point>();
+  #lastId = 0;
+
+  constructor(readonly run: NodeRun) {}
+
+  /** Sends a request to a node. Returns false if the node is down, or the request makes no sense now. */
+  ask(node: NodeProcess, body: RequestBody, onOk?: (reads: Lists) => void): boolean {
+    if (!node.isUp || !this.#isPossible(body)) return false;
+    const request = { id: ++this.#lastId, ...body };
+    const isRepeated = this.#volumeOf(body)?.unfinished !== undefined;
+    this.#begin(request, node);
+    this.#open.set(request.id, { node, request, onOk, isRepeated });
+    const input = { kind: "request", request: copied(request) } as const;
+    node.inbox.push(input);
+    this.run.story?.asks(node.name, input);
+    this.#note("invoke", request, node);
+    return true;
+  }
+
+  #volumeOf(body: RequestBody): KnownVolume | undefined {
+    return "volume" in body ? this.volumes.get(body.volume) : undefined;
+  }
+
+  #isPossible(body: RequestBody): boolean {
+    const { store, faults } = this.run;
+    if (body.op !== "transact" && !store.capabilities.includes(body.op)) return false;
+    if (body.op === "repair") return true;
+    if ("node" in body) {
+      const isChanging = this.#open.values().some(({ request }) => "node" in request);
+      return body.op === "add-member"
+        ? this.removed.has(body.node)
+        : !isChanging && !this.removed.has(body.node) && faults.canGoOnWithout([body.node]);
+    }
+    const volume = this.volumes.get(body.volume);
+    if (volume === undefined || body.op === "failover") return volume !== undefined;
+    if (body.op === "backtrack") {
+      return volume.marks.includes(body.mark) && (volume.unfinished ?? body.mark) === body.mark &&
+        !this.#open.values().some(({ request }) => request.op === "backtrack");
+    }
+    if (volume.unfinished !== undefined) return false;
+    if (body.op === "transact") return true;
+    if (body.op === "mark") return !this.#names.has(body.mark);
+    return !this.#names.has(body.as) && (body.mark === undefined || volume.marks.includes(body.mark));
+  }
+
+  #begin(request: NodeRequest, node: NodeProcess): void {
+    const { clock, store, faults } = this.run;
+    if (request.op === "transact") {
+      for (const [, , value = 0] of request.operations) this.lastValue = Math.max(this.lastValue, value);
+    } else if (request.op === "mark") this.#names.add(request.mark);
+    else if (request.op === "clone") this.#names.add(request.as);
+    else if (request.op === "remove-member") this.removed.set(request.node, 1);
+    else if (request.op === "backtrack") {
+      this.giveUp(request.volume);
+      this.#volumeOf(request)!.unfinished = request.mark;
+      // An attempt that still runs could undo the commits after its repetition, and rightly so.
+      const crashIfOpen = () => this.#open.has(request.id) && faults.restartSoon(node);
+      clock.after(BACKTRACK_PATIENCE * store.timeoutMs, crashIfOpen);
+    }
+  }
+
+  /** Stops waiting for the transactions, marks and clones of a volume, or of all. */
+  giveUp(volume?: string): void {
+    for (const open of this.#open.values()) {
+      const { node, request } = open;
+      const isOfClient = request.op === "transact" || request.op === "mark" || request.op === "clone";
+      if (!isOfClient || request.volume !== (volume ?? request.volume)) continue;
+      node.inbox = node.inbox.filter((one) => one.kind !== "request" || one.request.id !== request.id);
+      this.#end(open, "unknown");
+    }
+  }
+
+  /** Ends the operator's requests to a node that has crashed. Another node may still answer a client. */
+  noteCrash(node: NodeProcess): void {
+    for (const open of this.#open.values()) {
+      if (open.node === node && open.request.op !== "transact") this.#end(open, "unknown");
+    }
+  }
+
+  takeReply(from: NodeProcess, { id, outcome, reads = [] }: EffectOf<"reply">): void {
+    const { run } = this;
+    if (!Number.isInteger(id) || id < 1 || id > this.#lastId || !OUTCOMES.includes(outcome)) {
+      const expected = "a reply needs the id of a request, and ok, failed or unknown";
+      throw new ContractError(`${expected}; it has ${JSON.stringify([id, outcome])}`);
+    }
+    const open = this.#open.get(id);
+    if (open === undefined) return;
+    run.story?.replies(from.name, open.request, outcome, reads);
+    if (outcome !== "ok") return this.#end(open, outcome);
+    const { request } = open;
+    const malformed = request.op === "transact" && mistakeInReads(request.operations, reads);
+    if (malformed) return this.#end(open, "unknown", { malformed });
+    this.#count(open);
+    this.#end(open, "ok", request.op === "transact" ? { value: stepsOf(request, reads as Lists) } : {});
+    open.onOk?.(reads as Lists);
+    const name = `${from.name} acknowledges ${writes(request) ? "commit" : request.op}`;
+    const newPoint = () => new Point("ack", name, [from.name], run.settings.seed);
+    if (request.op !== "transact" || writes(request)) run.reach(this.#points.getOrInsertComputed(name, newPoint));
+  }
+
+  /** Counts what an acknowledgement shows about the mechanisms. */
+  #count({ node, request }: OpenRequest): void {
+    const { run } = this;
+    if (request.op !== "transact") return run.count(request.op);
+    const volume = this.#volumeOf(request)!;
+    if (!writes(request)) return run.count(request.replica ? "replica read" : "read");
+    run.count("commit");
+    const isOut = (one: NodeProcess) => !one.isUp || one.isPaused || run.network.isCutOff(one);
+    if (run.withData.some(isOut)) run.count("commit without a node");
+    const isRival = (one: OpenRequest) => one.node === node && one.request !== request && writes(one.request);
+    if (this.#open.values().some(isRival)) run.count("concurrent commit");
+    if (volume.writer !== undefined && volume.writer !== node) run.count("new writer");
+    volume.writer = node;
+    volume.committedAt = run.clock.now;
+  }
+
+  #end({ node, request, isRepeated }: OpenRequest, outcome: ReplyOutcome, fields?: object): void {
+    this.#open.delete(request.id);
+    this.#note(outcome, request, node, fields);
+    const volume = this.#volumeOf(request);
+    if (request.op === "mark" && outcome === "ok") volume!.marks.push(request.mark);
+    if (request.op === "clone" && outcome === "ok") this.volumes.set(request.as, new KnownVolume(request.as));
+    if (request.op === "backtrack" && (outcome === "ok" || outcome === "failed" && !isRepeated)) {
+      volume!.unfinished = undefined;
+    }
+    if (request.op === "remove-member" && outcome === "ok") this.removed.set(request.node, 0);
+    const isMember = request.op === "remove-member" && outcome === "failed" ||
+      request.op === "add-member" && outcome === "ok" && this.removed.get(request.node) === 0;
+    if (isMember) this.removed.delete(request.node);
+  }
+
+  #note(type: HistoryEvent["type"], request: NodeRequest, node: NodeProcess, fields?: object): void {
+    if (request.op === "repair") return;
+    const { checks } = this.run;
+    if (request.op === "transact") {
+      const { id, operations: value, volume, replica } = request;
+      const event = { type, process: id, f: "txn", value, volume, node: node.name };
+      return checks.noteHistory(fields || replica ? { ...event, ...replica && { replica }, ...fields } : event);
+    }
+    const { id, op, ...names } = request;
+    checks.noteHistory({ type, process: id, f: op, ...names } as HistoryEvent);
+  }
+}
+
+function mistakeInReads(operations: readonly ListOperation[], reads: unknown): string | undefined {
+  const isList = (list: unknown) => Array.isArray(list) && list.every(Number.isSafeInteger);
+  const expected = operations.reduce((sum, operation) => sum + (isWrite(operation) ? 0 : 1), 0);
+  if (Array.isArray(reads) && reads.length === expected && reads.every(isList)) return undefined;
+  return malformedAnswer(operations, reads)?.mistake ?? "a list has other values than whole numbers";
+}
+
+/** The operations of a transaction, each read with its list. */
+function stepsOf({ operations }: NodeRequest<"transact">, reads: Lists): Step[] {
+  let next = 0;
+  return operations.map((one) => one[0] === "read" ? ["read", one[1], reads[next++]] : one);
+}

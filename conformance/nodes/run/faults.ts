@@ -1,0 +1,165 @@
+/**
+ * The faults of whole nodes. They are checked against the store's declarations here, and not where
+ * they are drawn, so a shrunk or edited plan cannot go beyond what the store tolerates.
+ *
+ * @module
+ */
+import { covers, type Effect, nodesWithoutData } from "../../../spec/history/mod.ts";
+import type { SimulatedStore } from "../api/store.ts";
+import { SimulatedDisk } from "./disk.ts";
+import type { NodeProcess } from "./node_process.ts";
+import type { DecisionOf, Fate, NodeFault } from "./plan.ts";
+import type { NodeRun } from "./run.ts";
+
+type OfNodes = DecisionOf<Exclude<NodeFault, Fate["do"]>>;
+
+/** Says which declaration rules out a kind of fault, if one does. */
+export function whyNoFault(store: SimulatedStore, fault: NodeFault): string | undefined {
+  const { down, wiped } = store.claims.tolerates;
+  if (fault === "cut-power" && !store.survivesPowerCuts) return "survivesPowerCuts: false";
+  if (fault === "wipe" && wiped === "none") return 'wiped: "none"';
+  if (fault === "stay-down" && down === "none") return 'down: "none"';
+  const isOfClock = fault === "step-clock" || fault === "drift";
+  return isOfClock && store.needsSynchronizedClocks ? "needsSynchronizedClocks" : undefined;
+}
+
+export class NodeFaults {
+  /** The nodes whose disk was wiped, until they are repaired. */
+  readonly wiped = new Set<string>();
+  #wipes = 0;
+
+  constructor(readonly run: NodeRun) {}
+
+  /** Injects a fault, unless the store does not tolerate it or it would change nothing. */
+  inject(fault: OfNodes): boolean {
+    const { run } = this;
+    const nodes = run.nodes.filter(({ name, isUp, isPaused }) =>
+      fault.nodes.includes(name) && (isUp || fault.do === "wipe") && !(isPaused && fault.do === "pause")
+    );
+    if (nodes.length === 0 || !this.#isTolerated(fault)) return false;
+    run.story?.decides({ ...fault, nodes: nodes.map(({ name }) => name) });
+    if (fault.do === "partition" || fault.do === "congest") run.network.disturb(fault);
+    for (const node of nodes) this.#injectInto(node, fault);
+    return true;
+  }
+
+  #injectInto(node: NodeProcess, fault: OfNodes): void {
+    switch (fault.do) {
+      case "crash":
+        return this.#kill(node, "crash", "death", fault.ms);
+      case "stay-down":
+        return this.#kill(node, "crash", "death", Infinity);
+      case "cut-power": {
+        this.#kill(node, "cut-power", "death", fault.ms);
+        const lost = node.disk.cutPower(fault.tear);
+        return this.run.story?.losesWrites(node.name, lost);
+      }
+      case "wipe":
+        return this.#wipe(node, fault.ms);
+      case "pause":
+        return this.#pause(node, fault.ms);
+      case "step-clock":
+        return node.stepClock(fault.ms);
+      case "drift":
+        return node.setClockRate(fault.rate);
+    }
+  }
+
+  #isTolerated({ do: kind, nodes }: OfNodes): boolean {
+    const { store, clients } = this.run;
+    const { claims } = store;
+    if (whyNoFault(store, kind)) return false;
+    if (kind === "stay-down") return this.canGoOnWithout(nodes);
+    if (kind !== "wipe") return true;
+    const lost = [...nodes, ...this.wiped, ...clients.removed.keys()];
+    return nodes.every((node) => claims.nodes.some(({ name }) => name === node)) &&
+      covers(claims.tolerates.wiped, claims.nodes, lost);
+  }
+
+  /** Must the store commit without these nodes, beside those that are wiped or removed? */
+  canGoOnWithout(nodes: readonly string[]): boolean {
+    const { store: { claims, endpoints }, clients } = this.run;
+    const out = [...nodes, ...this.wiped, ...clients.removed.keys()];
+    const writers = claims.fixedLeader === undefined ? endpoints : [claims.fixedLeader];
+    return writers.some((name) => !out.includes(name)) &&
+      covers(claims.tolerates.down, [...claims.nodes, ...nodesWithoutData(claims)], out);
+  }
+
+  /** Crashes a node that cannot go on. */
+  restartSoon(node: NodeProcess): void {
+    this.run.story?.tell(node.name, "is crashed, and restarted");
+    this.#kill(node, "crash", "death", this.run.store.timeoutMs / 10);
+  }
+
+  #kill(node: NodeProcess, f: string, effect: Effect, ms: number): void {
+    const { clock, checks, clients } = this.run;
+    if (node.isPaused) checks.noteEvent("thaw", node.name);
+    if (node.isUp && !this.wiped.has(node.name)) checks.noteEvent("crash", node.name);
+    checks.noteHistory({ type: "ok", f, effect, node: node.name });
+    node.stop();
+    clients.noteCrash(node);
+    const { life } = node;
+    if (ms < Infinity) clock.after(ms, () => life === node.life && this.#restart(node));
+  }
+
+  #wipe(node: NodeProcess, ms: number): void {
+    this.#kill(node, "wipe", "erasure", ms);
+    this.run.checks.noteEvent("disk-loss", node.name);
+    this.wiped.add(node.name);
+    node.disk = new SimulatedDisk();
+    node.generation = ++this.#wipes;
+  }
+
+  #restart(node: NodeProcess): void {
+    if (node.isUp) return;
+    const { checks } = this.run;
+    checks.noteHistory({ type: "ok", f: "restart", node: node.name });
+    node.start();
+    if (this.wiped.has(node.name)) this.#askForRepair(node, node.life);
+    else checks.noteEvent("restart", node.name);
+  }
+
+  /** No writer can know of a wipe, so the trace has the node as crashed until it is repaired. */
+  #askForRepair(node: NodeProcess, life: number): void {
+    const { store, clients, checks, clock } = this.run;
+    const isDue = () => life === node.life && this.wiped.has(node.name);
+    if (!store.capabilities.includes("repair") || !isDue()) return;
+    clients.ask(node, { op: "repair" }, () => {
+      if (!isDue()) return;
+      this.wiped.delete(node.name);
+      checks.noteEvent("restart", node.name);
+    });
+    clock.after(2 * store.timeoutMs, () => this.#askForRepair(node, life));
+  }
+
+  #pause(node: NodeProcess, ms: number): void {
+    const { clock, checks } = this.run;
+    const { life } = node;
+    node.isPaused = true;
+    checks.noteEvent("freeze", node.name);
+    checks.noteHistory({ type: "ok", f: "pause", effect: "absence", node: node.name });
+    clock.after(ms, () => life === node.life && this.#resume(node));
+  }
+
+  #resume(node: NodeProcess): void {
+    if (!node.isPaused) return;
+    const { checks, story } = this.run;
+    node.isPaused = false;
+    story?.tell(node.name, "resumes");
+    checks.noteEvent("thaw", node.name);
+    checks.noteHistory({ type: "ok", f: "heal", node: node.name });
+    // The clients are served before the node learns what it has missed, which is the harder order.
+    const rankOf = ({ kind }: { kind: string }) => ["request", "start"].indexOf(kind);
+    node.inbox.sort((a, b) => rankOf(b) - rankOf(a));
+  }
+
+  /** Ends all faults. */
+  heal(): void {
+    for (const node of this.run.nodes) {
+      node.setClockRate(1);
+      this.#resume(node);
+      this.#restart(node);
+    }
+    this.run.network.heal();
+  }
+}

@@ -1,0 +1,90 @@
+/**
+ * The links between the nodes of a run.
+ *
+ * @module
+ */
+import { ContractError, copied, type EffectOf } from "../api/contract.ts";
+import type { NodeProcess } from "./node_process.ts";
+import type { DecisionOf } from "./plan.ts";
+import { Point } from "./points.ts";
+import type { NodeRun } from "./run.ts";
+
+/** The way from one node to another. */
+class Link {
+  /** Until when messages are lost, and until when they wait. Unit: milliseconds. */
+  readonly until = { partition: 0, congest: 0 };
+  readonly points = new Map<string, Point>();
+
+  constructor(readonly from: string, readonly to: NodeProcess) {}
+}
+
+export class SimulatedNetwork {
+  /** The deliveries of the messages that are held, by recipient. */
+  readonly held = new Map<string, (() => void)[]>();
+  readonly #links: readonly ReadonlyMap<string, Link>[];
+
+  constructor(readonly run: NodeRun) {
+    const { nodes } = run;
+    this.#links = nodes.map(({ name }) => new Map(nodes.map((to) => [to.name, new Link(name, to)])));
+  }
+
+  send(sender: NodeProcess, { to, message }: EffectOf<"send">): void {
+    const { run } = this;
+    const { clock } = run;
+    const link = this.#links[sender.index]!.get(to);
+    if (link === undefined) throw new ContractError(`it sends to ${to}, and no node has that name`);
+    const point = link.points.get(message?.type) ?? this.#addPoint(link, message?.type);
+    const fate = run.reach(point);
+    if (!sender.isUp) return;
+    const isLost = link.until.partition > clock.now || fate?.do === "lose";
+    const id = run.story?.sends(link.from, to, message, isLost);
+    if (isLost) return;
+    const deliveryOf = (copy: typeof message) => () => {
+      const input = { kind: "message", from: link.from, message: copy } as const;
+      if (!link.to.isUp) return;
+      link.to.inbox.push(input);
+      run.story?.carries(id!, input);
+    };
+    const deliver = deliveryOf(message);
+    if (fate?.do === "repeat") clock.after(fate.ms, deliveryOf(copied(message)));
+    const waitMs = fate?.do === "delay" ? fate.ms : Math.max(0, link.until.congest - clock.now);
+    if (fate?.do === "hold") this.held.getOrInsert(to, []).push(deliver);
+    else clock.after(waitMs + point.spread(run.latencyMs), deliver);
+  }
+
+  #addPoint({ from, to, points }: Link, type: unknown): Point {
+    if (typeof type !== "string") throw new ContractError("a message needs a `type` that is text");
+    const name = `${from} sends ${type} to ${to.name}`;
+    return points.getOrInsert(type, new Point("send", name, [from, to.name], this.run.settings.seed));
+  }
+
+  /** Delivers the messages that are held for a node. Returns whether there are any. */
+  release(node: string): boolean {
+    for (const deliver of this.held.get(node) ?? []) deliver();
+    return this.held.delete(node);
+  }
+
+  /** Breaks or congests the links between two sets of nodes. */
+  disturb({ do: kind, nodes, peers, direction, ms }: DecisionOf<"partition" | "congest">): void {
+    const leads = (from: string, to: string) => nodes.includes(from) && peers.includes(to);
+    for (const { from, to: { name: to }, until } of this.#allLinks()) {
+      if (direction !== "in" && leads(from, to) || direction !== "out" && leads(to, from)) {
+        until[kind] = Math.max(until[kind], this.run.clock.now + ms);
+      }
+    }
+  }
+
+  /** Can a node not reach some other node at present? */
+  isCutOff({ index }: NodeProcess): boolean {
+    return this.#links[index]!.values().some(({ until }) => until.partition > this.run.clock.now);
+  }
+
+  heal(): void {
+    for (const { until } of this.#allLinks()) until.partition = until.congest = 0;
+    for (const node of this.held.keys()) this.release(node);
+  }
+
+  #allLinks(): Link[] {
+    return this.#links.flatMap((links) => [...links.values()]);
+  }
+}

@@ -1,0 +1,109 @@
+/**
+ * A run as plain data: a few settings, and its list of decisions. A plan is what is saved, replayed
+ * and shrunk, so a saved run does not depend on the generator that drew it.
+ *
+ * @module
+ */
+import * as z from "zod";
+import type { RequestBody } from "../api/contract.ts";
+import { oneOfKinds, REQUEST_KINDS } from "../api/schema.ts";
+
+const ms = z.number().min(0);
+const nodes = z.array(z.string()).min(1);
+const links = { nodes, peers: nodes, direction: z.enum(["both", "in", "out"]), ms };
+
+function decision<Name extends string, Shape extends z.ZodRawShape>(name: Name, shape: Shape) {
+  return z.strictObject({
+    /** The point, such as `n1 sends vote to n2`, and which time that it is reached, from 1. */
+    at: z.string(),
+    nth: z.int().min(1),
+    /** Without a delay, the decision comes inside the step, before the effect of its point. */
+    afterMs: ms.optional(),
+    do: z.literal(name),
+    ...shape,
+  });
+}
+
+const DECISION = z.discriminatedUnion("do", [
+  decision("lose", {}),
+  decision("delay", { ms }),
+  decision("repeat", { ms }),
+  decision("hold", {}),
+  decision("slow-sync", { ms }),
+  decision("fail-sync", {}),
+  decision("crash", { nodes, ms }),
+  // `tear` selects the unsynced writes that survive. With 0, none does.
+  decision("cut-power", { nodes, ms, tear: z.int().min(0) }),
+  decision("wipe", { nodes, ms }),
+  decision("pause", { nodes, ms }),
+  decision("partition", links),
+  decision("congest", links),
+  decision("step-clock", { nodes, ms: z.number() }),
+  decision("drift", { nodes, rate: z.number().positive() }),
+  decision("stay-down", { nodes }),
+  decision("release", { node: z.string() }),
+  decision("request", {
+    node: z.string(),
+    request: oneOfKinds("op", REQUEST_KINDS) as z.ZodType<RequestBody>,
+  }),
+]);
+
+/** The fields of a {@link RunPlan}. A change needs a new format version. */
+export const RUN_PLAN = z.strictObject({
+  /** The source of the nodes' random numbers, and of the spread of latencies. */
+  seed: z.int().min(0),
+  latencyMs: ms,
+  syncMs: ms,
+  /** The clients use the keys from 1 to this number. */
+  keys: z.int().min(1).max(100),
+  /** When all faults end. */
+  calmAtMs: ms,
+  decisions: z.array(DECISION),
+});
+
+export type RunPlan = z.infer<typeof RUN_PLAN>;
+
+/** The settings that a run needs at its start. */
+export type RunSettings = Omit<RunPlan, "calmAtMs" | "decisions">;
+
+/** A fault or a request, and when it comes. */
+export type Decision = z.infer<typeof DECISION>;
+
+/** The decisions of some kinds. */
+export type DecisionOf<Name extends Decision["do"]> = Decision & { readonly do: Name };
+
+/** When a decision comes. */
+export type Timing = Pick<Decision, "at" | "nth" | "afterMs">;
+
+type WithoutTiming<One> = One extends Timing ? Omit<One, keyof Timing> : never;
+
+/** What a decision does. */
+export type Choice = WithoutTiming<Decision>;
+
+/** The decisions about one message or one sync. */
+export type Fate = DecisionOf<"lose" | "delay" | "repeat" | "hold" | "slow-sync" | "fail-sync">;
+
+/** Every kind of fault, and what it does. */
+export const NODE_FAULTS = {
+  "lose": "A message is lost.",
+  "delay": "A message is late, by up to ten timeouts.",
+  "repeat": "A message arrives twice.",
+  "hold": "A message waits until its recipient is in the middle of a change, such as an election.",
+  "slow-sync": "A sync is slow.",
+  "fail-sync": "A sync fails, and the writes that it covers are lost.",
+  "crash": "Nodes are killed, and restart later. Their unsynced writes stay unsynced.",
+  "cut-power": "Nodes lose power, also inside a step. Unsynced writes are lost, kept or torn.",
+  "wipe": "Nodes restart with empty disks, within `tolerates.wiped`.",
+  "pause": "Nodes stop, and later go on with all that has arrived meanwhile.",
+  "partition": "The messages between two sets of nodes are lost, in one direction or in both.",
+  "congest": "The messages between two sets of nodes wait, and then arrive together.",
+  "step-clock": "The wall clock of some nodes jumps forward or back.",
+  "drift": "The clocks and timers of some nodes run at half to twice their speed.",
+  "stay-down": "At the end, the nodes of `tolerates.down` crash, and the others must go on.",
+} as const satisfies Partial<Record<Decision["do"], string>>;
+
+export type NodeFault = keyof typeof NODE_FAULTS;
+
+export function isFaultDecision(decision: Decision): decision is DecisionOf<NodeFault> {
+  return decision.do in NODE_FAULTS;
+}

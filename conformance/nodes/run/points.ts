@@ -1,0 +1,50 @@
+/**
+ * The points of a run at which decisions are taken. A decision names its point and not its time, so it
+ * keeps its aim when shrinking removes other decisions.
+ *
+ * @module
+ */
+
+/**
+ * What happens at a point: the run starts, a node sends one type of message to one node, writes to a
+ * file, syncs it or acknowledges a request, or the store has recovered from all faults.
+ */
+export type PointKind = "start" | "send" | "write" | "sync" | "ack" | "recovered";
+
+/** A number in [0, 1) that depends only on two whole numbers. Source: the finalizer of MurmurHash3. */
+export function fractionOf(a: number, b: number): number {
+  let hash = a ^ Math.imul(b, 0x9e3779b1);
+  hash = Math.imul(hash ^ hash >>> 16, 0x85ebca6b);
+  hash = Math.imul(hash ^ hash >>> 13, 0xc2b2ae35);
+  return ((hash ^ hash >>> 16) >>> 0) / 2 ** 32;
+}
+
+/** Mixes a name into a seed. */
+export function seedFor(seed: number, name: string): number {
+  let mixed = seed | 0;
+  for (let i = 0; i < name.length; i++) mixed = Math.imul(mixed ^ name.charCodeAt(i), 0x01000193);
+  return mixed;
+}
+
+export class Point {
+  /** How often the point has been reached. */
+  count = 0;
+  /** When it was reached before. Unit: milliseconds. */
+  lastAt = -Infinity;
+  readonly #seed: number;
+
+  /** @param nodes The node of the point, and then the recipient of its message. */
+  constructor(
+    readonly kind: PointKind,
+    readonly name: string,
+    readonly nodes: readonly string[],
+    seed: number,
+  ) {
+    this.#seed = seedFor(seed, name);
+  }
+
+  /** Spreads a duration from 0.3 to 2 times its length. What happens at other points has no influence. */
+  spread(ms: number): number {
+    return ms * (0.3 + 1.7 * fractionOf(this.#seed, this.count) ** 2);
+  }
+}

@@ -1,0 +1,65 @@
+/**
+ * Replays a plan, and finds code that is not deterministic.
+ *
+ * @module
+ */
+import { isDeepStrictEqual } from "node:util";
+import { UsageError } from "../../cli/command.ts";
+import type { NodeHost } from "../hosts/host.ts";
+import type { RunPlan } from "./plan.ts";
+import type { Point } from "./points.ts";
+import { type Director, NodeRun } from "./run.ts";
+import { dataText, inputText, msText } from "./story.ts";
+
+/** Takes the decisions of a plan. */
+export class PlanDirector implements Director {
+  /** The indices of the decisions, by the name of their point and then by its count. */
+  readonly #due = new Map<string, Map<number, number[]>>();
+
+  constructor(readonly settings: RunPlan) {
+    for (const [index, { at, nth }] of settings.decisions.entries()) {
+      this.#due.getOrInsert(at, new Map()).getOrInsert(nth, []).push(index);
+    }
+  }
+
+  reach({ kind, name, count }: Point, run: NodeRun): void {
+    const { decisions, calmAtMs } = this.settings;
+    const { clock } = run;
+    if (kind === "start") clock.decideAt(calmAtMs, decisions.length, () => run.calm());
+    for (const index of this.#due.get(name)?.get(count) ?? []) {
+      const decision = decisions[index]!;
+      if (decision.afterMs === undefined) run.take(decision);
+      else clock.decideAt(clock.now + decision.afterMs, index, () => run.take(decision));
+    }
+  }
+}
+
+/** The most characters of an effect in an error. */
+const SHOWN = 300;
+
+/**
+ * Replays a run, and returns the replay. Exactly one of the two is told.
+ *
+ * @throws {UsageError} With the first step that differs.
+ */
+export async function repeated(first: NodeRun, host: NodeHost): Promise<NodeRun> {
+  const { store, plan, story } = first;
+  const second = await new NodeRun(store, new PlanDirector(plan), story === undefined).play(host);
+  const nth = first.steps.findIndex(({ effects }, nth) =>
+    !isDeepStrictEqual(effects, second.steps[nth]?.effects)
+  );
+  if (nth < 0 && first.failure?.rule === second.failure?.rule) return second;
+  const advice = "A node may use only its own clock and random numbers, and no variable that " +
+    "outlasts its start";
+  if (nth < 0) throw new UsageError(`seed ${plan.seed}: two equal runs end differently. ${advice}`);
+  const { at, node, input, effects } = first.steps[nth]!;
+  const others = second.steps[nth]?.effects ?? [];
+  const place = [...effects, undefined].findIndex((one, i) => !isDeepStrictEqual(one, others[i]));
+  const shown = (effect: unknown) => effect === undefined ? "nothing more" : dataText(effect, SHOWN);
+  throw new UsageError([
+    `seed ${plan.seed}, node ${node}: the code is not deterministic. ${advice}.`,
+    `Two equal runs first differ in step ${nth + 1}, at ${msText(at)}, in which ${node} ${inputText(input)}`,
+    `  first run:   ${shown(effects[place])}`,
+    `  second run:  ${shown(others[place])}`,
+  ].join("\n"));
+}

@@ -1,0 +1,194 @@
+/**
+ * One run of a store's nodes in virtual time. A director takes the decisions, and all else follows from
+ * them and from the settings.
+ *
+ * @module
+ */
+import type { FileReport } from "../../check/report/report.ts";
+import { UsageError } from "../../cli/command.ts";
+import { formatCount } from "../../cli/terminal.ts";
+import { ContractError, type NodeEffect, type NodeInput } from "../api/contract.ts";
+import type { SimulatedStore } from "../api/store.ts";
+import type { HostedRun, NodeHost } from "../hosts/host.ts";
+import { RunChecks, type RunFailure } from "./checks.ts";
+import { SimulatedClients } from "./clients.ts";
+import { RunClock } from "./clock.ts";
+import { beginEnding } from "./ending.ts";
+import { NodeFaults } from "./faults.ts";
+import { SimulatedNetwork } from "./network.ts";
+import { NodeProcess } from "./node_process.ts";
+import { type Decision, type Fate, isFaultDecision, type RunPlan, type RunSettings } from "./plan.ts";
+import { Point } from "./points.ts";
+import { inputText, msText, RunStory } from "./story.ts";
+
+/** Takes the decisions of one run: it calls `take`, at once or from the clock, and at last `calm`. */
+export interface Director {
+  readonly settings: RunSettings;
+  reach(point: Point, run: NodeRun): void;
+}
+
+/** One step of a node. */
+export interface TakenStep {
+  /** Unit: milliseconds. */
+  readonly at: number;
+  readonly node: string;
+  readonly input: NodeInput;
+  readonly effects: readonly NodeEffect[];
+}
+
+/** The most steps of a run. An ordinary run has about a thousand. */
+const MAX_STEPS = 500_000;
+
+/** In the calm end, a message or a sync takes about this part of the store's timeout. */
+const CALM_LATENCY = 1 / 200;
+
+export class NodeRun {
+  readonly settings: RunSettings;
+  readonly clock = new RunClock();
+  readonly story: RunStory | undefined;
+  readonly checks: RunChecks;
+  readonly nodes: readonly NodeProcess[];
+  readonly withData: readonly NodeProcess[];
+  readonly endpoints: readonly NodeProcess[];
+  readonly network: SimulatedNetwork;
+  readonly faults = new NodeFaults(this);
+  readonly clients = new SimulatedClients(this);
+  readonly steps: TakenStep[] = [];
+  /** The decisions that have had an effect. */
+  readonly taken: Decision[] = [];
+  /** How often each fault and each kind of acknowledgement has occurred. */
+  readonly counts: Record<string, number> = {};
+  /** The reports on the history and on the trace, once a run has reached its end. */
+  reports: readonly FileReport[] = [];
+  latencyMs: number;
+  syncMs: number;
+  #calmAt: number | undefined;
+  #isOver = false;
+  #fate: Fate | undefined;
+
+  /** @param isTold Whether the run gets a story, and is watched for uses of real time. */
+  constructor(readonly store: SimulatedStore, readonly director: Director, isTold = false) {
+    this.settings = director.settings;
+    this.latencyMs = this.settings.latencyMs;
+    this.syncMs = this.settings.syncMs;
+    this.story = isTold ? new RunStory(this.clock) : undefined;
+    this.checks = new RunChecks(store, this.story);
+    this.nodes = store.nodes.map((place, index) => new NodeProcess(this, place, index));
+    this.withData = store.claims.nodes.map(({ name }) => this.nodeNamed(name)!);
+    this.endpoints = store.endpoints.map((name) => this.nodeNamed(name)!);
+    this.network = new SimulatedNetwork(this);
+  }
+
+  get failure(): RunFailure | undefined {
+    return this.checks.failure;
+  }
+
+  get isCalm(): boolean {
+    return this.#calmAt !== undefined;
+  }
+
+  /** The plan that repeats this run. */
+  get plan(): RunPlan {
+    const { seed, latencyMs, syncMs, keys } = this.settings;
+    const calmAtMs = this.#calmAt ?? Math.floor(this.clock.now) + 1;
+    return { seed, latencyMs, syncMs, keys, calmAtMs, decisions: this.taken };
+  }
+
+  nodeNamed(name: string): NodeProcess | undefined {
+    return this.nodes.find((node) => node.name === name);
+  }
+
+  count(what: string): void {
+    this.counts[what] = (this.counts[what] ?? 0) + 1;
+  }
+
+  /** Lets the director decide at a point. Returns the fate of the point's message or sync, if it has one. */
+  reach(point: Point): Fate | undefined {
+    point.count++;
+    this.#fate = undefined;
+    if (!this.isCalm || point.kind === "recovered") this.director.reach(point, this);
+    point.lastAt = this.clock.now;
+    return this.#fate;
+  }
+
+  /** Carries out a decision, unless it is impossible at present. */
+  take(decision: Decision): void {
+    if (this.isCalm !== (decision.do === "stay-down") || !this.#carryOut(decision)) return;
+    this.taken.push(decision);
+    if (isFaultDecision(decision)) this.count(decision.do);
+  }
+
+  #carryOut(decision: Decision): boolean {
+    if (decision.do === "release") return this.network.release(decision.node);
+    if (decision.do === "request") {
+      const node = this.endpoints.find(({ name }) => name === decision.node);
+      return node !== undefined && this.clients.ask(node, decision.request);
+    }
+    if ("nodes" in decision) return this.faults.inject(decision);
+    this.#fate = decision;
+    this.story?.decides(decision);
+    return true;
+  }
+
+  /** Ends all faults, and begins the last checks. */
+  calm(): void {
+    if (this.isCalm) return;
+    this.#calmAt = this.clock.now;
+    this.latencyMs = this.syncMs = this.store.timeoutMs * CALM_LATENCY;
+    this.story?.tell("", "all faults end");
+    this.faults.heal();
+    beginEnding(this, () => this.#isOver = true);
+  }
+
+  /**
+   * Runs to the end or to the first failure.
+   *
+   * @throws {UsageError} If a node breaks the contract.
+   */
+  async play(host: NodeHost): Promise<this> {
+    const hosted = host.open(this.settings.seed, this.story !== undefined);
+    for (const node of this.nodes) node.start();
+    this.reach(new Point("start", "start", [], 0));
+    await this.#takeSteps(hosted);
+    const rejection = await hosted.end();
+    if (rejection !== undefined) {
+      // What has failed since then may be a consequence.
+      this.checks.failure = undefined;
+      this.checks.noteThrow(`a promise of a node was rejected, and nothing handled ${rejection}`);
+    }
+    if (this.failure === undefined) this.reports = this.checks.finish();
+    return this;
+  }
+
+  async #takeSteps(hosted: HostedRun): Promise<void> {
+    const { clock, steps } = this;
+    let step: Pick<TakenStep, "node" | "input"> | undefined;
+    try {
+      while (!this.#isOver && this.failure === undefined) {
+        const node = this.nodes.find(canStep);
+        if (node === undefined) {
+          clock.advance();
+          continue;
+        }
+        const input = node.nextInput();
+        step = { node: node.name, input };
+        if (steps.length === MAX_STEPS) throw new ContractError(TOO_LONG);
+        this.story?.takes(node.name, input);
+        const effects = await hosted.step(node, input);
+        steps.push({ at: clock.now, node: node.name, input, effects });
+        node.apply(effects);
+      }
+    } catch (error) {
+      if (!(error instanceof ContractError)) throw error;
+      // The rest of a step that has waited for a sync is applied from the clock.
+      const { node, input } = steps.findLast(({ node }) => node === error.node) ?? step!;
+      const place = `seed ${this.settings.seed}, node ${node} at ${msText(clock.now)}`;
+      throw new UsageError(`${place}: ${error.message}\nIn that step, ${node} ${inputText(input)}`);
+    }
+  }
+}
+
+const canStep = (node: NodeProcess) => node.canStep;
+
+const TOO_LONG = `the run has more than ${formatCount(MAX_STEPS)} steps. Do messages multiply, ` +
+  "or is `timeoutMs` much longer than the store's timers?";

@@ -1,0 +1,143 @@
+/**
+ * Draws the decisions of a run. It knows no protocol. Each run has its own rates, which span orders of
+ * magnitude, and half of them are zero. Source: Groce et al., "Swarm Testing", ISSTA 2012.
+ *
+ * A type of message that a link has not carried for a while marks a change, such as an election.
+ * Faults, requests and held messages are aimed at these changes.
+ *
+ * @module
+ */
+import type { SimulatedStore } from "../api/store.ts";
+import type { Choice, RunSettings, Timing } from "../run/plan.ts";
+import type { Point } from "../run/points.ts";
+import type { Director, NodeRun } from "../run/run.ts";
+import { Draws } from "./draws.ts";
+import { FaultDraws } from "./fault_draws.ts";
+import { RequestDraws } from "./request_draws.ts";
+
+/** The probabilities of a run, and its durations in timeouts of the store. */
+function ratesOf(draws: Draws) {
+  return {
+    length: draws.spread(8, 40),
+    steps: draws.spread(400, 3000),
+    faultGap: draws.spread(0.5, 8),
+    requestGap: draws.spread(0.03, 1),
+    operationGap: draws.spread(0.5, 8),
+    // Of each message.
+    lose: draws.sometimes(0.005, 0.3),
+    delay: draws.sometimes(0.005, 0.2),
+    repeat: draws.sometimes(0.005, 0.1),
+    hold: draws.sometimes(0.005, 0.2),
+    // Of each sync, and of each effect.
+    slowSync: draws.sometimes(0.01, 0.3),
+    failSync: draws.sometimes(0.001, 0.02),
+    cutInStep: draws.sometimes(0.0005, 0.01),
+    // Of each change, and of each acknowledgement.
+    faultAtChange: draws.sometimes(0.02, 0.5),
+    requestAtChange: draws.sometimes(0.1, 1),
+    releaseAtChange: draws.spread(0.05, 1),
+    faultAtAck: draws.sometimes(0.005, 0.1),
+  };
+}
+
+export class PlanGenerator implements Director {
+  readonly settings: RunSettings;
+  readonly #draws: Draws;
+  readonly #rates: ReturnType<typeof ratesOf>;
+  readonly #faults: FaultDraws;
+  readonly #requests: RequestDraws;
+  #run!: NodeRun;
+
+  constructor(readonly store: SimulatedStore, seed: number) {
+    const draws = this.#draws = new Draws(seed, store.timeoutMs);
+    const keys = draws.pick([1, 1, 2, 3]);
+    this.settings = { seed, latencyMs: draws.ms(0.005, 0.3), syncMs: draws.ms(0.002, 0.3), keys };
+    this.#rates = ratesOf(draws);
+    this.#faults = new FaultDraws(store, draws);
+    this.#requests = new RequestDraws(store, draws, keys);
+  }
+
+  reach(point: Point, run: NodeRun): void {
+    const draws = this.#draws;
+    const rates = this.#rates;
+    switch (point.kind) {
+      case "start":
+        return this.#begin(run);
+      case "recovered":
+        return this.#now(point, this.#faults.lastOutage(run));
+      case "ack":
+        if (draws.chance(rates.faultAtAck)) this.#soon(point, 1, () => this.#faults.draw(point.nodes[0]!));
+        return;
+      case "send":
+        if (run.clock.now - point.lastAt > this.store.timeoutMs) this.#aimAt(point);
+    }
+    if (draws.chance(rates.cutInStep)) return this.#now(point, this.#faults.powerCut(point.nodes.slice(0, 1)));
+    if (point.kind === "send") this.#now(point, this.#fateOfMessage());
+    if (point.kind === "sync") this.#now(point, this.#fateOfSync());
+  }
+
+  #begin(run: NodeRun): void {
+    const rates = this.#rates;
+    this.#run = run;
+    this.#repeatedly(rates.requestGap, () => this.#requests.transaction(run));
+    this.#repeatedly(rates.operationGap, () => this.#requests.operation(run));
+    this.#repeatedly(1, () => this.#requests.remedy(run));
+    this.#repeatedly(rates.faultGap, () => this.#faults.draw(this.#faults.target(run)));
+  }
+
+  /** Takes a decision again and again, on average some timeouts apart, until the run is long enough. */
+  #repeatedly(gap: number, choose: () => Choice | undefined): void {
+    const run = this.#run;
+    const { clock } = run;
+    const afterMs = Draws.rounded(clock.now + this.#draws.ms(gap / 8, gap * 3));
+    clock.decideAt(afterMs, 0, () => {
+      const { length, steps } = this.#rates;
+      if (clock.now > length * this.store.timeoutMs || run.steps.length > steps) run.calm();
+      if (run.isCalm) return;
+      this.#take({ at: "start", nth: 1, afterMs }, choose());
+      this.#repeatedly(gap, choose);
+    });
+  }
+
+  #aimAt(point: Point): void {
+    const draws = this.#draws;
+    const rates = this.#rates;
+    const run = this.#run;
+    const node = draws.pick(point.nodes);
+    if (draws.chance(rates.faultAtChange)) this.#soon(point, 4, () => this.#faults.draw(node));
+    if (draws.chance(rates.requestAtChange)) this.#soon(point, 2, () => this.#requests.transaction(run, node));
+    if (run.network.held.has(node) && draws.chance(rates.releaseAtChange)) {
+      this.#soon(point, 8, () => ({ do: "release", node }));
+    }
+  }
+
+  #fateOfMessage(): Choice | undefined {
+    const draws = this.#draws;
+    const { lose, delay, repeat, hold } = this.#rates;
+    if (draws.chance(lose)) return { do: "lose" };
+    if (draws.chance(delay)) return { do: "delay", ms: draws.ms(0.3, 10) };
+    if (draws.chance(repeat)) return { do: "repeat", ms: draws.ms(0.01, 10) };
+    return draws.chance(hold) ? { do: "hold" } : undefined;
+  }
+
+  #fateOfSync(): Choice | undefined {
+    const draws = this.#draws;
+    if (draws.chance(this.#rates.slowSync)) return { do: "slow-sync", ms: draws.ms(0.3, 5) };
+    return draws.chance(this.#rates.failSync) ? { do: "fail-sync" } : undefined;
+  }
+
+  #now({ name, count }: Point, choice: Choice | undefined): void {
+    if (choice !== undefined) this.#take({ at: name, nth: count }, choice);
+  }
+
+  /** Takes a decision within some latencies after a point. */
+  #soon({ name, count }: Point, latencies: number, choose: () => Choice | undefined): void {
+    const { clock } = this.#run;
+    const afterMs = Draws.rounded(this.settings.latencyMs * this.#draws.spread(0.02, latencies));
+    clock.decideAt(clock.now + afterMs, 0, () => this.#take({ at: name, nth: count, afterMs }, choose()));
+  }
+
+  #take(timing: Timing, choice: Choice | undefined): void {
+    if (choice !== undefined) this.#run.take({ ...timing, ...choice });
+  }
+}
