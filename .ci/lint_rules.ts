@@ -303,6 +303,7 @@ const TAKES_STEPS: Readonly<Record<string, string>> = {
   "checker/system/machine_transitions.ts": "asks, for whoever explores",
   "checker/system/actor_network.ts": "runs the actors of a simulation",
   "conformance/cluster/host/actors.ts": "runs the actors of a real process",
+  "conformance/nodes/hosts/machine.ts": "runs a user's machine as a node",
   "checker/search/replay.ts": "plays what was found again, so it must not lean on the one above",
 };
 

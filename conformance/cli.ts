@@ -91,10 +91,10 @@ export const commands: readonly CliCommand[] = [
   {
     name: "simulate",
     group: "For designers",
-    summary: "Runs the model at full size with random faults, and checks it.",
-    usage: "[DESIGN.ts] [full|--swarm] [options]",
+    summary: "Runs the model, or your own nodes, under seeded faults.",
+    usage: "NODES.ts [options] | [DESIGN.ts] [full|--swarm] [options]",
     example: "simulate full --seconds 5",
-    load: async () => (await import("./verify/simulate/command.ts")).simulateCommand,
+    load: async () => (await import("./nodes/command.ts")).simulateCommand,
   },
   {
     name: "prove",

@@ -81,6 +81,8 @@ const BEGINNINGS = {
   "ledger of claims": /^\[\s*\{\s*"id": .*\s*"says":/,
   "proof obligation": /^; (quorums|start|step|lemma|theorem) [\w-]+: /,
   "simulated run": /^\{\s*("version": \d+,\s*)?"simulation":/,
+  "run of nodes": /^\{\s*"version": \d+,\s*"store":/,
+  "history": /^\{"type":"claims",/,
   "result of a shard": /^\{\s*"redoubt":/,
 } as const;
 

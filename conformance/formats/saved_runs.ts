@@ -13,11 +13,14 @@ import { checkedVersion, FORMAT_VERSIONS } from "./versions.ts";
 /** The contents of a file, which are not validated yet. */
 type Fields = Readonly<Record<string, unknown>>;
 
+type Migration = (fields: Fields) => Fields;
+
 /** For each format, the migration from version 1, then the migration from version 2, and so on. */
 const MIGRATIONS = {
   "saved run of drive": [driveFromVersion1],
   "saved run of simulate": [simulateFromVersion1],
-} as const;
+  "saved run of nodes": [],
+} as const satisfies Record<string, readonly Migration[]>;
 
 /**
  * Reads a saved run of any version as one of the current version. The file is never changed.
@@ -40,9 +43,10 @@ export async function readSavedRun<Saved>(
     throw malformed((error as SyntaxError).message);
   }
   const { version = 1, ...stored } = Object(json);
+  const migrations: readonly Migration[] = MIGRATIONS[format];
   let fields: Fields = stored;
   for (let from = checkedVersion(format, version, path); from < FORMAT_VERSIONS[format]; from++) {
-    fields = MIGRATIONS[format][from - 1]!(fields);
+    fields = migrations[from - 1]!(fields);
   }
   const { error } = schema.safeParse(fields);
   // The result of the schema has its keys in another order, which would change a checksum.

@@ -11,6 +11,7 @@ export const FORMAT_VERSIONS = {
   "backup": 2,
   "saved run of drive": 2,
   "saved run of simulate": 2,
+  "saved run of nodes": 1,
 } as const;
 
 /** The name of a stored format. */

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Tolerance } from "../../../spec/history/mod.ts";
+import type { Claims, Tolerance } from "../../../spec/history/mod.ts";
 import type { Store } from "../api/adapter.ts";
 import { NodeLayout } from "./node_sets.ts";
 
@@ -20,7 +20,10 @@ export const MECHANISMS = [
 export type Mechanism = typeof MECHANISMS[number];
 
 /** Do a store's declarations allow a mechanism? The requests that it lacks are not considered. */
-export function hasMechanism(store: Store, mechanism: Mechanism): boolean {
+export function hasMechanism(
+  store: Pick<Claims, "nodes" | "tolerates" | "fixedLeader"> & Pick<Store, "capabilities">,
+  mechanism: Mechanism,
+): boolean {
   const { nodes, tolerates: { down, wiped }, capabilities, fixedLeader } = store;
   if (mechanism === "failover") {
     return fixedLeader === undefined && (down !== "none" || capabilities.includes("failover"));

@@ -63,7 +63,10 @@ const nodes = z.union([
   z.array(only({ name: word, az: nameSchema })).min(1),
 ], `must be a number up to ${MAX_NODES}, or a list such as [{ name: "a1", az: "a" }]`).optional();
 const start = z.unknown()
-  .refine((code) => typeof code === "function" || isMachine(code), "must be a function or a machine")
+  .refine(
+    (code) => typeof code === "function" || isMachine(code),
+    "must be a function or a machine",
+  )
   .optional();
 
 const DEFINITION = only({
@@ -116,7 +119,10 @@ function rolesOf({ nodes = 1, start, roles }: NodesDefinition): [string, NodeRol
 function nodesOfRole([role, { nodes = 1 }]: [string, NodeRole]): PlacedNode[] {
   if (typeof nodes !== "number") return nodes.map((node) => ({ ...node, role }));
   const prefix = role === "server" ? "n" : role;
-  return Array.from({ length: nodes }, (_, i) => ({ name: prefix + (i + 1), az: `az${i + 1}`, role }));
+  return Array.from(
+    { length: nodes },
+    (_, i) => ({ name: prefix + (i + 1), az: `az${i + 1}`, role }),
+  );
 }
 
 function storeOfDefinition(definition: NodesDefinition): SimulatedStore {
@@ -181,7 +187,9 @@ function mistakeInTrace(
     selectInvariants(selection);
     const { event } = locate(trace, '"trace"')[0]!;
     const isOrdered = event.kind === "trace" && event.clock === "order";
-    return isOrdered ? undefined : '"trace" needs clock=order, since the simulator orders all events';
+    return isOrdered
+      ? undefined
+      : '"trace" needs clock=order, since the simulator orders all events';
   } catch (error) {
     if (error instanceof TraceError || error instanceof UsageError) return error.message;
     throw error;

@@ -31,7 +31,9 @@ export class CodeHost implements NodeHost {
       if (input.kind === "start") nodes[stepper.index] = new CodeNode(this.store, stepper);
       const node = nodes[stepper.index]!;
       this.beat[2] = stepper.index;
-      return isWatched ? withoutRealTime(node, () => this.#step(node, input)) : this.#step(node, input);
+      return isWatched
+        ? withoutRealTime(node, () => this.#step(node, input))
+        : this.#step(node, input);
     };
     const end = async () => {
       // A runtime reports a rejected promise only once it is idle.

@@ -7,9 +7,9 @@ import { Random } from "../../../checker/mod.ts";
 import { suggestion } from "../../cli/command.ts";
 import {
   type CallId,
-  type NodeClocks,
   ContractError,
   copied,
+  type NodeClocks,
   type NodeEffect,
   type NodeInput,
 } from "../api/contract.ts";
@@ -22,8 +22,11 @@ type Start = NodeInput & { readonly kind: "start" };
 /** Says what was thrown, and at which place of the user's code. */
 export function thrownText(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
-  const frames = error.stack?.match(/(?<=^ +at (?:.*\()?)(?:file:|\/|\w:\\).*?:\d+(?=:\d+)/gm) ?? [];
-  const place = frames.find((frame) => !/node_modules|\/npm\/|\/conformance\/nodes\/\w+\//.test(frame));
+  const frames = error.stack?.match(/(?<=^ +at (?:.*\()?)(?:file:|\/|\w:\\).*?:\d+(?=:\d+)/gm) ??
+    [];
+  const place = frames.find((frame) =>
+    !/node_modules|\/npm\/|\/conformance\/nodes\/\w+\//.test(frame)
+  );
   return `${error.name}: ${error.message}${place ? ` (${place.split(/[\\/]/).at(-1)})` : ""}`;
 }
 
@@ -103,7 +106,9 @@ export class CodeNode {
 
   #emit(effect: NodeEffect): void {
     if (this.effects !== undefined) this.effects.push(effect);
-    else this.reject("a node has acted outside its own step: from a real timer, or for another node");
+    else {this.reject(
+        "a node has acted outside its own step: from a real timer, or for another node",
+      );}
   }
 
   #expect(callback: (ok: boolean) => unknown): number {
@@ -112,7 +117,9 @@ export class CodeNode {
   }
 
   #sync(file: string, mayFail: boolean): Promise<boolean> {
-    return new Promise((done) => this.#emit({ kind: "sync", file, id: this.#expect(done), mayFail }));
+    return new Promise((done) =>
+      this.#emit({ kind: "sync", file, id: this.#expect(done), mayFail })
+    );
   }
 
   #after(ms: number, callback: () => unknown): () => void {
@@ -134,14 +141,17 @@ export class CodeNode {
       files: copied(files),
       generation,
       disk: {
-        append: (file, ...records) => this.#emit({ kind: "append", file, records: copied(records) }),
-        replace: (file, records) => this.#emit({ kind: "replace", file, records: records.map(copied) }),
+        append: (file, ...records) =>
+          this.#emit({ kind: "append", file, records: copied(records) }),
+        replace: (file, records) =>
+          this.#emit({ kind: "replace", file, records: records.map(copied) }),
         sync: (file) => this.#sync(file, false) as Promise<never>,
         syncNow: (file) => this.#emit({ kind: "sync", file }),
         trySync: (file) => this.#sync(file, true),
       },
       send: (to, message) => this.#emit({ kind: "send", to, message: copied(message) }),
-      reply: (id, outcome, reads) => this.#emit({ kind: "reply", id, outcome, reads: copied(reads) }),
+      reply: (id, outcome, reads) =>
+        this.#emit({ kind: "reply", id, outcome, reads: copied(reads) }),
       record: (line) => this.#emit({ kind: "record", line }),
       after: (ms, callback) => this.#after(ms, callback),
       sleep: (ms) => new Promise((resolve) => this.#after(ms, resolve)),

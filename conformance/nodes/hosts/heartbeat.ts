@@ -51,7 +51,8 @@ export function watchThreads(
 
 /** Watches this thread from a new one. No thread can interrupt the main one, so a hang ends the process. */
 export function startWatchdog(store: SimulatedStore, beat: Heartbeat): AsyncDisposable {
-  const source = `(${watch})(process.getBuiltinModule("node:worker_threads").workerData, (message) => {
+  const source =
+    `(${watch})(process.getBuiltinModule("node:worker_threads").workerData, (message) => {
     process.getBuiltinModule("node:fs").writeSync(2, "\\nerror: " + message + "\\n");
     process.kill(process.pid, "SIGKILL");
   })`;

@@ -39,7 +39,10 @@ export class ProgramHost implements NodeHost {
     const { program: [name, ...args] = [], stepSeconds } = store;
     const child = this.#child = spawn(name!, args);
     const hang = `the program has not answered in ${stepSeconds} s. Does it flush its output?`;
-    this.#timer = setTimeout(() => this.#waiting.length > 0 && this.#fail(hang), stepSeconds * 1000);
+    this.#timer = setTimeout(
+      () => this.#waiting.length > 0 && this.#fail(hang),
+      stepSeconds * 1000,
+    );
     // The end of the program is reported below, with its cause.
     child.stdin?.on("error", () => {});
     child.stdout?.setEncoding("utf8").on("data", (text: string) => this.#read(text));
@@ -47,7 +50,10 @@ export class ProgramHost implements NodeHost {
       .on("data", (text: string) => this.#log = (this.#log + text).slice(-SHOWN.log));
     this.#closed = new Promise((resolve) => child.on("exit", resolve).on("error", resolve));
     child.on("error", (error) => this.#fail(`cannot start ${name}: ${reasonOf(error)}`));
-    child.on("close", (code, signal) => this.#fail(`the program has ended with ${signal ?? `exit code ${code}`}`));
+    child.on(
+      "close",
+      (code, signal) => this.#fail(`the program has ended with ${signal ?? `exit code ${code}`}`),
+    );
   }
 
   open(): HostedRun {
@@ -105,9 +111,12 @@ export class ProgramHost implements NodeHost {
   #fail(reason: string): void {
     if (this.#failure) return;
     const log = this.#log.trim();
-    const error = new ContractError(log ? `${reason}\nIts standard error ends with:\n${log}` : reason);
+    const error = new ContractError(
+      log ? `${reason}\nIts standard error ends with:\n${log}` : reason,
+    );
     const [blamed, ...others] = this.#waiting.splice(0);
     this.#failure = blamed ? new ProgramEnded() : error;
+    this.#child.kill("SIGKILL");
     blamed?.reject(error);
     for (const { reject } of others) reject(this.#failure);
   }

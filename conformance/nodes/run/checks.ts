@@ -15,7 +15,8 @@ import { HISTORY_FILE, type RunStory, TRACE_FILE } from "./story.ts";
 
 /** The rules of the simulator itself. */
 export const NODE_RULES = {
-  "node-never-throws": "The code of a node throws no error under the faults that its store tolerates.",
+  "node-never-throws":
+    "The code of a node throws no error under the faults that its store tolerates.",
   "trace-is-valid": "The recorded events are a valid trace, in which each line names one record.",
 } as const;
 
@@ -46,7 +47,9 @@ export class RunChecks {
       if (located === undefined) continue;
       const { event } = located;
       const isFirst = event.kind === "trace";
-      if (isFirst && store.trace) this.#trace = new TraceCheck(event, { ...store.selection, file: TRACE_FILE });
+      if (isFirst && store.trace) {
+        this.#trace = new TraceCheck(event, { ...store.selection, file: TRACE_FILE });
+      }
       this.#take(located);
       if (isFirst) this.#take(this.#lines.take(`declares kinds=${FAULT_EVENTS}`)!);
     }
@@ -68,8 +71,12 @@ export class RunChecks {
 
   /** Takes a line that a node records. */
   record(line: string, node: string): void {
-    if (this.#trace === undefined) throw new ContractError("it records an event, so the store needs a `trace`");
-    if (typeof line !== "string") throw new ContractError("`record` takes one line of a trace, as text");
+    if (this.#trace === undefined) {
+      throw new ContractError("it records an event, so the store needs a `trace`");
+    }
+    if (typeof line !== "string") {
+      throw new ContractError("`record` takes one line of a trace, as text");
+    }
     let located: Located | undefined;
     try {
       located = this.#lines.take(line);

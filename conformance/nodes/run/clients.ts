@@ -47,7 +47,8 @@ const BACKTRACK_PATIENCE = 10;
 
 const OUTCOMES: readonly unknown[] = ["ok", "failed", "unknown"];
 
-const writes = (request: RequestBody) => request.op === "transact" && request.operations.some(isWrite);
+const writes = (request: RequestBody) =>
+  request.op === "transact" && request.operations.some(isWrite);
 
 export class SimulatedClients {
   readonly volumes = new Map([[FIRST_VOLUME, new KnownVolume(FIRST_VOLUME)]]);
@@ -100,13 +101,16 @@ export class SimulatedClients {
     if (volume.unfinished !== undefined) return false;
     if (body.op === "transact") return true;
     if (body.op === "mark") return !this.#names.has(body.mark);
-    return !this.#names.has(body.as) && (body.mark === undefined || volume.marks.includes(body.mark));
+    return !this.#names.has(body.as) &&
+      (body.mark === undefined || volume.marks.includes(body.mark));
   }
 
   #begin(request: NodeRequest, node: NodeProcess): void {
     const { clock, store, faults } = this.run;
     if (request.op === "transact") {
-      for (const [, , value = 0] of request.operations) this.lastValue = Math.max(this.lastValue, value);
+      for (const [, , value = 0] of request.operations) {
+        this.lastValue = Math.max(this.lastValue, value);
+      }
     } else if (request.op === "mark") this.#names.add(request.mark);
     else if (request.op === "clone") this.#names.add(request.as);
     else if (request.op === "remove-member") this.removed.set(request.node, 1);
@@ -123,9 +127,12 @@ export class SimulatedClients {
   giveUp(volume?: string): void {
     for (const open of this.#open.values()) {
       const { node, request } = open;
-      const isOfClient = request.op === "transact" || request.op === "mark" || request.op === "clone";
+      const isOfClient = request.op === "transact" || request.op === "mark" ||
+        request.op === "clone";
       if (!isOfClient || request.volume !== (volume ?? request.volume)) continue;
-      node.inbox = node.inbox.filter((one) => one.kind !== "request" || one.request.id !== request.id);
+      node.inbox = node.inbox.filter((one) =>
+        one.kind !== "request" || one.request.id !== request.id
+      );
       this.#end(open, "unknown");
     }
   }
@@ -151,11 +158,17 @@ export class SimulatedClients {
     const malformed = request.op === "transact" && mistakeInReads(request.operations, reads);
     if (malformed) return this.#end(open, "unknown", { malformed });
     this.#count(open);
-    this.#end(open, "ok", request.op === "transact" ? { value: stepsOf(request, reads as Lists) } : {});
+    this.#end(
+      open,
+      "ok",
+      request.op === "transact" ? { value: stepsOf(request, reads as Lists) } : {},
+    );
     open.onOk?.(reads as Lists);
     const name = `${from.name} acknowledges ${writes(request) ? "commit" : request.op}`;
     const newPoint = () => new Point("ack", name, [from.name], run.settings.seed);
-    if (request.op !== "transact" || writes(request)) run.reach(this.#points.getOrInsertComputed(name, newPoint));
+    if (request.op !== "transact" || writes(request)) {
+      run.reach(this.#points.getOrInsertComputed(name, newPoint));
+    }
   }
 
   /** Counts what an acknowledgement shows about the mechanisms. */
@@ -167,8 +180,6 @@ export class SimulatedClients {
     run.count("commit");
     const isOut = (one: NodeProcess) => !one.isUp || one.isPaused || run.network.isCutOff(one);
     if (run.withData.some(isOut)) run.count("commit without a node");
-    const isRival = (one: OpenRequest) => one.node === node && one.request !== request && writes(one.request);
-    if (this.#open.values().some(isRival)) run.count("concurrent commit");
     if (volume.writer !== undefined && volume.writer !== node) run.count("new writer");
     volume.writer = node;
     volume.committedAt = run.clock.now;
@@ -179,7 +190,9 @@ export class SimulatedClients {
     this.#note(outcome, request, node, fields);
     const volume = this.#volumeOf(request);
     if (request.op === "mark" && outcome === "ok") volume!.marks.push(request.mark);
-    if (request.op === "clone" && outcome === "ok") this.volumes.set(request.as, new KnownVolume(request.as));
+    if (request.op === "clone" && outcome === "ok") {
+      this.volumes.set(request.as, new KnownVolume(request.as));
+    }
     if (request.op === "backtrack" && (outcome === "ok" || outcome === "failed" && !isRepeated)) {
       volume!.unfinished = undefined;
     }
@@ -189,13 +202,20 @@ export class SimulatedClients {
     if (isMember) this.removed.delete(request.node);
   }
 
-  #note(type: HistoryEvent["type"], request: NodeRequest, node: NodeProcess, fields?: object): void {
+  #note(
+    type: HistoryEvent["type"],
+    request: NodeRequest,
+    node: NodeProcess,
+    fields?: object,
+  ): void {
     if (request.op === "repair") return;
     const { checks } = this.run;
     if (request.op === "transact") {
       const { id, operations: value, volume, replica } = request;
       const event = { type, process: id, f: "txn", value, volume, node: node.name };
-      return checks.noteHistory(fields || replica ? { ...event, ...replica && { replica }, ...fields } : event);
+      return checks.noteHistory(
+        fields || replica ? { ...event, ...replica && { replica }, ...fields } : event,
+      );
     }
     const { id, op, ...names } = request;
     checks.noteHistory({ type, process: id, f: op, ...names } as HistoryEvent);
@@ -206,7 +226,8 @@ function mistakeInReads(operations: readonly ListOperation[], reads: unknown): s
   const isList = (list: unknown) => Array.isArray(list) && list.every(Number.isSafeInteger);
   const expected = operations.reduce((sum, operation) => sum + (isWrite(operation) ? 0 : 1), 0);
   if (Array.isArray(reads) && reads.length === expected && reads.every(isList)) return undefined;
-  return malformedAnswer(operations, reads)?.mistake ?? "a list has other values than whole numbers";
+  return malformedAnswer(operations, reads)?.mistake ??
+    "a list has other values than whole numbers";
 }
 
 /** The operations of a transaction, each read with its list. */

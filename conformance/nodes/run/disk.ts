@@ -38,7 +38,10 @@ export class SimulatedDisk {
   }
 
   write({ kind, file, records }: EffectOf<"append" | "replace">): void {
-    const { unsynced } = this.#files.getOrInsertComputed(file, () => ({ durable: [], unsynced: [] }));
+    const { unsynced } = this.#files.getOrInsertComputed(
+      file,
+      () => ({ durable: [], unsynced: [] }),
+    );
     if (kind === "replace") unsynced.push({ number: ++this.writes, replaces: true, records });
     else {
       for (const record of records) {
@@ -74,7 +77,9 @@ export class SimulatedDisk {
       file.durable = withWrites(file.durable, writes.slice(0, kept));
       if (kept === writes.length) continue;
       const { replaces, records: [next] } = writes[kept]!;
-      const torn = !replaces && typeof next === "string" ? next.slice(0, next.length * (reached - kept)) : "";
+      const torn = !replaces && typeof next === "string"
+        ? next.slice(0, next.length * (reached - kept))
+        : "";
       if (torn !== "") file.durable.push(torn);
       losses.push(`${writes.length - kept} of ${name}${torn === "" ? "" : ", the first torn"}`);
     }

@@ -54,16 +54,23 @@ function* dutiesOf(run: NodeRun): Generator<Duty, void> {
 }
 
 /** Appends to every list, and reads it until it shows that commit. What it still lacks then is lost. */
-function* lastReadsOf({ store, settings, clients }: NodeRun, volume: string): Generator<Duty, void> {
+function* lastReadsOf(
+  { store, settings, clients }: NodeRun,
+  volume: string,
+): Generator<Duty, void> {
   const allKeys = Array.from({ length: settings.keys }, (_, index) => index + 1);
-  const groups = [...Map.groupBy(allKeys, (key) => Math.ceil(key / store.transactionSize)).values()];
-  const transaction = (operations: AppendOrRead[]) => ({ op: "transact", volume, operations }) as const;
+  const groups = [
+    ...Map.groupBy(allKeys, (key) => Math.ceil(key / store.transactionSize)).values(),
+  ];
+  const transaction = (operations: AppendOrRead[]) =>
+    ({ op: "transact", volume, operations }) as const;
   const firstValue = clients.lastValue + 1;
   for (const keys of groups) {
     yield {
       volume,
       timeout: () => ({ awaited: "commit" }),
-      request: () => transaction(keys.map((key, nth) => ["append", key, clients.lastValue + nth + 1])),
+      request: () =>
+        transaction(keys.map((key, nth) => ["append", key, clients.lastValue + nth + 1])),
       isDone: (reads) => reads !== undefined,
     };
   }

@@ -34,7 +34,8 @@ export class NodeFaults {
   inject(fault: OfNodes): boolean {
     const { run } = this;
     const nodes = run.nodes.filter(({ name, isUp, isPaused }) =>
-      fault.nodes.includes(name) && (isUp || fault.do === "wipe") && !(isPaused && fault.do === "pause")
+      fault.nodes.includes(name) && (isUp || fault.do === "wipe") &&
+      !(isPaused && fault.do === "pause")
     );
     if (nodes.length === 0 || !this.#isTolerated(fault)) return false;
     run.story?.decides({ ...fault, nodes: nodes.map(({ name }) => name) });
@@ -87,7 +88,7 @@ export class NodeFaults {
 
   /** Crashes a node that cannot go on. */
   restartSoon(node: NodeProcess): void {
-    this.run.story?.tell(node.name, "is crashed, and restarted");
+    this.run.story?.tell(node.name, "is crashed, and restarted", "landmark");
     this.#kill(node, "crash", "death", this.run.store.timeoutMs / 10);
   }
 

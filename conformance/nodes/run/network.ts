@@ -25,7 +25,9 @@ export class SimulatedNetwork {
 
   constructor(readonly run: NodeRun) {
     const { nodes } = run;
-    this.#links = nodes.map(({ name }) => new Map(nodes.map((to) => [to.name, new Link(name, to)])));
+    this.#links = nodes.map(({ name }) =>
+      new Map(nodes.map((to) => [to.name, new Link(name, to)]))
+    );
   }
 
   send(sender: NodeProcess, { to, message }: EffectOf<"send">): void {
@@ -55,7 +57,10 @@ export class SimulatedNetwork {
   #addPoint({ from, to, points }: Link, type: unknown): Point {
     if (typeof type !== "string") throw new ContractError("a message needs a `type` that is text");
     const name = `${from} sends ${type} to ${to.name}`;
-    return points.getOrInsert(type, new Point("send", name, [from, to.name], this.run.settings.seed));
+    return points.getOrInsert(
+      type,
+      new Point("send", name, [from, to.name], this.run.settings.seed),
+    );
   }
 
   /** Delivers the messages that are held for a node. Returns whether there are any. */

@@ -8,7 +8,7 @@ import { UsageError } from "../../cli/command.ts";
 import type { NodeHost } from "../hosts/host.ts";
 import type { RunPlan } from "./plan.ts";
 import type { Point } from "./points.ts";
-import { type Director, NodeRun } from "./run.ts";
+import { type Director, NodeRun, type RunMode } from "./run.ts";
 import { dataText, inputText, msText } from "./story.ts";
 
 /** Takes the decisions of a plan. */
@@ -38,13 +38,13 @@ export class PlanDirector implements Director {
 const SHOWN = 300;
 
 /**
- * Replays a run, and returns the replay. Exactly one of the two is told.
+ * Replays a run, and returns the replay.
  *
  * @throws {UsageError} With the first step that differs.
  */
-export async function repeated(first: NodeRun, host: NodeHost): Promise<NodeRun> {
-  const { store, plan, story } = first;
-  const second = await new NodeRun(store, new PlanDirector(plan), story === undefined).play(host);
+export async function repeated(first: NodeRun, host: NodeHost, mode?: RunMode): Promise<NodeRun> {
+  const { store, plan } = first;
+  const second = await new NodeRun(store, new PlanDirector(plan), mode).play(host);
   const nth = first.steps.findIndex(({ effects }, nth) =>
     !isDeepStrictEqual(effects, second.steps[nth]?.effects)
   );
@@ -55,10 +55,13 @@ export async function repeated(first: NodeRun, host: NodeHost): Promise<NodeRun>
   const { at, node, input, effects } = first.steps[nth]!;
   const others = second.steps[nth]?.effects ?? [];
   const place = [...effects, undefined].findIndex((one, i) => !isDeepStrictEqual(one, others[i]));
-  const shown = (effect: unknown) => effect === undefined ? "nothing more" : dataText(effect, SHOWN);
+  const shown = (effect: unknown) =>
+    effect === undefined ? "nothing more" : dataText(effect, SHOWN);
   throw new UsageError([
     `seed ${plan.seed}, node ${node}: the code is not deterministic. ${advice}.`,
-    `Two equal runs first differ in step ${nth + 1}, at ${msText(at)}, in which ${node} ${inputText(input)}`,
+    `Two equal runs first differ in step ${nth + 1}, at ${msText(at)}, in which ${node} ${
+      inputText(input)
+    }`,
     `  first run:   ${shown(effects[place])}`,
     `  second run:  ${shown(others[place])}`,
   ].join("\n"));

@@ -17,7 +17,13 @@ import { beginEnding } from "./ending.ts";
 import { NodeFaults } from "./faults.ts";
 import { SimulatedNetwork } from "./network.ts";
 import { NodeProcess } from "./node_process.ts";
-import { type Decision, type Fate, isFaultDecision, type RunPlan, type RunSettings } from "./plan.ts";
+import {
+  type Decision,
+  type Fate,
+  isFaultDecision,
+  type RunPlan,
+  type RunSettings,
+} from "./plan.ts";
 import { Point } from "./points.ts";
 import { inputText, msText, RunStory } from "./story.ts";
 
@@ -26,6 +32,9 @@ export interface Director {
   readonly settings: RunSettings;
   reach(point: Point, run: NodeRun): void;
 }
+
+/** A `watched` run looks for uses of real time. A `told` run does so too, and has a story. */
+export type RunMode = "plain" | "watched" | "told";
 
 /** One step of a node. */
 export interface TakenStep {
@@ -66,12 +75,15 @@ export class NodeRun {
   #isOver = false;
   #fate: Fate | undefined;
 
-  /** @param isTold Whether the run gets a story, and is watched for uses of real time. */
-  constructor(readonly store: SimulatedStore, readonly director: Director, isTold = false) {
+  constructor(
+    readonly store: SimulatedStore,
+    readonly director: Director,
+    readonly mode: RunMode = "plain",
+  ) {
     this.settings = director.settings;
     this.latencyMs = this.settings.latencyMs;
     this.syncMs = this.settings.syncMs;
-    this.story = isTold ? new RunStory(this.clock) : undefined;
+    this.story = mode === "told" ? new RunStory(this.clock) : undefined;
     this.checks = new RunChecks(store, this.story);
     this.nodes = store.nodes.map((place, index) => new NodeProcess(this, place, index));
     this.withData = store.claims.nodes.map(({ name }) => this.nodeNamed(name)!);
@@ -135,7 +147,7 @@ export class NodeRun {
     if (this.isCalm) return;
     this.#calmAt = this.clock.now;
     this.latencyMs = this.syncMs = this.store.timeoutMs * CALM_LATENCY;
-    this.story?.tell("", "all faults end");
+    this.story?.tell("", "all faults end", "landmark");
     this.faults.heal();
     beginEnding(this, () => this.#isOver = true);
   }
@@ -146,7 +158,7 @@ export class NodeRun {
    * @throws {UsageError} If a node breaks the contract.
    */
   async play(host: NodeHost): Promise<this> {
-    const hosted = host.open(this.settings.seed, this.story !== undefined);
+    const hosted = host.open(this.settings.seed, this.mode !== "plain");
     for (const node of this.nodes) node.start();
     this.reach(new Point("start", "start", [], 0));
     await this.#takeSteps(hosted);

@@ -23,7 +23,8 @@ export interface StoryMoment {
   /** The node, `clients`, or nothing. */
   readonly who: string;
   readonly text: string;
-  readonly isFault: boolean;
+  /** A report shows every fault, some landmarks such as acknowledgements, and only the last details. */
+  readonly weight: "fault" | "landmark" | "detail";
   /** The number of events that the history had before. */
   readonly historyLength: number;
 }
@@ -51,7 +52,9 @@ function requestText(request: NodeRequest): string {
   const operations = request.operations.map(([kind, key, value]) =>
     kind === "read" ? `read ${key}` : `append ${value} to ${key}`
   );
-  return `#${id} (${operations.join(", ")}) on ${request.replica ? "a replica of " : ""}${request.volume}`;
+  return `#${id} (${operations.join(", ")}) on ${
+    request.replica ? "a replica of " : ""
+  }${request.volume}`;
 }
 
 /** Says what an input is, in words that complete "n1 ...". */
@@ -68,7 +71,11 @@ export function inputText(input: NodeInput): string {
   }
 }
 
-const DIRECTIONS = { both: "between NODES and PEERS", out: "from NODES to PEERS", in: "from PEERS to NODES" };
+const DIRECTIONS = {
+  both: "between NODES and PEERS",
+  out: "from NODES to PEERS",
+  in: "from PEERS to NODES",
+};
 
 function faultText(fault: DecisionOf<NodeFault>): string {
   const { at, nth, afterMs } = fault;
@@ -80,10 +87,17 @@ function faultText(fault: DecisionOf<NodeFault>): string {
   if (fault.do === "stay-down") return `crash ${nodes}, for the rest of the run`;
   if (fault.do === "drift") return `drift ${nodes}, at ${fault.rate} times the speed`;
   const target = "peers" in fault
-    ? DIRECTIONS[fault.direction].replace(/NODES|PEERS/g, (one) => one === "NODES" ? nodes : fault.peers.join(", "))
+    ? DIRECTIONS[fault.direction].replace(
+      /NODES|PEERS/g,
+      (one) => one === "NODES" ? nodes : fault.peers.join(", "),
+    )
     : nodes;
-  const aim = at === "start" ? "" : `, ${afterMs === undefined ? "in the step in which" : "just after"} ${at}`;
-  return `${fault.do} ${target} ${fault.do === "step-clock" ? "by" : "for"} ${msText(fault.ms)}${aim}`;
+  const aim = at === "start"
+    ? ""
+    : `, ${afterMs === undefined ? "in the step in which" : "just after"} ${at}`;
+  return `${fault.do} ${target} ${fault.do === "step-clock" ? "by" : "for"} ${
+    msText(fault.ms)
+  }${aim}`;
 }
 
 export class RunStory {
@@ -105,24 +119,32 @@ export class RunStory {
   addToTrace(event: TraceEvent): Located {
     const text = print(event);
     const { by, ...rest } = event;
-    if (by !== undefined && !HEADER_KINDS.has(event.kind)) this.#addMoment(by, `records ${print(rest)}`);
+    if (by !== undefined && !HEADER_KINDS.has(event.kind)) {
+      this.#addMoment(by, `records ${print(rest)}`);
+    }
     return { event, text, line: this.trace.push(text) };
   }
 
-  #addMoment(who: string, text: string, isFault = false): void {
+  #addMoment(who: string, text: string, weight: StoryMoment["weight"] = "detail"): void {
     const { clock: { now: at }, history: { length: historyLength } } = this;
-    this.moments.push({ at, who, text: printable(text), isFault, historyLength });
+    this.moments.push({ at, who, text: printable(text), weight, historyLength });
   }
 
   /** @param link Ties the sending of a message to its arrival, which the explorer draws as an arrow. */
-  tell(who: string, text: string, kind: `x-${string}` = "x-step", link?: Record<string, string>): void {
-    this.#addMoment(who, text, kind === "x-fault");
+  tell(
+    who: string,
+    text: string,
+    weight?: StoryMoment["weight"],
+    link?: Record<string, string>,
+  ): void {
+    this.#addMoment(who, text, weight);
+    const kind = weight === "fault" ? "x-fault" : "x-step";
     const x = { "x-what": printable(text), "x-ms": this.clock.now.toFixed(1), ...link };
     this.trace.push(print({ kind, ...who && { by: who }, x }));
   }
 
-  #send(who: string, text: string): number {
-    this.tell(who, text, "x-send", { "x-sends": `${++this.#messages}` });
+  #send(who: string, text: string, weight?: StoryMoment["weight"]): number {
+    this.tell(who, text, weight, { "x-sends": `${++this.#messages}` });
     return this.#messages;
   }
 
@@ -140,26 +162,46 @@ export class RunStory {
 
   replies(node: string, request: NodeRequest, outcome: string, reads: unknown): void {
     const lists = dataText(reads) === "[]" ? "" : ` ${dataText(reads)}`;
-    const message = this.#send(node, `replies to ${requestText(request)}: ${outcome}${lists}`);
+    const message = this.#send(
+      node,
+      `replies to ${requestText(request)}: ${outcome}${lists}`,
+      outcome === "ok" ? "landmark" : "detail",
+    );
     const x = { "x-what": `get ${outcome} for #${request.id}`, "x-receives": `${message}` };
-    this.trace.push(print({ kind: "x-receive", by: "clients", x }));
+    this.trace.push(print({ kind: "x-step", by: "clients", x }));
   }
 
   takes(node: string, input: NodeInput): void {
     const message = this.#carried.get(input);
-    if (message !== undefined) this.tell(node, inputText(input), "x-receive", { "x-receives": `${message}` });
-    else if (input.kind !== "synced") this.tell(node, inputText(input));
+    if (message !== undefined) {
+      this.tell(node, inputText(input), "detail", { "x-receives": `${message}` });
+    } else if (input.kind !== "synced") {
+      this.tell(
+        node,
+        inputText(input),
+        input.kind === "start" && this.clock.now > 0 ? "landmark" : "detail",
+      );
+    }
   }
 
   writes(node: string, { kind, file, records }: EffectOf<"append" | "replace">): void {
-    this.tell(node, `${kind === "append" ? `appends to ${file}` : `replaces ${file} by`} ${dataText(records)}`);
+    this.tell(
+      node,
+      `${kind === "append" ? `appends to ${file}` : `replaces ${file} by`} ${dataText(records)}`,
+    );
   }
 
   losesWrites(node: string, losses: readonly string[]): void {
-    if (losses.length > 0) this.tell(node, `loses unsynced writes: ${losses.join("; ")}`);
+    if (losses.length > 0) {
+      this.tell(node, `loses unsynced writes: ${losses.join("; ")}`, "landmark");
+    }
   }
 
   decides(fault: DecisionOf<NodeFault>): void {
-    this.tell("nodes" in fault ? fault.nodes[0]! : fault.at.split(" ")[0]!, faultText(fault), "x-fault");
+    this.tell(
+      "nodes" in fault ? fault.nodes[0]! : fault.at.split(" ")[0]!,
+      faultText(fault),
+      "fault",
+    );
   }
 }

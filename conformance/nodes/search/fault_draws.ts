@@ -10,7 +10,17 @@ import type { Choice } from "../run/plan.ts";
 import type { NodeRun } from "../run/run.ts";
 import { Draws } from "./draws.ts";
 
-const KINDS = ["crash", "cut-power", "wipe", "pause", "partition", "partition", "congest", "step-clock", "drift"] as const;
+const KINDS = [
+  "crash",
+  "cut-power",
+  "wipe",
+  "pause",
+  "partition",
+  "partition",
+  "congest",
+  "step-clock",
+  "drift",
+] as const;
 
 /** Which nodes a fault of one node also hits. */
 type Extent = Tolerance | "some" | "most";
@@ -77,13 +87,21 @@ export class FaultDraws {
   powerCut(nodes: string[]): Choice {
     const ms = this.#downtime();
     if (!this.store.survivesPowerCuts) return { do: "crash", nodes, ms };
-    return { do: "cut-power", nodes, ms, tear: this.draws.chance(0.5) ? 0 : this.draws.next() % 1000 };
+    return {
+      do: "cut-power",
+      nodes,
+      ms,
+      tear: this.draws.chance(0.5) ? 0 : this.draws.next() % 1000,
+    };
   }
 
   /** In one run of four, the largest outage under which the store must go on. */
   lastOutage(run: NodeRun): Choice | undefined {
     if (!this.draws.chance(0.25)) return undefined;
-    return { do: "stay-down", nodes: this.#around(this.target(run), this.store.claims.tolerates.down) };
+    return {
+      do: "stay-down",
+      nodes: this.#around(this.target(run), this.store.claims.tolerates.down),
+    };
   }
 
   #downtime(): number {

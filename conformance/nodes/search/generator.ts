@@ -66,12 +66,16 @@ export class PlanGenerator implements Director {
       case "recovered":
         return this.#now(point, this.#faults.lastOutage(run));
       case "ack":
-        if (draws.chance(rates.faultAtAck)) this.#soon(point, 1, () => this.#faults.draw(point.nodes[0]!));
+        if (draws.chance(rates.faultAtAck)) {
+          this.#soon(point, 1, () => this.#faults.draw(point.nodes[0]!));
+        }
         return;
       case "send":
         if (run.clock.now - point.lastAt > this.store.timeoutMs) this.#aimAt(point);
     }
-    if (draws.chance(rates.cutInStep)) return this.#now(point, this.#faults.powerCut(point.nodes.slice(0, 1)));
+    if (draws.chance(rates.cutInStep)) {
+      return this.#now(point, this.#faults.powerCut(point.nodes.slice(0, 1)));
+    }
     if (point.kind === "send") this.#now(point, this.#fateOfMessage());
     if (point.kind === "sync") this.#now(point, this.#fateOfSync());
   }
@@ -105,7 +109,9 @@ export class PlanGenerator implements Director {
     const run = this.#run;
     const node = draws.pick(point.nodes);
     if (draws.chance(rates.faultAtChange)) this.#soon(point, 4, () => this.#faults.draw(node));
-    if (draws.chance(rates.requestAtChange)) this.#soon(point, 2, () => this.#requests.transaction(run, node));
+    if (draws.chance(rates.requestAtChange)) {
+      this.#soon(point, 2, () => this.#requests.transaction(run, node));
+    }
     if (run.network.held.has(node) && draws.chance(rates.releaseAtChange)) {
       this.#soon(point, 8, () => ({ do: "release", node }));
     }
@@ -134,7 +140,11 @@ export class PlanGenerator implements Director {
   #soon({ name, count }: Point, latencies: number, choose: () => Choice | undefined): void {
     const { clock } = this.#run;
     const afterMs = Draws.rounded(this.settings.latencyMs * this.#draws.spread(0.02, latencies));
-    clock.decideAt(clock.now + afterMs, 0, () => this.#take({ at: name, nth: count, afterMs }, choose()));
+    clock.decideAt(
+      clock.now + afterMs,
+      0,
+      () => this.#take({ at: name, nth: count, afterMs }, choose()),
+    );
   }
 
   #take(timing: Timing, choice: Choice | undefined): void {

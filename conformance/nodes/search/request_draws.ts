@@ -50,7 +50,8 @@ export class RequestDraws {
   operation(run: NodeRun): Choice | undefined {
     const volume = this.#volume(run);
     const request = this.#operationOn(volume, run);
-    return request && { do: "request", node: this.#node(volume, request.op === "failover" ? 0 : 0.8), request };
+    return request &&
+      { do: "request", node: this.#node(volume, request.op === "failover" ? 0 : 0.8), request };
   }
 
   /** What an operator does for a volume that does not commit. */
@@ -66,13 +67,18 @@ export class RequestDraws {
     return { do: "request", node, request: { op: "failover", volume: name } };
   }
 
-  #operationOn({ name: volume, marks }: KnownVolume, { clients }: NodeRun): RequestBody | undefined {
+  #operationOn(
+    { name: volume, marks }: KnownVolume,
+    { clients }: NodeRun,
+  ): RequestBody | undefined {
     const { draws } = this;
     const op = draws.pick(this.#operations);
     const mark = draws.pick(marks);
     if (op === "failover") return { op, volume };
     if (op === "backtrack" && mark !== undefined) return { op, volume, mark };
-    if (op === "mark" || op === "backtrack") return { op: "mark", volume, mark: `m${++this.#names}` };
+    if (op === "mark" || op === "backtrack") {
+      return { op: "mark", volume, mark: `m${++this.#names}` };
+    }
     if (op === "clone" && clients.volumes.size < MAX_VOLUMES) {
       return { op, volume, as: `c${++this.#names}`, ...mark && draws.chance(0.3) && { mark } };
     }
@@ -87,6 +93,8 @@ export class RequestDraws {
 
   /** The volume's last writer with some probability, and otherwise any node that takes requests. */
   #node({ writer }: KnownVolume, loyalty: number): string {
-    return writer && this.draws.chance(loyalty) ? writer.name : this.draws.pick(this.store.endpoints);
+    return writer && this.draws.chance(loyalty)
+      ? writer.name
+      : this.draws.pick(this.store.endpoints);
   }
 }

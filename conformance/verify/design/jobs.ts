@@ -15,10 +15,11 @@ import {
   type VerifyOptions,
 } from "../../../spec/verification.ts";
 import { blamingDesign } from "../../check/design_file.ts";
+import type { Show } from "../../cli/threads.ts";
 import { selectBuiltIn, verifyWithOwn } from "../search/own_invariants.ts";
 import { searchProgress } from "../search/progress.ts";
 import { type TriedSeed, trySeed } from "../search/seeds.ts";
-import type { JobKind, JobSubject, Show } from "../search/threads.ts";
+import type { JobSubject, ModelTask } from "../search/threads.ts";
 
 /** The search of one scope. */
 export interface ScopeJob {
@@ -71,7 +72,7 @@ export interface SimulatedSeeds {
 const WORK_FOR_MORE = 2_000_000;
 
 /** The jobs of the check of a design. */
-export const DESIGN_TASK: JobKind<ScopeJob | SwarmJob, SearchedScope | SimulatedSeeds> = {
+export const DESIGN_TASK: ModelTask<ScopeJob | SwarmJob, SearchedScope | SimulatedSeeds> = {
   name: "design",
   run: (job, subject, show) =>
     "seeds" in job

@@ -18,7 +18,7 @@ import { assertIsScopeOf, type DesignFile } from "../../check/design_file.ts";
 import { UsageError } from "../../cli/command.ts";
 import { type Io, progressLine } from "../../cli/terminal.ts";
 import { selectOwn } from "../search/own_invariants.ts";
-import { type JobSubject, Threads } from "../search/threads.ts";
+import { type JobSubject, threadsFor } from "../search/threads.ts";
 import { Growth, limitsOf, mayAffect, WORK_PER_SECOND } from "./growth.ts";
 import {
   DESIGN_TASK,
@@ -227,7 +227,7 @@ export async function searchDesignFile(
 ): Promise<DesignResult> {
   const search = new DesignSearch(design, options);
   const { show, done } = progressLine(io);
-  const threads = new Threads(search.subject, show);
+  const threads = threadsFor(search.subject, show);
   try {
     const rounds = search.rounds();
     let round = rounds.next();

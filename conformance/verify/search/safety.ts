@@ -19,7 +19,7 @@ import type { TimedRun } from "./ledger.ts";
 import { selectBuiltIn, verifyWithOwn } from "./own_invariants.ts";
 import { searchProgress } from "./progress.ts";
 import type { ScopeSearch } from "./scope_search.ts";
-import { type JobKind, type JobSubject, Threads } from "./threads.ts";
+import { type JobSubject, type ModelTask, threadsFor } from "./threads.ts";
 
 /** How the invariants are checked and reported. */
 export interface SafetyOptions
@@ -29,7 +29,7 @@ export interface SafetyOptions
 }
 
 /** The search of one scope, in any thread. */
-export const SCOPE_TASK: JobKind<
+export const SCOPE_TASK: ModelTask<
   { scope: string; maxStates: number | undefined; all: boolean | undefined },
   Omit<SafetyRun & TimedRun, "counterexamples">
 > = {
@@ -61,7 +61,7 @@ export function safetySearch(
     scopes,
     async *search(names) {
       const { show, done } = statusLine(io);
-      const threads = new Threads({ mutant, own, only }, show);
+      const threads = threadsFor({ mutant, own, only }, show);
       const jobs = names.map((scope) => ({ scope, maxStates, all }));
       for (const scope of ownInvariants.length > 0 ? names : []) {
         if (!systemOfScope(scope, mutant).symmetry?.length) continue;

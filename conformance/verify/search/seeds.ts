@@ -16,7 +16,7 @@ import { blameOf } from "../../check/design_file.ts";
 import { UsageError } from "../../cli/command.ts";
 import type { Undecided } from "../report/own_invariants.ts";
 import { selectBuiltIn, watchInvariants } from "./own_invariants.ts";
-import type { JobKind, JobSubject } from "./threads.ts";
+import type { JobSubject, ModelTask } from "./threads.ts";
 
 /** One seed of a simulation. */
 export interface TriedSeed {
@@ -70,7 +70,7 @@ export function trySeed(
 }
 
 /** The job of a swarm: one seed. */
-export const SEED_TASK: JobKind<number, TriedSeed> = {
+export const SEED_TASK: ModelTask<number, TriedSeed> = {
   name: "seed",
   run: (seed, subject) => trySeed(seed, subject),
 };

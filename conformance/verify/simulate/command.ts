@@ -7,15 +7,10 @@
 import { print } from "../../../traces/mod.ts";
 import { checkTrace } from "../../check/check_trace.ts";
 import {
-  type CommandModule,
   EXIT,
   type ExitCode,
-  type Options,
-  type OptionValues,
   readArguments,
   resultsAsJson,
-  SHARD_OPTIONS,
-  SHARDING,
   UsageError,
 } from "../../cli/command.ts";
 import { type Io, pageFor, PLAIN_PAGE, textOf } from "../../cli/terminal.ts";
@@ -28,7 +23,7 @@ import {
   simulationToJson,
 } from "./report.ts";
 import { reportWritten, writeOutput } from "../../cli/files.ts";
-import { type JobResult, openShard, verdictOfJobs } from "../../cli/shards.ts";
+import { type JobResult, verdictOfJobs } from "../../cli/shards.ts";
 import { mutantToSimulate } from "../../cli/model_names.ts";
 import { loadOwnInvariants } from "../search/own_invariants.ts";
 import {
@@ -39,75 +34,17 @@ import {
   simulateFull,
   simulateSwarm,
 } from "./simulation.ts";
+import { SIMULATE_OPTIONS, type SimulateValues } from "./options.ts";
+import { seedsOfShard } from "./seeds.ts";
 import { invariantsAmong } from "../search/seeds.ts";
 import { designAmong } from "../../check/design_file.ts";
-
-const options = {
-  seed: { type: "number", value: "N", from: 0, summary: "The random seed; default 1" },
-  steps: { type: "number", value: "N", summary: "Ends the faults after N steps; default 100,000" },
-  seconds: {
-    type: "number",
-    value: "N",
-    summary: "Ends after N seconds. A swarm also stops shrinking then",
-  },
-  mutant: {
-    type: "string",
-    value: "NAME",
-    summary: "Simulates a mutant: the model with a known bug",
-  },
-  only: {
-    type: "list",
-    value: "NAME,...",
-    summary:
-      "Checks only these invariants and no rule of the proof; a stall counts only with `progress`",
-  },
-  invariants: {
-    type: "string",
-    multiple: true,
-    value: "FILE",
-    summary: "Also checks the invariants that this module exports",
-  },
-  out: {
-    type: "string",
-    value: "FILE",
-    summary: "Where a failed run is saved, as .json",
-  },
-  swarm: {
-    type: "boolean",
-    summary:
-      "Makes many short runs on all cores. Each seed selects its own features, faults and speeds",
-    besides: [
-      "seed",
-      "runs",
-      "seconds",
-      "mutant",
-      "only",
-      "invariants",
-      "out",
-      "json",
-      ...SHARDING,
-    ],
-  },
-  runs: { type: "number", value: "N", to: 1e7, summary: "Ends a swarm after N seeds; default 600" },
-  replay: {
-    type: "string",
-    value: "FILE",
-    summary: "Replays a failed run from its saved file, and writes the trace next to that file",
-    besides: ["json", "mutant", "only", "invariants"],
-  },
-  ...SHARD_OPTIONS,
-  json: { type: "boolean", summary: "Prints the report as JSON" },
-} as const satisfies Options;
 
 const DEFAULT_STEPS = 100_000;
 const DEFAULT_RUNS = 600;
 
-/** The command `simulate`. */
-export const simulateCommand: CommandModule = { options, run };
-
 /** Simulates the full system or a swarm, or replays a saved run, and returns the exit code. */
-async function run(args: string[], io: Io): Promise<ExitCode> {
-  const { values, positionals } = readArguments(args, options);
+export async function simulateModel(args: string[], io: Io): Promise<ExitCode> {
+  const { values, positionals } = readArguments(args, SIMULATE_OPTIONS);
   const { design, others } = await designAmong(positionals);
   assertConsistent(values, others);
   if (design && values.mutant) throw new UsageError("--mutant does not go with a design");
@@ -121,14 +58,8 @@ async function run(args: string[], io: Io): Promise<ExitCode> {
   assertIsSimulated(how);
   assertRepeatable(own.invariants);
 
-  const isTimed = seconds < Infinity;
-  const { steps = isTimed ? Infinity : DEFAULT_STEPS, runs = isTimed ? Infinity : DEFAULT_RUNS } =
-    values;
-  const allSeeds = values.shard ? Array.from({ length: runs }, (_, nth) => seed + nth) : [];
-  const shard = await openShard(["simulate", ...args], values, allSeeds, String);
-  // A shard has every n-th seed.
-  const [first = seed, second = first + 1] = shard?.jobs ?? [];
-  const seeds = { first, stride: second - first, count: shard?.jobs.length ?? runs };
+  const { steps = seconds < Infinity ? Infinity : DEFAULT_STEPS } = values;
+  const { seeds, shard } = await seedsOfShard(args, values, DEFAULT_RUNS);
   const simulation = swarm
     ? await simulateSwarm(seeds, seconds, how, io)
     : simulateFull(seed, { steps, seconds }, how, io);
@@ -156,16 +87,13 @@ async function run(args: string[], io: Io): Promise<ExitCode> {
   return EXIT[verdictOfJobs(results)];
 }
 
-type SimulateValues = OptionValues<typeof options>;
-
 /** Rejects the combinations of arguments that `besides` cannot express. */
 function assertConsistent(values: SimulateValues, positionals: readonly string[]): void {
-  const { swarm, replay, runs, shard, seconds, out } = values;
+  const { swarm, replay, runs, shard, out } = values;
   if (positionals.some((name) => name !== "full" || swarm || replay !== undefined)) {
     throw new UsageError("simulate takes one of `full`, --swarm and --replay");
   }
   if (!swarm && (runs || shard)) throw new UsageError("--runs and --shard need --swarm");
-  if (shard && seconds) throw new UsageError("--shard needs --runs, not --seconds");
   if (out !== undefined && !out.endsWith(".json")) {
     throw new UsageError("--out takes a .json file; --replay writes its trace");
   }

@@ -34,6 +34,7 @@ import {
 } from "../../cli/terminal.ts";
 import { invariantsOptions } from "../report/own_invariants.ts";
 import { type Simulation, simulationName, type SimulationOptions } from "./report.ts";
+import type { Seeds } from "./seeds.ts";
 import { readSimulation, type SavedRun } from "./saved_run.ts";
 import { FORMAT_VERSIONS } from "../../formats/versions.ts";
 import { ruleNamed } from "../report/rules.ts";
@@ -41,7 +42,7 @@ import { reportWritten, writeOutput } from "../../cli/files.ts";
 import { findMutant, mutantToSimulate } from "../../cli/model_names.ts";
 import { watchInvariants } from "../search/own_invariants.ts";
 import { runOptionsOf, SEED_TASK, type TriedSeed, trySeed } from "../search/seeds.ts";
-import { Threads } from "../search/threads.ts";
+import { threadsFor } from "../search/threads.ts";
 import { designArgument } from "../report/scopes.ts";
 
 /** Throws a {@link UsageError} if the mutant changes a machine that the simulation does not run. */
@@ -119,13 +120,6 @@ export function simulateFull(
   return { ...options, tried: [tried], charts, guards, shrunk, full };
 }
 
-/** The seeds `first`, `first + stride` and so on. `count` may be infinite. */
-export interface Seeds {
-  readonly first: number;
-  readonly stride: number;
-  readonly count: number;
-}
-
 /** How many seeds the threads get at once. */
 const BATCH = 10_000;
 
@@ -139,7 +133,7 @@ export async function simulateSwarm(
   const progress = progressLine(io);
   const passed = stopwatch();
   const hasTime = () => passed() < seconds;
-  const threads = new Threads(options, progress.show);
+  const threads = threadsFor(options, progress.show);
   const tried: TriedSeed[] = [];
   const goesOn = () => tried.length < count && !tried.at(-1)!.outcome.failure && hasTime();
   let charts: ChartCoverage[] = [];

@@ -1,0 +1,42 @@
+/**
+ * Loads a file of nodes that a command line names.
+ *
+ * @module
+ */
+import { isDesignFile } from "../check/design_file.ts";
+import { loadInvariants } from "../check/invariant_file.ts";
+import { importFile } from "../check/user_module.ts";
+import { UsageError } from "../cli/command.ts";
+import { isDefinedNodes } from "./api/define_nodes.ts";
+import { type SimulatedStore, validStore } from "./api/store.ts";
+
+/** A file of nodes, and the options that change what is checked. Each thread loads it for itself. */
+export interface NodesFile {
+  readonly path: string;
+  readonly only?: readonly string[] | undefined;
+  readonly invariants?: readonly string[] | undefined;
+}
+
+/**
+ * The argument that names a file of nodes, if there is one. Any other module is taken to be a design.
+ *
+ * @throws {UsageError} If a file cannot be imported, or has no default export.
+ */
+export async function nodesFileAmong(args: readonly string[]): Promise<string | undefined> {
+  const path = args.find(isDesignFile);
+  if (path === undefined) return undefined;
+  const { default: exported } = await importFile(path);
+  if (exported !== undefined) return isDefinedNodes(exported) ? path : undefined;
+  const expected = "export default defineNodes({ ... }), or defineDesign";
+  throw new UsageError(`${path} has no default export; expected: ${expected}`);
+}
+
+/** Returns the store of a file. Throws a {@link UsageError} with its first mistake. */
+export async function storeInFile(
+  { path, only, invariants = [] }: NodesFile,
+): Promise<SimulatedStore> {
+  const { definitionOfNodes: definition } = Object((await importFile(path))["default"]);
+  const own = await loadInvariants(invariants);
+  const added = own.length > 0 && { invariants: [...definition?.invariants ?? [], ...own] };
+  return validStore({ definitionOfNodes: { ...definition, ...only && { only }, ...added } }, path);
+}

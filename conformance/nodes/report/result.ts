@@ -1,0 +1,217 @@
+/**
+ * The result of a simulation of nodes, as one plain object. The text and the exit code follow from it.
+ *
+ * @module
+ */
+import { locate } from "../../../traces/mod.ts";
+import { selectInvariants } from "../../check/selection.ts";
+import { countOf } from "../../cli/terminal.ts";
+import { hasMechanism, type Mechanism, MECHANISMS } from "../../drive/schedule/mechanisms.ts";
+import type { SimulatedStore } from "../api/store.ts";
+import { FAULT_EVENTS } from "../run/checks.ts";
+import { whyNoFault } from "../run/faults.ts";
+import { NODE_FAULTS, type NodeFault } from "../run/plan.ts";
+import type { ToldRun } from "../search/jobs.ts";
+import type { NodeSwarm } from "../search/swarm.ts";
+import type { RunTally } from "../search/tally.ts";
+
+/** What the runs show about one of the five mechanisms. */
+export interface MechanismResult {
+  /** The name of the mechanism, such as `quorum writes`. */
+  readonly mechanism: string;
+  /** `not-applicable` if the store lacks the mechanism, and `unknown` if no run has tried it. */
+  readonly verdict: "holds" | "violated" | "unknown" | "not-applicable";
+  /** What the verdict rests on. */
+  readonly evidence: string;
+}
+
+/** The first failure of a simulation, after shrinking. */
+export interface NodesFailure {
+  /** The seed that has found it. */
+  readonly seed: number;
+  /** The name of the rule or invariant that is violated. */
+  readonly rule: string;
+  /** The faults that are left, in order. */
+  readonly faults: readonly string[];
+  /** The folder of the saved run, if it was saved. */
+  readonly saved?: string;
+}
+
+/** The result of simulating a store's nodes. */
+export interface NodesResult {
+  /** The name of the store. */
+  readonly store: string;
+  /** The verdict, which determines the exit code. */
+  readonly verdict: "holds" | "violated" | "unknown";
+  /** Why the verdict is unknown. */
+  readonly doubts: readonly string[];
+  /** The number of runs. */
+  readonly runs: number;
+  /** The number of steps that nodes have taken. */
+  readonly steps: number;
+  /** A line for each of the five mechanisms. */
+  readonly mechanisms: readonly MechanismResult[];
+  /** How often each fault, and each kind of acknowledgement, has occurred. */
+  readonly reached: Readonly<Record<string, number>>;
+  /** The faults, requests and declared events that the store allows, and that no run has had. */
+  readonly unreached: readonly string[];
+  /** How often each rule of client histories was checked. */
+  readonly rules: Readonly<Record<string, number>>;
+  /** How often each invariant of traces was checked. */
+  readonly invariants: Readonly<Record<string, number>>;
+  /** The failure, if the verdict is `violated`. */
+  readonly failure?: NodesFailure;
+}
+
+/** What shows a mechanism at work: one of the counts of a tally, as a noun and the words after it. */
+interface Evidence {
+  readonly count: string;
+  readonly noun: string;
+  readonly rest?: string;
+}
+
+const EVIDENCE: Readonly<Record<Mechanism, Evidence>> = {
+  "quorum writes": {
+    count: "commit without a node",
+    noun: "commit",
+    rest: " while a node was out",
+  },
+  "ordered commit": { count: "commit", noun: "commit" },
+  "failover": { count: "new writer", noun: "change", rest: " of the writer" },
+  "backtrack": { count: "backtrack", noun: "backtrack" },
+  "clones": { count: "clone", noun: "clone" },
+};
+
+/** A store whose commits need every node shows its quorum writes by surviving the loss of a disk. */
+function evidenceOf({ claims }: SimulatedStore, mechanism: Mechanism): Evidence {
+  const needsAll = mechanism === "quorum writes" && claims.tolerates.down === "none";
+  return needsAll ? { count: "wipe", noun: "wipe" } : EVIDENCE[mechanism];
+}
+
+/** Says why a store lacks a mechanism, if it does. */
+function whyAbsent(store: SimulatedStore, mechanism: Mechanism): string | undefined {
+  const { claims, capabilities, endpoints } = store;
+  if (mechanism === "backtrack" || mechanism === "clones") {
+    const op = mechanism === "clones" ? "clone" : mechanism;
+    return capabilities.includes(op) ? undefined : `\`capabilities\` has no ${op}`;
+  }
+  const isDeclared = hasMechanism({ ...claims, capabilities }, mechanism);
+  if (mechanism === "failover") {
+    return isDeclared && endpoints.length > 1 ? undefined : "the writer is never replaced";
+  }
+  return isDeclared ? undefined : "by `tolerates`, no commit needs a second copy";
+}
+
+/** The last mechanism that a shrunk run still needs. Without one, the rule decides. */
+function blamedIn(store: SimulatedStore, { plan, failure, tally }: ToldRun): Mechanism {
+  const asked = plan.decisions.flatMap((one) => one.do === "request" ? one.request.op : []);
+  if (asked.includes("clone")) return "clones";
+  if (asked.includes("backtrack")) return "backtrack";
+  const hasFailover = asked.includes("failover") || tally.reached["new writer"] ||
+    /epoch|recovery|annulled/.test(failure!.rule);
+  if (hasFailover && !whyAbsent(store, "failover")) return "failover";
+  const isOfCopies = /quorum|survives|lost|stored|durable/.test(failure!.rule);
+  return isOfCopies && !whyAbsent(store, "quorum writes") ? "quorum writes" : "ordered commit";
+}
+
+function mechanismsOf(
+  store: SimulatedStore,
+  { tally: { reached }, failed }: NodeSwarm,
+): MechanismResult[] {
+  const blamed = failed && blamedIn(store, failed);
+  return MECHANISMS.map((mechanism): MechanismResult => {
+    const { count, noun, rest = "" } = evidenceOf(store, mechanism);
+    const absence = whyAbsent(store, mechanism);
+    if (absence) return { mechanism, verdict: "not-applicable", evidence: absence };
+    if (mechanism === blamed) {
+      return { mechanism, verdict: "violated", evidence: failed!.failure!.rule };
+    }
+    if (failed) {
+      return { mechanism, verdict: "unknown", evidence: "the runs end at the first failure" };
+    }
+    if (!reached[count]) {
+      return { mechanism, verdict: "unknown", evidence: `no run has a ${noun}${rest}` };
+    }
+    return { mechanism, verdict: "holds", evidence: countOf(reached[count], noun) + rest };
+  });
+}
+
+/** The kinds of event that a store's nodes promise to record. */
+function declaredKinds({ trace }: SimulatedStore): string[] {
+  const events = trace === undefined ? [] : locate(trace).map(({ event }) => event);
+  return events.flatMap((event) => event.kind === "declares" ? event.kinds : [])
+    .filter((kind) =>
+      !FAULT_EVENTS.includes(kind as never) && !events.some((one) => one.kind === kind)
+    );
+}
+
+function unreachedOf(store: SimulatedStore, { reached, recorded }: RunTally): string[] {
+  const faults = (Object.keys(NODE_FAULTS) as NodeFault[]).filter((one) => !whyNoFault(store, one));
+  const requests = [...store.capabilities, ...store.replicas ? ["replica read"] : []];
+  return [
+    ...faults.filter((one) => !reached[one]).map((one) => `the fault ${one}`),
+    ...requests.filter((one) => !reached[one]).map((one) => `an acknowledged ${one}`),
+    ...declaredKinds(store).filter((one) => !recorded[one]).map((one) => `the event ${one}`),
+  ];
+}
+
+/** Says why runs that violate nothing are unknown, if a check could not decide a rule. */
+export function undecidedText({ undecided, firstUndecided: first }: RunTally): string[] {
+  if (first === undefined) return [];
+  return [
+    `${
+      countOf(undecided, "run")
+    } could not decide a rule. Seed ${first.seed}, ${first.rule}: ${first.reason}`,
+  ];
+}
+
+function doubtsOf(
+  store: SimulatedStore,
+  tally: RunTally,
+  mechanisms: readonly MechanismResult[],
+): string[] {
+  const { reached, invariants } = tally;
+  const { only, invariants: own = [] } = store.selection;
+  const required = only ? selectInvariants(store.selection) : own;
+  const isSilent = store.trace !== undefined && Object.keys(tally.recorded).length === 0;
+  const hasFaults = Object.keys(NODE_FAULTS).some((fault) => reached[fault]);
+  return [
+    ...hasFaults ? [] : ["no run has a fault"],
+    ...mechanisms.filter(({ verdict }) => verdict === "unknown").map(({ evidence }) => evidence),
+    ...isSilent ? ["the store has a `trace`, and no node has recorded an event"] : [],
+    ...required.filter(({ id }) => !invariants[id]).map(({ id }) => `no run triggers ${id}`),
+    ...undecidedText(tally),
+  ];
+}
+
+/** @param saved The folder of the failed run, if it was saved. */
+export function resultOfSwarm(
+  store: SimulatedStore,
+  swarm: NodeSwarm,
+  saved?: string,
+): NodesResult {
+  const { tally, failed } = swarm;
+  const { runs, steps, reached, rules, invariants } = tally;
+  const mechanisms = mechanismsOf(store, swarm);
+  const doubts = failed ? [] : doubtsOf(store, tally, mechanisms);
+  const verdict = failed ? "violated" : doubts.length > 0 ? "unknown" : "holds";
+  const unreached = unreachedOf(store, tally);
+  const result = {
+    store: store.name,
+    verdict,
+    doubts,
+    runs,
+    steps,
+    mechanisms,
+    reached,
+    unreached,
+    rules,
+    invariants,
+  } as const;
+  if (failed === undefined) return result;
+  const faults = failed.moments.filter(({ weight }) => weight === "fault").map(({ text }) => text);
+  return {
+    ...result,
+    failure: { seed: failed.seed, rule: failed.failure!.rule, faults, ...saved && { saved } },
+  };
+}

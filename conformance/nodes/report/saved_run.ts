@@ -1,0 +1,61 @@
+/**
+ * The folder of a failed run: its plan, from which it replays, and the history and the trace that
+ * `check` and `explore` read.
+ *
+ * @module
+ */
+import * as z from "zod";
+import { UsageError } from "../../cli/command.ts";
+import { writeOutput } from "../../cli/files.ts";
+import { capturedIo, textOf } from "../../cli/terminal.ts";
+import { readSavedRun } from "../../formats/saved_runs.ts";
+import { FORMAT_VERSIONS } from "../../formats/versions.ts";
+import type { SimulatedStore } from "../api/store.ts";
+import { RUN_PLAN } from "../run/plan.ts";
+import { HISTORY_FILE, TRACE_FILE } from "../run/story.ts";
+import type { ToldRun } from "../search/jobs.ts";
+
+const PLAN_FILE = "run.json";
+
+/** The fields of a saved run, apart from its version. A change needs a new format version. */
+export const SAVED_NODE_RUN = z.strictObject({
+  store: z.string(),
+  /** The seed that has found the failure, and the rule that was violated. */
+  foundWith: z.int().min(0),
+  rule: z.string(),
+  ...RUN_PLAN.shape,
+});
+
+export type SavedNodeRun = z.infer<typeof SAVED_NODE_RUN>;
+
+/** Saves a failed run. Throws a {@link UsageError} if a file cannot be written. */
+export async function saveNodeRun(
+  folder: string,
+  { name: store }: SimulatedStore,
+  { seed: foundWith, failure, plan, history, trace }: ToldRun & { readonly seed: number },
+): Promise<void> {
+  const { decisions, ...settings } = plan;
+  const version = FORMAT_VERSIONS["saved run of nodes"];
+  const head = { version, store, foundWith, rule: failure!.rule, ...settings, decisions: [] };
+  // One decision on each line is easy to read and to edit.
+  const lines = decisions.map((one) => `\n    ${JSON.stringify(one)}`).join(",");
+  const json = JSON.stringify(head, null, 2).replace(/\[\]\n\}$/, () => `[${lines}\n  ]\n}\n`);
+  const { io } = capturedIo();
+  await writeOutput(`${folder}/${PLAN_FILE}`, "run of nodes", json, io);
+  await writeOutput(`${folder}/${HISTORY_FILE}`, "history", textOf(history), io);
+  await writeOutput(`${folder}/${TRACE_FILE}`, "trace", textOf(trace), io);
+}
+
+/**
+ * Reads a saved run of a store from its folder, or from the plan's own file.
+ *
+ * @throws {UsageError} If the file is missing or malformed, or has a run of another store.
+ */
+export async function readNodeRun(path: string, { name }: SimulatedStore): Promise<SavedNodeRun> {
+  const file = path.endsWith(".json") ? path : `${path.replace(/\/$/, "")}/${PLAN_FILE}`;
+  const saved = await readSavedRun("saved run of nodes", file, SAVED_NODE_RUN);
+  if (saved.store !== name) {
+    throw new UsageError(`${file} is a run of ${saved.store}, not of ${name}`);
+  }
+  return saved;
+}

@@ -1,0 +1,70 @@
+/**
+ * What some runs have reached, added up.
+ *
+ * @module
+ */
+import { covers } from "../../../spec/history/mod.ts";
+import type { NodeRun } from "../run/run.ts";
+
+type Counts = Record<string, number>;
+
+/** A run whose checks could not decide a rule. */
+export interface UndecidedRun {
+  readonly seed: number;
+  readonly rule: string;
+  readonly reason: string;
+}
+
+export interface RunTally {
+  runs: number;
+  steps: number;
+  /** How often each fault, and each kind of acknowledgement, has occurred. */
+  readonly reached: Counts;
+  /** How often each rule of histories was checked, and each invariant of traces. */
+  readonly rules: Counts;
+  readonly invariants: Counts;
+  /** In how many runs each kind of event was recorded. */
+  readonly recorded: Counts;
+  /** The number of runs that are undecided, and the first. */
+  undecided: number;
+  firstUndecided?: UndecidedRun | undefined;
+}
+
+/** The count of the runs that have lost an AZ and one more node at once. */
+export const AZ_PLUS_ONE = "AZ+1";
+
+export function emptyTally(): RunTally {
+  return { runs: 0, steps: 0, reached: {}, rules: {}, invariants: {}, recorded: {}, undecided: 0 };
+}
+
+function addTo(counts: Counts, name: string, count: number): void {
+  if (count > 0) counts[name] = (counts[name] ?? 0) + count;
+}
+
+export function addRun(tally: RunTally, run: NodeRun): void {
+  const { nodes } = run.store.claims;
+  tally.runs++;
+  tally.steps += run.steps.length;
+  for (const [what, count] of Object.entries(run.counts)) addTo(tally.reached, what, count);
+  for (const kind of run.checks.kinds) addTo(tally.recorded, kind, 1);
+  const wipes = run.taken.filter((one) => one.do === "wipe");
+  if (wipes.some((wipe) => !covers("az", nodes, wipe.nodes))) addTo(tally.reached, AZ_PLUS_ONE, 1);
+  let undecidedRun: UndecidedRun | undefined;
+  for (const { isHistory, invariants } of run.reports) {
+    for (const { id: rule, checks, verdict, undecided } of invariants) {
+      addTo(isHistory ? tally.rules : tally.invariants, rule, checks);
+      if (verdict !== "unknown") continue;
+      undecidedRun ??= { seed: run.settings.seed, rule, reason: undecided!.reason };
+    }
+  }
+  if (undecidedRun) tally.undecided++;
+  tally.firstUndecided ??= undecidedRun;
+}
+
+export function addTally(tally: RunTally, other: RunTally): void {
+  for (const field of ["runs", "steps", "undecided"] as const) tally[field] += other[field];
+  for (const field of ["reached", "rules", "invariants", "recorded"] as const) {
+    for (const [name, count] of Object.entries(other[field])) addTo(tally[field], name, count);
+  }
+  tally.firstUndecided ??= other.firstUndecided;
+}

@@ -1,0 +1,96 @@
+/**
+ * What the command and the library share: a swarm or a replay, with its saved run and its report.
+ *
+ * @module
+ */
+import { UsageError } from "../cli/command.ts";
+import { countOf, type Page, textOf } from "../cli/terminal.ts";
+import type { Seeds } from "../verify/simulate/seeds.ts";
+import type { SimulatedStore } from "./api/store.ts";
+import { type NodesResult, resultOfSwarm, undecidedText } from "./report/result.ts";
+import { readNodeRun, saveNodeRun } from "./report/saved_run.ts";
+import { closingLines, failureLines, headingOfStore, summaryLines } from "./report/text.ts";
+import { REPLAY_TASK } from "./search/jobs.ts";
+import { type JobRunner, runSwarm, type SwarmEvents } from "./search/swarm.ts";
+
+/** A simulation that has ended. */
+export interface FinishedSimulation {
+  readonly result: NodesResult;
+  text(page: Page): string;
+}
+
+export interface SwarmRequest extends SwarmEvents {
+  readonly seeds: Seeds;
+  readonly seconds: number;
+  /** The folder for a failed run. */
+  readonly out: string | undefined;
+  /** Says how to replay the run in a folder. */
+  replayOf(folder: string): string;
+}
+
+/** Runs a swarm, and saves its failure. A failure that cannot be saved is still reported. */
+export async function finishSwarm(
+  store: SimulatedStore,
+  runner: JobRunner,
+  request: SwarmRequest,
+): Promise<FinishedSimulation> {
+  const swarm = await runSwarm(runner, request.seeds, request.seconds, request);
+  const { failed } = swarm;
+  if (failed === undefined) {
+    const result = resultOfSwarm(store, swarm);
+    return { result, text: (page) => textOf(summaryLines(store, result, page)) };
+  }
+  const folder = request.out ?? `counterexamples/${store.name}-${failed.seed}`;
+  const whyUnsaved = await saveNodeRun(folder, store, failed).catch((error) => {
+    if (error instanceof UsageError) return error.message;
+    throw error;
+  });
+  const saved = whyUnsaved ? undefined : { folder, replay: request.replayOf(folder) };
+  const result = resultOfSwarm(store, swarm, saved?.folder);
+  const text = (page: Page) =>
+    textOf([
+      ...summaryLines(store, result, page),
+      ...failureLines(failed, failed.seed, saved, page),
+      ...whyUnsaved ? ["", `The run is not saved: ${whyUnsaved}`] : [],
+    ]);
+  return { result, text };
+}
+
+/** Replays a saved run. It shows a fix only if all of its decisions can still be taken. */
+export async function finishReplay(
+  store: SimulatedStore,
+  runner: JobRunner,
+  path: string,
+): Promise<FinishedSimulation> {
+  const saved = await readNodeRun(path, store);
+  const [run] = await Array.fromAsync(runner.run(REPLAY_TASK, [saved]));
+  const { tally, plan, failure } = run!;
+  const skipped = saved.decisions.length - plan.decisions.length;
+  const isChecked = !store.selection.only && !store.selection.except || saved.rule in tally.rules ||
+    saved.rule in tally.invariants;
+  const doubts = failure ? [] : [
+    ...skipped > 0
+      ? [
+        `${
+          countOf(skipped, "decision")
+        } of the saved run can no longer be taken; run the seeds again`,
+      ]
+      : [],
+    ...isChecked ? [] : [`${saved.rule}, which failed, was not checked`],
+    ...undecidedText(tally),
+  ];
+  const ofRun = resultOfSwarm(
+    store,
+    failure ? { tally, failed: { ...run!, seed: saved.foundWith } } : { tally },
+  );
+  const verdict = failure ? "violated" : doubts.length > 0 ? "unknown" : "holds";
+  const text = (page: Page) =>
+    textOf([
+      headingOfStore(store, page),
+      "",
+      ...failure
+        ? failureLines(run!, saved.foundWith, undefined, page)
+        : closingLines(doubts, "the saved run", page),
+    ]);
+  return { result: { ...ofRun, verdict, doubts }, text };
+}
