@@ -40,7 +40,7 @@ const ENTRIES = { batch: 4, snapshot: 40, kept: 10 };
 
 type Lists = Record<number, number[]>;
 type Entry = { term: number; operations?: readonly AppendOrRead[] };
-type Snapshot = { index: number; term: number; lists: Lists };
+type Snapshot = { index: number; term: number; lists: Lists; source: string };
 type Stored =
   | { kind: "state"; term: number; vote: string | undefined }
   | { kind: "base"; index: number; term: number }
@@ -72,7 +72,7 @@ class Raftling {
   commit = 0;
   applied = 0;
   lists: Lists = {};
-  snapshot: Snapshot = { index: 0, term: 0, lists: {} };
+  snapshot: Snapshot = { index: 0, term: 0, lists: {}, source: "" };
   synced = 0;
   /** Counts the cuts of the log, which spoil a sync that is under way. */
   cuts = 0;
@@ -137,8 +137,8 @@ class Raftling {
       this.record(`truncate seg=${name} vepoch=${this.term} from=${this.synced} to=${this.cutTo}`);
     }
     this.cutTo = 0;
-    if (this.synced < this.base) {
-      this.record(`scl seg=${name} lsn=${this.base} term=${this.termAt(this.base)}`);
+    if (this.synced < this.base && this.snapshot.source !== name) {
+      this.record(`baseline seg=${name} from=${this.snapshot.source} upto=${this.base} term=${this.termAt(this.base)}`);
     }
     for (let index = Math.max(this.synced, this.base) + 1; index <= upTo; index++) {
       this.record(`store seg=${name} lsn=${index} term=${this.termAt(index)}`);
@@ -248,7 +248,7 @@ class Raftling {
     }
     const { applied } = this;
     if (applied - this.snapshot.index < ENTRIES.snapshot || applied > this.last) return;
-    this.snapshot = { index: applied, term: this.termAt(applied), lists: { ...this.lists } };
+    this.snapshot = { index: applied, term: this.termAt(applied), lists: { ...this.lists }, source: this.node.name };
     this.syncLog();
     this.entries = this.entries.slice(applied - ENTRIES.kept - this.base);
     this.base = applied - ENTRIES.kept;
@@ -468,7 +468,7 @@ class Raftling {
 }
 
 const TRACE = `trace version=2 clock=order terms
-  declares kinds=write,store,truncate,commit-acked,recovery,volume-epoch polled=scl
+  declares kinds=write,store,truncate,commit-acked,baseline,recovery,volume-epoch
   group pg=log members=n1@az1,n2@az2,n3@az3 write=2/all read=2/all
   initial lsn=0`;
 

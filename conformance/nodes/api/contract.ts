@@ -124,18 +124,24 @@ export class ContractError extends Error {
   node: string | undefined;
 }
 
-/** Copies data as a network or a disk would, so that no two nodes share an object. */
+/**
+ * Copies data as a network or a disk would, so that no two nodes share an object that can change. A
+ * frozen array, such as the operations of a request, is taken to be frozen throughout.
+ */
 export function copied<T>(value: T): T {
-  if (typeof value !== "object" || value === null) {
-    return typeof value === "function" ? structuredClone(value) : value;
+  return typeof value === "object" && value !== null ? copyOf(value) : value;
+}
+
+function copyOf<T extends object>(value: T): T {
+  if (Array.isArray(value)) {
+    if (Object.isFrozen(value)) return value;
+    const copy = value.slice();
+    for (let i = 0; i < copy.length; i++) copy[i] = copied(copy[i]);
+    return copy as T;
   }
-  if (Array.isArray(value)) return value.map(copied) as T;
-  // `structuredClone` takes ten times as long, so it gets only what is not plain data.
+  // `structuredClone` takes many times as long, so it gets only what is not plain data.
   if (value.constructor !== Object) return structuredClone(value);
-  const copy = { ...value };
-  for (const key in copy) {
-    const field = copy[key];
-    if (typeof field === "object" || typeof field === "function") copy[key] = copied(field);
-  }
+  const copy = {} as T;
+  for (const key in value) copy[key] = copied(value[key]);
   return copy;
 }

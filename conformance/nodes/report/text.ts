@@ -34,7 +34,7 @@ export interface SavedPlace {
 }
 
 /** How many moments a report shows: the last ones before the failure, and earlier landmarks. */
-const SHOWN = { last: 12, landmarks: 12 };
+const SHOWN = { last: 12, landmarks: 8 };
 
 function violationOf(failure: RunFailure, folder: string | undefined): Violation {
   if ("why" in failure) {
@@ -57,30 +57,25 @@ function momentsBefore({ failure, moments }: ToldRun): readonly StoryMoment[] {
   );
 }
 
-/** The faults, the last landmarks, and all that happens just before the failure. */
-function timelineOf(run: ToldRun, { style, width }: Page): string[] {
+function momentLines({ at, who, text, weight }: StoryMoment, nameWidth: number, page: Page): string[] {
+  const head = `  ${msText(at).padStart(9)}  ${(weight === "fault" ? "FAULT" : who).padEnd(nameWidth)}  `;
+  const room = Math.max(20, page.width - head.length);
+  if (weight !== "fault") return [head + (text.length > room ? `${text.slice(0, room - 3)}...` : text)];
+  return wrap(text, room).map((part, i) => page.style.bad((i === 0 ? head : " ".repeat(head.length)) + part));
+}
+
+/** The faults and the last landmarks, and then all that happens just before the failure. */
+function timelineOf(run: ToldRun, page: Page): string[] {
   const moments = momentsBefore(run);
   const earlier = moments.slice(0, -SHOWN.last);
-  const shown = new Set([
-    ...earlier.filter(({ weight }) => weight === "fault"),
-    ...earlier.filter(({ weight }) => weight === "landmark").slice(-SHOWN.landmarks),
-    ...moments.slice(-SHOWN.last),
-  ]);
-  const nameWidth = Math.max("FAULT".length, ...[...shown].map(({ who }) => who.length));
-  return moments.flatMap((moment, nth) => {
-    const { at, who, text, weight } = moment;
-    if (!shown.has(moment)) return shown.has(moments[nth - 1]!) ? style.faint("        ...") : [];
-    const head = `  ${msText(at).padStart(9)}  ${
-      (weight === "fault" ? "FAULT" : who).padEnd(nameWidth)
-    }  `;
-    const room = Math.max(20, width - head.length);
-    if (weight !== "fault") {
-      return head + (text.length > room ? `${text.slice(0, room - 3)}...` : text);
-    }
-    return wrap(text, room).map((part, i) =>
-      style.bad((i === 0 ? head : " ".repeat(head.length)) + part)
-    );
-  });
+  const landmarks = earlier.filter(({ weight }) => weight === "landmark").slice(-SHOWN.landmarks);
+  const nameWidth = moments.reduce((most, { who }) => Math.max(most, who.length), "FAULT".length);
+  const section = (title: string, shown: readonly StoryMoment[]) =>
+    shown.length === 0 ? [] : [`  ${page.style.strong(title)}`, ...shown.flatMap((one) => momentLines(one, nameWidth, page))];
+  return [
+    ...section("Earlier", earlier.filter((one) => one.weight === "fault" || landmarks.includes(one))),
+    ...section("The last steps", moments.slice(-SHOWN.last)),
+  ];
 }
 
 /** Explains a failed run: the rule, the argument, and what has happened. */

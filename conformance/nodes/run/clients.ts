@@ -67,7 +67,7 @@ export class SimulatedClients {
   /** Sends a request to a node. Returns false if the node is down, or the request makes no sense now. */
   ask(node: NodeProcess, body: RequestBody, onOk?: (reads: Lists) => void): boolean {
     if (!node.isUp || !this.#isPossible(body)) return false;
-    const request = { id: ++this.#lastId, ...body };
+    const request = Object.assign({ id: ++this.#lastId }, body);
     const isRepeated = this.#volumeOf(body)?.unfinished !== undefined;
     this.#begin(request, node);
     this.#open.set(request.id, { node, request, onOk, isRepeated });
@@ -108,8 +108,8 @@ export class SimulatedClients {
   #begin(request: NodeRequest, node: NodeProcess): void {
     const { clock, store, faults } = this.run;
     if (request.op === "transact") {
-      for (const [, , value = 0] of request.operations) {
-        this.lastValue = Math.max(this.lastValue, value);
+      for (const operation of Object.freeze(request.operations)) {
+        this.lastValue = Math.max(this.lastValue, Object.freeze(operation)[2] ?? 0);
       }
     } else if (request.op === "mark") this.#names.add(request.mark);
     else if (request.op === "clone") this.#names.add(request.as);
@@ -213,9 +213,7 @@ export class SimulatedClients {
     if (request.op === "transact") {
       const { id, operations: value, volume, replica } = request;
       const event = { type, process: id, f: "txn", value, volume, node: node.name };
-      return checks.noteHistory(
-        fields || replica ? { ...event, ...replica && { replica }, ...fields } : event,
-      );
+      return checks.noteHistory(Object.assign(event, replica && { replica }, fields));
     }
     const { id, op, ...names } = request;
     checks.noteHistory({ type, process: id, f: op, ...names } as HistoryEvent);

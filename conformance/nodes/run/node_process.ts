@@ -30,6 +30,7 @@ export class NodeProcess implements Stepper {
   disk = new SimulatedDisk();
   /** The inputs that have arrived, oldest first. */
   inbox: NodeInput[] = [];
+  lastInput: NodeInput | undefined;
   #isBlocked = false;
   readonly #timers = new Map<CallId, Alarm>();
   readonly #points = { write: new Map<string, Point>(), sync: new Map<string, Point>() };
@@ -82,7 +83,7 @@ export class NodeProcess implements Stepper {
 
   /** Takes the next input. */
   nextInput(): NodeInput {
-    const input = this.inbox.shift()!;
+    const input = this.lastInput = this.inbox.shift()!;
     if (input.kind === "timer") this.#timers.delete(input.id);
     return input;
   }

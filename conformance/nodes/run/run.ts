@@ -33,8 +33,8 @@ export interface Director {
   reach(point: Point, run: NodeRun): void;
 }
 
-/** A `watched` run looks for uses of real time. A `told` run does so too, and has a story. */
-export type RunMode = "plain" | "watched" | "told";
+/** Each mode adds to the one before: a list of the steps, a watch for uses of real time, and a story. */
+export type RunMode = "plain" | "logged" | "watched" | "told";
 
 /** One step of a node. */
 export interface TakenStep {
@@ -62,7 +62,9 @@ export class NodeRun {
   readonly network: SimulatedNetwork;
   readonly faults = new NodeFaults(this);
   readonly clients = new SimulatedClients(this);
+  /** Empty in the mode `plain`. */
   readonly steps: TakenStep[] = [];
+  stepCount = 0;
   /** The decisions that have had an effect. */
   readonly taken: Decision[] = [];
   /** How often each fault and each kind of acknowledgement has occurred. */
@@ -158,7 +160,7 @@ export class NodeRun {
    * @throws {UsageError} If a node breaks the contract.
    */
   async play(host: NodeHost): Promise<this> {
-    const hosted = host.open(this.settings.seed, this.mode !== "plain");
+    const hosted = host.open(this.settings.seed, this.mode === "watched" || this.mode === "told");
     for (const node of this.nodes) node.start();
     this.reach(new Point("start", "start", [], 0));
     await this.#takeSteps(hosted);
@@ -174,28 +176,27 @@ export class NodeRun {
 
   async #takeSteps(hosted: HostedRun): Promise<void> {
     const { clock, steps } = this;
-    let step: Pick<TakenStep, "node" | "input"> | undefined;
+    let node: NodeProcess | undefined;
     try {
       while (!this.#isOver && this.failure === undefined) {
-        const node = this.nodes.find(canStep);
+        node = this.nodes.find(canStep);
         if (node === undefined) {
           clock.advance();
           continue;
         }
         const input = node.nextInput();
-        step = { node: node.name, input };
-        if (steps.length === MAX_STEPS) throw new ContractError(TOO_LONG);
+        if (++this.stepCount > MAX_STEPS) throw new ContractError(TOO_LONG);
         this.story?.takes(node.name, input);
         const effects = await hosted.step(node, input);
-        steps.push({ at: clock.now, node: node.name, input, effects });
+        if (this.mode !== "plain") steps.push({ at: clock.now, node: node.name, input, effects });
         node.apply(effects);
       }
     } catch (error) {
       if (!(error instanceof ContractError)) throw error;
       // The rest of a step that has waited for a sync is applied from the clock.
-      const { node, input } = steps.findLast(({ node }) => node === error.node) ?? step!;
-      const place = `seed ${this.settings.seed}, node ${node} at ${msText(clock.now)}`;
-      throw new UsageError(`${place}: ${error.message}\nIn that step, ${node} ${inputText(input)}`);
+      const { name, lastInput } = node ?? this.nodeNamed(error.node!)!;
+      const place = `seed ${this.settings.seed}, node ${name} at ${msText(clock.now)}`;
+      throw new UsageError(`${place}: ${error.message}\nIn that step, ${name} ${inputText(lastInput!)}`);
     }
   }
 }

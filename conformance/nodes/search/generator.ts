@@ -96,7 +96,7 @@ export class PlanGenerator implements Director {
     const afterMs = Draws.rounded(clock.now + this.#draws.ms(gap / 8, gap * 3));
     clock.decideAt(afterMs, 0, () => {
       const { length, steps } = this.#rates;
-      if (clock.now > length * this.store.timeoutMs || run.steps.length > steps) run.calm();
+      if (clock.now > length * this.store.timeoutMs || run.stepCount > steps) run.calm();
       if (run.isCalm) return;
       this.#take({ at: "start", nth: 1, afterMs }, choose());
       this.#repeatedly(gap, choose);
@@ -148,6 +148,6 @@ export class PlanGenerator implements Director {
   }
 
   #take(timing: Timing, choice: Choice | undefined): void {
-    if (choice !== undefined) this.#run.take({ ...timing, ...choice });
+    if (choice !== undefined) this.#run.take(Object.assign(timing, choice));
   }
 }

@@ -82,8 +82,9 @@ export const SEEDS_TASK: NodesTask<SeedsJob, SeedsResult> = {
   },
 };
 
-async function told(run: NodeRun, host: NodeHost): Promise<ToldRun> {
-  const replay = await repeated(run, host, "told");
+async function told(plan: RunPlan, { store, host }: HostedStore): Promise<ToldRun> {
+  const first = await new NodeRun(store, new PlanDirector(plan), "logged").play(host);
+  const replay = await repeated(first, host, "told");
   const { moments, history, trace } = replay.story!;
   const tally = emptyTally();
   addRun(tally, replay);
@@ -96,12 +97,9 @@ export const SHRINK_TASK: NodesTask<number, ToldRun> = {
   async run(seed, { store, host }) {
     const run = await new NodeRun(store, new PlanGenerator(store, seed), "watched").play(host);
     await repeated(run, host);
-    return await told(run.failure ? await shrunkRun(run, host) : run, host);
+    const { plan } = run.failure ? await shrunkRun(run, host) : run;
+    return await told(plan, { store, host });
   },
 };
 
-export const REPLAY_TASK: NodesTask<RunPlan, ToldRun> = {
-  name: "replay",
-  run: async (plan, { store, host }) =>
-    await told(await new NodeRun(store, new PlanDirector(plan), "watched").play(host), host),
-};
+export const REPLAY_TASK: NodesTask<RunPlan, ToldRun> = { name: "replay", run: told };

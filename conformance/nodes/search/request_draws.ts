@@ -33,11 +33,12 @@ export class RequestDraws {
     const isReplica = this.store.replicas && draws.chance(0.25);
     const readShare = isReplica || draws.chance(this.#readShare) ? 1 : 0.3;
     const length = 1 + draws.next() % this.#longest;
-    const operations = Array.from({ length }, (_, nth): AppendOrRead => {
+    const operations: AppendOrRead[] = [];
+    for (let nth = 0; nth < length; nth++) {
       const key = 1 + draws.next() % this.keys;
       const reads = readShare === 1 || nth < length - 1 && draws.chance(readShare);
-      return reads ? ["read", key] : ["append", key, ++this.#values];
-    });
+      operations.push(reads ? ["read", key] : ["append", key, ++this.#values]);
+    }
     const request = { op: "transact", volume: volume.name, operations } as const;
     return {
       do: "request",

@@ -56,7 +56,7 @@ class Shrinker {
       const runs = await Promise.all(
         some.map(({ value }) => new NodeRun(store, new PlanDirector(value)).play(host)),
       );
-      for (const { steps } of runs) this.#steps += steps.length;
+      for (const { stepCount } of runs) this.#steps += stepCount;
       const failed = runs.find((run) =>
         run.failure?.rule === failure!.rule && sizeOf(run.plan) <= sizeOf(plan)
       );

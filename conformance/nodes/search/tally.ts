@@ -44,7 +44,7 @@ function addTo(counts: Counts, name: string, count: number): void {
 export function addRun(tally: RunTally, run: NodeRun): void {
   const { nodes } = run.store.claims;
   tally.runs++;
-  tally.steps += run.steps.length;
+  tally.steps += run.stepCount;
   for (const [what, count] of Object.entries(run.counts)) addTo(tally.reached, what, count);
   for (const kind of run.checks.kinds) addTo(tally.recorded, kind, 1);
   const wipes = run.taken.filter((one) => one.do === "wipe");
