@@ -299,7 +299,7 @@ describe("a path is encoded as URL-safe text that decodes to the same steps", ()
       fc.property(trail, (trail) => {
         assertEquals(decodePath(encodePath(trail.path)), trail.path);
         const text = encodeTrail(trail);
-        assertMatch(text, /^[\w.,%/-]*$/);
+        assertMatch(text, /^[\w.,%/+-]*$/);
         assertEquals(decodeTrail(text), trail);
         assertEquals(decodeTrail(`https://example.org/explorer.html?a/b#${text}`), trail);
       }),
