@@ -6,6 +6,7 @@
  */
 import process from "node:process";
 import type { PrepareTracePage } from "./check/command.ts";
+import type { MachinesOfNodes } from "./explorer/chart/command.ts";
 import type { FindCounterexample } from "./explorer/command.ts";
 import {
   type CliCommand,
@@ -37,6 +38,10 @@ const tracePage: PrepareTracePage = async (...args) =>
 /** `verify` builds on the explorer, so its search of a design is passed to `explore` here. */
 const findCounterexample: FindCounterexample = async (...args) =>
   (await import("./verify/design/command.ts")).counterexampleToExplore(...args);
+
+/** The simulator of nodes builds on the explorer, so it gives its machines to `chart` here. */
+const machinesOfNodes: MachinesOfNodes = async (args) =>
+  (await import("./nodes/nodes_file.ts")).machinesOfNodes(args);
 
 /** Every command, in the order of the help. */
 export const commands: readonly CliCommand[] = [
@@ -132,9 +137,9 @@ export const commands: readonly CliCommand[] = [
     name: "chart",
     group: "For designers",
     summary: "Draws one of the six mechanisms, or a whole machine, as a state chart.",
-    usage: "[DESIGN.ts] NAME [options]",
+    usage: "[DESIGN.ts] NAME [options] | NODES.ts ROLE [options]",
     example: "chart quorum-write --out quorum-write.svg",
-    load: async () => (await import("./explorer/chart/command.ts")).chartCommand,
+    load: async () => (await import("./explorer/chart/command.ts")).chartCommand(machinesOfNodes),
   },
   {
     name: "merge",

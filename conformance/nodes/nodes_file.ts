@@ -3,12 +3,13 @@
  *
  * @module
  */
+import type { AnyStateMachine } from "xstate";
 import { isDesignFile } from "../check/design_file.ts";
 import { loadInvariants } from "../check/invariant_file.ts";
 import { importFile } from "../check/user_module.ts";
 import { UsageError } from "../cli/command.ts";
 import { isDefinedNodes } from "./api/define_nodes.ts";
-import { type SimulatedStore, validStore } from "./api/store.ts";
+import { isMachine, type SimulatedStore, validStore } from "./api/store.ts";
 
 /** A file of nodes, and the options that change what is checked. Each thread loads it for itself. */
 export interface NodesFile {
@@ -39,4 +40,18 @@ export async function storeInFile(
   const own = await loadInvariants(invariants);
   const added = own.length > 0 && { invariants: [...definition?.invariants ?? [], ...own] };
   return validStore({ definitionOfNodes: { ...definition, ...only && { only }, ...added } }, path);
+}
+
+/** The machines of the file of nodes among some arguments, by role; undefined without such a file. */
+export async function machinesOfNodes(
+  args: readonly string[],
+): Promise<Record<string, AnyStateMachine> | undefined> {
+  const path = await nodesFileAmong(args);
+  if (path === undefined) return undefined;
+  const { code } = await storeInFile({ path });
+  const machines = [...code].filter((entry): entry is [string, AnyStateMachine] =>
+    isMachine(entry[1])
+  );
+  if (machines.length === 0) throw new UsageError(`no node of ${path} is an XState machine`);
+  return Object.fromEntries(machines);
 }

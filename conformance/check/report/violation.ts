@@ -78,7 +78,9 @@ export function violationInTrace(
   };
 }
 
-function levelsText({ level, passesAt }: Consistency): string {
+function levelsText({ level, passesAt }: Consistency): Row[1] {
+  // A stall breaks no level.
+  if (passesAt.includes(level)) return [];
   if (passesAt.length === 0) return "the history passes at no consistency level";
   return `the history breaks ${level}; it would pass at ${passesAt.join(", ")}`;
 }

@@ -22,7 +22,7 @@ import {
 } from "../../cli/command.ts";
 import type { Io } from "../../cli/terminal.ts";
 import { isStandardOutput, reportWritten, writeOutput } from "../../cli/files.ts";
-import { designAmong } from "../../check/design_file.ts";
+import { designAmong, isDesignFile } from "../../check/design_file.ts";
 import { chartOfDesign } from "./design.ts";
 
 /** The function that draws a chart, for each extension of the output file. */
@@ -72,25 +72,36 @@ const names: NamedArguments = {
   more: `Any machine can be drawn whole${nameList("machine", Object.keys(modelMachines))}`,
 };
 
+/** The machines of the file of nodes among some arguments, by role; undefined without such a file. */
+export type MachinesOfNodes = (
+  args: readonly string[],
+) => Promise<Readonly<Record<string, AnyStateMachine>> | undefined>;
+
 /** The command `chart`. */
-export const chartCommand: CommandModule = { options, names, run };
+export function chartCommand(machinesOfNodes: MachinesOfNodes): CommandModule {
+  return { options, names, run: (args, io) => run(args, machinesOfNodes, io) };
+}
 
 /**
  * Draws one chart and returns the exit code. Throws a {@link UsageError} for an unknown name or
  * format, and for a file that cannot be written.
  */
-async function run(args: string[], io: Io): Promise<number> {
+async function run(args: string[], machinesOfNodes: MachinesOfNodes, io: Io): Promise<number> {
   const { values: { out = "-", machine }, positionals } = readArguments(args, options);
   const draw = isStandardOutput(out) ? toMermaid : WRITERS[extname(out).toLowerCase()];
   if (!draw) throw new UsageError(`${out} has no known extension: use one of ${EXTENSIONS}`);
-  const { design, others: [name, other] } = await designAmong(positionals);
-  const offered = machine ? {} : mechanisms;
-  const known = Object.keys({ ...offered, ...modelMachines });
-  const noun = machine ? "machine" : "chart";
+  const ofNodes = await machinesOfNodes(positionals);
+  const { design, others: [name, other] } = ofNodes
+    ? { design: undefined, others: positionals.filter((one) => !isDesignFile(one)) }
+    : await designAmong(positionals);
+  const machines = ofNodes ?? modelMachines;
+  const offered = machine || ofNodes ? {} : mechanisms;
+  const known = Object.keys({ ...offered, ...machines });
+  const noun = ofNodes ? "role" : machine ? "machine" : "chart";
   if (name === undefined) throw new UsageError(`no ${noun} is named${nameList(noun, known)}`);
   if (other !== undefined) throw new UsageError(`one ${noun} at a time, not ${name} and ${other}`);
   if (!known.includes(name)) throw unknownName(noun, name, known);
-  const chart = offered[name] ?? chartOf(modelMachines[name]!);
+  const chart = offered[name] ?? chartOf(machines[name]!);
   await writeOutput(
     out,
     "state chart",

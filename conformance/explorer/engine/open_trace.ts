@@ -132,6 +132,7 @@ const FAULTS: ReadonlySet<string> = new Set([
   "partition",
   "az-down",
   "disk-loss",
+  "x-fault",
 ]);
 
 /** The separator between a merged line and its source location. */
@@ -203,6 +204,10 @@ function laneOf(event: TraceEvent): string {
  * Returns the key of the message that an event receives, followed by the keys of those it sends.
  */
 function messagesOf(event: TraceEvent): string[] {
+  const { "x-sends": sends, "x-receives": receives } = event.x ?? {};
+  if (sends ?? receives) {
+    return [receives ? `message ${receives}` : "", ...sends ? [`message ${sends}`] : []];
+  }
   switch (event.kind) {
     case "commit-requested":
       return ["", `request ${event.txn}`];

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { StateMachine } from "xstate";
+import type { AnyStateMachine } from "xstate";
 import * as z from "zod";
 import { type Claims, DEFAULT_LEVEL, LEVELS } from "../../../spec/history/mod.ts";
 import { locate, TraceError } from "../../../traces/mod.ts";
@@ -53,8 +53,8 @@ export interface SimulatedStore
 }
 
 /** Is this a machine? A user's project may have its own copy of XState. */
-export const isMachine = (code: unknown): code is Exclude<NodeCode, CallableFunction> =>
-  code instanceof StateMachine || typeof Object(code).getInitialSnapshot === "function";
+export const isMachine = (code: unknown): code is AnyStateMachine =>
+  typeof Object(code).getInitialSnapshot === "function";
 
 const { holdsData, takesTransactions } = roleDeclarationSchema.shape;
 const word = z.string().regex(/^[a-z][\w-]{0,63}$/i, "must be letters, digits and hyphens");

@@ -57,11 +57,21 @@ function momentsBefore({ failure, moments }: ToldRun): readonly StoryMoment[] {
   );
 }
 
-function momentLines({ at, who, text, weight }: StoryMoment, nameWidth: number, page: Page): string[] {
-  const head = `  ${msText(at).padStart(9)}  ${(weight === "fault" ? "FAULT" : who).padEnd(nameWidth)}  `;
+function momentLines(
+  { at, who, text, weight }: StoryMoment,
+  nameWidth: number,
+  page: Page,
+): string[] {
+  const head = `  ${msText(at).padStart(9)}  ${
+    (weight === "fault" ? "FAULT" : who).padEnd(nameWidth)
+  }  `;
   const room = Math.max(20, page.width - head.length);
-  if (weight !== "fault") return [head + (text.length > room ? `${text.slice(0, room - 3)}...` : text)];
-  return wrap(text, room).map((part, i) => page.style.bad((i === 0 ? head : " ".repeat(head.length)) + part));
+  if (weight !== "fault") {
+    return [head + (text.length > room ? `${text.slice(0, room - 3)}...` : text)];
+  }
+  return wrap(text, room).map((part, i) =>
+    page.style.bad((i === 0 ? head : " ".repeat(head.length)) + part)
+  );
 }
 
 /** The faults and the last landmarks, and then all that happens just before the failure. */
@@ -71,9 +81,15 @@ function timelineOf(run: ToldRun, page: Page): string[] {
   const landmarks = earlier.filter(({ weight }) => weight === "landmark").slice(-SHOWN.landmarks);
   const nameWidth = moments.reduce((most, { who }) => Math.max(most, who.length), "FAULT".length);
   const section = (title: string, shown: readonly StoryMoment[]) =>
-    shown.length === 0 ? [] : [`  ${page.style.strong(title)}`, ...shown.flatMap((one) => momentLines(one, nameWidth, page))];
+    shown.length === 0 ? [] : [
+      `  ${page.style.strong(title)}`,
+      ...shown.flatMap((one) => momentLines(one, nameWidth, page)),
+    ];
   return [
-    ...section("Earlier", earlier.filter((one) => one.weight === "fault" || landmarks.includes(one))),
+    ...section(
+      "Earlier",
+      earlier.filter((one) => one.weight === "fault" || landmarks.includes(one)),
+    ),
     ...section("The last steps", moments.slice(-SHOWN.last)),
   ];
 }

@@ -42,7 +42,11 @@ const SHOWN = 300;
  *
  * @throws {UsageError} With the first step that differs.
  */
-export async function repeated(first: NodeRun, host: NodeHost, mode: RunMode = "logged"): Promise<NodeRun> {
+export async function repeated(
+  first: NodeRun,
+  host: NodeHost,
+  mode: RunMode = "logged",
+): Promise<NodeRun> {
   const { store, plan } = first;
   const second = await new NodeRun(store, new PlanDirector(plan), mode).play(host);
   const nth = first.steps.findIndex(({ effects }, nth) =>

@@ -196,7 +196,9 @@ export class NodeRun {
       // The rest of a step that has waited for a sync is applied from the clock.
       const { name, lastInput } = node ?? this.nodeNamed(error.node!)!;
       const place = `seed ${this.settings.seed}, node ${name} at ${msText(clock.now)}`;
-      throw new UsageError(`${place}: ${error.message}\nIn that step, ${name} ${inputText(lastInput!)}`);
+      throw new UsageError(
+        `${place}: ${error.message}\nIn that step, ${name} ${inputText(lastInput!)}`,
+      );
     }
   }
 }

@@ -215,6 +215,7 @@ func (n *node) handle(ready raft.Ready) {
 	if n.load(r); r.Snapshot != nil || r.State != nil || len(r.Entries) > 0 {
 		n.emit(effect{Kind: "append", File: "log", Records: []record{r}})
 	}
+	// A node must not forget that a change of members is committed, or it would vote as before.
 	if ready.MustSync || r.Snapshot != nil || hasChange(ready.CommittedEntries) {
 		n.emit(effect{Kind: "sync", File: "log"})
 	}
@@ -243,12 +244,12 @@ func (n *node) handle(ready raft.Ready) {
 		n.emit(effect{Kind: "timer", ID: "heartbeat", Ms: heartbeatMs})
 		n.finishFailovers()
 	}
-	if n.applied >= must(n.memory.Snapshot()).Metadata.Index+snapshotEvery {
+	// A node ignores a snapshot whose members it is not among, so a change of members needs a new one.
+	if hasChange(ready.CommittedEntries) || n.applied >= must(n.memory.Snapshot()).Metadata.Index+snapshotEvery {
 		n.compact()
 	}
 }
 
-// A node must not forget that a change of members is committed, or it would vote as before the change.
 func hasChange(entries []pb.Entry) bool {
 	for _, entry := range entries {
 		if entry.Type == pb.EntryConfChange {
