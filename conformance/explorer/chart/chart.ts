@@ -12,7 +12,7 @@ export interface ChartTransition {
   readonly id: string;
   /** Id of the state that declares the transition. */
   readonly source: string;
-  /** The trigger: an event, `always`, or `*` for any other event. */
+  /** The trigger: an event, `always`, `after 50 ms`, `done`, `error`, or `*` for any other event. */
   readonly event: string;
   /** The id of the target state; empty for a targetless transition. */
   readonly targets: readonly string[];
@@ -45,7 +45,7 @@ export interface ChartState {
   readonly id: string;
   /** The state's key in its parent's `states`. */
   readonly key: string;
-  /** The state's `type` in XState. */
+  /** The state's `type` in XState. A final state is atomic. */
   readonly kind: "atomic" | "compound" | "parallel";
   /** The id of the state entered first; only for a compound state. */
   readonly initial?: readonly string[];
@@ -116,12 +116,10 @@ function isAncestor(outer: StateNode, { parent }: StateNode): boolean {
   return parent !== undefined && (parent === outer || isAncestor(outer, parent));
 }
 
-/** Names a feature of the state that charts do not show, because the model does not use it. */
+/** Names a feature of the state that charts do not show. */
 function unsupportedIn(node: StateNode): string | undefined {
   const targets = transitionsOf(node).map(({ target = [] }) => target);
-  if (node.type === "final" || node.type === "history") return `a ${node.type} state`;
-  if (node.invoke.length > 0) return "an invoked actor";
-  if (node.after.length > 0) return "a delayed transition";
+  if (node.type === "history") return "a history state";
   if (node.initial.actions.length > 0) return "actions of an initial transition";
   if (targets.some(({ length }) => length > 1)) return "a transition with several targets";
   if (targets.flat().some((to) => isAncestor(to, node))) return "a transition to an ancestor";
@@ -129,18 +127,23 @@ function unsupportedIn(node: StateNode): string | undefined {
 
 function chartState(node: StateNode): ChartState {
   const { id, key, type: kind, description, meta } = node;
+  const delays = Object.keys(node.config.after ?? {}).length;
   const feature = unsupportedIn(node);
   if (feature) throw new Error(`a chart cannot show ${feature}, as in #${id}`);
   return {
     id,
     key,
-    kind: kind as ChartState["kind"],
+    kind: kind === "final" ? "atomic" : kind as ChartState["kind"],
     ...kind === "compound" && { initial: node.initial.target.map(({ id }) => id) },
     ...description !== undefined && { description },
     ...meta !== undefined && { meta },
     tags: node.tags,
-    entry: node.entry.map(ruleText),
-    exit: node.exit.map(ruleText),
+    // XState adds an entry and an exit action for each delay, after those of the state itself.
+    entry: [
+      ...node.entry.slice(0, node.entry.length - delays).map(ruleText),
+      ...node.invoke.map(({ src }) => `invoke ${actorText(src)}`),
+    ],
+    exit: node.exit.slice(0, node.exit.length - delays).map(ruleText),
     transitions: transitionsOf(node).map(chartTransition),
     states: Object.values(node.states).map(chartState),
   };
@@ -153,6 +156,19 @@ export function transitionId(transition: AnyTransitionDefinition): string {
   return `${source.id} ${eventType || "always"} ${rivals.indexOf(transition) + 1}`;
 }
 
+const actorText = (src: unknown) =>
+  typeof src === "string" && !src.startsWith("xstate.") ? src : "(inline)";
+
+/** The event of a transition, with plain words for those that XState itself sends. */
+function triggerOf({ source, eventType }: AnyTransitionDefinition): string {
+  const { delay } = source.after.find((one) => one.eventType === eventType) ?? {};
+  if (delay !== undefined) {
+    return typeof delay === "number" ? `after ${delay} ms` : `after ${delay}`;
+  }
+  const [, end] = /^xstate\.(done|error)\./.exec(eventType) ?? [];
+  return end ?? (eventType || "always");
+}
+
 function chartTransition(transition: AnyTransitionDefinition): ChartTransition {
   const { source, eventType, target = [], guard, actions, reenter, description, meta } = transition;
   const parts = guardParts(guard);
@@ -160,7 +176,7 @@ function chartTransition(transition: AnyTransitionDefinition): ChartTransition {
   return {
     id: transitionId(transition),
     source: source.id,
-    event: eventType || "always",
+    event: triggerOf(transition),
     targets: target.map(({ id }) => id),
     ...guard !== undefined && { guard: guardText(guard) },
     ...typeof parts !== "string" && { guardParts: parts },

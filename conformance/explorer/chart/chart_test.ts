@@ -85,12 +85,18 @@ describe("a state chart lists the states, transitions, guards and actions of its
     assertEquals([always!.event, always!.always], ["always", true]);
   });
 
+  it("a state chart shows a delay and an invoked actor in plain words", () => {
+    const a = { entry: "ask", after: { 100: "b" }, invoke: { src: "load", onDone: "b" } };
+    const machine = createMachine({ id: "m", initial: "a", states: { a, b: { type: "final" } } });
+    const [{ entry, exit, transitions }, { kind }] = chartOf(machine).root.states;
+    assertEquals([entry, exit, kind], [["ask", "invoke load"], [], "atomic"]);
+    assertEquals(transitions.map(({ event }) => event).sort(), ["after 100 ms", "done"]);
+  });
+
   it("building a state chart fails for features of XState that charts do not show", () => {
     for (
       const [a, feature] of [
         [{ type: "history" }, "a history state"],
-        [{ invoke: { src: "load" } }, "an invoked actor"],
-        [{ after: { 100: "b" } }, "a delayed transition"],
         [{ on: { reset: "#m" } }, "a transition to an ancestor"],
         [{ id: "m" }, "two states with one id"],
       ] as const

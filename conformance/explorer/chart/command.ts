@@ -82,6 +82,14 @@ export function chartCommand(machinesOfNodes: MachinesOfNodes): CommandModule {
   return { options, names, run: (args, io) => run(args, machinesOfNodes, io) };
 }
 
+function chartOfMachine(machine: AnyStateMachine): Chart {
+  try {
+    return chartOf(machine);
+  } catch (cause) {
+    throw new UsageError((cause as Error).message, { cause });
+  }
+}
+
 /**
  * Draws one chart and returns the exit code. Throws a {@link UsageError} for an unknown name or
  * format, and for a file that cannot be written.
@@ -101,7 +109,7 @@ async function run(args: string[], machinesOfNodes: MachinesOfNodes, io: Io): Pr
   if (name === undefined) throw new UsageError(`no ${noun} is named${nameList(noun, known)}`);
   if (other !== undefined) throw new UsageError(`one ${noun} at a time, not ${name} and ${other}`);
   if (!known.includes(name)) throw unknownName(noun, name, known);
-  const chart = offered[name] ?? chartOf(machines[name]!);
+  const chart = offered[name] ?? chartOfMachine(machines[name]!);
   await writeOutput(
     out,
     "state chart",

@@ -177,7 +177,7 @@ function lanesOf(
     const txn = "txn" in event ? event.txn : events[cause]?.txn;
     events.push({
       place: isMerged ? comment < 0 ? "" : text.slice(comment + PLACE_COMMENT.length) : `${line}`,
-      text: isMerged && comment >= 0 ? text.slice(0, comment) : text,
+      text: toldText(event) ?? (isMerged && comment >= 0 ? text.slice(0, comment) : text),
       lane: lanes.get(laneOf(event)) ?? -1,
       txn,
       cause,
@@ -185,6 +185,12 @@ function lanesOf(
     });
   }
   return { lanes: [...lanes.keys()], events };
+}
+
+/** The words of a step in a simulated run, which its line has in a field. */
+function toldText({ kind, by = "", x }: TraceEvent): string | undefined {
+  const isTold = kind === "x-step" || kind === "x-fault";
+  return isTold && x?.["x-what"] ? `${x["x-what"]}  [${by} at ${x["x-ms"]} ms]` : undefined;
 }
 
 /** Returns the node where an event happens, which may differ from its recorder; empty if none. */

@@ -26,3 +26,14 @@ export interface NodeHost extends AsyncDisposable {
   /** @param isWatched Whether to look for uses of the real clock, which takes time. */
   open(seed: number, isWatched: boolean): HostedRun;
 }
+
+/** The error of the runs that were only waiting while another run broke their host. */
+export class HostEnded extends Error {}
+
+/** Waits for runs that share a host, and throws the error of the one that is to blame. */
+export async function allOfRuns<Run>(runs: readonly Promise<Run>[]): Promise<Run[]> {
+  const results = await Promise.allSettled(runs);
+  const errors = results.filter((one) => one.status === "rejected").map(({ reason }) => reason);
+  if (errors.length > 0) throw errors.find((error) => !(error instanceof HostEnded)) ?? errors[0];
+  return Promise.all(runs);
+}

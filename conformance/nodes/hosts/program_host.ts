@@ -11,16 +11,13 @@ import { mistakeAgainst } from "../../drive/protocol/schema/validate.ts";
 import { ContractError, type NodeEffect } from "../api/contract.ts";
 import { EFFECTS_LINE } from "../api/schema.ts";
 import type { SimulatedStore } from "../api/store.ts";
-import type { HostedRun, NodeHost } from "./host.ts";
+import { type HostedRun, HostEnded, type NodeHost } from "./host.ts";
 
 /** The longest line that a program may write. Unit: characters. */
 const MAX_LINE = 2 ** 26;
 
 /** How much of a program's standard error, or of a wrong line, an error shows. Unit: characters. */
 const SHOWN = { log: 1500, line: 200 };
-
-/** The error of the runs that were only waiting while another run broke the program. */
-export class ProgramEnded extends Error {}
 
 export class ProgramHost implements NodeHost {
   readonly width = 32;
@@ -115,14 +112,14 @@ export class ProgramHost implements NodeHost {
       log ? `${reason}\nIts standard error ends with:\n${log}` : reason,
     );
     const [blamed, ...others] = this.#waiting.splice(0);
-    this.#failure = blamed ? new ProgramEnded() : error;
+    this.#failure = blamed ? new HostEnded() : error;
     this.#child.kill("SIGKILL");
     blamed?.reject(error);
     for (const { reject } of others) reject(this.#failure);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#failure ??= new ProgramEnded();
+    this.#failure ??= new HostEnded();
     clearTimeout(this.#timer);
     this.#child.kill("SIGKILL");
     for (const pipe of this.#child.stdio) pipe?.destroy();

@@ -65,6 +65,7 @@ export class NodeRun {
   /** Empty in the mode `plain`. */
   readonly steps: TakenStep[] = [];
   stepCount = 0;
+  faultCount = 0;
   /** The decisions that have had an effect. */
   readonly taken: Decision[] = [];
   /** How often each fault and each kind of acknowledgement has occurred. */
@@ -129,7 +130,9 @@ export class NodeRun {
   take(decision: Decision): void {
     if (this.isCalm !== (decision.do === "stay-down") || !this.#carryOut(decision)) return;
     this.taken.push(decision);
-    if (isFaultDecision(decision)) this.count(decision.do);
+    if (!isFaultDecision(decision)) return;
+    this.faultCount++;
+    this.count(decision.do);
   }
 
   #carryOut(decision: Decision): boolean {

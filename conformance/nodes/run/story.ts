@@ -138,7 +138,10 @@ export class RunStory {
     link?: Record<string, string>,
   ): void {
     this.#addMoment(who, text, weight);
-    const kind = weight === "fault" ? "x-fault" : "x-step";
+    this.#addLine(weight === "fault" ? "x-fault" : "x-step", who, text, link);
+  }
+
+  #addLine(kind: `x-${string}`, who: string, text: string, link?: Record<string, string>): void {
     const x = { "x-what": printable(text), "x-ms": this.clock.now.toFixed(1), ...link };
     this.trace.push(print({ kind, ...who && { by: who }, x }));
   }
@@ -167,8 +170,9 @@ export class RunStory {
       `replies to ${requestText(request)}: ${outcome}${lists}`,
       outcome === "ok" ? "landmark" : "detail",
     );
-    const x = { "x-what": `get ${outcome} for #${request.id}`, "x-receives": `${message}` };
-    this.trace.push(print({ kind: "x-step", by: "clients", x }));
+    this.#addLine("x-step", "clients", `get ${outcome} for #${request.id}`, {
+      "x-receives": `${message}`,
+    });
   }
 
   takes(node: string, input: NodeInput): void {

@@ -8,7 +8,7 @@
  * @module
  */
 import type { SimulatedStore } from "../api/store.ts";
-import type { Choice, RunSettings, Timing } from "../run/plan.ts";
+import { type Choice, isFaultDecision, type RunSettings, type Timing } from "../run/plan.ts";
 import type { Point } from "../run/points.ts";
 import type { Director, NodeRun } from "../run/run.ts";
 import { Draws } from "./draws.ts";
@@ -16,7 +16,7 @@ import { FaultDraws } from "./fault_draws.ts";
 import { RequestDraws } from "./request_draws.ts";
 
 /** The probabilities of a run, and its durations in timeouts of the store. */
-function ratesOf(draws: Draws) {
+function ratesOf(draws: Draws, share: number) {
   return {
     length: draws.spread(8, 40),
     steps: draws.spread(400, 3000),
@@ -24,13 +24,13 @@ function ratesOf(draws: Draws) {
     requestGap: draws.spread(0.03, 1),
     operationGap: draws.spread(0.5, 8),
     // Of each message.
-    lose: draws.sometimes(0.005, 0.3),
-    delay: draws.sometimes(0.005, 0.2),
-    repeat: draws.sometimes(0.005, 0.1),
-    hold: draws.sometimes(0.005, 0.2),
+    lose: share * draws.sometimes(0.005, 0.3),
+    delay: share * draws.sometimes(0.005, 0.2),
+    repeat: share * draws.sometimes(0.005, 0.1),
+    hold: share * draws.sometimes(0.005, 0.2),
     // Of each sync, and of each effect.
-    slowSync: draws.sometimes(0.01, 0.3),
-    failSync: draws.sometimes(0.001, 0.02),
+    slowSync: share * draws.sometimes(0.01, 0.3),
+    failSync: share * draws.sometimes(0.001, 0.02),
     cutInStep: draws.sometimes(0.0005, 0.01),
     // Of each change, and of each acknowledgement.
     faultAtChange: draws.sometimes(0.02, 0.5),
@@ -48,11 +48,12 @@ export class PlanGenerator implements Director {
   readonly #requests: RequestDraws;
   #run!: NodeRun;
 
-  constructor(readonly store: SimulatedStore, seed: number) {
+  /** @param maxFaults With a limit, messages and syncs also have a tenth of their faults. */
+  constructor(readonly store: SimulatedStore, seed: number, readonly maxFaults = Infinity) {
     const draws = this.#draws = new Draws(seed, store.timeoutMs);
     const keys = draws.pick([1, 1, 2, 3]);
     this.settings = { seed, latencyMs: draws.ms(0.005, 0.3), syncMs: draws.ms(0.002, 0.3), keys };
-    this.#rates = ratesOf(draws);
+    this.#rates = ratesOf(draws, maxFaults < Infinity ? 0.1 : 1);
     this.#faults = new FaultDraws(store, draws);
     this.#requests = new RequestDraws(store, draws, keys);
   }
@@ -148,6 +149,10 @@ export class PlanGenerator implements Director {
   }
 
   #take(timing: Timing, choice: Choice | undefined): void {
-    if (choice !== undefined) this.#run.take(Object.assign(timing, choice));
+    if (choice === undefined) return;
+    const decision = Object.assign(timing, choice);
+    if (this.#run.faultCount < this.maxFaults || !isFaultDecision(decision)) {
+      this.#run.take(decision);
+    }
   }
 }

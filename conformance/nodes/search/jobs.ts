@@ -7,8 +7,8 @@ import type { JobKind } from "../../cli/threads.ts";
 import type { SimulatedStore } from "../api/store.ts";
 import { CodeHost } from "../hosts/code_host.ts";
 import type { Heartbeat } from "../hosts/heartbeat.ts";
-import type { NodeHost } from "../hosts/host.ts";
-import { ProgramEnded, ProgramHost } from "../hosts/program_host.ts";
+import { allOfRuns, type NodeHost } from "../hosts/host.ts";
+import { ProgramHost } from "../hosts/program_host.ts";
 import type { RunFailure } from "../run/checks.ts";
 import type { RunPlan } from "../run/plan.ts";
 import { PlanDirector, repeated } from "../run/replay.ts";
@@ -49,16 +49,6 @@ export interface ToldRun extends Pick<RunStory, "moments" | "history" | "trace">
   readonly tally: RunTally;
 }
 
-/** Waits for runs that share a host, and throws the error of the one that is to blame. */
-async function allOf(runs: readonly Promise<NodeRun>[]): Promise<NodeRun[]> {
-  const results = await Promise.allSettled(runs);
-  const errors = results.filter((one) => one.status === "rejected").map(({ reason }) => reason);
-  if (errors.length > 0) {
-    throw errors.find((error) => !(error instanceof ProgramEnded)) ?? errors[0];
-  }
-  return Promise.all(runs);
-}
-
 export const SEEDS_TASK: NodesTask<SeedsJob, SeedsResult> = {
   name: "seeds",
   async run({ seeds, repeats }, { store, host }) {
@@ -71,7 +61,7 @@ export const SEEDS_TASK: NodesTask<SeedsJob, SeedsResult> = {
     };
     const tally = emptyTally();
     for (let first = 0; first < seeds.length; first += host.width) {
-      for (const run of await allOf(seeds.slice(first, first + host.width).map(play))) {
+      for (const run of await allOfRuns(seeds.slice(first, first + host.width).map(play))) {
         addRun(tally, run);
         if (run.failure) {
           return { tally, failed: { seed: run.settings.seed, rule: run.failure.rule } };
