@@ -331,6 +331,7 @@ class Raftling {
       index <= this.commit || this.termAt(index) !== this.term && this.bug !== "commit_old_term"
     ) return;
     this.commit = index;
+    this.record(`vdl lsn=${index} term=${this.term}`);
     this.apply();
   }
 
@@ -468,7 +469,7 @@ class Raftling {
 }
 
 const TRACE = `trace version=2 clock=order terms
-  declares kinds=write,store,truncate,commit-acked,baseline,recovery,volume-epoch
+  declares kinds=write,store,truncate,vdl,commit-acked,baseline,recovery,volume-epoch
   group pg=log members=n1@az1,n2@az2,n3@az3 write=2/all read=2/all
   initial lsn=0`;
 

@@ -42,11 +42,12 @@ export function selectInvariants(
   { only, except = [], invariants: own = [] }: InvariantSelection,
   header?: EventOf<"trace">,
 ): readonly Invariant[] {
-  validate(own);
+  if (own.length > 0) validate(own);
   const all = [...allInvariants, ...own];
   const wanted = only === undefined ? [...invariantsFor(header ?? {}), ...own] : namedIn(all, only);
   const unwanted = namedIn(all, except);
-  const left = all.filter((one) => wanted.includes(one) && !unwanted.includes(one));
+  const chosen = new Set(wanted).difference(new Set(unwanted));
+  const left = all.filter((one) => chosen.has(one));
   if (left.length === 0) throw new UsageError("--only and --except leave no invariant to check");
   return left.map((one) => own.includes(one) ? guarded(one) : one);
 }

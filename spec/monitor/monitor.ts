@@ -120,7 +120,7 @@ export class Monitor {
     );
     for (const tally of this.#tallies) {
       for (const [kind, check] of Object.entries(tally.invariant.checks)) {
-        this.#checks.set(kind, [...this.#checks.get(kind) ?? [], { tally, check: check as Check }]);
+        this.#checks.getOrInsert(kind, []).push({ tally, check: check as Check });
       }
     }
   }

@@ -43,7 +43,7 @@ export class SimulatedNetwork {
     if (isLost) return;
     const deliveryOf = (copy: typeof message) => () => {
       const input = { kind: "message", from: link.from, message: copy } as const;
-      if (!link.to.isUp) return;
+      if (!link.to.isUp || link.until.partition > clock.now) return;
       link.to.inbox.push(input);
       run.story?.carries(id!, input);
     };
@@ -59,7 +59,7 @@ export class SimulatedNetwork {
     const name = `${from} sends ${type} to ${to.name}`;
     return points.getOrInsert(
       type,
-      new Point("send", name, [from, to.name], this.run.settings.seed),
+      new Point("send", name, [from, to.name], this.run.settings.seed, type),
     );
   }
 

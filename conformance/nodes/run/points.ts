@@ -33,12 +33,16 @@ export class Point {
   lastAt = -Infinity;
   readonly #seed: number;
 
-  /** @param nodes The node of the point, and then the recipient of its message. */
+  /**
+   * @param nodes The node of the point, and then the recipient of its message.
+   * @param type The type of its message.
+   */
   constructor(
     readonly kind: PointKind,
     readonly name: string,
     readonly nodes: readonly string[],
     seed: number,
+    readonly type = "",
   ) {
     this.#seed = seedFor(seed, name);
   }

@@ -57,8 +57,27 @@ export class FaultDraws {
 
   /** A fault of a node, and perhaps of others. */
   draw(node: string): Choice | undefined {
+    return this.#ofKind(this.draws.pick(this.#kinds), node);
+  }
+
+  /** Faults of one kind, which take one node out for about as long as others need to notice. */
+  recurring(): (node: string) => Choice | undefined {
     const { draws } = this;
-    const kind = draws.pick(this.#kinds);
+    const kind = draws.pick(
+      ["partition", "partition", "crash", "cut-power", "pause", "congest"] as const,
+    );
+    const outage = draws.spread(0.1, 4);
+    return (node) => {
+      const [nodes, ms] = [[node], draws.ms(outage / 2, outage * 2)];
+      if (kind === "cut-power") return this.powerCut(nodes, ms);
+      if (kind === "crash" || kind === "pause") return { do: kind, nodes, ms };
+      const peers = this.#names.filter((name) => name !== node);
+      return peers.length > 0 ? { do: kind, nodes, peers, direction: "both", ms } : undefined;
+    };
+  }
+
+  #ofKind(kind: typeof KINDS[number], node: string): Choice | undefined {
+    const { draws } = this;
     const extents = kind === "wipe" ? WITHIN[this.store.claims.tolerates.wiped] : this.#extents;
     const nodes = this.#around(node, draws.pick(extents));
     const ms = draws.ms(this.#outage / 3, this.#outage * 3);
@@ -84,8 +103,7 @@ export class FaultDraws {
     }
   }
 
-  powerCut(nodes: string[]): Choice {
-    const ms = this.#downtime();
+  powerCut(nodes: string[], ms = this.#downtime()): Choice {
     if (!this.store.survivesPowerCuts) return { do: "crash", nodes, ms };
     return {
       do: "cut-power",

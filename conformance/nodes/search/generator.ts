@@ -11,9 +11,23 @@ import type { SimulatedStore } from "../api/store.ts";
 import { type Choice, isFaultDecision, type RunSettings, type Timing } from "../run/plan.ts";
 import type { Point } from "../run/points.ts";
 import type { Director, NodeRun } from "../run/run.ts";
+import { NodeAmbush } from "./ambush.ts";
 import { Draws } from "./draws.ts";
 import { FaultDraws } from "./fault_draws.ts";
 import { RequestDraws } from "./request_draws.ts";
+
+/** The probability of each fate of a message, a write or a sync. */
+function fateRatesOf(draws: Draws, factor: number) {
+  return {
+    lose: factor * draws.sometimes(0.005, 0.2),
+    delay: factor * draws.sometimes(0.005, 0.2),
+    repeat: factor * draws.sometimes(0.01, 0.2),
+    hold: factor * draws.sometimes(0.005, 0.2),
+    slowSync: factor * draws.sometimes(0.01, 0.2),
+    failSync: factor * draws.sometimes(0.001, 0.02),
+    cutInStep: factor * draws.sometimes(0.0005, 0.02),
+  };
+}
 
 /** The probabilities of a run, and its durations in timeouts of the store. */
 function ratesOf(draws: Draws, share: number) {
@@ -23,18 +37,12 @@ function ratesOf(draws: Draws, share: number) {
     faultGap: draws.spread(0.5, 8),
     requestGap: draws.spread(0.03, 1),
     operationGap: draws.spread(0.5, 8),
-    // Of each message.
-    lose: share * draws.sometimes(0.005, 0.3),
-    delay: share * draws.sometimes(0.005, 0.2),
-    repeat: share * draws.sometimes(0.005, 0.1),
-    hold: share * draws.sometimes(0.005, 0.2),
-    // Of each sync, and of each effect.
-    slowSync: share * draws.sometimes(0.01, 0.3),
-    failSync: share * draws.sometimes(0.001, 0.02),
-    cutInStep: draws.sometimes(0.0005, 0.01),
+    ofAny: fateRatesOf(draws, share * draws.pick([0, 1, 1])),
+    ofChange: fateRatesOf(draws, draws.pick([0, 1, 3])),
     // Of each change, and of each acknowledgement.
     faultAtChange: draws.sometimes(0.02, 0.5),
     requestAtChange: draws.sometimes(0.1, 1),
+    burst: draws.pick([1, 2, 4, 8]),
     releaseAtChange: draws.spread(0.05, 1),
     faultAtAck: draws.sometimes(0.005, 0.1),
   };
@@ -46,15 +54,17 @@ export class PlanGenerator implements Director {
   readonly #rates: ReturnType<typeof ratesOf>;
   readonly #faults: FaultDraws;
   readonly #requests: RequestDraws;
+  readonly #ambush: NodeAmbush | undefined;
   #run!: NodeRun;
 
-  /** @param maxFaults With a limit, messages and syncs also have a tenth of their faults. */
+  /** @param maxFaults With a limit, messages and syncs outside a change have a tenth of their faults. */
   constructor(readonly store: SimulatedStore, seed: number, readonly maxFaults = Infinity) {
     const draws = this.#draws = new Draws(seed, store.timeoutMs);
     const keys = draws.pick([1, 1, 2, 3]);
     this.settings = { seed, latencyMs: draws.ms(0.005, 0.3), syncMs: draws.ms(0.002, 0.3), keys };
     this.#rates = ratesOf(draws, maxFaults < Infinity ? 0.1 : 1);
     this.#faults = new FaultDraws(store, draws);
+    this.#ambush = draws.chance(0.5) ? new NodeAmbush(this.#faults) : undefined;
     this.#requests = new RequestDraws(store, draws, keys);
   }
 
@@ -68,17 +78,13 @@ export class PlanGenerator implements Director {
         return this.#now(point, this.#faults.lastOutage(run));
       case "ack":
         if (draws.chance(rates.faultAtAck)) {
-          this.#soon(point, 1, () => this.#faults.draw(point.nodes[0]!));
+          this.#soon(point, draws.spread(0.02, 1), () => this.#faults.draw(point.nodes[0]!));
         }
         return;
-      case "send":
-        if (run.clock.now - point.lastAt > this.store.timeoutMs) this.#aimAt(point);
     }
-    if (draws.chance(rates.cutInStep)) {
-      return this.#now(point, this.#faults.powerCut(point.nodes.slice(0, 1)));
-    }
-    if (point.kind === "send") this.#now(point, this.#fateOfMessage());
-    if (point.kind === "sync") this.#now(point, this.#fateOfSync());
+    const isChange = run.clock.now - point.lastAt > this.store.timeoutMs;
+    if (isChange && point.kind === "send") this.#aimAt(point);
+    this.#now(point, this.#fateAt(point, isChange ? rates.ofChange : rates.ofAny));
   }
 
   #begin(run: NodeRun): void {
@@ -87,7 +93,10 @@ export class PlanGenerator implements Director {
     this.#repeatedly(rates.requestGap, () => this.#requests.transaction(run));
     this.#repeatedly(rates.operationGap, () => this.#requests.operation(run));
     this.#repeatedly(1, () => this.#requests.remedy(run));
-    this.#repeatedly(rates.faultGap, () => this.#faults.draw(this.#faults.target(run)));
+    this.#repeatedly(
+      rates.faultGap * (this.#ambush ? 3 : 1),
+      () => this.#faults.draw(this.#faults.target(run)),
+    );
   }
 
   /** Takes a decision again and again, on average some timeouts apart, until the run is long enough. */
@@ -109,38 +118,43 @@ export class PlanGenerator implements Director {
     const rates = this.#rates;
     const run = this.#run;
     const node = draws.pick(point.nodes);
-    if (draws.chance(rates.faultAtChange)) this.#soon(point, 4, () => this.#faults.draw(node));
-    if (draws.chance(rates.requestAtChange)) {
-      this.#soon(point, 2, () => this.#requests.transaction(run, node));
+    const ambush = this.#ambush;
+    if (ambush?.springsAt(point, run.clock.now)) {
+      this.#soon(point, draws.spread(0.2, 8), () => ambush.faultAt(point));
+    } else if (draws.chance(rates.faultAtChange)) {
+      this.#soon(point, draws.spread(0.02, 4), () => this.#faults.draw(node));
+    }
+    for (let left = draws.chance(rates.requestAtChange) ? rates.burst : 0; left > 0; left--) {
+      this.#soon(point, draws.spread(0.02, 2), () => this.#requests.transaction(run, node));
     }
     if (run.network.held.has(node) && draws.chance(rates.releaseAtChange)) {
-      this.#soon(point, 8, () => ({ do: "release", node }));
+      this.#soon(point, draws.spread(0.02, 8), () => ({ do: "release", node }));
     }
   }
 
-  #fateOfMessage(): Choice | undefined {
+  #fateAt({ kind, nodes }: Point, rates: ReturnType<typeof fateRatesOf>): Choice | undefined {
     const draws = this.#draws;
-    const { lose, delay, repeat, hold } = this.#rates;
-    if (draws.chance(lose)) return { do: "lose" };
-    if (draws.chance(delay)) return { do: "delay", ms: draws.ms(0.3, 10) };
-    if (draws.chance(repeat)) return { do: "repeat", ms: draws.ms(0.01, 10) };
-    return draws.chance(hold) ? { do: "hold" } : undefined;
-  }
-
-  #fateOfSync(): Choice | undefined {
-    const draws = this.#draws;
-    if (draws.chance(this.#rates.slowSync)) return { do: "slow-sync", ms: draws.ms(0.3, 5) };
-    return draws.chance(this.#rates.failSync) ? { do: "fail-sync" } : undefined;
+    if (draws.chance(rates.cutInStep)) return this.#faults.powerCut(nodes.slice(0, 1));
+    if (kind === "sync") {
+      if (draws.chance(rates.slowSync)) return { do: "slow-sync", ms: draws.ms(0.3, 5) };
+      if (draws.chance(rates.failSync)) return { do: "fail-sync" };
+    } else if (kind === "send") {
+      if (draws.chance(rates.lose)) return { do: "lose" };
+      if (draws.chance(rates.delay)) return { do: "delay", ms: draws.ms(0.3, 10) };
+      if (draws.chance(rates.repeat)) return { do: "repeat", ms: draws.ms(0.01, 10) };
+      if (draws.chance(rates.hold)) return { do: "hold" };
+    }
+    return undefined;
   }
 
   #now({ name, count }: Point, choice: Choice | undefined): void {
     if (choice !== undefined) this.#take({ at: name, nth: count }, choice);
   }
 
-  /** Takes a decision within some latencies after a point. */
-  #soon({ name, count }: Point, latencies: number, choose: () => Choice | undefined): void {
-    const { clock } = this.#run;
-    const afterMs = Draws.rounded(this.settings.latencyMs * this.#draws.spread(0.02, latencies));
+  /** Takes a decision some hops after a point. A hop is a message, and at every other node a sync. */
+  #soon({ name, count }: Point, hops: number, choose: () => Choice | undefined): void {
+    const { clock, latencyMs, syncMs } = this.#run;
+    const afterMs = Draws.rounded((latencyMs + syncMs / 2) * hops);
     clock.decideAt(
       clock.now + afterMs,
       0,
