@@ -138,7 +138,11 @@ class Raftling {
     }
     this.cutTo = 0;
     if (this.synced < this.base && this.snapshot.source !== name) {
-      this.record(`baseline seg=${name} from=${this.snapshot.source} upto=${this.base} term=${this.termAt(this.base)}`);
+      this.record(
+        `baseline seg=${name} from=${this.snapshot.source} upto=${this.base} term=${
+          this.termAt(this.base)
+        }`,
+      );
     }
     for (let index = Math.max(this.synced, this.base) + 1; index <= upTo; index++) {
       this.record(`store seg=${name} lsn=${index} term=${this.termAt(index)}`);
@@ -248,7 +252,12 @@ class Raftling {
     }
     const { applied } = this;
     if (applied - this.snapshot.index < ENTRIES.snapshot || applied > this.last) return;
-    this.snapshot = { index: applied, term: this.termAt(applied), lists: { ...this.lists }, source: this.node.name };
+    this.snapshot = {
+      index: applied,
+      term: this.termAt(applied),
+      lists: { ...this.lists },
+      source: this.node.name,
+    };
     this.syncLog();
     this.entries = this.entries.slice(applied - ENTRIES.kept - this.base);
     this.base = applied - ENTRIES.kept;

@@ -7,6 +7,7 @@ import { allFieldsOf, KINDS, VERSION as TRACE_VERSION } from "../../traces/mod.t
 import { hashOf } from "../cli/revision.ts";
 import { SAVED_PLAN } from "../drive/scenarios/replay.ts";
 import { driveReport } from "../drive/suite/report/report.ts";
+import { SAVED_NODE_RUN } from "../nodes/report/saved_run.ts";
 import { SAVED_SIMULATION } from "../verify/simulate/saved_run.ts";
 import { FORMAT_VERSIONS } from "./versions.ts";
 
@@ -14,6 +15,7 @@ import { FORMAT_VERSIONS } from "./versions.ts";
 const HASHES: Readonly<Record<string, string>> = {
   "saved run of drive 2": "3d668e5206e0",
   "saved run of simulate 2": "53a0921267e6",
+  "saved run of nodes 1": "x",
   "report of drive 2": "83ee9d8dac82",
   "trace 2": "b2e1c3ee2c4e",
   "history 1": "ed088afee86d",
@@ -64,6 +66,10 @@ const FORMATS: Readonly<Record<string, readonly [version: number, fields: () => 
   "saved run of simulate": [
     FORMAT_VERSIONS["saved run of simulate"],
     () => z.toJSONSchema(SAVED_SIMULATION),
+  ],
+  "saved run of nodes": [
+    FORMAT_VERSIONS["saved run of nodes"],
+    () => z.toJSONSchema(SAVED_NODE_RUN),
   ],
   "report of drive": [
     driveReport([], { results: [] }, "").version,

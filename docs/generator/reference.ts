@@ -57,6 +57,7 @@ import { page, table } from "./markdown.ts";
 import { protocolFiles } from "./protocol/mod.ts";
 import { factsPage, historyEventsPage, libraryPage } from "./library.ts";
 import { lossesPage, withCurrentHeadlines } from "./losses.ts";
+import { nodesProtocolPage } from "./nodes_protocol.ts";
 import { stepsPage } from "./steps.ts";
 
 /** The root of the repository. */
@@ -69,6 +70,7 @@ const PAGES: Readonly<Record<string, () => string | Promise<string>>> = {
   "facts.md": factsPage,
   "events.md": eventsPage,
   "history_events.md": historyEventsPage,
+  "nodes_protocol.md": nodesProtocolPage,
   "faults.md": faultsPage,
   "steps.md": stepsPage,
   "losses.md": lossesPage,

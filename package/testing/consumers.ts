@@ -197,6 +197,11 @@ async function testCommand(t: Deno.TestContext, sh: Shell, redoubt: string): Pro
     await sh("grep -q isOnWriteQuorum design.html");
     assertMatch(await sh(`${redoubt} simulate src/design.ts --swarm`, 1), /VIOLATED/);
   });
+  await t.step(`\`${redoubt}\` finds and replays a failure of a user's nodes`, async () => {
+    await sh(`cp ${INSTALLED}/docs/examples/simulated/first_store.ts src/nodes.ts`);
+    const found = await sh(`${redoubt} simulate src/nodes.ts`, 1);
+    assertStringIncludes(await sh(/Replay +(.*)/.exec(found)![1]!, 1), "commit-is-never-lost");
+  });
   await t.step(`\`${redoubt}\` handles a full disk, and a slow or closed output pipe`, async () => {
     const long = `${redoubt} check ${INSTALLED}/traces/violating --json`;
     assertStringIncludes(await sh(`${redoubt} --help > /dev/full`, 3), "output: no space left");

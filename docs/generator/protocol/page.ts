@@ -60,7 +60,8 @@ function namedType(schema: z.ZodObject): string[] {
   return [`### ${schema.meta()!.id}`, schema.description!, fieldsTable(schema.shape)];
 }
 
-function fieldsOf(shape: z.ZodRawShape) {
+/** The name, type and meaning of each field, as Markdown. */
+export function fieldsOf(shape: z.ZodRawShape): Record<"name" | "type" | "meaning", string>[] {
   const { properties = {}, required = [] } = jsonSchemaOf(z.object(shape));
   return Object.entries(properties).map(([name, field]) => ({
     name: `\`${name}${required.includes(name) ? "" : "?"}\``,
@@ -69,7 +70,8 @@ function fieldsOf(shape: z.ZodRawShape) {
   }));
 }
 
-function fieldsTable(shape: z.ZodRawShape): string {
+/** A table of the fields. */
+export function fieldsTable(shape: z.ZodRawShape): string {
   const rows = fieldsOf(shape).map(({ name, type, meaning }) => [name, type, meaning]);
   return table(["Field", "Type", "Meaning"], rows);
 }

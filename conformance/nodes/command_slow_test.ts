@@ -1,0 +1,148 @@
+import {
+  assert,
+  assertEquals,
+  assertMatch,
+  assertRejects,
+  assertStringIncludes,
+} from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { fileURLToPath } from "node:url";
+import aurora from "../../docs/examples/simulated/aurora.ts";
+import machines from "../../docs/examples/simulated/machines.ts";
+import { runToEnd } from "../cli/processes.ts";
+import { inTempFolder, runCli } from "../cli/testing/commands.ts";
+import { defineNodes } from "./api/define_nodes.ts";
+import { simulateNodes } from "./simulate_nodes.ts";
+
+const EXAMPLES = "docs/examples/simulated";
+const FIRST = `${EXAMPLES}/first_store.ts`;
+
+it("`simulate` on all cores finds, shrinks and replays the failure that the library finds", () =>
+  inTempFolder(async (out) => {
+    const { default: store } = await import(`../../${FIRST}`);
+    const { result } = await assertRejects(() => simulateNodes(store, { out }));
+    const found = await runCli("simulate", FIRST, "--json", "--out", out);
+    assertEquals([found.code, JSON.parse(found.out)], [1, result]);
+    const replayed = await runCli("simulate", FIRST, "--replay", out);
+    assertEquals(replayed.code, 1);
+    assertStringIncludes(replayed.out, "VIOLATED  commit-is-never-lost");
+  }));
+
+it("the shards of a simulation of nodes merge", () =>
+  inTempFolder(async (results) => {
+    for (const shard of ["1/2", "2/2"]) {
+      await runCli(
+        "simulate",
+        `${EXAMPLES}/machines.ts`,
+        "--runs",
+        "20",
+        "--shard",
+        shard,
+        "--results",
+        results,
+      );
+    }
+    const { code, out } = await runCli("merge", results);
+    assertEquals(code, 0);
+    assertMatch(out, /runs 20/);
+  }));
+
+it("the example of Aurora's shape holds in all five mechanisms, and reaches all that it declares", async () => {
+  const { mechanisms, unreached, reached } = await simulateNodes(aurora, { runs: 200 });
+  assertEquals([new Set(mechanisms.map(({ verdict }) => verdict)), unreached], [
+    new Set(["holds"]),
+    [],
+  ]);
+  assert(reached["AZ+1"] > 0);
+});
+
+it("the example of machines holds, and `chart` draws a role", async () => {
+  await simulateNodes(machines, { runs: 100 });
+  const { out } = await runCli("chart", `${EXAMPLES}/machines.ts`, "server");
+  assertStringIncludes(out, "shipping : after 50 ms");
+});
+
+describe("a step that never returns is an error with the seed and the node", () => {
+  const withEndlessLoop = (use) =>
+    inTempFolder(async (folder) => {
+      await Deno.writeTextFile(
+        `${folder}/loop.ts`,
+        `import { defineNodes, simulateNodes } from "${
+          import.meta.resolve("../../package/nodes.ts")
+        }";
+        const start = () => ({ async transact() { await null; for (;;); } });
+        const store = defineNodes({ name: "loop", stepSeconds: 0.5, start });
+        export default store;
+        if (Deno.args[0] === "simulate-here") await simulateNodes(store);`,
+      );
+      await use(`${folder}/loop.ts`);
+    });
+  const MESSAGE = "error: seed 1, node n1: a step has not returned in 0.5 s";
+
+  it("`simulate` reports an endless loop with exit code 3", () =>
+    withEndlessLoop(async (file) => {
+      const { code, err } = await runCli("simulate", file, "--runs", "1");
+      assertEquals(code, 3);
+      assertStringIncludes(err, MESSAGE);
+    }));
+
+  it("`simulateNodes` reports an endless loop, and ends the process", () =>
+    withEndlessLoop(async (file) => {
+      const { success, stderr } = await runToEnd(Deno.execPath(), [
+        "run",
+        "--config",
+        "deno.json",
+        file,
+        "simulate-here",
+      ]);
+      assert(!success);
+      assertStringIncludes(stderr, MESSAGE);
+    }));
+});
+
+describe("a program hosts nodes over JSON lines", () => {
+  const source = fileURLToPath(import.meta.resolve("./testing/program.ts"));
+  const storeWith = (flaw, stepSeconds = 60) =>
+    defineNodes({
+      name: "program",
+      program: [Deno.execPath(), "run", "-q", "-A", source, flaw],
+      stepSeconds,
+    });
+  const errorOf = (store) =>
+    inTempFolder((out) => assertRejects(() => simulateNodes(store, { runs: 100, out })));
+
+  it("a correct program holds", async () => {
+    assertEquals((await simulateNodes(storeWith("none"), { runs: 70 })).runs, 70);
+  });
+
+  for (
+    const [flaw, rule] of [["never-syncs", "commit-is-never-lost"], ["throws", "node-never-throws"]]
+  ) {
+    it(`a program that ${flaw.replace("-", " ")} violates ${rule}`, async () => {
+      const { failure } = (await errorOf(storeWith(flaw))).result;
+      assertEquals([failure.rule, failure.faults.length], [rule, 1]);
+    });
+  }
+
+  for (
+    const [flaw, expected, stepSeconds] of [
+      ["prints", /not JSON.*\n {2}hello/],
+      ["misspells", /unknown field "fiel"; did you mean file\?/],
+      ["exits", /ended with exit code 7\n.*\nout of memory/],
+      ["hangs", /has not answered in 3 s/, 3],
+    ]
+  ) {
+    it(`a program that ${flaw} gets an error with the seed and the node`, async () => {
+      const { message } = await errorOf(storeWith(flaw, stepSeconds));
+      assertMatch(message, /^seed \d+, node n1 at /);
+      assertMatch(message, expected);
+    });
+  }
+
+  it("a program that does not exist gets an error", async () => {
+    const { message } = await errorOf(
+      defineNodes({ name: "absent", program: ["/no/such/program"] }),
+    );
+    assertStringIncludes(message, "cannot start /no/such/program");
+  });
+});

@@ -1,0 +1,296 @@
+import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { describe, it } from "@std/testing/bdd";
+import { fileURLToPath } from "node:url";
+import { createMachine } from "xstate";
+import firstStore from "../../docs/examples/simulated/first_store.ts";
+import { conforms } from "../check/conforms.ts";
+import { inTempFolder } from "../cli/testing/commands.ts";
+import { defineNodes } from "./api/define_nodes.ts";
+import { NodesError, simulateNodes } from "./simulate_nodes.ts";
+import { logHandlers, oneLog } from "./testing/stores.ts";
+
+/** Simulates a store that must not pass, and returns the error. */
+const errorOf = (store, options = {}) =>
+  inTempFolder((out) => assertRejects(() => simulateNodes(store, { runs: 300, out, ...options })));
+
+const appendAndSync = (node, { operations }) => {
+  node.disk.append("log", operations);
+  node.disk.syncNow("log");
+};
+
+it("a correct store holds, and the result counts what the runs have reached", async () => {
+  const { verdict, runs, reached, unreached, mechanisms } = await simulateNodes(oneLog(), {
+    runs: 60,
+  });
+  assertEquals([verdict, runs], ["holds", 60]);
+  for (const fault of ["crash", "cut-power", "pause", "slow-sync", "fail-sync"]) {
+    assert(reached[fault] > 0, fault);
+  }
+  assert(unreached.includes("the fault lose"));
+  assertEquals(
+    mechanisms.filter(({ verdict }) => verdict === "holds").map((one) => one.mechanism),
+    ["ordered commit"],
+  );
+});
+
+describe("each kind of fault exposes the bug that needs it, and shrinking leaves that fault", () => {
+  const leased = (node) => {
+    const began = node.now();
+    node.after(100, () => {
+      if (node.now() < began) throw new Error("time ran back");
+    });
+  };
+  const timed = (node, request) => {
+    if (node.uptime() < 0) throw new Error("uptime ran back");
+    appendAndSync(node, request);
+  };
+  for (
+    const [bug, habits, rule, fault] of [
+      [
+        "a log without syncs",
+        { save: (node, { operations }) => node.disk.append("log", operations) },
+        "commit-is-never-lost",
+        "cut-power",
+      ],
+      [
+        "text without a checksum",
+        {
+          save: (node, { operations }) =>
+            appendAndSync(node, { operations: JSON.stringify(operations) }),
+          load: JSON.parse,
+        },
+        "node-never-throws",
+        "cut-power",
+      ],
+      [
+        "a repeated sync",
+        {
+          async save(node, { operations }) {
+            node.disk.append("log", operations);
+            if (!await node.disk.trySync("log")) await node.disk.sync("log");
+          },
+        },
+        "commit-is-never-lost",
+        "fail-sync",
+      ],
+      [
+        "a wall clock that must not fall",
+        { onStart: leased, save: timed },
+        "node-never-throws",
+        "step-clock",
+      ],
+    ]
+  ) {
+    it(`the simulator finds ${bug} with ${fault}`, async () => {
+      const { failure } = (await errorOf(oneLog(habits))).result;
+      assertEquals(failure.rule, rule);
+      assert(
+        failure.faults.length <= 2 && failure.faults.some((one) => one.startsWith(fault)),
+        failure.faults.join(),
+      );
+    });
+  }
+});
+
+it("the simulator leaves out the faults that a store does not claim to survive", async () => {
+  const fields = { survivesPowerCuts: false, needsSynchronizedClocks: true };
+  const { reached } = await simulateNodes(oneLog({}, fields), { runs: 60 });
+  assertEquals(
+    ["cut-power", "step-clock", "drift", "wipe", "stay-down"].filter((one) => reached[one]),
+    [],
+  );
+});
+
+it("a store that claims to commit with a node down, and cannot, has stalled", async () => {
+  const follower = (node) => ({ transact: ({ id }) => node.reply(id, "failed") });
+  const start = (node) => node.name === "n1" ? logHandlers(node) : follower(node);
+  const store = { name: "alone", nodes: 3, start, tolerates: { down: "node", wiped: "none" } };
+  const { message, result } = await errorOf(defineNodes(store));
+  assertEquals([result.failure.rule, result.failure.faults], ["store-makes-progress", [
+    "crash n1, for the rest of the run",
+  ]]);
+  assert(!message.includes("Levels"), message);
+  await simulateNodes(defineNodes({ ...store, fixedLeader: "n1" }), { runs: 40 });
+});
+
+it("a mechanism that no run has tried makes the verdict unknown", async () => {
+  const start = (node) => ({ ...logHandlers(node), clone: ({ id }) => node.reply(id, "failed") });
+  const { result } = await errorOf(oneLog({}, { start, capabilities: ["clone"] }), { runs: 30 });
+  assertEquals([result.verdict, result.doubts], ["unknown", ["no run has a clone"]]);
+});
+
+describe("the monitor checks the events that nodes record", () => {
+  const trace = `trace version=2 clock=order
+    declares kinds=write,store,commit-acked
+    group pg=p members=n1@az1 write=1/all read=1/all`;
+  const recording = (...lines) =>
+    oneLog({ onStart: (node) => lines.forEach(node.record) }, { trace });
+
+  it("the monitor names a broken rule that no client sees, and `check` agrees on the saved trace", () =>
+    inTempFolder(async (out) => {
+      const store = recording(
+        "write lsn=1 pg=p prev=0 txn=t cpl commit",
+        "commit-acked txn=t scn=1",
+      );
+      const { result: { failure } } = await assertRejects(
+        () => simulateNodes(store, { out }),
+        NodesError,
+      );
+      assertEquals(failure.faults, []);
+      await assertRejects(
+        () => conforms(`${out}/events.trace`),
+        Error,
+        `VIOLATED  ${failure.rule}`,
+      );
+    }));
+
+  it("a store with a trace in which nothing is recorded is unknown", async () => {
+    assertEquals((await errorOf(recording(), { runs: 10 })).result.verdict, "unknown");
+  });
+
+  it("a recorded line that is malformed is an error with its seed and node", async () => {
+    assertMatch(
+      (await errorOf(recording("stor seg=n1"))).message,
+      /^seed 1, node n1 .*wrong line\n[^]*store/,
+    );
+  });
+});
+
+describe("a saved run replays", () => {
+  it("a saved failure replays as the same failure, and passes once the store is fixed", () =>
+    inTempFolder(async (out) => {
+      const { result } = await assertRejects(() => simulateNodes(firstStore, { out }), NodesError);
+      const again = await assertRejects(
+        () => simulateNodes(firstStore, { replay: out }),
+        NodesError,
+      );
+      assertEquals({ ...again.result.failure, saved: out }, result.failure);
+      await assertRejects(() => conforms(`${out}/history.jsonl`), Error, "commit-is-never-lost");
+      await simulateNodes(oneLog({}, { name: "first-store" }), { replay: out });
+      await assertRejects(() => simulateNodes(oneLog(), { replay: out }), Error, "not of one-log");
+    }));
+
+  it("a saved run of version 1 still fails", async () => {
+    const replay = fileURLToPath(import.meta.resolve("../formats/testdata/nodes_version_1.json"));
+    assertEquals(
+      (await errorOf(firstStore, { replay })).result.failure.rule,
+      "commit-is-never-lost",
+    );
+  });
+
+  it("a replay that cannot take a saved decision is unknown", () =>
+    inTempFolder(async (folder) => {
+      const saved = JSON.parse(
+        await Deno.readTextFile(
+          new URL("../formats/testdata/nodes_version_1.json", import.meta.url),
+        ),
+      );
+      saved.decisions[1].at = "n1 syncs another";
+      await Deno.writeTextFile(`${folder}/run.json`, JSON.stringify(saved));
+      assertEquals((await errorOf(firstStore, { replay: folder })).result.verdict, "unknown");
+    }));
+});
+
+describe("a mistake in a node's code is an error with the seed and the node", () => {
+  let starts = 0;
+  for (
+    const [mistake, onStart, expected] of [
+      [
+        "Math.random",
+        (node) => node.disk.append("x", Math.random()),
+        /not deterministic[^]*step 1, .*n1 starts\n +first run: .*\n +second run: /,
+      ],
+      [
+        "Date.now",
+        (node) => node.disk.append("x", Math.round(Date.now() / 1e7)),
+        /not deterministic/,
+      ],
+      [
+        "a variable outside `start`",
+        (node) => node.disk.append("x", starts++),
+        /not deterministic/,
+      ],
+      ["a real timer", () => setTimeout(() => {}, 1), /real timer; use `node.after`/],
+      ["an unknown recipient", (node) => node.send("n9", { type: "x" }), /sends to n9/],
+      ["a message without a type", (node) => node.send("n1", {}), /needs a `type`/],
+      [
+        "a message without a handler",
+        (node) => node.send("n1", { type: "x" }),
+        /no handler `message`/,
+      ],
+      ["a reply to nothing", (node) => node.reply(99, "ok"), /needs the id of a request/],
+      ["a timer without a delay", (node) => node.after(undefined, () => {}), /needs a number/],
+      ["an event without a trace", (node) => node.record("heal"), /needs a `trace`/],
+    ]
+  ) {
+    it(`the simulator rejects ${mistake}`, async () => {
+      const { message } = await errorOf(oneLog({ onStart }));
+      assertMatch(message, /^seed 1, node n1/);
+      assertMatch(message, expected);
+    });
+  }
+});
+
+describe("an error that a node throws is a failure", () => {
+  const fail = () => {
+    throw new RangeError("no such record");
+  };
+  for (
+    const [where, store] of [
+      ["in an async handler", oneLog({ save: fail })],
+      ["in a timer", oneLog({ onStart: (node) => node.after(5, fail) })],
+      [
+        "in a promise that nothing handles",
+        oneLog({ onStart: (node) => node.sleep(5).then(fail) }),
+      ],
+      ["in a machine", oneLog({}, { start: createMachine({ after: { 5: { actions: fail } } }) })],
+    ]
+  ) {
+    it(`the report has an error that is thrown ${where}, with its line`, async () => {
+      const { message } = await errorOf(store);
+      assertMatch(
+        message,
+        /VIOLATED {2}node-never-throws[^]*no such record\s+\(simulate_nodes_test\.ts:\d+\)/,
+      );
+    });
+  }
+});
+
+describe("a wrong definition is rejected with its field", () => {
+  for (
+    const [fields, expected] of [
+      [{ tolerate: {} }, "did you mean tolerates?"],
+      [{ name: "../x" }, '"name" is'],
+      [{ nodes: 0 }, '"nodes" is 0'],
+      [{ start: undefined }, 'needs either "start" or a "program"'],
+      [{ program: ["x"] }, 'needs either "start" or a "program"'],
+      [{ fixedLeader: "n2" }, '"fixedLeader" must be one of n1'],
+      [{ capabilities: ["backtrack"] }, "so it needs mark"],
+      [{ roles: { n: { start: () => ({}) } } }, "the name n1 is taken"],
+      [{ trace: "trace version=2 clock=wall error=1" }, "needs clock=order"],
+      [{ only: ["D1"] }, 'so it needs "trace"'],
+      [{ start: () => ({ transcat() {} }) }, "did you mean transact?"],
+      [{ start: () => Promise.resolve({}) }, "must return the handlers at once"],
+    ]
+  ) {
+    it(`the simulator says: ${expected} (${Object.keys(fields)})`, async () => {
+      await assertRejects(() => simulateNodes(oneLog({}, fields)), Error, expected);
+    });
+  }
+});
+
+it("the tutorial shows its example file, which passes after the two fixes that it names", async () => {
+  const code = Deno.readTextFileSync("docs/examples/simulated/first_store.ts");
+  assert(Deno.readTextFileSync("docs/simulate_your_nodes.md").includes(code));
+  const imported = async (text) => {
+    const source = text.replace(
+      "@redoubt/redoubt/nodes",
+      import.meta.resolve("../../package/nodes.ts"),
+    );
+    return (await import(`data:application/typescript,${encodeURIComponent(source)}`)).default;
+  };
+  const moved = code.replace(/( +node\.reply.*\n)( +await .*\n)/, "$2$1");
+  const synced = moved.replace("    return {", 'node.disk.syncNow("log");\n$&');
+  console.log((await errorOf(await imported(moved), { runs: 1000 })).message);
+  await simulateNodes(await imported(synced), { runs: 200 });
+});

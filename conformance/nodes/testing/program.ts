@@ -1,0 +1,48 @@
+/**
+ * A program of one node with a log. Its argument names what it does wrong from its 20th step on.
+ *
+ * @module
+ */
+import process from "node:process";
+import { createInterface } from "node:readline";
+import { executeOn } from "./stores.ts";
+
+const [flaw] = process.argv.slice(2);
+const listsOf = new Map<number, Map<number, number[]>>();
+const SYNC = { kind: "sync", file: "log" };
+const WRONG_LINES: Readonly<Record<string, string>> = {
+  prints: "hello",
+  misspells: '[{"kind":"sync","fiel":"log"}]',
+  throws: '[{"kind":"throw","error":"index out of range"}]',
+};
+
+let steps = 0;
+for await (const line of createInterface(process.stdin)) {
+  const { slot, kind, files, request } = JSON.parse(line);
+  const isFlawed = ++steps >= 20;
+  if (isFlawed && flaw === "exits") {
+    console.error("out of memory");
+    process.exit(7);
+  }
+  if (isFlawed && flaw === "hangs") continue;
+  const effects: object[] = [];
+  if (kind === "start") {
+    listsOf.set(slot, new Map());
+    for (const operations of files.log ?? []) executeOn(listsOf.get(slot)!, operations);
+    effects.push(SYNC);
+  } else {
+    const { id, operations } = request;
+    effects.push(
+      { kind: "append", file: "log", records: [operations] },
+      ...flaw === "never-syncs" ? [] : [SYNC],
+    );
+    effects.push({
+      kind: "reply",
+      id,
+      outcome: "ok",
+      reads: executeOn(listsOf.get(slot)!, operations),
+    });
+  }
+  const isWrong = flaw === "throws" ? kind === "start" && files.log : isFlawed;
+  console.log(isWrong && WRONG_LINES[flaw!] || JSON.stringify(effects));
+}
