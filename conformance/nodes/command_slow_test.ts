@@ -62,6 +62,18 @@ it("the example of machines holds, and `chart` draws a role", async () => {
   assertStringIncludes(out, "shipping : after 50 ms");
 });
 
+it("`simulate` reports a rejected promise that nothing handles as a failure", () =>
+  inTempFolder(async (folder) => {
+    await Deno.writeTextFile(
+      `${folder}/nodes.ts`,
+      `import { oneLog } from "${import.meta.resolve("./testing/stores.ts")}";
+      export default oneLog({ onStart: (node) => node.sleep(5).then(() => node.no.such) });`,
+    );
+    const { code, out } = await runCli("simulate", `${folder}/nodes.ts`, "--out", folder);
+    assertEquals(code, 1);
+    assertMatch(out, /VIOLATED {2}node-never-throws[^]*\(nodes\.ts:2\)/);
+  }));
+
 describe("a step that never returns is an error with the seed and the node", () => {
   const withEndlessLoop = (use) =>
     inTempFolder(async (folder) => {

@@ -239,10 +239,6 @@ describe("an error that a node throws is a failure", () => {
     const [where, store] of [
       ["in an async handler", oneLog({ save: fail })],
       ["in a timer", oneLog({ onStart: (node) => node.after(5, fail) })],
-      [
-        "in a promise that nothing handles",
-        oneLog({ onStart: (node) => node.sleep(5).then(fail) }),
-      ],
       ["in a machine", oneLog({}, { start: createMachine({ after: { 5: { actions: fail } } }) })],
     ]
   ) {

@@ -143,8 +143,8 @@ export const REQUEST_KINDS: Readonly<Record<keyof NodeRequests, LineKind>> = {
     fields: { volume, mark },
   },
   backtrack: {
-    summary: "Restores a volume to one of its marks, and undoes the open transactions. It is " +
-      "repeated after an unknown outcome. A node that does not answer in time is crashed first.",
+    summary: "Restores a volume to one of its marks, and undoes the open transactions. After an " +
+      "unknown outcome, backtracks are asked for until one is `ok`. A node that does not answer in time is crashed first.",
     fields: { volume, mark },
   },
   clone: {

@@ -28,7 +28,7 @@ export class KnownVolume {
   writer: NodeProcess | undefined;
   committedAt = 0;
   readonly marks: string[] = [];
-  /** The mark of a backtrack that may have taken effect. Only its repetition may use the volume. */
+  /** The mark of a backtrack that may have taken effect. Only another backtrack may use the volume. */
   unfinished: string | undefined;
 
   constructor(readonly name: string) {}
@@ -95,7 +95,7 @@ export class SimulatedClients {
     const volume = this.volumes.get(body.volume);
     if (volume === undefined || body.op === "failover") return volume !== undefined;
     if (body.op === "backtrack") {
-      return volume.marks.includes(body.mark) && (volume.unfinished ?? body.mark) === body.mark &&
+      return volume.marks.includes(body.mark) &&
         !this.#open.values().some(({ request }) => request.op === "backtrack");
     }
     if (volume.unfinished !== undefined) return false;

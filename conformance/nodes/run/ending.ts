@@ -41,16 +41,21 @@ function* dutiesOf(run: NodeRun): Generator<Duty, void> {
     };
   }
   for (const one of volumes.values()) {
+    // A store may refuse a mark that an earlier backtrack has undone. Any other one also settles the volume.
+    const marks = [one.unfinished!, ...one.marks].flatMap((mark) =>
+      store.endpoints.map(() => mark)
+    );
+    let tries = 0;
     yield {
       volume: one.name,
       timeout: () => ({ awaited: "repeat", operation: "backtrack" }),
-      request: () => ({ op: "backtrack", volume: one.name, mark: one.unfinished! }),
+      request: () => ({ op: "backtrack", volume: one.name, mark: marks[tries++ % marks.length]! }),
       isDone: () => one.unfinished === undefined,
     };
   }
   for (const name of volumes.keys()) yield* lastReadsOf(run, name);
   run.reach(new Point("recovered", "recovered", [], 0));
-  if (run.nodes.some(({ isUp }) => !isUp)) yield* lastReadsOf(run, volume);
+  if (run.faults.stayDown.size > 0) yield* lastReadsOf(run, volume);
 }
 
 /** Appends to every list, and reads it until it shows that commit. What it still lacks then is lost. */
@@ -100,7 +105,7 @@ export function beginEnding(run: NodeRun, done: () => void): void {
   };
   const pursue = (duty: Duty) => {
     const { volume } = duty;
-    const nodes = run.endpoints.filter(({ isUp }) => isUp);
+    const nodes = run.endpoints.filter(({ name }) => !run.faults.stayDown.has(name));
     const first = Math.max(0, nodes.indexOf(clients.volumes.get(volume)!.writer!));
     let [tries, failovers] = [0, 0];
     let reads: Parameters<Duty["isDone"]>[0];

@@ -26,6 +26,8 @@ export function whyNoFault(store: SimulatedStore, fault: NodeFault): string | un
 export class NodeFaults {
   /** The nodes whose disk was wiped, until they are repaired. */
   readonly wiped = new Set<string>();
+  /** The nodes that are down for the rest of the run. */
+  readonly stayDown = new Set<string>();
   #wipes = 0;
 
   constructor(readonly run: NodeRun) {}
@@ -49,6 +51,7 @@ export class NodeFaults {
       case "crash":
         return this.#kill(node, "crash", "death", fault.ms);
       case "stay-down":
+        this.stayDown.add(node.name);
         return this.#kill(node, "crash", "death", Infinity);
       case "cut-power": {
         this.#kill(node, "cut-power", "death", fault.ms);

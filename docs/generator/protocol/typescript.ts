@@ -103,7 +103,7 @@ export function typeOf(schema: Schema): string {
   if ("const" in schema) return unionOf([schema.const]);
   if (schema.type === "array") return arrayOf(schema);
   if (schema.type === "object") return objectOf(schema);
-  return schema.type === "integer" ? "number" : schema.type!;
+  return schema.type === "integer" ? "number" : schema.type ?? "unknown";
 }
 
 function arrayOf({ items, minItems = 0 }: Schema): string {
@@ -113,13 +113,15 @@ function arrayOf({ items, minItems = 0 }: Schema): string {
     );
     return `readonly [${elements.join(", ")}]`;
   }
-  const element = typeOf(items!);
+  const element = typeOf(items ?? {});
   return element.includes(" ") ? `readonly (${element})[]` : `readonly ${element}[]`;
 }
 
 function objectOf(schema: Schema): string {
   const { properties, required = [], additionalProperties, extends: base } = schema;
-  if (!properties) return `Readonly<Record<string, ${typeOf(additionalProperties as Schema)}>>`;
+  if (!properties) {
+    return `Readonly<Record<string, ${typeOf(additionalProperties as Schema ?? {})}>>`;
+  }
   const fields = Object.entries(properties).map(([name, field]) => {
     const key = name.includes("-") ? `"${name}"` : name;
     const optional = required.includes(name) ? "" : "?";

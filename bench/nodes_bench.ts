@@ -1,0 +1,147 @@
+/**
+ * How fast the simulator runs a store's own nodes, and how soon it finds their bugs.
+ *
+ *     deno run -A bench/nodes_bench.ts [--seconds 60] [--seeds 5] [--clients-only] [--bugs NAME,...]
+ *       [--program ETCD_RAFT] [--unfixed ETCD_RAFT] [--drive STORE.ts]
+ *
+ * `--program` and `--unfixed` are builds of `docs/examples/simulated/etcd_raft`. `--drive` is a store for
+ * `drive --quick` that runs raftling as real processes, with its bug in the variable `BUG`. All times are
+ * processor times, those of child processes included. Linux only.
+ *
+ * @module
+ */
+import { readdirSync, readFileSync } from "node:fs";
+import { parseArgs } from "node:util";
+import { type DefinedNodes, defineNodes } from "@redoubt/redoubt/nodes";
+import { validStore } from "../conformance/nodes/api/store.ts";
+import { newHeartbeat } from "../conformance/nodes/hosts/heartbeat.ts";
+import { hostedStore, SEEDS_TASK, SHRINK_TASK } from "../conformance/nodes/search/jobs.ts";
+import etcdRaft from "../docs/examples/simulated/etcd_raft/nodes.ts";
+import { driveIn, withCopyOfStore } from "./drive_cases.ts";
+import { AURORA_BUGS, auroraWith } from "./nodes/aurora_bugs.ts";
+import { raftling, RAFTLING_BUGS, type RaftlingBug } from "./nodes/raftling.ts";
+
+const text = { type: "string" } as const;
+const { values } = parseArgs({
+  options: {
+    seconds: text,
+    seeds: text,
+    bugs: text,
+    program: text,
+    unfixed: text,
+    drive: text,
+    "clients-only": { type: "boolean" },
+  },
+});
+const [limit, seeds] = [Number(values.seconds ?? 60), Number(values.seeds ?? 5)];
+const records = !values["clients-only"];
+const isWanted = (bug: string) => values.bugs?.split(",").includes(bug) ?? true;
+
+/** The processor time of this process, and of its children whether they run or have ended. Unit: seconds. */
+function cpuSeconds(): number {
+  const children = readdirSync("/proc/self/task")
+    .flatMap((thread) =>
+      readFileSync(`/proc/self/task/${thread}/children`, "utf8").match(/\d+/g) ?? []
+    );
+  const ticksOf = (pid: string) =>
+    readFileSync(`/proc/${pid}/stat`, "utf8").split(") ")[1]!.split(" ").slice(11, 15);
+  return ["self", ...children].flatMap(ticksOf).reduce(
+    (sum, ticks) => sum + Number(ticks) / 100,
+    0,
+  );
+}
+
+const median = (numbers: readonly number[]) =>
+  numbers.toSorted((a, b) => a - b)[numbers.length >> 1]!;
+
+/** Runs seeds as `simulate` does in one thread, up to a failure or for some seconds. */
+async function search(nodes: DefinedNodes, first: number, seconds: number, shrinks = false) {
+  const hosted = hostedStore(validStore(nodes), newHeartbeat());
+  await using _ = hosted.host;
+  const began = cpuSeconds();
+  let [runs, steps] = [0, 0];
+  let failed;
+  while (!failed && cpuSeconds() - began < seconds) {
+    const job = {
+      seeds: Array.from({ length: 32 }, (_, nth) => first + runs + nth),
+      repeats: Number(runs % 128 === 0),
+    };
+    const result = await SEEDS_TASK.run(job, hosted, () => {});
+    [runs, steps, failed] = [runs + result.tally.runs, steps + result.tally.steps, result.failed];
+  }
+  const spent = cpuSeconds() - began;
+  const shrunk = failed && shrinks
+    ? await SHRINK_TASK.run(failed.seed, hosted, () => {})
+    : undefined;
+  const faults = shrunk?.moments.filter(({ weight }) => weight === "fault").length;
+  return {
+    runs,
+    steps,
+    spent,
+    rule: failed?.rule,
+    faults,
+    shrinking: cpuSeconds() - began - spent,
+  };
+}
+
+async function printRate(name: string, nodes: DefinedNodes): Promise<void> {
+  await search(nodes, 1, 2);
+  const { runs, steps, spent, rule } = await search(nodes, 1, 10);
+  const rates = `${(runs / spent).toFixed(0)} runs and ${
+    (steps / spent).toFixed(0)
+  } steps a second`;
+  console.log(`${name}: ${rule ? `violates ${rule}` : rates}`);
+}
+
+const faultsLeft: number[] = [];
+
+/** Prints the median time to a failure, and shrinks the first failure. */
+async function printSearch(bug: string, nodes: DefinedNodes): Promise<void> {
+  const searches = [];
+  for (let nth = 0; nth < seeds; nth++) {
+    searches.push(await search(nodes, 1 + nth * 1e6, limit, searches.every(({ rule }) => !rule)));
+  }
+  const times = searches.map(({ rule, spent }) => rule ? spent : Infinity);
+  const shrunk = searches.find(({ rule }) => rule);
+  if (shrunk) faultsLeft.push(shrunk.faults!);
+  const detail = shrunk
+    ? `${shrunk.rule}, ${shrunk.faults} faults after ${shrunk.shrinking.toFixed(1)} s`
+    : "";
+  console.log(
+    `${bug.padEnd(25)}${median(times).toFixed(2).padStart(8)} s  [${
+      times.map((one) => one.toFixed(1)).join(" ")
+    }]  ${detail}`,
+  );
+}
+
+async function printDrive(store: string, bug: string): Promise<void> {
+  const began = cpuSeconds();
+  const report = await withCopyOfStore(
+    ".",
+    store,
+    (copy, out) =>
+      driveIn(".", [copy, "--quick", "--fail-fast", "--shrink", "0", "--out", out], bug),
+  );
+  console.log(
+    `${bug.padEnd(25)}${
+      (cpuSeconds() - began).toFixed(2).padStart(8)
+    } s  drive --quick: ${report?.verdict}`,
+  );
+}
+
+const withProgram = (program: string) =>
+  defineNodes({ ...etcdRaft.definitionOfNodes, program: [program] });
+
+if (isWanted("none")) await printRate("raftling", raftling(undefined, records));
+if (values.program) await printRate("etcd's raft", withProgram(values.program));
+if (values.unfixed) await printSearch("etcd 7331", withProgram(values.unfixed));
+for (const bug of Object.keys(RAFTLING_BUGS).filter(isWanted)) {
+  await printSearch(bug, raftling(bug as RaftlingBug, records));
+  if (values.drive) await printDrive(values.drive, bug);
+}
+for (const bug of Object.keys(AURORA_BUGS).filter(isWanted)) {
+  await printSearch(bug, await auroraWith(bug, records));
+}
+if (faultsLeft.length > 0) {
+  console.log(`Shrinking leaves a median of ${median(faultsLeft)} faults.`);
+}
