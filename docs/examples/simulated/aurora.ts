@@ -145,8 +145,8 @@ function segment(node: Node): NodeHandlers<Message> {
     /** Fences every epoch that the lost disk may have served, and copies what a read quorum has. */
     async repair({ id }) {
       const epoch = node.generation * EPOCHS_PER_GENERATION;
-      const all = await caller.ask(READ_QUORUM, { type: "rejoin", epoch }, isWiped);
-      for (const [volume, some] of Map.groupBy(isWiped() ? all! : [], (copy) => copy.volume)) {
+      const all = isWiped() && await caller.ask(READ_QUORUM, { type: "rejoin", epoch }, isWiped);
+      for (const [volume, some] of Map.groupBy(isWiped() && all || [], (copy) => copy.volume)) {
         save({ volume, promised: Math.max(...some.map((copy) => copy.promised)), ...merged(some) });
       }
       raiseFloor(epoch);

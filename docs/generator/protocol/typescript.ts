@@ -103,7 +103,7 @@ export function typeOf(schema: Schema): string {
   if ("const" in schema) return unionOf([schema.const]);
   if (schema.type === "array") return arrayOf(schema);
   if (schema.type === "object") return objectOf(schema);
-  return schema.type === "integer" ? "number" : schema.type ?? "unknown";
+  return schema.type === "integer" ? "number" : [schema.type ?? "unknown"].flat().join(" | ");
 }
 
 function arrayOf({ items, minItems = 0 }: Schema): string {
