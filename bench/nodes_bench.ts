@@ -14,7 +14,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { type DefinedNodes, defineNodes } from "@redoubt/redoubt/nodes";
 import { validStore } from "../conformance/nodes/api/store.ts";
-import { newHeartbeat } from "../conformance/nodes/hosts/heartbeat.ts";
+import { newStepBeat } from "../conformance/nodes/hosts/heartbeat.ts";
 import { hostedStore, SEEDS_TASK, SHRINK_TASK } from "../conformance/nodes/search/jobs.ts";
 import etcdRaft from "../docs/examples/simulated/etcd_raft/nodes.ts";
 import { driveIn, withCopyOfStore } from "./drive_cases.ts";
@@ -56,7 +56,7 @@ const median = (numbers: readonly number[]) =>
 
 /** Runs seeds as `simulate` does in one thread, up to a failure or for some seconds. */
 async function search(nodes: DefinedNodes, first: number, seconds: number, shrinks = false) {
-  const hosted = hostedStore(validStore(nodes), newHeartbeat());
+  const hosted = hostedStore(validStore(nodes), newStepBeat());
   await using _ = hosted.host;
   const began = cpuSeconds();
   let [runs, steps] = [0, 0];

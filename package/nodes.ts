@@ -6,7 +6,7 @@
  */
 export type {
   AppendOrRead,
-  NodeFiles,
+  DiskFiles,
   NodeMessage,
   NodeRequest,
   NodeRequests,
@@ -18,8 +18,8 @@ export {
   type DefinedNodes,
   defineNodes,
   type NodeCode,
-  type NodeRole,
   type NodesDefinition,
+  type RoleOfNodes,
 } from "../conformance/nodes/api/define_nodes.ts";
 export type {
   NodeDisk,
@@ -28,7 +28,7 @@ export type {
   SimulatedNode,
 } from "../conformance/nodes/api/node.ts";
 export type {
-  MechanismResult,
+  MechanismVerdict,
   NodesFailure,
   NodesResult,
 } from "../conformance/nodes/report/result.ts";

@@ -27,7 +27,7 @@ import { Threads } from "../cli/threads.ts";
 import { SIMULATE_OPTIONS, type SimulateValues } from "../verify/simulate/options.ts";
 import { seedsOfShard } from "../verify/simulate/seeds.ts";
 import type { SimulatedStore } from "./api/store.ts";
-import { type Heartbeat, newHeartbeat, watchThreads } from "./hosts/heartbeat.ts";
+import { newStepBeat, type StepBeat, watchThreads } from "./hosts/heartbeat.ts";
 import { type NodesFile, nodesFileAmong, storeInFile } from "./nodes_file.ts";
 import type { HostedStore } from "./search/jobs.ts";
 import { DEFAULT_NODE_RUNS, type JobRunner } from "./search/swarm.ts";
@@ -63,13 +63,13 @@ function threadsOf(
   store: SimulatedStore,
   progress: StatusLine,
 ): JobRunner & AsyncDisposable {
-  const beats: Heartbeat[] = [];
+  const beats: StepBeat[] = [];
   const source = new URL(
     import.meta.url.endsWith(".js") ? "./nodes_worker.js" : "./worker.ts",
     import.meta.url,
   );
   const threads = new Threads<HostedStore>(() => {
-    beats.push(newHeartbeat());
+    beats.push(newStepBeat());
     return new Worker(source, { workerData: { file, beat: beats.at(-1) } });
   }, progress.show);
   const watcher = watchThreads(store, beats, (message) => threads.abort(new UsageError(message)));

@@ -7,19 +7,21 @@ import {
 } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { fileURLToPath } from "node:url";
-import aurora from "../../docs/examples/simulated/aurora.ts";
-import machines from "../../docs/examples/simulated/machines.ts";
 import { runToEnd } from "../cli/processes.ts";
 import { inTempFolder, runCli } from "../cli/testing/commands.ts";
 import { defineNodes } from "./api/define_nodes.ts";
 import { simulateNodes } from "./simulate_nodes.ts";
+import { exampleNamed } from "./testing/examples.ts";
+
+const aurora = await exampleNamed("aurora.ts");
+const machines = await exampleNamed("machines.ts");
 
 const EXAMPLES = "docs/examples/simulated";
 const FIRST = `${EXAMPLES}/first_store.ts`;
 
 it("`simulate` on all cores finds, shrinks and replays the failure that the library finds", () =>
   inTempFolder(async (out) => {
-    const { default: store } = await import(`../../${FIRST}`);
+    const store = await exampleNamed("first_store.ts");
     const { result } = await assertRejects(() => simulateNodes(store, { out }));
     const found = await runCli("simulate", FIRST, "--json", "--out", out);
     assertEquals([found.code, JSON.parse(found.out)], [1, result]);

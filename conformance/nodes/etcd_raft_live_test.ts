@@ -1,9 +1,11 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import etcdRaft from "../../docs/examples/simulated/etcd_raft/nodes.ts";
 import { runToEnd } from "../cli/processes.ts";
 import { inTempFolder } from "../cli/testing/commands.ts";
 import { defineNodes } from "./api/define_nodes.ts";
 import { simulateNodes } from "./simulate_nodes.ts";
+import { exampleNamed } from "./testing/examples.ts";
+
+const etcdRaft = await exampleNamed("etcd_raft/nodes.ts");
 
 async function builtIn(folder, ...options) {
   const program = `${folder}/etcd_raft`;

@@ -10,7 +10,7 @@ import { only } from "../drive/protocol/schema/parts.ts";
 import { mistakeAgainst } from "../drive/protocol/schema/validate.ts";
 import type { DefinedNodes } from "./api/define_nodes.ts";
 import { validStore } from "./api/store.ts";
-import { newHeartbeat, startWatchdog } from "./hosts/heartbeat.ts";
+import { newStepBeat, startWatchdog } from "./hosts/heartbeat.ts";
 import type { NodesResult } from "./report/result.ts";
 import { hostedStore } from "./search/jobs.ts";
 import { DEFAULT_NODE_RUNS, type JobRunner } from "./search/swarm.ts";
@@ -91,7 +91,7 @@ async function simulateHere(
   { seed = 1, seconds = Infinity, runs, out, replay }: SimulateNodesOptions,
 ): Promise<FinishedSimulation> {
   const store = validStore(nodes);
-  const beat = newHeartbeat();
+  const beat = newStepBeat();
   const hosted = hostedStore(store, beat);
   await using _host = hosted.host;
   await using _watchdog = startWatchdog(store, beat);

@@ -2,12 +2,14 @@ import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { fileURLToPath } from "node:url";
 import { createMachine } from "xstate";
-import firstStore from "../../docs/examples/simulated/first_store.ts";
 import { conforms } from "../check/conforms.ts";
 import { inTempFolder } from "../cli/testing/commands.ts";
 import { defineNodes } from "./api/define_nodes.ts";
 import { NodesError, simulateNodes } from "./simulate_nodes.ts";
 import { logHandlers, oneLog } from "./testing/stores.ts";
+import { exampleNamed } from "./testing/examples.ts";
+
+const firstStore = await exampleNamed("first_store.ts");
 
 /** Simulates a store that must not pass, and returns the error. */
 const errorOf = (store, options = {}) =>

@@ -9,7 +9,7 @@ import type { Seeds } from "../verify/simulate/seeds.ts";
 import type { SimulatedStore } from "./api/store.ts";
 import { type NodesResult, resultOfSwarm, undecidedText } from "./report/result.ts";
 import { readNodeRun, saveNodeRun } from "./report/saved_run.ts";
-import { closingLines, failureLines, headingOfStore, summaryLines } from "./report/text.ts";
+import { closingLines, failedRunLines, headingOfStore, summaryLines } from "./report/text.ts";
 import { REPLAY_TASK } from "./search/jobs.ts";
 import { type JobRunner, runSwarm, type SwarmEvents } from "./search/swarm.ts";
 
@@ -50,7 +50,7 @@ export async function finishSwarm(
   const text = (page: Page) =>
     textOf([
       ...summaryLines(store, result, page),
-      ...failureLines(failed, failed.seed, saved, page),
+      ...failedRunLines(failed, failed.seed, saved, page),
       ...whyUnsaved ? ["", `The run is not saved: ${whyUnsaved}`] : [],
     ]);
   return { result, text };
@@ -89,7 +89,7 @@ export async function finishReplay(
       headingOfStore(store, page),
       "",
       ...failure
-        ? failureLines(run!, saved.foundWith, undefined, page)
+        ? failedRunLines(run!, saved.foundWith, undefined, page)
         : closingLines(doubts, "the saved run", page),
     ]);
   return { result: { ...ofRun, verdict, doubts }, text };

@@ -10,7 +10,7 @@ import {
   REQUEST_KINDS,
   STEP_FIELDS,
 } from "../../conformance/nodes/api/schema.ts";
-import { NODE_FAULTS } from "../../conformance/nodes/run/plan.ts";
+import { SIMULATED_FAULTS } from "../../conformance/nodes/run/plan.ts";
 import { page, table } from "./markdown.ts";
 import { fieldsOf, fieldsTable } from "./protocol/page.ts";
 
@@ -55,7 +55,7 @@ export function nodesProtocolPage(): string {
     "A fault may hit one node, an availability zone (AZ), an AZ and one more node, or any other set.",
     table(
       ["Fault", "What happens"],
-      Object.entries(NODE_FAULTS).map(([name, what]) => [`\`${name}\``, what]),
+      Object.entries(SIMULATED_FAULTS).map(([name, what]) => [`\`${name}\``, what]),
     ),
   );
 }

@@ -65,7 +65,7 @@ export type NodeRequest<Op extends keyof NodeRequests = keyof NodeRequests> =
 export type ReplyOutcome = "ok" | "failed" | "unknown";
 
 /** The records of each file on a node's disk. */
-export type NodeFiles = Readonly<Record<string, readonly unknown[]>>;
+export type DiskFiles = Readonly<Record<string, readonly unknown[]>>;
 
 /** Names one of a node's timers, or one of its syncs. */
 export type CallId = number | string;
@@ -76,7 +76,7 @@ export type NodeInput =
     readonly kind: "start";
     readonly node: PlacedNode;
     readonly nodes: readonly PlacedNode[];
-    readonly files: NodeFiles;
+    readonly files: DiskFiles;
     readonly seed: number;
     readonly generation: number;
   }

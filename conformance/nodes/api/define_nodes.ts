@@ -18,7 +18,7 @@ export type NodeCode<Message extends NodeMessage = NodeMessage> =
   | AnyStateMachine;
 
 /** A kind of node. */
-export interface NodeRole<Message extends NodeMessage = NodeMessage> {
+export interface RoleOfNodes<Message extends NodeMessage = NodeMessage> {
   /** The role's nodes, or their number if each has its own availability zone (AZ). Default: 1. */
   readonly nodes?: number | readonly Placement[];
   /** The code of each node, unless the store has a `program`. */
@@ -31,11 +31,11 @@ export interface NodeRole<Message extends NodeMessage = NodeMessage> {
 
 /** A store whose nodes run in the simulator. Its own `nodes` and `start` are the role `server`. */
 export interface NodesDefinition<Message extends NodeMessage = NodeMessage>
-  extends Pick<NodeRole<Message>, "nodes" | "start">, InvariantSelection {
+  extends Pick<RoleOfNodes<Message>, "nodes" | "start">, InvariantSelection {
   /** The name of the store in reports and file names: letters, digits and hyphens. */
   readonly name: string;
   /** The further roles by name. */
-  readonly roles?: Readonly<Record<string, NodeRole<Message>>>;
+  readonly roles?: Readonly<Record<string, RoleOfNodes<Message>>>;
   /** A program and its arguments, in place of every `start`. It hosts all nodes, over JSON lines. */
   readonly program?: readonly string[];
   /**

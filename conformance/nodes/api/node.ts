@@ -4,7 +4,7 @@
  * @module
  */
 import type {
-  NodeFiles,
+  DiskFiles,
   NodeMessage,
   NodeRequest,
   NodeRequests,
@@ -37,7 +37,7 @@ export interface SimulatedNode<Message extends NodeMessage = NodeMessage> extend
   /** The names of the other nodes that have the same role. */
   readonly peers: readonly string[];
   /** The records of each file at the start. After a crash without a power cut, some may be unsynced. */
-  readonly files: NodeFiles;
+  readonly files: DiskFiles;
   /** 0 for the node's first disk. The disks that replace wiped ones are numbered from 1, across all nodes. */
   readonly generation: number;
   /** The node's disk. */

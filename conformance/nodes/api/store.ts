@@ -17,8 +17,8 @@ import {
   type DefinedNodes,
   isDefinedNodes,
   type NodeCode,
-  type NodeRole,
   type NodesDefinition,
+  type RoleOfNodes,
 } from "./define_nodes.ts";
 import { REQUEST_KINDS } from "./schema.ts";
 
@@ -112,11 +112,11 @@ export function validStore(defined: DefinedNodes, place = "defineNodes"): Simula
   return storeOfDefinition(definition);
 }
 
-function rolesOf({ nodes = 1, start, roles }: NodesDefinition): [string, NodeRole][] {
+function rolesOf({ nodes = 1, start, roles }: NodesDefinition): [string, RoleOfNodes][] {
   return [["server", { nodes, ...start && { start } }], ...Object.entries(roles ?? {})];
 }
 
-function nodesOfRole([role, { nodes = 1 }]: [string, NodeRole]): PlacedNode[] {
+function nodesOfRole([role, { nodes = 1 }]: [string, RoleOfNodes]): PlacedNode[] {
   if (typeof nodes !== "number") return nodes.map((node) => ({ ...node, role }));
   const prefix = role === "server" ? "n" : role;
   return Array.from(
@@ -130,7 +130,7 @@ function storeOfDefinition(definition: NodesDefinition): SimulatedStore {
   const settings = { ...DEFAULTS, ...Object.fromEntries(given) as NodesDefinition };
   const { consistency = DEFAULT_LEVEL, fixedLeader, only, except, invariants } = settings;
   const roles = rolesOf(definition);
-  const placed = (isWanted: (role: NodeRole) => boolean) =>
+  const placed = (isWanted: (role: RoleOfNodes) => boolean) =>
     roles.filter(([, role]) => isWanted(role)).flatMap(nodesOfRole)
       .map(({ name, az }) => ({ name, az }));
   const withData = placed((role) => role.holdsData !== false);

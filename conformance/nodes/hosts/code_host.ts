@@ -8,7 +8,7 @@ import { setImmediate } from "node:timers/promises";
 import type { NodeEffect, NodeInput } from "../api/contract.ts";
 import type { SimulatedStore } from "../api/store.ts";
 import { CodeNode, thrownText } from "./code_node.ts";
-import type { Heartbeat } from "./heartbeat.ts";
+import type { StepBeat } from "./heartbeat.ts";
 import type { HostedRun, NodeHost, Stepper } from "./host.ts";
 
 /** Hosts one run at a time, because the microtasks of two runs could not be told apart. */
@@ -19,7 +19,7 @@ export class CodeHost implements NodeHost {
   readonly #otherListeners = process.listeners("unhandledRejection");
   readonly #onRejection = (error: unknown) => this.#rejection ??= thrownText(error);
 
-  constructor(readonly store: SimulatedStore, readonly beat: Heartbeat) {
+  constructor(readonly store: SimulatedStore, readonly beat: StepBeat) {
     process.removeAllListeners("unhandledRejection").on("unhandledRejection", this.#onRejection);
   }
 

@@ -8,18 +8,18 @@ import { Worker } from "node:worker_threads";
 import type { SimulatedStore } from "../api/store.ts";
 
 /** The number of a thread's current step, or 0 between steps; then the step's seed and node. */
-export type Heartbeat = Float64Array;
+export type StepBeat = Float64Array;
 
-export const newHeartbeat = (): Heartbeat => new Float64Array(new SharedArrayBuffer(24));
+export const newStepBeat = (): StepBeat => new Float64Array(new SharedArrayBuffer(24));
 
 /** What a watcher needs to know. It is plain data. */
 interface Watched {
-  readonly beats: readonly Heartbeat[];
+  readonly beats: readonly StepBeat[];
   readonly names: readonly string[];
   readonly seconds: number;
 }
 
-const watchedOf = ({ nodes, stepSeconds }: SimulatedStore, beats: readonly Heartbeat[]) => ({
+const watchedOf = ({ nodes, stepSeconds }: SimulatedStore, beats: readonly StepBeat[]) => ({
   beats,
   names: nodes.map(({ name }) => name),
   seconds: stepSeconds,
@@ -42,7 +42,7 @@ function watch({ beats, names, seconds }: Watched, onHang: (message: string) => 
 /** Watches other threads from this one, until the result is disposed of. */
 export function watchThreads(
   store: SimulatedStore,
-  beats: readonly Heartbeat[],
+  beats: readonly StepBeat[],
   onHang: (message: string) => void,
 ): Disposable {
   const timer = watch(watchedOf(store, beats), onHang);
@@ -50,7 +50,7 @@ export function watchThreads(
 }
 
 /** Watches this thread from a new one. No thread can interrupt the main one, so a hang ends the process. */
-export function startWatchdog(store: SimulatedStore, beat: Heartbeat): AsyncDisposable {
+export function startWatchdog(store: SimulatedStore, beat: StepBeat): AsyncDisposable {
   const source =
     `(${watch})(process.getBuiltinModule("node:worker_threads").workerData, (message) => {
     process.getBuiltinModule("node:fs").writeSync(2, "\\nerror: " + message + "\\n");

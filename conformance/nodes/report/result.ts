@@ -10,13 +10,13 @@ import { hasMechanism, type Mechanism, MECHANISMS } from "../../drive/schedule/m
 import type { SimulatedStore } from "../api/store.ts";
 import { FAULT_EVENTS } from "../run/checks.ts";
 import { whyNoFault } from "../run/faults.ts";
-import { NODE_FAULTS, type NodeFault } from "../run/plan.ts";
+import { type NodeFault, SIMULATED_FAULTS } from "../run/plan.ts";
 import type { ToldRun } from "../search/jobs.ts";
 import type { NodeSwarm } from "../search/swarm.ts";
 import type { RunTally } from "../search/tally.ts";
 
 /** What the runs show about one of the five mechanisms. */
-export interface MechanismResult {
+export interface MechanismVerdict {
   /** The name of the mechanism, such as `quorum writes`. */
   readonly mechanism: string;
   /** `not-applicable` if the store lacks the mechanism, and `unknown` if no run has tried it. */
@@ -50,7 +50,7 @@ export interface NodesResult {
   /** The number of steps that nodes have taken. */
   readonly steps: number;
   /** A line for each of the five mechanisms. */
-  readonly mechanisms: readonly MechanismResult[];
+  readonly mechanisms: readonly MechanismVerdict[];
   /** How often each fault, and each kind of acknowledgement, has occurred. */
   readonly reached: Readonly<Record<string, number>>;
   /** The faults, requests and declared events that the store allows, and that no run has had. */
@@ -117,9 +117,9 @@ function blamedIn(store: SimulatedStore, { plan, failure, tally }: ToldRun): Mec
 function mechanismsOf(
   store: SimulatedStore,
   { tally: { reached }, failed }: NodeSwarm,
-): MechanismResult[] {
+): MechanismVerdict[] {
   const blamed = failed && blamedIn(store, failed);
-  return MECHANISMS.map((mechanism): MechanismResult => {
+  return MECHANISMS.map((mechanism): MechanismVerdict => {
     const { count, noun, rest = "" } = evidenceOf(store, mechanism);
     const absence = whyAbsent(store, mechanism);
     if (absence) return { mechanism, verdict: "not-applicable", evidence: absence };
@@ -146,7 +146,9 @@ function declaredKinds({ trace }: SimulatedStore): string[] {
 }
 
 function unreachedOf(store: SimulatedStore, { reached, recorded }: RunTally): string[] {
-  const faults = (Object.keys(NODE_FAULTS) as NodeFault[]).filter((one) => !whyNoFault(store, one));
+  const faults = (Object.keys(SIMULATED_FAULTS) as NodeFault[]).filter((one) =>
+    !whyNoFault(store, one)
+  );
   const requests = [...store.capabilities, ...store.replicas ? ["replica read"] : []];
   return [
     ...faults.filter((one) => !reached[one]).map((one) => `the fault ${one}`),
@@ -168,13 +170,13 @@ export function undecidedText({ undecided, firstUndecided: first }: RunTally): s
 function doubtsOf(
   store: SimulatedStore,
   tally: RunTally,
-  mechanisms: readonly MechanismResult[],
+  mechanisms: readonly MechanismVerdict[],
 ): string[] {
   const { reached, invariants } = tally;
   const { only, invariants: own = [] } = store.selection;
   const required = only ? selectInvariants(store.selection) : own;
   const isSilent = store.trace !== undefined && Object.keys(tally.recorded).length === 0;
-  const hasFaults = Object.keys(NODE_FAULTS).some((fault) => reached[fault]);
+  const hasFaults = Object.keys(SIMULATED_FAULTS).some((fault) => reached[fault]);
   return [
     ...hasFaults ? [] : ["no run has a fault"],
     ...mechanisms.filter(({ verdict }) => verdict === "unknown").map(({ evidence }) => evidence),

@@ -12,7 +12,7 @@ import { readSavedRun } from "../../formats/saved_runs.ts";
 import { FORMAT_VERSIONS } from "../../formats/versions.ts";
 import type { SimulatedStore } from "../api/store.ts";
 import { RUN_PLAN } from "../run/plan.ts";
-import { HISTORY_FILE, TRACE_FILE } from "../run/story.ts";
+import { SAVED_HISTORY, SAVED_TRACE } from "../run/story.ts";
 import type { ToldRun } from "../search/jobs.ts";
 
 const PLAN_FILE = "run.json";
@@ -42,8 +42,8 @@ export async function saveNodeRun(
   const json = JSON.stringify(head, null, 2).replace(/\[\]\n\}$/, () => `[${lines}\n  ]\n}\n`);
   const { io } = capturedIo();
   await writeOutput(`${folder}/${PLAN_FILE}`, "run of nodes", json, io);
-  await writeOutput(`${folder}/${HISTORY_FILE}`, "history", textOf(history), io);
-  await writeOutput(`${folder}/${TRACE_FILE}`, "trace", textOf(trace), io);
+  await writeOutput(`${folder}/${SAVED_HISTORY}`, "history", textOf(history), io);
+  await writeOutput(`${folder}/${SAVED_TRACE}`, "trace", textOf(trace), io);
 }
 
 /**

@@ -21,7 +21,7 @@ import {
 import type { SimulatedStore } from "../api/store.ts";
 import { NODE_RULES, type RunFailure } from "../run/checks.ts";
 import { whyNoFault } from "../run/faults.ts";
-import { NODE_FAULTS, type NodeFault } from "../run/plan.ts";
+import { type NodeFault, SIMULATED_FAULTS } from "../run/plan.ts";
 import { msText, type StoryMoment } from "../run/story.ts";
 import type { ToldRun } from "../search/jobs.ts";
 import { AZ_PLUS_ONE } from "../search/tally.ts";
@@ -95,7 +95,7 @@ function timelineOf(run: ToldRun, page: Page): string[] {
 }
 
 /** Explains a failed run: the rule, the argument, and what has happened. */
-export function failureLines(
+export function failedRunLines(
   run: ToldRun,
   seed: number,
   saved: SavedPlace | undefined,
@@ -126,7 +126,7 @@ export function headingOfStore({ name, nodes, claims }: SimulatedStore, { style 
 
 function coverageRows(store: SimulatedStore, result: NodesResult): Row[] {
   const { runs, steps, reached, unreached, rules, invariants } = result;
-  const faults = Object.keys(NODE_FAULTS) as NodeFault[];
+  const faults = Object.keys(SIMULATED_FAULTS) as NodeFault[];
   const counted = (names: readonly string[]) =>
     names.filter((name) => reached[name]).map((name) => `${name} ${formatCount(reached[name]!)}`)
       .join(", ");

@@ -11,7 +11,7 @@ import { TraceCheck } from "../../check/check_trace.ts";
 import { type FileReport, violatedIn } from "../../check/report/report.ts";
 import { ContractError } from "../api/contract.ts";
 import type { SimulatedStore } from "../api/store.ts";
-import { HISTORY_FILE, type RunStory, TRACE_FILE } from "./story.ts";
+import { type RunStory, SAVED_HISTORY, SAVED_TRACE } from "./story.ts";
 
 /** The rules of the simulator itself. */
 export const NODE_RULES = {
@@ -36,8 +36,8 @@ export class RunChecks {
   /** The kinds of event that the nodes have recorded. */
   readonly kinds = new Set<string>();
   readonly #history = new History();
-  readonly #lines = new Lines(TRACE_FILE);
-  readonly #validator = new TraceValidator(TRACE_FILE);
+  readonly #lines = new Lines(SAVED_TRACE);
+  readonly #validator = new TraceValidator(SAVED_TRACE);
   #trace: TraceCheck | undefined;
 
   constructor(readonly store: SimulatedStore, readonly story: RunStory | undefined) {
@@ -48,7 +48,7 @@ export class RunChecks {
       const { event } = located;
       const isFirst = event.kind === "trace";
       if (isFirst && store.trace) {
-        this.#trace = new TraceCheck(event, { ...store.selection, file: TRACE_FILE });
+        this.#trace = new TraceCheck(event, { ...store.selection, file: SAVED_TRACE });
       }
       this.#take(located);
       if (isFirst) this.#take(this.#lines.take(`declares kinds=${FAULT_EVENTS}`)!);
@@ -113,7 +113,7 @@ export class RunChecks {
 
   /** Checks a run that has reached its end, and returns the reports on its history and its trace. */
   finish(): FileReport[] {
-    const reports = [historyReport(this.#history, HISTORY_FILE)];
+    const reports = [historyReport(this.#history, SAVED_HISTORY)];
     this.#rejecting(() => {
       this.#validator.finish();
       if (this.#trace) reports.push(this.#trace.finish());

@@ -16,8 +16,18 @@ import {
   type RequestBody,
 } from "../api/contract.ts";
 import type { NodeProcess } from "./node_process.ts";
-import { Point } from "./points.ts";
-import type { NodeRun } from "./run.ts";
+import { RunPoint } from "./points.ts";
+import type { SimulatedNetwork } from "./network.ts";
+import type { RunContext } from "./context.ts";
+
+interface ClientContext extends RunContext {
+  readonly withData: readonly NodeProcess[];
+  readonly network: SimulatedNetwork;
+  readonly faults: {
+    canGoOnWithout(nodes: readonly string[]): boolean;
+    restartSoon(node: NodeProcess): void;
+  };
+}
 
 /** The lists that a transaction has read. */
 type Lists = readonly (readonly number[])[];
@@ -59,10 +69,10 @@ export class SimulatedClients {
   readonly #open = new Map<number, OpenRequest>();
   /** The names that marks and clones have taken. */
   readonly #names = new Set<string>();
-  readonly #points = new Map<string, Point>();
+  readonly #points = new Map<string, RunPoint>();
   #lastId = 0;
 
-  constructor(readonly run: NodeRun) {}
+  constructor(readonly run: ClientContext) {}
 
   /** Sends a request to a node. Returns false if the node is down, or the request makes no sense now. */
   ask(node: NodeProcess, body: RequestBody, onOk?: (reads: Lists) => void): boolean {
@@ -165,7 +175,7 @@ export class SimulatedClients {
     );
     open.onOk?.(reads as Lists);
     const name = `${from.name} acknowledges ${writes(request) ? "commit" : request.op}`;
-    const newPoint = () => new Point("ack", name, [from.name], run.settings.seed);
+    const newPoint = () => new RunPoint("ack", name, [from.name], run.settings.seed);
     if (request.op !== "transact" || writes(request)) {
       run.reach(this.#points.getOrInsertComputed(name, newPoint));
     }

@@ -6,7 +6,7 @@
 import TinyQueue from "tinyqueue";
 
 /** Something that is due at a time. Clear `act` to cancel it. */
-export interface Alarm {
+export interface DueCall {
   readonly at: number;
   readonly rank: number;
   act: (() => void) | undefined;
@@ -19,10 +19,10 @@ export class RunClock {
   /** Unit: milliseconds. */
   now = 0;
   #alarms = 0;
-  readonly #due = new TinyQueue<Alarm>([], (a, b) => a.at - b.at || a.rank - b.rank);
+  readonly #due = new TinyQueue<DueCall>([], (a, b) => a.at - b.at || a.rank - b.rank);
 
   /** Calls a function after some milliseconds. */
-  after(ms: number, act: () => void): Alarm {
+  after(ms: number, act: () => void): DueCall {
     const alarm = { at: this.now + ms, rank: this.#alarms++, act };
     this.#due.push(alarm);
     return alarm;

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { EffectOf, NodeFiles } from "../api/contract.ts";
+import type { DiskFiles, EffectOf } from "../api/contract.ts";
 import { fractionOf, seedFor } from "./points.ts";
 
 /** An append of one record, or a replacement of all. */
@@ -32,7 +32,7 @@ export class SimulatedDisk {
   readonly #files = new Map<string, File>();
 
   /** What a node reads at its start. */
-  get files(): NodeFiles {
+  get files(): DiskFiles {
     const contentsOf = ({ durable, unsynced }: File) => withWrites([...durable], unsynced);
     return Object.fromEntries(this.#files.entries().map(([name, one]) => [name, contentsOf(one)]));
   }

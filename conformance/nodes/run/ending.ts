@@ -7,8 +7,17 @@
 import { FIRST_VOLUME, type HistoryEvent } from "../../../spec/history/mod.ts";
 import type { AppendOrRead, RequestBody } from "../api/contract.ts";
 import { RECOVERY_TIMEOUTS } from "../api/store.ts";
-import { Point } from "./points.ts";
-import type { NodeRun } from "./run.ts";
+import { RunPoint } from "./points.ts";
+import type { SimulatedClients } from "./clients.ts";
+import type { FaultInjector } from "./faults.ts";
+import type { NodeProcess } from "./node_process.ts";
+import type { RunContext } from "./context.ts";
+
+interface EndingContext extends RunContext {
+  readonly endpoints: readonly NodeProcess[];
+  readonly clients: SimulatedClients;
+  readonly faults: FaultInjector;
+}
 
 /** Something that the store must do in time. */
 interface Duty {
@@ -25,7 +34,7 @@ interface Duty {
 /** How often in each timeout a request is repeated. */
 const TRIES_PER_TIMEOUT = 4;
 
-function* dutiesOf(run: NodeRun): Generator<Duty, void> {
+function* dutiesOf(run: EndingContext): Generator<Duty, void> {
   const { store, faults: { wiped }, clients: { volumes, removed } } = run;
   const volume = FIRST_VOLUME;
   if (store.capabilities.includes("repair")) {
@@ -54,13 +63,13 @@ function* dutiesOf(run: NodeRun): Generator<Duty, void> {
     };
   }
   for (const name of volumes.keys()) yield* lastReadsOf(run, name);
-  run.reach(new Point("recovered", "recovered", [], 0));
+  run.reach(new RunPoint("recovered", "recovered", [], 0));
   if (run.faults.stayDown.size > 0) yield* lastReadsOf(run, volume);
 }
 
 /** Appends to every list, and reads it until it shows that commit. What it still lacks then is lost. */
 function* lastReadsOf(
-  { store, settings, clients }: NodeRun,
+  { store, settings, clients }: EndingContext,
   volume: string,
 ): Generator<Duty, void> {
   const allKeys = Array.from({ length: settings.keys }, (_, index) => index + 1);
@@ -94,7 +103,7 @@ function* lastReadsOf(
 }
 
 /** Takes a run through its duties, and then calls `done`. A duty that is not done in time ends the run. */
-export function beginEnding(run: NodeRun, done: () => void): void {
+export function beginEnding(run: EndingContext, done: () => void): void {
   const { store, clock, clients } = run;
   const duties = dutiesOf(run);
   const next = () => {

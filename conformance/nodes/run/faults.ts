@@ -9,7 +9,15 @@ import type { SimulatedStore } from "../api/store.ts";
 import { SimulatedDisk } from "./disk.ts";
 import type { NodeProcess } from "./node_process.ts";
 import type { DecisionOf, Fate, NodeFault } from "./plan.ts";
-import type { NodeRun } from "./run.ts";
+import type { SimulatedClients } from "./clients.ts";
+import type { SimulatedNetwork } from "./network.ts";
+import type { RunContext } from "./context.ts";
+
+interface FaultContext extends RunContext {
+  readonly nodes: readonly NodeProcess[];
+  readonly network: SimulatedNetwork;
+  readonly clients: SimulatedClients;
+}
 
 type OfNodes = DecisionOf<Exclude<NodeFault, Fate["do"]>>;
 
@@ -23,14 +31,14 @@ export function whyNoFault(store: SimulatedStore, fault: NodeFault): string | un
   return isOfClock && store.needsSynchronizedClocks ? "needsSynchronizedClocks" : undefined;
 }
 
-export class NodeFaults {
+export class FaultInjector {
   /** The nodes whose disk was wiped, until they are repaired. */
   readonly wiped = new Set<string>();
   /** The nodes that are down for the rest of the run. */
   readonly stayDown = new Set<string>();
   #wipes = 0;
 
-  constructor(readonly run: NodeRun) {}
+  constructor(readonly run: FaultContext) {}
 
   /** Injects a fault, unless the store does not tolerate it or it would change nothing. */
   inject(fault: OfNodes): boolean {

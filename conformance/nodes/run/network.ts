@@ -6,14 +6,18 @@
 import { ContractError, copied, type EffectOf } from "../api/contract.ts";
 import type { NodeProcess } from "./node_process.ts";
 import type { DecisionOf } from "./plan.ts";
-import { Point } from "./points.ts";
-import type { NodeRun } from "./run.ts";
+import { RunPoint } from "./points.ts";
+import type { RunContext } from "./context.ts";
+
+interface NetworkContext extends RunContext {
+  readonly nodes: readonly NodeProcess[];
+}
 
 /** The way from one node to another. */
 class Link {
   /** Until when messages are lost, and until when they wait. Unit: milliseconds. */
   readonly until = { partition: 0, congest: 0 };
-  readonly points = new Map<string, Point>();
+  readonly points = new Map<string, RunPoint>();
 
   constructor(readonly from: string, readonly to: NodeProcess) {}
 }
@@ -23,7 +27,7 @@ export class SimulatedNetwork {
   readonly held = new Map<string, (() => void)[]>();
   readonly #links: readonly ReadonlyMap<string, Link>[];
 
-  constructor(readonly run: NodeRun) {
+  constructor(readonly run: NetworkContext) {
     const { nodes } = run;
     this.#links = nodes.map(({ name }) =>
       new Map(nodes.map((to) => [to.name, new Link(name, to)]))
@@ -54,12 +58,12 @@ export class SimulatedNetwork {
     else clock.after(waitMs + point.spread(run.latencyMs), deliver);
   }
 
-  #addPoint({ from, to, points }: Link, type: unknown): Point {
+  #addPoint({ from, to, points }: Link, type: unknown): RunPoint {
     if (typeof type !== "string") throw new ContractError("a message needs a `type` that is text");
     const name = `${from} sends ${type} to ${to.name}`;
     return points.getOrInsert(
       type,
-      new Point("send", name, [from, to.name], this.run.settings.seed, type),
+      new RunPoint("send", name, [from, to.name], this.run.settings.seed, type),
     );
   }
 

@@ -12,10 +12,17 @@ import {
   type PlacedNode,
 } from "../api/contract.ts";
 import type { Stepper } from "../hosts/host.ts";
-import type { Alarm } from "./clock.ts";
+import type { DueCall } from "./clock.ts";
 import { SimulatedDisk } from "./disk.ts";
-import { Point, seedFor } from "./points.ts";
-import type { NodeRun } from "./run.ts";
+import { RunPoint, seedFor } from "./points.ts";
+import type { RunContext } from "./context.ts";
+
+/** The parts of a run that take a node's effects. */
+interface ProcessContext extends RunContext {
+  readonly network: { send(sender: NodeProcess, effect: EffectOf<"send">): void };
+  readonly clients: { takeReply(from: NodeProcess, effect: EffectOf<"reply">): void };
+  readonly faults: { restartSoon(node: NodeProcess): void };
+}
 
 /** The wall clock at the start of a run: 2030-01-01. Unit: milliseconds since 1970. */
 const EPOCH = Date.UTC(2030, 0);
@@ -32,12 +39,12 @@ export class NodeProcess implements Stepper {
   inbox: NodeInput[] = [];
   lastInput: NodeInput | undefined;
   #isBlocked = false;
-  readonly #timers = new Map<CallId, Alarm>();
-  readonly #points = { write: new Map<string, Point>(), sync: new Map<string, Point>() };
+  readonly #timers = new Map<CallId, DueCall>();
+  readonly #points = { write: new Map<string, RunPoint>(), sync: new Map<string, RunPoint>() };
   /** The node's clock shows `base + rate * time`. Its wall clock and uptime differ from that by offsets. */
   #clock = { base: 0, rate: 1, wall: EPOCH, started: 0 };
 
-  constructor(readonly run: NodeRun, readonly place: PlacedNode, readonly index: number) {
+  constructor(readonly run: ProcessContext, readonly place: PlacedNode, readonly index: number) {
     this.name = place.name;
   }
 
@@ -100,7 +107,7 @@ export class NodeProcess implements Stepper {
 
   #applyFrom(effects: readonly NodeEffect[], from: number): void {
     const { life, run } = this;
-    for (let nth = from; nth < effects.length && life === this.life && !run.failure; nth++) {
+    for (let nth = from; nth < effects.length && life === this.life && !run.checks.failure; nth++) {
       const effect = effects[nth]!;
       if (effect.kind === "sync" && effect.id === undefined) {
         return this.#syncAndGoOn(effect, () => this.apply(effects, nth + 1));
@@ -148,10 +155,15 @@ export class NodeProcess implements Stepper {
     this.inbox = this.inbox.filter((input) => input.kind !== "timer" || input.id !== id);
   }
 
-  #pointOf(kind: "write" | "sync", file: string): Point {
+  #pointOf(kind: "write" | "sync", file: string): RunPoint {
     return this.#points[kind].getOrInsertComputed(file, () => {
       if (typeof file !== "string") throw new ContractError("a write or a sync needs a file name");
-      return new Point(kind, `${this.name} ${kind}s ${file}`, [this.name], this.run.settings.seed);
+      return new RunPoint(
+        kind,
+        `${this.name} ${kind}s ${file}`,
+        [this.name],
+        this.run.settings.seed,
+      );
     });
   }
 

@@ -78,13 +78,13 @@ export type Timing = Pick<Decision, "at" | "nth" | "afterMs">;
 type WithoutTiming<One> = One extends Timing ? Omit<One, keyof Timing> : never;
 
 /** What a decision does. */
-export type Choice = WithoutTiming<Decision>;
+export type UntimedDecision = WithoutTiming<Decision>;
 
 /** The decisions about one message or one sync. */
 export type Fate = DecisionOf<"lose" | "delay" | "repeat" | "hold" | "slow-sync" | "fail-sync">;
 
 /** Every kind of fault, and what it does. */
-export const NODE_FAULTS = {
+export const SIMULATED_FAULTS = {
   "lose": "A message is lost.",
   "delay": "A message is late, by up to ten timeouts.",
   "repeat": "A message arrives twice.",
@@ -102,8 +102,8 @@ export const NODE_FAULTS = {
   "stay-down": "At the end, the nodes of `tolerates.down` crash, and the others must go on.",
 } as const satisfies Partial<Record<Decision["do"], string>>;
 
-export type NodeFault = keyof typeof NODE_FAULTS;
+export type NodeFault = keyof typeof SIMULATED_FAULTS;
 
 export function isFaultDecision(decision: Decision): decision is DecisionOf<NodeFault> {
-  return decision.do in NODE_FAULTS;
+  return decision.do in SIMULATED_FAULTS;
 }

@@ -26,7 +26,7 @@ export function seedFor(seed: number, name: string): number {
   return mixed;
 }
 
-export class Point {
+export class RunPoint {
   /** How often the point has been reached. */
   count = 0;
   /** When it was reached before. Unit: milliseconds. */

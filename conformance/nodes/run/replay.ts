@@ -7,7 +7,7 @@ import { isDeepStrictEqual } from "node:util";
 import { UsageError } from "../../cli/command.ts";
 import type { NodeHost } from "../hosts/host.ts";
 import type { RunPlan } from "./plan.ts";
-import type { Point } from "./points.ts";
+import type { RunPoint } from "./points.ts";
 import { type Director, NodeRun, type RunMode } from "./run.ts";
 import { dataText, inputText, msText } from "./story.ts";
 
@@ -22,7 +22,7 @@ export class PlanDirector implements Director {
     }
   }
 
-  reach({ kind, name, count }: Point, run: NodeRun): void {
+  reach({ kind, name, count }: RunPoint, run: NodeRun): void {
     const { decisions, calmAtMs } = this.settings;
     const { clock } = run;
     if (kind === "start") clock.decideAt(calmAtMs, decisions.length, () => run.calm());

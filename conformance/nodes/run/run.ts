@@ -13,8 +13,9 @@ import type { HostedRun, NodeHost } from "../hosts/host.ts";
 import { RunChecks, type RunFailure } from "./checks.ts";
 import { SimulatedClients } from "./clients.ts";
 import { RunClock } from "./clock.ts";
+import type { RunContext } from "./context.ts";
 import { beginEnding } from "./ending.ts";
-import { NodeFaults } from "./faults.ts";
+import { FaultInjector } from "./faults.ts";
 import { SimulatedNetwork } from "./network.ts";
 import { NodeProcess } from "./node_process.ts";
 import {
@@ -24,20 +25,20 @@ import {
   type RunPlan,
   type RunSettings,
 } from "./plan.ts";
-import { Point } from "./points.ts";
+import { RunPoint } from "./points.ts";
 import { inputText, msText, RunStory } from "./story.ts";
 
 /** Takes the decisions of one run: it calls `take`, at once or from the clock, and at last `calm`. */
 export interface Director {
   readonly settings: RunSettings;
-  reach(point: Point, run: NodeRun): void;
+  reach(point: RunPoint, run: NodeRun): void;
 }
 
 /** Each mode adds to the one before: a list of the steps, a watch for uses of real time, and a story. */
 export type RunMode = "plain" | "logged" | "watched" | "told";
 
 /** One step of a node. */
-export interface TakenStep {
+export interface NodeStep {
   /** Unit: milliseconds. */
   readonly at: number;
   readonly node: string;
@@ -51,7 +52,7 @@ const MAX_STEPS = 500_000;
 /** In the calm end, a message or a sync takes about this part of the store's timeout. */
 const CALM_LATENCY = 1 / 200;
 
-export class NodeRun {
+export class NodeRun implements RunContext {
   readonly settings: RunSettings;
   readonly clock = new RunClock();
   readonly story: RunStory | undefined;
@@ -60,10 +61,10 @@ export class NodeRun {
   readonly withData: readonly NodeProcess[];
   readonly endpoints: readonly NodeProcess[];
   readonly network: SimulatedNetwork;
-  readonly faults = new NodeFaults(this);
-  readonly clients = new SimulatedClients(this);
+  readonly faults: FaultInjector = new FaultInjector(this);
+  readonly clients: SimulatedClients = new SimulatedClients(this);
   /** Empty in the mode `plain`. */
-  readonly steps: TakenStep[] = [];
+  readonly steps: NodeStep[] = [];
   stepCount = 0;
   faultCount = 0;
   /** The decisions that have had an effect. */
@@ -117,8 +118,7 @@ export class NodeRun {
     this.counts[what] = (this.counts[what] ?? 0) + 1;
   }
 
-  /** Lets the director decide at a point. Returns the fate of the point's message or sync, if it has one. */
-  reach(point: Point): Fate | undefined {
+  reach(point: RunPoint): Fate | undefined {
     point.count++;
     this.#fate = undefined;
     if (!this.isCalm || point.kind === "recovered") this.director.reach(point, this);
@@ -165,7 +165,7 @@ export class NodeRun {
   async play(host: NodeHost): Promise<this> {
     const hosted = host.open(this.settings.seed, this.mode === "watched" || this.mode === "told");
     for (const node of this.nodes) node.start();
-    this.reach(new Point("start", "start", [], 0));
+    this.reach(new RunPoint("start", "start", [], 0));
     await this.#takeSteps(hosted);
     const rejection = await hosted.end();
     if (rejection !== undefined) {

@@ -13,8 +13,8 @@ import type { RunClock } from "./clock.ts";
 import type { DecisionOf, NodeFault } from "./plan.ts";
 
 /** The names of a saved run's files, which are those of a run of `drive`. */
-export const HISTORY_FILE = "history.jsonl";
-export const TRACE_FILE = "events.trace";
+export const SAVED_HISTORY = "history.jsonl";
+export const SAVED_TRACE = "events.trace";
 
 /** Something that has happened in a run. */
 export interface StoryMoment {

@@ -4,8 +4,8 @@
  *
  * @module
  */
-import type { Choice } from "../run/plan.ts";
-import { fractionOf, type Point, seedFor } from "../run/points.ts";
+import type { UntimedDecision } from "../run/plan.ts";
+import { fractionOf, type RunPoint, seedFor } from "../run/points.ts";
 import type { FaultDraws } from "./fault_draws.ts";
 
 export class NodeAmbush {
@@ -14,7 +14,7 @@ export class NodeAmbush {
   readonly #probability: number;
   /** The sender of the message, or its recipient. */
   readonly #side: number;
-  readonly #fault: (node: string) => Choice | undefined;
+  readonly #fault: (node: string) => UntimedDecision | undefined;
   #sprungAt = -Infinity;
 
   constructor(readonly faults: FaultDraws) {
@@ -26,7 +26,7 @@ export class NodeAmbush {
   }
 
   /** Does the ambush spring at a point that marks a change? It does so once in each change. */
-  springsAt({ type }: Point, now: number): boolean {
+  springsAt({ type }: RunPoint, now: number): boolean {
     const { draws } = this.faults;
     const isChosen = fractionOf(seedFor(this.#types, type), 0) < 0.35;
     if (!isChosen || now - this.#sprungAt < draws.timeoutMs / 2) return false;
@@ -34,7 +34,7 @@ export class NodeAmbush {
     return draws.chance(this.#probability);
   }
 
-  faultAt({ nodes }: Point): Choice | undefined {
+  faultAt({ nodes }: RunPoint): UntimedDecision | undefined {
     return this.#fault(nodes[this.#side]!);
   }
 }

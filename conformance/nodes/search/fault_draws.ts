@@ -6,7 +6,7 @@
 import { FIRST_VOLUME, type Tolerance } from "../../../spec/history/mod.ts";
 import type { SimulatedStore } from "../api/store.ts";
 import { whyNoFault } from "../run/faults.ts";
-import type { Choice } from "../run/plan.ts";
+import type { UntimedDecision } from "../run/plan.ts";
 import type { NodeRun } from "../run/run.ts";
 import { Draws } from "./draws.ts";
 
@@ -56,12 +56,12 @@ export class FaultDraws {
   }
 
   /** A fault of a node, and perhaps of others. */
-  draw(node: string): Choice | undefined {
+  draw(node: string): UntimedDecision | undefined {
     return this.#ofKind(this.draws.pick(this.#kinds), node);
   }
 
   /** Faults of one kind, which take one node out for about as long as others need to notice. */
-  recurring(): (node: string) => Choice | undefined {
+  recurring(): (node: string) => UntimedDecision | undefined {
     const { draws } = this;
     const kind = draws.pick(
       ["partition", "partition", "crash", "cut-power", "pause", "congest"] as const,
@@ -76,7 +76,7 @@ export class FaultDraws {
     };
   }
 
-  #ofKind(kind: typeof KINDS[number], node: string): Choice | undefined {
+  #ofKind(kind: typeof KINDS[number], node: string): UntimedDecision | undefined {
     const { draws } = this;
     const extents = kind === "wipe" ? WITHIN[this.store.claims.tolerates.wiped] : this.#extents;
     const nodes = this.#around(node, draws.pick(extents));
@@ -103,7 +103,7 @@ export class FaultDraws {
     }
   }
 
-  powerCut(nodes: string[], ms = this.#downtime()): Choice {
+  powerCut(nodes: string[], ms = this.#downtime()): UntimedDecision {
     if (!this.store.survivesPowerCuts) return { do: "crash", nodes, ms };
     return {
       do: "cut-power",
@@ -114,7 +114,7 @@ export class FaultDraws {
   }
 
   /** In one run of four, the largest outage under which the store must go on. */
-  lastOutage(run: NodeRun): Choice | undefined {
+  lastOutage(run: NodeRun): UntimedDecision | undefined {
     if (!this.draws.chance(0.25)) return undefined;
     return {
       do: "stay-down",

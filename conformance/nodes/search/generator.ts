@@ -8,8 +8,13 @@
  * @module
  */
 import type { SimulatedStore } from "../api/store.ts";
-import { type Choice, isFaultDecision, type RunSettings, type Timing } from "../run/plan.ts";
-import type { Point } from "../run/points.ts";
+import {
+  isFaultDecision,
+  type RunSettings,
+  type Timing,
+  type UntimedDecision,
+} from "../run/plan.ts";
+import type { RunPoint } from "../run/points.ts";
 import type { Director, NodeRun } from "../run/run.ts";
 import { NodeAmbush } from "./ambush.ts";
 import { Draws } from "./draws.ts";
@@ -68,7 +73,7 @@ export class PlanGenerator implements Director {
     this.#requests = new RequestDraws(store, draws, keys);
   }
 
-  reach(point: Point, run: NodeRun): void {
+  reach(point: RunPoint, run: NodeRun): void {
     const draws = this.#draws;
     const rates = this.#rates;
     switch (point.kind) {
@@ -100,7 +105,7 @@ export class PlanGenerator implements Director {
   }
 
   /** Takes a decision again and again, on average some timeouts apart, until the run is long enough. */
-  #repeatedly(gap: number, choose: () => Choice | undefined): void {
+  #repeatedly(gap: number, choose: () => UntimedDecision | undefined): void {
     const run = this.#run;
     const { clock } = run;
     const afterMs = Draws.rounded(clock.now + this.#draws.ms(gap / 8, gap * 3));
@@ -113,7 +118,7 @@ export class PlanGenerator implements Director {
     });
   }
 
-  #aimAt(point: Point): void {
+  #aimAt(point: RunPoint): void {
     const draws = this.#draws;
     const rates = this.#rates;
     const run = this.#run;
@@ -132,7 +137,10 @@ export class PlanGenerator implements Director {
     }
   }
 
-  #fateAt({ kind, nodes }: Point, rates: ReturnType<typeof fateRatesOf>): Choice | undefined {
+  #fateAt(
+    { kind, nodes }: RunPoint,
+    rates: ReturnType<typeof fateRatesOf>,
+  ): UntimedDecision | undefined {
     const draws = this.#draws;
     if (draws.chance(rates.cutInStep)) return this.#faults.powerCut(nodes.slice(0, 1));
     if (kind === "sync") {
@@ -147,12 +155,12 @@ export class PlanGenerator implements Director {
     return undefined;
   }
 
-  #now({ name, count }: Point, choice: Choice | undefined): void {
+  #now({ name, count }: RunPoint, choice: UntimedDecision | undefined): void {
     if (choice !== undefined) this.#take({ at: name, nth: count }, choice);
   }
 
   /** Takes a decision some hops after a point. A hop is a message, and at every other node a sync. */
-  #soon({ name, count }: Point, hops: number, choose: () => Choice | undefined): void {
+  #soon({ name, count }: RunPoint, hops: number, choose: () => UntimedDecision | undefined): void {
     const { clock, latencyMs, syncMs } = this.#run;
     const afterMs = Draws.rounded((latencyMs + syncMs / 2) * hops);
     clock.decideAt(
@@ -162,7 +170,7 @@ export class PlanGenerator implements Director {
     );
   }
 
-  #take(timing: Timing, choice: Choice | undefined): void {
+  #take(timing: Timing, choice: UntimedDecision | undefined): void {
     if (choice === undefined) return;
     const decision = Object.assign(timing, choice);
     if (this.#run.faultCount < this.maxFaults || !isFaultDecision(decision)) {

@@ -6,7 +6,7 @@
 import type { JobKind } from "../../cli/threads.ts";
 import type { SimulatedStore } from "../api/store.ts";
 import { CodeHost } from "../hosts/code_host.ts";
-import type { Heartbeat } from "../hosts/heartbeat.ts";
+import type { StepBeat } from "../hosts/heartbeat.ts";
 import { allOfRuns, type NodeHost } from "../hosts/host.ts";
 import { ProgramHost } from "../hosts/program_host.ts";
 import type { RunFailure } from "../run/checks.ts";
@@ -24,7 +24,7 @@ export interface HostedStore {
   readonly host: NodeHost;
 }
 
-export function hostedStore(store: SimulatedStore, beat: Heartbeat): HostedStore {
+export function hostedStore(store: SimulatedStore, beat: StepBeat): HostedStore {
   return { store, host: store.program ? new ProgramHost(store) : new CodeHost(store, beat) };
 }
 

@@ -6,7 +6,7 @@
 import type { AppendOrRead, RequestBody } from "../api/contract.ts";
 import type { SimulatedStore } from "../api/store.ts";
 import type { KnownVolume } from "../run/clients.ts";
-import type { Choice } from "../run/plan.ts";
+import type { UntimedDecision } from "../run/plan.ts";
 import type { NodeRun } from "../run/run.ts";
 import type { Draws } from "./draws.ts";
 
@@ -27,7 +27,7 @@ export class RequestDraws {
   }
 
   /** A transaction, mostly on the writer. Other nodes get some too, since one may be an old writer. */
-  transaction(run: NodeRun, node?: string): Choice {
+  transaction(run: NodeRun, node?: string): UntimedDecision {
     const { draws } = this;
     const volume = this.#volume(run);
     const isReplica = this.store.replicas && draws.chance(0.25);
@@ -48,7 +48,7 @@ export class RequestDraws {
   }
 
   /** One of the operations that this run uses. */
-  operation(run: NodeRun): Choice | undefined {
+  operation(run: NodeRun): UntimedDecision | undefined {
     const volume = this.#volume(run);
     const request = this.#operationOn(volume, run);
     return request &&
@@ -56,7 +56,7 @@ export class RequestDraws {
   }
 
   /** What an operator does for a volume that does not commit. */
-  remedy(run: NodeRun): Choice | undefined {
+  remedy(run: NodeRun): UntimedDecision | undefined {
     const volume = this.#volume(run);
     const { name, unfinished, committedAt } = volume;
     const isIdle = run.clock.now - committedAt > 2 * this.store.timeoutMs;

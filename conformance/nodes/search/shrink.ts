@@ -5,7 +5,7 @@
  */
 import { DeltaDebugger } from "../../../checker/delta_debugger.ts";
 import { allOfRuns, type NodeHost } from "../hosts/host.ts";
-import { type Decision, isFaultDecision, type RunPlan } from "../run/plan.ts";
+import { type Decision, isFaultDecision } from "../run/plan.ts";
 import { PlanDirector } from "../run/replay.ts";
 import { type Director, NodeRun } from "../run/run.ts";
 import { Draws } from "./draws.ts";

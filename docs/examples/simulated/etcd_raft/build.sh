@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds main.go on the Raft library of Debian's etcd. Needs Go 1.21 or newer, and apt.
 # usage: build.sh OUTPUT [--unfixed]
-# With --unfixed, a new leader answers reads before its first commit again (etcd issue 7331).
+# With --unfixed, a new leader answers reads before its first commit again (etcd's bug 7331).
 set -euo pipefail
 source=$(realpath "$(dirname "$0")/main.go") output=$(realpath "$1") work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT

@@ -1,0 +1,27 @@
+/**
+ * What all parts of a run share.
+ *
+ * @module
+ */
+import type { SimulatedStore } from "../api/store.ts";
+import type { RunChecks } from "./checks.ts";
+import type { RunClock } from "./clock.ts";
+import type { Fate, RunSettings } from "./plan.ts";
+import type { RunPoint } from "./points.ts";
+import type { RunStory } from "./story.ts";
+
+export interface RunContext {
+  readonly store: SimulatedStore;
+  readonly settings: RunSettings;
+  readonly clock: RunClock;
+  readonly checks: RunChecks;
+  /** Only a run that is told has a story. */
+  readonly story: RunStory | undefined;
+  /** How long a message and a sync usually take at present. */
+  readonly latencyMs: number;
+  readonly syncMs: number;
+  /** Lets the director decide at a point. Returns the fate of the point's message or sync, if it has one. */
+  reach(point: RunPoint): Fate | undefined;
+  /** Counts something that the run has reached. */
+  count(what: string): void;
+}
