@@ -4,6 +4,7 @@
  *
  * @module
  */
+export type { Placement, Tolerance } from "../spec/history/mod.ts";
 export type {
   AppendOrRead,
   DiskFiles,

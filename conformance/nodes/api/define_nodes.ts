@@ -3,7 +3,6 @@
  *
  * @module
  */
-import type { AnyStateMachine } from "xstate";
 import type { Level, Placement, Tolerance } from "../../../spec/history/mod.ts";
 import type { InvariantSelection } from "../../check/selection.ts";
 import type { NodeMessage, NodeRequests } from "./contract.ts";
@@ -15,7 +14,7 @@ import type { NodeHandlers, SimulatedNode } from "./node.ts";
  */
 export type NodeCode<Message extends NodeMessage = NodeMessage> =
   | ((node: SimulatedNode<Message>) => NodeHandlers<Message>)
-  | AnyStateMachine;
+  | { readonly id: string; readonly config: object };
 
 /** A kind of node. */
 export interface RoleOfNodes<Message extends NodeMessage = NodeMessage> {

@@ -89,7 +89,7 @@ export class CodeNode {
       this.#handlers = startMachine(start, node, this.#fail);
       return;
     }
-    const handlers = start(node);
+    const handlers = (start as (node: SimulatedNode) => NodeHandlers)(node);
     if (typeof handlers !== "object" || handlers === null || handlers instanceof Promise) {
       this.reject("`start` must return the handlers at once, such as { message, transact }");
     }
