@@ -22,6 +22,7 @@ export {
   type NodesDefinition,
   type RoleOfNodes,
 } from "../conformance/nodes/api/define_nodes.ts";
+export { applyOperations } from "../conformance/nodes/api/lists.ts";
 export type {
   NodeDisk,
   NodeEvent,

@@ -114,7 +114,7 @@ export class Threads<Subject> {
 
   /** Makes `run` throw an error instead of waiting for a job. */
   abort(error: unknown): void {
-    this.#crash = error;
+    this.#crash ??= error;
     this.#events.emit("news");
   }
 
@@ -148,7 +148,8 @@ export class Threads<Subject> {
         else if (message[0] === this.#batch) this.#ends[message[1]] = message[2];
         this.#events.emit("news");
       })
-      .on("error", (error) => this.abort(error));
+      .on("error", (error) => this.abort(error))
+      .on("exit", () => this.abort(new UsageError("the imported file has called exit()")));
     this.#workers.push(worker);
   }
 }

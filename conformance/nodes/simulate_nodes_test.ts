@@ -1,9 +1,12 @@
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
+import { Buffer } from "node:buffer";
+import { setImmediate } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { createMachine } from "xstate";
 import { conforms } from "../check/conforms.ts";
 import { inTempFolder } from "../cli/testing/commands.ts";
+import { copied } from "./api/copy.ts";
 import { defineNodes } from "./api/define_nodes.ts";
 import { NodesError, simulateNodes } from "./simulate_nodes.ts";
 import { logHandlers, oneLog } from "./testing/stores.ts";
@@ -121,6 +124,35 @@ it("a mechanism that no run has tried makes the verdict unknown", async () => {
   assertEquals([result.verdict, result.doubts], ["unknown", ["no run has a clone"]]);
 });
 
+it("a store that commits only after all faults is unknown", async () => {
+  const start = (node) => {
+    const { transact } = logHandlers(node);
+    return {
+      transact: (request) =>
+        node.uptime() < 5000 ? node.reply(request.id, "failed") : transact(request),
+    };
+  };
+  const { result } = await errorOf(oneLog({}, { start, needsSynchronizedClocks: true }), {
+    runs: 20,
+  });
+  assertEquals(result.doubts, ["no run has a commit before a fault"]);
+});
+
+it("a capability that is never acknowledged makes the verdict unknown", async () => {
+  const start = (node) => ({
+    ...logHandlers(node),
+    failover: ({ id }) => node.reply(id, "failed"),
+  });
+  const { result } = await errorOf(oneLog({}, { start, capabilities: ["failover"] }), { runs: 20 });
+  assertEquals(result.doubts, ["no failover was acknowledged"]);
+});
+
+it("a disk keeps a copy of a frozen array's contents, and a Buffer as a Buffer", () => {
+  const [frozen, buffer] = copied([Object.freeze([new Map()]), Buffer.from("text")]);
+  assert(copied(frozen)[0] !== frozen[0] && copied(Object.freeze(frozen))[0] !== frozen[0]);
+  assertEquals(buffer.toString(), "text");
+});
+
 describe("the monitor checks the events that nodes record", () => {
   const trace = `trace version=2 clock=order
     declares kinds=write,store,commit-acked
@@ -148,6 +180,14 @@ describe("the monitor checks the events that nodes record", () => {
 
   it("a store with a trace in which nothing is recorded is unknown", async () => {
     assertEquals((await errorOf(recording(), { runs: 10 })).result.verdict, "unknown");
+  });
+
+  it("an invalid trace is unreadable, as for `check`, and blames no mechanism", async () => {
+    const { result } = await errorOf(recording("write lsn=1 pg=p prev=0 term=1"));
+    assertEquals([
+      result.verdict,
+      result.mechanisms.filter(({ verdict }) => verdict === "violated"),
+    ], ["unreadable", []]);
   });
 
   it("a recorded line that is malformed is an error with its seed and node", async () => {
@@ -180,7 +220,7 @@ describe("a saved run replays", () => {
     );
   });
 
-  it("a replay that cannot take a saved decision is unknown", () =>
+  it("a replay that cannot take a saved decision is unknown, and one with a repeated value is rejected", () =>
     inTempFolder(async (folder) => {
       const saved = JSON.parse(
         await Deno.readTextFile(
@@ -190,6 +230,9 @@ describe("a saved run replays", () => {
       saved.decisions[1].at = "n1 syncs another";
       await Deno.writeTextFile(`${folder}/run.json`, JSON.stringify(saved));
       assertEquals((await errorOf(firstStore, { replay: folder })).result.verdict, "unknown");
+      saved.decisions.push(saved.decisions[0]);
+      await Deno.writeTextFile(`${folder}/run.json`, JSON.stringify(saved));
+      assertMatch((await errorOf(firstStore, { replay: folder })).message, /appended twice/);
     }));
 });
 
@@ -213,6 +256,12 @@ describe("a mistake in a node's code is an error with the seed and the node", ()
         /not deterministic/,
       ],
       ["a real timer", () => setTimeout(() => {}, 1), /real timer; use `node.after`/],
+      [
+        "a real wait",
+        (node) => setImmediate().then(() => node.disk.append("x", 1)),
+        /outside its own step/,
+      ],
+      ["a function as a record", (node) => node.disk.append("x", () => {}), /cannot be copied/],
       ["an unknown recipient", (node) => node.send("n9", { type: "x" }), /sends to n9/],
       ["a message without a type", (node) => node.send("n1", {}), /needs a `type`/],
       [
@@ -266,6 +315,7 @@ describe("a wrong definition is rejected with its field", () => {
       [{ capabilities: ["backtrack"] }, "so it needs mark"],
       [{ roles: { n: { start: () => ({}) } } }, "the name n1 is taken"],
       [{ trace: "trace version=2 clock=wall error=1" }, "needs clock=order"],
+      [{ tolerates: { down: "none", wiped: "node" } }, "stays lost without the capability repair"],
       [{ only: ["D1"] }, 'so it needs "trace"'],
       [{ start: () => ({ transcat() {} }) }, "did you mean transact?"],
       [{ start: () => Promise.resolve({}) }, "must return the handlers at once"],

@@ -11,6 +11,7 @@ import { type NodesResult, resultOfSwarm, undecidedText } from "./report/result.
 import { readNodeRun, saveNodeRun } from "./report/saved_run.ts";
 import { closingLines, failedRunLines, headingOfStore, summaryLines } from "./report/text.ts";
 import { REPLAY_TASK } from "./search/jobs.ts";
+import { CHECKED_TRACE } from "./search/tally.ts";
 import { type JobRunner, runSwarm, type SwarmEvents } from "./search/swarm.ts";
 
 /** A simulation that has ended. */
@@ -34,6 +35,9 @@ export async function finishSwarm(
   runner: JobRunner,
   request: SwarmRequest,
 ): Promise<FinishedSimulation> {
+  if (request.out?.endsWith(".json")) {
+    throw new UsageError(`a failed run of nodes is saved as a folder, not as ${request.out}`);
+  }
   const swarm = await runSwarm(runner, request.seeds, request.seconds, request);
   const { failed } = swarm;
   if (failed === undefined) {
@@ -66,16 +70,11 @@ export async function finishReplay(
   const [run] = await Array.fromAsync(runner.run(REPLAY_TASK, [saved]));
   const { tally, plan, failure } = run!;
   const skipped = saved.decisions.length - plan.decisions.length;
-  const isChecked = !store.selection.only && !store.selection.except || saved.rule in tally.rules ||
-    saved.rule in tally.invariants;
+  const isChecked = [tally.rules, tally.invariants].some((checks) => saved.rule in checks) ||
+    saved.rule === "node-never-throws" ||
+    saved.rule === "trace-is-valid" && CHECKED_TRACE in tally.reached;
   const doubts = failure ? [] : [
-    ...skipped > 0
-      ? [
-        `${
-          countOf(skipped, "decision")
-        } of the saved run can no longer be taken; run the seeds again`,
-      ]
-      : [],
+    ...skipped > 0 ? [`${countOf(skipped, "saved decision")} can no longer be taken`] : [],
     ...isChecked ? [] : [`${saved.rule}, which failed, was not checked`],
     ...undecidedText(tally),
   ];
@@ -83,14 +82,15 @@ export async function finishReplay(
     store,
     failure ? { tally, failed: { ...run!, seed: saved.foundWith } } : { tally },
   );
-  const verdict = failure ? "violated" : doubts.length > 0 ? "unknown" : "holds";
+  const verdict = failure ? ofRun.verdict : doubts.length > 0 ? "unknown" : "holds";
   const text = (page: Page) =>
     textOf([
       headingOfStore(store, page),
       "",
-      ...failure
-        ? failedRunLines(run!, saved.foundWith, undefined, page)
-        : closingLines(doubts, "the saved run", page),
+      ...failure ? failedRunLines(run!, saved.foundWith, undefined, page) : [
+        ...closingLines(doubts, "the saved run", page),
+        "A change may only dodge this run, so run the seeds again.",
+      ],
     ]);
   return { result: { ...ofRun, verdict, doubts }, text };
 }

@@ -123,25 +123,3 @@ export class ContractError extends Error {
   /** The node, if an effect is wrong. */
   node: string | undefined;
 }
-
-/**
- * Copies data as a network or a disk would, so that no two nodes share an object that can change. A
- * frozen array, such as the operations of a request, is taken to be frozen throughout.
- */
-export function copied<T>(value: T): T {
-  return typeof value === "object" && value !== null ? copyOf(value) : value;
-}
-
-function copyOf<T extends object>(value: T): T {
-  if (Array.isArray(value)) {
-    if (Object.isFrozen(value)) return value;
-    const copy = value.slice();
-    for (let i = 0; i < copy.length; i++) copy[i] = copied(copy[i]);
-    return copy as T;
-  }
-  // `structuredClone` takes many times as long, so it gets only what is not plain data.
-  if (value.constructor !== Object) return structuredClone(value);
-  const copy = {} as T;
-  for (const key in value) copy[key] = copied(value[key]);
-  return copy;
-}

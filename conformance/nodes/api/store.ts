@@ -73,7 +73,10 @@ const DEFINITION = only({
   nodes,
   start,
   roles: z.record(word, only({ nodes, start, holdsData, takesTransactions })),
-  program: commandSchema,
+  program: commandSchema.refine(
+    (words) => !words.join().includes("\0"),
+    "must have no null character",
+  ),
   tolerates: only({ down: toleranceSchema, wiped: toleranceSchema }),
   capabilities: z.array(z.enum(Object.keys(REQUEST_KINDS).filter((op) => op !== "transact"))),
   timeoutMs: z.number().min(1).max(1e9),
@@ -173,7 +176,25 @@ function mistakeAcrossFields(definition: NodesDefinition): string | undefined {
   }
   const lonely = capabilities.find((op) => op in NEEDS && !capabilities.includes(NEEDS[op]!));
   if (lonely !== undefined) return `"capabilities" has ${lonely}, so it needs ${NEEDS[lonely]}`;
-  return mistakeInTrace(store);
+  return mistakeInTolerances(claims, capabilities) ?? mistakeInTrace(store);
+}
+
+const TOLERANCES = toleranceSchema.options;
+
+function mistakeInTolerances(
+  { tolerates: { down, wiped } }: Claims,
+  capabilities: SimulatedStore["capabilities"],
+): string | undefined {
+  if (capabilities.includes("remove-member") && down === "none") {
+    return 'a removed member counts as down, so remove-member needs more than down: "none"';
+  }
+  if (capabilities.includes("repair")) {
+    return wiped === "none"
+      ? 'no disk is wiped with wiped: "none", so nothing asks for a repair'
+      : undefined;
+  }
+  if (TOLERANCES.indexOf(wiped) <= TOLERANCES.indexOf(down)) return undefined;
+  return `a wiped node stays lost without the capability repair, so "down" must be at least "${wiped}"`;
 }
 
 function mistakeInTrace(

@@ -3,44 +3,67 @@
  *
  * @module
  */
+import type { EventEmitter } from "node:events";
 import process from "node:process";
 import { setImmediate } from "node:timers/promises";
+import { UsageError } from "../../cli/command.ts";
 import type { NodeEffect, NodeInput } from "../api/contract.ts";
 import type { SimulatedStore } from "../api/store.ts";
 import { CodeNode, thrownText } from "./code_node.ts";
 import type { StepBeat } from "./heartbeat.ts";
 import type { HostedRun, NodeHost, Stepper } from "./host.ts";
 
+/** How a runtime reports an error in a promise or a microtask that nothing handles. */
+const UNHANDLED = ["unhandledRejection", "uncaughtException"] as const;
+
 /** Hosts one run at a time, because the microtasks of two runs could not be told apart. */
 export class CodeHost implements NodeHost {
   readonly width = 1;
   #steps = 0;
-  #rejection: string | undefined;
-  readonly #otherListeners = process.listeners("unhandledRejection");
-  readonly #onRejection = (error: unknown) => this.#rejection ??= thrownText(error);
+  #unhandled: string | undefined;
+  /** The first node that has acted between its steps. A real timer may fire during a later run. */
+  #stray: string | undefined;
+  readonly #listeners = new DisposableStack();
 
   constructor(readonly store: SimulatedStore, readonly beat: StepBeat) {
-    process.removeAllListeners("unhandledRejection").on("unhandledRejection", this.#onRejection);
+    const events: EventEmitter = process;
+    const onError = (error: unknown) => this.#unhandled ??= thrownText(error);
+    for (const event of UNHANDLED) {
+      const others = events.listeners(event) as (() => void)[];
+      events.removeAllListeners(event).on(event, onError);
+      this.#listeners.defer(() => {
+        events.off(event, onError);
+        for (const listener of others) events.on(event, listener);
+      });
+    }
   }
 
   open(seed: number, isWatched: boolean): HostedRun {
     const nodes: CodeNode[] = [];
-    this.#rejection = undefined;
+    this.#unhandled = undefined;
     this.beat[1] = seed;
     const step = (stepper: Stepper, input: NodeInput) => {
-      if (input.kind === "start") nodes[stepper.index] = new CodeNode(this.store, stepper);
+      if (input.kind === "start") {
+        const onStray = () => this.#stray ??= `seed ${seed}, node ${input.node.name}`;
+        nodes[stepper.index] = new CodeNode(this.store, stepper, onStray);
+      }
       const node = nodes[stepper.index]!;
       this.beat[2] = stepper.index;
       return isWatched
         ? withoutRealTime(node, () => this.#step(node, input))
         : this.#step(node, input);
     };
-    const end = async () => {
-      // A runtime reports a rejected promise only once it is idle.
-      await setImmediate();
-      return this.#rejection;
-    };
-    return { step, end };
+    return { step, end: () => this.#end() };
+  }
+
+  async #end(): Promise<string | undefined> {
+    // A runtime reports a rejected promise only once it is idle.
+    await setImmediate();
+    if (this.#stray === undefined) return this.#unhandled;
+    throw new UsageError(
+      `${this.#stray}: it has acted outside its own step. A node may wait only for its own timers ` +
+        "and syncs, and may reach other nodes only by messages",
+    );
   }
 
   /** A step lasts until all of its microtasks have run. A tick that a microtask asks for comes then. */
@@ -59,8 +82,7 @@ export class CodeHost implements NodeHost {
   }
 
   [Symbol.asyncDispose](): Promise<void> {
-    process.off("unhandledRejection", this.#onRejection);
-    for (const listener of this.#otherListeners) process.on("unhandledRejection", listener);
+    this.#listeners.dispose();
     return Promise.resolve();
   }
 }

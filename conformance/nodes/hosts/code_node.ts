@@ -3,16 +3,17 @@
  *
  * @module
  */
+import { inspect } from "node:util";
 import { Random } from "../../../checker/mod.ts";
 import { suggestion } from "../../cli/command.ts";
 import {
   type CallId,
   ContractError,
-  copied,
   type NodeClocks,
   type NodeEffect,
   type NodeInput,
 } from "../api/contract.ts";
+import { copied } from "../api/copy.ts";
 import type { NodeHandlers, SimulatedNode } from "../api/node.ts";
 import { isMachine, type SimulatedStore } from "../api/store.ts";
 import { startMachine } from "./machine.ts";
@@ -21,7 +22,9 @@ type Start = NodeInput & { readonly kind: "start" };
 
 /** Says what was thrown, and at which place of the user's code. */
 export function thrownText(error: unknown): string {
-  if (!(error instanceof Error)) return String(error);
+  if (!(error instanceof Error)) {
+    return typeof error === "string" ? error : inspect(error, { breakLength: Infinity });
+  }
   const frames = error.stack?.match(/(?<=^ +at (?:.*\()?)(?:file:|\/|\w:\\).*?:\d+(?=:\d+)/gm) ??
     [];
   const place = frames.find((frame) =>
@@ -40,7 +43,12 @@ export class CodeNode {
   readonly #callbacks = new Map<CallId, (ok: boolean) => unknown>();
   #calls = 0;
 
-  constructor(readonly store: SimulatedStore, readonly clocks: NodeClocks) {}
+  /** @param onStray Called if the node acts between its steps. */
+  constructor(
+    readonly store: SimulatedStore,
+    readonly clocks: NodeClocks,
+    readonly onStray: () => void,
+  ) {}
 
   /** Runs the node's code for an input. That code may go on in microtasks. */
   take(input: NodeInput): void {
@@ -106,9 +114,16 @@ export class CodeNode {
 
   #emit(effect: NodeEffect): void {
     if (this.effects !== undefined) this.effects.push(effect);
-    else {this.reject(
-        "a node has acted outside its own step: from a real timer, or for another node",
-      );}
+    else this.onStray();
+  }
+
+  #copy<T>(data: T): T {
+    try {
+      return copied(data);
+    } catch (error) {
+      const why = error instanceof RangeError ? "it has a cycle" : (error as Error).message;
+      return this.reject(`it has passed on data that cannot be copied: ${why}`);
+    }
   }
 
   #expect(callback: (ok: boolean) => unknown): number {
@@ -142,16 +157,16 @@ export class CodeNode {
       generation,
       disk: {
         append: (file, ...records) =>
-          this.#emit({ kind: "append", file, records: copied(records) }),
+          this.#emit({ kind: "append", file, records: this.#copy(records) }),
         replace: (file, records) =>
-          this.#emit({ kind: "replace", file, records: records.map(copied) }),
+          this.#emit({ kind: "replace", file, records: this.#copy([...records]) }),
         sync: (file) => this.#sync(file, false) as Promise<never>,
         syncNow: (file) => this.#emit({ kind: "sync", file }),
         trySync: (file) => this.#sync(file, true),
       },
-      send: (to, message) => this.#emit({ kind: "send", to, message: copied(message) }),
+      send: (to, message) => this.#emit({ kind: "send", to, message: this.#copy(message) }),
       reply: (id, outcome, reads) =>
-        this.#emit({ kind: "reply", id, outcome, reads: copied(reads) }),
+        this.#emit({ kind: "reply", id, outcome, reads: this.#copy(reads) }),
       record: (line) => this.#emit({ kind: "record", line }),
       after: (ms, callback) => this.#after(ms, callback),
       sleep: (ms) => new Promise((resolve) => this.#after(ms, resolve)),

@@ -19,6 +19,8 @@ const MAX_LINE = 2 ** 26;
 /** How much of a program's standard error, or of a wrong line, an error shows. Unit: characters. */
 const SHOWN = { log: 1500, line: 200 };
 
+const HAS_GROUPS = process.platform !== "win32";
+
 export class ProgramHost implements NodeHost {
   readonly width = 32;
   readonly #child: ChildProcessWithoutNullStreams;
@@ -30,11 +32,12 @@ export class ProgramHost implements NodeHost {
   #unsent = "";
   #unread = "";
   #log = "";
+  #isKilled = false;
   #failure: Error | undefined;
 
   constructor(readonly store: SimulatedStore) {
     const { program: [name, ...args] = [], stepSeconds } = store;
-    const child = this.#child = spawn(name!, args);
+    const child = this.#child = spawn(name!, args, { detached: HAS_GROUPS });
     const hang = `the program has not answered in ${stepSeconds} s. Does it flush its output?`;
     this.#timer = setTimeout(
       () => this.#waiting.length > 0 && this.#fail(hang),
@@ -113,15 +116,27 @@ export class ProgramHost implements NodeHost {
     );
     const [blamed, ...others] = this.#waiting.splice(0);
     this.#failure = blamed ? new HostEnded() : error;
-    this.#child.kill("SIGKILL");
+    this.#kill();
     blamed?.reject(error);
     for (const { reject } of others) reject(this.#failure);
+  }
+
+  /** Kills the program with its children, since it may be a wrapper such as `go run`. */
+  #kill(): void {
+    const { pid } = this.#child;
+    if (pid === undefined || this.#isKilled) return;
+    this.#isKilled = true;
+    try {
+      process.kill(HAS_GROUPS ? -pid : pid, "SIGKILL");
+    } catch {
+      // All of them have ended already.
+    }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#failure ??= new HostEnded();
     clearTimeout(this.#timer);
-    this.#child.kill("SIGKILL");
+    this.#kill();
     for (const pipe of this.#child.stdio) pipe?.destroy();
     await this.#closed;
   }

@@ -4,16 +4,18 @@
  * @module
  */
 import { locate } from "../../../traces/mod.ts";
+import { violatedIn } from "../../check/report/report.ts";
 import { selectInvariants } from "../../check/selection.ts";
 import { countOf } from "../../cli/terminal.ts";
 import { hasMechanism, type Mechanism, MECHANISMS } from "../../drive/schedule/mechanisms.ts";
 import type { SimulatedStore } from "../api/store.ts";
-import { FAULT_EVENTS } from "../run/checks.ts";
+import { FAULT_EVENTS, type NODE_RULES } from "../run/checks.ts";
 import { whyNoFault } from "../run/faults.ts";
 import { type NodeFault, SIMULATED_FAULTS } from "../run/plan.ts";
+import { COMMIT_BEFORE_FAULT } from "../run/run.ts";
 import type { ToldRun } from "../search/jobs.ts";
 import type { NodeSwarm } from "../search/swarm.ts";
-import type { RunTally } from "../search/tally.ts";
+import { CHECKED_TRACE, type RunTally } from "../search/tally.ts";
 
 /** What the runs show about one of the five mechanisms. */
 export interface MechanismVerdict {
@@ -41,8 +43,8 @@ export interface NodesFailure {
 export interface NodesResult {
   /** The name of the store. */
   readonly store: string;
-  /** The verdict, which determines the exit code. */
-  readonly verdict: "holds" | "violated" | "unknown";
+  /** The verdict, which determines the exit code. It is `unreadable` if the recorded trace is invalid. */
+  readonly verdict: "holds" | "violated" | "unknown" | "unreadable";
   /** Why the verdict is unknown. */
   readonly doubts: readonly string[];
   /** The number of runs. */
@@ -59,7 +61,7 @@ export interface NodesResult {
   readonly rules: Readonly<Record<string, number>>;
   /** How often each invariant of traces was checked. */
   readonly invariants: Readonly<Record<string, number>>;
-  /** The failure, if the verdict is `violated`. */
+  /** The failure, if there is one. */
   readonly failure?: NodesFailure;
 }
 
@@ -76,7 +78,7 @@ const EVIDENCE: Readonly<Record<Mechanism, Evidence>> = {
     noun: "commit",
     rest: " while a node was out",
   },
-  "ordered commit": { count: "commit", noun: "commit" },
+  "ordered commit": { count: COMMIT_BEFORE_FAULT, noun: "commit", rest: " before a fault" },
   "failover": { count: "new writer", noun: "change", rest: " of the writer" },
   "backtrack": { count: "backtrack", noun: "backtrack" },
   "clones": { count: "clone", noun: "clone" },
@@ -108,6 +110,8 @@ function blamedIn(store: SimulatedStore, { plan, failure, tally }: ToldRun): Mec
   if (asked.includes("clone")) return "clones";
   if (asked.includes("backtrack")) return "backtrack";
   const hasFailover = asked.includes("failover") || tally.reached["new writer"] ||
+    tally.recorded["recovery"]! > 1 ||
+    "report" in failure! && violatedIn(failure.report)[0]!.violation!.text.startsWith("recovery") ||
     /epoch|recovery|annulled/.test(failure!.rule);
   if (hasFailover && !whyAbsent(store, "failover")) return "failover";
   const isOfCopies = /quorum|survives|lost|stored|durable/.test(failure!.rule);
@@ -118,7 +122,7 @@ function mechanismsOf(
   store: SimulatedStore,
   { tally: { reached }, failed }: NodeSwarm,
 ): MechanismVerdict[] {
-  const blamed = failed && blamedIn(store, failed);
+  const blamed = failed && failed.failure!.rule !== INVALID_TRACE && blamedIn(store, failed);
   return MECHANISMS.map((mechanism): MechanismVerdict => {
     const { count, noun, rest = "" } = evidenceOf(store, mechanism);
     const absence = whyAbsent(store, mechanism);
@@ -145,14 +149,22 @@ function declaredKinds({ trace }: SimulatedStore): string[] {
     );
 }
 
-function unreachedOf(store: SimulatedStore, { reached, recorded }: RunTally): string[] {
+/** The requests that a store declares, and has never answered with `ok`. */
+function unacknowledged(
+  { capabilities, replicas }: SimulatedStore,
+  { reached }: RunTally,
+): string[] {
+  return [...capabilities, ...replicas ? ["replica read"] : []].filter((one) => !reached[one]);
+}
+
+function unreachedOf(store: SimulatedStore, tally: RunTally): string[] {
+  const { reached, recorded } = tally;
   const faults = (Object.keys(SIMULATED_FAULTS) as NodeFault[]).filter((one) =>
     !whyNoFault(store, one)
   );
-  const requests = [...store.capabilities, ...store.replicas ? ["replica read"] : []];
   return [
     ...faults.filter((one) => !reached[one]).map((one) => `the fault ${one}`),
-    ...requests.filter((one) => !reached[one]).map((one) => `an acknowledged ${one}`),
+    ...unacknowledged(store, tally).map((one) => `an acknowledged ${one}`),
     ...declaredKinds(store).filter((one) => !recorded[one]).map((one) => `the event ${one}`),
   ];
 }
@@ -175,16 +187,23 @@ function doubtsOf(
   const { reached, invariants } = tally;
   const { only, invariants: own = [] } = store.selection;
   const required = only ? selectInvariants(store.selection) : own;
-  const isSilent = store.trace !== undefined && Object.keys(tally.recorded).length === 0;
-  const hasFaults = Object.keys(SIMULATED_FAULTS).some((fault) => reached[fault]);
+  const isSilent = store.trace !== undefined && !reached[CHECKED_TRACE];
   return [
-    ...hasFaults ? [] : ["no run has a fault"],
     ...mechanisms.filter(({ verdict }) => verdict === "unknown").map(({ evidence }) => evidence),
-    ...isSilent ? ["the store has a `trace`, and no node has recorded an event"] : [],
+    ...unacknowledged(store, tally).filter((op) => op !== "backtrack" && op !== "clone").map((op) =>
+      `no ${op} was acknowledged`
+    ),
+    ...isSilent ? ["the store has a `trace`, and no recorded event triggers an invariant"] : [],
     ...required.filter(({ id }) => !invariants[id]).map(({ id }) => `no run triggers ${id}`),
     ...undecidedText(tally),
   ];
 }
+
+const INVALID_TRACE: keyof typeof NODE_RULES = "trace-is-valid";
+
+/** The verdict that `check` would give the files of a failed run. */
+const verdictOfFailure = ({ failure }: ToldRun) =>
+  failure!.rule === INVALID_TRACE ? "unreadable" : "violated";
 
 /** @param saved The folder of the failed run, if it was saved. */
 export function resultOfSwarm(
@@ -196,7 +215,7 @@ export function resultOfSwarm(
   const { runs, steps, reached, rules, invariants } = tally;
   const mechanisms = mechanismsOf(store, swarm);
   const doubts = failed ? [] : doubtsOf(store, tally, mechanisms);
-  const verdict = failed ? "violated" : doubts.length > 0 ? "unknown" : "holds";
+  const verdict = failed ? verdictOfFailure(failed) : doubts.length > 0 ? "unknown" : "holds";
   const unreached = unreachedOf(store, tally);
   const result = {
     store: store.name,

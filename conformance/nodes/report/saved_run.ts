@@ -57,5 +57,25 @@ export async function readNodeRun(path: string, { name }: SimulatedStore): Promi
   if (saved.store !== name) {
     throw new UsageError(`${file} is a run of ${saved.store}, not of ${name}`);
   }
+  const mistake = mistakeInTransactions(saved);
+  if (mistake !== undefined) throw new UsageError(`in ${file}, ${mistake}`);
   return saved;
+}
+
+/** An edited run may have transactions that no history can judge. */
+function mistakeInTransactions({ decisions, keys }: SavedNodeRun): string | undefined {
+  const values = new Set<number>();
+  for (const decision of decisions) {
+    if (decision.do !== "request" || decision.request.op !== "transact") continue;
+    for (const [, key, value] of decision.request.operations) {
+      if (key < 1 || key > keys) return `the key ${key} is not from 1 to "keys"`;
+      if (value === undefined) continue;
+      if (decision.request.replica) return `a replica is asked to append ${value}`;
+      if (values.has(value) || value > 2 ** 32) {
+        return `the value ${value} is too large, or appended twice`;
+      }
+      values.add(value);
+    }
+  }
+  return undefined;
 }

@@ -34,7 +34,7 @@ export interface SavedPlace {
 }
 
 /** How many moments a report shows: the last ones before the failure, and earlier landmarks. */
-const SHOWN = { last: 12, landmarks: 8 };
+const SHOWN = { last: 12, landmarks: 14 };
 
 function violationOf(failure: RunFailure, folder: string | undefined): Violation {
   if ("why" in failure) {
@@ -44,7 +44,12 @@ function violationOf(failure: RunFailure, folder: string | undefined): Violation
   }
   const [first, ...others] = violatedIn(failure.report);
   const file = folder ? `${folder}/${failure.report.file}` : failure.report.file;
-  return violationInTrace({ ...failure.report, file }, first!, others);
+  // The time to recover follows from the store's timeout here.
+  const so = first!.violation!.so.map((text) => text.replace("recoverySeconds", "timeoutMs"));
+  return violationInTrace({ ...failure.report, file }, {
+    ...first!,
+    violation: { ...first!.violation!, so },
+  }, others);
 }
 
 /** The moments up to the failure. A history is checked at the end, so its run goes on after that. */
@@ -151,12 +156,12 @@ function coverageRows(store: SimulatedStore, result: NodesResult): Row[] {
 
 /** The lines of the five mechanisms, and what the runs have reached. */
 export function summaryLines(store: SimulatedStore, result: NodesResult, page: Page): string[] {
-  const { verdict, mechanisms, doubts } = result;
+  const { failure, mechanisms, doubts } = result;
   const lines = mechanisms.map(({ mechanism, verdict, evidence }) =>
     `  ${mechanism.padEnd(16)}${verdictWord(verdict, page.style)}  ${evidence}`
   );
   const head = [headingOfStore(store, page), "", ...lines, ""];
-  if (verdict === "violated") return head;
+  if (failure) return head;
   return [
     ...head,
     ...labelledRows(coverageRows(store, result), page),

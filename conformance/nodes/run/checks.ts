@@ -33,8 +33,8 @@ const BARE_HEADER = "trace version=2 clock=order";
 
 export class RunChecks {
   failure: RunFailure | undefined;
-  /** The kinds of event that the nodes have recorded. */
-  readonly kinds = new Set<string>();
+  /** How often the nodes have recorded each kind of event. */
+  readonly kinds = new Map<string, number>();
   readonly #history = new History();
   readonly #lines = new Lines(SAVED_TRACE);
   readonly #validator = new TraceValidator(SAVED_TRACE);
@@ -86,7 +86,8 @@ export class RunChecks {
     }
     if (located === undefined) return;
     (located.event as { by?: string }).by ??= node;
-    this.kinds.add(located.event.kind);
+    const { kind } = located.event;
+    this.kinds.set(kind, (this.kinds.get(kind) ?? 0) + 1);
     this.#take(located);
   }
 

@@ -9,15 +9,16 @@ import type { ListOperation } from "../../drive/api/adapter.ts";
 import { malformedAnswer } from "../../drive/protocol/schema/validate.ts";
 import {
   ContractError,
-  copied,
   type EffectOf,
   type NodeRequest,
   type ReplyOutcome,
   type RequestBody,
 } from "../api/contract.ts";
+import { copied, shareOperations } from "../api/copy.ts";
 import type { NodeProcess } from "./node_process.ts";
 import { RunPoint } from "./points.ts";
 import type { SimulatedNetwork } from "./network.ts";
+import { dataText } from "./story.ts";
 import type { RunContext } from "./context.ts";
 
 interface ClientContext extends RunContext {
@@ -118,8 +119,9 @@ export class SimulatedClients {
   #begin(request: NodeRequest, node: NodeProcess): void {
     const { clock, store, faults } = this.run;
     if (request.op === "transact") {
-      for (const operation of Object.freeze(request.operations)) {
-        this.lastValue = Math.max(this.lastValue, Object.freeze(operation)[2] ?? 0);
+      shareOperations(request.operations);
+      for (const operation of request.operations) {
+        this.lastValue = Math.max(this.lastValue, operation[2] ?? 0);
       }
     } else if (request.op === "mark") this.#names.add(request.mark);
     else if (request.op === "clone") this.#names.add(request.as);
@@ -158,7 +160,7 @@ export class SimulatedClients {
     const { run } = this;
     if (!Number.isInteger(id) || id < 1 || id > this.#lastId || !OUTCOMES.includes(outcome)) {
       const expected = "a reply needs the id of a request, and ok, failed or unknown";
-      throw new ContractError(`${expected}; it has ${JSON.stringify([id, outcome])}`);
+      throw new ContractError(`${expected}; it has ${dataText([id, outcome])}`);
     }
     const open = this.#open.get(id);
     if (open === undefined) return;

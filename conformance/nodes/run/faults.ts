@@ -36,6 +36,8 @@ export class FaultInjector {
   readonly wiped = new Set<string>();
   /** The nodes that are down for the rest of the run. */
   readonly stayDown = new Set<string>();
+  /** Until when the history has each node as partitioned. */
+  readonly #partitioned = new Map<string, number>();
   #wipes = 0;
 
   constructor(readonly run: FaultContext) {}
@@ -70,6 +72,8 @@ export class FaultInjector {
         return this.#wipe(node, fault.ms);
       case "pause":
         return this.#pause(node, fault.ms);
+      case "partition":
+        return this.#notePartition(node.name, fault);
       case "step-clock":
         return node.stepClock(fault.ms);
       case "drift":
@@ -144,6 +148,23 @@ export class FaultInjector {
     clock.after(2 * store.timeoutMs, () => this.#askForRepair(node, life));
   }
 
+  #notePartition(
+    node: string,
+    { peers, direction, ms }: DecisionOf<"partition" | "congest">,
+  ): void {
+    const { checks, clock } = this.run;
+    const until = Math.max(clock.now + ms, this.#partitioned.get(node) ?? 0);
+    this.#partitioned.set(node, until);
+    checks.noteHistory({ type: "ok", f: "partition", effect: "network", node, peers, direction });
+    clock.after(ms, () => this.#partitioned.get(node)! <= clock.now && this.#endPartition(node));
+  }
+
+  #endPartition(node: string): void {
+    if (this.#partitioned.delete(node)) {
+      this.run.checks.noteHistory({ type: "ok", f: "heal", node });
+    }
+  }
+
   #pause(node: NodeProcess, ms: number): void {
     const { clock, checks } = this.run;
     const { life } = node;
@@ -169,6 +190,7 @@ export class FaultInjector {
   heal(): void {
     for (const node of this.run.nodes) {
       node.setClockRate(1);
+      this.#endPartition(node.name);
       this.#resume(node);
       this.#restart(node);
     }

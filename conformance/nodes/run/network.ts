@@ -3,7 +3,8 @@
  *
  * @module
  */
-import { ContractError, copied, type EffectOf } from "../api/contract.ts";
+import { ContractError, type EffectOf } from "../api/contract.ts";
+import { copied } from "../api/copy.ts";
 import type { NodeProcess } from "./node_process.ts";
 import type { DecisionOf } from "./plan.ts";
 import { RunPoint } from "./points.ts";

@@ -46,6 +46,9 @@ export interface NodeStep {
   readonly effects: readonly NodeEffect[];
 }
 
+/** The count of the commits that a later fault has put at risk. */
+export const COMMIT_BEFORE_FAULT = "commit before a fault";
+
 /** The most steps of a run. An ordinary run has about a thousand. */
 const MAX_STEPS = 500_000;
 
@@ -77,6 +80,8 @@ export class NodeRun implements RunContext {
   syncMs: number;
   #calmAt: number | undefined;
   #isOver = false;
+  /** The point that the director is at, and the fate that it has chosen there. */
+  #point: RunPoint | undefined;
   #fate: Fate | undefined;
 
   constructor(
@@ -87,7 +92,7 @@ export class NodeRun implements RunContext {
     this.settings = director.settings;
     this.latencyMs = this.settings.latencyMs;
     this.syncMs = this.settings.syncMs;
-    this.story = mode === "told" ? new RunStory(this.clock) : undefined;
+    this.story = mode === "told" ? new RunStory(this.clock, store.timeoutMs) : undefined;
     this.checks = new RunChecks(store, this.story);
     this.nodes = store.nodes.map((place, index) => new NodeProcess(this, place, index));
     this.withData = store.claims.nodes.map(({ name }) => this.nodeNamed(name)!);
@@ -121,8 +126,10 @@ export class NodeRun implements RunContext {
   reach(point: RunPoint): Fate | undefined {
     point.count++;
     this.#fate = undefined;
+    this.#point = point;
     if (!this.isCalm || point.kind === "recovered") this.director.reach(point, this);
     point.lastAt = this.clock.now;
+    this.#point = undefined;
     return this.#fate;
   }
 
@@ -132,6 +139,7 @@ export class NodeRun implements RunContext {
     this.taken.push(decision);
     if (!isFaultDecision(decision)) return;
     this.faultCount++;
+    if (!this.isCalm) this.counts[COMMIT_BEFORE_FAULT] = this.counts["commit"] ?? 0;
     this.count(decision.do);
   }
 
@@ -142,6 +150,7 @@ export class NodeRun implements RunContext {
       return node !== undefined && this.clients.ask(node, decision.request);
     }
     if ("nodes" in decision) return this.faults.inject(decision);
+    if (this.#point?.kind !== (decision.do.endsWith("-sync") ? "sync" : "send")) return false;
     this.#fate = decision;
     this.story?.decides(decision);
     return true;
@@ -152,7 +161,7 @@ export class NodeRun implements RunContext {
     if (this.isCalm) return;
     this.#calmAt = this.clock.now;
     this.latencyMs = this.syncMs = this.store.timeoutMs * CALM_LATENCY;
-    this.story?.tell("", "all faults end", "landmark");
+    this.story?.tell("", "all faults end; the last commits and reads follow", "landmark");
     this.faults.heal();
     beginEnding(this, () => this.#isOver = true);
   }
@@ -171,7 +180,9 @@ export class NodeRun implements RunContext {
     if (rejection !== undefined) {
       // What has failed since then may be a consequence.
       this.checks.failure = undefined;
-      this.checks.noteThrow(`a promise of a node was rejected, and nothing handled ${rejection}`);
+      this.checks.noteThrow(
+        `in a promise or a microtask of a node, nothing has handled ${rejection}`,
+      );
     }
     if (this.failure === undefined) this.reports = this.checks.finish();
     return this;

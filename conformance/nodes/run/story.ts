@@ -23,18 +23,18 @@ export interface StoryMoment {
   /** The node, `clients`, or nothing. */
   readonly who: string;
   readonly text: string;
-  /** A report shows every fault, some landmarks such as acknowledgements, and only the last details. */
+  /** A report shows every fault, some landmarks such as rare messages, and only the last details. */
   readonly weight: "fault" | "landmark" | "detail";
   /** The number of events that the history had before. */
   readonly historyLength: number;
 }
 
 /** The longest text of a user's data in a moment. Unit: characters. */
-const MAX_DATA = 120;
+const MAX_DATA = 2000;
 
 /** Formats a user's data on one line. */
 export function dataText(data: unknown, most = MAX_DATA): string {
-  const options = { breakLength: Infinity, compact: true, depth: 4, maxArrayLength: 12 };
+  const options = { breakLength: Infinity, compact: true, depth: 8, maxArrayLength: 100 };
   const text = inspect(data, options).replace(/([[{]) | ([\]}])/g, "$1$2");
   return text.length > most ? `${text.slice(0, most - 3)}...` : text;
 }
@@ -67,7 +67,7 @@ export function inputText(input: NodeInput): string {
     case "request":
       return `gets ${requestText(input.request)}`;
     default:
-      return input.kind === "timer" ? "has a timer fire" : "learns that a sync has ended";
+      return input.kind === "timer" ? "is woken by a timer" : "learns that a sync has ended";
   }
 }
 
@@ -109,7 +109,10 @@ export class RunStory {
   /** The number of the message that each input delivers. */
   readonly #carried = new WeakMap<NodeInput, number>();
 
-  constructor(readonly clock: RunClock) {}
+  /** When each node has last sent each type of message. A rare one marks a change. */
+  readonly #lastSent = new Map<string, number>();
+
+  constructor(readonly clock: RunClock, readonly timeoutMs: number) {}
 
   addToHistory(event: HistoryEvent): void {
     this.history.push(JSON.stringify({ ...event, time: Math.round(this.clock.now * 1e6) }));
@@ -152,7 +155,11 @@ export class RunStory {
   }
 
   sends(from: string, to: string, message: NodeMessage, isLost: boolean): number {
-    return this.#send(from, `sends to ${to}${isLost ? ", in vain" : ""}: ${messageText(message)}`);
+    const kind = `${from} ${message.type}`;
+    const isRare = this.clock.now - (this.#lastSent.get(kind) ?? -Infinity) > this.timeoutMs;
+    this.#lastSent.set(kind, this.clock.now);
+    const text = `sends to ${to}${isLost ? ", in vain" : ""}: ${messageText(message)}`;
+    return this.#send(from, text, isRare ? "landmark" : "detail");
   }
 
   carries(message: number, input: NodeInput): void {
@@ -164,10 +171,12 @@ export class RunStory {
   }
 
   replies(node: string, request: NodeRequest, outcome: string, reads: unknown): void {
-    const lists = dataText(reads) === "[]" ? "" : ` ${dataText(reads)}`;
+    const lists = dataText(reads) === "[]" ? "" : `: ${dataText(reads)}`;
+    // The history checker names a transaction after the line of its reply.
+    const name = request.op === "transact" ? ` (T${this.history.length + 1})` : "";
     const message = this.#send(
       node,
-      `replies to ${requestText(request)}: ${outcome}${lists}`,
+      `replies ${outcome}${name} to ${requestText(request)}${lists}`,
       outcome === "ok" ? "landmark" : "detail",
     );
     this.#addLine("x-step", "clients", `get ${outcome} for #${request.id}`, {

@@ -21,6 +21,9 @@ import { Draws } from "./draws.ts";
 import { FaultDraws } from "./fault_draws.ts";
 import { RequestDraws } from "./request_draws.ts";
 
+/** A run has faults for at least this many timeouts, however many steps its nodes take. */
+const MIN_LENGTH = 4;
+
 /** The probability of each fate of a message, a write or a sync. */
 function fateRatesOf(draws: Draws, factor: number) {
   return {
@@ -111,7 +114,8 @@ export class PlanGenerator implements Director {
     const afterMs = Draws.rounded(clock.now + this.#draws.ms(gap / 8, gap * 3));
     clock.decideAt(afterMs, 0, () => {
       const { length, steps } = this.#rates;
-      if (clock.now > length * this.store.timeoutMs || run.stepCount > steps) run.calm();
+      const timeouts = clock.now / this.store.timeoutMs;
+      if (timeouts > length || timeouts > MIN_LENGTH && run.stepCount > steps) run.calm();
       if (run.isCalm) return;
       this.#take({ at: "start", nth: 1, afterMs }, choose());
       this.#repeatedly(gap, choose);

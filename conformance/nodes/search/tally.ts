@@ -23,7 +23,7 @@ export interface RunTally {
   /** How often each rule of histories was checked, and each invariant of traces. */
   readonly rules: Counts;
   readonly invariants: Counts;
-  /** In how many runs each kind of event was recorded. */
+  /** How often each kind of event was recorded. */
   readonly recorded: Counts;
   /** The number of runs that are undecided, and the first. */
   undecided: number;
@@ -32,6 +32,9 @@ export interface RunTally {
 
 /** The count of the runs that have lost an AZ and one more node at once. */
 export const AZ_PLUS_ONE = "AZ+1";
+
+/** The count of the runs in which a recorded event has triggered an invariant. */
+export const CHECKED_TRACE = "checked trace";
 
 export function emptyTally(): RunTally {
   return { runs: 0, steps: 0, reached: {}, rules: {}, invariants: {}, recorded: {}, undecided: 0 };
@@ -46,9 +49,12 @@ export function addRun(tally: RunTally, run: NodeRun): void {
   tally.runs++;
   tally.steps += run.stepCount;
   for (const [what, count] of Object.entries(run.counts)) addTo(tally.reached, what, count);
-  for (const kind of run.checks.kinds) addTo(tally.recorded, kind, 1);
+  for (const [kind, count] of run.checks.kinds) addTo(tally.recorded, kind, count);
   const wipes = run.taken.filter((one) => one.do === "wipe");
   if (wipes.some((wipe) => !covers("az", nodes, wipe.nodes))) addTo(tally.reached, AZ_PLUS_ONE, 1);
+  if (run.reports.some(({ isHistory, triggered }) => !isHistory && triggered)) {
+    addTo(tally.reached, CHECKED_TRACE, 1);
+  }
   let undecidedRun: UndecidedRun | undefined;
   for (const { isHistory, invariants } of run.reports) {
     for (const { id: rule, checks, verdict, undecided } of invariants) {

@@ -5,7 +5,7 @@
  */
 import process from "node:process";
 import { createInterface } from "node:readline";
-import { executeOn } from "./stores.ts";
+import { applyOperations } from "../api/lists.ts";
 
 const [flaw] = process.argv.slice(2);
 const listsOf = new Map<number, Map<number, number[]>>();
@@ -28,7 +28,7 @@ for await (const line of createInterface(process.stdin)) {
   const effects: object[] = [];
   if (kind === "start") {
     listsOf.set(slot, new Map());
-    for (const operations of files.log ?? []) executeOn(listsOf.get(slot)!, operations);
+    for (const operations of files.log ?? []) applyOperations(listsOf.get(slot)!, operations);
     effects.push(SYNC);
   } else {
     const { id, operations } = request;
@@ -40,7 +40,7 @@ for await (const line of createInterface(process.stdin)) {
       kind: "reply",
       id,
       outcome: "ok",
-      reads: executeOn(listsOf.get(slot)!, operations),
+      reads: applyOperations(listsOf.get(slot)!, operations),
     });
   }
   const isWrong = flaw === "throws" ? kind === "start" && files.log : isFlawed;

@@ -5,20 +5,8 @@
  */
 import type { AppendOrRead, NodeRequest } from "../api/contract.ts";
 import { type DefinedNodes, defineNodes, type NodesDefinition } from "../api/define_nodes.ts";
+import { applyOperations } from "../api/lists.ts";
 import type { NodeHandlers, SimulatedNode } from "../api/node.ts";
-
-/** Runs a transaction on some lists, and returns its reads. */
-export function executeOn(
-  lists: Map<number, number[]>,
-  operations: readonly AppendOrRead[],
-): number[][] {
-  const reads = [];
-  for (const [kind, key, value] of operations) {
-    if (kind === "append") lists.getOrInsert(key, []).push(value);
-    else reads.push([...lists.get(key) ?? []]);
-  }
-  return reads;
-}
 
 /** Changes how a node of {@link oneLog} makes a transaction durable. */
 export interface LogHabits {
@@ -30,12 +18,12 @@ export interface LogHabits {
 export function logHandlers(node: SimulatedNode, habits: LogHabits = {}): NodeHandlers {
   const lists = new Map<number, number[]>();
   const { load = (record) => record as AppendOrRead[], save, onStart } = habits;
-  for (const record of node.files["log"] ?? []) executeOn(lists, load(record));
+  for (const record of node.files["log"] ?? []) applyOperations(lists, load(record));
   node.disk.syncNow("log");
   onStart?.(node);
   return {
     async transact(request) {
-      const reads = executeOn(lists, request.operations);
+      const reads = applyOperations(lists, request.operations);
       if (save) await save(node, request);
       else {
         node.disk.append("log", request.operations);

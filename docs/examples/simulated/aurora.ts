@@ -3,6 +3,7 @@
  * availability zones. It has quorum writes, ordered commit, failover, backtracks and clones.
  */
 import {
+  applyOperations,
   defineNodes,
   type NodeHandlers,
   type NodeRequest,
@@ -168,15 +169,8 @@ const upToMark = (log: LogRecord[], mark: string) =>
 /** The log is the database: a transaction reads by running the log up to its own record. */
 function readsOfLast(log: LogRecord[]): number[][] {
   const lists = new Map<number, number[]>();
-  let reads: number[][] = [];
-  for (const { request } of log) {
-    reads = [];
-    for (const [kind, key, value] of request.op === "transact" ? request.operations : []) {
-      if (kind === "append") lists.getOrInsert(key, []).push(value);
-      else reads.push([...lists.get(key) ?? []]);
-    }
-  }
-  return reads;
+  const operations = log.map(({ request }) => request.op === "transact" ? request.operations : []);
+  return operations.map((ofOne) => applyOperations(lists, ofOne)).at(-1)!;
 }
 
 function writer(node: Node): NodeHandlers<Message> {

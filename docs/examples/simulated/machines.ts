@@ -4,6 +4,7 @@
  */
 import { assign, setup } from "xstate";
 import {
+  applyOperations,
   defineNodes,
   type NodeEvent,
   type NodeRequest,
@@ -33,15 +34,8 @@ function withSynced(node: Node, log: Transaction[], added: Transaction[]): Trans
 
 /** The lists that the last transaction of a log reads. */
 function readsOfLast(log: Transaction[]): number[][] {
-  const all = log.flatMap(({ operations }) => operations);
-  const listBefore = (end: number, wanted: number) =>
-    all.slice(0, end).flatMap(([kind, key, value]) =>
-      kind === "append" && key === wanted ? value : []
-    );
-  const first = all.length - log.at(-1)!.operations.length;
-  return all.flatMap(([kind, key], nth) =>
-    nth >= first && kind === "read" ? [listBefore(nth, key)] : []
-  );
+  const lists = new Map<number, number[]>();
+  return log.map(({ operations }) => applyOperations(lists, operations)).at(-1)!;
 }
 
 const primary = setup({
