@@ -97,7 +97,7 @@ const faultsLeft: number[] = [];
 
 /** Prints the median time to a failure, and shrinks the first failure. */
 async function printSearch(bug: string, nodes: DefinedNodes): Promise<void> {
-  const searches = [];
+  const searches: Awaited<ReturnType<typeof search>>[] = [];
   for (let nth = 0; nth < seeds; nth++) {
     searches.push(await search(nodes, 1 + nth * 1e6, limit, searches.every(({ rule }) => !rule)));
   }

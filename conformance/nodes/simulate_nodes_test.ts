@@ -171,6 +171,11 @@ describe("the monitor checks the events that nodes record", () => {
         NodesError,
       );
       assertEquals(failure.faults, []);
+      const silent = await assertRejects(
+        () => simulateNodes(oneLog(), { replay: out }),
+        NodesError,
+      );
+      assertEquals(silent.result.doubts, [`${failure.rule}, which failed, was not checked`]);
       await assertRejects(
         () => conforms(`${out}/events.trace`),
         Error,
