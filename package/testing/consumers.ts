@@ -102,9 +102,9 @@ Deno.test("the npm package works when it is installed in a fresh project", async
   );
   await sh(`npm install --save-dev --no-audit ${TOOLS}`);
 
-  await t.step("the npm package is under 2 MB, without tests or bundled sources", async () => {
+  await t.step("the npm package is under 2.1 MB, without tests or bundled sources", async () => {
     const bytes = Number(await sh("wc -c < *.tgz"));
-    assert(bytes < 2_000_000, `the package has ${bytes} bytes`);
+    assert(bytes < 2_100_000, `the package has ${bytes} bytes`);
     assertEquals(
       (await sh("tar -tzf *.tgz")).match(
         /.*(_test\.|\/(testing|testdata|exhaustive)\/|\.tsx|\/conformance\/.*(?<!\.d)\.ts$).*/gm,

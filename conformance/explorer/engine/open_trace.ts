@@ -190,7 +190,7 @@ function lanesOf(
 /** The words of a step in a simulated run, which its line has in a field. */
 function toldText({ kind, by = "", x }: TraceEvent): string | undefined {
   const isTold = kind === "x-step" || kind === "x-fault";
-  return isTold && x?.["x-what"] ? `${x["x-what"]}  [${by} at ${x["x-ms"]} ms]` : undefined;
+  return isTold && x?.["x-what"] ? `${by} ${x["x-what"]} (at ${x["x-ms"]} ms)`.trim() : undefined;
 }
 
 /** Returns the node where an event happens, which may differ from its recorder; empty if none. */

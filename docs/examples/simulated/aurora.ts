@@ -231,7 +231,8 @@ function writer(node: Node): NodeHandlers<Message> {
     session.isDurable = stored.then(async (copies) =>
       copies !== undefined && await isEarlierDurable
     );
-    if (!await session.isDurable) {
+    // A new session of this writer may be a backtrack that is undoing the record.
+    if (!await session.isDurable || !isOpen()) {
       if (isOpen()) sessions.delete(volume);
       return undefined;
     }
