@@ -107,10 +107,14 @@ function segment(node: Node): NodeHandlers<Message> {
     node.disk.syncNow("log");
     apply(change);
     const place = `seg=${node.name} volume=${copy.volume}`;
+    const vepoch = copy.promised;
+    if (vepoch > before.promised) node.record(`volume-epoch ${place} vepoch=${vepoch}`);
     for (const { lsn } of new Set(before.log).difference(new Set(copyOf(copy.volume).log))) {
-      node.record(`truncate ${place} vepoch=${copy.installed} from=${lsn - 1} to=${lsn}`);
+      node.record(`truncate ${place} vepoch=${vepoch} from=${lsn - 1} to=${lsn}`);
     }
-    for (const { lsn, term } of log) node.record(`store ${place} lsn=${lsn} term=${term}`);
+    for (const { lsn, term } of log) {
+      node.record(`store ${place} lsn=${lsn} term=${term} vepoch=${vepoch}`);
+    }
   }
 
   function raiseFloor(epoch: number): void {
@@ -275,7 +279,7 @@ export default defineNodes<Message>({
   tolerates: { down: "az", wiped: "az+1" },
   capabilities: ["failover", "mark", "backtrack", "clone", "repair"],
   trace: `trace version=2 clock=order terms
-    declares kinds=write,store,truncate,commit-acked,start,recovery,backtrack,clone
+    declares kinds=write,store,truncate,volume-epoch,commit-acked,start,recovery,backtrack,clone
     group volume=v1 pg=p members=a1@a,a2@a,b1@b,b2@b,c1@c,c2@c write=4/all read=3/all
     initial volume=v1 lsn=0`,
 });
