@@ -16,6 +16,7 @@ const WRITTEN_BY_HAND = [
   ...["traces/conforming/", "traces/violating/", "traces/neighbours/", "traces/testing/"],
   ...["traces/cases/", "traces/satisfying/"],
   ...["docs/examples/nodes/", "docs/examples/raft/", "docs/examples/zookeeper/"],
+  "docs/examples/simulated/",
 ];
 
 const rows = Array.from(

@@ -13,7 +13,9 @@ const TOLERANCES: readonly unknown[] = ["none", "node", "az", "az+1"];
 
 /** A node and its availability zone. */
 export interface Placement {
+  /** The name of the node. */
   readonly name: string;
+  /** The name of its availability zone. */
   readonly az: string;
 }
 
