@@ -108,7 +108,8 @@ function segment(node: Node): NodeHandlers<Message> {
     apply(change);
     const place = `seg=${node.name} volume=${copy.volume}`;
     const vepoch = copy.promised;
-    if (vepoch > before.promised) node.record(`volume-epoch ${place} vepoch=${vepoch}`);
+    // An earlier write may have survived a crash that came before its lines, so they are repeated.
+    node.record(`volume-epoch ${place} vepoch=${vepoch}`);
     for (const { lsn } of new Set(before.log).difference(new Set(copyOf(copy.volume).log))) {
       node.record(`truncate ${place} vepoch=${vepoch} from=${lsn - 1} to=${lsn}`);
     }
