@@ -12,7 +12,7 @@ import { Draws } from "./draws.ts";
 import { PlanGenerator } from "./generator.ts";
 
 /** The budget. Unless its time runs out first, the result is the same on every machine. */
-const BUDGET = { steps: 700_000, ms: 7500 };
+const BUDGET = { steps: 700_000, ms: 7000 };
 
 /** With more faults than this, another run that breaks the rule is often found sooner than shrunk. */
 const MANY_FAULTS = 8;

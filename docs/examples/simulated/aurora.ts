@@ -152,7 +152,9 @@ function segment(node: Node): NodeHandlers<Message> {
     async repair({ id }) {
       const epoch = node.generation * EPOCHS_PER_GENERATION;
       const all = isWiped() && await caller.ask(READ_QUORUM, { type: "rejoin", epoch }, isWiped);
-      for (const [volume, some] of Map.groupBy(isWiped() && all || [], (copy) => copy.volume)) {
+      // A repair that a crash has interrupted may have saved later epochs already.
+      const known = isWiped() && all ? [...all, ...copies.values()] : [];
+      for (const [volume, some] of Map.groupBy(known, (copy) => copy.volume)) {
         save({ volume, promised: Math.max(...some.map((copy) => copy.promised)), ...merged(some) });
       }
       raiseFloor(epoch);
