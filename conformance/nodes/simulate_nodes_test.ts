@@ -204,7 +204,7 @@ describe("the monitor checks the events that nodes record", () => {
 });
 
 describe("a saved run replays", () => {
-  it("a saved failure replays as the same failure, and passes once the store is fixed", () =>
+  it("a saved failure replays as the same failure, and is unknown if the store now refuses its request", () =>
     inTempFolder(async (out) => {
       const { result } = await assertRejects(() => simulateNodes(firstStore, { out }), NodesError);
       const again = await assertRejects(
@@ -213,8 +213,24 @@ describe("a saved run replays", () => {
       );
       assertEquals({ ...again.result.failure, saved: out }, result.failure);
       await assertRejects(() => conforms(`${out}/history.jsonl`), Error, "commit-is-never-lost");
-      await simulateNodes(oneLog({}, { name: "first-store" }), { replay: out });
+      const start = (node) => {
+        const { transact } = firstStore.definitionOfNodes.start(node);
+        return {
+          transact: (request) => request.id === 1 ? node.reply(1, "failed") : transact(request),
+        };
+      };
+      const dodging = await errorOf(defineNodes({ name: "first-store", start }), { replay: out });
+      assertEquals(dodging.result.doubts, [
+        "the store no longer acknowledges 1 request of the saved run",
+      ]);
       await assertRejects(() => simulateNodes(oneLog(), { replay: out }), Error, "not of one-log");
+    }));
+
+  it("a replay passes if the fixed store gets the same faults and acknowledgements", () =>
+    inTempFolder(async (out) => {
+      const onStart = (node) => assertEquals(node.files["log"], undefined);
+      await assertRejects(() => simulateNodes(oneLog({ onStart }), { out }), NodesError);
+      assertEquals((await simulateNodes(oneLog(), { replay: out })).verdict, "holds");
     }));
 
   it("a saved run of version 1 still fails", async () => {

@@ -60,7 +60,7 @@ export async function finishSwarm(
   return { result, text };
 }
 
-/** Replays a saved run. It shows a fix only if all of its decisions can still be taken. */
+/** Replays a saved run. It shows a fix only if it takes every decision, and gets every acknowledgement again. */
 export async function finishReplay(
   store: SimulatedStore,
   runner: JobRunner,
@@ -68,13 +68,17 @@ export async function finishReplay(
 ): Promise<FinishedSimulation> {
   const saved = await readNodeRun(path, store);
   const [run] = await Array.fromAsync(runner.run(REPLAY_TASK, [saved]));
-  const { tally, plan, failure } = run!;
+  const { tally, plan, acknowledged, failure } = run!;
+  const { size: refused } = new Set(saved.acknowledged).difference(new Set(acknowledged));
   const skipped = saved.decisions.length - plan.decisions.length;
   const isChecked = [tally.rules, tally.invariants].some((checks) => saved.rule in checks) ||
     saved.rule === "node-never-throws" ||
     saved.rule === "trace-is-valid" && CHECKED_TRACE in tally.reached;
   const doubts = failure ? [] : [
     ...skipped > 0 ? [`${countOf(skipped, "saved decision")} can no longer be taken`] : [],
+    ...refused > 0
+      ? [`the store no longer acknowledges ${countOf(refused, "request")} of the saved run`]
+      : [],
     ...isChecked ? [] : [`${saved.rule}, which failed, was not checked`],
     ...undecidedText(tally),
   ];
@@ -89,7 +93,7 @@ export async function finishReplay(
       "",
       ...failure ? failedRunLines(run!, saved.foundWith, undefined, page) : [
         ...closingLines(doubts, "the saved run", page),
-        "A change may only dodge this run, so run the seeds again.",
+        ...doubts.length > 0 ? ["To test a fix, run the seeds again."] : [],
       ],
     ]);
   return { result: { ...ofRun, verdict, doubts }, text };

@@ -23,6 +23,8 @@ export const SAVED_NODE_RUN = z.strictObject({
   /** The seed that has found the failure, and the rule that was violated. */
   foundWith: z.int().min(0),
   rule: z.string(),
+  /** The indices of the decisions whose request was answered with `ok`. */
+  acknowledged: z.array(z.int().min(0)),
   ...RUN_PLAN.shape,
 });
 
@@ -32,11 +34,21 @@ export type SavedNodeRun = z.infer<typeof SAVED_NODE_RUN>;
 export async function saveNodeRun(
   folder: string,
   { name: store }: SimulatedStore,
-  { seed: foundWith, failure, plan, history, trace }: ToldRun & { readonly seed: number },
+  { seed: foundWith, failure, plan, acknowledged, history, trace }: ToldRun & {
+    readonly seed: number;
+  },
 ): Promise<void> {
   const { decisions, ...settings } = plan;
   const version = FORMAT_VERSIONS["saved run of nodes"];
-  const head = { version, store, foundWith, rule: failure!.rule, ...settings, decisions: [] };
+  const head = {
+    version,
+    store,
+    foundWith,
+    rule: failure!.rule,
+    acknowledged,
+    ...settings,
+    decisions: [],
+  };
   // One decision on each line is easy to read and to edit.
   const lines = decisions.map((one) => `\n    ${JSON.stringify(one)}`).join(",");
   const json = JSON.stringify(head, null, 2).replace(/\[\]\n\}$/, () => `[${lines}\n  ]\n}\n`);

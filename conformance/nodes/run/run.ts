@@ -72,6 +72,8 @@ export class NodeRun implements RunContext {
   faultCount = 0;
   /** The decisions that have had an effect. */
   readonly taken: Decision[] = [];
+  /** The decisions whose request was answered with `ok`. */
+  readonly acknowledged = new Set<Decision>();
   /** How often each fault and each kind of acknowledgement has occurred. */
   readonly counts: Record<string, number> = {};
   /** The reports on the history and on the trace, once a run has reached its end. */
@@ -147,7 +149,8 @@ export class NodeRun implements RunContext {
     if (decision.do === "release") return this.network.release(decision.node);
     if (decision.do === "request") {
       const node = this.endpoints.find(({ name }) => name === decision.node);
-      return node !== undefined && this.clients.ask(node, decision.request);
+      return node !== undefined &&
+        this.clients.ask(node, decision.request, () => this.acknowledged.add(decision));
     }
     if ("nodes" in decision) return this.faults.inject(decision);
     if (this.#point?.kind !== (decision.do.endsWith("-sync") ? "sync" : "send")) return false;

@@ -45,6 +45,8 @@ export interface SeedsResult {
 /** A run with all that a report and a saved run need. */
 export interface ToldRun extends Pick<RunStory, "moments" | "history" | "trace"> {
   readonly plan: RunPlan;
+  /** The indices of the requests that were answered with `ok`, among the decisions that were replayed. */
+  readonly acknowledged: readonly number[];
   readonly failure: RunFailure | undefined;
   readonly tally: RunTally;
 }
@@ -78,7 +80,18 @@ async function told(plan: RunPlan, { store, host }: HostedStore): Promise<ToldRu
   const { moments, history, trace } = replay.story!;
   const tally = emptyTally();
   addRun(tally, replay);
-  return { plan: replay.plan, failure: replay.failure, tally, moments, history, trace };
+  const acknowledged = plan.decisions.flatMap((one, nth) =>
+    replay.acknowledged.has(one) ? nth : []
+  );
+  return {
+    plan: replay.plan,
+    acknowledged,
+    failure: replay.failure,
+    tally,
+    moments,
+    history,
+    trace,
+  };
 }
 
 /** Runs a seed again, shrinks the run if it fails, and tells it. */
