@@ -7,7 +7,7 @@ import {
 } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { fileURLToPath } from "node:url";
-import { runToEnd } from "../cli/processes.ts";
+import { runToEnd, sleep } from "../cli/processes.ts";
 import { inTempFolder, runCli } from "../cli/testing/commands.ts";
 import { defineNodes } from "./api/define_nodes.ts";
 import { simulateNodes } from "./simulate_nodes.ts";
@@ -75,6 +75,49 @@ it("`simulate` reports a rejected promise that nothing handles as a failure", ()
     assertEquals(code, 1);
     assertMatch(out, /VIOLATED {2}node-never-throws[^]*\(nodes\.ts:2\)/);
   }));
+
+for (
+  const [what, onStart, wanted, expected] of [
+    [
+      "an error in a microtask as a failure",
+      "queueMicrotask(() => node.no.such)",
+      1,
+      /node-never-throws/,
+    ],
+    [
+      "a thrown object with its fields",
+      '{ throw { why: "full" }; }',
+      1,
+      /thrown \{ why: 'full' \}/,
+    ],
+    ["a call of exit() as an error", "process.exit(0)", 3, /has called exit\(\)/],
+  ]
+) {
+  it(`\`simulate\` reports ${what}`, () =>
+    inTempFolder(async (folder) => {
+      await Deno.writeTextFile(
+        `${folder}/nodes.ts`,
+        `import { oneLog } from "${import.meta.resolve("./testing/stores.ts")}";
+        export default oneLog({ onStart: (node) => ${onStart} });`,
+      );
+      const { code, out, err } = await runCli(
+        "simulate",
+        `${folder}/nodes.ts`,
+        "--runs",
+        "3",
+        "--out",
+        folder,
+      );
+      assertEquals(code, wanted);
+      assertMatch(out + err, expected);
+    }));
+}
+
+it("`simulate` rejects a .json file as the place of a run of nodes", async () => {
+  const { code, err } = await runCli("simulate", FIRST, "--out", "run.json");
+  assertEquals(code, 3);
+  assertStringIncludes(err, "saved as a folder");
+});
 
 describe("a step that never returns is an error with the seed and the node", () => {
   const withEndlessLoop = (use) =>
@@ -152,6 +195,14 @@ describe("a program hosts nodes over JSON lines", () => {
       assertMatch(message, expected);
     });
   }
+
+  it("a program that hangs is killed with its children", () =>
+    inTempFolder(async (folder) => {
+      const program = ["sh", "-c", `(sleep 2; touch "$0/alive") & wait`, folder];
+      await errorOf(defineNodes({ name: "wrapper", program, stepSeconds: 0.3 }));
+      await sleep(3000);
+      assertEquals([...Deno.readDirSync(folder)], []);
+    }));
 
   it("a program that does not exist gets an error", async () => {
     const { message } = await errorOf(

@@ -6,6 +6,7 @@ import { fileURLToPath } from "node:url";
 import { createMachine } from "xstate";
 import { conforms } from "../check/conforms.ts";
 import { inTempFolder } from "../cli/testing/commands.ts";
+import { openedTrace } from "../explorer/testing/opened.ts";
 import { copied } from "./api/copy.ts";
 import { defineNodes } from "./api/define_nodes.ts";
 import { NodesError, simulateNodes } from "./simulate_nodes.ts";
@@ -117,6 +118,16 @@ it("a store that claims to commit with a node down, and cannot, has stalled", as
   assert(!message.includes("Levels"), message);
   await simulateNodes(defineNodes({ ...store, fixedLeader: "n1" }), { runs: 40 });
 });
+
+it("the explorer draws the messages and the faults of a saved run in the nodes' lanes", () =>
+  inTempFolder(async (out) => {
+    await assertRejects(() => simulateNodes(firstStore, { out }), NodesError);
+    const trace = await openedTrace(await Deno.readTextFile(`${out}/events.trace`), "events.trace");
+    const { lanes, events } = trace.overview();
+    const { lane, cause } = events.find(({ text }) => text.startsWith("n1 gets #1"));
+    assertEquals([lanes[events[cause].lane], lanes[lane]], ["clients", "n1"]);
+    assert(events.some(({ isFault, text }) => isFault && text.includes("cut-power")));
+  }));
 
 it("a mechanism that no run has tried makes the verdict unknown", async () => {
   const start = (node) => ({ ...logHandlers(node), clone: ({ id }) => node.reply(id, "failed") });

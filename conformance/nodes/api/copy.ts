@@ -6,7 +6,7 @@
 import { Buffer } from "node:buffer";
 import type { AppendOrRead } from "./contract.ts";
 
-/** The lists that are frozen throughout, and so need no copy. */
+/** The operations of the requests. They are frozen throughout, and so need no copy. */
 const SHARED = new WeakSet<object>();
 
 /** Freezes the operations of a request. They are in most messages and records of a store. */

@@ -129,7 +129,7 @@ export class ProgramHost implements NodeHost {
     try {
       process.kill(HAS_GROUPS ? -pid : pid, "SIGKILL");
     } catch {
-      // All of them have ended already.
+      // The program and its children have ended already.
     }
   }
 

@@ -44,7 +44,7 @@ function violationOf(failure: RunFailure, folder: string | undefined): Violation
   }
   const [first, ...others] = violatedIn(failure.report);
   const file = folder ? `${folder}/${failure.report.file}` : failure.report.file;
-  // The time to recover follows from the store's timeout here.
+  // The history checker advises `recoverySeconds`, which nodes lack: theirs follows from `timeoutMs`.
   const so = first!.violation!.so.map((text) => text.replace("recoverySeconds", "timeoutMs"));
   return violationInTrace({ ...failure.report, file }, {
     ...first!,

@@ -36,7 +36,7 @@ export class FaultInjector {
   readonly wiped = new Set<string>();
   /** The nodes that are down for the rest of the run. */
   readonly stayDown = new Set<string>();
-  /** Until when the history has each node as partitioned. */
+  /** When each partitioned node is to be recorded as healed. Unit: milliseconds. */
   readonly #partitioned = new Map<string, number>();
   #wipes = 0;
 
