@@ -66,13 +66,21 @@ export function sourcesOf(node: PlanNode, tables: Map<unknown, Sources>): Source
     case "EXPRESSION_GET":
       return none.map(() => input.flat());
     case "UNION":
+      return united(inputs);
     case "RECURSIVE_CTE":
-      return inputs[0]!.map((_, nth) => inputs.flatMap((columns) => columns[nth] ?? []));
+      // Each round can move a value to another column, and no path is longer than the columns.
+      return inputs[0]!.reduce((found: Sources) => {
+        tables.set(node.table_index, found);
+        return united([found, sourcesOf(node.children[1], tables)]);
+      }, united(inputs));
   }
   if (node.join_type === "MARK") return [...inputs[0]!, []];
   if (/^(SEMI|ANTI)$/.test(node.join_type)) return inputs[0]!;
   return inputs.length > 0 ? input : none;
 }
+
+const united = (all: readonly Sources[]): Sources =>
+  all[0]!.map((_, nth) => [...new Set(all.flatMap((columns) => columns[nth] ?? []))]);
 
 /** The functions whose result is a new value, not another spelling of an operand. */
 const COMPUTING = /^([-+*/%<>&|]|<<|>>|\/\/|count|sum|avg|round|strftime|epoch.*|date_.*)$/;

@@ -86,6 +86,26 @@ describe("`import` converts the text that a mapping computes with", () => {
     assertEquals(await events(mapping, { "a.json": log }), ["x scn=10", "x scn=10"]);
   });
 
+  const COPY = "CREATE TABLE t AS SELECT n, row, id FROM log WHERE id + 0 > 0;";
+  for (
+    const [setup, query] of [
+      [`${COPY} ALTER TABLE t RENAME TO u;`, "SELECT row, id AS txn FROM u"],
+      [`${COPY} ALTER TABLE t DROP n;`, "SELECT row, id AS txn FROM t"],
+      ["ALTER TABLE log RENAME id TO who;", "SELECT row, who AS txn FROM log WHERE who + 0 > 0"],
+      [
+        "",
+        "WITH RECURSIVE r(row, a, b, c, k) AS (SELECT row, 0::DOUBLE, 0::DOUBLE, id, 0 FROM log " +
+        "WHERE id + 0 > 0 UNION ALL SELECT row, b, c, c, k + 1 FROM r WHERE k < 2) " +
+        "SELECT row, a AS txn FROM r WHERE k = 2",
+      ],
+    ]
+  ) {
+    it(`\`import\` does not respell a name through ${setup || "a recursive query"}`, async () => {
+      const mapping = `${HEADER}${setup}\n-- commit-acked\n${query};`;
+      await assertRejected(mapping, { "a.csv": "id,n\n1.10,1\n1.1,2\n" }, "1.1 for 1.10");
+    });
+  }
+
   const sorted = "(FROM log ORDER BY hex)";
   for (
     const query of [

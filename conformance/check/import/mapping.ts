@@ -253,6 +253,11 @@ async function runMapping(
       throw new UsageError(odd === undefined ? message : `${odd}\nThe query fails at ${message}`);
     });
     const isQuery = /^(SELECT|FROM|WITH|VALUES|TABLE|\()/i.test(sql);
+    // Only a new column leaves the others where their sources were noted.
+    if (respelled.size > 0 && /^ALTER\b(?!\s+TABLE\s+\S+\s+ADD\b)/i.test(sql)) {
+      const [refusal] = respelled.values();
+      throw new UsageError(`${place}: after this ALTER, a name may be one that ${refusal}`);
+    }
     const [plan] = respelled.size > 0 && JSON.parse(await planOf(connection, sql)).plans || [];
     const sources = plan ? sourcesOf(plan, tables) : [];
     if (kind === undefined && !isQuery) await run(sql);
