@@ -142,7 +142,7 @@ it("`check`, `cluster`, `demo`, `drive` and their processes load no neighbour an
 });
 
 it("a storage node and an instance of the cluster load no checker and no simulator", () => {
-  const unneeded = /^(checker|model\/simulation)\//;
+  const unneeded = /^model\/(checker|simulation)\//;
   for (const name of ["node", "storage_node", "postgres_instance"]) {
     assertEquals(chainsTo(unneeded, `conformance/cluster/${name}.ts`, ["static"]), []);
   }

@@ -7,18 +7,18 @@
 import manifest from "../deno.json" with { type: "json" };
 
 /** The packages in dependency order. Each may import only earlier packages. */
-const PACKAGES: readonly string[] = ["checker", "model", "traces", "spec", "conformance"];
+const PACKAGES: readonly string[] = ["model/checker", "model", "traces", "spec", "conformance"];
 
 /** The packages that read no clock, draw no random numbers and do no I/O. */
 const PURE_PACKAGES: readonly string[] = PACKAGES.slice(0, 4);
 
 /** The entry points through which other packages must import a package. */
 const DOORS =
-  /^([a-z]+(\/protocol|\/hosting|\/neighbours|\/service|\/simulation|\/history|\/proof|\/refinement\/steps)?\/mod|checker\/delta_debugger|model\/basics|spec\/history\/(levels|effects|event)|spec\/(hosting|mechanisms|verification|trial))\.ts$/;
+  /^([a-z]+(\/checker|\/protocol|\/hosting|\/neighbours|\/service|\/simulation|\/history|\/proof|\/refinement\/steps)?\/mod|model\/(checker\/delta_debugger|basics)|spec\/history\/(levels|effects|event)|spec\/(hosting|mechanisms|verification|trial))\.ts$/;
 
 /** The npm packages and Node modules that a pure package may import. */
 const ALLOWED_IMPORTS: Readonly<Record<string, RegExp>> = {
-  checker: /^xstate$/,
+  "model/checker": /^xstate$/,
   model: /^xstate$/,
   traces: /^(leven|ohm-js(\/.*)?|node:(stream|zlib))$/,
   spec: /^(xstate|fast-check|pure-rand\/.*|ohm-js)$/,
@@ -127,14 +127,11 @@ const IMPURE_MEMBERS: ReadonlySet<string> = new Set([
   "process.uptime",
 ]);
 
-/** The files that detect impure machines, and so must name the impure globals. */
-const WATCHES_IMPURITY = /^checker\/actors\/impurity(_test)?\.ts$/;
-
 /** Pure packages use no impure global. A test may use `Deno`, to register itself. */
 const purity: Deno.lint.Rule = {
   create(context) {
     const path = pathOf(context.filename);
-    if (!PURE_PACKAGES.includes(packageOf(path)) || WATCHES_IMPURITY.test(path)) return {};
+    if (!PURE_PACKAGES.includes(packageOf(path))) return {};
     const isAllowed = ({ name }: Deno.lint.Identifier) => name === "Deno" && isTest(path);
     return withoutImpurity(context, `${packageOf(path)}/`, isAllowed);
   },
@@ -300,11 +297,12 @@ const MACHINE_MAKERS: ReadonlySet<string> = new Set([
 
 /** The files that may run XState transitions, each with the reason. */
 const TAKES_STEPS: Readonly<Record<string, string>> = {
-  "checker/system/machine_transitions.ts": "asks, for whoever explores",
-  "checker/system/actor_network.ts": "runs the actors of a simulation",
+  "model/checker/system/machine_transitions.ts": "asks, for whoever explores",
+  "model/checker/system/actor_network.ts": "runs the actors of a simulation",
   "conformance/cluster/host/actors.ts": "runs the actors of a real process",
   "conformance/nodes/hosts/machine.ts": "runs a user's machine as a node",
-  "checker/search/replay.ts": "plays what was found again, so it must not lean on the one above",
+  "model/checker/search/replay.ts":
+    "plays what was found again, so it must not lean on the one above",
 };
 
 /** Only the files in `TAKES_STEPS` may import the parts of XState that run a machine. */
@@ -354,9 +352,9 @@ function pathOf(filename: string): string {
   return filename.startsWith(top) ? filename.slice(top.length) : filename;
 }
 
-/** Returns the first folder of a path, which is the name of its package. */
+/** Returns the innermost package that holds a path, or else its first folder. */
 function packageOf(path: string): string {
-  return path.split("/")[0] ?? "";
+  return PACKAGES.find((name) => path.startsWith(`${name}/`)) ?? path.split("/")[0]!;
 }
 
 /** Is this a test-only file: `*_test.ts`, or a file in `testing/` or `exhaustive/`? */

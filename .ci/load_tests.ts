@@ -43,10 +43,10 @@ export function loadSlowTests(folder: string): Promise<void> {
  * Loads the quick tests of a package that does no I/O, and revokes the suite's permissions: `read`
  * after loading, the others before.
  */
-export async function loadPureTests(folder: string): Promise<void> {
+export async function loadPureTests(folder: string, except?: RegExp): Promise<void> {
   for (const name of ["write", "run", "env", "ffi", "net", "sys"] as const) {
     Deno.permissions.revokeSync({ name });
   }
-  await loadTests(folder);
+  await loadTests(folder, except);
   Deno.permissions.revokeSync({ name: "read" });
 }

@@ -73,7 +73,11 @@ const EXAMPLES: Readonly<Record<string, { rejects: Example[]; accepts: Example[]
       ["model/z.ts", `await import("../spec/mod.ts");`, "model/ comes before spec/"],
       ["model/z.ts", `export { x } from "../traces/mod.ts";`, "model/ comes before traces/"],
       ["traces/z.ts", `export * from "../spec/mod.ts";`, "traces/ comes before spec/"],
-      ["checker/z.ts", `import { x } from "../model/mod.ts";`, "checker/ comes before model/"],
+      [
+        "model/checker/z.ts",
+        `import { x } from "../model/mod.ts";`,
+        "checker/ comes before model/",
+      ],
       ["spec/reads/z.ts", `import "../../conformance/cli.ts";`, "spec/ comes before conformance/"],
       [
         "model/reads/z.ts",
@@ -105,7 +109,7 @@ const EXAMPLES: Readonly<Record<string, { rejects: Example[]; accepts: Example[]
     ],
     accepts: [
       ["model/z.ts", `import { x } from "xstate"; import { y } from "./terms.ts";`],
-      ["model/reads/z.ts", `import { x } from "../../checker/mod.ts";`],
+      ["model/reads/z.ts", `import { x } from "../checker/mod.ts";`],
       ["model/z_test.ts", `import { x } from "fast-check"; import "./testing/y.ts";`],
       ["traces/z.ts", `import { x } from "ohm-js"; import g from "./z.ohm" with { type: "text" };`],
       ["spec/z.ts", `import t from "../traces/conforming/a.trace" with { type: "text" };`],
@@ -122,7 +126,7 @@ const EXAMPLES: Readonly<Record<string, { rejects: Example[]; accepts: Example[]
   },
   purity: {
     rejects: [
-      ["checker/z.ts", "const now = Date.now();"],
+      ["model/checker/z.ts", "const now = Date.now();"],
       ["model/z.ts", "const at: Date = given;"],
       ["traces/z.ts", "const x = Math.random();"],
       ["spec/z.ts", "setTimeout(() => {}, 1);"],
@@ -164,13 +168,16 @@ const EXAMPLES: Readonly<Record<string, { rejects: Example[]; accepts: Example[]
       ["model/writer.ts", `import { setup, transition } from "xstate";`],
       ["spec/z.ts", `import { initialTransition as first } from "xstate";`],
       ["conformance/z.ts", `import { createActor } from "xstate";`],
-      ["checker/search/walks.ts", `import * as xstate from "xstate";`],
+      ["model/checker/search/walks.ts", `import * as xstate from "xstate";`],
     ],
     accepts: [
       ["model/writer.ts", `import { and, type AnyStateMachine, assign, setup } from "xstate";`],
       ["model/z.ts", `import type { StateMachine } from "xstate";`],
-      ["checker/system/machine_transitions.ts", `import { initialTransition } from "xstate";`],
-      ["checker/search/replay.ts", `import { initialTransition, transition } from "xstate";`],
+      [
+        "model/checker/system/machine_transitions.ts",
+        `import { initialTransition } from "xstate";`,
+      ],
+      ["model/checker/search/replay.ts", `import { initialTransition, transition } from "xstate";`],
       ["model/z_test.ts", `import { transition } from "xstate";`],
       ["bench/z.ts", `import { createActor } from "xstate";`],
     ],

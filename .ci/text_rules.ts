@@ -35,7 +35,7 @@ const hasNoDeadCode: TextRule = (path, text) =>
  * A file that asks which runtime it is on may use both.
  */
 const runsInAnyProject: TextRule = (path, text) =>
-  /^(checker|model|traces|spec|conformance)\/.*\.ts$/.test(path) &&
+  /^(model|traces|spec|conformance)\/.*\.ts$/.test(path) &&
     !text.includes('"Deno" in globalThis') &&
     !/\/(testing|exhaustive|reference)\/|(^conformance\/cli\/installation|_test)\.ts$/
       .test(path)

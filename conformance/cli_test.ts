@@ -1,7 +1,7 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import process from "node:process";
-import { ModelError } from "../checker/mod.ts";
+import { ModelError } from "../model/checker/mod.ts";
 import { run } from "./cli.ts";
 import { capturedIo } from "./cli/terminal.ts";
 import { assertFileIsCurrent, inTempFolder, runCli } from "./cli/testing/commands.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { System } from "../checker/mod.ts";
+import type { System } from "../model/checker/mod.ts";
 import { ownRows } from "../conformance/verify/report/own_invariants.ts";
 import { mutantNamed, scopesNamed } from "../conformance/cli/model_names.ts";
 import {

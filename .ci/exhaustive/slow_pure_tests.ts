@@ -1,3 +1,3 @@
 import { loadSlowTests } from "../load_tests.ts";
 
-for (const folder of ["checker", "model", "traces", "spec"]) await loadSlowTests(folder);
+for (const folder of ["model", "traces", "spec"]) await loadSlowTests(folder);

@@ -1,3 +1,3 @@
 import { loadPureTests } from "../load_tests.ts";
 
-await loadPureTests("checker");
+await loadPureTests("model/checker");

@@ -1,3 +1,4 @@
 import { loadPureTests } from "../load_tests.ts";
 
-await loadPureTests("model");
+// The tests of the model checker are a separate suite.
+await loadPureTests("model", /^model\/checker\//);

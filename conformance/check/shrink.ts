@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { DeltaDebugger } from "../../checker/delta_debugger.ts";
+import { DeltaDebugger } from "../../model/checker/delta_debugger.ts";
 import {
   type FirstViolation,
   type Invariant,

@@ -28,7 +28,6 @@ const MODEL_SOURCES = [
   "deno.json",
   "deno.lock",
   "import_map.json",
-  "checker",
   "model",
   "traces",
   "spec",

@@ -12,7 +12,7 @@
  *
  * @module
  */
-import { decodeTrail, encodeTrail, type Trail } from "../../checker/mod.ts";
+import { decodeTrail, encodeTrail, type Trail } from "../../model/checker/mod.ts";
 import type { ClaimResult } from "../../spec/trial.ts";
 import { stepAt, stories, type Story, storyPath, tellingOf } from "./stories.ts";
 

@@ -35,7 +35,7 @@ import {
   wrap,
 } from "../cli/terminal.ts";
 import { reportingBeside, reportWritten, tryOutput, writeOutput } from "../cli/files.ts";
-import { decodeTrail, replay } from "../../checker/mod.ts";
+import { decodeTrail, replay } from "../../model/checker/mod.ts";
 import { systemOfScope } from "../../spec/verification.ts";
 import { print } from "../../traces/mod.ts";
 import { redoubt } from "../cli/installation.ts";

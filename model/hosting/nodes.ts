@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { memoizeByName } from "../../checker/mod.ts";
+import { memoizeByName } from "../checker/mod.ts";
 import type { Placement } from "../protocol/configuration.ts";
 import { AZS, type GroupShape, type VolumeLayout } from "../protocol/layout.ts";
 import type { AzId, SegmentId } from "../protocol/terms.ts";

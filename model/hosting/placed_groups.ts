@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { ActorNetwork, type Machine } from "../../checker/mod.ts";
+import { ActorNetwork, type Machine } from "../checker/mod.ts";
 import { groupOf, type VolumeLayout } from "../protocol/layout.ts";
 import { type Emitted, type Message, VOLUME } from "../protocol/messages.ts";
 import type { Group } from "../protocol/quorum.ts";

@@ -5,7 +5,7 @@
  * @module
  */
 import { type AnyEventObject, emit, type EventObject, type MachineContext } from "xstate";
-import type { Delivery, Event, GlobalState, Machine, Move } from "../../checker/mod.ts";
+import type { Delivery, Event, GlobalState, Machine, Move } from "../checker/mod.ts";
 import type { Lsn, PageId, TxnId } from "../protocol/terms.ts";
 
 /** A workload transaction, which changes one row of one page. */

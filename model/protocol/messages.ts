@@ -36,7 +36,7 @@ import type { Run, Span } from "./runs.ts";
 import type { Arrangement } from "./layers_state.ts";
 import type { VolumeLayout } from "./layout.ts";
 import type { EpochQuorumConfig, KnownMembers } from "./configuration.ts";
-import type { ActorStep } from "../../checker/mod.ts";
+import type { ActorStep } from "../checker/mod.ts";
 import type { Change, ChangeRequest, GroupStatus, Newcomers, Spare } from "./changes.ts";
 import type {
   Annulment,

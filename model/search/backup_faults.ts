@@ -4,7 +4,7 @@
  * @module
  */
 import { and, assign, setup } from "xstate";
-import type { LocalState, Move } from "../../checker/mod.ts";
+import type { LocalState, Move } from "../checker/mod.ts";
 import { answerOf, type BucketObjects, objectsAfter } from "../hosting/bucket.ts";
 import { emitAll, guardsSay } from "../protocol/chart.ts";
 import {

@@ -16,7 +16,7 @@ import {
   type Machine,
   type Move,
   type System,
-} from "../../checker/mod.ts";
+} from "../checker/mod.ts";
 import { archiver } from "../protocol/archiver.ts";
 import { type BackupLimits, nextRequest } from "../protocol/archiver_state.ts";
 import {

@@ -5,14 +5,7 @@
  *
  * @module
  */
-import type {
-  Delivery,
-  GlobalState,
-  LocalState,
-  Machine,
-  Move,
-  System,
-} from "../../checker/mod.ts";
+import type { Delivery, GlobalState, LocalState, Machine, Move, System } from "../checker/mod.ts";
 
 /** A move with a label, from which the spec derives the trace events of the step. */
 export interface LabelledMove<Label> extends Move {

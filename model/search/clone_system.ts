@@ -6,7 +6,7 @@
  *
  * @module
  */
-import type { Delivery, GlobalState, LocalState, Machine, System } from "../../checker/mod.ts";
+import type { Delivery, GlobalState, LocalState, Machine, System } from "../checker/mod.ts";
 import { clone } from "../protocol/clone.ts";
 import { layers } from "../protocol/layers.ts";
 import { inVolume, layersAddress } from "../protocol/messages.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Delivery, GlobalState, LocalState } from "../../checker/mod.ts";
+import type { Delivery, GlobalState, LocalState } from "../checker/mod.ts";
 import { fault, move } from "./bounded_system.ts";
 import { type ClusterContext, readerWithManagedCache } from "../protocol/failover_candidates.ts";
 import { FIRST_EPOCH, type InstanceId } from "../protocol/terms.ts";

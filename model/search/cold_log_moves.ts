@@ -6,7 +6,7 @@
  * @module
  */
 import { assign, setup } from "xstate";
-import { type Delivery, emittedBy, type GlobalState, type Move } from "../../checker/mod.ts";
+import { type Delivery, emittedBy, type GlobalState, type Move } from "../checker/mod.ts";
 import { emit, guardsSay } from "../protocol/chart.ts";
 import type { Emitted, MessageOf } from "../protocol/messages.ts";
 import { type Span } from "../protocol/runs.ts";

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import type { GlobalState } from "../../checker/mod.ts";
+import type { GlobalState } from "../checker/mod.ts";
 import { FIRST_EPOCH, type PgId, type SegmentId } from "../protocol/terms.ts";
 import { move } from "./bounded_system.ts";
 import type { Bounds } from "./bounds.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Delivery } from "../../checker/mod.ts";
+import type { Delivery } from "../checker/mod.ts";
 import type { Exact, Message } from "../protocol/messages.ts";
 
 /** The receivers of the messages that follow from an event, by message type. */

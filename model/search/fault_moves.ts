@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Delivery, GlobalState, LocalState } from "../../checker/mod.ts";
+import type { Delivery, GlobalState, LocalState } from "../checker/mod.ts";
 import { fault, move } from "./bounded_system.ts";
 import { give } from "./deliveries.ts";
 import type { FaultEvent, FaultsContext } from "./faults.ts";

@@ -15,7 +15,7 @@ import type {
   Move,
   Renaming,
   System,
-} from "../../checker/mod.ts";
+} from "../checker/mod.ts";
 import { clone, forkRequests } from "../protocol/clone.ts";
 import { AZS } from "../protocol/layout.ts";
 import { CLONER, inVolume, type Message } from "../protocol/messages.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { type GlobalState, type LocalState, memoizeByName } from "../../checker/mod.ts";
+import { type GlobalState, type LocalState, memoizeByName } from "../checker/mod.ts";
 import { move } from "./bounded_system.ts";
 import { allMembers, type KnownMembers } from "../protocol/configuration.ts";
 import {

@@ -9,12 +9,7 @@
  * @module
  */
 import { type AnyStateMachine, createMachine } from "xstate";
-import {
-  type GlobalState,
-  type LocalState,
-  type Machine,
-  memoizeByName,
-} from "../../checker/mod.ts";
+import { type GlobalState, type LocalState, type Machine, memoizeByName } from "../checker/mod.ts";
 import type { MessageOf } from "../protocol/messages.ts";
 import {
   holds,

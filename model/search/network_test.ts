@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import type { AnyMachineSnapshot } from "xstate";
-import { globalStateOf } from "../../checker/system/system.ts";
+import { globalStateOf } from "../checker/system/system.ts";
 import type { SegmentEvent } from "../protocol/messages.ts";
 import { answers, play } from "./testing/machines.ts";
 import { three } from "./testing/small_systems.ts";

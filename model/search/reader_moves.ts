@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Delivery, GlobalState, LocalState } from "../../checker/mod.ts";
+import type { Delivery, GlobalState, LocalState } from "../checker/mod.ts";
 import { move } from "./bounded_system.ts";
 import { knownEpoch } from "../protocol/configuration.ts";
 import {

@@ -4,12 +4,7 @@
  *
  * @module
  */
-import {
-  type Delivery,
-  type GlobalState,
-  type LocalState,
-  memoizeByName,
-} from "../../checker/mod.ts";
+import { type Delivery, type GlobalState, type LocalState, memoizeByName } from "../checker/mod.ts";
 import type { MessageOf } from "../protocol/messages.ts";
 import { fault, lossy, move } from "./bounded_system.ts";
 import type { RecoveryContext } from "../protocol/recovery_state.ts";

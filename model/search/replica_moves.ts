@@ -5,7 +5,7 @@
  *
  * @module
  */
-import type { Delivery, GlobalState } from "../../checker/mod.ts";
+import type { Delivery, GlobalState } from "../checker/mod.ts";
 import { fault, move } from "./bounded_system.ts";
 import type { ReplicaContext } from "../protocol/replica.ts";
 import { pageOfRecord } from "../protocol/segment_state.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { emittedBy, type LocalState } from "../../checker/mod.ts";
+import { emittedBy, type LocalState } from "../checker/mod.ts";
 import type { Emitted, Message } from "../protocol/messages.ts";
 import { lossy } from "./bounded_system.ts";
 import { lastApplied, type SegmentContext } from "../protocol/segment_state.ts";

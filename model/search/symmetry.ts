@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Renaming } from "../../checker/mod.ts";
+import type { Renaming } from "../checker/mod.ts";
 import { AZS } from "../protocol/layout.ts";
 import { type Bounds, replacementsIn } from "./bounds.ts";
 import { type SegmentLocation, segmentLocations } from "./segment_locations.ts";

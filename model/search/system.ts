@@ -10,7 +10,7 @@ import {
   ModelError,
   type Renaming,
   type System,
-} from "../../checker/mod.ts";
+} from "../checker/mod.ts";
 import { failover } from "../protocol/failover.ts";
 import { faults } from "./faults.ts";
 import { membership, type MembershipConfig } from "../protocol/membership.ts";

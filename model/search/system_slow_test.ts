@@ -10,7 +10,7 @@ import {
   replay,
   stateProperties,
   walkPath,
-} from "../../checker/mod.ts";
+} from "../checker/mod.ts";
 import { layoutOf, sixCopies, sixWithTails } from "../protocol/layout.ts";
 import { storageScopes } from "./scopes/scopes.ts";
 import { commits, six, three, withoutSymmetry } from "./testing/small_systems.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { LocalState } from "../../checker/mod.ts";
+import type { LocalState } from "../checker/mod.ts";
 import { move } from "./bounded_system.ts";
 import { type Lsn, NO_LSN, type PgId } from "../protocol/terms.ts";
 import { NEW_VOLUME, type WorkloadRecord } from "../protocol/writer_state.ts";

@@ -9,7 +9,7 @@ import {
   type ChartCoverage,
   coverageOfTransitions,
   type LocalState,
-} from "../../checker/mod.ts";
+} from "../checker/mod.ts";
 import { allMembers } from "../protocol/configuration.ts";
 import type { MembershipContext } from "../protocol/membership.ts";
 import {

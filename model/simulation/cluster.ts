@@ -7,7 +7,7 @@
  *
  * @module
  */
-import type { Machine } from "../../checker/mod.ts";
+import type { Machine } from "../checker/mod.ts";
 import { clone } from "../protocol/clone.ts";
 import type { Priority } from "../protocol/failover_candidates.ts";
 import { layers } from "../protocol/layers.ts";

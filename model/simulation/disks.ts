@@ -5,7 +5,7 @@
  *
  * @module
  */
-import type { Machine } from "../../checker/mod.ts";
+import type { Machine } from "../checker/mod.ts";
 import type { Part } from "../protocol/archive.ts";
 import type { Arrangement, StoredVersion } from "../protocol/layers_state.ts";
 import {

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { memoizeByName, type Random } from "../../checker/mod.ts";
+import { memoizeByName, type Random } from "../checker/mod.ts";
 import type { AzId } from "../protocol/terms.ts";
 import { azOfNode } from "../hosting/nodes.ts";
 import type { ClusterStep } from "./steps.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { Random } from "../../checker/mod.ts";
+import { Random } from "../checker/mod.ts";
 import { restorableTimes } from "../protocol/archive.ts";
 import type { GroupStatus } from "../protocol/changes.ts";
 import {

@@ -8,7 +8,7 @@
  *
  * @module
  */
-import type { Machine } from "../../checker/mod.ts";
+import type { Machine } from "../checker/mod.ts";
 import { archiver } from "../protocol/archiver.ts";
 import type { BackupLimits } from "../protocol/archiver_state.ts";
 import type { Placement } from "../protocol/configuration.ts";

@@ -4,8 +4,8 @@
  *
  * @module
  */
-import type { Exploration, Properties } from "../../checker/mod.ts";
-import { encodeTrail, startSearch } from "../../checker/mod.ts";
+import type { Exploration, Properties } from "../../model/checker/mod.ts";
+import { encodeTrail, startSearch } from "../../model/checker/mod.ts";
 import { type Figures, figuresOf } from "../comparison/compare.ts";
 import { contenders } from "../comparison/contenders.ts";
 import { allInvariants } from "../invariants/catalogue.ts";

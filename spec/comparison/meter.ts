@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { emittedBy, type ReplayedTransition } from "../../checker/mod.ts";
+import { emittedBy, type ReplayedTransition } from "../../model/checker/mod.ts";
 import type { Lsn, MessageOf } from "../../model/basics.ts";
 import type { Shown } from "../../model/neighbours/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { and, enqueueActions, not, or } from "xstate";
-import { type LocalStep, ModelError } from "../../checker/mod.ts";
+import { type LocalStep, ModelError } from "../../model/checker/mod.ts";
 import { originalOf } from "./design.ts";
 import type { ActionArguments, GuardArguments } from "./rule_types.ts";
 

@@ -4,7 +4,7 @@ import { type DesignDefinition, designOf } from "../designs/definition.ts";
 import { whyNotIn } from "../search/design_scopes.ts";
 import { additionsOf, GROWN_MECHANISMS, nameOfGrown } from "../designs/sizes.ts";
 import { agreedAlarmsOnWalks } from "../testing/one_judge.ts";
-import { Random } from "../../checker/mod.ts";
+import { Random } from "../../model/checker/mod.ts";
 
 const SAFE_SHAPES: readonly DesignDefinition[] = [
   { name: "aurora" },

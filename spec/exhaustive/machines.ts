@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import type { System } from "../../checker/mod.ts";
+import type { System } from "../../model/checker/mod.ts";
 import { storageScopes } from "../../model/basics.ts";
 import { storageSystem } from "../../model/mod.ts";
 import { neighbourScopes } from "../search/neighbour_scopes.ts";

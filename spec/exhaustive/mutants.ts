@@ -1,6 +1,6 @@
 import { assertEquals, assertGreater } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { explore } from "../../checker/mod.ts";
+import { explore } from "../../model/checker/mod.ts";
 import { storageScopes } from "../../model/basics.ts";
 import { recovery, storageMachines, storageSystem, writerConfig } from "../../model/mod.ts";
 import { allInvariants, invariantsFor } from "../invariants/catalogue.ts";

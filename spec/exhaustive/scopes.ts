@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { type ChartCoverage, explore, mergeCoverage } from "../../checker/mod.ts";
+import { type ChartCoverage, explore, mergeCoverage } from "../../model/checker/mod.ts";
 import {
   ONLY_SIMULATED,
   simulatedWordsIn,

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { memoizeByName } from "../../checker/mod.ts";
+import { memoizeByName } from "../../model/checker/mod.ts";
 import {
   after,
   type Atom,

@@ -4,7 +4,7 @@
  * @module
  */
 import { grammar, type Node } from "ohm-js";
-import { memoizeByName } from "../../checker/mod.ts";
+import { memoizeByName } from "../../model/checker/mod.ts";
 
 /** The sorts, each with the letters that name its variables. */
 export const SORTS = {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { LocalState } from "../../checker/mod.ts";
+import type { LocalState } from "../../model/checker/mod.ts";
 import {
   type Epoch,
   FIRST_EPOCH,

@@ -10,7 +10,7 @@ import {
   type Properties,
   type PropertyResults,
   type System,
-} from "../../checker/mod.ts";
+} from "../../model/checker/mod.ts";
 import {
   FIRST_EPOCH,
   groupOf,

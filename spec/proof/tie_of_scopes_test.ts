@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import * as fc from "fast-check";
-import { randomWalk } from "../../checker/mod.ts";
+import { randomWalk } from "../../model/checker/mod.ts";
 import { mutantNamed } from "../mutants/catalogue.ts";
 import { tieOfScope } from "./tie_of_scopes.ts";
 

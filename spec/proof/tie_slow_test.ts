@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertGreater } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { assign, emit, transition } from "xstate";
-import { replay } from "../../checker/mod.ts";
+import { replay } from "../../model/checker/mod.ts";
 import { omit, protocolStepsOf, segment, storageScopes, writerConfig } from "../../model/mod.ts";
 import type { CloneContext } from "../../model/protocol/clone.ts";
 import { type ForkPoint, NEW_VOLUME } from "../../model/protocol/writer_state.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { keyOf, type LocalState } from "../../checker/mod.ts";
+import { keyOf, type LocalState } from "../../model/checker/mod.ts";
 import {
   type Annulment,
   annulmentsAfter,

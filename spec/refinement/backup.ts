@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type GlobalState, type LocalState } from "../../checker/mod.ts";
+import { type GlobalState, type LocalState } from "../../model/checker/mod.ts";
 import {
   describeBounds,
   FIRST_EPOCH,

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { type GlobalState, type Transition } from "../../checker/mod.ts";
+import { type GlobalState, type Transition } from "../../model/checker/mod.ts";
 import {
   isBlockReply,
   NO_LSN,

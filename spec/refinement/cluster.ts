@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type GlobalState, keyOf, type LocalState } from "../../checker/mod.ts";
+import { type GlobalState, keyOf, type LocalState } from "../../model/checker/mod.ts";
 import {
   type ClusterActionLabel,
   type ClusterContext,

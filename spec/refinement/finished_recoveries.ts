@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { GlobalState, LocalState } from "../../checker/mod.ts";
+import type { GlobalState, LocalState } from "../../model/checker/mod.ts";
 import { type FinishedRecovery, type RedoRecord, type WriterContext } from "../../model/basics.ts";
 import type { StorageSystem, WriterRole } from "../../model/mod.ts";
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type LocalState } from "../../checker/mod.ts";
+import { type LocalState } from "../../model/checker/mod.ts";
 import { describeBounds, NO_LSN, type ProtocolStep, type VolumeId } from "../../model/basics.ts";
 import {
   FORK_CLONE,

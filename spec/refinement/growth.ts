@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Transition } from "../../checker/mod.ts";
+import type { Transition } from "../../model/checker/mod.ts";
 import { type Group, NO_LSN, type PgId } from "../../model/basics.ts";
 import {
   describeGrowth,

@@ -3,7 +3,12 @@
  *
  * @module
  */
-import { type GlobalState, keyOf, type LocalState, type Transition } from "../../checker/mod.ts";
+import {
+  type GlobalState,
+  keyOf,
+  type LocalState,
+  type Transition,
+} from "../../model/checker/mod.ts";
 import {
   type Group,
   type InstanceId,

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { type Delivery, emittedBy, type GlobalState, routed } from "../../checker/mod.ts";
+import { type Delivery, emittedBy, type GlobalState, routed } from "../../model/checker/mod.ts";
 import type { Design, Shown } from "../../model/neighbours/mod.ts";
 import { type EventKind, NEIGHBOUR_EVENTS, type TraceEvent } from "../../traces/mod.ts";
 import type { ObservableSystem } from "./observable_system.ts";

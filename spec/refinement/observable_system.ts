@@ -13,7 +13,7 @@ import {
   routed,
   type System,
   type Transition,
-} from "../../checker/mod.ts";
+} from "../../model/checker/mod.ts";
 import {
   type Group,
   NO_LSN,

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { GlobalState } from "../../checker/mod.ts";
+import type { GlobalState } from "../../model/checker/mod.ts";
 import { type Block, type PageId, pageLsn } from "../../model/basics.ts";
 import { readerIn, readingWriter } from "../../model/mod.ts";
 import type { EventOf, TraceEvent } from "../../traces/mod.ts";

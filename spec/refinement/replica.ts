@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { GlobalState, LocalState } from "../../checker/mod.ts";
+import type { GlobalState, LocalState } from "../../model/checker/mod.ts";
 import { type InstanceId, lastLsnOf, type ProtocolStep } from "../../model/basics.ts";
 import { followedWriter, readPointOf } from "../../model/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";

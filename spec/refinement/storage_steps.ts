@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { type LocalState, memoizeByName } from "../../checker/mod.ts";
+import { type LocalState, memoizeByName } from "../../model/checker/mod.ts";
 import {
   type Bounds,
   FIRST_EPOCH,

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { LocalState } from "../../checker/mod.ts";
+import type { LocalState } from "../../model/checker/mod.ts";
 import { FIRST_EPOCH, groupFor, NO_LSN, type PgId } from "../../model/basics.ts";
 import { groupOf, placementOf, type StorageSystem, type VolumeContext } from "../../model/mod.ts";
 import type { TraceEvent } from "../../traces/mod.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type GlobalState, memoizeByName } from "../../checker/mod.ts";
+import { type GlobalState, memoizeByName } from "../../model/checker/mod.ts";
 import {
   lastLsnOf,
   type Lsn,

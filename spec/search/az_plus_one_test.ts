@@ -1,6 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { explore, walkPath } from "../../checker/mod.ts";
+import { explore, walkPath } from "../../model/checker/mod.ts";
 import { type Bounds, storageScopes } from "../../model/basics.ts";
 import { storageSystem } from "../../model/mod.ts";
 import { invariantsFor } from "../invariants/catalogue.ts";

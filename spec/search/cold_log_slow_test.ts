@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { explore } from "../../checker/mod.ts";
+import { explore } from "../../model/checker/mod.ts";
 import type { ProtocolStep } from "../../model/basics.ts";
 import { protocolStepsOf } from "../../model/mod.ts";
 import { allInvariants } from "../invariants/catalogue.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type Fairness, type Move, strongEach, weak, weakEach } from "../../checker/mod.ts";
+import { type Fairness, type Move, strongEach, weak, weakEach } from "../../model/checker/mod.ts";
 import {
   type ActionLabel,
   type Bounds,

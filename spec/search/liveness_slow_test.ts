@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { strongEach, weakEach } from "../../checker/mod.ts";
+import { strongEach, weakEach } from "../../model/checker/mod.ts";
 import { type Bounds, storageScopes } from "../../model/basics.ts";
 import { storageSystem } from "../../model/mod.ts";
 import {

@@ -6,7 +6,7 @@ import {
   livenessChecker,
   walkPath,
   weakEach,
-} from "../../checker/mod.ts";
+} from "../../model/checker/mod.ts";
 import { type Bounds, groupFor, meets, storageScopes } from "../../model/basics.ts";
 import {
   membership,

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { Random, randomWalk } from "../../checker/mod.ts";
+import { Random, randomWalk } from "../../model/checker/mod.ts";
 import { print, type TraceEvent } from "../../traces/mod.ts";
 import { type Finding, type Invariant, isFalse, Monitor, Unknown } from "../monitor/mod.ts";
 import { headerOf, type ObservableSystem } from "../refinement/observable_system.ts";

@@ -1,6 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { walkPath } from "../../checker/mod.ts";
+import { walkPath } from "../../model/checker/mod.ts";
 import { defineInvariant, type Invariant, Unknown } from "../monitor/mod.ts";
 import { agreedAlarms } from "../testing/one_judge.ts";
 import { modelProperties } from "./properties.ts";

@@ -10,7 +10,7 @@ import {
   type Properties,
   type PropertyResults,
   type ReadHistory,
-} from "../../checker/mod.ts";
+} from "../../model/checker/mod.ts";
 import type { ObservableSystem } from "../refinement/observable_system.ts";
 import type { Witness } from "../witnesses/witness.ts";
 import {

@@ -16,7 +16,7 @@ import {
   type Replay,
   replay,
   walkPath,
-} from "../../checker/mod.ts";
+} from "../../model/checker/mod.ts";
 import { print, type TraceEvent } from "../../traces/mod.ts";
 import { invariantsFor } from "../invariants/catalogue.ts";
 import {

@@ -1,7 +1,7 @@
 import { assertEquals, AssertionError, assertMatch, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { askAfter, verify } from "./verify.ts";
-import { explore, randomWalk, walkPath, withHistory } from "../../checker/mod.ts";
+import { explore, randomWalk, walkPath, withHistory } from "../../model/checker/mod.ts";
 import { parseLine, print } from "../../traces/mod.ts";
 import { allInvariants } from "../invariants/catalogue.ts";
 import { counterexampleLengths, livenessMutants, mutants } from "../mutants/catalogue.ts";

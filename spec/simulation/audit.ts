@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { Random } from "../../checker/mod.ts";
+import { Random } from "../../model/checker/mod.ts";
 import type { Lsn, WriterContext } from "../../model/basics.ts";
 import type { ReplicaContext, SegmentContext, VolumeContext } from "../../model/mod.ts";
 import {

@@ -5,7 +5,7 @@
  * @module
  */
 import type { AnyStateMachine } from "xstate";
-import type { Machine } from "../../checker/mod.ts";
+import type { Machine } from "../../model/checker/mod.ts";
 
 /** For each guard that was asked, named `MACHINE.GUARD`, whether it has refused at least once. */
 export type GuardResults = Readonly<Record<string, boolean>>;

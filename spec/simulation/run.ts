@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type ChartCoverage, type Machine, mergeCoverage } from "../../checker/mod.ts";
+import { type ChartCoverage, type Machine, mergeCoverage } from "../../model/checker/mod.ts";
 import {
   assertIsPlan,
   type ClusterObserver,

@@ -4,8 +4,8 @@
  *
  * @module
  */
-import { DeltaDebugger } from "../../checker/delta_debugger.ts";
-import type { ChartCoverage } from "../../checker/mod.ts";
+import { DeltaDebugger } from "../../model/checker/delta_debugger.ts";
+import type { ChartCoverage } from "../../model/checker/mod.ts";
 import {
   type ClusterStep,
   DEFAULT_STEPS,

@@ -5,7 +5,7 @@
  */
 import * as fc from "fast-check";
 import type { AnyStateMachine } from "xstate";
-import { Random, randomWalk, replay, type System } from "../../checker/mod.ts";
+import { Random, randomWalk, replay, type System } from "../../model/checker/mod.ts";
 import { machineLaws } from "../../model/search/testing/machines.ts";
 import type { Scope } from "../refinement/observable_system.ts";
 

@@ -4,7 +4,7 @@
  * @module
  */
 import { assertEquals } from "@std/assert";
-import { Random, randomWalk, type Transition, withHistory } from "../../checker/mod.ts";
+import { Random, randomWalk, type Transition, withHistory } from "../../model/checker/mod.ts";
 import { print } from "../../traces/mod.ts";
 import { invariantsFor } from "../invariants/catalogue.ts";
 import { defineInvariant, type Invariant, isFalse, onEach, Unknown } from "../monitor/mod.ts";

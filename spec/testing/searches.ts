@@ -11,7 +11,7 @@ import {
   memoizeTransitionRule,
   type Properties,
   type PropertyResults,
-} from "../../checker/mod.ts";
+} from "../../model/checker/mod.ts";
 import { storageScopes } from "../../model/basics.ts";
 import { print } from "../../traces/mod.ts";
 import { allInvariants, invariantsFor } from "../invariants/catalogue.ts";

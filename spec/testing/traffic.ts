@@ -11,7 +11,7 @@ import {
   type Move,
   randomWalk,
   type System,
-} from "../../checker/mod.ts";
+} from "../../model/checker/mod.ts";
 import { CLIENT, DISK, HOST } from "../../model/basics.ts";
 import { controlPlane } from "../../model/mod.ts";
 import { CLUSTER_TASKS } from "../../model/service/mod.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Machine } from "../../../checker/mod.ts";
+import type { Machine } from "../../../model/checker/mod.ts";
 import {
   ARCHIVER,
   archiver,

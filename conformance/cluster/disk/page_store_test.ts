@@ -1,7 +1,7 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { it } from "@std/testing/bdd";
 import * as fc from "fast-check";
-import { ActorNetwork } from "../../../checker/mod.ts";
+import { ActorNetwork } from "../../../model/checker/mod.ts";
 import {
   type Annulment,
   type Emitted,

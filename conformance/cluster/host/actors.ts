@@ -4,7 +4,7 @@
  * @module
  */
 import { type AnyActorRef, type AnyStateMachine, createActor, type InspectionEvent } from "xstate";
-import type { LocalState, Machine } from "../../../checker/mod.ts";
+import type { LocalState, Machine } from "../../../model/checker/mod.ts";
 import {
   type Emitted,
   type Exact,

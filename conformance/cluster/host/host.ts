@@ -5,7 +5,7 @@
  * @module
  */
 import type { AnyMachineSnapshot } from "xstate";
-import type { Machine } from "../../../checker/mod.ts";
+import type { Machine } from "../../../model/checker/mod.ts";
 import {
   BUCKET,
   CLIENT,

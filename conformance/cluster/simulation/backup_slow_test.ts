@@ -2,7 +2,7 @@ import { assert, assertEquals, assertMatch, assertNotEquals, assertRejects } fro
 import { it } from "@std/testing/bdd";
 import { writeFileSync } from "node:fs";
 import { type AnyStateMachine, assign } from "xstate";
-import type { Machine } from "../../../checker/mod.ts";
+import type { Machine } from "../../../model/checker/mod.ts";
 import { PRECISION, type RestoreOrder } from "../../../model/protocol/mod.ts";
 import type { FileReport } from "../../check/report/report.ts";
 import { temporaryFolder } from "../../cli/file_system.ts";

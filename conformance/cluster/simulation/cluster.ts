@@ -5,7 +5,7 @@
  * @module
  */
 import { Buffer } from "node:buffer";
-import { Random } from "../../../checker/mod.ts";
+import { Random } from "../../../model/checker/mod.ts";
 import type { ControlSettings } from "../control/control_plane.ts";
 import { startControlPlane } from "../control/operator.ts";
 import { CONTROL } from "../directory.ts";

@@ -5,7 +5,7 @@
  */
 import { Buffer } from "node:buffer";
 import { DatabaseSync } from "node:sqlite";
-import type { Random } from "../../../checker/mod.ts";
+import type { Random } from "../../../model/checker/mod.ts";
 import type { AppendFile, SqliteDisk } from "../platform/platform.ts";
 import { oneOf } from "./parameters.ts";
 import type { VirtualProcess } from "./process.ts";

@@ -2,7 +2,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import type { AnyStateMachine } from "xstate";
-import type { Machine } from "../../../checker/mod.ts";
+import type { Machine } from "../../../model/checker/mod.ts";
 import type { VolumeStatus } from "../control/status.ts";
 import { CLUSTER_LIMITS, FIRST_NODES } from "../directory.ts";
 import { VIRTUAL_CONTROL, type VirtualCluster, type VirtualOptions } from "./cluster.ts";

@@ -6,7 +6,7 @@
  */
 import { Buffer } from "node:buffer";
 import { EventEmitter } from "node:events";
-import type { Random } from "../../../checker/mod.ts";
+import type { Random } from "../../../model/checker/mod.ts";
 import type { Endpoint, OpenPort, PeerSocket } from "../platform/platform.ts";
 import { around, type Prices } from "./parameters.ts";
 import type { VirtualProcess } from "./process.ts";

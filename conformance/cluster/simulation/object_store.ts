@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Random } from "../../../checker/mod.ts";
+import type { Random } from "../../../model/checker/mod.ts";
 import type { ObjectStore } from "../platform/object_store.ts";
 import { around, oneOf } from "./parameters.ts";
 import type { VirtualProcess } from "./process.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Random } from "../../../checker/mod.ts";
+import type { Random } from "../../../model/checker/mod.ts";
 import { CLUSTER_LIMITS, type ClusterLimits } from "../directory.ts";
 import { PAGE_SIZE } from "../sql/storage.ts";
 

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { Buffer } from "node:buffer";
-import { Random } from "../../../checker/mod.ts";
+import { Random } from "../../../model/checker/mod.ts";
 import { VirtualDisk } from "./disk.ts";
 import { VirtualNetwork } from "./network.ts";
 import { VirtualProcess } from "./process.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { Random } from "../../../checker/mod.ts";
+import { Random } from "../../../model/checker/mod.ts";
 import {
   FIRST_VOLUME,
   type HistoryEvent,

@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { Random } from "../../../checker/mod.ts";
+import { Random } from "../../../model/checker/mod.ts";
 import {
   declarationsOf,
   diskStore,

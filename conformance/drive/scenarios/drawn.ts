@@ -23,7 +23,7 @@ import { MECHANISMS } from "../../../spec/mechanisms.ts";
 import { whyNotTolerated } from "../schedule/mechanisms.ts";
 import { withDrawnKinds } from "../schedule/variants.ts";
 import { SLOW_DISKS } from "../steps/slow_disks.ts";
-import { Random } from "../../../checker/mod.ts";
+import { Random } from "../../../model/checker/mod.ts";
 import { type Scenario, whyNoMechanism } from "./scenario.ts";
 import { TOO_FEW_NODES } from "../steps/faults.ts";
 import type { Store } from "../api/adapter.ts";

@@ -9,7 +9,7 @@ import { Draft, inWeightedOrder, type Move, type Pace, type Pause } from "../ste
 import { partsOf, type Schedule, type Step, stepText } from "../schedule/step.ts";
 import { commitStep, repairAll, walk } from "../steps/walk.ts";
 import type { Subject } from "../steps/subject.ts";
-import { Random } from "../../../checker/mod.ts";
+import { Random } from "../../../model/checker/mod.ts";
 import type { Store } from "../api/adapter.ts";
 import type { StepTable } from "../steps/table.ts";
 import { hasMechanism } from "../schedule/mechanisms.ts";

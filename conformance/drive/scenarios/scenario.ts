@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { Random } from "../../../checker/mod.ts";
+import { Random } from "../../../model/checker/mod.ts";
 import type { Tolerance } from "../../../spec/history/mod.ts";
 import type { BucketRequest, FileCall, Store, Variant } from "../api/adapter.ts";
 import { type Lack, type Need, needingEveryStep, type RunFacts } from "../schedule/evidence.ts";

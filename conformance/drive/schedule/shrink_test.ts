@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Random } from "../../../checker/mod.ts";
+import { Random } from "../../../model/checker/mod.ts";
 import { losingStore, resultOfSchedule } from "../testing/stores.ts";
 import { windowsIn } from "./episodes.ts";
 import { folded, type Plan } from "./plan.ts";

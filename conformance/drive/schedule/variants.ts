@@ -5,7 +5,7 @@
  * @module
  */
 import { crc32 } from "node:zlib";
-import { Random } from "../../../checker/mod.ts";
+import { Random } from "../../../model/checker/mod.ts";
 import { unknownName, UsageError } from "../../cli/command.ts";
 import { canRestore, kindsFor } from "../api/kinds.ts";
 import type { Store, Variant } from "../api/adapter.ts";

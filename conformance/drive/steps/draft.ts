@@ -10,7 +10,7 @@ import { covers, Health, kills, losesData } from "../../../spec/history/mod.ts";
 import { faultOf, isCompound, partsOf, type Schedule, type Step } from "../schedule/step.ts";
 import { ALL, faultyNodes, isRole, NodeLayout } from "../schedule/node_sets.ts";
 import type { Store } from "../api/adapter.ts";
-import { Random } from "../../../checker/mod.ts";
+import { Random } from "../../../model/checker/mod.ts";
 
 /**
  * - `fault`, `repair`: takes nodes out of service, or ends something that the steps have begun.

@@ -1,5 +1,5 @@
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import type { Machine } from "../../../checker/mod.ts";
+import type { Machine } from "../../../model/checker/mod.ts";
 import { scopes } from "../../../spec/verification.ts";
 import { chartOf } from "./chart.ts";
 import { toJson } from "./json.ts";

@@ -1,6 +1,11 @@
 import { assert, assertEquals } from "@std/assert";
 import { it } from "@std/testing/bdd";
-import { type ActorStep, actorStepsOf, explore, stateProperties } from "../../../checker/mod.ts";
+import {
+  type ActorStep,
+  actorStepsOf,
+  explore,
+  stateProperties,
+} from "../../../model/checker/mod.ts";
 import type { SegmentContext } from "../../../model/mod.ts";
 import {
   clusterOptionsOf,

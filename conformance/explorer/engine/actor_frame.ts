@@ -9,7 +9,7 @@ import {
   type Event,
   type LocalState,
   statesPassedBy,
-} from "../../../checker/mod.ts";
+} from "../../../model/checker/mod.ts";
 import type { Verdict } from "../../../spec/mod.ts";
 import { transitionId } from "../chart/chart.ts";
 import type { ActorFrame, Lamp } from "../frame.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Trail } from "../../../checker/mod.ts";
+import type { Trail } from "../../../model/checker/mod.ts";
 import {
   type ClaimResult,
   COLUMNS,

@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertMatch, assertThrows } from "@std/assert";
-import { decodeTrail } from "../../../checker/mod.ts";
+import { decodeTrail } from "../../../model/checker/mod.ts";
 import { type Finding, recordedClaims } from "../../../spec/trial.ts";
 import { mutants, scopes } from "../../../spec/verification.ts";
 import { addressOf, evidencePlace, parseAddress, type WalkPlace } from "../address.ts";

@@ -14,7 +14,7 @@ import {
   type Search,
   startSearch,
   stateProperties,
-} from "../../../checker/mod.ts";
+} from "../../../model/checker/mod.ts";
 import { type ProtocolStep, protocolStepsOf, type StorageSystem } from "../../../model/mod.ts";
 import {
   allInvariants,

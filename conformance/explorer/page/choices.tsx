@@ -4,7 +4,7 @@
  * @module
  */
 import { useState } from "preact/hooks";
-import type { Trail } from "../../../checker/mod.ts";
+import type { Trail } from "../../../model/checker/mod.ts";
 import { addressOf } from "../address.ts";
 import { type Choice, searchOf } from "../frame.ts";
 import { opening } from "./hooks.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import type { ComponentChildren, VNode } from "preact";
-import type { Trail } from "../../../checker/mod.ts";
+import type { Trail } from "../../../model/checker/mod.ts";
 import type { Row } from "../../cli/terminal.ts";
 import { type RefusedStep, type RunResult, searchOf } from "../frame.ts";
 import { opening } from "./hooks.ts";

@@ -5,7 +5,7 @@
  * @module
  */
 import { useMemo, useRef, useState } from "preact/hooks";
-import type { Trail } from "../../../checker/mod.ts";
+import type { Trail } from "../../../model/checker/mod.ts";
 import {
   addressOf,
   isSimulated,

@@ -4,7 +4,7 @@
  * @module
  */
 import { inspect } from "node:util";
-import { Random } from "../../../checker/mod.ts";
+import { Random } from "../../../model/checker/mod.ts";
 import { suggestion } from "../../cli/command.ts";
 import {
   type CallId,

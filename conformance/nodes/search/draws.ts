@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { Random } from "../../../checker/mod.ts";
+import { Random } from "../../../model/checker/mod.ts";
 
 export class Draws extends Random {
   /** @param timeoutMs The unit of durations. */

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { DeltaDebugger } from "../../../checker/delta_debugger.ts";
+import { DeltaDebugger } from "../../../model/checker/delta_debugger.ts";
 import { allOfRuns, type NodeHost } from "../hosts/host.ts";
 import { type Decision, isFaultDecision } from "../run/plan.ts";
 import { PlanDirector } from "../run/replay.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type Counterexample, explore, SymmetryError } from "../../../checker/mod.ts";
+import { type Counterexample, explore, SymmetryError } from "../../../model/checker/mod.ts";
 import { invariants as allOfStorage } from "../../../spec/mod.ts";
 import { tieOfScope } from "../../../spec/proof/mod.ts";
 import {

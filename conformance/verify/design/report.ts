@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { encodeTrail } from "../../../checker/mod.ts";
+import { encodeTrail } from "../../../model/checker/mod.ts";
 import { allInvariants, isNamed } from "../../../spec/mod.ts";
 import {
   type Addition,

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import type { Counterexample } from "../../../checker/mod.ts";
+import type { Counterexample } from "../../../model/checker/mod.ts";
 import type { Invariant } from "../../../spec/mod.ts";
 import { STALLED } from "../../../spec/simulation/mod.ts";
 import { type DefinedDesign, parseGrown } from "../../../spec/verification.ts";

@@ -14,7 +14,7 @@ import {
   type SequenceDiagram,
   toMermaid,
   violationNote,
-} from "../../../checker/mod.ts";
+} from "../../../model/checker/mod.ts";
 import type { ObservableSystem } from "../../../spec/mod.ts";
 import { traceOfPath } from "../../../spec/verification.ts";
 import { print, printJson, printRule, type TraceEvent } from "../../../traces/mod.ts";

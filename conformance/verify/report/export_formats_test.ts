@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { toMermaid } from "../../../checker/mod.ts";
+import { toMermaid } from "../../../model/checker/mod.ts";
 import { parse, parseLine, type TraceEvent } from "../../../traces/mod.ts";
 import { type EventGroup, sequenceDiagram } from "./export_formats.ts";
 

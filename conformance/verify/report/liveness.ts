@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Lasso, LivenessVerdict } from "../../../checker/mod.ts";
+import type { Lasso, LivenessVerdict } from "../../../model/checker/mod.ts";
 import type { LivenessFinding, LivenessVerification } from "../../../spec/verification.ts";
 import { countOf, formatCount, labelled, type Page, type Style, wrap } from "../../cli/terminal.ts";
 import type { JobVerdict } from "../../cli/shards.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { encodeTrail } from "../../../checker/mod.ts";
+import { encodeTrail } from "../../../model/checker/mod.ts";
 import { PLAIN_PAGE, shellQuoted } from "../../cli/terminal.ts";
 import type { CommandSearch } from "../../explorer/frame.ts";
 import type { PageContent } from "../../explorer/write.ts";

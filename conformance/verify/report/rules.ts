@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Counterexample } from "../../../checker/mod.ts";
+import type { Counterexample } from "../../../model/checker/mod.ts";
 import type { InvariantStatement } from "../../../spec/mod.ts";
 import { CHECKED, COVERED, RULES } from "../../../spec/proof/mod.ts";
 import { formatCount, labelled, type Page, textOf, wrap } from "../../cli/terminal.ts";

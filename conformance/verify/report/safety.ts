@@ -3,7 +3,11 @@
  *
  * @module
  */
-import { type ChartCoverage, type Counterexample, mergeCoverage } from "../../../checker/mod.ts";
+import {
+  type ChartCoverage,
+  type Counterexample,
+  mergeCoverage,
+} from "../../../model/checker/mod.ts";
 import { whyUnexercised } from "../../../model/basics.ts";
 import { allInvariants, type Mutant } from "../../../spec/mod.ts";
 import { livenessMutants, type Verification } from "../../../spec/verification.ts";

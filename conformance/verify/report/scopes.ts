@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { encodeTrail } from "../../../checker/mod.ts";
+import { encodeTrail } from "../../../model/checker/mod.ts";
 import { allInvariants, type Invariant, type Mutant } from "../../../spec/mod.ts";
 import { scopeNamed } from "../../../spec/verification.ts";
 import { redoubt } from "../../cli/installation.ts";

@@ -9,7 +9,7 @@ import {
   decodeTrail,
   type ImpossibleStep,
   type Trail,
-} from "../../../checker/mod.ts";
+} from "../../../model/checker/mod.ts";
 import {
   type PathVerdict,
   systemOfScope,

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { estimateByLevels, type Progress } from "../../../checker/mod.ts";
+import { estimateByLevels, type Progress } from "../../../model/checker/mod.ts";
 import { formatCount, type Io, type StatusLine, statusLine } from "../../cli/terminal.ts";
 
 /** Runs a search, and shows its progress under `name` until it ends. */

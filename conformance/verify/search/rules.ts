@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { explore, replay, type Trail } from "../../../checker/mod.ts";
+import { explore, replay, type Trail } from "../../../model/checker/mod.ts";
 import { storageScopes } from "../../../model/mod.ts";
 import { tieOfScope } from "../../../spec/proof/mod.ts";
 import { scopes, smallScopes, type VerifyOptions } from "../../../spec/verification.ts";

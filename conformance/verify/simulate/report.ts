@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { ChartCoverage } from "../../../checker/mod.ts";
+import type { ChartCoverage } from "../../../model/checker/mod.ts";
 import { type ClusterStep, describePlan } from "../../../model/simulation/mod.ts";
 import {
   type Failure,

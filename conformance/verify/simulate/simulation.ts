@@ -4,7 +4,7 @@
  * @module
  */
 import { isDeepStrictEqual } from "node:util";
-import { type ChartCoverage, mergeCoverage } from "../../../checker/mod.ts";
+import { type ChartCoverage, mergeCoverage } from "../../../model/checker/mod.ts";
 import { FULL } from "../../../model/simulation/mod.ts";
 import { type Invariant, Monitor } from "../../../spec/mod.ts";
 import {

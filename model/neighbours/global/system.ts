@@ -5,7 +5,7 @@
  *
  * @module
  */
-import type { GlobalState, Move } from "../../../checker/mod.ts";
+import type { GlobalState, Move } from "../../checker/mod.ts";
 import { lossy, plural, to } from "../../search/bounded_system.ts";
 import { actorsOf, type Design, onlyIf, step, type Workload } from "../design.ts";
 import { type Lag, region } from "./region.ts";

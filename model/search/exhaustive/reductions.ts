@@ -5,8 +5,8 @@
  */
 import { assert, assertEquals, assertGreater } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { explore } from "../../../checker/mod.ts";
-import { countOrbits } from "../../../checker/testing/plain_search.ts";
+import { explore } from "../../checker/mod.ts";
+import { countOrbits } from "../../checker/testing/plain_search.ts";
 import { storageScopes } from "../scopes/scopes.ts";
 import { durableRecords } from "../../protocol/segment_state.ts";
 import type { Bounds } from "../bounds.ts";

@@ -5,7 +5,7 @@
  * @module
  */
 import { type AnyStateMachine, enqueueActions } from "xstate";
-import type { System } from "../../../checker/mod.ts";
+import type { System } from "../../checker/mod.ts";
 import { give } from "../deliveries.ts";
 import { ackEvent, runningSegment } from "../network.ts";
 import { type SegmentLocation, segmentLocations } from "../segment_locations.ts";

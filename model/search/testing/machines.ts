@@ -15,8 +15,8 @@ import {
   initialTransition,
   transition,
 } from "xstate";
-import { emittedBy, keyOf } from "../../../checker/mod.ts";
-import { deepFreeze } from "../../../checker/system/plain_values.ts";
+import { emittedBy, keyOf } from "../../checker/mod.ts";
+import { deepFreeze } from "../../checker/system/plain_values.ts";
 import { runs } from "./samples.ts";
 
 /** The initial state, and the state after each event. A rule that mutates an old context throws. */

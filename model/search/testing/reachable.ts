@@ -4,8 +4,8 @@
  *
  * @module
  */
-import { type Delivery, keyOf, type LocalState, type System } from "../../../checker/mod.ts";
-import { TransitionSystem } from "../../../checker/system/transition_system.ts";
+import { type Delivery, keyOf, type LocalState, type System } from "../../checker/mod.ts";
+import { TransitionSystem } from "../../checker/system/transition_system.ts";
 
 /** Projects the local state of an actor. Returns undefined to ignore the actor. */
 export type LocalView = (snapshot: LocalState, actor: string) => unknown;

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { walkPath } from "../../../checker/mod.ts";
+import { walkPath } from "../../checker/mod.ts";
 import { engine } from "./engine.ts";
 import { engineIn, geometryIn, growthMachines, growthScopes, growthSystem } from "./system.ts";
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { GlobalState, LocalState } from "../../../checker/mod.ts";
+import type { GlobalState, LocalState } from "../../checker/mod.ts";
 import {
   type BoundedSystem,
   contextIn,

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Delivery, GlobalState, LocalState } from "../../../checker/mod.ts";
+import type { Delivery, GlobalState, LocalState } from "../../checker/mod.ts";
 import {
   type BoundedSystem,
   contextIn,

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { Random } from "../../../checker/mod.ts";
+import { Random } from "../../../model/checker/mod.ts";
 import { type HistoryEvent, isWrite, type Level, type Step } from "../mod.ts";
 import { applied, type Drawn, type State } from "./definitions.ts";
 

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
 import { assign } from "xstate";
-import { type GlobalState, Random, randomWalk } from "../../../checker/mod.ts";
+import { type GlobalState, Random, randomWalk } from "../../../model/checker/mod.ts";
 import { holds, isInRuns, type SegmentContext } from "../../../model/basics.ts";
 import { FORK_CLONE, FORK_SOURCE } from "../../../model/mod.ts";
 import type { EventOf, TraceEvent } from "../../../traces/mod.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { LocalState } from "../../../checker/mod.ts";
+import type { LocalState } from "../../../model/checker/mod.ts";
 import type { ProtocolStep } from "../../../model/basics.ts";
 import type { TraceEvent } from "../../../traces/mod.ts";
 import { archiverLines } from "./backup.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { HistoryVariable, ReadHistory, RenamableValues } from "../../../checker/mod.ts";
+import type { HistoryVariable, ReadHistory, RenamableValues } from "../../../model/checker/mod.ts";
 
 /** One variable of the facts. */
 export interface FactVariable {

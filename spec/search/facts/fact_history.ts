@@ -16,7 +16,7 @@ import {
   type ReadHistory,
   type Transition,
   ValueTable,
-} from "../../../checker/mod.ts";
+} from "../../../model/checker/mod.ts";
 import { print, type TraceEvent } from "../../../traces/mod.ts";
 import type { Check } from "../../monitor/invariant.ts";
 import { type Facts, type Invariant, isFalse, Unknown } from "../../monitor/mod.ts";

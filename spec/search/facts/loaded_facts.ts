@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { ModelError, type ReadHistory } from "../../../checker/mod.ts";
+import { ModelError, type ReadHistory } from "../../../model/checker/mod.ts";
 import { print, type TraceEvent } from "../../../traces/mod.ts";
 import { FactStore } from "../../monitor/fact_store.ts";
 import { PARTS } from "../../monitor/facts.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { RenamableValues, System } from "../../../checker/mod.ts";
+import type { RenamableValues, System } from "../../../model/checker/mod.ts";
 import { PART_NAMES, type PartName, PARTS } from "../../monitor/facts.ts";
 import { GroupConfig } from "../../monitor/group_config.ts";
 import type { Naming } from "../../monitor/naming.ts";

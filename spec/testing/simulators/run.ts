@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { Random } from "../../../checker/search/random.ts";
+import { Random } from "../../../model/checker/search/random.ts";
 
 /** A seeded source of random choices. */
 export class RandomChoices extends Random {

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Random } from "../../../../checker/mod.ts";
+import type { Random } from "../../../../model/checker/mod.ts";
 import type { OnConnection } from "../../api/adapter.ts";
 
 /** The connections that a schedule can name. */

@@ -7,7 +7,7 @@
  *
  * @module
  */
-import { Random } from "../../../../checker/mod.ts";
+import { Random } from "../../../../model/checker/mod.ts";
 
 /** The number of writes after which a key becomes cold. */
 const WRITES_PER_KEY = 24;

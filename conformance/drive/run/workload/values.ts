@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { Random } from "../../../../checker/mod.ts";
+import { Random } from "../../../../model/checker/mod.ts";
 import type { HistoryEvent, Scalar, Step } from "../../../../spec/history/mod.ts";
 import type { FeedWrite, ListOperation } from "../../api/adapter.ts";
 import type { CheckedReply } from "../../protocol/channel.ts";

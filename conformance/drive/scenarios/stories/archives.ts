@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Random } from "../../../../checker/mod.ts";
+import type { Random } from "../../../../model/checker/mod.ts";
 import { happening, type Need } from "../../schedule/evidence.ts";
 import { fittedStory, type Scenario, story, times } from "../scenario.ts";
 import { MECHANISMS } from "../../../../spec/mechanisms.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Random } from "../../../../checker/mod.ts";
+import type { Random } from "../../../../model/checker/mod.ts";
 import type { Store } from "../../api/adapter.ts";
 import { needingOneOf } from "../../schedule/evidence.ts";
 import { type Mechanism, MECHANISMS } from "../../../../spec/mechanisms.ts";

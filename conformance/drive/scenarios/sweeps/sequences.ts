@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { Random } from "../../../../checker/mod.ts";
+import { Random } from "../../../../model/checker/mod.ts";
 import type { Store } from "../../api/adapter.ts";
 import { needingOneOf } from "../../schedule/evidence.ts";
 import type { Plan } from "../../schedule/plan.ts";

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { Random } from "../../../../checker/mod.ts";
+import { Random } from "../../../../model/checker/mod.ts";
 import type { BucketRequest, FileCall, Store } from "../../api/adapter.ts";
 import { type Need, needing, type RunFacts } from "../../schedule/evidence.ts";
 import { hasStepsOf } from "../known_failures.ts";

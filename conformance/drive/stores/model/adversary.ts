@@ -6,7 +6,7 @@
  * @module
  */
 import type { Buffer } from "node:buffer";
-import type { Random } from "../../../../checker/mod.ts";
+import type { Random } from "../../../../model/checker/mod.ts";
 import { type Message, writerBeside } from "../../../../model/protocol/mod.ts";
 import { decode, encode } from "../../../cluster/encoding.ts";
 import type { Envelope, Packet } from "../../../cluster/host/packet.ts";

@@ -6,7 +6,7 @@
  *
  * @module
  */
-import type { Random } from "../../../../checker/mod.ts";
+import type { Random } from "../../../../model/checker/mod.ts";
 import type { Message } from "../../../../model/protocol/mod.ts";
 import { writerBeside } from "../../../../model/protocol/mod.ts";
 import type { Envelope } from "../../../cluster/host/packet.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { Random } from "../../../../checker/mod.ts";
+import { Random } from "../../../../model/checker/mod.ts";
 import type { Lsn } from "../../../../model/protocol/mod.ts";
 import { CORRECT_RULES, type HostRules } from "../../../cluster/host/host.ts";
 import { rulesWith } from "../../../cluster/mutants.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { Random } from "../../../../checker/mod.ts";
+import { Random } from "../../../../model/checker/mod.ts";
 import { CONTROL, FIRST_NODES } from "../../../cluster/directory.ts";
 import { Refusal } from "../../../cluster/net/network.ts";
 import {
