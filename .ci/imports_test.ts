@@ -169,7 +169,7 @@ it("the real cluster imports nothing from the simulator, directly or through oth
 it("the product imports nothing from the folder of stores", () => {
   const stores = /^conformance\/drive\/stores\//;
   const product = files.map(({ path }) => path)
-    .filter((path) => /^(conformance|package)\//.test(path) && !isTest(path) && !stores.test(path));
+    .filter((path) => path.startsWith("conformance/") && !isTest(path) && !stores.test(path));
   assert(product.length > 0);
   const imports = product.flatMap((path) =>
     importsByFile.get(path)!.filter(({ to }) => stores.test(to)).map(({ to }) => `${path} > ${to}`)

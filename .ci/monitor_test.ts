@@ -5,7 +5,7 @@ import { type SourceFile, sourceFiles } from "./text_rules.ts";
 
 // Tests of the source code rules that keep special cases out of the monitor.
 
-const code = ["spec/", "conformance/", "package/"].flatMap((folder) => sourceFiles(folder))
+const code = ["spec/", "conformance/"].flatMap((folder) => sourceFiles(folder))
   .filter(({ path }) => /\.tsx?$/.test(path) && !/_test\.|\/(testing|exhaustive)\//.test(path));
 
 const definesInvariants = ({ text }: SourceFile) => /= defineInvariant\(/.test(text);

@@ -30,7 +30,7 @@ export async function auroraWith(bug: string, records = true): Promise<DefinedNo
   );
   if (!right.test(example)) throw new Error(`the example no longer has ${right}`);
   const source = example.replace(right, wrong)
-    .replace("@redoubt/redoubt/nodes", import.meta.resolve("../../package/nodes.ts"));
+    .replace("@redoubt/redoubt/nodes", import.meta.resolve("../../conformance/package/nodes.ts"));
   const silent = source.replaceAll("node.record(", "String(").replace(/trace: `[^`]*`,/, "");
   return (await import(
     `data:application/typescript,${encodeURIComponent(records ? source : silent)}`

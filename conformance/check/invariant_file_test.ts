@@ -86,7 +86,7 @@ describe("`check --invariants` explains a mistake in the user's file of custom i
   ) {
     it(`\`check --invariants\` exits with 3 and no stack trace if the user's module ${mistake}`, () =>
       inTempFolder(async (folder) => {
-        const library = import.meta.resolve("../../package/monitor.ts");
+        const library = import.meta.resolve("../package/monitor.ts");
         const code = `import { defineInvariant } from "${library}"; export default ${exported};`;
         await Deno.writeTextFile(`${folder}/mine.ts`, code);
         const result = await runCli("check", GOOD, "--invariants", `${folder}/mine.ts`);

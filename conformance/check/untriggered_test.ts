@@ -13,7 +13,7 @@ function withInvariant(use: (check: string[], folder: string) => Promise<void>) 
   return inTempFolder(async (folder) => {
     await Deno.writeTextFile(
       `${folder}/mine.ts`,
-      `import { defineInvariant } from "${import.meta.resolve("../../package/monitor.ts")}";
+      `import { defineInvariant } from "${import.meta.resolve("../package/monitor.ts")}";
       export default defineInvariant({ id: "mine", statement: "Mine." }, {
         write: (_, { pg }) => pg === "p0" ? undefined : true,
       });`,

@@ -124,9 +124,7 @@ describe("a step that never returns is an error with the seed and the node", () 
     inTempFolder(async (folder) => {
       await Deno.writeTextFile(
         `${folder}/loop.ts`,
-        `import { defineNodes, simulateNodes } from "${
-          import.meta.resolve("../../package/nodes.ts")
-        }";
+        `import { defineNodes, simulateNodes } from "${import.meta.resolve("../package/nodes.ts")}";
         const start = () => ({ async transact() { await null; for (;;); } });
         const store = defineNodes({ name: "loop", stepSeconds: 0.5, start });
         export default store;

@@ -365,7 +365,7 @@ it("the tutorial shows its example file, which passes after the fix that it name
   const imported = async (text) => {
     const source = text.replace(
       "@redoubt/redoubt/nodes",
-      import.meta.resolve("../../package/nodes.ts"),
+      import.meta.resolve("../package/nodes.ts"),
     );
     return (await import(`data:application/typescript,${encodeURIComponent(source)}`)).default;
   };

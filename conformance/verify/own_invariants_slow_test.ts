@@ -15,7 +15,7 @@ const STATEFUL = `vdl(_, { lsn }) { const rises = lsn >= last; last = lsn; retur
 /** Writes a module that exports the invariant `mine` with these checks, into a new folder. */
 function withInvariant(checks: string, use: (file: string, folder: string) => Promise<void>) {
   return inTempFolder(async (folder) => {
-    const library = import.meta.resolve("../../package/monitor.ts");
+    const library = import.meta.resolve("../package/monitor.ts");
     await Deno.writeTextFile(
       `${folder}/mine.ts`,
       `import { defineInvariant, given } from "${library}";

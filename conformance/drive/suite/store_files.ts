@@ -23,7 +23,9 @@ const LIMITS = { files: 50, size: 2 ** 20 };
 function isOfRedoubt(reference: string, from: string): boolean {
   if (!reference.startsWith(".")) return true;
   const path = resolve(dirname(from), reference);
-  const own = ["conformance/drive/api/", "package/drive.ts"].map((one) => new URL(one, ROOT));
+  const own = ["conformance/drive/api/", "conformance/package/drive.ts"].map((one) =>
+    new URL(one, ROOT)
+  );
   return ROOT.protocol === "file:" && own.some((url) => path.startsWith(fileURLToPath(url)));
 }
 

@@ -5,7 +5,7 @@
  * @module
  */
 import process from "node:process";
-import { whyNodeIsTooOld } from "../conformance/cli/node_version.ts";
+import { whyNodeIsTooOld } from "../cli/node_version.ts";
 
 /** The exit code for input that cannot be used. The module that names it needs a newer Node.js. */
 const UNREADABLE = 3;
@@ -16,6 +16,6 @@ if (tooOld !== undefined) {
   process.exit(UNREADABLE);
 }
 
-const { run } = await import("../conformance/cli.ts");
-const { realIo } = await import("../conformance/cli/terminal.ts");
+const { run } = await import("../cli.ts");
+const { realIo } = await import("../cli/terminal.ts");
 process.exit(await run(process.argv.slice(2), realIo()));

@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import manifest from "../deno.json" with { type: "json" };
+import manifest from "../../deno.json" with { type: "json" };
 import recorded from "./public_names.json" with { type: "json" };
 
 /** What a module exports, types included. `export *` shows as `*`. */

@@ -5,9 +5,9 @@
  */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { dirname, join } from "node:path";
-import { codeBlocks, sectionOf } from "../../.ci/console_blocks.ts";
-import { temporaryFolder } from "../../conformance/cli/file_system.ts";
-import manifest from "../../deno.json" with { type: "json" };
+import { codeBlocks, sectionOf } from "../../../.ci/console_blocks.ts";
+import { temporaryFolder } from "../../cli/file_system.ts";
+import manifest from "../../../deno.json" with { type: "json" };
 
 /** The test project's dependencies. Its XState is deliberately older than the package's. */
 const TOOLS = "xstate@5.19.4 typescript@7.1.2 vitest@5.1.2";

@@ -18,4 +18,4 @@ export {
   strongEach,
   type System,
   weakEach,
-} from "../model/checker/mod.ts";
+} from "../../model/checker/mod.ts";

@@ -13,4 +13,4 @@ export {
   readTrace,
   TraceError,
   type TraceEvent,
-} from "../traces/mod.ts";
+} from "../../traces/mod.ts";

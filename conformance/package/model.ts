@@ -3,23 +3,23 @@
  *
  * @module
  */
-import type { System } from "../model/checker/mod.ts";
-import { ownRows } from "../conformance/verify/report/own_invariants.ts";
-import { mutantNamed, scopesNamed } from "../conformance/cli/model_names.ts";
-import {
-  selectBuiltIn,
-  selectOwn,
-  verifyWithOwn,
-} from "../conformance/verify/search/own_invariants.ts";
-import type { Invariant } from "../spec/mod.ts";
-import { replayDraw } from "../spec/simulation/mod.ts";
-import * as spec from "../spec/verification.ts";
-import type { TraceEvent } from "../traces/mod.ts";
-import { validDesign } from "../conformance/check/design_file.ts";
-import { searchDesign } from "../conformance/verify/design/search.ts";
-import { type DesignDefinition } from "../spec/verification.ts";
+import type { System } from "../../model/checker/mod.ts";
+import { ownRows } from "../verify/report/own_invariants.ts";
+import { mutantNamed, scopesNamed } from "../cli/model_names.ts";
+import { selectBuiltIn, selectOwn, verifyWithOwn } from "../verify/search/own_invariants.ts";
+import type { Invariant } from "../../spec/mod.ts";
+import { replayDraw } from "../../spec/simulation/mod.ts";
+import * as spec from "../../spec/verification.ts";
+import type { TraceEvent } from "../../traces/mod.ts";
+import { validDesign } from "../check/design_file.ts";
+import { searchDesign } from "../verify/design/search.ts";
+import { type DesignDefinition } from "../../spec/verification.ts";
 
-export { defineDesign, type DesignDefinition, type GuardArguments } from "../spec/verification.ts";
+export {
+  defineDesign,
+  type DesignDefinition,
+  type GuardArguments,
+} from "../../spec/verification.ts";
 
 /** Bounds within which the model can be explored exhaustively. */
 export interface Scope {

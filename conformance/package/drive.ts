@@ -35,7 +35,7 @@ export type {
   Tolerance,
   Tolerances,
   Variant,
-} from "../conformance/drive/api/adapter.ts";
+} from "../drive/api/adapter.ts";
 export {
   defineSqlStore,
   type EmbeddedSqlStore,
@@ -44,13 +44,9 @@ export {
   type SqlDialect,
   type SqlMaintenance,
   type SqlSession,
-} from "../conformance/drive/api/sql/mod.ts";
-export { traceOfLogs } from "../conformance/drive/api/trace_of_logs.ts";
-export {
-  type DriveOptions,
-  type ScenarioStep,
-  scenarioSteps,
-} from "../conformance/drive/suite/test_store.ts";
+} from "../drive/api/sql/mod.ts";
+export { traceOfLogs } from "../drive/api/trace_of_logs.ts";
+export { type DriveOptions, type ScenarioStep, scenarioSteps } from "../drive/suite/test_store.ts";
 export {
   type Bucket,
   type Changes,
@@ -75,4 +71,4 @@ export {
   type TransactionResult,
   Unsupported,
   wayFor,
-} from "../conformance/drive/api/define_store.ts";
+} from "../drive/api/define_store.ts";
