@@ -32,7 +32,7 @@ function sectionOf(loss: Loss): string {
     `${cause}\n`,
     `- ${system} ${version}. Settings and promise: ${settings}`,
     `- \`deno task drive ${argumentsOf(loss).join(" ")}\``,
-    ...script ? [`- [Without Redoubt](../../findings/${script}.sh)`] : [],
+    ...script ? [`- [Without Redoubt](../../conformance/findings/${script}.sh)`] : [],
   ].join("\n");
 }
 
