@@ -146,7 +146,7 @@ function mutantTable(mutants: readonly Mutant[], { style }: Page) {
 
 /** Converts the search of one mutant to the `--json` format. */
 function mutantToJson({ mutant, states, path }: MutantSearch): unknown {
-  const { name, number, summary, rule, scope, caughtBy } = mutant;
+  const { name, summary, rule, scope, caughtBy } = mutant;
   const found = { caught: path !== undefined, path, states };
-  return { name, number, summary, rule, scope, caughtBy, ...found };
+  return { name, summary, rule, scope, caughtBy, ...found };
 }

@@ -37,7 +37,6 @@ const commitsIn = (records: readonly RedoRecord[]): Lsn[] =>
 export const backtrackMutants: readonly StorageMutant[] = [
   {
     name: "backtrack-window-is-collected",
-    number: 52,
     summary: "The writer leaves the backtrack window out of PGMRPL, so segments collect it.",
     scope: "backtrack-collected",
     caughtBy: "G1",
@@ -53,7 +52,6 @@ export const backtrackMutants: readonly StorageMutant[] = [
   },
   {
     name: "backtrack-loses-its-target",
-    number: 84,
     summary: "A backtrack leads to the last commit before the one that is asked for.",
     scope: "backtrack-far",
     caughtBy: "B1",
@@ -64,7 +62,6 @@ export const backtrackMutants: readonly StorageMutant[] = [
   },
   {
     name: "backtrack-keeps-one-commit-too-many",
-    number: 85,
     summary: "A backtrack leads to the first commit after the one that is asked for.",
     scope: "backtrack-recovery",
     caughtBy: "B1",
@@ -75,7 +72,6 @@ export const backtrackMutants: readonly StorageMutant[] = [
   },
   {
     name: "backtrack-into-an-mtr",
-    number: 86,
     summary: "A backtrack keeps the first record above its target, amid a mini-transaction.",
     scope: "backtrack-collected",
     caughtBy: "K2a",
@@ -84,7 +80,6 @@ export const backtrackMutants: readonly StorageMutant[] = [
   },
   {
     name: "backtrack-beyond-the-window",
-    number: 87,
     summary: "A backtrack begins although its target has left the window.",
     scope: "backtrack-window",
     caughtBy: "B2a",
@@ -101,7 +96,6 @@ export const backtrackMutants: readonly StorageMutant[] = [
   },
   {
     name: "session-outlives-the-backtrack",
-    number: 88,
     summary: "A client keeps its session across a backtrack, and commits its open transaction.",
     scope: "backtrack-forward",
     caughtBy: "B3",
@@ -116,7 +110,6 @@ export const backtrackMutants: readonly StorageMutant[] = [
   },
   {
     name: "undone-records-erased",
-    number: 92,
     summary: "Segments erase what a backtrack undoes, so a forward backtrack cannot bring it back.",
     scope: "backtrack-forward",
     caughtBy: "D1c",
@@ -149,7 +142,6 @@ export const backtrackMutants: readonly StorageMutant[] = [
   },
   {
     name: "undone-lsns-given-again",
-    number: 89,
     summary: "A backtrack annuls LAL beyond its target, and not beyond the VDL that it undoes.",
     scope: "backtrack-far",
     caughtBy: "L1",

@@ -215,7 +215,6 @@ const ofTheAudit: readonly BackupMutant[] = [
 const ofTheBacklog: readonly BackupMutant[] = [
   {
     name: "log-gone-before-it-is-staged",
-    number: 51,
     summary: "The window moves, and segments collect their log, whether or not the bucket has it.",
     scope: SWARM,
     caughtBy: "gc-waits-for-backup",
@@ -260,7 +259,6 @@ const ofTheBacklog: readonly BackupMutant[] = [
 const ofTheArchiver: readonly BackupMutant[] = [
   {
     name: "latest-restorable-time-is-now",
-    number: 102,
     summary: "The manifest of a batch is written at once, whatever parts are stored.",
     scope: "backup",
     caughtBy: "T3",
@@ -399,7 +397,6 @@ const notingUnlessDamaged = assign(({ event }) =>
 const ofTheRestore: readonly BackupMutant[] = [
   {
     name: "restore-goes-on-to-the-end",
-    number: 101,
     summary: "A restore to a time takes the last mark of that time's manifest.",
     scope: "backup",
     caughtBy: "T1",
@@ -424,7 +421,6 @@ const ofTheRestore: readonly BackupMutant[] = [
   },
   {
     name: "restore-overwrites-its-source",
-    number: 103,
     summary: "A restore takes the name of a volume that exists.",
     scope: "backup",
     caughtBy: "T2",

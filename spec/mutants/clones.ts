@@ -67,7 +67,6 @@ function withoutUndone(step: LayersStep, spares: (segment: Address) => boolean):
 export const cloneMutants: readonly CloneMutant[] = [
   {
     name: "clone-writes-in-place",
-    number: 94,
     summary: "A clone writes to the version that it has inherited, and its source sees it.",
     scope: "clone",
     caughtBy: "K1b",
@@ -76,7 +75,6 @@ export const cloneMutants: readonly CloneMutant[] = [
   },
   {
     name: "source-writes-in-place",
-    number: 95,
     summary: "A volume writes to the version that it has made, though a clone uses it.",
     scope: "clone",
     caughtBy: "K1b",
@@ -85,7 +83,6 @@ export const cloneMutants: readonly CloneMutant[] = [
   },
   {
     name: "clone-of-clone-by-reference",
-    number: 97,
     summary: "A clone of a clone has no version of its own, but follows that of its source.",
     scope: "clone-of-clone",
     caughtBy: "K1a",
@@ -102,7 +99,6 @@ export const cloneMutants: readonly CloneMutant[] = [
   },
   {
     name: "clone-at-vcl",
-    number: 96,
     summary: "A clone begins at the VCL of its source, inside a mini-transaction.",
     scope: "clone",
     caughtBy: "K2a",
@@ -128,7 +124,6 @@ export const cloneMutants: readonly CloneMutant[] = [
   },
   {
     name: "free-though-a-clone-points-at-it",
-    number: 53,
     summary: "A version is freed once the volume that made it uses another one.",
     scope: "clone",
     caughtBy: "K3a",
@@ -153,7 +148,6 @@ export const cloneMutants: readonly CloneMutant[] = [
   },
   {
     name: "shared-pages-charged-to-each",
-    number: 100,
     summary: "A version that several volumes share is charged once for each of them.",
     scope: "clone",
     caughtBy: "K3b",
@@ -164,7 +158,6 @@ export const cloneMutants: readonly CloneMutant[] = [
   },
   {
     name: "deletion-frees-what-is-shared",
-    number: 98,
     summary: "A deleted volume takes along the versions that have its records, whoever uses them.",
     scope: "clone",
     caughtBy: "K3a",
@@ -180,7 +173,6 @@ export const cloneMutants: readonly CloneMutant[] = [
   },
   {
     name: "clone-limit-ignored",
-    number: 99,
     summary: "A clone shares pages though the limit of copy-on-write clones is reached.",
     scope: "clone-limit",
     caughtBy: "K5",
@@ -189,7 +181,6 @@ export const cloneMutants: readonly CloneMutant[] = [
   },
   {
     name: "clone-rewound-with-its-source",
-    number: 93,
     summary: "A rewound volume frees its undone records when it collects, whoever shares them.",
     scope: "clone-rewound",
     caughtBy: "P1a",

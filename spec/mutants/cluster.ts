@@ -28,7 +28,6 @@ const pointCustomTo = (
 export const clusterMutants: readonly StorageMutant[] = [
   {
     name: "promoted-without-recovery",
-    number: 78,
     summary: "A replica takes over with the volume epoch that the writer has.",
     scope: "failover",
     caughtBy: "R4",
@@ -37,7 +36,6 @@ export const clusterMutants: readonly StorageMutant[] = [
   },
   {
     name: "two-replicas-promoted",
-    number: 81,
     summary: "A second replica is chosen while the first one recovers the volume.",
     scope: "failover-choice",
     caughtBy: "R4",
@@ -56,7 +54,6 @@ export const clusterMutants: readonly StorageMutant[] = [
   },
   {
     name: "highest-tier-promoted",
-    number: 82,
     summary: "The replica of the highest tier number is promoted.",
     scope: "failover",
     caughtBy: "E2",
@@ -75,7 +72,6 @@ export const clusterMutants: readonly StorageMutant[] = [
   },
   {
     name: "endpoint-stays-with-the-old-writer",
-    number: 83,
     summary: "The endpoint of the writer does not follow.",
     scope: "failover",
     caughtBy: "E1",

@@ -12,7 +12,6 @@ type GrowthMutant = MutantOf<GrowthMachines, GrowthBounds>;
 export const growthMutants: readonly GrowthMutant[] = [
   {
     name: "group-used-before-its-epoch",
-    number: 70,
     summary: "A group is written to before it stands in the geometry of the volume.",
     scope: "growth",
     caughtBy: "N1",

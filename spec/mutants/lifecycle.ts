@@ -19,7 +19,6 @@ function allRecordsLost({ places, end }: StoreContext): Pick<StoreContext, "lost
 export const lifecycleMutants: readonly LifecycleMutant[] = [
   {
     name: "instance-sets-the-volume-up-anew",
-    number: 104,
     summary: "An instance that is added sets the volume up anew: all segments begin empty.",
     scope: "life-instances",
     caughtBy: "D1c",
@@ -28,7 +27,6 @@ export const lifecycleMutants: readonly LifecycleMutant[] = [
   },
   {
     name: "last-instance-takes-the-data",
-    number: 105,
     summary: "Removing the last instance deletes the data of the cluster.",
     scope: "life-instances",
     caughtBy: "D1c",
@@ -42,7 +40,6 @@ export const lifecycleMutants: readonly LifecycleMutant[] = [
   },
   {
     name: "changed-while-stopped",
-    number: 106,
     summary: "A cluster that is stopped is modified, and gets an instance.",
     scope: "life-stops",
     caughtBy: "E3a",

@@ -50,7 +50,6 @@ const sizeOf = (segments: SegmentSet) => Object.keys(segments).length;
 export const membershipMutants: readonly StorageMutant[] = [
   {
     name: "change-from-a-stale-view",
-    number: 66,
     summary: "A monitor that has seen older members overwrites a change that it has not seen.",
     scope: "second-fault",
     caughtBy: "M1",
@@ -59,7 +58,6 @@ export const membershipMutants: readonly StorageMutant[] = [
   },
   {
     name: "membership-epoch-not-raised",
-    number: 65,
     summary: "The members change, and their epoch stays.",
     scope: "replacement",
     caughtBy: "M1",
@@ -68,7 +66,6 @@ export const membershipMutants: readonly StorageMutant[] = [
   },
   {
     name: "joint-writes-to-either",
-    number: 62,
     summary: "While two memberships are in effect, a write quorum of one of them is enough.",
     scope: "replacement",
     caughtBy: "M2",
@@ -77,7 +74,6 @@ export const membershipMutants: readonly StorageMutant[] = [
   },
   {
     name: "single-step-change",
-    number: 61,
     summary: "One segment takes the place of another in a single transition.",
     scope: "replacement",
     caughtBy: "M3",
@@ -103,7 +99,6 @@ export const membershipMutants: readonly StorageMutant[] = [
   },
   {
     name: "switch-before-hydration",
-    number: 64,
     summary: "A newcomer takes the place of another segment before it has every durable record.",
     scope: "replacement",
     caughtBy: "M3",
@@ -199,7 +194,6 @@ export const membershipMutants: readonly StorageMutant[] = [
   },
   {
     name: "az-given-up-without-spreading",
-    number: 68,
     summary: "Four segments go on alone before each record is on three of them.",
     scope: "az-given-up",
     caughtBy: "M3",
@@ -208,7 +202,6 @@ export const membershipMutants: readonly StorageMutant[] = [
   },
   {
     name: "az-back-without-hydration",
-    number: 69,
     summary: "Segments that were away count again before they have what was written meanwhile.",
     scope: "az-given-up",
     caughtBy: "M3",
@@ -250,7 +243,6 @@ export const membershipMutants: readonly StorageMutant[] = [
   },
   {
     name: "thrown-away-before-repair",
-    number: 56,
     summary: "The records of a segment are discarded, whether they are needed for repair or not.",
     scope: "repair",
     caughtBy: "M5",
@@ -259,7 +251,6 @@ export const membershipMutants: readonly StorageMutant[] = [
   },
   {
     name: "no-way-back",
-    number: 67,
     summary:
       "A segment under suspicion is discarded at once, so that the change cannot be taken back.",
     scope: "repair",

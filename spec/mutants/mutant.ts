@@ -18,8 +18,6 @@ export const SWARM = "swarm";
 /** A design with a bug in one rule of one machine, and the invariant that catches the bug. */
 export interface Mutant extends Design {
   readonly rule: string;
-  /** The bug's number in the catalogue of mutations; absent if the bug is not listed there. */
-  readonly number?: number;
   /** The smallest scope in which the bug is caught, or `swarm` if only a simulation catches it. */
   readonly scope: string;
   /** The code of the invariant or liveness requirement that must catch the mutant. */

@@ -19,19 +19,16 @@ function mutant(name: string, caughtBy: string, scope: string, bug: Bug): Mutant
 
 export const neighbourMutants: readonly Mutant[] = [
   mutant("no-full-page-writes", "X1", "postgres", {
-    number: 111,
     summary: "No record holds a whole page, so redo builds on one that a crash has torn.",
     rule: "server.needsImage",
     replacement: () => false,
   }),
   mutant("page-before-its-wal", "X3", "postgres", {
-    number: 112,
     summary: "A dirty page is written while its change is in the WAL buffer only.",
     rule: "server.isLogged",
     replacement: () => true,
   }),
   mutant("latecomer-acked-with-the-group", "X2", "postgres", {
-    number: 113,
     summary: "A flush acknowledges every commit that waits, those that came after it began, too.",
     rule: "server.ackGroup",
     replacement: show("commit-acked", ({ context }) => {
@@ -39,7 +36,6 @@ export const neighbourMutants: readonly Mutant[] = [
     }),
   }),
   mutant("redo-point-after-the-scan", "X1", "postgres", {
-    number: 114,
     summary: "The redo point is where the log ends when a checkpoint ends, not when it began.",
     rule: "server.sendRedoPoint",
     replacement: emit(({ context }) => ({ type: "checkpoint", lsn: context.flushed })),
@@ -92,7 +88,6 @@ export const neighbourMutants: readonly Mutant[] = [
     replacement: assign(({ context }) => ({ recycled: context.decoded })),
   }),
   mutant("switchover-before-catching-up", "W1", "global", {
-    number: 108,
     summary: "A switchover does not wait for the secondaries.",
     rule: "region.isAllReplayed",
     replacement: () => true,
@@ -103,7 +98,6 @@ export const neighbourMutants: readonly Mutant[] = [
     replacement: () => false,
   }),
   mutant("one-slow-region-stops-commits", "W3", "global-lag", {
-    number: 109,
     summary: "The limit on lag holds commits back as soon as one secondary has reached it.",
     rule: "region.isWithinLimit",
     replacement: ({ context }) => withinLimit(context).every(Boolean),
@@ -114,14 +108,12 @@ export const neighbourMutants: readonly Mutant[] = [
     replacement: () => true,
   }),
   mutant("own-write-not-waited-for", "W2", "global-forwarding", {
-    number: 110,
     summary: "A session forgets its forwarded write, and its next query does not wait for it.",
     rule: "session.noteOwn",
     replacement: () => {},
   }),
 
   mutant("tied-reader-below-the-writer", "A1", "serverless", {
-    number: 107,
     summary: "A reader of tier 1 shrinks by its own load, whatever the size of the writer.",
     rule: "scaler.isAboveWriter",
     replacement: () => true,

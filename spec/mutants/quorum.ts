@@ -33,7 +33,6 @@ const placeWith = (changes: Readonly<Record<string, Partial<Members[string]>>>) 
 export const quorumMutants: readonly StorageMutant[] = [
   {
     name: "three-copies-in-one-az",
-    number: 57,
     summary: "Three segments of a group stand in one AZ.",
     scope: "small",
     caughtBy: "Q5",
@@ -43,7 +42,6 @@ export const quorumMutants: readonly StorageMutant[] = [
   },
   {
     name: "two-fulls-in-one-az",
-    number: 58,
     summary: "Two full segments stand in one AZ.",
     scope: "full-tail",
     caughtBy: "Q6",
@@ -53,7 +51,6 @@ export const quorumMutants: readonly StorageMutant[] = [
   },
   {
     name: "read-quorum-without-a-full",
-    number: 59,
     summary: "Three segments of any kind are taken for a read quorum.",
     scope: "full-tail",
     caughtBy: "Q1",
@@ -62,7 +59,6 @@ export const quorumMutants: readonly StorageMutant[] = [
   },
   {
     name: "write-quorum-of-tails",
-    number: 60,
     summary: "The three tail segments are taken for a write quorum.",
     scope: "full-tail",
     caughtBy: "Q1",

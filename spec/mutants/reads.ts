@@ -24,7 +24,6 @@ export const readMutants: readonly StorageMutant[] = [
   },
   {
     name: "read-point-of-long-ago",
-    number: 46,
     summary:
       "The next writer reads as of the point that the one before it announced, not as of VDL.",
     scope: "undo-reads",
@@ -38,7 +37,6 @@ export const readMutants: readonly StorageMutant[] = [
   },
   {
     name: "late-answer-overwrites",
-    number: 45,
     summary:
       "A second answer to the same request takes the place of the first, and of what came since.",
     scope: "reads-twice",
@@ -61,7 +59,6 @@ export const readMutants: readonly StorageMutant[] = [
   },
   {
     name: "page-dropped-above-vdl",
-    number: 42,
     summary: "A page is dropped from the cache whatever VDL is.",
     scope: "reads-twice",
     caughtBy: "P2",
@@ -98,7 +95,6 @@ export const readMutants: readonly StorageMutant[] = [
   },
   {
     name: "cache-kept-as-it-was",
-    number: 80,
     summary: "A cache that outlives a crash keeps every page, be it annulled or not.",
     scope: "undo-reads",
     caughtBy: "E4",

@@ -86,7 +86,6 @@ function readsAnyMembership(bounds: Bounds): Replacement<StorageMutant, "recover
 export const recoveryMutants: readonly StorageMutant[] = [
   {
     name: "epoch-taken-twice",
-    number: 27,
     summary: "Every recovery takes the same epoch.",
     scope: "recovery-twice",
     caughtBy: "R4",
@@ -106,7 +105,6 @@ export const recoveryMutants: readonly StorageMutant[] = [
   },
   {
     name: "newcomer-read-before-hydration",
-    number: 63,
     summary: "A recovery counts a newcomer that lacks records which were durable before it came.",
     scope: "recovery-joint",
     caughtBy: "M3",
@@ -131,7 +129,6 @@ export const recoveryMutants: readonly StorageMutant[] = [
   },
   {
     name: "recovery-from-one-copy",
-    number: 21,
     summary: "A recovery starts from the answer of one segment, without a read quorum.",
     scope: "recovery",
     caughtBy: "R7a",
@@ -140,7 +137,6 @@ export const recoveryMutants: readonly StorageMutant[] = [
   },
   {
     name: "one-group-recovered",
-    number: 22,
     summary: "A recovery waits for a read quorum of one group only, and takes the other for idle.",
     scope: "recovery-across-groups",
     caughtBy: "D1c",
@@ -162,7 +158,6 @@ export const recoveryMutants: readonly StorageMutant[] = [
   },
   {
     name: "recovery-by-highest-scl",
-    number: 18,
     summary: "A recovery takes the highest SCL of a read quorum, though records count one by one.",
     scope: "recovery-gaps",
     caughtBy: "D1a",
@@ -173,7 +168,6 @@ export const recoveryMutants: readonly StorageMutant[] = [
   },
   {
     name: "truncation-at-vcl",
-    number: 19,
     summary: "A recovery annuls what is above VCL, and half an MTR stays.",
     scope: "recovery-mtr",
     caughtBy: "R2",
@@ -186,7 +180,6 @@ export const recoveryMutants: readonly StorageMutant[] = [
   },
   {
     name: "truncation-one-cpl-too-low",
-    number: 20,
     summary: "A recovery annuls the last mini-transaction that is complete.",
     scope: "recovery",
     caughtBy: "D1a",
@@ -287,7 +280,6 @@ export const recoveryMutants: readonly StorageMutant[] = [
   },
   {
     name: "annulled-up-to-what-was-seen",
-    number: 31,
     summary: "A recovery annuls no more than the LSNs that it saw.",
     scope: "recovery",
     caughtBy: "R5",
@@ -303,7 +295,6 @@ export const recoveryMutants: readonly StorageMutant[] = [
   },
   {
     name: "truncation-in-memory-only",
-    number: 28,
     summary: "A volume is opened before any segment knows what is annulled.",
     scope: "recovery",
     caughtBy: "R9",
@@ -312,7 +303,6 @@ export const recoveryMutants: readonly StorageMutant[] = [
   },
   {
     name: "no-write-back",
-    number: 34,
     summary: "A volume is opened with records that one segment alone has.",
     scope: "recovery",
     caughtBy: "D2",
@@ -376,7 +366,6 @@ export const recoveryMutants: readonly StorageMutant[] = [
   },
   {
     name: "committed-change-undone",
-    number: 39,
     summary: "A recovery undoes every change that it finds, committed or not.",
     scope: "undo",
     caughtBy: "D1d",

@@ -31,7 +31,6 @@ export const replicaMutants: readonly StorageMutant[] = [
   },
   {
     name: "vdl-of-the-stream",
-    number: 73,
     summary: "A replica takes the last LSN that it received for VDL.",
     scope: "replica",
     caughtBy: "V1a",
@@ -44,7 +43,6 @@ export const replicaMutants: readonly StorageMutant[] = [
   },
   {
     name: "dropped-while-fetched",
-    number: 74,
     summary: "A replica drops the records of a page that is on its way from storage.",
     scope: "replica",
     caughtBy: "V3",
@@ -53,7 +51,6 @@ export const replicaMutants: readonly StorageMutant[] = [
   },
   {
     name: "half-an-mtr-applied",
-    number: 71,
     summary: "A replica applies the records of an MTR but for its last one.",
     scope: "replica",
     caughtBy: "V2",
@@ -64,7 +61,6 @@ export const replicaMutants: readonly StorageMutant[] = [
   },
   {
     name: "applied-above-vdl",
-    number: 72,
     summary: "A replica applies records as they come, durable or not.",
     scope: "replica",
     caughtBy: "V1b",
@@ -73,7 +69,6 @@ export const replicaMutants: readonly StorageMutant[] = [
   },
   {
     name: "page-from-nothing",
-    number: 75,
     summary: "A replica applies records to pages that are not in its cache, starting from nothing.",
     scope: "replica",
     caughtBy: "V3",
@@ -91,7 +86,6 @@ export const replicaMutants: readonly StorageMutant[] = [
   },
   {
     name: "promoted-with-all-it-received",
-    number: 79,
     summary: "A replica that takes over applies all records that came, be they annulled or not.",
     scope: "failover-narrow",
     caughtBy: "E4",
@@ -180,7 +174,6 @@ export const replicaMutants: readonly StorageMutant[] = [
   },
   {
     name: "commit-shown-too-soon",
-    number: 76,
     summary: "A replica shows a commit when it hears of it, its records applied or not.",
     scope: "replica-narrow",
     caughtBy: "V1b",
@@ -189,7 +182,6 @@ export const replicaMutants: readonly StorageMutant[] = [
   },
   {
     name: "old-view-kept-over-a-crash",
-    number: 49,
     summary: "A replica that comes back after a crash goes on with the read views of before.",
     scope: "replica-collect",
     caughtBy: "L8",

@@ -82,7 +82,6 @@ export const segmentMutants: readonly StorageMutant[] = [
   // Records, acknowledgements and SCL.
   {
     name: "ack-from-the-incoming-queue",
-    number: 5,
     summary: "A record is acknowledged while it is in memory only.",
     scope: "pipeline",
     caughtBy: "L3",
@@ -126,7 +125,6 @@ export const segmentMutants: readonly StorageMutant[] = [
   },
   {
     name: "scl-is-the-highest-lsn",
-    number: 15,
     summary: "SCL is the highest LSN received, gaps or not.",
     scope: "tiny",
     caughtBy: "L2a",
@@ -135,7 +133,6 @@ export const segmentMutants: readonly StorageMutant[] = [
   },
   {
     name: "scl-is-exclusive",
-    number: 16,
     summary: "SCL stops short of the last record of the unbroken chain.",
     scope: "tiny",
     caughtBy: "L2b",
@@ -149,7 +146,6 @@ export const segmentMutants: readonly StorageMutant[] = [
   },
   {
     name: "gossip-takes-the-scl",
-    number: 55,
     summary: "A segment that learns a record from a peer counts all below it as learned, too.",
     scope: "tiny",
     caughtBy: "L2a",
@@ -175,7 +171,6 @@ export const segmentMutants: readonly StorageMutant[] = [
   // Epochs: rejecting old requests, and dropping annulled records.
   {
     name: "old-writer-not-fenced",
-    number: 23,
     summary: "A segment confirms a fence, and goes on storing the records of the old writer.",
     scope: "recovery",
     caughtBy: "R3",
@@ -265,7 +260,6 @@ export const segmentMutants: readonly StorageMutant[] = [
   },
   {
     name: "fence-after-reading",
-    number: 25,
     summary: "A segment answers a recovery before it is fenced against the old writer.",
     scope: "recovery",
     caughtBy: "D1a",
@@ -292,7 +286,6 @@ export const segmentMutants: readonly StorageMutant[] = [
   },
   {
     name: "gossip-of-the-dead",
-    number: 29,
     summary: "A segment takes an annulled record from a peer that was absent.",
     scope: "recovery",
     caughtBy: "R1",
@@ -301,7 +294,6 @@ export const segmentMutants: readonly StorageMutant[] = [
   },
   {
     name: "all-that-is-old-dropped",
-    number: 35,
     summary: "A segment that enters an epoch drops every older record, those below VDL included.",
     scope: "recovery",
     caughtBy: "D1e",
@@ -334,7 +326,6 @@ export const segmentMutants: readonly StorageMutant[] = [
   // Blocks, and garbage collection of the applied log.
   {
     name: "redo-applied-twice",
-    number: 36,
     summary: "Coalescing applies the last record again before it goes on.",
     scope: "background",
     caughtBy: "G5",
@@ -345,7 +336,6 @@ export const segmentMutants: readonly StorageMutant[] = [
   },
   {
     name: "coalesce-skips-a-record",
-    number: 37,
     summary: "Coalescing goes straight to the last record it has.",
     scope: "background",
     caughtBy: "G5",
@@ -354,7 +344,6 @@ export const segmentMutants: readonly StorageMutant[] = [
   },
   {
     name: "collect-above-pgmrpl",
-    number: 47,
     summary: "The log is collected above the lowest read point in use.",
     scope: "background",
     caughtBy: "G1",
@@ -365,7 +354,6 @@ export const segmentMutants: readonly StorageMutant[] = [
   },
   {
     name: "collect-before-coalescing",
-    number: 50,
     summary: "The log is collected before it was applied to blocks.",
     scope: "background",
     caughtBy: "G2",
@@ -376,7 +364,6 @@ export const segmentMutants: readonly StorageMutant[] = [
   },
   {
     name: "collect-before-staging",
-    number: 51,
     summary: "The log is collected before it was staged to the backup store.",
     scope: "background",
     caughtBy: "G2",
@@ -427,7 +414,6 @@ export const segmentMutants: readonly StorageMutant[] = [
   },
   {
     name: "baseline-with-the-scl-of-its-source",
-    number: 55,
     summary: "A segment that takes a baseline takes the SCL of its source, too.",
     scope: "hydration-above",
     caughtBy: "L2a",
@@ -438,7 +424,6 @@ export const segmentMutants: readonly StorageMutant[] = [
   // Reads and scrubs.
   {
     name: "epoch-not-checked-on-reads",
-    number: 24,
     summary: "A segment answers the reads of a writer whatever its epoch.",
     scope: "reads-takeover",
     caughtBy: "R3",
@@ -447,7 +432,6 @@ export const segmentMutants: readonly StorageMutant[] = [
   },
   {
     name: "absent-copy-answers",
-    number: 30,
     summary: "A segment that was away during a recovery answers reads of the newer epoch.",
     scope: "reads-absent",
     caughtBy: "P1a",
@@ -456,7 +440,6 @@ export const segmentMutants: readonly StorageMutant[] = [
   },
   {
     name: "incomplete-copy-answers",
-    number: 43,
     summary: "A segment answers a read though it lacks records below the read point.",
     scope: "reads-twice",
     caughtBy: "P3a",
@@ -465,7 +448,6 @@ export const segmentMutants: readonly StorageMutant[] = [
   },
   {
     name: "scl-against-the-volume-point",
-    number: 17,
     summary: "A segment answers only if its SCL has reached the read point, an LSN of the volume.",
     scope: "reads-two-groups",
     caughtBy: "P5",
@@ -475,7 +457,6 @@ export const segmentMutants: readonly StorageMutant[] = [
   },
   {
     name: "newest-version-served",
-    number: 44,
     summary: "A segment answers with the newest version of a page, whatever the read point is.",
     scope: "reads-twice",
     caughtBy: "P1a",
@@ -495,7 +476,6 @@ export const segmentMutants: readonly StorageMutant[] = [
   },
   {
     name: "bad-block-repairs",
-    number: 54,
     summary: "A block is repaired from a peer on which it is damaged, too.",
     scope: "scrub",
     caughtBy: "S1",

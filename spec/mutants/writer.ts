@@ -68,7 +68,6 @@ export const writerMutants: readonly StorageMutant[] = [
   // LSN allocation, and the starting state of a writer after a recovery.
   {
     name: "lal-ignored",
-    number: 40,
     summary: "LSNs are allocated however far VDL is behind.",
     scope: "mtr",
     caughtBy: "L6",
@@ -77,7 +76,6 @@ export const writerMutants: readonly StorageMutant[] = [
   },
   {
     name: "lal-record-by-record",
-    number: 41,
     summary: "An MTR is allocated record by record, and LAL stops it halfway.",
     scope: "long-mtr",
     caughtBy: "C4",
@@ -126,7 +124,6 @@ export const writerMutants: readonly StorageMutant[] = [
   },
   {
     name: "annulled-lsns-reused",
-    number: 32,
     summary: "The writer after a recovery allocates the LSNs right above VDL, which are annulled.",
     scope: "recovery",
     caughtBy: "L1",
@@ -141,7 +138,6 @@ export const writerMutants: readonly StorageMutant[] = [
   },
   {
     name: "link-into-the-annulled",
-    number: 33,
     summary: "The first record after a recovery links to an LSN that is annulled.",
     scope: "recovery",
     caughtBy: "L7b",
@@ -177,7 +173,6 @@ export const writerMutants: readonly StorageMutant[] = [
   },
   {
     name: "undo-skipped",
-    number: 38,
     summary: "The writer after a recovery undoes nothing.",
     scope: "undo-alone",
     caughtBy: "U1c",
@@ -188,7 +183,6 @@ export const writerMutants: readonly StorageMutant[] = [
   // Acks, and the PGCL, VCL and VDL that are derived from them.
   {
     name: "duplicate-ack-counts-twice",
-    number: 2,
     summary: "A second acknowledgement of one segment is counted as that of another.",
     scope: "tiny",
     caughtBy: "Q3",
@@ -212,7 +206,6 @@ export const writerMutants: readonly StorageMutant[] = [
   },
   {
     name: "ack-of-an-older-membership",
-    number: 3,
     summary: "The writer counts an acknowledgement of a membership epoch that it has left.",
     scope: "replacement",
     caughtBy: "Q3",
@@ -241,7 +234,6 @@ export const writerMutants: readonly StorageMutant[] = [
   },
   {
     name: "ack-at-three",
-    number: 1,
     summary: "Three acknowledgements of six are taken for a write quorum.",
     scope: "small",
     caughtBy: "D1b",
@@ -255,7 +247,6 @@ export const writerMutants: readonly StorageMutant[] = [
   },
   {
     name: "ack-of-a-replaced-copy",
-    number: 4,
     summary: "The writer still counts a segment after another has taken its place.",
     scope: "repair",
     caughtBy: "Q3",
@@ -312,7 +303,6 @@ export const writerMutants: readonly StorageMutant[] = [
   },
   {
     name: "vcl-is-the-greatest-pgcl",
-    number: 13,
     summary: "VCL is the greatest PGCL of the volume.",
     scope: "two-groups",
     caughtBy: "L4",
@@ -321,7 +311,6 @@ export const writerMutants: readonly StorageMutant[] = [
   },
   {
     name: "vcl-is-the-least-pgcl",
-    number: 14,
     summary: "VCL is the least PGCL of the volume: it stands still while one group is idle.",
     scope: "two-of-three-each",
     caughtBy: "C4",
@@ -344,7 +333,6 @@ export const writerMutants: readonly StorageMutant[] = [
   },
   {
     name: "vdl-is-vcl",
-    number: 11,
     summary: "VDL is VCL, be it a CPL or not.",
     scope: "mtr",
     caughtBy: "L5a",
@@ -353,7 +341,6 @@ export const writerMutants: readonly StorageMutant[] = [
   },
   {
     name: "vdl-is-the-next-cpl",
-    number: 12,
     summary: "VDL is the first CPL at or above VCL, not the last one at or below it.",
     scope: "mtr",
     caughtBy: "L5b",
@@ -422,7 +409,6 @@ export const writerMutants: readonly StorageMutant[] = [
   },
   {
     name: "pgmrpl-without-replicas",
-    number: 48,
     summary: "A writer does not ask its replicas for their read points.",
     scope: "replica-collect",
     caughtBy: "G1",
@@ -433,7 +419,6 @@ export const writerMutants: readonly StorageMutant[] = [
   // Commits.
   {
     name: "fire-and-forget",
-    number: 6,
     summary: "A commit is acknowledged when its record is written, before any segment has it.",
     scope: "tiny",
     caughtBy: "C1",
@@ -448,7 +433,6 @@ export const writerMutants: readonly StorageMutant[] = [
   },
   {
     name: "own-record-only",
-    number: 7,
     summary:
       "A commit is acknowledged when its own record has a quorum, a lower LSN missing or not.",
     scope: "tiny",
@@ -461,7 +445,6 @@ export const writerMutants: readonly StorageMutant[] = [
   },
   {
     name: "own-group-only",
-    number: 8,
     summary: "A commit looks at the PGCL of its own group only.",
     scope: "two-groups",
     caughtBy: "C2",
@@ -471,7 +454,6 @@ export const writerMutants: readonly StorageMutant[] = [
   },
   {
     name: "commit-by-vcl",
-    number: 9,
     summary: "A commit is tested against VCL, though its record need not be a CPL.",
     scope: "mtr",
     caughtBy: "C1",
@@ -480,7 +462,6 @@ export const writerMutants: readonly StorageMutant[] = [
   },
   {
     name: "strictly-below-vdl",
-    number: 10,
     summary: "A commit waits until its SCN is below VDL, not at it: the last one waits for ever.",
     scope: "tiny",
     caughtBy: "C4",
@@ -501,7 +482,6 @@ export const writerMutants: readonly StorageMutant[] = [
   },
   {
     name: "commit-waits-for-replicas",
-    number: 77,
     summary: "A commit is acknowledged only once every replica has its records, too.",
     scope: "replica-lag",
     caughtBy: "C4",

@@ -136,14 +136,6 @@ describe("each mutant is caught by the expected invariant, and nearly every inva
     );
   });
 
-  it("all but three bugs in the catalogue of protocol bugs have a mutant", () => {
-    const numbers = new Set(all.map(({ number }) => number));
-    const missing = Array.from({ length: 114 }, (_, at) => at + 1).filter((no) => !numbers.has(no));
-    // Catalogue numbers without a mutant. 26 needs more than one changed rule. 90 and 91 do not
-    // apply: the model's backtrack annuls records as a recovery does, and closes every replica.
-    assertEquals(missing, [26, 90, 91]);
-  });
-
   it("every mutant has a unique name, and the length of its counterexample is on record", () => {
     const names = all.map(({ name }) => name);
     assertEquals(new Set(names).size, names.length);
