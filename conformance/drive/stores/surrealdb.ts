@@ -1,12 +1,7 @@
 // SurrealDB, embedded, on its own storage engine SurrealKV.
 import { createNodeEngines } from "npm:@surrealdb/node@3.0.3";
 import { Surreal } from "npm:surrealdb@2.2.2";
-import {
-  defineStore,
-  type EmbeddedStore,
-  type ListOperation,
-  type Reads,
-} from "@redoubt/redoubt/drive";
+import { defineStore, type ListOperation, type Reads } from "@redoubt/redoubt/drive";
 
 /** A value is appended by an operator, or by an expression that reads the list. */
 function statementOf([kind, key, value, padded]: ListOperation, append: string): string {
@@ -17,8 +12,7 @@ function statementOf([kind, key, value, padded]: ListOperation, append: string):
   return `UPSERT list:${key} SET items ${change} RETURN NONE`;
 }
 
-/** The store, on which another example builds. */
-export const SURREALDB: EmbeddedStore<{ db: Surreal; append: string }> = {
+export default defineStore({
   name: "SurrealDB 3.0.2 (SurrealKV 0.20.2)",
   deletes: true,
   variants: { append: ["operator", "expression"] },
@@ -37,6 +31,4 @@ export const SURREALDB: EmbeddedStore<{ db: Surreal; append: string }> = {
     const [, ...results] = await db.query(["BEGIN", ...statements, "COMMIT"].join("; ")).collect();
     return results.filter((_, i) => operations[i]?.[0] === "read") as Reads;
   },
-};
-
-export default defineStore(SURREALDB);
+});
