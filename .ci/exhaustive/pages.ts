@@ -42,7 +42,7 @@ Deno.test("every example test in the documentation passes", async () => {
 });
 
 Deno.test("the log converter from the first tutorial turns a log into a trace that violates no invariant", async () => {
-  const { text } = pages.find(({ path }) => path === "docs/check_your_first_log.md")!;
+  const { text } = pages.find(({ path }) => path === "docs/record_your_own_store.md")!;
   const { lines } = codeBlocks(text).find(({ words }) => words.join(" ") === "ts")!;
   const { out } = await runDeno(["eval", lines.join("\n")]);
   assertEquals((await checkTrace(out, { only: ["D1"] })).verdict, "holds");
@@ -87,7 +87,8 @@ Deno.test("following the how-to for adding an invariant yields one that catches 
 
 Deno.test("the docs' GNU parallel recipe runs all parts of a split job, and merge names a missing part", () =>
   inTempFolder(async (cwd) => {
-    const blocks = codeBlocks(pages.find(({ path }) => path === "docs/use_many_machines.md")!.text);
+    const { text } = pages.find(({ path }) => path === "docs/drive.md")!;
+    const [recipe, missingShard] = codeBlocks(text.slice(text.indexOf("### Many machines")));
     const sh = async (script: string) => {
       const line = script.replaceAll(
         "deno task",
@@ -102,12 +103,12 @@ Deno.test("the docs' GNU parallel recipe runs all parts of a split job, and merg
       return { code, out: new TextDecoder().decode(stdout), err: new TextDecoder().decode(stderr) };
     };
     await Deno.symlink(new URL("traces", ROOT), `${cwd}/traces`);
-    const { code, out, err } = await sh(blocks[0]!.lines.join("\n"));
+    const { code, out, err } = await sh(recipe!.lines.join("\n"));
     assertEquals(code, 0, err);
     assertMatch(out, /4 of 4 shards, (\d+) jobs\n +holds +\1 jobs/);
     const died = await sh("rm shards/check-2-of-4.json; deno task merge shards");
     const printed = died.err.replace(/deno run -A \S+/, "deno task");
-    assertEquals(outputMismatch([...blocks.at(-1)!.lines, "..."], printed), undefined);
+    assertEquals(outputMismatch([...missingShard!.lines, "..."], printed), undefined);
   }));
 
 /** Stands in for `sbatch`: runs two tasks in turn. An earlier attempt of each printed `$DIED`. */

@@ -8,9 +8,9 @@ Deno.test("`claims WORD...` lists the published claims about Aurora that contain
   assertEquals(code, 0);
 });
 
-Deno.test("the true/false verdicts on ten claims about Aurora in docs/surprising_claims.md match the saved results", async () => {
+Deno.test("the true/false verdicts on ten claims about Aurora in docs/refuted_designs.md match the saved results", async () => {
   const page = await Deno.readTextFile(
-    new URL("../../docs/surprising_claims.md", import.meta.url),
+    new URL("../../docs/refuted_designs.md", import.meta.url),
   );
   const stated = [...page.matchAll(/^- `(\d-\d+)` .*\*\*(.+)\*\*/gm)].map(([, id, is]) => [id, is]);
   const found = stated.map(([id]) => [id, recordedClaims.find((one) => one.id === id)?.verdict]);

@@ -56,7 +56,7 @@ import { REQUEST_FAULTS } from "../../conformance/drive/faults/of_requests.ts";
 import { page, table } from "./markdown.ts";
 import { protocolFiles } from "./protocol/mod.ts";
 import { factsPage, historyEventsPage, libraryPage } from "./library.ts";
-import { lossesPage, withCurrentHeadlines } from "./losses.ts";
+import { lossesPage, withCurrentHeadlines, withCurrentStatuses } from "./losses.ts";
 import { nodesProtocolPage } from "./nodes_protocol.ts";
 import { stepsPage } from "./steps.ts";
 
@@ -97,7 +97,9 @@ export async function currentPages(): Promise<ReadonlyMap<string, string>> {
     pages.set(`docs/reference/${name}`, `${(await page()).trim()}\n`);
   }
   pages.set("docs/reference/README.md", `${indexPage(pages)}\n`);
-  pages.set("README.md", withCurrentHeadlines(await Deno.readTextFile(new URL("README.md", root))));
+  const read = (path: string) => Deno.readTextFile(new URL(path, root));
+  pages.set("README.md", withCurrentHeadlines(await read("README.md")));
+  pages.set("docs/real_bugs.md", withCurrentStatuses(await read("docs/real_bugs.md")));
   return pages;
 }
 
@@ -140,7 +142,7 @@ function eventsPage(): string {
       "names and order, are explained [beside the grammar](../../traces/README.md).",
     kindsTable(),
     "## The events of the neighbours",
-    "A trace with `profile=neighbours` may also have the events of [other designs](../neighbours.md).",
+    "A trace with `profile=neighbours` may also have the events of [other designs](../refuted_designs.md#aurora-and-its-neighbours).",
     neighbourKindsTable(),
   );
 }
@@ -277,7 +279,7 @@ const REQUIREMENTS: Readonly<Record<Effect, string>> = {
 function faultsPage(): string {
   return page(
     "Faults",
-    "The faults that [`drive`](../how_drive_works.md#faults) injects. `--only` and `--skip` take their groups.",
+    "The faults that [`drive`](../how_drive_works.md#workload-and-faults) injects. `--only` and `--skip` take their groups.",
     table(
       ["Step", "Group", "What happens to each node of the set", "Effect", "The store must"],
       FAULTS.map((
@@ -285,13 +287,13 @@ function faultsPage(): string {
       ) => [`\`${name}\``, group, summary, effect, REQUIREMENTS[effect]]),
     ),
     "## Faults of requests",
-    "The faults of one request to [object storage](../faults_at_every_write.md#object-storage).",
+    "The faults of one request to [object storage](../declare_more.md#object-storage).",
     table(
       ["Fault", "What happens", "What a store does against it"],
       REQUEST_FAULTS.map(({ name, summary, fix }) => [`\`${name}\``, summary, fix]),
     ),
     "## Faults of calls",
-    "The faults of one [system call](../faults_at_every_write.md#failed-calls) on a store's files.",
+    "The faults of one [system call](../how_drive_works.md#failed-calls) on a store's files.",
     table(
       ["Fault", "What happens", "What it needs on a real machine"],
       CALL_FAULTS.map(({ name, summary, needs }) => [`\`${name}\``, summary, needs]),
@@ -358,7 +360,7 @@ function claimsPage(): string {
   return page(
     "Claims on trial",
     "Published claims about this storage design, and the verdicts that `deno task claims` computes. " +
-      "[How a claim is tried](../surprising_claims.md#claims-on-trial) explains the words.",
+      "[How a claim is checked](../refuted_designs.md#how-a-claim-is-checked) explains the words.",
     ...[...parts].flatMap(([title, same]) => [
       `## ${title}`,
       table(["", "Says", "Verdict", "Evidence", "Readings"], same.map(row)),

@@ -142,7 +142,7 @@ export function stepsPage(ofDrive: StepTable = STEPS): string {
   return page(
     "Steps",
     "The steps of a [schedule of `drive`](../drive.md#replay-it), and of a " +
-      "[simulation](../simulate.md#steps).",
+      "[simulation](../proof.md#steps).",
     "## The steps of `drive`",
     "Each subject has its verbs, and the episodes that [drawn runs](../how_drive_works.md#drawn-runs) " +
       "mix with them. The sentence of a fault is about each node of its set.",

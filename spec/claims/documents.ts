@@ -115,7 +115,7 @@ const onRedoOnlyWrites = claimsOf("a note on redo-only writes", {
     that(
       "Where a page changes twice between checkpoints, it sends fewer bytes than PostgreSQL, six copies included.",
     ).less("Aurora", "PostgreSQL", ({ together }) => together.bytes),
-    "That turns round for a few pages that change very often: see claim 0-11.",
+    "The reverse is true for a few pages that change very often.",
   ],
   "0-16 Aurora has no spikes of I/O from checkpoints.": [
     shared.NO_PAGES_SENT,
@@ -335,7 +335,7 @@ const onTwoTalks = claimsOf("notes on two talks at re:Invent 2018", {
   "2-25 The storage tolerates the loss of an AZ and one more copy.": [
     that("Every acknowledged commit survives that.").holds("D1", "one-commit"),
     shared.AZ_PLUS_ONE_READS,
-    "That is true of the data, and not of writes: see claim 1-7.",
+    "That is true of the data. Writes stop until the group is repaired.",
   ],
   "2-26 After a crash the database opens without waiting for redo.": [
     shared.NO_REDO,

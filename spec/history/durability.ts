@@ -4,7 +4,7 @@
  * A read that lacks a commit may be merely stale. The commit is lost only if the list has gone on
  * without it, or if a *final read* lacks it: the last read of the key on the writer, in a read-only
  * transaction that began after the last commit of its volume. Even a final read may be stale, so
- * `Durability.#fateOf` asks for more evidence; docs/client_histories.md has the table.
+ * `Durability.#fateOf` asks for more evidence; docs/client_histories.md has the rules.
  *
  * @module
  */

@@ -27,7 +27,7 @@ export function operationsText(operations: readonly ListOperation[]): string {
 
 const ON_FILES = "A node can write only to `dir`, to `logs` and to temporary folders of its own, " +
   "which start empty: keep the store's data in `dir`. That is also its working folder, so name " +
-  "your own programs by their full paths. See docs/testbed.md for what it can read.";
+  "your own programs by their full paths. See docs/how_drive_works.md for what it can read.";
 
 const READ_ONLY = /read-only file system|EROFS/i;
 const INACCESSIBLE = /permission denied|no such file|EACCES|ENOENT/i;

@@ -101,7 +101,7 @@ describe("a fixed schedule has to be earned", () => {
   it("a story that names a bug is in a test of that bug, which some store defines", () => {
     const stores = textsOf(DEFINING_BUGS);
     // The commands of this page run as tests.
-    const page = readFileSync(new URL("../../docs/shipped_stores.md", DRIVE), "utf8");
+    const page = readFileSync(new URL("../../docs/real_bugs.md", DRIVE), "utf8");
     const tests = [...textsOf(/_test\.ts$/), page];
     for (const { story: { name }, subject } of reasonsOf("bug")) {
       assert(stores.some((text) => text.includes(`"${subject}"`)), `no store has ${subject}`);

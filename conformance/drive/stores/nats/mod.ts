@@ -25,7 +25,7 @@ const AFTER_FULL_DISK =
 const WITHOUT_LEADER =
   "After a server has had a full disk, two of three servers may elect no leader.";
 
-/** `docs/real_bugs.md` has the figures of this stall without Redoubt. */
+/** `docs/real_bugs.md` lists this stall, which also occurs without Redoubt. */
 const WITH_A_TAIL =
   "A replaced leader takes seconds to discard each entry that it could not commit. Until it has " +
   "discarded them all, it does not count towards a quorum.";

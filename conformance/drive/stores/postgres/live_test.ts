@@ -61,7 +61,7 @@ const CAUGHT_BY: Readonly<Record<string, readonly [scenario: string, ...rules: s
   "latest-timeline": ["backtrack-forward", "backtrack-restores-mark", "store-makes-progress"],
 };
 
-// The commands of `docs/shipped_stores.md` run as tests too, and catch `promote-lagging`.
+// The commands of `docs/real_bugs.md` run as tests too, and catch `promote-lagging`.
 for (const misconfig of Object.keys(UNSAFE_POSTGRES).filter((one) => one !== "promote-lagging")) {
   const [name, ...rules] = CAUGHT_BY[misconfig]!;
   Deno.test(`PostgreSQL misconfigured as ${misconfig} violates ${rules.join(" or ")} in the scenario ${name}`, () =>

@@ -1,6 +1,6 @@
 /**
  * PostgreSQL on the testbed: a primary and five standbys in three availability zones.
- * `docs/shipped_stores.md` explains it.
+ * `docs/real_bugs.md` explains it.
  *
  * @module
  */
