@@ -1,9 +1,9 @@
 /**
- * The backups of the reference cluster, in a folder. `commits` runs 16 clients beside the revision that is
- * checked out in FOLDER. `restore` restores 200 MB and 10 MB. `idle` counts the requests of an idle cluster,
+ * The backups of the reference cluster, in a folder. `lag` follows the latest restorable time
+ * under 16 clients. `restore` restores 200 MB and 10 MB. `idle` counts the requests of an idle cluster,
  * in virtual time. Fails if a figure misses its bound.
  *
- *     deno run -A bench/backup_bench.ts FOLDER [commits] [restore] [idle]
+ *     deno run -A bench/backup_bench.ts [lag] [restore] [idle]
  *
  * Needs Linux, Debian's postgresql, and 5 GB in `TMPDIR`.
  *
@@ -18,7 +18,6 @@ import { runOn, withCluster } from "../conformance/cluster/simulation/testing/op
 import { started } from "../conformance/cluster/testing/live.ts";
 import {
   bound,
-  clusterOf,
   cpuOf,
   fieldOf,
   insertFor,
@@ -28,10 +27,9 @@ import {
   sum,
   tableWith,
 } from "./cluster_load.ts";
-import { childSeconds, HERE } from "./revisions.ts";
+import { childSeconds } from "./processes.ts";
 
-const [other, ...asked] = Deno.args;
-if (other === undefined) throw new Error("Name the folder of the revision to compare with.");
+const asked = Deno.args;
 
 /** The length of each run of the clients. Unit: seconds. */
 const SECONDS = 10;
@@ -43,29 +41,20 @@ function sampling(sample: () => unknown): Disposable {
   return { [Symbol.dispose]: () => clearInterval(timer) };
 }
 
-/** The commits a second of a revision after a warm-up, and the longest lag of its backup in seconds. */
-async function rateOf(revision: string) {
-  await using cluster = await clusterOf(revision);
-  await query(cluster.url, tableWith("integer"));
-  await insertFor(cluster.url, SECONDS);
-  let lag = 0;
+async function lag(): Promise<void> {
+  console.log("16 clients");
+  await using folder = await temporaryFolder();
+  await using cluster = await started(folder.path);
+  await query(cluster.writer, tableWith("integer"));
+  await insertFor(cluster.writer, SECONDS);
+  let longest = 0;
   using _ = sampling(async () => {
     const status = await cluster.status().catch(() => undefined);
-    lag = Math.max(lag, (status?.volumes[0]?.backup?.lag ?? 0) / 1000);
+    longest = Math.max(longest, (status?.volumes[0]?.backup?.lag ?? 0) / 1000);
   });
-  const { rate } = await insertFor(cluster.url, SECONDS);
-  return { rate, lag };
-}
-
-async function commits(): Promise<void> {
-  console.log("16 clients");
-  const here = await rateOf(HERE);
-  const there = await rateOf(other!);
-  console.log(
-    `  ${Math.round(here.rate)} commits a second; other revision ${Math.round(there.rate)}`,
-  );
-  bound("ratio", here.rate / there.rate, { least: 0.9 });
-  bound("longest lag of the latest restorable time, s", here.lag, { most: 10 });
+  const { rate } = await insertFor(cluster.writer, SECONDS);
+  console.log(`  ${Math.round(rate)} commits a second`);
+  bound("longest lag of the latest restorable time, s", longest, { most: 10 });
 }
 
 /** Notes the peak memory of each child process, by its name. Unit: MiB. */
@@ -136,6 +125,6 @@ function idle(): Promise<void> {
   }, { retention: 86_400 });
 }
 
-for (const part of [commits, restore, idle]) {
+for (const part of [lag, restore, idle]) {
   if (asked.length === 0 || asked.includes(part.name)) await part();
 }

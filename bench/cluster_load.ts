@@ -6,10 +6,6 @@
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { temporaryFolder } from "../conformance/cli/file_system.ts";
 import { runToEnd } from "../conformance/cli/processes.ts";
-import { ClusterFolder } from "../conformance/cluster/local/folder.ts";
-import type { LocalStatus } from "../conformance/cluster/local/local_cluster.ts";
-import { PeerNetwork } from "../conformance/cluster/net/network.ts";
-import { REAL_PLATFORM } from "../conformance/cluster/platform/real.ts";
 import { findBinaries } from "../conformance/drive/stores/postgres/binaries.ts";
 
 export const CLIENTS = 16;
@@ -28,34 +24,6 @@ export const megabytes = (count = 1) =>
   }) select randomblob(1000) from r`;
 
 export const LARGE_TABLE = "create table large (id integer primary key, b blob)";
-
-/** Starts a new cluster of the revision that is checked out in a folder. */
-export async function clusterOf(revision: string) {
-  const folder = await temporaryFolder();
-  const command = (verb: string) =>
-    new Deno.Command(Deno.execPath(), {
-      args: ["task", "-q", "cluster", verb, folder.path, "--json"],
-      cwd: revision,
-      stdout: "piped",
-    });
-  const running = command("start").spawn();
-  const { value } = await running.stdout.getReader().read();
-  const { processes, volumes }: LocalStatus = JSON.parse(new TextDecoder().decode(value));
-  const { secret, supervisor } = new ClusterFolder(folder.path);
-  const network = new PeerNetwork(secret, REAL_PLATFORM);
-  return {
-    url: volumes[0]!.urls.writer,
-    processes,
-    command,
-    status: () => network.call<LocalStatus>(supervisor!, "status", {}),
-    async [Symbol.asyncDispose]() {
-      network.close();
-      await command("stop").output();
-      await running.status;
-      await folder[Symbol.asyncDispose]();
-    },
-  };
-}
 
 /** Prints a figure. If it misses its bounds, the benchmark fails at its end. */
 export function bound(name: string, value: number, { least = 0, most = Infinity }): void {

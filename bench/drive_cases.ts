@@ -1,14 +1,13 @@
 /**
- * What the benchmarks of planted bugs share: a case, and a run of `drive` on it in some revision.
+ * What the benchmarks of planted bugs share: a case, and a run of `drive` on it.
  *
  * @module
  */
 import { spawn } from "node:child_process";
-import { cp } from "node:fs/promises";
-import { basename, dirname, resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { text as textOf } from "node:stream/consumers";
 import type { DriveReport } from "../conformance/drive/suite/report/report.ts";
+import { HERE } from "./processes.ts";
 
 /** A store with a bug. As text, it is `STORE[,NAME=VALUE]...`. */
 export interface Case {
@@ -27,22 +26,6 @@ export function caseIn(text: string): Case {
   return { store, bug: "", ...Object.fromEntries(settings.map((one) => one.split("="))) };
 }
 
-/** Copies a store into a revision, where its import of Redoubt is resolved to that revision. */
-export async function withCopyOfStore<Result>(
-  revision: string,
-  store: string,
-  use: (copy: string, out: string) => Promise<Result>,
-): Promise<Result> {
-  const scratch = await Deno.makeTempDir({ dir: resolve(revision) });
-  try {
-    await cp(dirname(store), scratch, { recursive: true });
-    await Deno.chmod(scratch, 0o755);
-    return await use(`${scratch}/${basename(store)}`, `${scratch}/out`);
-  } finally {
-    await Deno.remove(scratch, { recursive: true });
-  }
-}
-
 /** How a run of `drive` is watched. */
 export interface Watch {
   /** Called when a scenario fails. */
@@ -51,15 +34,14 @@ export interface Watch {
   readonly signal?: AbortSignal;
 }
 
-/** Runs `drive` in a revision, and returns its report, if it prints one. */
-export async function driveIn(
-  revision: string,
+/** Runs `drive`, and returns its report, if it prints one. */
+export async function runDrive(
   args: readonly string[],
   bug: string,
   { onFailure, signal }: Watch = {},
 ): Promise<DriveReport | undefined> {
-  const drive = spawn(Deno.execPath(), ["task", "-q", "drive", ...args, "--json"], {
-    cwd: revision,
+  const task = ["task", "-q", "--config", `${HERE}/deno.json`, "drive"];
+  const drive = spawn(Deno.execPath(), [...task, ...args, "--json"], {
     env: { ...Deno.env.toObject(), BUG: bug, NO_COLOR: "1" },
     detached: true,
     stdio: ["ignore", "pipe", "pipe"],

@@ -10,7 +10,7 @@
 import { cpSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { temporaryFolder } from "../conformance/cli/file_system.ts";
-import { childSeconds } from "./revisions.ts";
+import { childSeconds } from "./processes.ts";
 
 const pathOf = (file: string) => fileURLToPath(new URL(file, import.meta.url));
 const STORE = pathOf("../conformance/drive/stores/leveldb.ts");

@@ -13,11 +13,12 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { type DefinedNodes, defineNodes } from "@redoubt/redoubt/nodes";
+import { temporaryFolder } from "../conformance/cli/file_system.ts";
 import { validStore } from "../conformance/nodes/api/store.ts";
 import { newStepBeat } from "../conformance/nodes/hosts/heartbeat.ts";
 import { hostedStore, SEEDS_TASK, SHRINK_TASK } from "../conformance/nodes/search/jobs.ts";
 import etcdRaft from "../docs/examples/simulated/etcd_raft/nodes.ts";
-import { driveIn, withCopyOfStore } from "./drive_cases.ts";
+import { runDrive } from "./drive_cases.ts";
 import { AURORA_BUGS, auroraWith } from "./nodes/aurora_bugs.ts";
 import { raftling, RAFTLING_BUGS, type RaftlingBug } from "./nodes/raftling.ts";
 
@@ -116,12 +117,9 @@ async function printSearch(bug: string, nodes: DefinedNodes): Promise<void> {
 
 async function printDrive(store: string, bug: string): Promise<void> {
   const began = cpuSeconds();
-  const report = await withCopyOfStore(
-    ".",
-    store,
-    (copy, out) =>
-      driveIn(".", [copy, "--quick", "--fail-fast", "--shrink", "0", "--out", out], bug),
-  );
+  await using out = await temporaryFolder();
+  const args = [store, "--quick", "--fail-fast", "--shrink", "0", "--out", out.path];
+  const report = await runDrive(args, bug);
   console.log(
     `${bug.padEnd(25)}${
       (cpuSeconds() - began).toFixed(2).padStart(8)

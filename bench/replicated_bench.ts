@@ -1,10 +1,10 @@
 /**
  * Counts the bugs of replicated stores that `drive` finds, and the processor time for that. Each case runs
- * on each side in turn, until its first failure. Needs Linux and root.
+ * with each set of options in turn, until its first failure. Needs Linux and root.
  *
- *     deno run -A bench/replicated_bench.ts --side ". --time 1m" --side "BASE --time 3m" CASE...
+ *     deno run -A bench/replicated_bench.ts --side=--quick --side="--time 3m" CASE...
  *
- * A side is the folder of a revision, and options of `drive`. A case is `STORE[,bug=NAME][,rule=RULE]`. STORE
+ * A side is some options of `drive`. A case is `STORE[,bug=NAME][,rule=RULE]`. STORE
  * is a file, as `drive` takes it, that imports `@redoubt/redoubt/drive`. It gets NAME in the variable `BUG`.
  * With RULE, only a violation of that rule counts.
  *
@@ -12,20 +12,20 @@
  */
 import { basename } from "node:path";
 import { parseArgs } from "node:util";
-import { caseIn, driveIn, withCopyOfStore } from "./drive_cases.ts";
-import { childSeconds } from "./revisions.ts";
+import { temporaryFolder } from "../conformance/cli/file_system.ts";
+import { caseIn, runDrive } from "./drive_cases.ts";
+import { childSeconds } from "./processes.ts";
 
 const { values: { side: sides = [] }, positionals: cases } = parseArgs({
   options: { side: { type: "string", multiple: true } },
   allowPositionals: true,
 });
 if (sides.length === 0 || cases.length === 0) {
-  throw new Error('Expected: --side "FOLDER OPTION..."... CASE...');
+  throw new Error('Expected: --side="OPTION..."... CASE...');
 }
 
 /** Runs a case on a side until a failure counts. Returns the scenario and the rule, if one does. */
 async function findOn(side: string, text: string): Promise<string | undefined> {
-  const [folder = "", ...options] = side.split(" ");
   const { store, bug, rule = "" } = caseIn(text);
   const ending = ["--shrink", "0", ...rule ? [] : ["--fail-fast"]];
   const stop = new AbortController();
@@ -35,15 +35,9 @@ async function findOn(side: string, text: string): Promise<string | undefined> {
     find = `${scenario}: ${violated}`;
     if (rule) stop.abort();
   };
-  await withCopyOfStore(
-    folder,
-    store,
-    (copy, out) =>
-      driveIn(folder, [copy, ...options, ...ending, "--out", out], bug, {
-        onFailure,
-        signal: stop.signal,
-      }),
-  );
+  await using out = await temporaryFolder();
+  const args = [store, ...side.split(" "), ...ending, "--out", out.path];
+  await runDrive(args, bug, { onFailure, signal: stop.signal });
   return find;
 }
 

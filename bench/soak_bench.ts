@@ -11,7 +11,7 @@ import { AdapterConnection } from "../conformance/drive/protocol/connection.ts";
 import { temporaryFolder } from "../conformance/cli/file_system.ts";
 import { sleep } from "../conformance/cli/processes.ts";
 import { CLIENTS, KEYS, LENGTHS } from "./etcd_loop.ts";
-import { HERE } from "./revisions.ts";
+import { HERE } from "./processes.ts";
 
 /** The commits per second without faults, history or checks. */
 async function bareLoop(length: keyof typeof LENGTHS): Promise<number> {

@@ -1,11 +1,11 @@
 /**
- * What benchmarks need to compare this revision with another: its folder, and processor time.
+ * What benchmarks need to run Redoubt as a process: its folder, and processor time.
  *
  * @module
  */
 import { resolve } from "node:path";
 
-/** The folder of this revision. */
+/** The folder of this clone. */
 export const HERE: string = resolve(import.meta.dirname!, "..");
 
 /** The unit of the times in `/proc`, per second. */
