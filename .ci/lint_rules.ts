@@ -20,9 +20,12 @@ const DOORS =
 const ALLOWED_IMPORTS: Readonly<Record<string, RegExp>> = {
   "model/checker": /^xstate$/,
   model: /^xstate$/,
-  traces: /^(leven|ohm-js(\/.*)?|node:(stream|zlib))$/,
+  traces: /^(jsonc-parser|leven|ohm-js(\/.*)?|node:(stream|zlib))$/,
   spec: /^(xstate|fast-check|pure-rand\/.*|ohm-js)$/,
 };
+
+/** The entries of the folder of stores that are no examples. */
+const SHIPPED = ["cluster", "etcd", "model", "nats", "postgres", "sqlite", "losses.ts"];
 
 /** Additional imports that are allowed in tests. */
 const ALLOWED_IN_TESTS = /^(@std\/|fast-check$|node:(assert|util))/;
@@ -40,7 +43,7 @@ function importProblem(path: string, specifier: string): string | undefined {
   }
   const target = resolve(specifier, path);
   const there = packageOf(target);
-  if (/^(deno|import_map)\.json$/.test(target) && here === "conformance") return undefined;
+  if (/^(deno|import_map|package)\.json$/.test(target) && here === "conformance") return undefined;
   if (!PACKAGES.includes(there)) return `${here}/ imports ${target}, which is in no package`;
   if (PACKAGES.indexOf(there) > PACKAGES.indexOf(here)) return `${here}/ comes before ${there}/`;
   if (isTest(path)) return undefined;
@@ -362,10 +365,10 @@ export function isTest(path: string): boolean {
   return /(_test\.ts$|(^|\/)(testing|exhaustive)\/)/.test(path);
 }
 
-/** Is this a file of an example store: one in the folder of stores that is not published? */
+/** Is this a file of an example store: one in the folder of stores that is not in the package? */
 export function isExampleStore(path: string): boolean {
-  const entry = /^conformance\/drive\/stores\/[^/]+/.exec(path)?.[0];
-  return entry !== undefined && !isTest(path) && !manifest.publish.exclude.includes(`!${entry}`);
+  const entry = /^conformance\/drive\/stores\/([^/]+)/.exec(path)?.[1];
+  return entry !== undefined && !isTest(path) && !SHIPPED.includes(entry);
 }
 
 /** The path that `specifier` means in a file at `path`. */

@@ -32,14 +32,14 @@ const EXAMPLES: Readonly<Record<string, { rejects: Example[]; accepts: Example[]
     accepts: [["model/z.ts", "// if a copy is late, wait; then ask (it may know)."]],
   },
   "packaged code uses nothing that Node.js 26 lacks": {
-    rejects: [["conformance/z.ts", "Deno.exit(1);"], [
-      "conformance/z.ts",
-      `out("deno task demo");`,
-    ]],
-    accepts: [["conformance/z_test.ts", "Deno.test(it);"], [
-      "conformance/z.ts",
-      "// deno task docs",
-    ]],
+    rejects: [
+      ["conformance/z.ts", "Deno.exit(1);"],
+      ["conformance/z.ts", `out("deno task demo");`],
+    ],
+    accepts: [
+      ["conformance/z_test.ts", "Deno.test(it);"],
+      ["conformance/z.ts", "// deno task docs"],
+    ],
   },
   "no path is specific to one machine": {
     rejects: [["README.md", "see /ho~me/kim/traces"], ["model/z.ts", `"/Us~ers/kim"`]],
@@ -76,7 +76,7 @@ const EXAMPLES: Readonly<Record<string, { rejects: Example[]; accepts: Example[]
       [
         "model/checker/z.ts",
         `import { x } from "../model/mod.ts";`,
-        "checker/ comes before model/",
+        "model/checker/ comes before model/",
       ],
       ["spec/reads/z.ts", `import "../../conformance/cli.ts";`, "spec/ comes before conformance/"],
       [

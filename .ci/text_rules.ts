@@ -109,6 +109,7 @@ function forbidPattern(pattern: RegExp, why: string): TextRule {
 const SKIPPED: ReadonlySet<string> = new Set([
   ".git",
   "node_modules",
+  "dist",
   "coverage",
   "recordings",
   "counterexamples",

@@ -72,7 +72,7 @@ if (Deno.build.os === "linux") {
     ]
   ) {
     Deno.test(`the CI script fails if \`deno ${task}\` fails, is killed or runs no test`, async () => {
-      const call = `deno@2.9.9 ${task}`;
+      const call = `deno@2.9.11 ${task}`;
       const summary = "FAILED | 1 passed | 1 failed (2 steps)";
       await assertEnds(call, `echo "${summary}"; exit 1`, "31 passed, 3 failed", summary);
       await assertEnds(call, 'echo "ok | 5 passed | 0 failed"; kill $$', "35 passed, 1 failed");

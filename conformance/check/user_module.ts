@@ -89,10 +89,7 @@ function warn(error: unknown): void {
  */
 async function exportsOf(path: string): Promise<Record<string, unknown>> {
   const url = pathToFileURL(path).href;
-  if (process.versions.deno && !isInNodeProject(dirname(path))) {
-    // A literal `file://` prefix tells `deno publish` that this import needs no import map.
-    return await import(`file://${url.slice("file://".length)}`);
-  }
+  if (process.versions.deno && !isInNodeProject(dirname(path))) return await import(url);
   const { createJiti } = await import("jiti");
   const options = {
     fsCache: false,

@@ -8,21 +8,23 @@ import { relative, sep } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
 import manifest from "../../deno.json" with { type: "json" };
-import importMap from "../../import_map.json" with { type: "json" };
 
 /** The version of the package. */
 export const VERSION: string = manifest.version;
 
-/** The root of the clone or of the package. In the package, this file is bundled into `dist/`. */
-export const ROOT: URL = new URL(
-  import.meta.url.endsWith(".js") ? "../" : "../../",
-  import.meta.url,
-);
+/** True in the npm package, whose code is bundled into `dist/`. False in a clone. */
+export const IS_BUNDLED: boolean = import.meta.url.endsWith(".js");
 
-/** Returns the relative path of a file shipped with Redoubt, or its URL if Redoubt is remote. */
+/** The root of the clone or of the package. */
+export const ROOT: URL = new URL(IS_BUNDLED ? "../" : "../../", import.meta.url);
+
+/** True if Redoubt runs as a dependency of the user's project: as a package, or as a linked clone. */
+export const IS_DEPENDENCY: boolean = IS_BUNDLED ||
+  process.argv[1] === fileURLToPath(new URL(manifest.exports["./cli"], ROOT));
+
+/** Returns the relative path of a file shipped with Redoubt. */
 export function shipped(path: string): string {
-  const url = new URL(path, ROOT);
-  return url.protocol === "file:" ? relative(".", fileURLToPath(url)) || "." : url.href;
+  return relative(".", fileURLToPath(new URL(path, ROOT))) || ".";
 }
 
 /** The command line that runs Redoubt with these arguments, such as `npx redoubt check x.trace`. */
@@ -36,16 +38,8 @@ export function redoubt(args: string): string {
  */
 function program(isTask: boolean): string {
   if (!process.versions.deno) return "npx redoubt";
-  if (import.meta.url.endsWith(".js")) return `deno run -A npm:${manifest.name}`;
-  if (ROOT.protocol !== "file:") return `deno run -A jsr:${manifest.name}/cli`;
+  if (IS_BUNDLED) return `deno run -A npm:${manifest.name}`;
+  if (IS_DEPENDENCY) return `deno run -A ${manifest.name}/cli`;
   const isInClone = `${process.cwd()}${sep}`.startsWith(fileURLToPath(ROOT));
   return isInClone && isTask ? "deno task" : `deno run -A ${shipped("conformance/cli.ts")}`;
-}
-
-/** The command line that adds an optional dependency to the user's project. */
-export function installing(name: keyof typeof importMap.imports): string {
-  const specifier = importMap.imports[name];
-  return process.versions.deno
-    ? `deno add ${specifier}`
-    : `npm install --save-dev ${specifier.replace("npm:", "")}`;
 }

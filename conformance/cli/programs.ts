@@ -7,7 +7,7 @@ import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
-import { ROOT } from "./installation.ts";
+import { IS_BUNDLED, IS_DEPENDENCY, ROOT } from "./installation.ts";
 import { runToEnd } from "./processes.ts";
 
 /** The source of each program. In the package for npm, a program is `dist/NAME.js`. */
@@ -26,8 +26,7 @@ export type Program = keyof typeof PROGRAMS;
 
 /** Where a program is, in this installation. */
 export function urlOf(program: Program): URL {
-  const isBundled = import.meta.url.endsWith(".js");
-  return new URL(isBundled ? `dist/${program}.js` : PROGRAMS[program], ROOT);
+  return new URL(IS_BUNDLED ? `dist/${program}.js` : PROGRAMS[program], ROOT);
 }
 
 /** The command of a program, which resolves imports as this process does. */
@@ -67,8 +66,7 @@ function denoFlags(): string[] {
 
 /** The configuration of the nearest project above the main module, as Deno itself finds it. */
 export function denoConfig(): string | undefined {
-  const isInstalled = ROOT.protocol !== "file:" || import.meta.url.endsWith(".js");
-  let folder = isInstalled ? process.cwd() : resolve(process.argv[1]!, "..");
+  let folder = IS_DEPENDENCY ? process.cwd() : resolve(process.argv[1]!, "..");
   for (;;) {
     const config = ["deno.json", "deno.jsonc"].map((name) => join(folder, name)).find(existsSync);
     if (config !== undefined || resolve(folder, "..") === folder) return config;

@@ -6,7 +6,7 @@
 import { createHash } from "node:crypto";
 import { createReadStream, existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { reasonOf, UsageError } from "./command.ts";
-import { ROOT, VERSION } from "./installation.ts";
+import { IS_BUNDLED, ROOT, VERSION } from "./installation.ts";
 
 /** Returns the first twelve hex digits of the SHA-256 of the concatenated parts. */
 export async function hashOf(
@@ -40,10 +40,9 @@ export function modelRevision(): Promise<string> {
 
 let codeHash: Promise<string> | undefined;
 
-/** Returns Redoubt's version, plus a hash of its code if the code is in local, editable files. */
+/** Returns Redoubt's version, plus a hash of its code. */
 export async function programRevision(): Promise<string> {
-  if (ROOT.protocol !== "file:") return VERSION;
-  const paths = import.meta.url.endsWith(".js") ? ["dist"] : [...MODEL_SOURCES, "conformance"];
+  const paths = IS_BUNDLED ? ["dist"] : [...MODEL_SOURCES, "conformance"];
   codeHash ??= hashOfSources(paths);
   return `${VERSION}+${await codeHash}`;
 }

@@ -3,11 +3,20 @@
  *
  * @module
  */
+import { readFile } from "node:fs/promises";
 import { createRequire, isBuiltin } from "node:module";
 import { basename, isAbsolute, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { build, type BuildFailure, type BuildOptions, type Plugin, stop } from "esbuild";
-import importMap from "../../import_map.json" with { type: "json" };
+import {
+  build,
+  type BuildFailure,
+  type BuildOptions,
+  type OnResolveArgs,
+  type OnResolveResult,
+  type Plugin,
+  type PluginBuild,
+  stop,
+} from "esbuild";
 import type { Parts } from "./html.ts";
 import { UsageError } from "../cli/command.ts";
 import { DESIGN_LOADER } from "./frame.ts";
@@ -19,19 +28,27 @@ const ENTRIES: Parts = {
   layout: "engine/layout_worker.ts",
 };
 
-/** Makes Deno download the package of a path such as `preact/hooks`, by importing the path. */
-async function download(path: string): Promise<void> {
-  for (const [name, specifier] of Object.entries(importMap.imports)) {
-    if (path !== name && !path.startsWith(`${name}/`)) continue;
-    // A literal `npm:/` prefix tells `deno publish` that this import needs no import map.
-    await import(`npm:/${specifier.slice("npm:".length)}${path.slice(name.length)}`);
-  }
+/**
+ * Finds the file of a package for esbuild: in `node_modules`, else in Deno's cache. Leaves the
+ * modules of Node.js, and its own nested request, to esbuild.
+ */
+export async function resolvePackage(
+  builder: PluginBuild,
+  { path, importer, kind, resolveDir, pluginData: isNested }: OnResolveArgs,
+): Promise<OnResolveResult | undefined> {
+  if (isNested || isBuiltin(path)) return undefined;
+  const found = await builder.resolve(path, { kind, resolveDir, pluginData: true });
+  if (found.errors.length === 0) return { path: found.path, sideEffects: found.sideEffects };
+  const isOurs = /\.tsx?$/.test(importer);
+  if (!isOurs) return { path: createRequire(importer).resolve(path) };
+  // Deno downloads a package when it is first imported.
+  await import(path);
+  // The runtime resolves jsonc-parser to its UMD build, whose imports esbuild cannot follow.
+  const url = import.meta.resolve(path).replace(/(?<=jsonc-parser\/.*)\/umd\//, "/esm/");
+  return { path: fileURLToPath(url), sideEffects: path !== "xstate" };
 }
 
-/**
- * An esbuild plugin that resolves packages in `node_modules`, else through the runtime. Node.js
- * built-ins become empty modules, because the page never reads files.
- */
+/** An esbuild plugin for packages. Modules of Node.js are empty, because the page reads no files. */
 const packages: Plugin = {
   name: "packages",
   setup(builder) {
@@ -47,18 +64,10 @@ const packages: Plugin = {
     );
     builder.onResolve(
       { filter: /^[@a-z]/ },
-      async ({ path, importer, kind, resolveDir, pluginData: isNested }) => {
-        if (isNested) return undefined;
-        if (isBuiltin(path)) return { path, namespace: "absent" };
-        const found = await builder.resolve(path, { kind, resolveDir, pluginData: true });
-        if (found.errors.length === 0) return { path: found.path, sideEffects: found.sideEffects };
-        try {
-          return { path: createRequire(importer).resolve(path), sideEffects: path !== "xstate" };
-        } catch {
-          await download(path);
-          return { path: fileURLToPath(import.meta.resolve(path)) };
-        }
-      },
+      (request) =>
+        isBuiltin(request.path)
+          ? { path: request.path, namespace: "absent" }
+          : resolvePackage(builder, request),
     );
   },
 };
@@ -86,8 +95,12 @@ const gzipInBrowser: Plugin = {
   },
 };
 
-/** Bundles the scripts and the style sheet of the page. */
-export async function bundledParts(): Promise<Parts> {
+/**
+ * Bundles the scripts and the style sheet of the page, with ELK.
+ *
+ * @param inputs Receives the path of each file that is bundled.
+ */
+export async function bundledParts(inputs?: Set<string>): Promise<Parts> {
   const parts = Object.entries(ENTRIES).map(async ([name, entry]) => [
     name,
     await bundled({
@@ -98,10 +111,14 @@ export async function bundledParts(): Promise<Parts> {
       minify: true,
       define: { "import.meta.url": '"file:///"' },
       plugins: [packages, gzipInBrowser, unusedModules],
-    }),
+    }, inputs),
   ]);
   try {
-    return Object.fromEntries(await Promise.all(parts));
+    const own: Parts = Object.fromEntries(await Promise.all(parts));
+    // Deno downloads a package when it is first imported.
+    await import("elkjs/lib/elk-api.js");
+    const elk = await readFile(new URL(import.meta.resolve("elkjs/lib/elk.bundled.js")), "utf8");
+    return { ...own, layout: `${elk};${own.layout}` };
   } finally {
     await stop();
   }
@@ -130,8 +147,13 @@ export async function bundledDesign(file: string): Promise<string> {
   }
 }
 
-/** Runs esbuild and removes its module path labels, which a shared page should not reveal. */
-async function bundled(options: BuildOptions): Promise<string> {
+/** Shortens esbuild's labels of modules to file names, so that shared code names no local folder. */
+export function withoutFolders(code: string, inputs: readonly string[]): string {
+  return inputs.filter((path) => path.startsWith("../") || isAbsolute(path))
+    .reduce((text, path) => text.replaceAll(path, basename(path)), code);
+}
+
+async function bundled(options: BuildOptions, inputs?: Set<string>): Promise<string> {
   const { outputFiles, metafile } = await build({
     bundle: true,
     write: false,
@@ -139,6 +161,7 @@ async function bundled(options: BuildOptions): Promise<string> {
     logLevel: "silent",
     ...options,
   });
-  return Object.keys(metafile!.inputs).filter((path) => path.startsWith("../") || isAbsolute(path))
-    .reduce((text, path) => text.replaceAll(path, basename(path)), outputFiles![0]!.text);
+  const paths = Object.keys(metafile!.inputs);
+  for (const path of paths) inputs?.add(path);
+  return withoutFolders(outputFiles![0]!.text, paths);
 }

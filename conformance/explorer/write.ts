@@ -15,7 +15,8 @@ import { checkInput } from "../check/check_trace.ts";
 import { withExpected } from "../check/expected.ts";
 import { mergedIfOneRun } from "../check/merge.ts";
 import { findTraces, type InputTrace } from "../check/inputs.ts";
-import { redoubt, ROOT } from "../cli/installation.ts";
+import { IS_BUNDLED, redoubt, ROOT } from "../cli/installation.ts";
+import { missingPeer } from "../cli/peers.ts";
 import { MERGED, type Report, reportOf } from "../check/report/report.ts";
 import { type Io, shellQuoted } from "../cli/terminal.ts";
 import { addressOf } from "./address.ts";
@@ -62,18 +63,24 @@ export async function writePage(path: string, content: PageContent, io: Io): Pro
     files: [{ name: file, data: await read(file) }],
   }));
   const parts = await pageParts();
-  const ofDesign = design ? await (await import("./bundle.ts")).bundledDesign(design.file) : "";
+  const ofDesign = design ? await designScript(design) : "";
   const ofCommand = `var ${COMMAND_GLOBAL}=${
     JSON.stringify({ searches: opening.searches, scope })
   };`;
-  const html = explorerHtml({ ...parts, engine: ofCommand + ofDesign + parts.engine }, {
-    replay: redoubt("verify --replay"),
-    ...design && {
-      design: { name: design.name, replay: redoubt(`verify ${shellQuoted(design.file)} --replay`) },
+  const html = explorerHtml(
+    { ...parts, engine: ofCommand + ofDesign + parts.engine },
+    {
+      replay: redoubt("verify --replay"),
+      ...design && {
+        design: {
+          name: design.name,
+          replay: redoubt(`verify ${shellQuoted(design.file)} --replay`),
+        },
+      },
+      ...opening,
+      traces: [...traces, ...await Promise.all(examples)],
     },
-    ...opening,
-    traces: [...traces, ...await Promise.all(examples)],
-  });
+  );
   await writeOutput(path, "page of the explorer", html, io);
   reportWritten([path], io);
 }
@@ -86,14 +93,22 @@ export function pageParts(): Promise<Parts> {
 }
 
 async function loadParts(): Promise<Parts> {
+  if (!IS_BUNDLED) return await (await import("./bundle.ts")).bundledParts();
   // The npm package ships prebuilt bundles instead of the sources.
-  const parts: Parts = import.meta.url.endsWith(".js")
-    ? JSON.parse(`${brotliDecompressSync(await readFile(new URL("dist/explorer.json.br", ROOT)))}`)
-    : await (await import("./bundle.ts")).bundledParts();
-  // Deno downloads a package when it is first imported.
-  await import("elkjs/lib/elk-api.js");
-  const elk = await readFile(new URL(import.meta.resolve("elkjs/lib/elk.bundled.js")), "utf8");
-  return { ...parts, layout: `${elk};${parts.layout}` };
+  const compressed = await readFile(new URL("dist/explorer.json.br", ROOT));
+  return JSON.parse(`${brotliDecompressSync(compressed)}`);
+}
+
+/**
+ * Bundles a design for its page.
+ *
+ * @throws {UsageError} If esbuild is not installed, or the design cannot run in a browser.
+ */
+export async function designScript({ file }: DesignFile): Promise<string> {
+  const { bundledDesign } = await import("./bundle.ts").catch((error) => {
+    throw missingPeer(error, "esbuild", "the page of a design needs esbuild") ?? error;
+  });
+  return await bundledDesign(file);
 }
 
 const TOO_LARGE = `no page is written: it holds ${LIMITS.page / 1e6} MB of traces and histories ` +

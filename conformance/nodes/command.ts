@@ -13,7 +13,7 @@ import {
   UsageError,
 } from "../cli/command.ts";
 import { reportWritten } from "../cli/files.ts";
-import { redoubt } from "../cli/installation.ts";
+import { IS_BUNDLED, redoubt } from "../cli/installation.ts";
 import {
   countOf,
   type Io,
@@ -65,7 +65,7 @@ function threadsOf(
 ): JobRunner & AsyncDisposable {
   const beats: StepBeat[] = [];
   const source = new URL(
-    import.meta.url.endsWith(".js") ? "./nodes_worker.js" : "./worker.ts",
+    IS_BUNDLED ? "./nodes_worker.js" : "./worker.ts",
     import.meta.url,
   );
   const threads = new Threads<HostedStore>(() => {

@@ -1,5 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import manifest from "../../deno.json" with { type: "json" };
+import importMap from "../../import_map.json" with { type: "json" };
+import npmManifest from "../../package.json" with { type: "json" };
 import recorded from "./public_names.json" with { type: "json" };
 
 /** What a module exports, types included. `export *` shows as `*`. */
@@ -25,4 +27,16 @@ Deno.test("every export of the npm package is in the reference of the library", 
 
 Deno.test("the newest version in CHANGELOG.md equals the package version", () => {
   assertEquals(/^## (\d\S+)/m.exec(Deno.readTextFileSync("CHANGELOG.md"))?.[1], manifest.version);
+});
+
+Deno.test("package.json has the version and entry points of deno.json, and the pinned libraries", () => {
+  assertEquals(npmManifest.version, manifest.version);
+  assertEquals([...Object.keys(npmManifest.exports), "./cli"], Object.keys(manifest.exports));
+  const { "@types/node": _, ...pinned } = {
+    ...npmManifest.dependencies,
+    ...npmManifest.optionalDependencies,
+  };
+  for (const [name, version] of Object.entries(pinned)) {
+    assertEquals(importMap.imports[name], `npm:${name}@${version}`);
+  }
 });

@@ -127,7 +127,7 @@ async function run(args: string[], terminal: Io): Promise<ExitCode> {
   if (ledger !== undefined) await tryOutput(ledger, "ledger of scopes");
   // The check of a design loads the simulator and the proof.
   if (design) {
-    return await (await import("./design/command.ts")).verifyDesign(design, names, values, io);
+    return await (await import("./design/command.ts")).verifyDesignFile(design, names, values, io);
   }
 
   const mutant = values.mutant === undefined ? undefined : mutantNamed(values.mutant);

@@ -10,7 +10,7 @@ import type { DuckDBConnection } from "@duckdb/node-api";
 import { thrownMessage, UsageError } from "../../cli/command.ts";
 import { temporaryFolder } from "../../cli/file_system.ts";
 import { beginningOf, readable, STDIN_NAMES, writeChunks } from "../../cli/files.ts";
-import { installing } from "../../cli/installation.ts";
+import { missingPeer } from "../../cli/peers.ts";
 import { wakeEventLoop } from "../../cli/processes.ts";
 import { leavesOf, LOSSLESS, retyped, typesOf, typeThatFits } from "./column_types.ts";
 import {
@@ -101,14 +101,9 @@ export async function openLogs(
 async function connect(folder: string): Promise<DuckDBConnection> {
   // DuckDB is imported on demand because it is larger than all other dependencies together.
   const { DuckDBInstance } = await import("@duckdb/node-api").catch((error) => {
-    if (/MODULE_NOT_FOUND/.test(error.code)) {
-      throw new UsageError(
-        "import needs DuckDB, which is large and must be installed separately:\n" +
-          `  ${installing("@duckdb/node-api")}`,
-      );
-    }
     const advice = process.versions.deno ? " (run with --allow-ffi)" : "";
-    throw new UsageError(`cannot load DuckDB${advice}: ${thrownMessage(error)}`);
+    throw missingPeer(error, "@duckdb/node-api", "import needs DuckDB") ??
+      new UsageError(`cannot load DuckDB${advice}: ${thrownMessage(error)}`);
   });
   const instance = await DuckDBInstance.create(`${folder}/logs.duckdb`, {
     memory_limit: memoryFor(0),
@@ -234,10 +229,10 @@ async function jsonReaderOf(connection: DuckDBConnection, { file, copy }: Log): 
   const renamed = numbered.filter(({ name }) => !written.includes(name));
   const fields = columns.filter((column) => !renamed.includes(column))
     .map(({ name, type }) => `${quoted(name)}: ${type}`);
-  const others = renamed.map(({ name, type }) =>
-    `read_json(${json}, columns={${quoted(name.replace(/_\d+$/, ""))}: ${type}})
-     AS ${identifier(name)}(${identifier(name)})`
-  );
+  const others = renamed.map((
+    { name, type },
+  ) => `read_json(${json}, columns={${quoted(name.replace(/_\d+$/, ""))}: ${type}})
+     AS ${identifier(name)}(${identifier(name)})`);
   return [`read_json(${json}, columns={${fields}})`, ...others].join(" POSITIONAL JOIN ");
 }
 

@@ -11,6 +11,7 @@
 
 import { readFile } from "node:fs/promises";
 import createModule from "@journeyapps/wa-sqlite/dist/wa-sqlite-async.mjs";
+import { IS_BUNDLED } from "../../cli/installation.ts";
 
 /** The C functions that never read a page. Their arguments and results are numbers or addresses. */
 type CFunction =
@@ -62,11 +63,19 @@ export const CANTOPEN = 14;
 export const ROW = 100;
 export const DONE = 101;
 
+/** The name of SQLite's code in the npm package, where it lies beside the bundles. */
+export const BUNDLED_WASM = "sqlite.wasm";
+
+/** Where SQLite's code is, in this installation. */
+export function wasmUrl(): URL {
+  if (IS_BUNDLED) return new URL(BUNDLED_WASM, import.meta.url);
+  return new URL(import.meta.resolve("@journeyapps/wa-sqlite/dist/wa-sqlite-async.wasm"));
+}
+
 let compiled: Promise<WebAssembly.Module> | undefined;
 
 function compile(): Promise<WebAssembly.Module> {
-  const url = new URL(import.meta.resolve("@journeyapps/wa-sqlite/dist/wa-sqlite-async.wasm"));
-  compiled ??= readFile(url).then((bytes) => WebAssembly.compile(new Uint8Array(bytes)));
+  compiled ??= readFile(wasmUrl()).then((bytes) => WebAssembly.compile(new Uint8Array(bytes)));
   return compiled;
 }
 

@@ -57,9 +57,7 @@ export async function importByUrl<Exports = Record<string, unknown>>(
   url: string,
 ): Promise<Exports> {
   try {
-    // A literal prefix tells `deno publish` that these imports need no import map.
-    const place = url.slice(url.indexOf("//") + 2);
-    return await (url.startsWith("file:") ? import(`file://${place}`) : import(`https://${place}`));
+    return await import(url);
   } catch (error) {
     if (!READ_AS_COMMONJS.test(`${error}`)) throw error;
     throw new Error(

@@ -120,7 +120,7 @@ function readableFor(source: StoreSource, config: string | undefined): Readable 
   const file = localFileOf(source);
   if (file !== undefined) files.push(file);
   const folders = files.map((file) => dirname(file));
-  if (ROOT.protocol === "file:") folders.push(resolve(fileURLToPath(ROOT)));
+  folders.push(resolve(fileURLToPath(ROOT)));
   const projects = folders.flatMap(ancestorsOf).filter((folder) =>
     [...MANIFESTS, "node_modules"].some((name) => existsSync(join(folder, name)))
   );

@@ -1,10 +1,10 @@
 /**
  * The stores that ship, by name. `drive NAME` finds the file of each here, and loads it by its URL.
- * The other stores in `../stores/` are examples: they are not published, and `drive` takes their paths.
+ * The other stores in `../stores/` are examples: they are not in the npm package, and `drive` takes their paths.
  *
  * @module
  */
-import { ROOT } from "../../cli/installation.ts";
+import { IS_BUNDLED, ROOT } from "../../cli/installation.ts";
 import type { Adapter } from "../api/adapter.ts";
 import { importByUrl, type StoreModule } from "../api/import_store.ts";
 import type { SuiteOptions } from "./suite.ts";
@@ -17,7 +17,7 @@ interface ShippedStore {
   readonly mutants?: string;
 }
 
-/** The stores that ship. `deno.json` lists their folders as published. */
+/** The stores that ship. */
 export const SHIPPED_STORES: Readonly<Record<string, ShippedStore>> = {
   model: {
     summary: "The reference cluster in one process, in virtual time; needs nothing installed",
@@ -56,8 +56,7 @@ export const STORE_BUNDLES: Readonly<Record<string, string>> = Object.fromEntrie
 export function shippedStore(store: string, name?: string): StoreModule {
   const { file: safe, mutants: unsafe = safe } = SHIPPED_STORES[store]!;
   const file = name === undefined ? safe : unsafe;
-  const isBundled = import.meta.url.endsWith(".js");
-  const { href } = new URL(isBundled ? `dist/${bundleOf(file)}.js` : pathOf(file), ROOT);
+  const { href } = new URL(IS_BUNDLED ? `dist/${bundleOf(file)}.js` : pathOf(file), ROOT);
   return { url: href, ...name !== undefined && { name } };
 }
 

@@ -26,7 +26,7 @@ function isOfRedoubt(reference: string, from: string): boolean {
   const own = ["conformance/drive/api/", "conformance/package/drive.ts"].map((one) =>
     new URL(one, ROOT)
   );
-  return ROOT.protocol === "file:" && own.some((url) => path.startsWith(fileURLToPath(url)));
+  return own.some((url) => path.startsWith(fileURLToPath(url)));
 }
 
 /** The text of a file and of all that it refers to, by path. Undefined if they exceed the limits. */

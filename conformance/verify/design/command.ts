@@ -25,7 +25,7 @@ interface DesignValues extends CounterexampleOptions {
 }
 
 /** Checks a user's design, and prints a line for each mechanism. */
-export async function verifyDesign(
+export async function verifyDesignFile(
   design: DesignFile,
   mechanisms: readonly string[],
   values: DesignValues,
@@ -34,6 +34,8 @@ export async function verifyDesign(
   const { only, json, html, time } = values;
   const page = pageFor(io);
   const seconds = time === undefined ? undefined : durationOption("time", time);
+  // A page that cannot be made is reported before the search, which takes minutes.
+  if (html !== undefined) await (await import("../../explorer/write.ts")).designScript(design);
   if (!json) io.out(designHeading(design, page));
   const how = { mechanisms, only, seconds, maxStates: values["max-states"] };
   const result = await searchDesignFile(design, how, io);

@@ -5,7 +5,7 @@
  */
 import type { init, Z3_solver } from "z3-solver";
 import { reasonOf, UsageError } from "../../cli/command.ts";
-import { installing } from "../../cli/installation.ts";
+import { missingPeer } from "../../cli/peers.ts";
 
 /** The answer of a solver. `unknown` includes a timeout. */
 export type SolverAnswer = "unsat" | "unknown" | "sat";
@@ -45,13 +45,8 @@ export class Solver implements Disposable {
    */
   static async start(seconds: number): Promise<Solver> {
     const loaded = await import("z3-solver").then(({ init }) => init()).catch((error) => {
-      throw new UsageError(
-        /MODULE_NOT_FOUND/.test(error.code)
-          ? `prove needs Z3, which is large and so is installed apart:\n  ${
-            installing("z3-solver")
-          }`
-          : `cannot start Z3: ${reasonOf(error)}`,
-      );
+      throw missingPeer(error, "z3-solver", "prove needs Z3") ??
+        new UsageError(`cannot start Z3: ${reasonOf(error)}`);
     });
     loaded.Z3.global_param_set("timeout", `${Math.ceil(seconds * 1000)}`);
     return new Solver(loaded);

@@ -6,6 +6,7 @@
 import { Worker } from "node:worker_threads";
 import type { Mutant } from "../../../spec/mod.ts";
 import type { DefinedDesign } from "../../../spec/verification.ts";
+import { IS_BUNDLED } from "../../cli/installation.ts";
 import { type JobKind, type Show, Threads } from "../../cli/threads.ts";
 import type { OwnInvariants } from "../report/own_invariants.ts";
 
@@ -33,7 +34,7 @@ export type ModelTask<Job, Result> = JobKind<Job, Result, JobSubject>;
 export function threadsFor(subject: JobSubject, show: Show): Threads<JobSubject> {
   const { mutant, design, own: { files }, only } = subject;
   const workerData: JobSubjectNames = { mutant: mutant?.name, design: design?.file, files, only };
-  const file = import.meta.url.endsWith(".js") ? "./verify_worker.js" : "../worker.ts";
+  const file = IS_BUNDLED ? "./verify_worker.js" : "../worker.ts";
   return new Threads(
     () => new Worker(new URL(file, import.meta.url), { workerData }),
     show,

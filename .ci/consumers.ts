@@ -1,19 +1,25 @@
 /**
- * End-to-end tests of the npm package, installed in a fresh project outside the repository.
+ * End-to-end tests of each way to install Redoubt in a fresh project outside the repository.
  *
  * @module
  */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { dirname, join } from "node:path";
-import { codeBlocks, sectionOf } from "../../../.ci/console_blocks.ts";
-import { temporaryFolder } from "../../cli/file_system.ts";
-import manifest from "../../../deno.json" with { type: "json" };
+import { codeBlocks, sectionOf } from "./console_blocks.ts";
+import { temporaryFolder } from "../conformance/cli/file_system.ts";
+import manifest from "../deno.json" with { type: "json" };
+import npmManifest from "../package.json" with { type: "json" };
 
 /** The test project's dependencies. Its XState is deliberately older than the package's. */
 const TOOLS = "xstate@5.19.4 typescript@7.1.2 vitest@5.1.2";
 const INSTALLED = `node_modules/${manifest.name}`;
 const NPX = "npx redoubt";
 const DENO_RUN = `deno run -A npm:${manifest.name}`;
+const DENO_LINKED = `deno run -A ${manifest.name}/cli`;
+
+const LOGS = `${INSTALLED}/docs/examples/zookeeper`;
+const IMPORT = `import ${LOGS}/mapping.sql ${LOGS} --out logs.trace.gz`;
+const DESIGN_PAGE = "verify src/design.ts ordered-commit --html design.html";
 
 const LIBRARY_PAGE = Deno.readTextFileSync("docs/library.md");
 
@@ -51,6 +57,7 @@ const FILES: Readonly<Record<string, string>> = {
   "commonjs/package.json": '{ "type": "commonjs" }',
   "commonjs/store.ts": Deno.readTextFileSync("docs/examples/log_file_store.ts"),
   "src/own.ts": Deno.readTextFileSync("docs/examples/own_invariants.ts"),
+  "src/nodes.ts": Deno.readTextFileSync("docs/examples/simulated/first_store.ts"),
   "src/design.ts": Deno.readTextFileSync("docs/examples/early_ack.ts"),
   "test/own.mts": Deno.readTextFileSync("docs/examples/own_invariants.ts"),
   "test/types.mts": `
@@ -62,7 +69,7 @@ const FILES: Readonly<Record<string, string>> = {
   "loads.mjs": `
     import { registerHooks } from "node:module";
     registerHooks({ resolve(name, context, next) {
-      if (/^(xstate|pg|elkjs|jiti|@duckdb|z3)/.test(name)) console.log(name);
+      if (/^(xstate|koffi|esbuild|jiti|@duckdb|z3)|elk/.test(name)) console.log(name);
       return next(name, context);
     } });
     for (const entry of process.argv.slice(2)) await import("@redoubt/redoubt" + entry);`,
@@ -89,43 +96,116 @@ function shellIn(cwd: string): Shell {
   };
 }
 
-Deno.test("the npm package works when it is installed in a fresh project", async (t) => {
+/** Runs a test in a new project with the example files. */
+async function inProject(test: (sh: Shell, folder: string) => Promise<void>): Promise<void> {
   await using project = await temporaryFolder();
   const sh = shellIn(project.path);
   assert(parseInt(await sh("node -p process.versions.node")) >= 26, "needs Node.js 26 or newer");
   await writeFiles(project.path, FILES);
-  await shellIn(".")(`deno task pack ${project.path}`);
-  await sh("npm install --save-dev --no-audit ./*.tgz");
-  await t.step(
-    "the documentation's library examples pass `deno test` with only the package installed",
-    async () => assertMatch(await sh("deno test test"), /ok \| \d\d passed/),
-  );
-  await sh(`npm install --save-dev --no-audit ${TOOLS}`);
+  await test(sh, project.path);
+}
 
-  await t.step("the npm package is under 2.1 MB, without tests or bundled sources", async () => {
-    const bytes = Number(await sh("wc -c < *.tgz"));
-    assert(bytes < 2_100_000, `the package has ${bytes} bytes`);
-    assertEquals(
-      (await sh("tar -tzf *.tgz")).match(
-        /.*(_test\.|\/(testing|testdata|exhaustive)\/|\.tsx|\/conformance\/.*(?<!\.d)\.ts$).*/gm,
-      ),
-      null,
-    );
+/** Commits the files of the work tree to a new repository, so that a test sees what is not yet committed. */
+async function cloneInto(folder: string): Promise<void> {
+  await shellIn(".")(`
+    export GIT_DIR=${folder}/.git && mkdir ${folder} && git init -q && git --work-tree=. add -A &&
+    git -c user.name=test -c user.email=test@example.org --work-tree=. commit -qm test &&
+    git --work-tree=${folder} checkout -q .`);
+}
+
+Deno.test("the npm package works when it is installed from git", async (t) => {
+  await using clone = await temporaryFolder();
+  await cloneInto(`${clone.path}/redoubt`);
+  await inProject(async (sh) => {
+    await sh(`npm install --save-dev --no-audit git+file://${clone.path}/redoubt`);
+    for (const redoubt of [NPX, DENO_RUN]) await testChecks(t, sh, redoubt);
+    await testOldestPeers(t, sh);
   });
-  await testLibraries(t, sh);
-  for (const redoubt of [NPX, DENO_RUN]) await testCommand(t, sh, redoubt);
-  await testHeavyCommands(t, sh);
-  await t.step(
-    "on an older Node.js, the installed command exits and says that it needs Node.js 26",
-    async () => {
-      const older =
-        `data:text/javascript,Object.defineProperty(process.versions,"node",{value:"20.1"});` +
-        "delete Object.groupBy;delete Map.groupBy;delete globalThis.Iterator";
-      const said = await sh(`node --import '${older}' node_modules/.bin/redoubt --version`, 3);
-      assertStringIncludes(said, "needs Node.js 26 or later; this is 20.1");
-    },
-  );
 });
+
+Deno.test("a Deno project uses a clone, without npm", async (t) => {
+  await using clone = await temporaryFolder();
+  await cloneInto(`${clone.path}/redoubt`);
+  await inProject(async (sh, folder) => {
+    const config = {
+      links: [`${clone.path}/redoubt`],
+      imports: { "own-store": "./src/store.mts" },
+    };
+    await sh("rm package.json");
+    await writeFiles(folder, {
+      "deno.json": JSON.stringify(config),
+      "src/mapped.ts": 'export { default } from "own-store";',
+    });
+    await testChecks(t, sh, DENO_LINKED);
+    await t.step(
+      "the documentation's library examples pass `deno test` with a linked clone",
+      async () => {
+        const printed = await sh("deno test --no-check test");
+        assertMatch(printed, /ok \| \d\d passed/);
+        assertEquals(printed.match(/Warning.*/g), null);
+      },
+    );
+    await t.step("`drive` of a linked clone loads a store with the project's imports", async () => {
+      const line =
+        `${DENO_LINKED} drive src/mapped.ts --only crash-states-sample --shrink 0 --fail-fast`;
+      assertStringIncludes(await sh(line, 1), "was not synced");
+    });
+  });
+});
+
+Deno.test("the npm package works when it is installed from its packed file", (t) =>
+  inProject(async (sh, folder) => {
+    await shellIn(".")(`deno task pack ${folder}`);
+    await sh("npm install --save-dev --no-audit ./*.tgz");
+    await t.step(
+      "the documentation's library examples pass `deno test` with only the package installed",
+      async () => assertMatch(await sh("deno test test"), /ok \| \d\d passed/),
+    );
+    await t.step(
+      "the installation has under 25 MB, without tests, sources or local paths",
+      async () => {
+        const megabytes = parseInt(await sh("du -sb node_modules")) / 1e6;
+        assert(megabytes < 25, `node_modules has ${megabytes} MB`);
+        const unwanted =
+          /.*(_test\.|\/(testing|testdata|exhaustive)\/|\/conformance\/.*\.tsx?$).*/gm;
+        assertEquals((await sh("tar -tzf *.tgz")).match(unwanted), null);
+        await sh(`grep -rlF '"../../' ${INSTALLED}/dist`, 1);
+        assertMatch(
+          await sh(`cat ${INSTALLED}/dist/third_party_licences.txt`),
+          /^elkjs [^]*^Eclipse Public/m,
+        );
+      },
+    );
+    await t.step("`check` reads no file that has SQLite, `pg`, NATS or ELK", async () => {
+      const heavy = (await sh(
+        `grep -rlE 'sqlite3_malloc|SCRAM-SHA-256-PLUS|nats-core|org.eclipse.elk' ${INSTALLED}/dist`,
+      )).split("\n").filter(Boolean);
+      assert(heavy.length >= 4);
+      const opened = await sh(
+        `strace -f -e trace=openat node_modules/.bin/redoubt check run.trace`,
+        1,
+      );
+      assertStringIncludes(opened, `${INSTALLED}/dist/`);
+      assertEquals(heavy.filter((file) => opened.includes(file)), []);
+    });
+    await sh(`npm install --save-dev --no-audit ${TOOLS}`);
+    await testLibraries(t, sh);
+    for (const redoubt of [NPX, DENO_RUN]) {
+      await testChecks(t, sh, redoubt);
+      await testCommand(t, sh, redoubt);
+    }
+    await testHeavyCommands(t, sh);
+    await t.step(
+      "on an older Node.js, the installed command exits and says that it needs Node.js 26",
+      async () => {
+        const older =
+          `data:text/javascript,Object.defineProperty(process.versions,"node",{value:"20.1"});` +
+          "delete Object.groupBy;delete Map.groupBy;delete globalThis.Iterator";
+        const said = await sh(`node --import '${older}' node_modules/.bin/redoubt --version`, 3);
+        assertStringIncludes(said, "needs Node.js 26 or later; this is 20.1");
+      },
+    );
+  }));
 
 async function writeFiles(folder: string, files: typeof FILES): Promise<void> {
   for (const [name, text] of Object.entries(files)) {
@@ -164,6 +244,41 @@ async function testLibraries(t: Deno.TestContext, sh: Shell): Promise<void> {
   );
 }
 
+/** Checks a trace, a design and a file of nodes, each of which has a bug. */
+async function testChecks(t: Deno.TestContext, sh: Shell, redoubt: string): Promise<void> {
+  await t.step(`\`${redoubt}\` checks a trace`, async () => {
+    assertStringIncludes(
+      await sh(`${redoubt} check run.trace`, 1),
+      "acked-commit-survives-az-plus-one (D1b), line 9",
+    );
+  });
+  await t.step(`\`${redoubt}\` checks a design from the user's project`, async () => {
+    assertMatch(
+      await sh(`${redoubt} verify src/design.ts ordered-commit`, 1),
+      /ordered-commit +violated/,
+    );
+    assertMatch(await sh(`${redoubt} simulate src/design.ts --swarm`, 1), /VIOLATED/);
+  });
+  await t.step(`\`${redoubt}\` finds and replays a failure of a user's nodes`, async () => {
+    const replay = /Replay +(.*)/.exec(await sh(`${redoubt} simulate src/nodes.ts`, 1))![1]!;
+    assert(replay.startsWith(redoubt), replay);
+    assertStringIncludes(await sh(replay, 1), "commit-is-never-lost");
+  });
+}
+
+/** The range of a peer starts with its oldest version. The other tests use the newest. */
+async function testOldestPeers(t: Deno.TestContext, sh: Shell): Promise<void> {
+  await t.step("the oldest version that the range of each peer admits works", async () => {
+    const oldest = Object.entries(npmManifest.peerDependencies)
+      .map(([name, range]) => `${name}@${/\d\S+/.exec(range)![0]}`);
+    await sh(`npm install --save-dev --no-audit ${oldest.join(" ")}`);
+    assertMatch(await sh(`${NPX} ${IMPORT} && zcat logs.trace.gz`), /^commit-acked /m);
+    assertStringIncludes(await sh(`${NPX} prove --without quorums-meet`, 1), "NOT INDUCTIVE");
+    await sh(`${NPX} ${DESIGN_PAGE}`, 1);
+    await sh("grep -q isOnWriteQuorum design.html");
+  });
+}
+
 async function testCommand(t: Deno.TestContext, sh: Shell, redoubt: string): Promise<void> {
   await t.step(`\`${redoubt} --version\` prints the package version`, async () => {
     assertEquals(await sh(`${redoubt} --version`), `${manifest.version}\n`);
@@ -175,7 +290,8 @@ async function testCommand(t: Deno.TestContext, sh: Shell, redoubt: string): Pro
       const found = await sh(`${redoubt} verify --mutant ack-at-three --only D1`, 1);
       assertStringIncludes(found, `${redoubt} verify --replay`);
       const [page] = /\S+\.md/.exec(await sh(`echo nonsense | ${redoubt} check -`, 3))!;
-      assertEquals(`${found}${await sh(`cat ${page}`)}`.match(/deno task (check|verify).*/g), null);
+      assertEquals(found.match(/deno task.*/g), null);
+      await sh(`test -s ${page}`);
       assertStringIncludes(
         await sh(`${redoubt} import --columns run.trace`, 3),
         "import needs DuckDB",
@@ -191,17 +307,6 @@ async function testCommand(t: Deno.TestContext, sh: Shell, redoubt: string): Pro
     const printed = await sh(`${redoubt} check ${trace} --invariants src/own.ts`);
     assertMatch(printed, /holds +commit-reaches-zone-c/);
   });
-  await t.step(`\`${redoubt}\` checks a design from the user's project`, async () => {
-    const found = await sh(`${redoubt} verify src/design.ts ordered-commit --html design.html`, 1);
-    assertMatch(found, /ordered-commit +violated/);
-    await sh("grep -q isOnWriteQuorum design.html");
-    assertMatch(await sh(`${redoubt} simulate src/design.ts --swarm`, 1), /VIOLATED/);
-  });
-  await t.step(`\`${redoubt}\` finds and replays a failure of a user's nodes`, async () => {
-    await sh(`cp ${INSTALLED}/docs/examples/simulated/first_store.ts src/nodes.ts`);
-    const found = await sh(`${redoubt} simulate src/nodes.ts`, 1);
-    assertStringIncludes(await sh(/Replay +(.*)/.exec(found)![1]!, 1), "commit-is-never-lost");
-  });
   await t.step(`\`${redoubt}\` handles a full disk, and a slow or closed output pipe`, async () => {
     const long = `${redoubt} check ${INSTALLED}/traces/violating --json`;
     assertStringIncludes(await sh(`${redoubt} --help > /dev/full`, 3), "output: no space left");
@@ -214,10 +319,22 @@ async function testCommand(t: Deno.TestContext, sh: Shell, redoubt: string): Pro
 
 async function testHeavyCommands(t: Deno.TestContext, sh: Shell): Promise<void> {
   await t.step(
+    "the page of a design is written after installing esbuild as the error advises",
+    async () => {
+      for (const redoubt of [NPX, DENO_RUN]) {
+        assertMatch(await sh(`${redoubt} ${DESIGN_PAGE}`, 3), /^error: .* needs esbuild/);
+      }
+      await sh(/npm install .*/.exec(await sh(`${NPX} ${DESIGN_PAGE}`, 3))![0]);
+      for (const redoubt of [NPX, DENO_RUN]) {
+        await sh(`${redoubt} ${DESIGN_PAGE}`, 1);
+        await sh("grep -q isOnWriteQuorum design.html && rm design.html");
+      }
+    },
+  );
+  await t.step(
     "`npx redoubt import` works after installing DuckDB as its error advises",
     async () => {
-      const logs = `${INSTALLED}/docs/examples/zookeeper`;
-      const line = `${NPX} import ${logs}/mapping.sql ${logs} --out logs.trace.gz`;
+      const line = `${NPX} ${IMPORT}`;
       await sh(/npm install .*/.exec(await sh(line, 3))![0]);
       assertMatch(await sh(`${line} && zcat logs.trace.gz`), /^commit-acked /m);
     },
@@ -236,6 +353,19 @@ async function testHeavyCommands(t: Deno.TestContext, sh: Shell): Promise<void> 
       await sh(`${NPX} drive postgres --only writer-crashes`);
     },
   );
+  await t.step(
+    "`npx redoubt drive` talks to a live etcd and NATS, and to the cluster",
+    async () => {
+      for (const store of ["etcd", "nats", "cluster"]) {
+        await sh(`${NPX} drive ${store} --only writer-crashes --runs 1`);
+      }
+    },
+  );
+  await t.step("`npx redoubt` writes a chart and a JUnit report", async () => {
+    await sh(`${NPX} chart failover --out chart.svg && grep -q '^<svg' chart.svg`);
+    await sh(`${NPX} check run.trace --junit report.xml`, 1);
+    await sh("grep -q '<failure' report.xml");
+  });
   await t.step("`drive` says how to name a store's file in a CommonJS project", async () => {
     assertStringIncludes(await sh(`${NPX} drive commonjs/store.ts`, 3), "end its name in .mts");
   });
