@@ -150,6 +150,14 @@ export const commands: readonly CliCommand[] = [
     load: async () => (await import("./cli/merge.ts")).mergeCommand,
   },
   {
+    name: "quickstart",
+    group: "Other commands",
+    summary: "Checks each mechanism of the model at six copies, and a trace.",
+    usage: "",
+    example: "quickstart",
+    load: async () => (await import("./verify/quickstart.ts")).quickstartCommand,
+  },
+  {
     name: "demo",
     group: "Other commands",
     summary: "Starts a cluster, breaks it, checks its traces, and restores it.",

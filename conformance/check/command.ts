@@ -132,11 +132,11 @@ export function checkCommand(preparePage: PrepareTracePage): CommandModule {
   return { options, run: (args, io) => run(args, io, preparePage) };
 }
 
-/** Checks the traces at a path as `check` does without options, and prints the result without the skipped files. */
-export async function checkPath(path: string, io: Io): Promise<Report> {
+/** Checks the traces at a path as `check --only` does, and prints the result without the skipped files. */
+export async function checkPath(path: string, io: Io, only?: string[]): Promise<Report> {
   const traces = await mergedAsAsked(await tracesAt(path, new Set()), {}, io);
-  const report = reportOf(await checkEach(traces, {}, {}, io));
-  io.out(summaryText(report, shrinkCommand(report, [path], {}), pageFor(io), {}));
+  const report = reportOf(await checkEach(traces, { only }, {}, io));
+  io.out(summaryText(report, shrinkCommand(report, [path], { only }), pageFor(io), { only }));
   return report;
 }
 

@@ -64,23 +64,19 @@ const LOOKS = {
   "not affected": "faint",
 } as const;
 
-/** Formats the line of each mechanism. */
-export function mechanismLines(
-  { mechanisms }: DesignResult,
-  design: DesignFile,
+/** Formats the line of a mechanism. Each detail begins a line of its own. */
+export function mechanismLine(
+  { mechanism, verdict }: MechanismResult,
+  details: readonly string[],
   page: Page,
 ): string[] {
-  return mechanisms.flatMap((result) => {
-    const { mechanism, verdict } = result;
-    const left = `  ${mechanism.padEnd(14)}  `;
-    const margin = left.length + 14;
-    const [first = "", ...more] = detailsOf(result, design)
-      .flatMap((detail) => wrap(detail, page.width - margin));
-    return [
-      `${left}${page.style[LOOKS[verdict]](verdict.padEnd(12))}  ${first}`,
-      ...more.map((line) => " ".repeat(margin) + line),
-    ];
-  });
+  const left = `  ${mechanism.padEnd(14)}  `;
+  const margin = left.length + 14;
+  const [first = "", ...more] = details.flatMap((detail) => wrap(detail, page.width - margin));
+  return [
+    `${left}${page.style[LOOKS[verdict]](verdict.padEnd(12))}  ${first}`,
+    ...more.map((line) => " ".repeat(margin) + line),
+  ];
 }
 
 function detailsOf(result: MechanismResult, design: DesignFile): string[] {
@@ -129,12 +125,12 @@ export function designText(
   const isViolated = verdict === "violated";
   // Beside a violation, what was not seen to fail is no news.
   const rows = labelledRows([
-    ["Bounds", isViolated ? [] : boundsLegend(result)],
+    ["Bounds", isViolated ? [] : boundsLegend(result.mechanisms)],
     ["Proof", isViolated && !brokenAssumptions?.length ? [] : proofLines(brokenAssumptions)],
     ["Unchecked", isViolated ? [] : unchecked.map((name) => uncheckedText(name, design))],
   ], page);
   const lines = [
-    ...mechanismLines(result, design, page),
+    ...result.mechanisms.flatMap((one) => mechanismLine(one, detailsOf(one, design), page)),
     ...rows.length > 0 ? ["", ...rows] : [],
     "",
   ];
@@ -166,7 +162,7 @@ export function designText(
 }
 
 /** Explains the words in the bounds of the lines. */
-function boundsLegend({ mechanisms }: DesignResult): string[] {
+export function boundsLegend(mechanisms: readonly MechanismResult[]): string[] {
   const scopes = mechanisms.flatMap(({ bounds }) => bounds);
   const sizes = scopes.flatMap((scope) => parseGrown(scope) ?? []).map(sizeOfGrown);
   const used = Object.entries(ADDITIONS)

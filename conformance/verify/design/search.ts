@@ -30,7 +30,7 @@ import {
 import { type DesignResult, isEvidence, type Line, SWARM, verdictOnDesign } from "./verdict.ts";
 
 /** How a design is checked. */
-export interface DesignOptions {
+export interface DesignSearchOptions {
   /** The names of the mechanisms or scopes to check, or `swarm`. Default: every mechanism, and the swarm. */
   readonly mechanisms?: readonly string[] | undefined;
   /** The names or codes of the only invariants to check. */
@@ -39,6 +39,8 @@ export interface DesignOptions {
   readonly maxStates?: number | undefined;
   /** For how long the bounds grow, if the default budget is used up earlier. Unit: seconds. */
   readonly seconds?: number | undefined;
+  /** The work by which the bounds may grow for each mechanism, in place of the default budget. */
+  readonly work?: number;
 }
 
 /** The most states of a scope by default. They take about a gigabyte. */
@@ -74,7 +76,7 @@ class DesignSearch {
   readonly #maxStates: number;
 
   /** @throws {UsageError} For an unknown name. */
-  constructor(readonly design: DefinedDesign, readonly options: DesignOptions) {
+  constructor(readonly design: DefinedDesign, readonly options: DesignSearchOptions) {
     const { mechanisms: names = [], only, maxStates = MAX_STATES } = options;
     assertAreOptions(options);
     const own = { files: [], invariants: selectOwn(design.adds ?? [], only) };
@@ -97,10 +99,11 @@ class DesignSearch {
     const { mechanisms: names = [], seconds = 0 } = this.options;
     const deadline = performance.now() + seconds * 1000;
     yield* this.#searchRequired();
-    const { work, runs } = BUDGETS[this.design.replaces.length > 0 ? "rules" : "quorums"];
+    const budget = BUDGETS[this.design.replaces.length > 0 ? "rules" : "quorums"];
+    const { work = budget.work } = this.options;
     yield* this.#growWithin((spent) => work * this.#lines.length - spent);
     const hasSwarm = names.includes(SWARM) || names.length === 0 && !this.#isViolated;
-    const swarm = hasSwarm ? yield* simulate(runs) : undefined;
+    const swarm = hasSwarm ? yield* simulate(budget.runs) : undefined;
     const isOpen = !swarm?.some(({ failed }) => failed);
     const workUntilDeadline = () => (deadline - performance.now()) / 1000 * WORK_PER_SECOND;
     if (isOpen) yield* this.#growWithin(workUntilDeadline);
@@ -182,7 +185,9 @@ class DesignSearch {
 }
 
 /** A caller of the library may have no types. */
-function assertAreOptions({ mechanisms = [], maxStates = 1, seconds = 1 }: DesignOptions): void {
+function assertAreOptions(
+  { mechanisms = [], maxStates = 1, seconds = 1 }: DesignSearchOptions,
+): void {
   if (!Array.isArray(mechanisms)) throw new UsageError("mechanisms must be a list of names");
   for (const [name, value] of Object.entries({ maxStates, seconds })) {
     if (!Number.isFinite(value) || value <= 0) {
@@ -209,7 +214,10 @@ function* simulate(runs: number): Rounds<readonly SimulatedSeeds[]> {
  *
  * @throws {UsageError} For an unknown name, or if a rule or an invariant of the design throws.
  */
-export function searchDesign(design: DefinedDesign, options: DesignOptions = {}): DesignResult {
+export function searchDesign(
+  design: DefinedDesign,
+  options: DesignSearchOptions = {},
+): DesignResult {
   const search = new DesignSearch(design, options);
   const rounds = search.rounds();
   let round = rounds.next();
@@ -222,7 +230,7 @@ export function searchDesign(design: DefinedDesign, options: DesignOptions = {})
 /** Like {@link searchDesign}, on all cores and with a line of progress. */
 export async function searchDesignFile(
   design: DesignFile,
-  options: DesignOptions,
+  options: DesignSearchOptions,
   io: Io,
 ): Promise<DesignResult> {
   const search = new DesignSearch(design, options);
