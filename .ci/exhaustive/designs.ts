@@ -141,9 +141,10 @@ describe("the verdict on a design says what was checked", () => {
   });
 
   it("an added invariant is checked", () => {
-    const onEveryCopy = defineInvariant({ id: "on-c1", statement: "c1 has every commit." }, {
-      "commit-acked": (facts) => facts.disk("c1").held(facts.line.position!),
-    });
+    const onEveryCopy = defineInvariant(
+      { id: "on-c1", statement: "c1 has every commit." },
+      { "commit-acked": (facts) => facts.disk("c1").held(facts.line.position!) },
+    );
     assertEquals(checked({ adds: [onEveryCopy] }).violation?.invariant, "on-c1");
   });
 
@@ -151,11 +152,10 @@ describe("the verdict on a design says what was checked", () => {
     const { verdict, mechanisms, unchecked } = checked({
       guards: { "recovery.hasReadQuorum": "isClean" },
     });
-    assertEquals([verdict, mechanisms, unchecked], [
-      "unknown",
-      { "min-quorum-write+outage+reach": "not affected" },
-      ["recovery.hasReadQuorum"],
-    ]);
+    assertEquals(
+      [verdict, mechanisms, unchecked],
+      ["unknown", { "min-quorum-write+outage+reach": "not affected" }, ["recovery.hasReadQuorum"]],
+    );
   });
 
   it("a replaced action runs in place of the original", () => {
@@ -175,9 +175,12 @@ describe("the verdict on a design says what was checked", () => {
     const waiting = { "writer.isAtOrBelowVdl": () => Promise.resolve(false) };
     const returning = { "writer.countAck": () => ({ vdl: 1n }) };
     for (
-      const fields of [{ guards: throwing }, { guards: waiting }, { actions: looping }, {
-        actions: returning,
-      }]
+      const fields of [
+        { guards: throwing },
+        { guards: waiting },
+        { actions: looping },
+        { actions: returning },
+      ]
     ) {
       assertThrows(() => checked(fields), Error, "the machines fail once mine replaces writer.");
     }

@@ -191,10 +191,12 @@ function checkRules(rules: unknown, kind: "guards" | "actions"): void {
         !(other in (rules as object)),
         `that ${other}, which stands in for ${rule}, is not replaced`,
       );
-    } else {expect(
+    } else {
+      expect(
         typeof replacement === "function",
         `a function or the name of a rule for ${rule}`,
-      );}
+      );
+    }
   }
 }
 

@@ -9,8 +9,7 @@ const EXAMPLE = "docs/examples/own_invariants.ts";
 const GOOD = "traces/conforming/first_commit.trace";
 
 /** Builds a trace with a commit that is acknowledged at time 500. */
-const trace = (clock: string, kinds: string, ...lines: string[]) =>
-  `trace version=2 clock=${clock}
+const trace = (clock: string, kinds: string, ...lines: string[]) => `trace version=2 clock=${clock}
 declares kinds=write,commit-acked${kinds}
 group pg=p members=a1,c1,c2 write=2/all read=2/all
 write lsn=1 pg=p prev=0 txn=t1 cpl commit t=100

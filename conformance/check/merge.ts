@@ -116,16 +116,19 @@ async function rereadable({ name, size, open }: InputTrace): Promise<() => Promi
  * Replaces `ReadableStream.from`, which Chromium lacks. The explorer merges logs in the browser.
  */
 function streamOf(pieces: AsyncGenerator<string>): ReadableStream<string> {
-  return new ReadableStream({
-    async pull(controller) {
-      const { value, done } = await pieces.next();
-      if (done) controller.close();
-      else controller.enqueue(value);
+  return new ReadableStream(
+    {
+      async pull(controller) {
+        const { value, done } = await pieces.next();
+        if (done) controller.close();
+        else controller.enqueue(value);
+      },
+      async cancel() {
+        await pieces.return(undefined);
+      },
     },
-    async cancel() {
-      await pieces.return(undefined);
-    },
-  }, { highWaterMark: 0 });
+    { highWaterMark: 0 },
+  );
 }
 
 /** Returns the deepest folder that contains all the given files. */

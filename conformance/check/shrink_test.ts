@@ -44,11 +44,10 @@ describe("shrinking a failing trace removes every line that is not needed to sho
     const { lines: small, isMinimal } = shrink(lines, invariants)!;
     const expected = await firstViolation(lines);
     assertEquals(await firstViolation(small), expected);
-    assertEquals([isMinimal, small.length < 40, small.slice(0, 4)], [
-      true,
-      true,
-      lines.slice(0, 4),
-    ]);
+    assertEquals(
+      [isMinimal, small.length < 40, small.slice(0, 4)],
+      [true, true, lines.slice(0, 4)],
+    );
     for (let i = 4; i < small.length; i++) {
       assertNotEquals(await firstViolation(small.toSpliced(i, 1)), expected);
     }

@@ -47,9 +47,10 @@ describe("a user's own invariant passes only if some trace triggers it", () => {
     }));
 
   it("`conforms` throws if the trace does not trigger the user's invariant", async () => {
-    const mine = defineInvariant({ id: "mine", code: "mine", statement: "Mine.", source: "" }, {
-      write: () => undefined,
-    });
+    const mine = defineInvariant(
+      { id: "mine", code: "mine", statement: "Mine.", source: "" },
+      { write: () => undefined },
+    );
     const error = await assertRejects(() => conforms(ONE_GROUP, { invariants: [mine] }), Error);
     assertStringIncludes(error.message, "mine was never triggered");
   });

@@ -17,19 +17,22 @@ export async function openStream(path: string | URL): Promise<ReadableStream<Uin
   // A synchronous read is faster, but on a pipe it could block everything else for long.
   const read = async (bytes: Uint8Array) =>
     isFile ? readSync(file.fd, bytes) : (await file.read(bytes, 0, bytes.length)).bytesRead;
-  return new ReadableStream({
-    async pull(stream) {
-      const bytes = new Uint8Array(4 * CHUNK_BYTES);
-      const bytesRead = await read(bytes).catch(async (error) => {
+  return new ReadableStream(
+    {
+      async pull(stream) {
+        const bytes = new Uint8Array(4 * CHUNK_BYTES);
+        const bytesRead = await read(bytes).catch(async (error) => {
+          await file.close();
+          throw error;
+        });
+        if (bytesRead > 0) return stream.enqueue(bytes.subarray(0, bytesRead));
         await file.close();
-        throw error;
-      });
-      if (bytesRead > 0) return stream.enqueue(bytes.subarray(0, bytesRead));
-      await file.close();
-      stream.close();
+        stream.close();
+      },
+      cancel: () => file.close(),
     },
-    cancel: () => file.close(),
-  }, { highWaterMark: 0 });
+    { highWaterMark: 0 },
+  );
 }
 
 /** Reads up to `length` bytes from `offset`. Returns no bytes if the file is missing. */

@@ -54,9 +54,10 @@ export const azOf = (name: string): string => name[0]!.toUpperCase();
 export const groupOfPage = (page: number): PgId => GROUPS[page % GROUPS.length]!;
 
 /** The placement of every segment that there may ever be. It follows from the segment's name. */
-export const PLACEMENT: Placement = new Proxy({}, {
-  get: (_, segment: string) => ({ segment, az: azOf(segment), kind: "full", shape: sixCopies }),
-});
+export const PLACEMENT: Placement = new Proxy(
+  {},
+  { get: (_, segment: string) => ({ segment, az: azOf(segment), kind: "full", shape: sixCopies }) },
+);
 
 /** The configuration of the writers and recoveries of a volume that was created with some groups. */
 export function configOf(groups: Readonly<Record<PgId, Group>>, lal: Lsn): WriterConfig {

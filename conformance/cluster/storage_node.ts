@@ -119,10 +119,13 @@ class StorageNode extends Worker {
     this.#sweep();
     const hasRecord = (query: RecordQuery) =>
       query.cluster === this.options.control.port && this.#hasRecord(query, query.lsn);
-    await this.join({ life: this.#life }, {
-      hasRecord,
-      redoOf: (query: RecordQuery) => hasRecord(query) ? this.#redoOf(query, query.lsn) : [],
-    });
+    await this.join(
+      { life: this.#life },
+      {
+        hasRecord,
+        redoOf: (query: RecordQuery) => hasRecord(query) ? this.#redoOf(query, query.lsn) : [],
+      },
+    );
   }
 
   get #segments(): ActorId[] {

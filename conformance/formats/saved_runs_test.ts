@@ -166,10 +166,13 @@ describe("saved runs of `simulate` open whole, and do not pass by being old", ()
     stored.simulation.plan.backup.grace = 20;
     stored.path = ["restore v1 40", "restore v1 s1"];
     const { simulation, path } = await withFile(stored, readSimulation);
-    assertEquals([simulation.plan.backup!.grace, path], [2000, [
-      "restore v1 4000",
-      "restore v1 s1",
-    ]]);
+    assertEquals(
+      [simulation.plan.backup!.grace, path],
+      [2000, [
+        "restore v1 4000",
+        "restore v1 s1",
+      ]],
+    );
   });
 
   it("`simulate` saves a failure with its version and its property, and a fix makes it hold", () =>

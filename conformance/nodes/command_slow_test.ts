@@ -51,10 +51,10 @@ it("the shards of a simulation of nodes merge", () =>
 
 it("the example of Aurora's shape holds in all five mechanisms, and reaches all that it declares", async () => {
   const { mechanisms, unreached, reached } = await simulateNodes(aurora, { runs: 200 });
-  assertEquals([new Set(mechanisms.map(({ verdict }) => verdict)), unreached], [
-    new Set(["holds"]),
-    [],
-  ]);
+  assertEquals(
+    [new Set(mechanisms.map(({ verdict }) => verdict)), unreached],
+    [new Set(["holds"]), []],
+  );
   assert(reached["AZ+1"] > 0);
 });
 

@@ -112,9 +112,12 @@ it("a store that claims to commit with a node down, and cannot, has stalled", as
   const start = (node) => node.name === "n1" ? logHandlers(node) : follower(node);
   const store = { name: "alone", nodes: 3, start, tolerates: { down: "node", wiped: "none" } };
   const { message, result } = await errorOf(defineNodes(store));
-  assertEquals([result.failure.rule, result.failure.faults], ["store-makes-progress", [
-    "crash n1, for the rest of the run",
-  ]]);
+  assertEquals(
+    [result.failure.rule, result.failure.faults],
+    ["store-makes-progress", [
+      "crash n1, for the rest of the run",
+    ]],
+  );
   assert(!message.includes("Levels"), message);
   await simulateNodes(defineNodes({ ...store, fixedLeader: "n1" }), { runs: 40 });
 });
@@ -200,10 +203,10 @@ describe("the monitor checks the events that nodes record", () => {
 
   it("an invalid trace is unreadable, as for `check`, and blames no mechanism", async () => {
     const { result } = await errorOf(recording("write lsn=1 pg=p prev=0 term=1"));
-    assertEquals([
-      result.verdict,
-      result.mechanisms.filter(({ verdict }) => verdict === "violated"),
-    ], ["unreadable", []]);
+    assertEquals(
+      [result.verdict, result.mechanisms.filter(({ verdict }) => verdict === "violated")],
+      ["unreadable", []],
+    );
   });
 
   it("a recorded line that is malformed is an error with its seed and node", async () => {

@@ -229,10 +229,11 @@ describe("`verify` claims no success for an invariant or a mutant that it did no
 
 it("`--help` of the commands `verify`, `mutants` and `chart` lists the names they accept, in 80 columns", async () => {
   for (
-    const [command, name] of [["verify", "two-groups"], ["mutants", "lal-ignored"], [
-      "chart",
-      "quorum-write",
-    ]] as const
+    const [command, name] of [
+      ["verify", "two-groups"],
+      ["mutants", "lal-ignored"],
+      ["chart", "quorum-write"],
+    ] as const
   ) {
     const { code, out } = await runCli(command, "--help");
     assertEquals(code, 0);

@@ -63,10 +63,11 @@ describe("the control plane suspects a segment that misses a probe, and replaces
     const memberships = [members, members.with(-1, "c3")].map((each) => segmentSet(each));
     const configuration = { memberships, writes: "every" };
     const status = { epoch: 2, configuration, proposal: null, entered: {}, former: {} };
-    const events = [...missedBy("a1", "a2"), { type: "status", status }, {
-      type: "exit",
-      from: "c3",
-    }];
+    const events = [
+      ...missedBy("a1", "a2"),
+      { type: "status", status },
+      { type: "exit", from: "c3" },
+    ];
     assertEquals(answers(machine, [...events, timeout], timeout), [
       { type: "propose", seenEpoch: 2, to: memberships.slice(0, 1) },
     ]);

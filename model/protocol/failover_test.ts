@@ -109,10 +109,7 @@ describe("a cluster's writer and endpoints change only through a completed failo
 
   it("a failover ends only when the chosen replica is promoted with a higher epoch", () => {
     const chosen = play(machine, ...failedOver.slice(0, 3));
-    assertEquals([chosen.value, chosen.can({ type: "promote", epoch: 1 })], [
-      "promoting",
-      false,
-    ]);
+    assertEquals([chosen.value, chosen.can({ type: "promote", epoch: 1 })], ["promoting", false]);
     const { value, context } = play(machine, ...failedOver);
     assertEquals([value, context.writer, context.epoch], ["available", "r1", 2]);
   });

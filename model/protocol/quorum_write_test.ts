@@ -147,10 +147,12 @@ describe("a segment takes the records of a writer only while it is current", () 
   });
 });
 
-const COLLECTED = [store(1n), { type: "coalesce" }, { type: "stage" }, {
-  type: "collect",
-  pgmrpl: 1n,
-}];
+const COLLECTED = [
+  store(1n),
+  { type: "coalesce" },
+  { type: "stage" },
+  { type: "collect", pgmrpl: 1n },
+];
 
 describe("a segment sends its peers a digest, and they send what it lacks", () => {
   /** The replies of a peer to the digest of a segment. */

@@ -179,12 +179,10 @@ describe("a recovery of a garbage-collected log starts from each protection grou
       a1: answer(2n, []),
       b1: answer(0n, [one]),
     });
-    assertEquals({ vdl, records, collected, inBlocks }, {
-      vdl: 2n,
-      records: [],
-      collected: { "1": 2n },
-      inBlocks: [one, two],
-    });
+    assertEquals(
+      { vdl, records, collected, inBlocks },
+      { vdl: 2n, records: [], collected: { "1": 2n }, inBlocks: [one, two] },
+    );
   });
 
   it("a recovery rewrites to the segments only records above the highest garbage-collected LSN", () => {

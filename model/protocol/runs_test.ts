@@ -72,8 +72,9 @@ it("the runs of two writers are not joined, since other branches may lie between
 
 it("the spans up to a point leave out annulled ranges, also those that overlap", () => {
   const annulled = [{ from: 6n, to: 8n }, { from: 2n, to: 4n }, { from: 5n, to: 9n }];
-  assertEquals(spansUpTo(12n, annulled), [{ first: 1n, last: 2n }, { first: 5n, last: 5n }, {
-    first: 10n,
-    last: 12n,
-  }]);
+  assertEquals(spansUpTo(12n, annulled), [
+    { first: 1n, last: 2n },
+    { first: 5n, last: 5n },
+    { first: 10n, last: 12n },
+  ]);
 });

@@ -196,10 +196,13 @@ const BLOCKS = {
   build: { guard: and(["knowsItsEpoch", "isInLog"]), actions: ["noteBuilt", "stageHotLog"] },
   coalesce: { guard: and(["knowsItsEpoch", "hasUnapplied"]), actions: ["applyNext", "writeBlock"] },
   stage: { guard: and(["knowsItsEpoch", "hasUnstaged"]), actions: "stageHotLog" },
-  collect: [{ guard: "isGcHeld", actions: "ageHolds" }, {
-    guard: and(["knowsItsEpoch", "isCurrentPgmrpl"]),
-    actions: ["advanceGcPoint", "dropCollected", "advanceVersion"],
-  }],
+  collect: [
+    { guard: "isGcHeld", actions: "ageHolds" },
+    {
+      guard: and(["knowsItsEpoch", "isCurrentPgmrpl"]),
+      actions: ["advanceGcPoint", "dropCollected", "advanceVersion"],
+    },
+  ],
   expire: { actions: "loseOldMessages" },
   serve: [
     {
@@ -302,9 +305,10 @@ export const segment = rules().createMachine({
     },
     crashed: {
       on: {
-        restart: [{ guard: "knowsItsEpoch", target: "online.current" }, {
-          target: "online.fenced",
-        }],
+        restart: [
+          { guard: "knowsItsEpoch", target: "online.current" },
+          { target: "online.fenced" },
+        ],
         destroy: DESTROY,
       },
     },

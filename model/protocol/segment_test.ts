@@ -273,10 +273,10 @@ describe("a segment fenced by a recovery rejects the old writer, and waits for t
 describe("a segment that learns of a truncation drops the annulled records for good", () => {
   it("a truncation drops a segment's annulled records and lowers its SCL", () => {
     const { hotLog, scl } = play(segment, store(one), store(two), cut).context;
-    assertEquals({ lsns: hotLog.map((each: RedoRecord) => each.lsn), scl }, {
-      lsns: [1n],
-      scl: 1n,
-    });
+    assertEquals(
+      { lsns: hotLog.map((each: RedoRecord) => each.lsn), scl },
+      { lsns: [1n], scl: 1n },
+    );
   });
 
   it("a segment keeps the records below a truncation, and continues the log from them", () => {
@@ -292,10 +292,7 @@ describe("a segment that learns of a truncation drops the annulled records for g
 
   it("a segment rejects records from a peer that knows of a newer truncation than it does", () => {
     const absent = play(segment, store(one), store(two));
-    assertEquals([absent.can(gossip(next, 2)), absent.can(gossip(two, 1))], [
-      false,
-      false,
-    ]);
+    assertEquals([absent.can(gossip(next, 2)), absent.can(gossip(two, 1))], [false, false]);
     assertEquals(play(segment, store(one), cut).can(gossip(next, 2)), true);
   });
 

@@ -46,9 +46,12 @@ const after = (workload: WorkloadRecord[][], ...events: WriterEvent[]): WriterCo
   opened(workload, 100n, ...events).context;
 
 describe("the writer gives each mini-transaction consecutive LSNs, without waiting for earlier ones", () => {
-  const mtrs: WorkloadRecord[][] = [[{ pg: "1" }, { pg: "2" }, { pg: "1", commits: "T1" }], [{
-    pg: "2",
-  }]];
+  const mtrs: WorkloadRecord[][] = [
+    [{ pg: "1" }, { pg: "2" }, { pg: "1", commits: "T1" }],
+    [{
+      pg: "2",
+    }],
+  ];
   const { log, batch } = after(mtrs, allocate, allocate);
 
   it("the writer gives each mini-transaction consecutive LSNs, across protection groups", () => {
@@ -312,18 +315,16 @@ describe("after a recovery, the writer undoes each uncommitted change once, alon
   };
 
   it("the writer after a recovery can undo old changes before or after its own writes", () => {
-    assertEquals(lsns("undo", "allocate"), [[1n, 0n, 0n, ""], [4n, 1n, 1n, ""], [
-      5n,
-      4n,
-      0n,
-      "T4",
-    ]]);
-    assertEquals(lsns("allocate", "undo"), [[1n, 0n, 0n, ""], [4n, 1n, 0n, "T4"], [
-      5n,
-      4n,
-      1n,
-      "",
-    ]]);
+    assertEquals(lsns("undo", "allocate"), [
+      [1n, 0n, 0n, ""],
+      [4n, 1n, 1n, ""],
+      [5n, 4n, 0n, "T4"],
+    ]);
+    assertEquals(lsns("allocate", "undo"), [
+      [1n, 0n, 0n, ""],
+      [4n, 1n, 0n, "T4"],
+      [5n, 4n, 1n, ""],
+    ]);
   });
 
   it("the writer after a recovery undoes each change only once", () => {

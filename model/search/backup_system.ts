@@ -234,12 +234,11 @@ function creation(bounds: BackupBounds): Delivery[] {
     give(VOLUME, { type: "create", plan: bounds.volume, keepFrom: NO_LSN }),
     give("writer", { type: "open", start: { ...NEW_VOLUME, keepFrom: NO_LSN } }),
     ...segmentLocations(bounds).flatMap((location) => online(location)),
-    give(ARCHIVER, { type: "mount", disk: "first" }, {
-      list: BUCKET,
-      listed: ARCHIVER,
-      put: BUCKET,
-      stored: ARCHIVER,
-    }),
+    give(
+      ARCHIVER,
+      { type: "mount", disk: "first" },
+      { list: BUCKET, listed: ARCHIVER, put: BUCKET, stored: ARCHIVER },
+    ),
   ];
 }
 
@@ -289,11 +288,11 @@ function backtracking(bounds: BackupBounds, target: Lsn): Move {
     firstToMeet(bounds, ({ write, read }) => ({ and: [write, read] })).map(request);
   const move = always(
     `volume.backtracks.to.${target}`,
-    give(VOLUME, { type: "backtrack", target, seenEpoch: FIRST_EPOCH }, {
-      seal: "writer",
-      sealed: VOLUME,
-      start: "recovery",
-    }),
+    give(
+      VOLUME,
+      { type: "backtrack", target, seenEpoch: FIRST_EPOCH },
+      { seal: "writer", sealed: VOLUME, start: "recovery" },
+    ),
     ...asking(({ segment, pg }) =>
       give("recovery", { type: "tellFence", epoch, pg }, { fence: segment, fenced: "recovery" })
     ),
@@ -345,13 +344,11 @@ function archiverMoves(bounds: BackupBounds): Move[] {
     ...copies,
     always(
       "archiver.publishes",
-      give(ARCHIVER, { type: "timeout" }, {
-        ...storing,
-        list: BUCKET,
-        listed: ARCHIVER,
-        remove: BUCKET,
-        removed: ARCHIVER,
-      }),
+      give(
+        ARCHIVER,
+        { type: "timeout" },
+        { ...storing, list: BUCKET, listed: ARCHIVER, remove: BUCKET, removed: ARCHIVER },
+      ),
     ),
     ...bounds.hasSnapshot
       ? [always("operator.takes.a.snapshot", give(ARCHIVER, { type: "snapshot", name: SNAPSHOT }))]

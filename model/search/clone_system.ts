@@ -235,11 +235,11 @@ function creation(name: VolumeId, { volumes, limit }: CloneBounds): Moves {
       const fork: Routes = { fork: source.segment, inherit: own.segment, share: FAMILY_LAYERS };
       const start: Routes = { unpin: source.volume, release: writer, forked: own.volume };
       return [
-        give(own.clone, { type: "begin", order: orderIn(state) }, {
-          ...pin,
-          pinned: own.clone,
-          ...fork,
-        }),
+        give(
+          own.clone,
+          { type: "begin", order: orderIn(state) },
+          { ...pin, pinned: own.clone, ...fork },
+        ),
         ...recovered(name, 0, give(own.clone, { type: "forked", from: FAMILY_SEGMENT }, start)),
       ];
     },
@@ -254,13 +254,18 @@ function creation(name: VolumeId, { volumes, limit }: CloneBounds): Moves {
 function operations(name: VolumeId, plan: ClonePlan, { volumes }: CloneBounds): Moves {
   const { volume, segment, writers } = actorsOfVolume(name);
   const pg = FAMILY_GROUP;
-  const onWriter = (
-    deliveries: (writer: string, context: WriterContext, state: GlobalState) => Delivery[] | false,
-  ) =>
-  (state: GlobalState) => {
-    const writer = writerOf(state, name);
-    return writer && deliveries(writer, contextIn(state, writer), state) || undefined;
-  };
+  const onWriter =
+    (
+      deliveries: (
+        writer: string,
+        context: WriterContext,
+        state: GlobalState,
+      ) => Delivery[] | false,
+    ) =>
+    (state: GlobalState) => {
+      const writer = writerOf(state, name);
+      return writer && deliveries(writer, contextIn(state, writer), state) || undefined;
+    };
   const store = (writer: string, lsn: Lsn) =>
     give(writer, { type: "tellRecord", lsn, pg, as: "store" }, { store: segment, ack: writer });
   const moves: Moves = {
@@ -279,10 +284,11 @@ function operations(name: VolumeId, plan: ClonePlan, { volumes }: CloneBounds): 
     ),
     collects: onWriter((writer, { vdl, start: { keepFrom = vdl } }, state) => {
       const copy = contextIn<SegmentContext>(state, segment);
-      const narrow = give(writer, { type: "tellWindow", vdl }, {
-        narrowWindow: volume,
-        keep: writer,
-      });
+      const narrow = give(
+        writer,
+        { type: "tellWindow", vdl },
+        { narrowWindow: volume, keep: writer },
+      );
       const build = give(segment, { type: "compact" }, { build: segment });
       return copy.collected < vdl && [
         ...keepFrom < vdl ? [narrow] : [],
@@ -308,10 +314,11 @@ function operations(name: VolumeId, plan: ClonePlan, { volumes }: CloneBounds): 
         ...recovered(
           name,
           1,
-          give(volume, { type: "backtrack", target, seenEpoch: epoch }, {
-            seal: writer,
-            sealed: volume,
-          }),
+          give(
+            volume,
+            { type: "backtrack", target, seenEpoch: epoch },
+            { seal: writer, sealed: volume },
+          ),
         ),
       ]
     );

@@ -157,10 +157,11 @@ function destroyDisks(disks: readonly string[]): Move {
 }
 
 function store(by: WriterRole, { segment, pg }: SegmentLocation, lsn: Lsn): Move {
-  const request = give(by, { type: "tellRecord", lsn, pg, as: "store" }, {
-    store: segment,
-    ack: by,
-  });
+  const request = give(
+    by,
+    { type: "tellRecord", lsn, pg, as: "store" },
+    { store: segment, ack: by },
+  );
   return always(`${segment}.stores.${lsn}`, request);
 }
 

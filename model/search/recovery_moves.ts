@@ -38,10 +38,11 @@ export function recoveryMoves(
       give("recovery", { type: "compute" }),
     ]),
     move("recovery.opens", { action: "recover", step: "open" }, (state) => [
-      give("recovery", { type: "open" }, {
-        open: "newWriter",
-        ...state.part("volume", isRewinding) && { opened: "volume" },
-      }),
+      give(
+        "recovery",
+        { type: "open" },
+        { open: "newWriter", ...state.part("volume", isRewinding) && { opened: "volume" } },
+      ),
       ...deposeWriter(state),
     ]),
     // The last recovery attempt never crashes, so some recovery always completes.
@@ -114,10 +115,11 @@ function startMoves(
       const seenEpoch = FIRST_EPOCH + nth;
       const replaced = nth === 0 ? "writer" : "newWriter";
       const request = isDue &&
-        start(state, { type: "backtrack", target, seenEpoch }, {
-          seal: replaced,
-          sealed: "volume",
-        });
+        start(
+          state,
+          { type: "backtrack", target, seenEpoch },
+          { seal: replaced, sealed: "volume" },
+        );
       return request ? [...marks(state, replaced), ...request] : undefined;
     })
   );
@@ -148,10 +150,11 @@ function deposeWriter(state: GlobalState): Delivery[] {
 
 /** A segment enters an epoch, and rejects older writers from then on. */
 function fence({ segment, pg }: SegmentLocation, epoch: Epoch): StorageMove {
-  const request = give("recovery", { type: "tellFence", epoch, pg }, {
-    fence: segment,
-    fenced: "recovery",
-  });
+  const request = give(
+    "recovery",
+    { type: "tellFence", epoch, pg },
+    { fence: segment, fenced: "recovery" },
+  );
   return move(
     `${segment}.enters.epoch.${epoch}`,
     { action: "fence", segment, epoch },
@@ -175,10 +178,11 @@ function answer({ segment, pg }: SegmentLocation): StorageMove {
 /** The recovery writes a record back to a segment that is not known to hold the record. */
 function writeBack({ segment }: SegmentLocation, lsn: Lsn): StorageMove {
   return move(`${segment}.takes.back.${lsn}`, { action: "writeBack", segment, lsn }, () => [
-    give("recovery", { type: "tellRecord", lsn, segment }, {
-      writeBack: segment,
-      writtenBack: "recovery",
-    }),
+    give(
+      "recovery",
+      { type: "tellRecord", lsn, segment },
+      { writeBack: segment, writtenBack: "recovery" },
+    ),
   ]);
 }
 

@@ -100,9 +100,11 @@ function followMoves(replica: InstanceId): StorageMove[] {
       sendMtr("newWriter", replica, replicaIn(state, replica).received),
     ]),
     move(`${replica}.is.told.the.VDL.of.newWriter`, label(replica, { step: "learn" }), (state) => [
-      give("newWriter", { type: "tellVdl", vdl: replicaIn(state, replica).received }, {
-        learn: replica,
-      }),
+      give(
+        "newWriter",
+        { type: "tellVdl", vdl: replicaIn(state, replica).received },
+        { learn: replica },
+      ),
     ]),
   ];
 }

@@ -198,8 +198,9 @@ function repair({ segment }: SegmentLocation, page: PageId, peer: SegmentId): St
   return {
     name: `${segment}.repairs.${page}.from.${peer}`,
     label: { action: "repair", segment, page, from: peer },
-    plan:
-      () => [give(segment, { type: "askForBlock", page }, { fetchBlock: peer, repair: segment })],
+    plan: () => [
+      give(segment, { type: "askForBlock", page }, { fetchBlock: peer, repair: segment }),
+    ],
   };
 }
 

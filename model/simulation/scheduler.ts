@@ -631,10 +631,13 @@ export class Scheduler {
     if (this.#chance(0.7)) return false;
     const second: Proposal = memberships.length === 2 &&
       { do: "replace", ...group, nodes: [segment] };
-    return this.#pick<Proposal>([second, second, second, { do: "reverse", ...group }, {
-      do: "reseal",
-      ...group,
-    }]);
+    return this.#pick<Proposal>([
+      second,
+      second,
+      second,
+      { do: "reverse", ...group },
+      { do: "reseal", ...group },
+    ]);
   }
 
   /** Proposes to give up an AZ, or to take back the AZ that has no member. */

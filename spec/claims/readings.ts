@@ -119,13 +119,12 @@ export const FOUR_ARE_ENOUGH = that(
     return given(durability.firstNotDurable(tip), (hole) => {
       return hole && log.each(hole.record.lsn, tip, (record) => {
         const { txn, commit } = record.write;
-        return must(!commit || not(durability.isDurable(record)), () =>
-          violation()`
+        return must(!commit || not(durability.isDurable(record)), () => violation()`
             The commit record of ${txn} is on four copies, and a lower record is not
             given: ${txn} commits at ${record}
             given: ${hole.record}, of group ${hole.pg}, is on ${
-            onlySegments(durability.holders(hole))
-          }
+              onlySegments(durability.holders(hole))
+            }
             so: a recovery now would cut the log below ${hole.record}, and ${txn} with it`);
       });
     });

@@ -78,11 +78,10 @@ it("a published claim is rated true, partly true, false or undecided from the ve
     ],
     ["true", "partly true", "partly true", "false", "open"],
   );
-  assertEquals([of("c-1", true, false), of("c-1", true, true), of("c-1", false, true)], [
-    "settled",
-    "open",
-    "open",
-  ]);
+  assertEquals(
+    [of("c-1", true, false), of("c-1", true, true), of("c-1", false, true)],
+    ["settled", "open", "open"],
+  );
 });
 
 describe("every published claim about Aurora is numbered, checkable and has a recorded verdict", () => {

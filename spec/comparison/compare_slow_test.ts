@@ -15,11 +15,10 @@ describe("the simulated costs of each database design equal figures calculated b
   it("in the I/O cost simulation, Aurora sends the log to six segments and waits for four acks", () => {
     const { alone, together, wait, replayed, lostWithAz } = of("Aurora");
     assertEquals([alone!.writes, together!.writes, alone!.bytes], [6, 6 / 8, 6 * log]);
-    assertEquals([wait, replayed, lostWithAz], [
-      { messages: 4 + 4, rounds: 2, chain: ["writer", "a1", "writer"] },
-      0,
-      0,
-    ]);
+    assertEquals(
+      [wait, replayed, lostWithAz],
+      [{ messages: 4 + 4, rounds: 2, chain: ["writer", "a1", "writer"] }, 0, 0],
+    );
   });
 
   it("in the I/O cost simulation, PostgreSQL writes a page per two transactions, and loses all data with its AZ", () => {

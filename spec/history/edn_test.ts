@@ -103,14 +103,17 @@ describe("the history parser reads Jepsen's EDN format and JSON, and rejects mal
 
 it("exporting a history to Jepsen keeps the primary's transactions up to a backtrack, and operator actions", () => {
   const history = "unknown 1+1; replica 1=; mark v1 m1; A< 1=1; backtrack v1 m1; A>; 1+2";
-  assertEquals([...toJepsen(historyOf(history))], [
-    "{:index 0, :time 0, :f :txn, :type :invoke, :process p, :value [[:append 1 1]]}\n",
-    "{:index 1, :time 0, :f :txn, :type :info, :process p, :value [[:append 1 1]]}\n",
-    "{:index 2, :time 0, :f :mark, :type :info, :process :nemesis, :value nil}\n",
-    "{:index 3, :time 0, :f :mark, :type :info, :process :nemesis, :value nil}\n",
-    "{:index 4, :time 0, :f :txn, :type :invoke, :process A, :value [[:r 1 nil]]}\n",
-    "{:index 5, :time 0, :f :txn, :type :ok, :process A, :value [[:r 1 [1]]]}\n",
-  ]);
+  assertEquals(
+    [...toJepsen(historyOf(history))],
+    [
+      "{:index 0, :time 0, :f :txn, :type :invoke, :process p, :value [[:append 1 1]]}\n",
+      "{:index 1, :time 0, :f :txn, :type :info, :process p, :value [[:append 1 1]]}\n",
+      "{:index 2, :time 0, :f :mark, :type :info, :process :nemesis, :value nil}\n",
+      "{:index 3, :time 0, :f :mark, :type :info, :process :nemesis, :value nil}\n",
+      "{:index 4, :time 0, :f :txn, :type :invoke, :process A, :value [[:r 1 nil]]}\n",
+      "{:index 5, :time 0, :f :txn, :type :ok, :process A, :value [[:r 1 [1]]]}\n",
+    ],
+  );
 });
 
 Deno.test("a history exported for Jepsen leaves out a new volume that takes the first volume's name", () => {

@@ -67,10 +67,10 @@ describe("the health of the nodes decides whether a store must commit, and how m
     const health = healthAfter({ a: "damage", b: "death" });
     begin(health, "restart", "a")("ok", 2);
     assertEquals(health.isTolerated, false);
-    assertEquals([health.canLose(["a"], "erasure"), health.canLose(["b"], "erasure")], [
-      true,
-      false,
-    ]);
+    assertEquals(
+      [health.canLose(["a"], "erasure"), health.canLose(["b"], "erasure")],
+      [true, false],
+    );
   });
 
   it("a claim to survive a wiped disk is no claim to survive a disk with older contents", () => {

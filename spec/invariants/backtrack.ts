@@ -41,8 +41,7 @@ export const backtrackEndsNearestToItsTarget = defineInvariant({
       when(
         record.write.commit === true && isInWindow(record),
         () =>
-          must(not(backtracks.isQuiet(record)), () =>
-            violation("actual")`
+          must(not(backtracks.isQuiet(record)), () => violation("actual")`
             The volume is rewound to ${reached}, although ${record} is nearer to the target ${target}
             given: ${record} is a commit record, and no other transaction was open there
             so: the backtrack ${effect}`),
@@ -124,8 +123,7 @@ function checkStartsNoEarlier({ past, line: { position } }: Facts): Finding {
     given(
       past.earliestRewindable(),
       (old) =>
-        old && must(position.lsn >= old.lsn || not(contains(old, position)), () =>
-          violation("at")`
+        old && must(position.lsn >= old.lsn || not(contains(old, position)), () => violation("at")`
         The backtrack window starts at ${position}, before ${old}
         given: it started there before
         so: it promises changes that are no longer kept`),
@@ -150,11 +148,14 @@ export const undoneCommitsStayInReach = defineInvariant({
       branchCommits.last(),
       (commit) =>
         commit &&
-        when(and(contains(commit.position, target), isPlaced), () =>
-          commit.position.lsn <= furthest || violation("furthest")`
+        when(
+          and(contains(commit.position, target), isPlaced),
+          () =>
+            commit.position.lsn <= furthest || violation("furthest")`
           The volume is rewound to ${target}, and can go forward only to LSN ${`${furthest}`}
           given: ${describePromise(commit)}
-          so: no backtrack can bring that commit back`),
+          so: no backtrack can bring that commit back`,
+        ),
     );
   },
 });
@@ -174,8 +175,7 @@ function checkNotCutOff({ backtracks, readers, line: { position } }: Facts, txn:
   return given(backtracks.last(), (backtrack) => {
     // The acknowledgement of a commit from before the backtrack may arrive after it.
     if (!backtrack || !position || position.branch.rank < backtrack.writer.rank) return undefined;
-    return must(not(readers.hasBegunBefore(txn, backtrack.at)), () =>
-      violation("txn")`
+    return must(not(readers.hasBegunBefore(txn, backtrack.at)), () => violation("txn")`
         ${txn} commits at ${position}, although it began before the backtrack to ${backtrack.position}
         given: ${txn} did not begin again after that backtrack
         so: the backtrack should have closed the connection of ${txn}`);

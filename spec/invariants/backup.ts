@@ -67,19 +67,21 @@ function checkCommits({ line, log, past, times }: Facts, time: bigint): Finding 
 }
 
 /** A restore must create a new volume, and never overwrite a volume that is in use. */
-export const restoreMakesANewVolume = defineInvariant({
-  id: "restore-makes-a-new-volume",
-  code: "T2",
-  statement: "A restore or a clone makes a new volume, and does not replace one that exists.",
-  source: "User Guide (Restoring a DB cluster to a specified time; Restoring from a snapshot)",
-}, { restore: checkNameIsFree, clone: checkNameIsFree });
+export const restoreMakesANewVolume = defineInvariant(
+  {
+    id: "restore-makes-a-new-volume",
+    code: "T2",
+    statement: "A restore or a clone makes a new volume, and does not replace one that exists.",
+    source: "User Guide (Restoring a DB cluster to a specified time; Restoring from a snapshot)",
+  },
+  { restore: checkNameIsFree, clone: checkNameIsFree },
+);
 
 function checkNameIsFree({ catalog }: Facts, { kind, of, as }: EventOf<"restore" | "clone">) {
   const isOwnSource = as === of && catalog.current.deleted === undefined;
   return must(
     !isOwnSource && given(catalog.volumeNamed(as), (other) => !other),
-    () =>
-      violation("as")`
+    () => violation("as")`
       A ${kind} of ${of} goes into ${as}, which exists already
       given: ${as} was not deleted
       so: the data of ${as} is overwritten`,
@@ -110,8 +112,7 @@ function checkStaged(facts: Facts, what: string, field: string, time?: bigint): 
     ? line.position!
     : derive(log.tip(), (tip) => times.positionAt(time, tip));
   return each(past.groups, (pg) =>
-    must(past.isStaged(pg, upto), () =>
-      violation(field)`
+    must(past.isStaged(pg, upto), () => violation(field)`
         ${what} covers records of group ${pg} that nobody has staged
         given: ${upto instanceof Unknown ? "" : text`it covers the log up to ${upto}`}
         so: the backup store lacks a part of that log`));
@@ -131,8 +132,7 @@ export const restoreMatchesItsSnapshot = defineInvariant({
       const taken = snapshot?.position;
       return must(
         !!taken && and(contains(taken, position), contains(position, taken)),
-        () =>
-          violation(taken ? "at" : "snapshot")`
+        () => violation(taken ? "at" : "snapshot")`
           Snapshot ${name} of ${of} is restored up to ${position}, but has no such state
           given: ${name} ${taken ? text`was taken at ${taken}` : "was never taken, or is deleted"}
           so: the new volume is not made from that snapshot`,

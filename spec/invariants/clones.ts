@@ -65,8 +65,7 @@ export const storedPageIsOwnVersion = defineInvariant({
     if (lsn === undefined) return undefined;
     const isInitial = lsn === 0n || given(log.start, (start) => !log.origin && lsn <= start.lsn);
     const isOwn = given(log.record(lsn), (one) => !!one && (one.write.page ?? page) === page);
-    return must(isInitial === true || isOwn, () =>
-      violation("lsn")`
+    return must(isInitial === true || isOwn, () => violation("lsn")`
         Page ${page} is stored with LSN ${lsn}, which is not a record of that page in this volume
         given: the volume has neither written nor inherited a record ${lsn} of page ${page}
         so: physical page ${physical} holds something that was never written to the page`);
@@ -94,13 +93,16 @@ export const sharedPageIsCopiedOnWrite = defineInvariant({
           need.kind === "volume" && need.volume === facts.catalog.current ||
           isRebuilt(facts, need) ||
           and(contains(need.position, version), contains(version, old.version));
-        return facts.physical.eachNeed(physical, (need) =>
-          must(isUnharmed(need), () =>
-            violation("physical")`
+        return facts.physical.eachNeed(
+          physical,
+          (need) =>
+            must(isUnharmed(need), () => violation("physical")`
               Physical page ${physical} is changed in place, although ${describeNeed(need)} needs it
               given: ${describeNeed(need)} has page ${page} in ${physical}, with ${old.version}
               given: ${physical} now holds ${version}, which does not follow there
-              so: a shared page must be copied before it is changed`), page);
+              so: a shared page must be copied before it is changed`),
+          page,
+        );
       }));
   },
 });
@@ -119,13 +121,11 @@ export const targetStateIsConsistent = defineInvariant({
 function checkConsistent({ log, past, line }: Facts, event: Operation): Finding {
   const [field, lsn] = targetOf(event);
   const position = line.position!;
-  const exists = must(past.hasReached(lsn), () =>
-    violation(field)`
+  const exists = must(past.hasReached(lsn), () => violation(field)`
       The ${event.kind} goes to LSN ${lsn}, which the log has not reached
       given: the last record at or below ${lsn} is ${position}, and no record follows it
       so: the volume has never had a state with LSN ${lsn}`);
-  const isWhole = must(log.isCpl(position), () =>
-    violation(field)`
+  const isWhole = must(log.isCpl(position), () => violation(field)`
       The ${event.kind} ends at ${position}, which is not a CPL
       given: ${position} is not the last record of its mini-transaction
       so: the pages have only a part of that mini-transaction`);
@@ -147,8 +147,7 @@ function checkHasPresent({ line, promises, requests }: Facts, event: Operation):
   return given(requests.ackedBefore(event), (acked) => {
     if (acked === false) return undefined;
     if (acked === undefined) return true;
-    const finding = must(contains(position, acked.position), () =>
-      violation(targetOf(event)[0])`
+    const finding = must(contains(position, acked.position), () => violation(targetOf(event)[0])`
         The ${kind} of the present ends at ${position}, although ${describePromise(acked)}
         given: the ${kind} was asked for after that
         so: its user finds an acknowledged commit missing`);
@@ -184,8 +183,7 @@ function checkUncollected({ catalog, past, line }: Facts, event: Operation): Fin
   const finding = each(
     past.groups,
     (pg) =>
-      must(not(past.isCollected(pg, position)), () =>
-        violation(field)`
+      must(not(past.isCollected(pg, position)), () => violation(field)`
         The ${event.kind} goes to ${position}, below what every segment of group ${pg} has collected
         given: every segment of ${pg} has collected a record above ${position}
         given: no snapshot and no staged log has that state
@@ -225,8 +223,7 @@ export const sharedPageIsChargedOnce = defineInvariant({
   usage({ catalog, physical }, { of, pages, seg }) {
     const family = catalog.familyNamed(of);
     return and(
-      must(not(physical.usesMoreThan(family, pages, seg)), () =>
-        violation("pages")`
+      must(not(physical.usesMoreThan(family, pages, seg)), () => violation("pages")`
             The family of ${of} is charged for ${pages} physical pages, but its volumes point at more`),
       given(
         physical.allocatedBy(family, seg),
@@ -251,13 +248,11 @@ export const unneededPageIsFreed = defineInvariant({
   // Every volume receives the `end` line, so check once, in the unnamed volume that always exists.
   end: ({ log, physical }) =>
     when(log.isAurora && log.volume === "", () =>
-      physical.eachUnneeded((name) =>
-        violation()`
+      physical.eachUnneeded((name) => violation()`
           Physical page ${name} is not freed at the end, although nothing needs it
           given: no volume, snapshot or window points at ${name}
           given: nothing is in flight any more
-          so: ${name} has leaked`
-      )),
+          so: ${name} has leaked`)),
 });
 
 /** The commits that a clone inherits need as many copies as the commits that it acknowledges. */
@@ -319,8 +314,7 @@ export const clonesBeyondTheLimitAreFull = defineInvariant({
     return full ||
       must(
         given(catalog.current.family.clones.get(), (count) => count < limit),
-        () =>
-          violation("as")`
+        () => violation("as")`
         ${as} shares the pages of ${of}, although no more clones may share them
         given: the family has reached its limit of ${limit} clones
         so: ${as} must be a full copy`,

@@ -57,8 +57,7 @@ function checkRoleRoute({ instances, faults }: Facts, route: Route, writer: stri
       so: clients that want to write do not reach the writer`;
   }
   const checkTarget = (target: string) =>
-    must(target !== writer && not(faults.isCrashed(target)), () =>
-      violation()`
+    must(target !== writer && not(faults.isCrashed(target)), () => violation()`
         Reader endpoint ${name} routes to ${target}, although a replica is serving
         given: ${target} ${target === writer ? "is the writer" : "has crashed"}
         so: clients that want to read do not reach a replica`);
@@ -66,13 +65,17 @@ function checkRoleRoute({ instances, faults }: Facts, route: Route, writer: stri
   return unless(() => not(hasReplica), each(targets, checkTarget));
 }
 
-export const endpointsFollowRoles = defineInvariant({
-  id: "endpoints-follow-roles",
-  code: "E1",
-  statement: "Once nothing is in flight, the writer endpoint routes to the writer only and, if a " +
-    "replica is serving, the reader endpoint neither to the writer nor to a crashed instance.",
-  source: ENDPOINTS,
-}, { end: (facts) => eachEndpoint(facts, ["writer", "reader"], checkRoleRoute) });
+export const endpointsFollowRoles = defineInvariant(
+  {
+    id: "endpoints-follow-roles",
+    code: "E1",
+    statement:
+      "Once nothing is in flight, the writer endpoint routes to the writer only and, if a " +
+      "replica is serving, the reader endpoint neither to the writer nor to a crashed instance.",
+    source: ENDPOINTS,
+  },
+  { end: (facts) => eachEndpoint(facts, ["writer", "reader"], checkRoleRoute) },
+);
 
 /**
  * Checks that the replica `rival` has no higher failover priority than `promoted`. Tiers and sizes
@@ -110,8 +113,7 @@ export const failoverPromotesTheBestReplica = defineInvariant({
   promote(facts, { instance, asked }) {
     const { instances, faults, groups, log } = facts;
     const checkRival = (rival: string) => {
-      const isReachable = must(not(instances.isOut(instance)), () =>
-        violation("instance")`
+      const isReachable = must(not(instances.isOut(instance)), () => violation("instance")`
           ${instance} is promoted while it is unreachable, and ${rival} is serving
           given: ${instance} went down on an earlier line, and no line says that it is back
           so: clients that want to write get no answer`);
@@ -162,14 +164,12 @@ function checkCustomRoute({ endpoints, instances }: Facts, route: Route, writer:
   const check = (definition: EventOf<"custom-endpoint">, one: string) => {
     const isMember = mayServe(definition, one) && (definition.type === "any" || one !== writer);
     if (targets.includes(one)) {
-      return must(isMember && not(instances.isOut(one)), () =>
-        violation()`
+      return must(isMember && not(instances.isOut(one)), () => violation()`
           Custom endpoint ${name} routes to ${one}
           given: ${one} is ${isMember ? "down" : `excluded by the list or the type of ${name}`}
           so: its clients are sent to an instance that must not serve them`);
     }
-    return must(!isMember || not(instances.isServing(one, "writer", "replica")), () =>
-      violation()`
+    return must(!isMember || not(instances.isServing(one, "writer", "replica")), () => violation()`
         Custom endpoint ${name} does not route to its member ${one}, which is serving
         so: ${one} gets none of the clients that are meant for it`);
   };
@@ -178,13 +178,17 @@ function checkCustomRoute({ endpoints, instances }: Facts, route: Route, writer:
 }
 
 /** A custom endpoint keeps its instance list after a failover, so it may route to no instance. */
-export const customEndpointRoutesToItsMembers = defineInvariant({
-  id: "custom-endpoint-routes-to-its-members",
-  code: "E5",
-  statement: "Once nothing is in flight, a custom endpoint routes to every serving instance that " +
-    "its list and its type allow, and to none that is excluded or unreachable.",
-  source: ENDPOINTS,
-}, { end: (facts) => eachEndpoint(facts, ["custom"], checkCustomRoute) });
+export const customEndpointRoutesToItsMembers = defineInvariant(
+  {
+    id: "custom-endpoint-routes-to-its-members",
+    code: "E5",
+    statement:
+      "Once nothing is in flight, a custom endpoint routes to every serving instance that " +
+      "its list and its type allow, and to none that is excluded or unreachable.",
+    source: ENDPOINTS,
+  },
+  { end: (facts) => eachEndpoint(facts, ["custom"], checkCustomRoute) },
+);
 
 export const instanceEndpointKeepsItsInstance = defineInvariant({
   id: "instance-endpoint-keeps-its-instance",

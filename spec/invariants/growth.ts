@@ -33,8 +33,7 @@ export const writesGoToExistingGroups = defineInvariant({
 
 function checkInGeometry({ groups, layout }: Facts, { lsn, pg }: EventOf<"write">): Finding {
   if (!layout.hasGeometry) return undefined;
-  const finding = must(groups.has(pg), () =>
-    violation("pg")`
+  const finding = must(groups.has(pg), () => violation("pg")`
       LSN ${lsn} is written to group ${pg}, which the volume does not have yet
       given: a recovery reads only the groups in the geometry
       so: after a crash now, the recovery does not read ${pg}, and misses the record`);
@@ -46,8 +45,7 @@ function checkNotClosed({ groups, line, log }: Facts, { lsn, pg }: EventOf<"writ
   const isClosed = groups.isClosed(pg);
   if (isClosed === false) return undefined;
   const isInCharge = given(log.newest(), ({ rank }) => line.writer.rank >= rank);
-  return when(and(isClosed, isInCharge), () =>
-    violation("pg")`
+  return when(and(isClosed, isInCharge), () => violation("pg")`
       LSN ${lsn} is written to group ${pg}, which is closed
       given: a recovery neither reads nor fences a closed group
       so: after a crash now, the recovery misses the record`);
@@ -73,8 +71,7 @@ export const groupsAreAddedInANewEpoch = defineInvariant({
     const isInUse = given(log.tip(), (tip) => isRecord(tip) && tip !== log.origin);
     const isAdded = and(not(groups.has(pg)), given(layout.size(), Boolean), isInUse);
     return when(isAdded, () =>
-      must(layout.hasNewEpoch(), () =>
-        violation("pg")`
+      must(layout.hasNewEpoch(), () => violation("pg")`
           Group ${pg} is added without a new geometry epoch
           given: an instance learns of new groups by that epoch
           so: an instance that knows the current epoch may not know ${pg}, and cannot notice that`));
@@ -109,8 +106,7 @@ export const volumeGrowsUpToItsLimit = defineInvariant({
 }, {
   group: ({ groups, layout }, { pg }) =>
     layout.checkSize((size, limit) =>
-      must(size < limit || groups.has(pg), () =>
-        violation("pg")`
+      must(size < limit || groups.has(pg), () => violation("pg")`
           Group ${pg} is added to a volume that is full
           given: the volume has ${size} groups, and its limit is ${limit}`)
     ),

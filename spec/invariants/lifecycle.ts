@@ -59,8 +59,7 @@ export const stopLastsSevenDays = defineInvariant({
       if (t - since.t <= SEVEN_DAYS) return true;
       // The automatic start is triggered after seven days, so the next status may be recorded
       // later.
-      return when(status === "stopped" && lifecycle.hasStatus("stopped"), () =>
-        violation("t")`
+      return when(status === "stopped" && lifecycle.hasStatus("stopped"), () => violation("t")`
           The cluster is stopped for more than seven days
           given: it was stopped at t=${`${since.t}`}, and is still stopped at t=${`${t}`}
           so: it was not started automatically, and misses its maintenance`);
@@ -143,8 +142,7 @@ export const deletionMeetsItsConditions = defineInvariant({
         given: deletion protection is on
         so: a single request destroys data that its owner has protected`);
     const checkName = (name: string) =>
-      must(not(lifecycle.hasSnapshot(name)), () =>
-        violation("snapshot")`
+      must(not(lifecycle.hasSnapshot(name)), () => violation("snapshot")`
           delete-cluster is accepted, although a snapshot ${name} exists
           so: the final snapshot replaces the existing one`);
     const isEmpty = lifecycle.eachInstance((instance, status) =>
@@ -179,8 +177,7 @@ export const finalSnapshotIsComplete = defineInvariant({
   "cluster-status": ({ lifecycle }, { status }) =>
     given(lifecycle.finalSnapshot(), (final) => {
       if (status !== "deleted" || final === undefined) return undefined;
-      return must(lifecycle.hasSnapshot(final), () =>
-        violation("status")`
+      return must(lifecycle.hasSnapshot(final), () => violation("status")`
           The cluster is deleted, and its final snapshot ${final} does not exist
           so: the data of the cluster is lost`);
     }),

@@ -42,8 +42,7 @@ export const membersChangeInANewEpoch = defineInvariant({
   group: ({ groups, layout }, event) =>
     given(groups.stated(event.pg), (old) => {
       if (old === undefined || old.equals(GroupConfig.of(event))) return undefined;
-      return must(layout.hasNewEpoch(event.pg), () =>
-        violation("members")`
+      return must(layout.hasNewEpoch(event.pg), () => violation("members")`
           Group ${event.pg} changes without a new membership epoch
           given: a segment recognises outdated rules only by their epoch
           so: no segment can reject the node that has missed the change`);
@@ -62,8 +61,7 @@ export const jointWritesReachEveryMembership = defineInvariant({
     const { pg, members, write, isJoint, writeRules } = GroupConfig.of(event);
     return each(isJoint ? writeRules.entries() : [], ([i, part]) => {
       const blockers = { rule: blockingRule(part, members), members };
-      return checkOverlap({ rule: write, members }, blockers, (quorum) =>
-        violation("write")`
+      return checkOverlap({ rule: write, members }, blockers, (quorum) => violation("write")`
           In group ${pg}, write quorum ${quorum} is not a quorum of every membership
           given: ${quorum} meets the write rule, but not its part ${i + 1}
           so: if the change ends in that membership, a read may miss a durable record`);

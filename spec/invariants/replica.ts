@@ -42,8 +42,7 @@ export const replicaVdlFollowsTheWriter = defineInvariant({
     // If the writer's VDL is unknown, a record that is not durable still proves the violation.
     const isDurable = () => given(durability.firstNotDurable(vdl), (missing) => !missing);
     const isRefuted = isAnnounced instanceof Unknown && isDurable() === false;
-    const finding = must(!isRefuted && isAnnounced, () =>
-      violation("lsn")`
+    const finding = must(!isRefuted && isAnnounced, () => violation("lsn")`
         ${instance} takes ${vdl} for VDL, which VDL has not reached
         given: the last recorded VDL is ${promises.lastVdl ?? 0}
         so: ${instance} shows its readers records that a recovery may annul`);
@@ -70,8 +69,7 @@ function checkBehindVdl(facts: Facts, instance: string, verb: string): Finding {
   if (position === undefined) return new Unknown("add `scn=` to `commit-noted`");
   const own = facts.replica(instance).vdlHasReached(position);
   const isAboveWriter = own instanceof Unknown && promises.vdlHasReached(position) === false;
-  const finding = must(!isAboveWriter && own, () =>
-    violation()`
+  const finding = must(!isAboveWriter && own, () => violation()`
       ${instance} ${verb} ${position}, and has received no VDL that reaches it
       given: a replica knows only from the writer's VDL which records are durable
       so: ${instance} uses a record that a recovery may annul`);
@@ -115,8 +113,7 @@ function checkRestOfMtr(facts: Facts, instance: string, shown: string, last: Pos
   return when(
     given(facts.log.versionOf(shown, end), isInMtr),
     () =>
-      next === undefined || must(not(lacks(next)), () =>
-        violation()`
+      next === undefined || must(not(lacks(next)), () => violation()`
         ${instance} reads page ${shown} before it has applied ${next}
         given: ${instance} has applied ${last}, and ${next} belongs to the same mini-transaction
         given: page ${next.write.page}, which ${next} changes, is in the cache of ${instance}
@@ -187,8 +184,7 @@ export const replicaViewIsAViewOfTheWriter = defineInvariant({
       if (highest === undefined) return undefined;
       const hidden = highest.branch.first("commit", "", noted!.prefix);
       const finding = and(
-        must(contains(point, highest), () =>
-          violation("at")`
+        must(contains(point, highest), () => violation("at")`
             ${instance} opens view ${view} at ${point}, and shows the commit at ${highest} in it
             given: ${instance} has noted that commit, which is above the view
             so: a view at ${point} on the writer would not show that commit`),
@@ -202,17 +198,19 @@ export const replicaViewIsAViewOfTheWriter = defineInvariant({
 });
 
 /** A replica becomes the writer by a `promote` or an `open` line. */
-export const replicasOnlyRead = defineInvariant({
-  id: "replicas-only-read",
-  code: "V5a",
-  statement: "A replica allocates no LSN and sends no record to a segment.",
-  source: SOURCE,
-}, { write: checkIsNoReplica, ship: checkIsNoReplica });
+export const replicasOnlyRead = defineInvariant(
+  {
+    id: "replicas-only-read",
+    code: "V5a",
+    statement: "A replica allocates no LSN and sends no record to a segment.",
+    source: SOURCE,
+  },
+  { write: checkIsNoReplica, ship: checkIsNoReplica },
+);
 
 function checkIsNoReplica(facts: Facts, { kind, by, lsn }: EventOf<"write" | "ship">): Finding {
   if (by === undefined || !facts.instances.hasOpened(by)) return undefined;
-  return must(not(isReplica(facts, by)), () =>
-    violation("lsn")`
+  return must(not(isReplica(facts, by)), () => violation("lsn")`
       ${by}, a replica, ${kind === "write" ? "allocates" : "ships"} LSN ${lsn}
       given: ${by} opened the volume as a replica, and has not been promoted
       so: more than one instance writes to the volume`);

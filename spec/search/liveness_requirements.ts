@@ -231,8 +231,10 @@ const holeIsClosedByGossip: LivenessRequirement = {
       of: `record ${lsn} on ${segment}`,
       from: (facts) => isCoveredByPeerScl(facts, segment, pg, lsn),
       goal: (facts) =>
-        given(facts.log.record(lsn), (record) =>
-          record !== undefined && facts.disk(segment).holds(record)),
+        given(
+          facts.log.record(lsn),
+          (record) => record !== undefined && facts.disk(segment).holds(record),
+        ),
     })),
   assumes: (bounds) =>
     hasFaults(bounds)

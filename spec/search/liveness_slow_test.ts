@@ -75,8 +75,11 @@ describe("commits complete despite storage node crashes only if the nodes persis
   });
 
   it("a client can wait forever if segments need not persist the records that they receive", () => {
-    const fairness =
-      () => [strongEach("*.receives.*"), weakEach("*.restarts"), ...acksArriveFairly];
+    const fairness = () => [
+      strongEach("*.receives.*"),
+      weakEach("*.restarts"),
+      ...acksArriveFairly,
+    ];
     const lazy = livenessRequirements.map((requirement): LivenessRequirement => ({
       ...requirement,
       fairness,

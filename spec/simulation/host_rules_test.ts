@@ -23,12 +23,11 @@ const APART = /^(?!w1>).*>c2:|>w1:/;
 
 describe("a host that knows only the machines loses no commit, and serves no stale page", () => {
   it("a writer that a failover has replaced gives no client the page of a segment that missed the fence", () => {
-    assertNeedsRule("replaced-writer-reads", [
-      COMMIT,
-      ["fail-over v1", APART],
-      ["commit v1 w2 p1.0", APART],
-      "read v1 w1 p1.0 c2",
-    ], []);
+    assertNeedsRule(
+      "replaced-writer-reads",
+      [COMMIT, ["fail-over v1", APART], ["commit v1 w2 p1.0", APART], "read v1 w1 p1.0 c2"],
+      [],
+    );
   });
 
   it("a writer that a backtrack has replaced gives no client an undone page", () => {
@@ -72,9 +71,11 @@ describe("a host that knows only the machines loses no commit, and serves no sta
 
   it("a request to backtrack that arrives again keeps the commit in between", () => {
     const twice = ["backtrack v1 1", "commit v1 w2 p1.0", "backtrack v1 1"];
-    assertNeedsRule("backtrack-request-repeated", [...MARKED, ...twice, "read v1 w2 p1.0 a1"], [
-      "w2 [1,15]",
-    ]);
+    assertNeedsRule(
+      "backtrack-request-repeated",
+      [...MARKED, ...twice, "read v1 w2 p1.0 a1"],
+      ["w2 [1,15]"],
+    );
   });
 
   it("a replica that lags behind the cold log is promoted without its stale page", () => {
@@ -114,12 +115,16 @@ describe("a host that knows only the machines loses no commit, and serves no sta
   }
 
   it("the lease of a replica counts from its request, although the answer is late", () => {
-    assertNeedsRule("lease-from-the-answer", [
-      "add-replica v1",
-      ["fire v1 r1 lease", /:located/, "delay"],
-      unreachable("fire v1 r1 lease"),
-      "resume v1 volume>r1:located1",
-    ], []);
+    assertNeedsRule(
+      "lease-from-the-answer",
+      [
+        "add-replica v1",
+        ["fire v1 r1 lease", /:located/, "delay"],
+        unreachable("fire v1 r1 lease"),
+        "resume v1 volume>r1:located1",
+      ],
+      [],
+    );
   });
 
   for (const [coldLog, lost] of [[false, /:hide/], [true, /:gossipRun/]] as const) {
@@ -138,11 +143,11 @@ describe("a host that knows only the machines loses no commit, and serves no sta
   }
 
   it("the mark of a replaced writer, which lacks its successor's commit, is void", () => {
-    assertNeedsRule("mark-of-a-replaced-writer", [
-      ["fail-over v1", APART],
-      ["commit v1 w2 p1.0", APART],
-      "mark v1 w1",
-    ], []);
+    assertNeedsRule(
+      "mark-of-a-replaced-writer",
+      [["fail-over v1", APART], ["commit v1 w2 p1.0", APART], "mark v1 w1"],
+      [],
+    );
   });
 
   it("a failover that has not heard of its epoch keeps its choice, which the volume has taken", () => {

@@ -121,17 +121,20 @@ export class CheckedRun {
     observers.push(this.#backups, this.#times, this.#leases, this.#hidden);
     if (rules) observers.push(this.#tie);
     if (observer) observers.push(observer);
-    this.cluster = new SimulatedCluster({ ...options, mutate }, {
-      onStep: (volume, step) => {
-        this.#volumes.add(volume);
-        observers.forEach((one) => one.onStep(volume, step));
+    this.cluster = new SimulatedCluster(
+      { ...options, mutate },
+      {
+        onStep: (volume, step) => {
+          this.#volumes.add(volume);
+          observers.forEach((one) => one.onStep(volume, step));
+        },
+        onEvent: (event) => {
+          // Every other check assumes that a disk keeps what it has stored, or is lost as a whole.
+          if (event.type === "rollBack") observers = [this.#oldDisks];
+          observers.forEach((one) => one.onEvent(event));
+        },
       },
-      onEvent: (event) => {
-        // Every other check assumes that a disk keeps what it has stored, or is lost as a whole.
-        if (event.type === "rollBack") observers = [this.#oldDisks];
-        observers.forEach((one) => one.onEvent(event));
-      },
-    });
+    );
   }
 
   /** The first violated invariant, or else the failure that no trace shows. */

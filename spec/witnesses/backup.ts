@@ -21,8 +21,10 @@ export const backupWitnesses: readonly WitnessDefinition[] = [
     on: "restore",
     seen: ({ log, times }, { time }) =>
       time !== undefined &&
-      given(log.tip(), (tip) =>
-        given(times.latestCommit(tip), (last) => !!last && last.write.time! > time)),
+      given(
+        log.tip(),
+        (tip) => given(times.latestCommit(tip), (last) => !!last && last.write.time! > time),
+      ),
   },
   {
     id: "staging-behind-and-the-past-restorable",
@@ -40,9 +42,14 @@ export const backupWitnesses: readonly WitnessDefinition[] = [
       given(
         log.tip(),
         (tip) =>
-          some(groups.names(), (pg) =>
-            given(log.lastOfGroup(pg, tip), (last) =>
-              !!last && and(past.isStaged(pg, last), not(past.isBackedUp(last))))),
+          some(
+            groups.names(),
+            (pg) =>
+              given(
+                log.lastOfGroup(pg, tip),
+                (last) => !!last && and(past.isStaged(pg, last), not(past.isBackedUp(last))),
+              ),
+          ),
       ),
   },
   {

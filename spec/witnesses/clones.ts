@@ -138,8 +138,11 @@ function followsItsSource(facts: Facts, clone: Volume): Finding {
         given(
           placementOf(facts, page!, clone),
           (own) =>
-            given(placementOf(facts, page!, parent), (now) =>
-              !own || !now || own.version.lsn > origin!.lsn || now.version.lsn <= origin!.lsn),
+            given(
+              placementOf(facts, page!, parent),
+              (now) =>
+                !own || !now || own.version.lsn > origin!.lsn || now.version.lsn <= origin!.lsn,
+            ),
         ),
     );
 }

@@ -77,8 +77,10 @@ export const clusterWitnesses: readonly WitnessDefinition[] = [
     on: "endpoint",
     seen: ({ endpoints }, { role, instances: [writer = ""] = [] }) =>
       role === "writer" &&
-      given(endpoints.routeOf("cluster-ro"), (route) =>
-        route?.instances?.includes(writer) && route.instances.length > 1),
+      given(
+        endpoints.routeOf("cluster-ro"),
+        (route) => route?.instances?.includes(writer) && route.instances.length > 1,
+      ),
   },
   {
     id: "custom-endpoint-leads-nowhere",
@@ -88,8 +90,10 @@ export const clusterWitnesses: readonly WitnessDefinition[] = [
     on: "endpoint",
     seen: (facts, event) =>
       event.role === "custom" && event.instances === undefined &&
-      given(facts.endpoints.definitionOf(event.name), (own) =>
-        own?.members?.join() === facts.instances.writer()),
+      given(
+        facts.endpoints.definitionOf(event.name),
+        (own) => own?.members?.join() === facts.instances.writer(),
+      ),
   },
   {
     id: "old-writer-joins-the-rest",

@@ -165,8 +165,10 @@ function holdsLastCommit(facts: Facts): Finding {
     facts.promises.acked.get(),
     (acked) =>
       acked !== undefined &&
-      given(facts.groups.get("p0"), ({ segments }) =>
-        some(segments, (segment) => facts.disk(segment).holds(acked.position))),
+      given(
+        facts.groups.get("p0"),
+        ({ segments }) => some(segments, (segment) => facts.disk(segment).holds(acked.position)),
+      ),
   );
 }
 

@@ -223,8 +223,10 @@ export const membershipWitnesses: readonly WitnessDefinition[] = [
     on: "group",
     seen: ({ layout }, event) =>
       !GroupConfig.of(event).isJoint && event.members.length === after &&
-      given(layout.membershipEpoch(event.pg), (epoch) =>
-        layout.groupIn(event.pg, epoch - 2)?.members.length === before),
+      given(
+        layout.membershipEpoch(event.pg),
+        (epoch) => layout.groupIn(event.pg, epoch - 2)?.members.length === before,
+      ),
   })),
   {
     id: "members-change-while-an-az-is-down",

@@ -78,10 +78,14 @@ export const readWitnesses: readonly WitnessDefinition[] = [
     on: "read",
     seen: (facts, { vepoch }) =>
       vepoch === 1 &&
-      some(facts.groups.names(), (pg) =>
-        given(facts.groups.get(pg), ({ segments }) =>
-          some(segments, (seg) =>
-            facts.epochs(seg).hasReached(2)))),
+      some(
+        facts.groups.names(),
+        (pg) =>
+          given(
+            facts.groups.get(pg),
+            ({ segments }) => some(segments, (seg) => facts.epochs(seg).hasReached(2)),
+          ),
+      ),
   },
   {
     id: "page-read-after-a-recovery",

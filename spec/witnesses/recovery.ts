@@ -128,8 +128,10 @@ export const recoveryWitnesses: readonly WitnessDefinition[] = [
       some(
         segmentsOf(facts),
         (seg) =>
-          some(recordsUpTo(facts, from), (record) =>
-            and(facts.disk(seg).held(record), not(facts.disk(seg).holds(record)))),
+          some(
+            recordsUpTo(facts, from),
+            (record) => and(facts.disk(seg).held(record), not(facts.disk(seg).holds(record))),
+          ),
       ),
   },
   {
@@ -208,8 +210,10 @@ export const collectedLogWitnesses: readonly WitnessDefinition[] = [
       some(
         collectedByAResponder(facts, event),
         (record) =>
-          some(event.responders!, (seg) =>
-            gcLsn(facts, seg) < record.lsn && facts.disk(seg).holds(record)),
+          some(
+            event.responders!,
+            (seg) => gcLsn(facts, seg) < record.lsn && facts.disk(seg).holds(record),
+          ),
       ),
   },
   {

@@ -144,9 +144,12 @@ export const refutedAboutReplicas: readonly RefutedClaim[] = [
       given(
         facts.promises.acked.get(),
         (acked) =>
-          acked === undefined || all(replicasIn(facts), (name) =>
-            given(facts.replica(name).noted(), (noted) =>
-              noted?.prefix! >= acked.position.lsn)),
+          acked === undefined ||
+          all(
+            replicasIn(facts),
+            (name) =>
+              given(facts.replica(name).noted(), (noted) => noted?.prefix! >= acked.position.lsn),
+          ),
       ),
   },
 ];

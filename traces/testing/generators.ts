@@ -50,11 +50,10 @@ const names = fc.array(name, { minLength: 1, maxLength: 4 });
 
 const plain = { noNullPrototype: true } as const;
 
-const member: fc.Arbitrary<Member> = fc.record({
-  segment: name,
-  az: name,
-  kind: fc.constantFrom("full" as const, "tail" as const),
-}, { requiredKeys: ["segment", "kind"], ...plain });
+const member: fc.Arbitrary<Member> = fc.record(
+  { segment: name, az: name, kind: fc.constantFrom("full" as const, "tail" as const) },
+  { requiredKeys: ["segment", "kind"], ...plain },
+);
 
 const count = fc.record(
   { count: whole, of: fc.oneof(fc.constantFrom("all", "full", "tail"), names) },

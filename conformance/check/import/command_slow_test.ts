@@ -152,14 +152,17 @@ describe("`import` turns log rows into trace events, in time order", () => {
       -- read\nSELECT row, 'x' AS page, '' AS value FROM log;
       -- initial\nSELECT 5 AS lsn;`;
     const { out, err } = await imported(mapping, { "log.csv": "id\n7\n" });
-    assertEquals([err, ...out.trimEnd().split("\n").slice(1)], [
-      "",
-      "declares kinds=start,scl,read polled=scl",
-      "initial lsn=5",
-      "start op=failover",
-      "scl seg=a lsn=7 term=2",
-      'read page=x value=""',
-    ]);
+    assertEquals(
+      [err, ...out.trimEnd().split("\n").slice(1)],
+      [
+        "",
+        "declares kinds=start,scl,read polled=scl",
+        "initial lsn=5",
+        "start op=failover",
+        "scl seg=a lsn=7 term=2",
+        'read page=x value=""',
+      ],
+    );
   });
 
   it("`import` accepts the members of a protection group as a list or as text, with ports and AZs", async () => {
@@ -168,13 +171,16 @@ describe("`import` turns log rows into trace events, in time order", () => {
     const mapping = `${HEADER}${group("['n1:2380', 'n2']")}${group("'n1:2380@A, b1@B:tail'")}
       -- end\nSELECT max(row) AS row FROM log;-- store\nSELECT row, 'n2' AS seg, 1 AS lsn FROM log;`;
     const { out, err } = await imported(mapping, { "log.csv": "id\n1\n" });
-    assertEquals([err, out.split("\n").slice(2)], ["", [
-      'group pg=p members="n1:2380",n2 write=1/all read=2/all',
-      'group pg=p members="n1:2380"@A,b1@B:tail write=1/all read=2/all',
-      "store seg=n2 lsn=1",
-      "end",
-      "",
-    ]]);
+    assertEquals(
+      [err, out.split("\n").slice(2)],
+      ["", [
+        'group pg=p members="n1:2380",n2 write=1/all read=2/all',
+        'group pg=p members="n1:2380"@A,b1@B:tail write=1/all read=2/all',
+        "store seg=n2 lsn=1",
+        "end",
+        "",
+      ]],
+    );
   });
 
   it("`import` merges several logs by time, and keeps the order within each log", async () => {

@@ -338,9 +338,12 @@ describe("`import` names the line at which a log is damaged", () => {
   it("`import` reads a last row without a line break, and notes that it may be cut off", async () => {
     const logs = { "a.csv": "text,n\na,1\nb,2", "a.txt": "c" };
     const { code, err } = await imported(acked("text AS txn"), logs);
-    assertEquals([code, err.match(/^note: .*?:/gm)], [0, [
-      "note: a.csv, line 3:",
-      "note: a.txt, line 1:",
-    ]]);
+    assertEquals(
+      [code, err.match(/^note: .*?:/gm)],
+      [0, [
+        "note: a.csv, line 3:",
+        "note: a.txt, line 1:",
+      ]],
+    );
   });
 });

@@ -230,11 +230,13 @@ export async function* cleanJson(file: string): AsyncGenerator<string> {
         row += piece.slice(from, i + 1);
         if (row.trim() === "") clean += between === 0 ? "{}\n" : "";
         else if (between === 1 || /^\s*\{/.test(row)) clean += row;
-        else {throw rejection(
+        else {
+          throw rejection(
             file,
             start,
             `a JSON object, not a title or other text\n${TEXT_ADVICE}`,
-          );}
+          );
+        }
         from = i + 1;
         row = "";
         start = line;

@@ -12,8 +12,7 @@ group pg=p members=a,b,c write=2/all read=2/all
 `;
 
 /** A commit that is acknowledged at time 500, and reaches its second segment at time `t`. */
-const storedAt = (t: number) =>
-  `${HEADER}write lsn=1 pg=p prev=0 txn=t1 cpl commit t=100
+const storedAt = (t: number) => `${HEADER}write lsn=1 pg=p prev=0 txn=t1 cpl commit t=100
 store seg=a lsn=1 t=200
 store seg=b lsn=1 t=${t}
 commit-acked txn=t1 scn=1 t=500

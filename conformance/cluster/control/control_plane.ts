@@ -319,10 +319,10 @@ export class ControlPlane extends Host {
     this.#provision(volume, groups);
     const disks = Object.entries(this.directory.volumes[volume]!.segments)
       .map(([segment, { life }]) => [segment, life]);
-    this.actors.give({ volume, actor: CLONER }, {
-      type: "placed",
-      disks: Object.fromEntries(disks),
-    });
+    this.actors.give(
+      { volume, actor: CLONER },
+      { type: "placed", disks: Object.fromEntries(disks) },
+    );
   }
 
   /** Tells a group's control plane on which disks its segments were placed. */

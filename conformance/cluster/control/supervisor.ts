@@ -133,10 +133,10 @@ export class Supervisor {
     const segments = Object.entries(entry.segments)
       .filter(([, place]) => place.pg === pg && drained.includes(place.process))
       .map(([segment]) => segment);
-    this.#control.actors.give({ volume, actor: controlPlaneAddress(pg) }, {
-      type: "drain",
-      segments,
-    });
+    this.#control.actors.give(
+      { volume, actor: controlPlaneAddress(pg) },
+      { type: "drain", segments },
+    );
   }
 
   /** Takes the segments that have retired off the directory, so that their nodes free the space. */

@@ -83,9 +83,10 @@ class Instance extends Worker {
 
   async start(listen: ListenForSql): Promise<void> {
     const sql = await listen((name) => this.#engineOf(name));
-    await this.join({ life: this.#life, sql }, {
-      mark: (request: MarkRequest) => this.#mark(request),
-    });
+    await this.join(
+      { life: this.#life, sql },
+      { mark: (request: MarkRequest) => this.#mark(request) },
+    );
   }
 
   protected followDirectory(): void {

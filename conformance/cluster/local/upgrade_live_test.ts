@@ -67,10 +67,12 @@ for (const [sample, [version]] of Object.entries(SAMPLES).slice(1)) {
     // Since 0.8.0 a writer dates its last commit, so the state during the outage is known.
     const assertOutage = async (rows: Promise<string>) => {
       if (version > 3 && !wasErased) assertEquals(await rows, "abfg");
-      else {assertMatch(
+      else {
+        assertMatch(
           (await assertRejects(() => rows, Error)).message,
           /no mark .* give @\d{13} /,
-        );}
+        );
+      }
     };
     if (version > 2) cpSync(`${data}/bucket`, `${path}/untouched`, { recursive: true });
     await using cluster = await started(data);

@@ -29,25 +29,27 @@ function objectsIn(query: string): string {
     where ${which} and type != 'trigger' and name not glob 'sqlite_*') as one`;
 }
 
-const list = (query: string) =>
-  `select 'public' as "Schema", name as "Name", type as "Type", 'redoubt' as "Owner"
+const list = (
+  query: string,
+) => `select 'public' as "Schema", name as "Name", type as "Type", 'redoubt' as "Owner"
   from ${objectsIn(query)} where ${KINDS} in ${/c\.relkind IN (\(.*?\))/.exec(query)?.[1] ?? "()"}
   order by name`;
 
 const lookUp = (query: string) =>
   `select oid, 'public', name from ${objectsIn(query)} where type != 'index' order by name`;
 
-const properties = (query: string) =>
-  `select 0, ${KINDS}, 't', 'f', 'f', 'f', 'f', 'f', 'f', '', 0, '', 'p', 'd', null
+const properties = (
+  query: string,
+) => `select 0, ${KINDS}, 't', 'f', 'f', 'f', 'f', 'f', 'f', '', 0, '', 'p', 'd', null
   from ${objectsIn(query)}`;
 
-const columns = (query: string) =>
-  `select field.name, lower(field.type), dflt_value, iif("notnull" or pk, 't', 'f'), null, '', ''
+const columns = (
+  query: string,
+) => `select field.name, lower(field.type), dflt_value, iif("notnull" or pk, 't', 'f'), null, '', ''
   from ${objectsIn(query)}, pragma_table_xinfo(one.name) as field order by cid`;
 
 /** A primary key is listed apart, because a rowid has no index. */
-const indexes = (query: string) =>
-  `with keys(name, isPrimary, isUnique, fields) as (
+const indexes = (query: string) => `with keys(name, isPrimary, isUnique, fields) as (
     select one.name || '_pkey', 't', 't', group_concat(field.name, ', ' order by pk)
     from ${objectsIn(query)}, pragma_table_info(one.name) as field where pk group by one.name
     union all select list.name, 'f', iif("unique", 't', 'f'),

@@ -38,8 +38,9 @@ export const NO_SHAPE: Shape = {
 const CACHE = { shapes: 256, characters: 10_000 };
 
 /** The stored columns of the table or index with a root page. Without a rowid, a table is an index. */
-const storedColumnsIn = (schema: string) =>
-  `with tree as (select name, tbl_name from ${schema}.sqlite_schema where rootpage = $1),
+const storedColumnsIn = (
+  schema: string,
+) => `with tree as (select name, tbl_name from ${schema}.sqlite_schema where rootpage = $1),
     keys(place, cid, name, is_descending, collation, is_key)
       as (select info.* from tree, pragma_index_xinfo(tree.name, '${schema}') as info),
     columns as (select cid, type, hidden from tree, pragma_table_xinfo(tbl_name, '${schema}'))

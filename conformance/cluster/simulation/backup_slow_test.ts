@@ -241,10 +241,11 @@ it("a damaged last manifest refuses the latest state, and no earlier time or sna
     const from = await backupOf(cluster);
     const { objects } = cluster.bucket;
     for (
-      const [to, wanted] of [[{}, "target"], [{ time: time! }, 1n], [
-        { snapshot: "s" },
-        2n,
-      ]] as const
+      const [to, wanted] of [
+        [{}, "target"],
+        [{ time: time! }, 1n],
+        [{ snapshot: "s" }, 2n],
+      ] as const
     ) {
       const [last] = [...objects.keys()].filter((one) => one.includes(`${from.name}/manifests`))
         .sort();

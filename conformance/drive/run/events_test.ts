@@ -15,10 +15,10 @@ describe("the events of a store", () => {
   it("events that trigger no invariant leave a scenario unknown", async () => {
     const events = ["trace version=2 clock=order", "declares kinds=write,store"];
     const { verdict, reason } = await resultWith({ outcome: "ok", events });
-    assertEquals([verdict, reason], [
-      "unknown",
-      "the store's `events` have triggered no invariant",
-    ]);
+    assertEquals(
+      [verdict, reason],
+      ["unknown", "the store's `events` have triggered no invariant"],
+    );
   });
 
   it("a failure of `events` is an error of the adapter, which names that request", async () => {

@@ -83,16 +83,16 @@ describe("reads on every node tell a follower that has skipped a commit from one
   });
 
   it("a follower that never catches up, or never answers, leaves the verdict unknown", async () => {
-    const cases = [[{ lags: Infinity }, ""], [
-      { rejects: Infinity },
-      "; the last error: not ready",
-    ]] as const;
+    const cases = [
+      [{ lags: Infinity }, ""],
+      [{ rejects: Infinity }, "; the last error: not ready"],
+    ] as const;
     for (const [quirk, error] of cases) {
       const { verdict, reason } = await resultOf(followerStore(quirk), "replica-reads");
-      assertEquals([verdict, reason], [
-        "unknown",
-        `reads on c did not show all commits of v1 in 4 s${error}`,
-      ]);
+      assertEquals(
+        [verdict, reason],
+        ["unknown", `reads on c did not show all commits of v1 in 4 s${error}`],
+      );
     }
   });
 

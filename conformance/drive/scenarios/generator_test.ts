@@ -17,14 +17,19 @@ const SINGLE = {
 
 /** A store in real time that declares everything. It is never run. */
 const FULL_STORE: Store = {
-  ...await declarationsOf(diskStore({}, {
-    tolerates: { down: "az", wiped: "az", reverted: "az" },
-    trimsLogAfter: { commits: 20 },
-    connections: true,
-    deletes: true,
-    bystander: true,
-    versions: ["1", "2"],
-  })),
+  ...await declarationsOf(
+    diskStore(
+      {},
+      {
+        tolerates: { down: "az", wiped: "az", reverted: "az" },
+        trimsLogAfter: { commits: 20 },
+        connections: true,
+        deletes: true,
+        bystander: true,
+        versions: ["1", "2"],
+      },
+    ),
+  ),
   capabilities: [
     ...FAULTS.map(requestOf),
     ...[...STEPS.verbs, ...STEPS.actions].flatMap(({ request }) => request ?? []),
@@ -226,11 +231,10 @@ describe("a drawn schedule has only steps that the store supports", () => {
       "random-disk-faults",
       { runs: 6 },
     );
-    assertEquals([verdict, missed["fill-disk"], missed["fail-sync"]], [
-      "passed",
-      undefined,
-      undefined,
-    ]);
+    assertEquals(
+      [verdict, missed["fill-disk"], missed["fail-sync"]],
+      ["passed", undefined, undefined],
+    );
   });
 
   it("a removal of members never names an instance, which could not be added again", async () => {

@@ -49,9 +49,10 @@ describe("runs try the kinds of backup that a store declares", () => {
 
   it("a mark that is cloned has a kind from which the store can clone", async () => {
     const store = recordingStore({ mark: MARKS, clone: ["full"] });
-    await using suite = await Suite.open({ ...store, clone: () => ({ outcome: "ok" }) }, {
-      seed: 1,
-    });
+    await using suite = await Suite.open(
+      { ...store, clone: () => ({ outcome: "ok" }) },
+      { seed: 1 },
+    );
     const scenario = story("own", [], "", "commit 10; mark v1 m1; commit 10; clone v1 v2 m1");
     const plans = scenario.plans(suite.store, { seed: 1 }) as Plan[];
     const steps = varied(scenario.name, Array(4).fill(plans[0]), suite.store, { seed: 1 })

@@ -48,10 +48,10 @@ describe("a store must lose nothing when a wall clock steps", () => {
     const store = storeWith([], { untestable: { "step-clock": "needs x86-64" } });
     for (const name of ["clocks-step-back-and-forward", "random-clocks"]) {
       const { verdict, reason } = await resultOf(store, name);
-      assertEquals([verdict, reason], [
-        "skipped",
-        "this machine cannot step clocks: it needs x86-64",
-      ]);
+      assertEquals(
+        [verdict, reason],
+        ["skipped", "this machine cannot step clocks: it needs x86-64"],
+      );
     }
   });
 

@@ -14,8 +14,10 @@ const TABLES = [
 const LAYOUTS = {
   updated: {
     read: (key: number) => `MATCH (n:List {id: ${key}}) UNWIND n.items AS value RETURN value`,
-    append: (key: number, value: string) =>
-      `MERGE (n:List {id: ${key}}) ON CREATE SET n.items = ['${value}']
+    append: (
+      key: number,
+      value: string,
+    ) => `MERGE (n:List {id: ${key}}) ON CREATE SET n.items = ['${value}']
        ON MATCH SET n.items = list_append(n.items, '${value}')`,
     delete: (key: number) => `MATCH (n:List {id: ${key}}) DELETE n`,
   },

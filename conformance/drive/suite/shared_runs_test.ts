@@ -124,10 +124,10 @@ describe("the trials of a sweep on a cluster share runs", () => {
     const { adapter } = clusterWithCalls((_, kills) => kills === 2 ? "loses" : undefined);
     const { verdict, failure } = await sweepOn(adapter);
     const begun = failure!.steps.slice(0, failure!.stepsBefore);
-    assertEquals([verdict, begun.filter((step) => step.startsWith("during")).length], [
-      "failed",
-      3,
-    ]);
+    assertEquals(
+      [verdict, begun.filter((step) => step.startsWith("during")).length],
+      ["failed", 3],
+    );
     assert(failure!.steps.length > begun.length);
   });
 });

@@ -56,10 +56,10 @@ describe("a scenario passes only if the fault was injected and the store kept it
           ? { outcome: "ok", reads: request.operations.map(() => []) }
           : store.transact(request),
     };
-    assertEquals([(await resultOfSchedule(emptyAtFirst, "commit 5")).verdict, runs], [
-      "unknown",
-      1,
-    ]);
+    assertEquals(
+      [(await resultOfSchedule(emptyAtFirst, "commit 5")).verdict, runs],
+      ["unknown", 1],
+    );
   });
 
   it("a failover that leaves the writer as it was passes no scenario about failovers", async () => {
@@ -77,10 +77,10 @@ describe("a scenario passes only if the fault was injected and the store kept it
     const throwing = () => ({ outcome: "unknown", error: "no such backup" }) as const;
     const { backtrack: _, ...withoutBacktrack } = diskStore();
     for (
-      const store of [{ ...diskStore(), backtrack: throwing }, {
-        ...withoutBacktrack,
-        clone: throwing,
-      }]
+      const store of [
+        { ...diskStore(), backtrack: throwing },
+        { ...withoutBacktrack, clone: throwing },
+      ]
     ) {
       const { failure } = await resultOfSchedule(store, "commit 3; mark v1 m1");
       assertEquals(failure?.rules, ["store-makes-progress"]);
@@ -107,15 +107,18 @@ describe("a scenario passes only if the fault was injected and the store kept it
   it("a store that works only until its second reset ends the test with its own error", async () => {
     const store = majorityStore();
     let resets = 0;
-    await using suite = await Suite.open({
-      ...store,
-      reset(request) {
-        resets++;
-        return store.reset(request);
+    await using suite = await Suite.open(
+      {
+        ...store,
+        reset(request) {
+          resets++;
+          return store.reset(request);
+        },
+        transact: (request) =>
+          resets > 1 ? { outcome: "failed", error: "no table" } : store.transact(request),
       },
-      transact: (request) =>
-        resets > 1 ? { outcome: "failed", error: "no table" } : store.transact(request),
-    }, { seed: 1 });
+      { seed: 1 },
+    );
     assertEquals((await suite.test(OF_MECHANISMS[0]!)).verdict, "passed");
     await assertRejects(() => suite.test(OF_MECHANISMS[0]!), AdapterError, "no table");
   });

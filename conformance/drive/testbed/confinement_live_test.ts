@@ -236,8 +236,8 @@ Deno.test("the error about a missing file gets advice on `dir` only if the file 
     const request = { ...n1, volume: script, operations: [["read", 1]] } as const;
     return (await bed.connection.call("transact", request)).error!.includes("data in `dir`");
   };
-  assertEquals([await isAdvised("cat /missing"), await isAdvised("cat $PWD/missing")], [
-    true,
-    false,
-  ]);
+  assertEquals(
+    [await isAdvised("cat /missing"), await isAdvised("cat $PWD/missing")],
+    [true, false],
+  );
 });

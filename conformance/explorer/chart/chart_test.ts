@@ -35,11 +35,10 @@ describe("a state chart lists the states, transitions, guards and actions of its
 
   it("a state chart built from an XState machine keeps each state's initial child and entry/exit actions", () => {
     const { initial, entry, exit } = state("copier.copying");
-    assertEquals({ initial, entry, exit }, {
-      initial: ["copier.copying.reading"],
-      entry: ["open"],
-      exit: ["close"],
-    });
+    assertEquals(
+      { initial, entry, exit },
+      { initial: ["copier.copying.reading"], entry: ["open"], exit: ["close"] },
+    );
     assertEquals(state("copier.checking").initial, undefined);
   });
 
@@ -61,10 +60,13 @@ describe("a state chart lists the states, transitions, guards and actions of its
       internal: false,
       ignored: false,
     });
-    assertEquals([second!.internal, second!.guard, second!.actions], [true, undefined, [
-      "keep",
-      "count",
-    ]]);
+    assertEquals(
+      [second!.internal, second!.guard, second!.actions],
+      [true, undefined, [
+        "keep",
+        "count",
+      ]],
+    );
   });
 
   it("a state chart does not mark a transition that re-enters its own state as internal", () => {

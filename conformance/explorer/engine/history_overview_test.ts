@@ -55,11 +55,10 @@ Deno.test("the explorer's timeline shows a stall from the last progress until th
   );
   const crash = view!.bars.find(({ text }) => text === "crash n1")!;
   const { from, to, text } = view!.bars.find(({ outcome }) => outcome === "stall")!;
-  assertEquals([from, to, text], [
-    crash.to + 1,
-    view!.columns - 1,
-    "v1 acknowledged no commit in 20 s",
-  ]);
+  assertEquals(
+    [from, to, text],
+    [crash.to + 1, view!.columns - 1, "v1 acknowledged no commit in 20 s"],
+  );
 });
 
 Deno.test("the explorer's timeline puts a fault beside the operation that it interrupts", async () => {

@@ -246,10 +246,10 @@ export class ModelSubject {
     const symmetry = (this.#system.symmetry ?? []).filter((renaming) =>
       !Object.keys(renaming).some((name) => terms.some(({ text }) => text.includes(name)))
     );
-    const { violation, complete } = explore({ ...this.#system, symmetry }, {
-      properties,
-      maxStates: MAX_STATES,
-    });
+    const { violation, complete } = explore(
+      { ...this.#system, symmetry },
+      { properties, maxStates: MAX_STATES },
+    );
     for (const { actor, name } of undecided) {
       throw new Error(`${actor} has no field ${name} in any state that was searched`);
     }

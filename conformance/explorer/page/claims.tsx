@@ -45,8 +45,9 @@ export function Claims({ claim }: { claim: string }) {
   const shown = all.filter(({ id, verdict }) => !filter || verdict === filter || id === claim);
   return (
     <>
-      {claim && !all.some(({ id }) => id === claim) && <Problem>There is no claim {claim}.
-      </Problem>}
+      {claim && !all.some(({ id }) => id === claim) && (
+        <Problem>There is no claim {claim}.</Problem>
+      )}
       <Conclusion all={all} />
       <div class="panel choosers">
         <select

@@ -109,9 +109,8 @@ function sentenceOf(
   }
   if (hasStories(trail.system)) return "You have left the story. Choose what happens next.";
   if (trail.system !== LIVE) {
-    return frame?.steps.at(-1)?.concat(".") ?? catalogue.find(({ name }) =>
-      name === trail.system
-    )?.summary ?? "";
+    return frame?.steps.at(-1)?.concat(".") ??
+      catalogue.find(({ name }) => name === trail.system)?.summary ?? "";
   }
   if (stage?.news) return stage.news;
   if (trail.variant) {
@@ -159,8 +158,9 @@ export function Narration(props: NarrationProps & { explain: () => void }) {
             <Button look="warning" action={walker.on}>{story.weakening.label}</Button>
           </>
         )}
-        {featured && <Button look="warning" action={explain}>✕ Violated: {nameOf(featured)}
-        </Button>}
+        {featured && (
+          <Button look="warning" action={explain}>✕ Violated: {nameOf(featured)}</Button>
+        )}
         {told === 0 && frame?.loss && (
           <Button action={() => walker.show(path.slice(0, frame.loss!.committedAt))}>
             Back to the commit of {frame.loss.label}

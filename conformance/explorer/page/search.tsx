@@ -88,8 +88,7 @@ export function SearchPanel({ variant, show, example }: SearchProps) {
             {explained(text)}{" "}
             <Button
               look="link"
-              action={() =>
-                show(path)}
+              action={() => show(path)}
             >
               Show ({count(path.length, "step")})
             </Button>

@@ -46,10 +46,11 @@ function violationOf(failure: RunFailure, folder: string | undefined): Violation
   const file = folder ? `${folder}/${failure.report.file}` : failure.report.file;
   // The history checker advises `recoverySeconds`, which nodes lack: theirs follows from `timeoutMs`.
   const so = first!.violation!.so.map((text) => text.replace("recoverySeconds", "timeoutMs"));
-  return violationInTrace({ ...failure.report, file }, {
-    ...first!,
-    violation: { ...first!.violation!, so },
-  }, others);
+  return violationInTrace(
+    { ...failure.report, file },
+    { ...first!, violation: { ...first!.violation!, so } },
+    others,
+  );
 }
 
 /** The moments up to the failure. A history is checked at the end, so its run goes on after that. */

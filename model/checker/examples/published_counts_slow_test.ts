@@ -96,9 +96,10 @@ it("the model checker finds the published counterexample of two threads that inc
 
 it("the model checker finds no violation in Pnueli and Zuck's mutual exclusion, and reaches the critical section", () => {
   const processes = numberedNames("process", 3);
-  const properties = stateProperties({ holds: (state) => isExclusive(state, 3) }, {
-    inside: (state) => processes.some((name) => state.local(name).matches("at14")),
-  });
+  const properties = stateProperties(
+    { holds: (state) => isExclusive(state, 3) },
+    { inside: (state) => processes.some((name) => state.local(name).matches("at14")) },
+  );
   const { violation, witnesses } = explore(pnueliZuck(3), { properties });
   assertEquals([violation, witnesses["inside"]?.length], [undefined, 8]);
 });

@@ -122,11 +122,10 @@ describe("the liveness checker explores every state, and reports limits and faul
         properties: [eventually("never", neverTrue)],
       });
       const all = explore(withoutSymmetry(system));
-      assertEquals({ states, edges: transitions, complete }, {
-        states: all.states,
-        edges: all.transitions,
-        complete: true,
-      });
+      assertEquals(
+        { states, edges: transitions, complete },
+        { states: all.states, edges: all.transitions, complete: true },
+      );
     }
   });
 

@@ -62,11 +62,10 @@ for (const example of smallExamples.filter((_, at) => at % sample(3, 1) === 0)) 
       assertEquals(found.checks["size is no multiple of 1000000000"], found.transitions + 1);
     }
     const { states, transitions, depth, terminalStates, complete } = explore(system);
-    assertEquals({ states, transitions, depth, terminalStates, complete }, {
-      ...plain,
-      states: plain.states.size,
-      complete: true,
-    });
+    assertEquals(
+      { states, transitions, depth, terminalStates, complete },
+      { ...plain, states: plain.states.size, complete: true },
+    );
   });
 }
 

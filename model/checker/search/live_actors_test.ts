@@ -45,11 +45,10 @@ function anyState(id: string, sibling: string): fc.Arbitrary<object> {
     target,
     actions: fc.constant("closes"),
   });
-  return fc.record({
-    id: fc.constant(id),
-    on: fc.record(transitions, { requiredKeys: [] }),
-    always,
-  }, { requiredKeys: ["id", "on"] });
+  return fc.record(
+    { id: fc.constant(id), on: fc.record(transitions, { requiredKeys: [] }), always },
+    { requiredKeys: ["id", "on"] },
+  );
 }
 
 const anyRegion = (id: string): fc.Arbitrary<object> =>

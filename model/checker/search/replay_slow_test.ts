@@ -77,10 +77,10 @@ describe("replaying a recorded path reproduces its states and reports each step 
   it("if a state machine rejects an event, the replay reports the state that it was in at that moment", () => {
     const door = machine({ initial: "shut", states: { shut: { on: { open: "ajar" } }, ajar: {} } });
     const open = { to: "door", event: { type: "open" } };
-    const moves = [{ name: "once", plan: () => [open] }, {
-      name: "twice",
-      plan: () => [open, open],
-    }];
+    const moves = [
+      { name: "once", plan: () => [open] },
+      { name: "twice", plan: () => [open, open] },
+    ];
     const refusedAfter = (...path: string[]) =>
       replay({ name: "door", actors: { door }, moves }, path).outlook().refusals
         .map(({ move, to, event, state }) => `${move}: ${event.type} to ${to}, ${state.value}`);

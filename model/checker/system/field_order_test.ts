@@ -68,8 +68,10 @@ const CASES: Readonly<Record<string, Case>> = {
     ),
   "a plan": (test) =>
     explore(
-      system(test, (at) =>
-        test(setOf(at.local("one"))) ? [] : [{ to: "one", event: { type: "emit" } }]),
+      system(
+        test,
+        (at) => test(setOf(at.local("one"))) ? [] : [{ to: "one", event: { type: "emit" } }],
+      ),
     ),
   "a property": (test) => holds((at) => test(setOf(at.local("one")))),
   "a property of a part": (test) => holds((at) => test(at.part("one", setOf))),

@@ -237,10 +237,10 @@ describe("an event that an actor emits is delivered to its configured receiver w
 
   it("if a model actor rejects an event on a reliable link, the sender's step cannot happen", () => {
     const strict = office({ routes: { answer: ["client", "client"] } });
-    assertEquals([replay(strict, ["asks", "asks"]).impossible?.step, explore(strict).states], [
-      2,
-      2,
-    ]);
+    assertEquals(
+      [replay(strict, ["asks", "asks"]).impossible?.step, explore(strict).states],
+      [2, 2],
+    );
   });
 
   it("an event that a model actor emits with no configured receiver is dropped, and the sender proceeds", () => {

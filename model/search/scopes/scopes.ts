@@ -168,11 +168,14 @@ const readScopes: Scopes<Bounds> = {
     summary: "A page changes twice, and another never: a read is as of one of three points.",
     bounds: {
       ...tiny,
-      workload: [[{ pg: "p1", page: "x", commits: "T1" }], [{
-        pg: "p1",
-        page: "x",
-        commits: "T2",
-      }]],
+      workload: [
+        [{ pg: "p1", page: "x", commits: "T1" }],
+        [{
+          pg: "p1",
+          page: "x",
+          commits: "T2",
+        }],
+      ],
       reads: { pages: { x: "p1", z: "p1" } },
     },
   },

@@ -15,8 +15,7 @@ import {
 
 const namesOf = (commits: readonly { txn: string }[]) => listNames(commits.map(({ txn }) => txn));
 
-const diverged = (node: string, what: string) =>
-  violation("node")`
+const diverged = (node: string, what: string) => violation("node")`
     ${node} ${what}, and has a commit that the log has lost
     given: a failover or a crash cut the log below what ${node} had
     given: ${node} was not built again since

@@ -65,8 +65,8 @@ export const redoRestoresTheFlushedLog = defineInvariant(
         Page ${page} has LSN ${lsn} after redo
         given: the log was redone up to LSN ${redone}
         given: ${
-        last === undefined ? "it has no change" : `LSN ${last} is its last change`
-      } of ${page}
+          last === undefined ? "it has no change" : `LSN ${last} is its last change`
+        } of ${page}
         so: the page and the log tell of different transactions`;
     },
   }),

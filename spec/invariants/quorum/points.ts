@@ -50,8 +50,7 @@ function checkDurable({ durability, line, log }: Facts, name: string, lsn: Lsn, 
   const position = line.position!;
   const isBeyondLog = position.lsn < lsn && lsn > line.writer.end.lsn && lsn > line.writer.floor;
   const exists = !isBeyondLog || given(log.record(lsn), Boolean);
-  const isWritten = must(exists, () =>
-    violation("lsn")`
+  const isWritten = must(exists, () => violation("lsn")`
       ${name} ${lsn} is above ${position}, the last record that was written
       so: it declares records durable that do not exist`);
   const isDurable = given(durability.firstNotDurable(position, pg), (missing) => {
@@ -108,8 +107,7 @@ export const vdlIsACpl = defineInvariant({
   source: "S17 §4.1, S18 §3.3",
 }, {
   vdl: ({ line: { position }, log }, { lsn }) =>
-    must(log.isCpl(position!), () =>
-      violation("lsn")`
+    must(log.isCpl(position!), () => violation("lsn")`
         VDL ${lsn} is not the end of a mini-transaction
         given: ${position} is not marked as a CPL
         so: a recovery that cuts the log at VDL keeps a part of a mini-transaction`),

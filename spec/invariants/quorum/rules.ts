@@ -26,8 +26,7 @@ export const writeQuorumsMeetReadQuorums = defineInvariant({
   source: "S17 §2.1 (Vr + Vw > V), S18 §4.1",
 }, {
   group: (_, { pg, members, write, read }) =>
-    checkOverlap({ rule: write, members }, { rule: read, members }, (w, r) =>
-      violation("read")`
+    checkOverlap({ rule: write, members }, { rule: read, members }, (w, r) => violation("read")`
         In group ${pg}, write quorum ${w} and read quorum ${r} have no common segment
         given: a record that is stored only on ${w} is durable
         so: a recovery that reads only ${r} loses that record`),
@@ -45,8 +44,7 @@ export const writeQuorumsMeet = defineInvariant({
     const { pg, members, write } = event;
     const check = (other: GroupConfig | typeof event, when: string) => {
       const quorums = { rule: other.write, members: other.members };
-      return checkOverlap(quorums, { rule: write, members }, (one, two) =>
-        violation("write")`
+      return checkOverlap(quorums, { rule: write, members }, (one, two) => violation("write")`
           In group ${pg}, write quorums ${one} and ${two} have no common segment
           given: ${one} meets the write rule ${when} this line, and ${two} meets it after this line
           so: two writers can each complete writes, and two different histories become durable`);
@@ -157,8 +155,7 @@ function checkStatedLosses({ pg, members, read, segments, azs, azloss, nodeloss 
       rule: { count: Math.max(0, others.length - nodeloss), of: others },
       members,
     };
-    return checkOverlap(needed, survivors, (_, left) =>
-      violation("read")`
+    return checkOverlap(needed, survivors, (_, left) => violation("read")`
         A loss that group ${pg} must tolerate leaves it without a read quorum
         given: the members that remain: ${left}
         so: the group can be neither recovered nor repaired`);

@@ -36,8 +36,7 @@ function isOutOfService({ instances }: Facts, instance: string): Truth {
  */
 function checkBelowVdl({ promises, line }: Facts, field: string, action: string): Finding {
   const position = line.position!;
-  const finding = must(promises.vdlHasReached(position), () =>
-    violation(field)`
+  const finding = must(promises.vdlHasReached(position), () => violation(field)`
       ${action} ${position}, which VDL has not reached
       given: the last VDL is ${promises.lastVdl ?? 0}
       so: ${position} may not be durable, and readers cannot rely on getting it from storage`);
@@ -93,8 +92,7 @@ export const readNeedsUncollectedLog = defineInvariant({
   read(facts, { page, seg }) {
     const { position } = facts.line;
     if (seg === undefined || position === undefined) return undefined;
-    return must(not(facts.blocks(seg).hasCollectedPast(position)), () =>
-      violation("at")`
+    return must(not(facts.blocks(seg).hasCollectedPast(position)), () => violation("at")`
         ${seg} serves page ${page} as of ${position}, and has collected its log above that point
         given: garbage collection drops the older records and versions of pages
         so: ${seg} can no longer build page ${page} as of ${position}`);
@@ -115,8 +113,7 @@ export const oneViewReadsAtOnePoint = defineInvariant({
       if (view.lsn === read.at && view.point.branch === position.branch) return true;
       const [asked, expected] = [position, view.point].map((one) => pages.versionAt(page, one));
       const isSame = given(asked, (one) => given(expected, (other) => one === other));
-      return must(isSame, () =>
-        violation("at")`
+      return must(isSame, () => violation("at")`
           Page ${page} is read as of ${position} through ${view.name}, a view at ${view.point}
           given: page ${page} changed between these two points
           so: one view shows two states of the volume`);
@@ -159,8 +156,7 @@ export const readPointIsConsistent = defineInvariant({
 });
 
 function checkCpl({ log, line: { position } }: Facts): Finding {
-  return position && must(log.isCpl(position), () =>
-    violation("at")`
+  return position && must(log.isCpl(position), () => violation("at")`
       The read point ${position} is not the end of a mini-transaction
       given: no \`cpl\` marks ${position}
       so: the reader can see a part of a mini-transaction, such as half of a page split`);

@@ -127,13 +127,17 @@ function ifSomeVersion(facts: Facts, read: Read, finding: Finding): Finding {
 /**
  * A read returns the page as of its own branch, also in a clone or a restored or rewound volume.
  */
-export const readReturnsThePage = defineInvariant({
-  id: "read-returns-the-page",
-  code: "P1a",
-  statement: "A read returns the version of the page that the log of its volume gives: as of its " +
-    "read point if it has one, and otherwise some version in that log.",
-  source: SOURCE,
-}, { read: checkVersion });
+export const readReturnsThePage = defineInvariant(
+  {
+    id: "read-returns-the-page",
+    code: "P1a",
+    statement:
+      "A read returns the version of the page that the log of its volume gives: as of its " +
+      "read point if it has one, and otherwise some version in that log.",
+    source: SOURCE,
+  },
+  { read: checkVersion },
+);
 
 /** Compares reads of one version with each other, so `write` lines do not need values. */
 export const versionHasOneValue = defineInvariant({
@@ -199,8 +203,7 @@ export const writerReadsAreFresh = defineInvariant({
       return isFresh(facts, read, acked);
     };
     const truth = isWriter === false ? shows(inherited) : readers.withAckedBefore(read, shows);
-    const finding = must(truth, () =>
-      violation(at === undefined ? "page" : "at")`
+    const finding = must(truth, () => violation(at === undefined ? "page" : "at")`
         ${read.instance ?? "The writer"} reads page ${page} with ${describe(read)}, which is stale
         given: ${describePromise(missed)} before ${txn === undefined ? "this read" : `${txn} began`}
         given: by then page ${page} had ${describeVersion(pages.committedAt(page, missed.position))}
@@ -212,8 +215,7 @@ export const writerReadsAreFresh = defineInvariant({
 /** Checks that the version which a read returns had not left the log when the read began. */
 function checkNotAbandoned({ readers, pages }: Facts, read: Read): Finding {
   const check = (version: Version, { end, rank }: Branch) =>
-    must(version.branch.rank >= rank || contains(end, version), () =>
-      violation("at")`
+    must(version.branch.rank >= rank || contains(end, version), () => violation("at")`
         Page ${read.page} is read as current with ${version}, which had left the log
         given: a backtrack or a recovery had continued the log without ${version} before the read began
         so: the reader returns a change that was undone`);
@@ -240,11 +242,10 @@ export const currentReadIsNotStale = defineInvariant({
       missed = acked;
       return isFresh(facts, read, acked);
     });
-    const finding = must(isNotStale, () =>
-      violation("current")`
+    const finding = must(isNotStale, () => violation("current")`
         ${read.instance ?? "An instance"} returns page ${read.page} with ${
-        describe(read)
-      } as current
+          describe(read)
+        } as current
         given: ${describePromise(missed)} before the read began
         so: the reader misses a change that was acknowledged as committed`);
     return ifSomeVersion(facts, read, and(finding, checkNotAbandoned(facts, read)));
@@ -266,8 +267,7 @@ export const readsShowAConsistentPrefix = defineInvariant({
       if (session === undefined) return undefined;
       const reader = view ?? txn ?? readers.instanceOf(read);
       const earlier = session.read;
-      return must(seen.continues(session, read), () =>
-        violation("page")`
+      return must(seen.continues(session, read), () => violation("page")`
           ${reader} reads page ${page} with ${describe(read)}, which does not fit its earlier reads
           given: ${String(session.at)} read page ${earlier.page} with ${describe(earlier)}
           so: the reader has seen the log at least up to ${session.floor}

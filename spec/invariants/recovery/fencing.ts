@@ -44,8 +44,7 @@ function checkNotAnnulled(facts: Facts, field: string, lsn: Lsn = 0n, knows: Kno
   const annulling = facts.recoveries.annulling(lsn);
   return !annulling ||
     given(annulling, (recovery) =>
-      !recovery || when(knows(facts, recovery), () =>
-        violation(field)`
+      !recovery || when(knows(facts, recovery), () => violation(field)`
         This \`${facts.line.event.kind}\` uses LSN ${lsn}, which the recovery of volume epoch
           ${recovery.vepoch} annulled
         given: that recovery annulled the LSNs above ${recovery.from} up to ${recovery.to}
@@ -212,8 +211,7 @@ function checkEpochIsFree({ recoveries }: Facts, event: EpochUse, vepoch: number
   const isRestart = earlier.writer !== undefined && writer !== undefined
     ? earlier.writer === writer
     : !(earlier.hasResponders && "responders" in event) && (recoveries.unnamedWriter ?? true);
-  return must(!isSingleUse && isRestart, () =>
-    violation("vepoch" in event ? "vepoch" : "term")`
+  return must(!isSingleUse && isRestart, () => violation("vepoch" in event ? "vepoch" : "term")`
       Volume epoch ${vepoch} is taken a second time
       given: an earlier \`${earlier.kind}\` line has volume epoch ${vepoch}
       so: a segment in epoch ${vepoch} accepts the requests of both writers, and neither is fenced`);
@@ -251,8 +249,7 @@ function checkFenced(facts: Facts, group: GroupConfig, vepoch: number): Finding 
     ? group.writeQuorum(hasInstalled)
     : not(group.writeQuorum((segment) => not(hasInstalled(segment))));
   const installed = () => onlySegments(group.segments.filter((one) => hasInstalled(one) === true));
-  return must(isFenced, () =>
-    violation("vepoch" in facts.line.event ? "vepoch" : undefined)`
+  return must(isFenced, () => violation("vepoch" in facts.line.event ? "vepoch" : undefined)`
         A writer takes over in volume epoch ${vepoch}, but ${installed()} of group ${group.pg} installed it
         given: the other members of ${group.pg} accept the requests of an older writer
         so: that writer may have a commit acknowledged that the new one does not know`);

@@ -57,8 +57,7 @@ export const recoveryCutsAtVdl = defineInvariant({
         The recovery computes VDL ${vdl}, but annuls the LSNs above ${from}
         given: VDL ${vdl} is the last point up to which whole mini-transactions are durable
         so: ${lost}`,
-      must(position.lsn === vdl && log.isCpl(position), () =>
-        violation("vdl")`
+      must(position.lsn === vdl && log.isCpl(position), () => violation("vdl")`
           The recovery computes VDL ${vdl}, which is not the end of a mini-transaction
           given: no record with LSN ${vdl} is a consistency point (CPL)
           so: the volume is opened with part of a mini-transaction`),
@@ -104,8 +103,7 @@ function checkLeavesOneBranch({ log, line }: Facts, { from }: Annulment): Findin
   return given(log.tip(), (tip) => {
     const kept = tip.branch.at(minLsn(tip.lsn, from));
     const isLeftOver = and(not(contains(line.position!, kept)), tip.branch.hasRecordAt(kept.lsn));
-    return must(not(isLeftOver), () =>
-      violation("from")`
+    return must(not(isLeftOver), () => violation("from")`
         The backtrack goes to ${line.position!}, and does not annul ${kept}
         given: ${kept} is in the log, and is not an ancestor of ${line.position!}
         so: the segments keep the records of two branches in one log`);
@@ -208,8 +206,7 @@ function checkRangeIsStored(facts: Facts, recovery: Annulment, instance: string)
   const knows = (segment: string) => facts.epochs(segment).hasStored(recovery);
   return facts.groups.eachOpen((group) => {
     const informed = () => onlySegments(group.segments.filter((one) => knows(one) === true));
-    return must(group.writeQuorum(knows), () =>
-      violation()`
+    return must(group.writeQuorum(knows), () => violation()`
         ${instance} uses the volume, but ${informed()} of group ${group.pg} stored the annulled range
         given: the recovery of volume epoch ${vepoch} annulled the LSNs above ${from} up to ${to}
         so: the next recovery may hear no segment that knows the range, and keep annulled records`);
@@ -243,8 +240,7 @@ function checkRangeStaysKnown(facts: Facts, recovery: Annulment, old: GroupConfi
   const isUnaware = (segment: string) => not(knows(segment));
   return given(facts.after(() => facts.groups.get(old.pg)), (next) => {
     const unaware = listNames(next.segments.filter((one) => isUnaware(one) === true));
-    const finding = must(not(next.readQuorum(isUnaware)), () =>
-      violation("members")`
+    const finding = must(not(next.readQuorum(isUnaware)), () => violation("members")`
         A read quorum of the new members of group ${next.pg} does not know what the recovery of
           volume epoch ${recovery.vepoch} annulled
         given: ${unaware} have no \`truncate\` line for the range, which is also due if a peer passes it on

@@ -71,8 +71,7 @@ export const collectedLogIsStagedAndApplied = defineInvariant({
   collect: (facts, { seg, upto }) =>
     given(lastRecord(facts, seg), (last) =>
       last && and(
-        must(facts.blocks(seg).hasStagedOrSkipped(last), () =>
-          violation("upto")`
+        must(facts.blocks(seg).hasStagedOrSkipped(last), () => violation("upto")`
             ${seg} collects up to LSN ${upto}, but has not staged ${last}
             given: ${seg} has not sent its log up to ${last} to the backup store
             so: a restore may need a record that ${seg} discards`),
@@ -84,8 +83,7 @@ function checkAllApplied(facts: Facts, seg: SegmentId, last: LogRecord): Finding
   const applied = facts.blocks(seg).appliedDownTo(last);
   if (applied !== undefined && applied <= facts.log.startLsn) return true;
   const record = applied === undefined ? last : last.branch.at(applied);
-  return must(facts.blocks(seg).hasApplied(record), () =>
-    violation("upto")`
+  return must(facts.blocks(seg).hasApplied(record), () => violation("upto")`
       ${seg} collects ${record}, but has not applied it to a block
       so: the log is the only place where ${seg} has that change, and the change is lost`);
 }
@@ -113,8 +111,7 @@ export const onlyFullSegmentsHaveBlocks = defineInvariant({
 
 function checkIsFull(facts: Facts, seg: SegmentId | undefined, action: string): Finding {
   if (seg === undefined || !facts.groups.hasTails) return undefined;
-  return must(!facts.groups.isTail(seg), () =>
-    violation("seg")`
+  return must(!facts.groups.isTail(seg), () => violation("seg")`
       ${seg}, a tail segment, ${action}
       given: ${seg} is a tail segment
       so: ${seg} keeps log and no blocks`);
@@ -155,8 +152,7 @@ function checkFullPeer(facts: Facts, seg: SegmentId, from: SegmentId): Finding {
   const home = facts.groups.homeOf(seg);
   const other = facts.groups.homeOf(from);
   const isSameGroup = given(home, (home) => given(other, (other) => home === other));
-  return must(and(seg !== from, isSameGroup, !facts.groups.isTail(from)), () =>
-    violation("from")`
+  return must(and(seg !== from, isSameGroup, !facts.groups.isTail(from)), () => violation("from")`
       ${seg} takes blocks from ${from}, which is not a full peer of it
       given: ${from} is a tail segment, belongs to another group, or is ${seg} itself
       so: ${from} has no blocks to give to ${seg}`);
@@ -201,8 +197,7 @@ export const baselineStaysBelowVdl = defineInvariant({
       if (last === undefined) return undefined;
       if (facts.promises.vdlHasReached(last) === true) return true;
       const areCplsRecorded = given(facts.log.isCpl(last), () => true);
-      return must(and(areCplsRecorded, facts.durability.isSettled(last)), () =>
-        violation("upto")`
+      return must(and(areCplsRecorded, facts.durability.isSettled(last)), () => violation("upto")`
           ${seg} takes a baseline up to LSN ${upto}, but VDL cannot have reached ${last}
           given: the log is not durable up to the end of the mini-transaction of ${last}
           so: a recovery may annul that record, and ${seg} cannot take it out of its blocks`);
@@ -225,13 +220,11 @@ export const recordsAreAppliedInOrder = defineInvariant({
     const disk = facts.disk(seg);
     const isHeld = position.lsn === lsn && and(disk.stored(position), disk.hasInLog(position));
     return and(
-      must(isHeld, () =>
-        violation("lsn")`
+      must(isHeld, () => violation("lsn")`
           ${seg} applies LSN ${lsn}, which it does not hold
           so: ${seg} has no such record to build a block from`),
       given(facts.log.record(lsn), (record) => record && checkFollowsPrevious(facts, seg, record)),
-      must(not(facts.blocks(seg).keepsApplied(position)), () =>
-        violation("lsn")`
+      must(not(facts.blocks(seg).keepsApplied(position)), () => violation("lsn")`
           ${seg} applies ${position} a second time
           given: ${seg} has applied ${position}, and has not crashed or been rewound since
           so: the block gets the same change twice`),
@@ -245,8 +238,7 @@ function checkFollowsPrevious(facts: Facts, seg: SegmentId, record: LogRecord): 
   // No line can show that a segment applied a record from the `initial` state.
   const previous = facts.log.changeSinceStart(page, branch.at(lsn - 1n));
   if (previous instanceof Unknown) return previous;
-  return previous && must(facts.blocks(seg).hasApplied(previous), () =>
-    violation("lsn")`
+  return previous && must(facts.blocks(seg).hasApplied(previous), () => violation("lsn")`
       ${seg} applies ${record} before ${previous}
       given: ${previous} is the previous change of page ${page}, and ${seg} has not applied it
       so: ${record} is applied to the wrong version of the page`);
@@ -269,8 +261,7 @@ export const damagedBlocksAreNotUsed = defineInvariant({
 
 function checkIntact(facts: Facts, seg: SegmentId | undefined, page: PageId, use: string): Finding {
   if (seg === undefined) return undefined;
-  return must(not(facts.blocks(seg).isDamaged(page)), () =>
-    violation("page")`
+  return must(not(facts.blocks(seg).isDamaged(page)), () => violation("page")`
       Page ${page} is damaged on ${seg}, but ${use}
       given: page ${page} was damaged on ${seg}, and has not been repaired since
       so: its checksum does not match, and the block must not be used`);

@@ -79,8 +79,7 @@ function checkFinalScl(facts: Facts, seg: string, pg: string, scl: Position): Fi
   return given(facts.log.tip(), (tip) => {
     const next = tip.branch.find(scl.lsn, tip.lsn, () => true, pg);
     return next === undefined ||
-      must(not(and(disk.stored(next), disk.hasInLog(next))), () =>
-        violation()`
+      must(not(and(disk.stored(next), disk.hasInLog(next))), () => violation()`
         ${seg} is left with SCL ${scl.lsn}, but holds ${next}
         given: ${next} is the next record of group ${pg}, and is durable on ${seg}
         given: nothing is in flight any more
@@ -102,8 +101,7 @@ export const acknowledgedRecordIsDurable = defineInvariant({
     const isStored = record.lsn === lsn
       ? facts.disk(seg).stored(record)
       : given(facts.log.record(lsn), () => false);
-    return must(isStored, () =>
-      violation("lsn")`
+    return must(isStored, () => violation("lsn")`
         ${seg} acknowledges LSN ${lsn}, which is not durable on it
         given: ${seg} has neither stored LSN ${lsn} nor fetched it from a peer
         so: the writer counts on ${seg} to have LSN ${lsn} after a crash
@@ -146,8 +144,7 @@ function checkWritten(facts: Facts, { seg, lsn }: EventOf<"store" | "gossip">): 
 function checkPeerHasStored(facts: Facts, { seg, from, lsn }: EventOf<"gossip">): Finding {
   const record = facts.line.position!;
   if (lsn <= facts.log.startLsn || record.lsn !== lsn) return undefined;
-  return must(from !== seg && facts.disk(from).stored(record), () =>
-    violation("from")`
+  return must(from !== seg && facts.disk(from).stored(record), () => violation("from")`
       ${seg} fetches ${record} from ${from}, which is not a peer that has stored it
       so: ${from} cannot have sent that record`);
 }

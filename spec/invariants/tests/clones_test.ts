@@ -7,8 +7,11 @@ const WALL = `${PAGES}; clock=wall error=10`;
 const COLLECTS = "write,collect,clone,snapshot,restore,backtrack";
 
 /** A commit at time `10 * lsn` that changes page 7, which is then stored in a physical page. */
-const stored = (lsn: number, physical: string, volume = "v1") =>
-  `write lsn=${lsn} pg=p0 prev=${lsn - 1} page=7 cpl commit time=${lsn}0 volume=${volume}
+const stored = (
+  lsn: number,
+  physical: string,
+  volume = "v1",
+) => `write lsn=${lsn} pg=p0 prev=${lsn - 1} page=7 cpl commit time=${lsn}0 volume=${volume}
 page page=7 physical=${physical} lsn=${lsn} volume=${volume}`;
 
 const A = stored(1, "A");

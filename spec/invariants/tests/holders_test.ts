@@ -189,26 +189,36 @@ describe("a tail segment holds no record that it has collected or skipped", () =
   const collected = (segments: string) => each(segments, (seg) => `collect seg=${seg} upto=1`);
   const skipped = (segments: string) =>
     each(segments, (seg) => `baseline seg=${seg} from=a1 upto=1`);
-  testCases(`write,store,baseline,collect,scl,${FAULTS}`, [group, commit(1), stored(1, "a1")], [
+  testCases(
+    `write,store,baseline,collect,scl,${FAULTS}`,
+    [group, commit(1), stored(1, "a1")],
     [
-      "D1c",
-      "violated",
-      "the only full segment with a commit is destroyed after the tails have collected the commit",
-      ...[stored(1, "a2 b2 c2"), ack(1), collected("a2 b2 c2"), wiped("a1")],
+      [
+        "D1c",
+        "violated",
+        "the only full segment with a commit is destroyed after the tails have collected the commit",
+        ...[stored(1, "a2 b2 c2"), ack(1), collected("a2 b2 c2"), wiped("a1")],
+      ],
+      [
+        "D1c",
+        "holds",
+        "the only full segment with a commit is destroyed while a tail has the commit in its log",
+        ...[stored(1, "a2 b2 c2"), ack(1), collected("a2 b2"), wiped("a1")],
+      ],
+      [
+        "C2",
+        "violated",
+        "a write quorum counts the baselines of tails",
+        skipped("a2 b2 c2"),
+        ack(1),
+      ],
+      ["L2a", "holds", "the SCL of a tail covers its baseline", skipped("a2"), scl(1, "a2")],
+      [
+        "G6",
+        "holds",
+        "the tails collect a record that all full segments had, although one has since been destroyed",
+        ...[stored(1, "b1 c1 a2 b2 c2"), wiped("c1"), collected("a2 b2 c2")],
+      ],
     ],
-    [
-      "D1c",
-      "holds",
-      "the only full segment with a commit is destroyed while a tail has the commit in its log",
-      ...[stored(1, "a2 b2 c2"), ack(1), collected("a2 b2"), wiped("a1")],
-    ],
-    ["C2", "violated", "a write quorum counts the baselines of tails", skipped("a2 b2 c2"), ack(1)],
-    ["L2a", "holds", "the SCL of a tail covers its baseline", skipped("a2"), scl(1, "a2")],
-    [
-      "G6",
-      "holds",
-      "the tails collect a record that all full segments had, although one has since been destroyed",
-      ...[stored(1, "b1 c1 a2 b2 c2"), wiped("c1"), collected("a2 b2 c2")],
-    ],
-  ]);
+  );
 });

@@ -94,13 +94,17 @@ testCases("cluster-status,admin polled=cluster-status; profile=aurora", [], [
     is("deleting"), is("available")],
 ]);
 
-testCases(KINDS, [], [[
-  "E3a",
-  "not-applicable",
-  "a store other than Aurora modifies a stopped cluster",
-  is("stopped"),
-  MODIFY,
-]]);
+testCases(
+  KINDS,
+  [],
+  [[
+    "E3a",
+    "not-applicable",
+    "a store other than Aurora modifies a stopped cluster",
+    is("stopped"),
+    MODIFY,
+  ]],
+);
 
 const chart = lifecycle({ relations: [], protection: false });
 const statuses = Object.keys(chart.states).filter((name) => name !== "absent");

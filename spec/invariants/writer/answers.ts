@@ -87,8 +87,7 @@ function checkWait(facts: Facts, { name, lastRequest }: Transaction, isWriterUp:
   const canBeAcknowledged = promises.vdlHasReached(end) === true ||
     and(isDurable, availability.areWriteQuorumsUp());
   const isOwed = and(canBeAcknowledged, isWriterUp, availability.isPending(lastRequest!));
-  return when(isOwed, () =>
-    violation()`
+  return when(isOwed, () => violation()`
       ${name} was never acknowledged, although ${commit} and all earlier records are durable
       given: the client of ${name} requested the commit, and its commit record is ${commit}
       given: the writer is still up, and nothing is in flight any more
@@ -160,8 +159,7 @@ export const ackNamesItsCommitRecord = defineInvariant({
     // A transaction that changed nothing has no commit record, and is marked `async`.
     if (async || position === undefined) return undefined;
     const scn = ack.scn ?? position.lsn;
-    const wrong = (because: string) =>
-      violation("scn")`
+    const wrong = (because: string) => violation("scn")`
         ${txn} is acknowledged with SCN ${scn}, but ${because}
         given: an SCN is the LSN of the commit record of one transaction
         so: the acknowledgement does not cover the commit record of ${txn}`;

@@ -58,8 +58,7 @@ export const ackWaitsForVdl = defineInvariant({
   "commit-acked": onPromise(({ promises }, commit, { txn }) =>
     unless(
       () => promises.isTakenBack(commit),
-      must(promises.vdlHasReached(commit), () =>
-        violation("scn")`
+      must(promises.vdlHasReached(commit), () => violation("scn")`
           ${txn} is acknowledged at ${commit}, which VDL has not reached
           given: the last VDL is ${promises.lastVdl ?? 0}
           so: a recovery may cut the log above that VDL, and the commit record of ${txn} with it
@@ -140,8 +139,7 @@ export const ackedCommitSurvives = defineInvariant({
 function checkKeeps({ backtracks, line }: Facts): Finding {
   return given(backtracks.kept.get(), (kept) => {
     if (kept?.event?.kind !== "start" || kept.event.keeps === undefined) return undefined;
-    return must(contains(line.position!, kept.position), () =>
-      violation("actual")`
+    return must(contains(line.position!, kept.position), () => violation("actual")`
         The volume is rewound to ${line.position!}, although ${describePromise(kept)}
         given: the \`start\` line of the backtrack says so, with \`keeps\`
         so: an acknowledged commit is lost that the backtrack was not to undo`);
@@ -162,8 +160,7 @@ export const ackedCommitSurvivesAzPlusOne = defineInvariant({
       const { record, pg } = atRisk;
       const holders = durability.holders(atRisk, copies.now(record));
       const verb = holders.length < durability.holders(atRisk).length ? "kept" : "stored";
-      return given(groups.get(pg), (group) =>
-        violation("scn")`
+      return given(groups.get(pg), (group) => violation("scn")`
           ${txn} is acknowledged, but would not survive a loss that group ${pg} must tolerate
           given: ${txn} needs every record up to its commit record, ${commit}
           given: the members of ${pg} that have ${verb} ${record}: ${listNames(holders)}
@@ -274,8 +271,7 @@ function checkSpared(facts: Facts, seg: string, group: GroupConfig, promised: Pr
   return given(atRisk, (record) => {
     if (record === undefined) return true;
     const holds = () => facts.disk(seg).holds(record);
-    return when(and(holds(), not(facts.after(holds))), () =>
-      violation("from")`
+    return when(and(holds(), not(facts.after(holds))), () => violation("from")`
         ${seg} truncates ${record}, although ${describePromise(promised)}
         given: too few other members of ${pg} hold ${record}
         so: a loss that the group must tolerate would destroy every copy of it`);

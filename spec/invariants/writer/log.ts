@@ -214,8 +214,8 @@ export const mtrEndsWithItsOnlyCpl = defineInvariant({
     if (previous === undefined) return undefined;
     return cpl === (mtr !== previous) || violation("mtr")`
       LSN ${lsn} belongs to mini-transaction ${mtr}, but ${
-      cpl ? "a" : "no"
-    } CPL has ended ${previous}
+        cpl ? "a" : "no"
+      } CPL has ended ${previous}
       given: ${parent} belongs to ${previous} and is ${cpl ? "a" : "not a"} CPL
       so: a recovery that cuts the log at a CPL may keep only a part of ${previous}`;
   },

@@ -112,8 +112,7 @@ export const uncommittedChangesAreUndone = defineInvariant({
     return given(
       changes.orphans(),
       ([change]) =>
-        change === undefined || when(canWrite(), () =>
-          violation()`
+        change === undefined || when(canWrite(), () => violation()`
           ${change.write.txn} was left unfinished by a recovery or a backtrack, and was never rolled back
           given: ${change} is one of its changes, and the log has no commit record of it
           given: the writer is still up, and nothing is in flight any more

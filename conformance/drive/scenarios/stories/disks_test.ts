@@ -68,10 +68,10 @@ describe("the power-cut scenarios catch a missing fsync, which process crashes d
       const schedule = `clients 0; ${steps}; cut-power all; heal all; commit 2`;
       const verdictOn = async (behaviour: Behaviour) =>
         (await resultOfSchedule(diskStore(behaviour), schedule)).verdict;
-      assertEquals([await verdictOn({}), await verdictOn({ unsynced: [operation] })], [
-        "passed",
-        "failed",
-      ]);
+      assertEquals(
+        [await verdictOn({}), await verdictOn({ unsynced: [operation] })],
+        ["passed", "failed"],
+      );
     });
   }
 
@@ -79,10 +79,10 @@ describe("the power-cut scenarios catch a missing fsync, which process crashes d
     const store = diskStore({ unsynced: SYNCING }, { survivesPowerCuts: false });
     for (const name of [...POWER_CUTS, "random-power-cuts", "sync-fails"]) {
       const { verdict, reason } = await resultOf(store, name);
-      assertEquals([verdict, reason], [
-        "skipped",
-        "the store does not declare that it survives power cuts",
-      ]);
+      assertEquals(
+        [verdict, reason],
+        ["skipped", "the store does not declare that it survives power cuts"],
+      );
     }
     assertEquals((await resultOf(store, "random-disk-faults")).verdict, "passed");
   });
@@ -145,10 +145,10 @@ describe("a disk that returns with older contents is a tolerance of its own", ()
 
   it("no disk of a store returns with older contents unless the store declares `tolerates.reverted`", async () => {
     const { verdict, reason } = await resultOf(replicatedStore(), SCENARIO);
-    assertEquals([verdict, reason], [
-      "skipped",
-      "the store does not declare that it survives a disk with older contents",
-    ]);
+    assertEquals(
+      [verdict, reason],
+      ["skipped", "the store does not declare that it survives a disk with older contents"],
+    );
   });
 
   it("a store that repairs an older disk passes every scenario with older disks", async () => {

@@ -68,11 +68,10 @@ describe("the stories of members with a history", () => {
         await resultOf(logStore(), story),
         await resultOf(logStore(bug), story),
       ];
-      assertEquals([correct.verdict, correct.reason, buggy.verdict], [
-        "passed",
-        undefined,
-        "failed",
-      ]);
+      assertEquals(
+        [correct.verdict, correct.reason, buggy.verdict],
+        ["passed", undefined, "failed"],
+      );
     });
   }
 

@@ -30,9 +30,10 @@ async function memberThat(...behaviours: Behaviour[]) {
 }
 
 const failsWith = (message: string): Behaviour => (stream) =>
-  stream.respond({ "grpc-status": "14", "grpc-message": encodeURIComponent(message) }, {
-    endStream: true,
-  });
+  stream.respond(
+    { "grpc-status": "14", "grpc-message": encodeURIComponent(message) },
+    { endStream: true },
+  );
 
 Deno.test("a call whose connection breaks is not sent again, and the next call connects anew", async () => {
   await using member = await memberThat(

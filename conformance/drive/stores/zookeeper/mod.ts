@@ -110,8 +110,11 @@ function zookeeper(more: Partial<ServerStore<State>>, forceSync = "yes") {
       writeFileSync(`${node.dir}/myid`, `${nodes.indexOf(node) + 1}`);
       writeFileSync(`${node.dir}/zoo.cfg`, configuration(node, nodes, forceSync));
     },
-    start:
-      () => [...JAVA.split(" "), "org.apache.zookeeper.server.quorum.QuorumPeerMain", "zoo.cfg"],
+    start: () => [
+      ...JAVA.split(" "),
+      "org.apache.zookeeper.server.quorum.QuorumPeerMain",
+      "zoo.cfg",
+    ],
     async create(_, cluster) {
       await assertFormed(cluster);
       // ZooKeeper does not sync its first snapshot, and does not start without that.

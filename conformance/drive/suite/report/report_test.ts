@@ -72,9 +72,10 @@ describe("the report of `drive` says which faults were injected, and why the oth
   });
 
   it("the report of `drive` lists faults that need root on one line, with the command to run them", async () => {
-    const store = diskStore({}, {
-      untestable: { "cut-power": NEEDS_ROOT, "fill-disk": NEEDS_ROOT },
-    });
+    const store = diskStore(
+      {},
+      { untestable: { "cut-power": NEEDS_ROOT, "fill-disk": NEEDS_ROOT } },
+    );
     const { report, text } = await reportOn(
       store,
       "node-down",
@@ -243,19 +244,23 @@ describe("the report of `drive` distinguishes a store's known failures from new 
   it("the JSON report of `drive` lists the injected faults, and the cause of a known failure", async () => {
     const { report, fault } = await reportOn(store(), "power-cut-after-mark");
     const { scenarios: [scenario] } = JSON.parse(JSON.stringify(report));
-    assertEquals([fault("crash"), fault("power cut")], [
-      { name: "crash", count: 0, untested: "not in any scenario that ran" },
-      { name: "power cut", count: 1 },
-    ]);
+    assertEquals(
+      [fault("crash"), fault("power cut")],
+      [
+        { name: "crash", count: 0, untested: "not in any scenario that ran" },
+        { name: "power cut", count: 1 },
+      ],
+    );
     assertEquals(scenario.faults, { mark: 1, "cut-power": 1 });
     assertEquals(scenario.expected, [{ ...knownFailures[0], happened: true }]);
   });
 });
 
 it("a variant counts as unread only once each of the store's operations has run without reading it", async () => {
-  const { mark: _m, backtrack: _b, clone: _c, ...store } = diskStore({}, {
-    variants: { level: ["1", "2"] },
-  });
+  const { mark: _m, backtrack: _b, clone: _c, ...store } = diskStore(
+    {},
+    { variants: { level: ["1", "2"] } },
+  );
   const adapter: Adapter = { ...store, inspect: () => ({ outcome: "ok", variantsRead: [] }) };
   const unreadIn = async (name: string) => (await reportOn(adapter, name)).report.unreadVariants;
   assertEquals(await unreadIn("all-nodes-crash"), []);
