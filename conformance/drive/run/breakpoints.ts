@@ -18,8 +18,8 @@ export class Running {
   endedOn: number | undefined;
   readonly result: Promise<Miss | undefined>;
 
-  constructor({ clients }: OperatorSession, work: Promise<Miss | undefined>) {
-    this.result = work.finally(() => this.endedOn = clients.history.length);
+  constructor({ recorder }: OperatorSession, work: Promise<Miss | undefined>) {
+    this.result = work.finally(() => this.endedOn = recorder.history.length);
     // An error is thrown where the result is awaited, which may be later.
     this.result.catch(() => {});
   }

@@ -13,14 +13,14 @@ const CATCH_UP = { timeouts: 2, commits: 30 };
 
 /** Waits for the time in which a member catches up, or until `isDone`. The commits are spread over it. */
 export async function awaitCatchUp(session: OperatorSession, isDone = () => false) {
-  const { clients, connection } = session;
+  const { clients, recorder, connection } = session;
   const began = connection.now;
   const length = CATCH_UP.timeouts * session.timeout;
   const end = began + length + session.patience;
-  const first = clients.totalCommits;
+  const first = recorder.totalCommits;
   const commitUpTo = async (goal: number) => {
     using _ = clients.atLeastOne();
-    await session.work(end - connection.now, () => isDone() || clients.totalCommits >= goal);
+    await session.work(end - connection.now, () => isDone() || recorder.totalCommits >= goal);
   };
   for (let nth = 1; nth <= CATCH_UP.commits && !isDone() && connection.now < end; nth++) {
     await commitUpTo(first + nth);

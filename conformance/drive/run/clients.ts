@@ -1,165 +1,113 @@
 /**
- * The clients of a run, which send the transactions of the workload and record their outcomes.
+ * The clients of a run: which of them work, on which volumes and nodes, and what they send.
  *
  * @module
  */
 import { Random } from "../../../model/checker/mod.ts";
-import {
-  FIRST_VOLUME,
-  type HistoryEvent,
-  isWrite,
-  type Scalar,
-  type Step,
-} from "../../../spec/history/mod.ts";
+import { FIRST_VOLUME } from "../../../spec/history/mod.ts";
+import type { Requests } from "../api/adapter.ts";
 import type { AdapterConnection } from "../protocol/connection.ts";
-import type { CheckedReply } from "../protocol/channel.ts";
-import type { Reply, Requests } from "../api/adapter.ts";
 import { NodeLayout } from "../schedule/node_sets.ts";
 import type { Plan } from "../schedule/plan.ts";
 import { hasReaders } from "../schedule/support.ts";
-import { Answers } from "./answers.ts";
-import { ClientConnections } from "./workload/client_connections.ts";
+import { type Burst, Client, ClosedLoop, PacedLoop, stepBurst } from "./client_loops.ts";
 import type { Journal } from "./journal.ts";
 import { Readers } from "./readers.ts";
+import { RecordingClient } from "./recording_client.ts";
+import { ClientConnections } from "./workload/client_connections.ts";
+import { firstLoad, type Load } from "./workload/load.ts";
 import { LoadWatch } from "./workload/load_watch.ts";
-import { completionOf, corrupt, detailsOf, invocationOf } from "./workload/values.ts";
-import { type SentTransaction, Workload } from "./workload/workload.ts";
-
-/** The maximum number of open transactions per client, however slow the store is. */
-const MAX_OPEN = 12;
-
-/** The most transactions on a volume in one timeout period, so that a fast store's history stays small. */
-const ALLOWANCE = 100;
-
-/** The fraction of the timeout that a client waits after a transaction that is not `ok`. */
-const REST = 0.1;
-
-/** The first pace of roaming clients, which is fast enough to time a takeover. Unit: timeouts. */
-const FIRST_PACE = 0.04;
+import { Workload } from "./workload/workload.ts";
 
 /** The share of a roaming client's transactions that are made only of reads, besides those by chance. */
 const ROAMING_READS = 0.3;
 
-/** How many commits in a row a store must have time for, between two transactions of a roaming client. */
-const COMMITS_PER_PACE = 4;
-
-/** A period in which each node gets reads in quick succession. Unit of its times: milliseconds. */
-interface Burst {
-  readonly clients: readonly Client[];
-  readonly gap: number;
-  readonly end: number;
-}
-
-/** A client, which begins a transaction when its previous one has ended or timed out. */
-interface Client {
-  readonly volume: string;
-  /** The node that the client is connected to, such as a former writer. */
-  readonly node?: string;
-  /** When the client begins its next transaction. Unit: milliseconds. */
-  due: number;
-  /** How many of the client's transactions have not ended. */
-  pending?: number;
-  /** The client's latest transaction, which may have ended. */
-  open?: Transaction | undefined;
-}
-
-/** A transaction that was sent. */
-export interface Transaction {
-  readonly request: Requests["transact"];
-  readonly process: number;
-  /** The line of the transaction's invocation in the history. */
-  readonly line: number;
-  readonly begun: SentTransaction;
-}
-
-/** A transaction that is `ok`, with the results of its reads. */
-export interface Completion {
-  readonly volume: string;
-  readonly steps: readonly Step[];
-  /** The line of the completion in the history. */
-  readonly line: number;
-}
-
-/** Receives the end of a transaction: its completion if it is `ok`. */
-type OnEnd = (completion: Completion | undefined) => void;
-
-/** Runs transactions on the volumes of one run, and records them. */
+/** Keeps the clients of one run at work, under a {@link Load}. */
 export class Clients {
   /** The number of clients of each volume. */
   readonly count: number;
-  /** How many transactions with a write each volume has acknowledged. */
-  readonly commits = new Map<string, number>();
-  /** When each volume last acknowledged a commit. Unit: milliseconds. */
-  readonly lastCommitAt = new Map<string, number>();
-
-  /** The size of the values that all volumes have acknowledged. Unit: bytes. */
-  writtenBytes = 0;
-  /** The number of active clients per volume. */
-  active: number;
-  /** True if the clients may begin any number of transactions. */
-  isFullLoad = false;
-  /** True if each transaction on the writer writes one key, and reads the other keys. */
-  hasCrossReads = false;
-  /** True if the client that stays with a node only reads. */
-  isPinnedReadOnly = false;
-  /** The mean time between the transactions of a roaming client. Unit: milliseconds. */
-  pace: number;
-  /** How the adapter has answered the clients and the operator. */
-  readonly answers = new Answers();
+  readonly recorder: RecordingClient;
   readonly connections: ClientConnections;
   readonly workload: Workload;
-  readonly load: LoadWatch;
+  readonly loadWatch: LoadWatch;
   /** The readers of the store's change feed, if the run has any. */
   readonly readers: Readers | undefined;
   readonly #connection: AdapterConnection;
-  readonly #onCommit: (line: number) => void;
-  readonly #began: number;
+  readonly #random: Random;
+  readonly #closedLoop: ClosedLoop;
+  readonly #pacedLoop: PacedLoop;
+  #load: Load;
   readonly #clients = new Map<string, Client[]>();
   /** The volumes that are in the middle of a backtrack or a deletion, each with its clients. */
   readonly #suspended = new Map<string, Client[]>();
-  /** How many transactions have begun on each volume in the present period. */
-  readonly #begun = new Map<string, number>();
-  #periodEnd = -Infinity;
-  /** For each node that has acknowledged a commit, if it is named: the last line at which such a commit began. */
-  readonly #newestCommits = new Map<string | undefined, number>();
-  readonly #open = new Set<Transaction>();
-  /**
-   * The process ids without an open transaction. As in Jepsen, an unknown outcome retires the id.
-   */
-  readonly #idle: number[] = [];
-  #processes = 0;
-  #isFilling = false;
   #pinned: Client | undefined;
   /** One client for each node, once the clients roam. */
   #roaming: readonly Client[] | undefined;
   #burst: Burst | undefined;
-  /** The shortest time that the commit of a roaming client has taken. Unit: milliseconds. */
-  #fastestCommit: number;
-  readonly #random: Random;
 
   /** @param onCommit Called for each commit, with the history line on which it began. */
   constructor(
     connection: AdapterConnection,
-    readonly history: Journal,
+    history: Journal,
     plan: Plan,
     onCommit: (line: number) => void,
   ) {
     const { seed, workload = {} } = plan;
+    const { store } = connection;
     this.#connection = connection;
-    this.#onCommit = onCommit;
-    this.connections = new ClientConnections(connection.store.connections, new Random(seed + 1));
-    this.#began = connection.now;
-    this.workload = new Workload(seed, connection.store, workload);
-    this.load = new LoadWatch(connection.store.batches);
-    this.count = workload.clients ?? connection.store.clients;
-    this.active = this.count;
-    this.pace = FIRST_PACE * connection.store.timeoutSeconds * 1000;
-    this.#fastestCommit = connection.store.timeoutSeconds * 1000 / COMMITS_PER_PACE;
+    this.count = workload.clients ?? store.clients;
+    this.#load = firstLoad(this.count, store);
+    this.workload = new Workload(seed, store, workload);
+    this.connections = new ClientConnections(store.connections, new Random(seed + 1));
     this.#random = new Random(seed + 2);
-    if (!hasReaders(plan, connection.store)) return;
-    const layout = new NodeLayout(connection.store);
-    const site = { connection, values: this.workload.values, record: this.record.bind(this) };
+    this.loadWatch = new LoadWatch(store.batches);
+    this.recorder = new RecordingClient(connection, history, this.workload, {
+      onCommit,
+      onEvent: (event, line) => {
+        this.loadWatch.observe(event);
+        this.readers?.observe(event, line);
+      },
+    });
+    this.#closedLoop = new ClosedLoop(connection, this.recorder, this.count);
+    this.#pacedLoop = new PacedLoop(connection, this.recorder, this.#random);
+    if (!hasReaders(plan, store)) return;
+    const layout = new NodeLayout(store);
+    const record = this.recorder.record.bind(this.recorder);
+    const site = { connection, values: this.workload.values, record };
     this.readers = new Readers({ ...site, nodes: layout.frontendsAmong(layout.all) }, seed + 3);
+  }
+
+  /** What the clients do at present. */
+  get load(): Load {
+    return this.#load;
+  }
+
+  /** Changes the load from now on. */
+  changeLoad(change: Partial<Load>): void {
+    this.#load = { ...this.#load, ...change };
+  }
+
+  /** Changes the load until the result is disposed of. Changes of other fields outlast that. */
+  #withLoad(change: Partial<Load>): Disposable {
+    const before = Object.entries(this.#load).filter(([field]) => field in change);
+    this.changeLoad(change);
+    return { [Symbol.dispose]: () => this.changeLoad(Object.fromEntries(before)) };
+  }
+
+  /** Lets at least one client work on each volume, until the result is disposed of. */
+  atLeastOne(): Disposable {
+    return this.#withLoad({ clients: this.#load.clients || 1 });
+  }
+
+  /** If the clients rest, lets them send small writes, until the result is disposed of. */
+  fillingLog(): Disposable {
+    const { clients } = this.#load;
+    return this.#withLoad({ clients: clients || this.count, isFilling: clients === 0 });
+  }
+
+  /** Lets no client work, until the result is disposed of. */
+  resting(): Disposable {
+    return this.#withLoad({ clients: 0 });
   }
 
   /** The volumes that clients use. */
@@ -167,37 +115,15 @@ export class Clients {
     return [...this.#clients.keys()];
   }
 
-  /** How many transactions with a write all volumes have acknowledged. */
-  get totalCommits(): number {
-    return this.commits.values().reduce((sum, count) => sum + count, 0);
-  }
-
   /** Does a volume exist, even if it is in the middle of a backtrack? */
   hasVolume(volume: string): boolean {
     return this.#clients.has(volume) || this.#suspended.has(volume);
   }
 
-  /** Has a transaction committed that began after a history line? With `node`, another node's answer does not count. */
-  hasCommittedAfter(line: number, node?: string): boolean {
-    return this.#newestCommits.entries().some(([answerer = node, began]) =>
-      began > line && (node === undefined || answerer === node)
-    );
-  }
-
-  /** Adds an event to the history and returns its line number. */
-  record(event: HistoryEvent): number {
-    const time = Math.round((this.#connection.now - this.#began) * 1e3) * 1e3;
-    this.workload.observe(event);
-    this.load.observe(event);
-    const line = this.history.add(Object.assign(event, { time }));
-    this.readers?.observe(event, line);
-    return line;
-  }
-
   /** Starts the workload on a volume. */
   connect(volume: string): void {
-    const clients = Array.from({ length: this.count }, () => ({ volume, due: -Infinity }));
-    this.#clients.set(volume, clients);
+    const draw = () => this.#requestToVolume(volume);
+    this.#clients.set(volume, Array.from({ length: this.count }, () => new Client(volume, draw)));
     this.#suspended.delete(volume);
   }
 
@@ -232,50 +158,19 @@ export class Clients {
     this.#suspended.delete(volume);
   }
 
-  /** Lets at least one client work on each volume, until the result is disposed of. */
-  atLeastOne(): Disposable {
-    const { active } = this;
-    this.active ||= 1;
-    return { [Symbol.dispose]: () => this.active = active };
-  }
-
-  /** If the clients rest, lets them send small writes, until the result is disposed of. */
-  fillingLog(): Disposable {
-    const { active } = this;
-    this.#isFilling = active === 0;
-    this.active ||= this.count;
-    return {
-      [Symbol.dispose]: () => {
-        this.#isFilling = false;
-        this.active = active;
-      },
-    };
-  }
-
-  /** Lets no client work, until the result is disposed of. */
-  resting(): Disposable {
-    const { active } = this;
-    this.active = 0;
-    return { [Symbol.dispose]: () => this.active = active };
-  }
-
   /** Lets the clients begin as many transactions as they may in one timeout period. */
   renewAllowance(): void {
-    this.#begun.clear();
+    this.#closedLoop.renewAllowance();
   }
 
   /** Ends the back-off of the clients whose last transaction has failed, because the fault has ended. */
   wake(): void {
-    for (const client of [...this.#clients.values()].flat()) {
-      if (client.open !== undefined && !this.#open.has(client.open)) client.due = -Infinity;
-    }
+    for (const client of [...this.#clients.values()].flat()) this.#closedLoop.wake(client);
   }
 
-  /**
-   * Pins one extra client to `node`, whether or not that is the writer. Only the last call counts.
-   */
+  /** Pins one extra client to `node`, whether or not that is the writer. Only the last call counts. */
   stayWith(node: string): void {
-    this.#pinned = { volume: FIRST_VOLUME, node, due: -Infinity };
+    this.#pinned = this.#clientOn(node, () => this.#load.isPinnedReadOnly);
   }
 
   /**
@@ -283,13 +178,24 @@ export class Clients {
    * Many outcomes are then unknown, which would leave the order of a deleted key's versions open.
    */
   roam(nodes: readonly string[]): void {
-    this.#roaming = nodes.map((node) => ({ volume: FIRST_VOLUME, node, due: -Infinity }));
-    this.workload.drawsDeletes = false;
+    const onlyReads = () => this.#random.fraction() < ROAMING_READS;
+    this.#roaming = nodes.map((node) => this.#clientOn(node, onlyReads));
+    this.workload.stopDeletes();
   }
 
   /** Sends each of some nodes one read after another, at least `gap` apart. Unit: milliseconds. */
   beginBurst(nodes: readonly string[], duration: number, gap: number): void {
-    const clients = nodes.map((node) => ({ volume: FIRST_VOLUME, node, due: -Infinity }));
+    const volume = FIRST_VOLUME;
+    const clients = nodes.map((node) =>
+      new Client(volume, () => {
+        return {
+          volume,
+          node,
+          operations: this.workload.reads(volume),
+          ...this.connections.next(),
+        };
+      })
+    );
     this.#burst = { clients, gap, end: this.#connection.now + duration };
   }
 
@@ -298,100 +204,56 @@ export class Clients {
     return this.#burst && this.#connection.now < this.#burst.end ? this.#burst.gap : Infinity;
   }
 
-  #readInBurst({ clients, gap, end }: Burst, now: number): void {
-    for (const client of now < end ? clients : []) {
-      if (client.due > now) continue;
-      client.due = Infinity;
-      const { volume, node } = client;
-      const request = { volume, node: node!, operations: this.workload.reads(volume) };
-      this.run({ ...request, ...this.connections.next() }, () => client.due = now + gap);
-    }
-  }
-
-  /** Is a transaction open on `volume`, or on any volume if none is given? */
-  isBusy(volume?: string): boolean {
-    return this.#open.values().some(({ request }) => (volume ?? request.volume) === request.volume);
-  }
-
   /** Starts a transaction for each client that is due. */
   work(): void {
-    const { now, store } = this.#connection;
-    if (now >= this.#periodEnd) {
-      this.#periodEnd = now + store.timeoutSeconds * 1000;
-      this.renewAllowance();
-    }
+    const { now } = this.#connection;
+    const { clients: active, isFilling } = this.#load;
+    const isPaced = this.#roaming !== undefined;
+    this.#closedLoop.advance(now);
     for (const clients of this.#clients.values()) {
-      for (let i = 0; i < this.active && i < clients.length; i++) this.#offer(clients[i]!, now);
+      for (const client of clients.slice(0, active)) this.#step(client, isPaced && !isFilling, now);
     }
     this.readers?.work();
-    const isUsed = this.active > 0 && this.#clients.get(FIRST_VOLUME)?.length;
-    if (!isUsed) return;
-    if (this.#burst) this.#readInBurst(this.#burst, now);
-    if (this.#pinned) this.#offer(this.#pinned, now);
-    for (const client of this.#roaming ?? []) this.#offer(client, now);
+    if (active === 0 || !this.#clients.get(FIRST_VOLUME)?.length) return;
+    if (this.#burst) stepBurst(this.#burst, this.recorder, now);
+    if (this.#pinned) this.#step(this.#pinned, isPaced, now);
+    for (const client of this.#roaming ?? []) this.#step(client, isPaced, now);
   }
 
-  #offer(client: Client, now: number): void {
-    if (client.due > now) return;
-    if (this.#roaming && !this.#fills(client)) return this.#beginPaced(client, now);
-    const timeout = this.#connection.store.timeoutSeconds * 1000;
-    const begun = this.#begun.get(client.volume) ?? 0;
-    const isSpent = begun >= ALLOWANCE && !this.isFullLoad;
-    if (isSpent || this.#open.size >= MAX_OPEN * this.count) return;
-    this.#begun.set(client.volume, begun + 1);
-    client.due = now + timeout;
-    const transaction = this.run(this.#requestOf(client), (completion) => {
-      if (client.open !== transaction) return;
-      client.due = completion ? -Infinity : this.#connection.now + REST * timeout;
-    });
-    client.open = transaction;
+  #step(client: Client, isPaced: boolean, now: number): void {
+    if (isPaced) this.#pacedLoop.step(client, () => this.#load, now);
+    else this.#closedLoop.step(client, this.#load, now);
   }
 
-  /** A client slows down while its node does not answer, and never asks more than the store can commit. */
-  #beginPaced(client: Client, now: number): void {
-    const pace = () => Math.max(this.pace, COMMITS_PER_PACE * this.#fastestCommit);
-    client.pending = (client.pending ?? 0) + 1;
-    client.due = now + client.pending * pace() * (0.5 + this.#random.fraction());
-    this.run(this.#requestOf(client), (completion) => {
-      const { now: end } = this.#connection;
-      if (completion?.steps.some(isWrite)) {
-        this.#fastestCommit = Math.min(this.#fastestCommit, end - now);
-      }
-      client.pending!--;
-      client.due = Math.min(client.due, end + pace());
-    });
+  /** Draws a transaction for whichever node serves a volume. */
+  #requestToVolume(volume: string): Requests["transact"] {
+    if (!this.#load.isFilling) return this.#request({ volume }, this.#connection.store.replicas);
+    return { volume, operations: this.workload.filler(volume), ...this.connections.next() };
   }
 
-  /** Decides whether a client's next transaction has no write. Only then can a stale node answer it alone. */
-  #onlyReads(client: Client): boolean {
-    if (client === this.#pinned) return this.isPinnedReadOnly;
-    return client.node !== undefined && this.#random.fraction() < ROAMING_READS;
+  /**
+   * A client that sends all its transactions to one node.
+   *
+   * @param onlyReads Decides whether the next transaction has no write. Only then can a stale node
+   * answer it alone.
+   */
+  #clientOn(node: string, onlyReads: () => boolean): Client {
+    const { readsOnEveryNode, nodes } = this.#connection.store;
+    const hasReplica = readsOnEveryNode && nodes.some(({ name }) => name === node);
+    const draw = () => this.#request({ volume: FIRST_VOLUME, node }, hasReplica, onlyReads);
+    return new Client(FIRST_VOLUME, draw);
   }
 
-  #fills({ node }: Client): boolean {
-    return this.#isFilling && node === undefined;
-  }
-
-  #requestOf(client: Client): Requests["transact"] {
-    const { replicas } = this.#connection.store;
-    const { volume, node } = client;
-    if (this.#fills(client)) {
-      return { volume, operations: this.workload.filler(volume), ...this.connections.next() };
-    }
-    const mayUseReplica = node === undefined ? replicas : this.#canReadReplicaOn(node);
+  #request(
+    { volume, node }: Pick<Requests["transact"], "volume" | "node">,
+    mayUseReplica: boolean,
+    onlyReads = () => false,
+  ): Requests["transact"] {
     const isOnReplica = mayUseReplica && this.workload.drawsReplica(volume);
-    const operations = isOnReplica || this.#onlyReads(client)
-      ? this.workload.reads(volume)
-      : this.hasCrossReads
-      ? this.workload.crossReads(volume)
-      : this.workload.mixed(volume);
+    const kind = isOnReplica || onlyReads() ? "reads" : this.#load.transactions;
+    const operations = this.workload[kind](volume);
     const target = { ...isOnReplica && { replica: true } as const, ...node && { node } };
     return { volume, operations, ...target, ...this.connections.next() };
-  }
-
-  #canReadReplicaOn(node: string): boolean {
-    const { readsOnEveryNode, nodes } = this.#connection.store;
-    return readsOnEveryNode && nodes.some(({ name }) => name === node);
   }
 
   /** The transactions that read every key of a volume, on a new connection. */
@@ -403,87 +265,4 @@ export class Clients {
       ...connection,
     }));
   }
-
-  /** Begins one transaction. */
-  run(request: Requests["transact"], onEnd: OnEnd): Transaction {
-    const transaction = this.#invoke(request);
-    this.#open.add(transaction);
-    this.#connection.send("transact", request, (reply) => onEnd(this.#end(transaction, reply)));
-    return transaction;
-  }
-
-  /** Records the invocation of a transaction that the caller sends. Returns the function for its reply. */
-  recordInvocation(request: Requests["transact"]): (reply: Reply) => void {
-    const transaction = this.#invoke(request);
-    return (reply) => this.#end(transaction, reply);
-  }
-
-  #invoke(request: Requests["transact"]): Transaction {
-    const process = this.#idle.pop() ?? this.#processes;
-    if (process === this.#processes) this.#processes++;
-    const { volume, operations } = request;
-    const line = this.record(eventOf("invoke", process, request, operations.map(invocationOf)));
-    return { request, process, line, begun: this.workload.begin(volume, operations) };
-  }
-
-  #end(transaction: Transaction, reply: CheckedReply): Completion | undefined {
-    const { outcome, reads, node, malformed } = reply;
-    const { request, request: { operations, volume }, process, begun } = transaction;
-    begun.end(outcome);
-    this.#open.delete(transaction);
-    // A node that is not the writer may reject every transaction.
-    if (request.replica) this.answers.add("replica read", reply);
-    else if (request.node === undefined) this.answers.addTransaction(operations, reply);
-    if (malformed !== undefined) this.answers.malformed.push(malformed);
-    if (outcome !== "unknown") this.#idle.push(process);
-    const isNamed = node !== undefined &&
-      (request.replica || this.#connection.store.nodes.length > 1);
-    const answerer = isNamed && { node };
-    if (outcome !== "ok") {
-      const type = outcome === "unknown" ? outcome : "failed";
-      const event = eventOf(type, process, request, operations.map(invocationOf));
-      this.record({ ...event, ...answerer, ...detailsOf(reply) });
-      return undefined;
-    }
-    const lists = (reads ?? []).map((list) => this.#unpadded(list));
-    const value = completionOf(operations, lists, begun.known);
-    const event = eventOf("ok", process, request, value);
-    const line = this.record({ ...event, ...answerer, ...detailsOf(reply) });
-    if (operations.some(isWrite)) {
-      this.commits.set(volume, (this.commits.get(volume) ?? 0) + 1);
-      for (const [, , value, text] of operations) {
-        this.writtenBytes += `${text ?? value ?? ""}`.length;
-      }
-      this.lastCommitAt.set(volume, this.#connection.now);
-      this.#newestCommits.set(node, Math.max(this.#newestCommits.get(node) ?? 0, transaction.line));
-      this.#onCommit(transaction.line);
-    }
-    return { volume, steps: value, line };
-  }
-
-  #unpadded(list: readonly (number | string)[]): Scalar[] {
-    return list.map((read) => {
-      const value = this.workload.values.unpadded(read);
-      if (value !== undefined) return value;
-      const expected = typeof read === "number" ? "string" : "number";
-      if (this.#connection.rightAnswers.valueTypes.has(expected)) return corrupt(read);
-      throw this.#connection.error(
-        typeof read === "number"
-          ? "returns no padding: for --value-size, store and return the fourth element of an append"
-          : `returns the text ${
-            JSON.stringify(read.slice(0, 40))
-          } for a value: return numbers, as they were appended`,
-      );
-    });
-  }
-}
-
-function eventOf(
-  type: HistoryEvent["type"],
-  process: number,
-  { volume, node, replica, connection }: Requests["transact"],
-  value: readonly Step[],
-): HistoryEvent {
-  const event = { type, process, f: "txn", volume, value, ...connection && { connection } };
-  return replica ? { ...event, replica } : node === undefined ? event : { ...event, node };
 }

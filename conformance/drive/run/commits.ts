@@ -22,7 +22,7 @@ export async function awaitCommits(
   nodes: Nodes,
   count: number,
 ): Promise<Miss | undefined> {
-  const { clients, clients: { commits }, health } = session;
+  const { clients, recorder, recorder: { commits }, health } = session;
   const volumes = clients.busyVolumes.filter((one) =>
     health.outOfService.size === 0 || one === FIRST_VOLUME
   );
@@ -40,7 +40,7 @@ export async function awaitCommits(
   await nodes.reassessFaults();
   if (!health.hasQuorum) return undefined;
   const volume = volumes.find((one) => made(one) < count)!;
-  await session.giveUp({ awaited: "commit", volume, error: clients.answers.errorOf("write") });
+  await session.giveUp({ awaited: "commit", volume, error: recorder.answers.errorOf("write") });
   return health.hasWriterLeft ? undefined : unsupported(NO_INSTANCE);
 }
 
@@ -63,12 +63,12 @@ async function awaitProgress(session: OperatorSession, nodes: Nodes, hasProgress
  * unsafe store may commit only after it has timed out on its peers.
  */
 export async function outlast(session: OperatorSession, nodes: Nodes): Promise<void> {
-  const { clients, connection } = session;
-  const line = clients.history.length;
+  const { clients, recorder, connection } = session;
+  const line = recorder.history.length;
   const end = connection.now + session.recovery;
   using _ = clients.atLeastOne();
   while (connection.now < end) {
     await nodes.replaceFaultyWriter();
-    if (await session.work(session.timeout, () => clients.hasCommittedAfter(line))) return;
+    if (await session.work(session.timeout, () => recorder.hasCommittedAfter(line))) return;
   }
 }

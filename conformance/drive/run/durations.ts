@@ -57,7 +57,7 @@ export class Durations {
     operation: Step,
     perform: () => Promise<Miss | undefined>,
   ): Promise<Miss | undefined> {
-    const { connection, clients } = this.#session;
+    const { connection, recorder } = this.#session;
     const kind = this.#kindOf(operation);
     let began: number | undefined;
     using _ = onFirstRequest(this.#session, operation, () => began = connection.now);
@@ -66,7 +66,7 @@ export class Durations {
     if (miss !== undefined || began === undefined) return miss;
     this.#durations.set(kind, connection.now - began);
     if (outlastsRequest(operation)) {
-      this.#unfinished = { kind, began, line: clients.history.length };
+      this.#unfinished = { kind, began, line: recorder.history.length };
     }
     return undefined;
   }

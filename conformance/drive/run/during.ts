@@ -298,8 +298,8 @@ class CompoundStepRunner {
   /** Is an operation under way? If it lingers, it ends with the next commit or its last system call. */
   #isOpen({ endedOn }: Running): boolean {
     if (endedOn === undefined) return true;
-    const { clients } = this.#operator.session;
-    return this.#lingers && (this.#isIntercepted || !clients.hasCommittedAfter(endedOn));
+    const { recorder } = this.#operator.session;
+    return this.#lingers && (this.#isIntercepted || !recorder.hasCommittedAfter(endedOn));
   }
 
   /** Is the point a system call or a request to object storage? */

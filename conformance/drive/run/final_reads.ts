@@ -6,7 +6,7 @@
 import type { Scalar } from "../../../spec/history/mod.ts";
 import { faultOf, isCompound, type Schedule, type Step } from "../schedule/step.ts";
 import { acknowledgedOn, isBehind } from "./acknowledged.ts";
-import type { Completion } from "./clients.ts";
+import type { Completion } from "./recording_client.ts";
 import { NodeReads } from "./node_reads.ts";
 import { type OperatorSession, RETRY } from "./session.ts";
 
@@ -23,7 +23,7 @@ export async function readAll(
   patience: number,
   revive?: () => Promise<boolean>,
 ): Promise<boolean> {
-  const { clients: { commits }, health, connection: { store } } = session;
+  const { recorder: { commits }, health, connection: { store } } = session;
   const nodeReads = new NodeReads(session, volume);
   const readWriter = () =>
     readOnWriter(session, volume, patience, (read) => nodeReads.expect(read));
@@ -36,7 +36,7 @@ export async function readAll(
   // During a fault, a store does not promise that the other nodes catch up.
   if (behind.length > 0 && isLive && health.outOfService.size === 0) {
     if (await revive?.()) return await readAll(session, volume, patience);
-    const error = session.clients.answers.errorOf("replica read");
+    const error = session.recorder.answers.errorOf("replica read");
     // A server may open its port and then exit, so its restart has only seemed to succeed.
     const exits = await session.exits();
     const mayHaveGivenUp = (node: string) => health.shaken.has(node) || health.impaired.has(node);
@@ -73,14 +73,14 @@ async function readOnWriter(
   patience: number,
   onRead: (read: Completion) => void,
 ): Promise<boolean> {
-  const { clients, connection } = session;
+  const { clients, recorder, connection } = session;
   const waiting = clients.readsOfAll(volume);
   const began = connection.now;
   let open = 0;
   let due = -Infinity;
   let answers = 0;
   let hasGivenUp = false;
-  const awaited = session.mayReadStale ? acknowledgedOn(volume, clients.history) : undefined;
+  const awaited = session.mayReadStale ? acknowledgedOn(volume, recorder.history) : undefined;
   const isSettled = (read: Completion, isLastTry: boolean) => {
     const isStale = read.steps.some(([, key, list]) => {
       const writes = awaited?.get(key);
@@ -94,7 +94,7 @@ async function readOnWriter(
       const request = waiting.shift()!;
       const isLastTry = session.mayReadStale && session.isOverdue(began, session.recovery);
       open++;
-      clients.run(request, (read) => {
+      recorder.run(request, (read) => {
         open--;
         if (read !== undefined) {
           answers++;

@@ -25,7 +25,7 @@ export interface Evidence {
 
 /** The mechanisms of which a run has evidence. */
 export function mechanismsOf(
-  { session: { clients: { history }, connection: { store } }, nodes }: Operator,
+  { session: { recorder: { history }, connection: { store } }, nodes }: Operator,
   { type, until, hasLostWriter }: Evidence,
 ): Mechanism[] {
   const requests = history.actions.filter((one) => one.type === type && one.line <= until);

@@ -7,7 +7,7 @@
  */
 import type { Scalar } from "../../../spec/history/mod.ts";
 import type { Requests } from "../api/adapter.ts";
-import type { Completion } from "./clients.ts";
+import type { Completion } from "./recording_client.ts";
 import { type OperatorSession, RETRY } from "./session.ts";
 
 type Transaction = Requests["transact"];
@@ -70,7 +70,7 @@ export class NodeReads {
   ): Promise<string[]> {
     const session = this.#session;
     const reads = session.clients.readsOfAll(this.#volume);
-    const since = session.clients.lastCommitAt.get(this.#volume) ?? session.connection.now;
+    const since = session.recorder.lastCommitAt.get(this.#volume) ?? session.connection.now;
     for (const node of nodes) this.#behind.set(node, reads);
     // At a weaker level, a node may apply the commits of different keys in any order.
     await this.#awaitNodes(patience, () => this.#skipped.size > 0 && !session.mayReadStale);
@@ -160,7 +160,7 @@ export class NodeReads {
   async #readOn(node: string, requests: readonly Transaction[]) {
     const reads: (Completion | undefined)[] = [];
     for (const [i, request] of requests.entries()) {
-      this.#session.clients.run({ ...request, replica: true, node }, (read) => reads[i] = read);
+      this.#session.recorder.run({ ...request, replica: true, node }, (read) => reads[i] = read);
     }
     await this.#session.drain(this.#volume);
     return reads;
@@ -175,10 +175,10 @@ export class NodeReads {
 
   /** Writes a new value to a key if that is possible, and otherwise to a new key. */
   async #writeTo(key: number | undefined): Promise<{ key: number; value: number }> {
-    const { clients } = this.#session;
+    const { clients, recorder } = this.#session;
     const write = clients.workload.writeTo(this.#volume, key);
     const request = { volume: this.#volume, operations: [write], ...clients.connections.fresh() };
-    clients.run(request, () => {});
+    recorder.run(request, () => {});
     await this.#session.drain(this.#volume);
     return { key: write[1], value: write[2]! };
   }

@@ -134,7 +134,7 @@ export class Nodes {
       this.#session.count(NEW_WRITER);
       this.#formerWriter = this.#lastWriter;
     }
-    const line = this.#session.clients.history.length;
+    const line = this.#session.recorder.history.length;
     if (node !== this.#lastWriter) this.seenWriters.push({ node: node!, line });
     this.#lastWriter = node;
     this.writers.add(node!);
@@ -150,7 +150,7 @@ export class Nodes {
   mayHaveNewWriter(line: number): boolean {
     if (this.writers.size <= 1 || this.#firstWriterSeenAt >= line) return false;
     const [first] = this.writers;
-    const reason = this.#session.clients.history.actions
+    const reason = this.#session.recorder.history.actions
       .find(({ f, node }) => f === "failover" || node === first);
     return reason === undefined || reason.line <= line || reason.line > this.#newWriterSeenAt;
   }
@@ -292,7 +292,7 @@ export class Nodes {
     if (storage.length - hit.length < (fault.spares ?? 0)) {
       return unsupported("the store has too few nodes");
     }
-    const line = this.#session.clients.history.length + 1;
+    const line = this.#session.recorder.history.length + 1;
     const miss = await this.#inject(fault, nodes);
     if (miss !== undefined) return miss;
     this.#session.count(fault.name);
@@ -304,7 +304,7 @@ export class Nodes {
   async #inject(fault: Fault, nodes: readonly string[]): Promise<Miss | undefined> {
     const { all, storage } = this.layout;
     const others = (fault.isFromStorage ? storage : all).filter((node) => !nodes.includes(node));
-    const seed = this.#seed + this.#session.clients.history.length;
+    const seed = this.#seed + this.#session.recorder.history.length;
     const { takeover, recovery } = this.#session;
     const delay = Math.min(LONGEST_DELAY.takeovers * takeover, LONGEST_DELAY.ofRecovery * recovery);
     const details = requestFieldsOf(fault, others, seed, delay);

@@ -247,7 +247,7 @@ export class Operator {
     await this.openWork?.end();
     await this.#repeatInterrupted();
     if (!session.hasStalled) await awaitCommits(session, nodes, 1);
-    this.#clients.active = 0;
+    this.#clients.changeLoad({ clients: 0 });
     // On a slow store, the reads would time out behind the transactions that are still open.
     await session.drain();
     this.brokenShape ??= await findBrokenShape(session, nodes);
@@ -285,7 +285,7 @@ export class Operator {
       if (miss !== undefined) declined = { ...miss, step, actions: [step.do], wasPromised: false };
       else if (await readAll(session, volume, session.recovery)) session.count(RESTORED_MARK);
       else {
-        const error = this.#clients.answers.errorOf("read");
+        const error = this.session.recorder.answers.errorOf("read");
         await session.giveUp({ awaited: "read", volume, error });
       }
       await session.drain();
@@ -297,7 +297,7 @@ export class Operator {
 
   /** Has a backtrack or a clone gone back to a mark? */
   get hasRestored(): boolean {
-    return this.session.clients.history.actions.some(({ type, f, mark }) =>
+    return this.session.recorder.history.actions.some(({ type, f, mark }) =>
       type === "ok" && mark !== undefined && (f === "backtrack" || f === "clone")
     );
   }
@@ -315,7 +315,7 @@ export class Operator {
       if (session.hasStalled) continue;
       // A store may still commit after a disk fault, and give up a moment later.
       if (await nodes.revive(since)) return await this.finish();
-      const error = this.#clients.answers.errorOf("read");
+      const error = this.session.recorder.answers.errorOf("read");
       await session.giveUp({ awaited: "read", volume, error });
     }
     await session.drain();

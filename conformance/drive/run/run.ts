@@ -244,7 +244,7 @@ export class Run {
       if (options.isCut?.()) this.isCut = true;
       return this.isCut;
     };
-    this.answers = session.clients.answers;
+    this.answers = session.recorder.answers;
     this.misses = operator.misses;
     this.interceptedCalls = operator.interceptedCalls;
     await operator.begin(steps);
@@ -358,7 +358,7 @@ export class Run {
   /** Restarts every node, reads everything again, restores the marks, and asks the adapter what else it knows. */
   async recover(): Promise<void> {
     this.#options.onPlace?.("final restart");
-    const { connection, clients } = this.#operator.session;
+    const { connection, clients, recorder } = this.#operator.session;
     if (!this.plan.lacksRestart && !this.isCut) this.doubt = await this.#operator.recover();
     if (!this.#operator.session.hasStalled) this.#endOfRestart = this.history.length;
     this.doubt ??= await this.#operator.restoreMarks();
@@ -369,7 +369,7 @@ export class Run {
       const count = this.#operator.session.happened.get(event);
       if (count) this.happened = new Map(this.happened).set(event, count);
     }
-    this.commits = clients.totalCommits;
+    this.commits = recorder.totalCommits;
     this.lacksLargeValues = !connection.can("tick") && !clients.workload.values.isPadded;
     const hasWrongTimes = [clockBack, clockForward].some(({ name }) => this.happened.has(name));
     try {

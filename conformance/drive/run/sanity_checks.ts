@@ -10,7 +10,7 @@ import { invocationOf } from "./workload/values.ts";
 import type { RightAnswers } from "../protocol/right_answers.ts";
 import { type MalformedAnswer, malformedText } from "../protocol/schema/validate.ts";
 import type { BrokenShape } from "./answers.ts";
-import type { Completion } from "./clients.ts";
+import type { Completion } from "./recording_client.ts";
 import { awaitCommits } from "./commits.ts";
 import type { Nodes } from "./nodes.ts";
 import type { OperatorSession } from "./session.ts";
@@ -29,9 +29,9 @@ async function runAlone(
   operations: readonly ListOperation[],
   volume: string,
 ) {
-  const { clients } = session;
+  const { clients, recorder } = session;
   let result: Completion | undefined;
-  clients.run({ volume, operations, ...clients.connections.next() }, (end) => result = end);
+  recorder.run({ volume, operations, ...clients.connections.next() }, (end) => result = end);
   await session.drain(volume);
   return result;
 }
@@ -61,7 +61,7 @@ export async function findBrokenShape(
   session: OperatorSession,
   nodes: Nodes,
 ): Promise<BrokenShape | undefined> {
-  const { clients, clients: { answers, workload } } = session;
+  const { clients, clients: { workload }, recorder: { answers } } = session;
   const [volume] = clients.busyVolumes;
   const worksAlone = async (example: readonly ListOperation[]) =>
     await runAlone(session, workload.like(volume!, example), volume!) !== undefined;

@@ -10,6 +10,7 @@ import type { AdapterConnection } from "../protocol/connection.ts";
 import { gistOf } from "./answers.ts";
 import type { Clients } from "./clients.ts";
 import type { CpuShare } from "./concurrent_runs.ts";
+import type { RecordingClient } from "./recording_client.ts";
 
 /** A request that is recorded in the history. */
 export interface RecordedRequest {
@@ -38,6 +39,8 @@ const TIMEOUTS_IF_HOPELESS = TIMEOUTS_BEFORE_REVIVAL + 1;
 export class OperatorSession {
   /** The health of the nodes, by the requests that are recorded so far. */
   readonly health: Health;
+  /** Sends single transactions, and keeps the history. */
+  readonly recorder: RecordingClient;
   /** How often each fault, and each operation, has happened. */
   readonly happened = new Map<string, number>();
   /** True once the store has missed a deadline that it declares. */
@@ -71,7 +74,8 @@ export class OperatorSession {
     const placed = { nodes, instances, ...arbiters.length > 0 && { arbiters } };
     const declared = { consistency, ...placed, fixedLeader, tolerates, recoverySeconds };
     const backtracksOnline = bucket && connections || hasOverlaps;
-    clients.record({
+    this.recorder = clients.recorder;
+    this.recorder.record({
       type: "claims",
       claims: {
         ...declared,
@@ -132,7 +136,7 @@ export class OperatorSession {
    */
   #shortened(patience: number): number {
     if (this.isCut()) return 0;
-    const { error = "", hasExited } = this.clients.answers.last ?? {};
+    const { error = "", hasExited } = this.recorder.answers.last ?? {};
     const isHopeless = hasExited && this.health.faulty.size === 0 ||
       this.lastingErrors.has(gistOf(error));
     return isHopeless ? Math.min(patience, TIMEOUTS_IF_HOPELESS * this.timeout) : patience;
@@ -190,7 +194,7 @@ export class OperatorSession {
 
   /** Waits until no transaction is open on `volume`, or on any volume if none is given. */
   async drain(volume?: string): Promise<void> {
-    await this.work(Infinity, () => !this.clients.isBusy(volume));
+    await this.work(Infinity, () => !this.recorder.isBusy(volume));
   }
 
   /** Sends a request without recording it. The clients work until it is answered. */
@@ -201,7 +205,7 @@ export class OperatorSession {
     let reply: Reply | undefined;
     this.connection.send(op, fields, (answer) => reply = answer);
     await this.work(Infinity, () => reply !== undefined);
-    this.clients.answers.add(op, reply!);
+    this.recorder.answers.add(op, reply!);
     return reply!;
   }
 
@@ -235,18 +239,18 @@ export class OperatorSession {
     const process = this.#freeProcess();
     const request = { process, f, ...fields, ...effect && { effect } };
     this.#busy.add(process);
-    this.clients.record({ type: "invoke", ...request });
+    this.recorder.record({ type: "invoke", ...request });
     const end = this.health.begin({ type: "invoke", ...request });
     this.onAction?.(action);
     this.connection.send(op as never, sent as never, (reply) => {
       const { outcome, error, object } = reply;
       const type = outcome === "unsupported" ? "failed" : outcome;
       this.#busy.delete(process);
-      this.clients.answers.add(op, reply);
-      this.clients.answers.last = reply;
+      this.recorder.answers.add(op, reply);
+      this.recorder.answers.last = reply;
       end(
         type,
-        this.clients.record({ type, ...request, ...error && { error }, ...object && { object } }),
+        this.recorder.record({ type, ...request, ...error && { error }, ...object && { object } }),
       );
       onReply(reply);
     });
@@ -255,9 +259,9 @@ export class OperatorSession {
   /** Records a fault that has begun without a request of its own. */
   noteFault(f: string, node: string, effect: Effect, call?: string): void {
     const request = { process: this.#freeProcess(), f, node, effect, ...call && { call } };
-    this.clients.record({ type: "invoke", ...request });
+    this.recorder.record({ type: "invoke", ...request });
     const end = this.health.begin({ type: "invoke", ...request });
-    end("ok", this.clients.record({ type: "ok", ...request }));
+    end("ok", this.recorder.record({ type: "ok", ...request }));
   }
 
   #freeProcess(): string {
@@ -290,7 +294,7 @@ export class OperatorSession {
       ...waited < this.recovery && { seconds: waited / 1000 },
       ...exits.size > 0 && { exits: Object.fromEntries(exits) },
     };
-    this.clients.record(event);
+    this.recorder.record(event);
     this.hasStalled ||= this.health.isStall(event);
   }
 }

@@ -58,7 +58,7 @@ export class SingleAttempts {
     where: OnConnection,
   ): Promise<Miss | undefined> {
     const { session } = this.senders;
-    const { answers } = session.clients;
+    const { answers } = session.recorder;
     const miss = await this.perform(operation, where);
     if (miss === undefined || !answers.isSilent) return miss;
     const answer = await session.retry(() => session.recovery, async () => {
@@ -80,10 +80,10 @@ export class SingleAttempts {
   }
 
   async #transact(operations: readonly ListOperation[], where: OnConnection) {
-    const { session, session: { clients } } = this.senders;
+    const { session, session: { clients, recorder } } = this.senders;
     if (!clients.volumes.includes(FIRST_VOLUME)) return impossible(`there is no ${FIRST_VOLUME}`);
     let isOk: boolean | undefined;
-    clients.run({ volume: FIRST_VOLUME, operations, ...where }, (end) => isOk = end !== undefined);
+    recorder.run({ volume: FIRST_VOLUME, operations, ...where }, (end) => isOk = end !== undefined);
     await session.work(Infinity, () => isOk !== undefined);
     return isOk ? undefined : FAILED;
   }

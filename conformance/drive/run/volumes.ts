@@ -241,8 +241,8 @@ export class Volumes {
     if (operation.do === "expire" && mayHaveHappened) this.#marks.set(operation.mark, undefined);
     if (miss === undefined) {
       this.#session.count(operation.do);
-      const isUnderLoad = operation.do === "maintain" && this.#clients.active > 0;
-      if (isUnderLoad && this.#clients.load.hasOverlapped) this.#session.count("overlap");
+      const isUnderLoad = operation.do === "maintain" && this.#clients.load.clients > 0;
+      if (isUnderLoad && this.#clients.loadWatch.hasOverlapped) this.#session.count("overlap");
       if (operation.do === "backtrack") this.#endBacktrack(operation as Of<"backtrack">);
       if (operation.do === "delete") this.#forget(operation.volume);
     }

@@ -71,17 +71,17 @@ class Archive {
   }
 
   async #begin(moment: string): Promise<void> {
-    const { clients, connection: { store: { archive: { lagSeconds = 0 } } } } = this.#session;
+    const { recorder, connection: { store: { archive: { lagSeconds = 0 } } } } = this.#session;
     this.#begun.add(moment);
-    clients.record({ type: "invoke", process: moment, f: "mark", ...markOf(moment) });
+    recorder.record({ type: "invoke", process: moment, f: "mark", ...markOf(moment) });
     await this.#session.pause(1000 * lagSeconds + ROUNDING_MS);
   }
 
   async #end(moment: string): Promise<void> {
-    const { clients, connection } = this.#session;
+    const { recorder, connection } = this.#session;
     this.#times.set(moment, connection.timeOfDay);
     await this.#session.pause(ROUNDING_MS);
-    clients.record({ type: "ok", process: moment, f: "mark", ...markOf(moment) });
+    recorder.record({ type: "ok", process: moment, f: "mark", ...markOf(moment) });
   }
 
   async switchArchiver(verb: string): Promise<Miss | undefined> {
@@ -147,7 +147,7 @@ class Archive {
     if (reply.outcome !== "ok") return reply;
     session.count("restore");
     if (!await readAll(session, as, session.recovery)) {
-      const error = session.clients.answers.errorOf("read");
+      const error = session.recorder.answers.errorOf("read");
       await session.giveUp({ awaited: "read", volume: as, error });
     }
     return reply;

@@ -26,21 +26,21 @@ export async function sendInBulk(
   nodes: Nodes,
   draw: Draw,
 ): Promise<Miss | undefined> {
-  const { clients, health } = session;
+  const { clients, recorder, health } = session;
   for (const volume of clients.busyVolumes) {
     const together = draw(volume, 0).map((operations) => ({
       volume,
       operations,
       ...clients.connections.next(),
     }));
-    const first = await sendUntilFailure(session, together, Math.max(1, clients.active));
+    const first = await sendUntilFailure(session, together, Math.max(1, clients.load.clients));
     if (!first.hasFailed || health.faulty.size > 0) continue;
     await awaitCommits(session, nodes, 1);
     if (session.hasStalled) return undefined;
     using _ = clients.resting();
     await session.drain();
     if (await sendAlone(session, volume, (done) => draw(volume, first.done + done))) continue;
-    const error = clients.answers.errorOf("write") ?? "no error is given";
+    const error = recorder.answers.errorOf("write") ?? "no error is given";
     const reason = session.connection.store.transactionSize > 1
       ? `a large transaction fails even alone (${error}); declare a smaller \`transactionSize\``
       : `a write fails even alone (${error})`;
@@ -50,11 +50,11 @@ export async function sendInBulk(
 
 /** Writes the bystander's values, which nothing changes afterwards. */
 export async function fillBystander(session: OperatorSession): Promise<Miss | undefined> {
-  const { clients } = session;
+  const { clients, recorder } = session;
   const requests = clients.workload.fillBystander()
     .map((operations) => ({ volume: BYSTANDER, operations, ...clients.connections.next() }));
   if (!(await sendUntilFailure(session, requests, 1)).hasFailed) return undefined;
-  return { kind: "failed", reason: clients.answers.errorOf("write") ?? "no error is given" };
+  return { kind: "failed", reason: recorder.answers.errorOf("write") ?? "no error is given" };
 }
 
 /**
@@ -90,7 +90,7 @@ async function sendUntilFailure(
   waiting: Requests["transact"][],
   width: number,
 ): Promise<{ readonly done: number; readonly hasFailed: boolean }> {
-  const { clients } = session;
+  const { clients, recorder } = session;
   // An ordinary transaction could write a key between the draw of its delete and the delete.
   using _ = clients.resting();
   let open = 0;
@@ -99,7 +99,7 @@ async function sendUntilFailure(
   const sendMore = () => {
     while (waiting.length > 0 && open < width && !hasFailed) {
       open++;
-      clients.run(waiting.shift()!, (completion) => {
+      recorder.run(waiting.shift()!, (completion) => {
         open--;
         if (completion === undefined) hasFailed = true;
         else done += completion.steps.length;

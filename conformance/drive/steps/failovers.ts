@@ -33,22 +33,22 @@ const GAP_IN_BURST = 0.005;
  * itself. A further fault ends the wait. Nothing is promised, so a wait in vain is no stall.
  */
 async function awaitTakeover({ session, nodes }: Operator): Promise<void> {
-  const { clients, connection, timeout, measuredTakeover } = session;
+  const { clients, recorder, connection, timeout, measuredTakeover } = session;
   const { faultCount, isWriterAway } = nodes;
-  const line = clients.history.length;
+  const line = recorder.history.length;
   const began = connection.now;
   const end = began + Math.min(PATIENCE * (measuredTakeover ?? Infinity), session.recovery);
   const isOver = () =>
-    clients.hasCommittedAfter(line) || nodes.faultCount > faultCount || session.isCut();
+    recorder.hasCommittedAfter(line) || nodes.faultCount > faultCount || session.isCut();
   using _ = clients.atLeastOne();
   while (!isOver() && connection.now < end) {
     await nodes.replaceFaultyWriter();
     await session.work(Math.min(timeout / 2, end - connection.now), isOver);
   }
-  if (!clients.hasCommittedAfter(line) || nodes.faultCount > faultCount) return;
+  if (!recorder.hasCommittedAfter(line) || nodes.faultCount > faultCount) return;
   if (measuredTakeover === undefined && isWriterAway) {
     session.measuredTakeover = Math.max(LEAST_UNIT * timeout, connection.now - began);
-    clients.pace = PACE * session.takeover;
+    clients.changeLoad({ pace: PACE * session.takeover });
   }
   await nodes.writer();
 }

@@ -24,12 +24,12 @@ const WITHOUT_QUORUM = 0.3;
 
 /** The writer, once it has acknowledged a new commit. A replaced writer may still claim its role, and lack commits. */
 function confirmedWriter({ session, nodes }: Operator): Promise<string | undefined> {
-  const { clients } = session;
+  const { recorder } = session;
   return session.retry(() => session.recovery, async () => {
     const writer = await nodes.writer();
     if (!writer) return writer;
-    const line = clients.history.length;
-    const hasCommitted = () => clients.hasCommittedAfter(line, writer);
+    const line = recorder.history.length;
+    const hasCommitted = () => recorder.hasCommittedAfter(line, writer);
     if (!await session.work(session.timeout, hasCommitted)) return false;
     return await nodes.writer() === writer && writer;
   });

@@ -85,7 +85,7 @@ class HeldTransaction implements OpenWork {
   /** Reads the held keys on the writer and on each node. A store may reject that, or let it wait. */
   async read(): Promise<undefined> {
     const session = this.#session;
-    const { clients, health, connection: { store } } = session;
+    const { clients, recorder, health, connection: { store } } = session;
     const operations = this.#held?.operations.map(([, key]) => ["read", key] as const);
     if (operations === undefined) return;
     const nodes = store.readsOnEveryNode ? health.inService : [];
@@ -93,7 +93,7 @@ class HeldTransaction implements OpenWork {
     let open = places.length;
     const send = (place: object, triesLeft: number) => {
       const request = { volume: FIRST_VOLUME, operations, ...place, ...clients.connections.next() };
-      clients.run(request, (read) => {
+      recorder.run(request, (read) => {
         if (read === undefined && triesLeft > 1 && this.isHeld) send(place, triesLeft - 1);
         else open--;
       });
@@ -141,7 +141,7 @@ class HeldTransaction implements OpenWork {
     const { operations, isPrepared } = this.#held;
     this.#held = undefined;
     this.#operator.openWork = undefined;
-    const end = session.clients.recordInvocation({ volume: FIRST_VOLUME, operations });
+    const end = session.recorder.recordInvocation({ volume: FIRST_VOLUME, operations });
     const reply = isPrepared ? await this.#finishPrepared(commits) : await this.#ask(commits);
     end(commits ? reply : { outcome: "failed", error: "rolled back" });
     if (reply.outcome === "ok") session.count("finish");

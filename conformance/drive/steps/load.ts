@@ -71,7 +71,7 @@ const SETTINGS: readonly Verb[] = [
         ? "From now on, no client works in the background."
         : `From now on, ${countOf(count, "client")} work continuously.`,
     take({ count }, { session }) {
-      session.clients.active = count;
+      session.clients.changeLoad({ clients: count });
     },
   }),
   verb({
@@ -104,21 +104,21 @@ const SETTINGS: readonly Verb[] = [
     meaning: "from now on, the client that stays with a node only reads",
     inWords: () => "From now on, a client that stays with a former writer only reads.",
     take(_, { session }) {
-      session.clients.isPinnedReadOnly = true;
+      session.clients.changeLoad({ isPinnedReadOnly: true });
     },
   }),
   verb({
     name: "cross-reads",
     meaning: "from now on, transactions provoke write skew",
     take(_, { session }) {
-      session.clients.hasCrossReads = true;
+      session.clients.changeLoad({ transactions: "crossReads" });
     },
   }),
   verb({
     name: "full-load",
     meaning: "from now on, clients are not held to 100 transactions in each `timeoutSeconds`",
     take(_, { session }) {
-      session.clients.isFullLoad = true;
+      session.clients.changeLoad({ allowance: Infinity });
     },
   }),
 ];

@@ -20,20 +20,24 @@ const BULK_KEYS = 64;
 
 /** Commits as much as the store's `trimsLogAfter` says. */
 async function outgrowLog({ session, nodes }: Operator): Promise<Miss | undefined> {
-  const { clients, connection: { store: { trimsLogAfter: { commits = 1, bytes = 0 } } } } = session;
+  const {
+    clients,
+    recorder,
+    connection: { store: { trimsLogAfter: { commits = 1, bytes = 0 } } },
+  } = session;
   if (bytes > 0 && !clients.workload.values.isPadded) {
     return unsupported("the store does not keep padding, so declare `trimsLogAfter` in commits");
   }
-  const goal = { commits: clients.totalCommits + commits, bytes: clients.writtenBytes + bytes };
-  while (clients.writtenBytes < goal.bytes) {
-    const before = clients.writtenBytes;
+  const goal = { commits: recorder.totalCommits + commits, bytes: recorder.writtenBytes + bytes };
+  while (recorder.writtenBytes < goal.bytes) {
+    const before = recorder.writtenBytes;
     await awaitCommits(session, nodes, 1);
     await sendInBulk(session, nodes, (volume) => clients.workload.bulkInsert(volume, BULK_KEYS));
-    if (session.hasStalled || clients.writtenBytes === before) break;
+    if (session.hasStalled || recorder.writtenBytes === before) break;
   }
   using _ = clients.fillingLog();
-  if (!session.hasStalled) await awaitCommits(session, nodes, goal.commits - clients.totalCommits);
-  if (clients.totalCommits < goal.commits || clients.writtenBytes < goal.bytes) {
+  if (!session.hasStalled) await awaitCommits(session, nodes, goal.commits - recorder.totalCommits);
+  if (recorder.totalCommits < goal.commits || recorder.writtenBytes < goal.bytes) {
     return impossible("the store has stopped committing");
   }
   session.count("outgrow-log");

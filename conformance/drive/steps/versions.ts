@@ -178,10 +178,10 @@ class Versions {
   async replaceRefused(isStuck: boolean): Promise<boolean> {
     const candidates = [...this.#untried].filter(([, versions]) => versions.length > 0);
     if (candidates.length === 0) return false;
-    const { connection, clients, health } = this.#session;
+    const { connection, recorder, health } = this.#session;
     const { faulty, dead, removed, erased } = health;
     const exits = await this.#session.exits();
-    const failsRequests = isStuck && isAlone(this.#store) && !clients.answers.isSilent;
+    const failsRequests = isStuck && isAlone(this.#store) && !recorder.answers.isSilent;
     const isRefusing = (node: string) => {
       // A removed node has its own reason to refuse, until it is wiped.
       const isRetired = removed.has(node) && !erased.has(node);

@@ -63,7 +63,7 @@ export class Workload {
   /** The number of keys so far, on all volumes. Keys count from 0. */
   keys: number;
   /** False if ordinary transactions never delete. */
-  drawsDeletes: boolean;
+  #drawsDeletes: boolean;
   readonly #store: WorkloadDeclarations;
   readonly #hasOneWriter: boolean;
   readonly #volumes = new Map<string, Keys>();
@@ -75,7 +75,7 @@ export class Workload {
   constructor(seed: number, store: WorkloadDeclarations, settings: WorkloadSettings) {
     this.values = new Values(settings);
     this.keys = settings.keys ?? 4;
-    this.drawsDeletes = store.deletes;
+    this.#drawsDeletes = store.deletes;
     this.#store = store;
     this.#hasOneWriter = store.overwrites || store.deletes && store.transactionSize === 1;
     this.#volumes.set(FIRST_VOLUME, new Keys(this.keys, seed));
@@ -85,6 +85,11 @@ export class Workload {
   /** Decides whether the next transaction of a volume is for a replica. */
   drawsReplica(volume: string): boolean {
     return this.#on(volume).random.fraction() < SHARES.replica;
+  }
+
+  /** From now on, ordinary transactions never delete. */
+  stopDeletes(): void {
+    this.#drawsDeletes = false;
   }
 
   /** Notes that the next transactions use a connection that was idle. */
@@ -101,7 +106,7 @@ export class Workload {
     const isBlind = keys.isWaking && keys.random.fraction() < SHARES.blind;
     keys.isWaking = false;
     if (isBlind) return [this.writeTo(volume, keys.newest)];
-    if (this.drawsDeletes && keys.random.fraction() < SHARES.delete * rarityOn(keys)) {
+    if (this.#drawsDeletes && keys.random.fraction() < SHARES.delete * rarityOn(keys)) {
       const key = keys.pick(
         [...keys.hot, ...keys.warm].filter((one) => this.#canDelete(keys, one)),
       );
