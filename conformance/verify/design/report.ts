@@ -64,6 +64,15 @@ const LOOKS = {
   "not affected": "faint",
 } as const;
 
+/** Formats the line of each mechanism. */
+export function mechanismLines(
+  { mechanisms }: DesignResult,
+  design: DesignFile,
+  page: Page,
+): string[] {
+  return mechanisms.flatMap((one) => mechanismLine(one, detailsOf(one, design), page));
+}
+
 /** Formats the line of a mechanism. Each detail begins a line of its own. */
 export function mechanismLine(
   { mechanism, verdict }: MechanismResult,
@@ -130,7 +139,7 @@ export function designText(
     ["Unchecked", isViolated ? [] : unchecked.map((name) => uncheckedText(name, design))],
   ], page);
   const lines = [
-    ...result.mechanisms.flatMap((one) => mechanismLine(one, detailsOf(one, design), page)),
+    ...mechanismLines(result, design, page),
     ...rows.length > 0 ? ["", ...rows] : [],
     "",
   ];
