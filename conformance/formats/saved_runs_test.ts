@@ -1,7 +1,7 @@
 /**
  * Each sample in `testdata/` was written by the release in its name: 0.6.0 is commit cafbab8b, 0.7.0 is
- * 6c70c750, and 0.8.0 is f2f50764, which also wrote `trace_2`. Commit 7b83566 wrote `trace_1`. Never
- * edit or replace a sample.
+ * 6c70c750, and 0.8.0 is f2f50764, which also wrote `trace_2`. Commit 7b83566 wrote `trace_1`, and
+ * 0.9.0 the samples that have the version of their format in their names. Never edit or replace a sample.
  */
 import { assertEquals, assertMatch, assertRejects, assertStringIncludes } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
@@ -56,6 +56,15 @@ describe("stored traces and histories open whole", () => {
       );
     });
   }
+
+  it("a trace of 0.9.0 keeps the lines that are new in that release, and its violation", async () => {
+    const sample = "trace_0_9_0.trace";
+    assertEquals(parse(textOf(sample)).map((event) => print(event)), linesOf(sample));
+    assertMatch(
+      (await runCli("check", pathOf(sample))).out,
+      /^VIOLATED +present-has-acked-commits/,
+    );
+  });
 
   it("a history of 0.8.0 keeps every field, and its violation", async () => {
     const sample = "history_0_8_0.jsonl";

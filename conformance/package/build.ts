@@ -8,7 +8,15 @@
  * @module
  */
 import { execFileSync } from "node:child_process";
-import { copyFileSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  copyFileSync,
+  cpSync,
+  globSync,
+  mkdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { brotliCompressSync, constants } from "node:zlib";
 import { build, stop } from "esbuild";
@@ -23,6 +31,7 @@ import { STORE_BUNDLES } from "../drive/suite/shipped_stores.ts";
 import { bundledParts, resolvePackage, withoutFolders } from "../explorer/bundle.ts";
 
 const TYPESCRIPT = "typescript@7.1.2";
+const LAYERS = ["model", "traces", "spec", "conformance"];
 
 const { "./cli": command, ...libraries } = manifest.exports;
 
@@ -88,13 +97,18 @@ async function bundleCode(): Promise<string[]> {
 /** Writes the public types of each library, and leaves out those of the internals. */
 async function bundleTypes(): Promise<void> {
   await using folder = await temporaryFolder();
+  // The public types are written out. In a copy, tsc finds no XState, and so does not take minutes
+  // to infer the types of the machines.
+  for (const layer of LAYERS) cpSync(layer, join(folder.path, layer), { recursive: true });
   execFileSync("npx", [
-    ...["--yes", "--package", TYPESCRIPT, "tsc", "--noCheck", "--module", "nodenext"],
-    ...["--declaration", "--emitDeclarationOnly", "--rootDir", ".", "--outDir", folder.path],
+    ...["--yes", "--package", TYPESCRIPT, "tsc", "--noCheck", "--module", "preserve"],
+    ...["--declaration", "--emitDeclarationOnly", "--rootDir", ".", "--outDir", "types"],
     ...Object.values(LIBRARIES),
-  ], { stdio: ["ignore", "inherit", "inherit"] });
+  ], { cwd: folder.path, stdio: ["ignore", "inherit", "inherit"] });
   const inputs = Object.entries(LIBRARIES)
-    .map(([name, source]) => [`${name}.d`, join(folder.path, source.replace(/ts$/, "d.ts"))]);
+    .map((
+      [name, source],
+    ) => [`${name}.d`, join(folder.path, "types", source.replace(/ts$/, "d.ts"))]);
   await rolldown({
     input: Object.fromEntries(inputs),
     external: /^[^./]/,

@@ -6,7 +6,7 @@ jobs:
     runs-on: ubuntu-24.04
     strategy: { fail-fast: false, matrix: { i: [1, 2, 3, 4] } }
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - uses: denoland/setup-deno@v2
       - name: Install the tools of the testbed
         run: |
@@ -19,7 +19,7 @@ jobs:
       - name: Make the saved runs readable
         if: ${{ !cancelled() }}
         run: sudo chown -R "$USER" shards
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: ${{ !cancelled() }}
         with: { name: "shard-${{ matrix.i }}", path: shards, overwrite: true }
   merge:
@@ -27,8 +27,8 @@ jobs:
     if: ${{ !cancelled() }}
     runs-on: ubuntu-24.04
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - uses: denoland/setup-deno@v2
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with: { pattern: "shard-*", path: shards, merge-multiple: true }
       - run: deno task merge shards
