@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { ElkEdgeSection, ElkExtendedEdge, ElkNode } from "elkjs/lib/elk.bundled.js";
+import type { ELK, ElkEdgeSection, ElkExtendedEdge, ElkNode } from "elkjs/lib/elk.bundled.js";
 import {
   boxRows,
   type Chart,
@@ -85,10 +85,13 @@ async function layoutInStyle(chart: Chart, style: Style): Promise<Picture> {
   }
 }
 
+/** The only instance of ELK. Each new instance would set up all of its algorithms again. */
+let elk: Promise<ELK> | undefined;
+
 async function runElk(graph: ElkNode): Promise<ElkNode> {
   // Load ELK on demand: it is large, and most commands draw nothing.
-  const { default: elkjs } = await import("elkjs/lib/elk.bundled.js");
-  return await new elkjs.default().layout(graph);
+  elk ??= import("elkjs/lib/elk.bundled.js").then((elkjs) => new elkjs.default.default());
+  return await (await elk).layout(graph);
 }
 
 function missingWidth({ lines, width, state }: Box): number {
@@ -226,21 +229,34 @@ function layoutOptions({ direction, gap }: Style): Record<string, string> {
     "elk.layered.spacing.edgeEdgeBetweenLayers": "10",
     // Break cycles depth-first, so that states appear in the order in which they are reached.
     "elk.layered.cycleBreaking.strategy": "DEPTH_FIRST",
-    "elk.layered.nodePlacement.strategy": "NETWORK_SIMPLEX",
-    "elk.layered.thoroughness": "30",
+  };
+}
+
+/** The most arrows that get the thorough layout, whose time grows faster than their square. */
+const THOROUGH_ARROWS = 50;
+
+/** The ELK options that trade time for straight arrows and few crossings. */
+function effortOptions({ root }: Chart): Record<string, string> {
+  const isThorough = statesWithin(root).flatMap(outgoingArrows).length <= THOROUGH_ARROWS;
+  return {
+    "elk.layered.nodePlacement.strategy": isThorough ? "NETWORK_SIMPLEX" : "BRANDES_KOEPF",
+    "elk.layered.thoroughness": isThorough ? "30" : "7",
   };
 }
 
 class GraphBuilder {
   readonly edges: ElkExtendedEdge[] = [];
   readonly meanings = new Map<string, EdgeMeaning>();
+  readonly #options: Record<string, string>;
 
   constructor(
     readonly chart: Chart,
     readonly texts: ReadonlyMap<string, readonly TextLine[]>,
     readonly style: Style,
     readonly spread: ExtraWidths,
-  ) {}
+  ) {
+    this.#options = { ...layoutOptions(style), ...effortOptions(chart) };
+  }
 
   node(state: ChartState): ElkNode {
     const { width, height } = textSize(this.texts.get(state.id)!);
@@ -254,7 +270,7 @@ class GraphBuilder {
     return {
       id: state.id,
       layoutOptions: {
-        ...layoutOptions(this.style),
+        ...this.#options,
         "elk.padding": `[top=${high + gap - 2},left=${side},bottom=${gap},right=${side}]`,
       },
       children: [...this.marks(state), ...state.states.map((child) => this.node(child))],

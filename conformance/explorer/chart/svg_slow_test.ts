@@ -1,7 +1,7 @@
 import * as fc from "fast-check";
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { describe, it } from "@std/testing/bdd";
-import { setup } from "xstate";
+import { createMachine, setup } from "xstate";
 import { modelMachines } from "./command.ts";
 import { arbitraryMachine, awkward, copier } from "./testing/machines.ts";
 import { chartOf, statesWithin } from "./chart.ts";
@@ -134,6 +134,19 @@ describe("the layout of a state chart places every state and arrow, and no text 
       assertEquals(faults(await layoutChart(chartOf(machine))), []);
     });
     await fc.assert(apart, { seed: 20, numRuns: 20 });
+  });
+
+  it("the state chart of a machine with 120 arrows has no overlapping text or boxes", async () => {
+    const ring = Object.fromEntries(Array.from({ length: 30 }, (_, nth) => [`s${nth}`, {
+      on: { next: `s${(nth + 1) % 30}`, retry: `s${Math.max(0, nth - 1 - nth % 7)}` },
+    }]));
+    const region = { initial: "s0", states: ring };
+    const machine = createMachine({
+      id: "rings",
+      type: "parallel",
+      states: { a: region, b: region },
+    });
+    assertEquals(faults(await layoutChart(chartOf(machine))), []);
   });
 
   it("the layout of a state chart has one box for each state, and every transition's arrow", async () => {
