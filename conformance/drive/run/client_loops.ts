@@ -20,7 +20,7 @@ const REST = 0.1;
 const COMMITS_PER_PACE = 4;
 
 /** One client. A client keeps this state when it moves to another loop. */
-export class Client {
+export class WorkloadClient {
   /** When the client begins its next transaction. Unit: milliseconds. */
   due = -Infinity;
   /** How many of the client's paced transactions have not ended. */
@@ -61,12 +61,12 @@ export class ClosedLoop {
   }
 
   /** Ends the back-off of a client whose last transaction has failed. */
-  wake(client: Client): void {
+  wake(client: WorkloadClient): void {
     if (client.latest && !this.#recorder.open.has(client.latest)) client.due = -Infinity;
   }
 
   /** Begins a client's next transaction, if it is due and the load allows it. */
-  step(client: Client, { allowance }: Load, now: number): void {
+  step(client: WorkloadClient, { allowance }: Load, now: number): void {
     if (client.due > now) return;
     const begun = this.#begun.get(client.volume) ?? 0;
     if (begun >= allowance || this.#recorder.open.size >= this.#mostOpen) return;
@@ -100,7 +100,7 @@ export class PacedLoop {
   }
 
   /** Begins a client's next transaction, if it is due. The load may change before that ends. */
-  step(client: Client, load: () => Load, now: number): void {
+  step(client: WorkloadClient, load: () => Load, now: number): void {
     if (client.due > now) return;
     const pace = () => Math.max(load().pace, COMMITS_PER_PACE * this.#fastestCommit);
     client.pending++;
@@ -118,7 +118,7 @@ export class PacedLoop {
 
 /** Until `end`, some clients send one transaction after another, at least `gap` apart. Unit: milliseconds. */
 export interface Burst {
-  readonly clients: readonly Client[];
+  readonly clients: readonly WorkloadClient[];
   readonly gap: number;
   readonly end: number;
 }

@@ -10,7 +10,7 @@ import type { AdapterConnection } from "../protocol/connection.ts";
 import { NodeLayout } from "../schedule/node_sets.ts";
 import type { Plan } from "../schedule/plan.ts";
 import { hasReaders } from "../schedule/support.ts";
-import { type Burst, Client, ClosedLoop, PacedLoop, stepBurst } from "./client_loops.ts";
+import { type Burst, ClosedLoop, PacedLoop, stepBurst, WorkloadClient } from "./client_loops.ts";
 import type { Journal } from "./journal.ts";
 import { Readers } from "./readers.ts";
 import { RecordingClient } from "./recording_client.ts";
@@ -37,12 +37,12 @@ export class Clients {
   readonly #closedLoop: ClosedLoop;
   readonly #pacedLoop: PacedLoop;
   #load: Load;
-  readonly #clients = new Map<string, Client[]>();
+  readonly #clients = new Map<string, WorkloadClient[]>();
   /** The volumes that are in the middle of a backtrack or a deletion, each with its clients. */
-  readonly #suspended = new Map<string, Client[]>();
-  #pinned: Client | undefined;
+  readonly #suspended = new Map<string, WorkloadClient[]>();
+  #pinned: WorkloadClient | undefined;
   /** One client for each node, once the clients roam. */
-  #roaming: readonly Client[] | undefined;
+  #roaming: readonly WorkloadClient[] | undefined;
   #burst: Burst | undefined;
 
   /** @param onCommit Called for each commit, with the history line on which it began. */
@@ -123,7 +123,10 @@ export class Clients {
   /** Starts the workload on a volume. */
   connect(volume: string): void {
     const draw = () => this.#requestToVolume(volume);
-    this.#clients.set(volume, Array.from({ length: this.count }, () => new Client(volume, draw)));
+    this.#clients.set(
+      volume,
+      Array.from({ length: this.count }, () => new WorkloadClient(volume, draw)),
+    );
     this.#suspended.delete(volume);
   }
 
@@ -187,7 +190,7 @@ export class Clients {
   beginBurst(nodes: readonly string[], duration: number, gap: number): void {
     const volume = FIRST_VOLUME;
     const clients = nodes.map((node) =>
-      new Client(volume, () => {
+      new WorkloadClient(volume, () => {
         return {
           volume,
           node,
@@ -220,7 +223,7 @@ export class Clients {
     for (const client of this.#roaming ?? []) this.#step(client, isPaced, now);
   }
 
-  #step(client: Client, isPaced: boolean, now: number): void {
+  #step(client: WorkloadClient, isPaced: boolean, now: number): void {
     if (isPaced) this.#pacedLoop.step(client, () => this.#load, now);
     else this.#closedLoop.step(client, this.#load, now);
   }
@@ -237,11 +240,11 @@ export class Clients {
    * @param onlyReads Decides whether the next transaction has no write. Only then can a stale node
    * answer it alone.
    */
-  #clientOn(node: string, onlyReads: () => boolean): Client {
+  #clientOn(node: string, onlyReads: () => boolean): WorkloadClient {
     const { readsOnEveryNode, nodes } = this.#connection.store;
     const hasReplica = readsOnEveryNode && nodes.some(({ name }) => name === node);
     const draw = () => this.#request({ volume: FIRST_VOLUME, node }, hasReplica, onlyReads);
-    return new Client(FIRST_VOLUME, draw);
+    return new WorkloadClient(FIRST_VOLUME, draw);
   }
 
   #request(
